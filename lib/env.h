@@ -104,8 +104,15 @@ void env_turn_hook_remove(struct env *env, struct env_turn_hook *hook);
 
 /* ---- background work ------------------------------------------------------------------------ */
 
-/* LANE_SCAN is the read lane for long reads, so that short ones never queue behind them. */
-enum work_lane { LANE_SYNC, LANE_READ, LANE_BACKGROUND, LANE_SCAN, LANE_COUNT };
+/* A job waits only for jobs of its own lane, so short ones never queue behind long ones. */
+enum work_lane {
+    LANE_SYNC,       /* syncs that a commit waits for */
+    LANE_READ,       /* short reads that must go to the disk */
+    LANE_BACKGROUND, /* flushes and compactions, which may take seconds */
+    LANE_SCAN,       /* long reads */
+    LANE_SEGMENT,    /* the log's next segment, which must be ready before this one is full */
+    LANE_COUNT
+};
 
 /* Embedded in its owner, which must live until `done` has run. */
 struct env_work {
@@ -116,7 +123,7 @@ struct env_work {
     struct env *env;       /* env's */
 };
 
-/* Lanes have threads of their own (sync 1, read 2, background 1, scan 2), first in first out. A
+/* Lanes have threads of their own (read and scan two, the others one), first in first out. A
  * submitted work always runs and always reports; there is no cancel. So a node ends in this order:
  * nothing new is submitted, what is under way reports, memory goes. */
 void env_work_submit(struct env *env, enum work_lane lane, struct env_work *work);

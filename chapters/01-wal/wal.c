@@ -399,7 +399,7 @@ void wal_go_on_loop(struct wal *wal) {
 
 void wal_release(struct wal *wal) {
     assert(wal->state == WAL_CLOSED);
-    if (wal->syncing != NULL || wal->preparation.state != PREPARATION_IDLE || wal->trim_running)
+    if (wal->syncing != NULL || wal->preparation.state != PREPARATION_IDLE || wal->trimming != NULL)
         return;
     while (wal->first != NULL)
         batch_end(wal);

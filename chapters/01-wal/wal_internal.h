@@ -65,7 +65,7 @@ struct wal {
     struct env_timer retry_timer;
 
     struct wal_segment_list doomed; /* to be removed, oldest first */
-    bool trim_running;
+    struct wal_segment *trimming;   /* has lost its name, and waits for the lane; NULL: none */
     enum status trim_status;
     struct error trim_error;
     struct env_work trim_work;

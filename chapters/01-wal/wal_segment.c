@@ -201,7 +201,7 @@ static void chunk_synced(void *arg) {
     preparation->state = PREPARATION_NAMED;
     preparation->work =
         (struct env_work){.run = sync_segment_dir, .done = segment_dir_synced, .arg = preparation};
-    env_work_submit(preparation->env, LANE_BACKGROUND, &preparation->work);
+    env_work_submit(preparation->env, LANE_SEGMENT, &preparation->work);
 }
 
 static void prepare_next_chunk(struct wal_preparation *preparation) {
@@ -209,7 +209,7 @@ static void prepare_next_chunk(struct wal_preparation *preparation) {
         zero_chunk(preparation->segment, &preparation->zeroed, &preparation->error);
     preparation->work =
         (struct env_work){.run = sync_chunk, .done = chunk_synced, .arg = preparation};
-    env_work_submit(preparation->env, LANE_BACKGROUND, &preparation->work);
+    env_work_submit(preparation->env, LANE_SEGMENT, &preparation->work);
 }
 
 void wal_preparation_start(struct wal_preparation *preparation, uint64_t base, uint64_t capacity) {
@@ -225,7 +225,7 @@ void wal_preparation_start(struct wal_preparation *preparation, uint64_t base, u
     /* The failure, too, is reported in a later step. */
     preparation->work =
         (struct env_work){.run = sync_chunk, .done = chunk_synced, .arg = preparation};
-    env_work_submit(preparation->env, LANE_BACKGROUND, &preparation->work);
+    env_work_submit(preparation->env, LANE_SEGMENT, &preparation->work);
 }
 
 enum status wal_preparation_take(struct wal_preparation *preparation, struct wal_segment **out,

@@ -47,7 +47,7 @@ enum wal_preparation_state {
 };
 
 /* The making of the next segment while the current one fills: zeros are written on the loop, a
- * chunk at a time; each chunk is synced on the background lane, which also paces it. */
+ * chunk at a time; each chunk is synced on the segment lane, which also paces it. */
 struct wal_preparation {
     struct env *env;
     const char *dir; /* the owner's */

@@ -19,6 +19,7 @@ enum {
     BACKGROUND_JOBS = 2,
     BLOOM_BITS_PER_KEY = 10, /* about 1 percent of false positives */
     BLOCK_BYTES = 16 * 1024,
+    WRITEBACK_BYTES = 1024 * 1024,
     INFO_LOG_BYTES = 1024 * 1024,
     INFO_LOG_FILES = 2,
     INFO_LOG_LEVEL_WARN = 2
@@ -364,6 +365,11 @@ static void set_db_options(struct engine_rocksdb *engine, size_t buffer_bytes) {
     rocksdb_options_set_max_background_jobs(o, BACKGROUND_JOBS);
     rocksdb_options_set_compression(o, rocksdb_lz4_compression);
     rocksdb_options_set_level_compaction_dynamic_level_bytes(o, 1);
+    /* Tables reach the disk piece by piece, so that a sync of the log never waits for a whole
+     * one. */
+    rocksdb_options_set_bytes_per_sync(o, WRITEBACK_BYTES);
+    /* Otherwise whoever frees the last iterator over old tables deletes them: the loop. */
+    rocksdb_options_set_avoid_unnecessary_blocking_io(o, 1);
     rocksdb_options_set_max_log_file_size(o, INFO_LOG_BYTES);
     rocksdb_options_set_keep_log_file_num(o, INFO_LOG_FILES);
     rocksdb_options_set_info_log_level(o, INFO_LOG_LEVEL_WARN);

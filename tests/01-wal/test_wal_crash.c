@@ -234,18 +234,18 @@ static void lane_reached(void *arg) { (void)arg; }
 
 static void lane_empty(void *arg) {
     struct loop_world *loop = arg;
-    if (++loop->positions[0] == 2) env_stop(loop->world.env);
+    if (++loop->positions[0] == LANE_COUNT) env_stop(loop->world.env);
 }
 
 /* A closed log may still have work under way; lanes are first in, first out. */
 static void wait_for_lanes(struct loop_world *loop) {
-    struct env_work works[2];
+    struct env_work works[LANE_COUNT];
     loop->positions[0] = 0;
-    for (int i = 0; i < 2; i++) {
-        works[i] = (struct env_work){.run = lane_reached, .done = lane_empty, .arg = loop};
-        env_work_submit(loop->world.env, i == 0 ? LANE_SYNC : LANE_BACKGROUND, &works[i]);
+    for (enum work_lane lane = 0; lane < LANE_COUNT; lane++) {
+        works[lane] = (struct env_work){.run = lane_reached, .done = lane_empty, .arg = loop};
+        env_work_submit(loop->world.env, lane, &works[lane]);
     }
-    while (loop->positions[0] < 2)
+    while (loop->positions[0] < LANE_COUNT)
         env_run(loop->world.env); /* a stop may be left from before */
 }
 
