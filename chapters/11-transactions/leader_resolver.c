@@ -15,6 +15,9 @@
 #include "txn_round.h"
 
 #define LOOK_INTERVAL_NS (500 * NS_PER_MS)
+/* A busy range always has undecided transactions, but only young ones. It is spared the listing,
+ * which has to step over the tombstones of all those that were decided lately. */
+#define OVERDUE_NS (100 * NS_PER_MS)
 #define PROBE_LIMIT_NS (2 * NS_PER_S)
 enum { LOOKED_MAX = 64, FAN_OUT = 8 };
 
@@ -174,7 +177,7 @@ static void look(void *arg) {
     /* Among the requests may be a PREPARE that is not applied yet. */
     if (status.undecided > 0 || status.requests > 0) look_soon(resolver);
     if (resolver->looking) return;
-    if (status.undecided == 0) {
+    if (store_undecided_ns(store) < OVERDUE_NS) {
         resolver->seen_count = 0;
         return;
     }
