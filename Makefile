@@ -421,7 +421,7 @@ help:
 	'make new-chapter' 'a chapter to begin from (CH=15 NAME=tally), see exercises/AUTHORING.md' \
 	'make lessons CH=01' 'fill in the excerpts, transcripts and tables of its pages (LESSON=2: of one; PAGE=README.md)' \
 	'make bench' 'selects, inserts, TPC-B on one node and on three (ARGS="--old=DIR --postgres": beside them)' \
-	'make bench-ranges' 'what ranges cost: a commit in two, 5,000 idle ones, a load of 2 GB (ARGS=commit, idle or load)' \
+	'make bench-ranges' 'what ranges cost: a commit in two, 5,000 idle ones, large loads, old versions (ARGS=commit, idle, load, bulk or garbage)' \
 	'make bench-engines' 'the four engines side by side: a table and a chart, two minutes (ARGS=--publish)' \
 	'make diagrams' 'draw diagrams/*.svg anew: from *.dot, the source, a store (ONLY=name)' \
 	'make site' 'the course as a book, on http://127.0.0.1:8000 (PORT=, SERVE=0: only build)' \

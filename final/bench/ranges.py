@@ -4,6 +4,8 @@
     make bench-ranges ARGS=commit     a commit in two ranges against one in a single range
     make bench-ranges ARGS=idle       5,000 idle ranges: memory, CPU, messages; then a scan, a death, a restart
     make bench-ranges ARGS=load       a table of 2 GB through psql, while another client writes to it
+    make bench-ranges ARGS=bulk       one INSERT of 100,000 rows, and how long other clients wait meanwhile
+    make bench-ranges ARGS=garbage    what remains of a million updates, and of a million deleted rows
 """
 import argparse
 import glob
@@ -12,6 +14,7 @@ import re
 import statistics
 import subprocess
 import sys
+import threading
 import time
 import urllib.request
 
@@ -19,6 +22,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 from processes import Cluster, spawn, until  # noqa: E402
 
 ROW_BYTES, ROWS_A_STATEMENT = 1024, 1000
+RETENTION_S = 5  # in `garbage`
 
 
 def timed(action, *arguments):
@@ -124,8 +128,61 @@ def load(cluster, options):
           f"99th percentile {pauses[len(pauses) * 99 // 100] * 1e3:.0f} ms, longest {pauses[-1] * 1e3:.0f} ms")
 
 
+def bulk(cluster, _options):
+    """SELECT 1 needs nothing but its node's loop, so it shows for how long that is held."""
+    def ask(node):
+        with node.connect() as connection:
+            while not finished.wait(0.002):
+                waits.append(timed(connection.query, "SELECT 1"))
+
+    for key in range(10_000, 100_001, 10_000):
+        cluster.cairn("range", "split", f"/101/1/{key}")
+    await_leaders_together(cluster)
+    for first, where in ((0, "ten ranges"), (100_000, "one range")):
+        waits, finished, elections = [], threading.Event(), counter(cluster, "raft_leader_changes")
+        for node in cluster.nodes:
+            threading.Thread(target=ask, args=(node,), daemon=True).start()
+        with cluster[1].connect(timeout_s=300) as connection:
+            took = timed(connection.query, f"INSERT INTO t SELECT {first} + id, repeat('x', 200) FROM generate_series(0, 99999) id")
+            assert connection.query("SELECT count(*) FROM t").value == str(first + 100_000), "rows are missing"
+        finished.set()
+        print(f"100,000 rows of 200 bytes into {where}: {took:.2f} s; longest wait for a loop {max(waits) * 1e3:.0f} ms, "
+              f"{counter(cluster, 'raft_leader_changes') - elections} changes of leader")
+
+
+def await_collection(cluster):
+    """Until the retention is over, and the collectors have found nothing more for as long again."""
+    before = None
+    while before != (before := counter(cluster, "mvcc_collected_keys")):
+        time.sleep(2 * RETENTION_S)
+
+
+def garbage(cluster, _options):
+    def count_ms():
+        return statistics.median(timed(connection.query, "SELECT count(*) FROM t") for _ in range(11)) * 1e3
+
+    leader = cluster.leader()
+    with leader.connect(timeout_s=300) as connection:
+        connection.query("INSERT INTO t SELECT id, '' FROM generate_series(1, 10) id")
+        fresh_ms = count_ms()
+        for _ in range(100_000):
+            connection.query(f"UPDATE t SET v = '{os.urandom(50).hex()}'")
+        await_collection(cluster)
+        files = sum(map(os.path.getsize, glob.glob(os.path.join(leader.data, "engine", "*.sst"))))
+        print(f"ten rows after a million updates: {files / 2 ** 20:.1f} MiB in the engine's files, "
+              f"a count takes {count_ms():.1f} ms (at first {fresh_ms:.1f} ms)")
+        batches = [(first, first + 9999) for first in range(11, 1_000_011, 10_000)]
+        for first, last in batches:
+            connection.query(f"INSERT INTO t SELECT id, '' FROM generate_series({first}, {last}) id")
+        living_ms = count_ms()
+        for first, last in batches:
+            connection.query(f"DELETE FROM t WHERE id BETWEEN {first} AND {last}")
+        took = timed(await_collection, cluster)
+        print(f"a count of a million rows takes {living_ms:.0f} ms; {took:.0f} s after all but ten were deleted, {count_ms():.1f} ms")
+
+
 def main():
-    parts = {part.__name__: part for part in (commit, idle, load)}
+    parts = {part.__name__: part for part in (commit, idle, load, bulk, garbage)}
     parser = argparse.ArgumentParser(prog="make bench-ranges", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("part", nargs="?", choices=parts, help="without one: all")
     parser.add_argument("--ranges", type=int, default=5000)
@@ -133,7 +190,7 @@ def main():
     options = parser.parse_args()
     for name in [options.part] if options.part else parts:
         print(f"{name} ({os.cpu_count()} cores, load average {os.getloadavg()[0]:.1f})")
-        with Cluster() as cluster:
+        with Cluster(flags=[f"--retention={RETENTION_S}s"] if name == "garbage" else []) as cluster:
             with cluster[1].connect() as connection:
                 connection.query("CREATE TABLE t (id bigint PRIMARY KEY, v text)")
             parts[name](cluster, options)
