@@ -219,7 +219,7 @@ static enum status open_clock(struct cairn_node *node, const struct node_state *
 /* After a split, or with a snapshot of a range that was split while this node was away. */
 static void on_range_born(void *arg, const struct local_range *range) {
     const struct cairn_node *node = arg;
-    if (node->colocation != NULL) colocation_add(node->colocation, range->replica);
+    if (node->colocation != NULL) colocation_add(node->colocation, range);
     data_range_serve(range->machine, node->router);
 }
 
@@ -259,7 +259,7 @@ static enum status open_ranges(struct cairn_node *node, const struct node_state 
                                     .on_born_arg = node};
     TRY(ranges_open(&ranges, &node->ranges, error));
     for (size_t i = 0; node->colocation != NULL && i < ranges_count(node->ranges); i++)
-        colocation_add(node->colocation, ranges_at(node->ranges, i)->replica);
+        colocation_add(node->colocation, ranges_at(node->ranges, i));
     peers_attach(node->peers, node->replicas, node->rpc_server);
     return STATUS_OK;
 }

@@ -166,8 +166,15 @@ static uint64_t lease_end(struct replicator *base) {
     return replica->leads ? raft_lease_end(replica->raft) : 0;
 }
 
-static const struct replicator_ops replica_ops = {
-    .propose = propose, .read_barrier = read_barrier, .leads = leads, .lease_end = lease_end};
+static bool hands_over(struct replicator *base) {
+    return raft_status(from_base(base)->raft).heir != 0;
+}
+
+static const struct replicator_ops replica_ops = {.propose = propose,
+                                                  .read_barrier = read_barrier,
+                                                  .leads = leads,
+                                                  .lease_end = lease_end,
+                                                  .hands_over = hands_over};
 
 /* ---- messages -------------------------------------------------------------------------------- */
 

@@ -57,6 +57,8 @@ struct replicator_ops {
     /* Until then, by env_now_ns, nobody else leads; 0: there is no telling without a read barrier.
      * NULL: as if it were always 0. */
     uint64_t (*lease_end)(struct replicator *self);
+    /* True while this leader is asking another node to take over. NULL: it never does. */
+    bool (*hands_over)(struct replicator *self);
 };
 
 struct replicator {

@@ -19,7 +19,7 @@ struct lock {
 
 struct lock_txn {
     struct txn_id id;
-    uint64_t heard_ns;
+    uint64_t since_ns, heard_ns; /* when it came, and its last sign of life */
     struct lock_txn *hash_next;
     struct lock_txn *next, *prev; /* all, in order of arrival */
     struct lock *locks;

@@ -98,7 +98,7 @@ static struct lock_txn *txn_get_or_add(struct lock_table *table, struct txn_id i
     }
     struct lock_txn *txn = MEM_NEW(struct lock_txn);
     txn->id = id;
-    txn->heard_ns = now_ns;
+    txn->since_ns = txn->heard_ns = now_ns;
     txn->prev = table->last_txn;
     if (table->last_txn != NULL)
         table->last_txn->next = txn;
@@ -316,14 +316,19 @@ static void end_lock(struct lock_table *table, struct lock_txn *txn, struct lock
     lock_drop(table, lock);
 }
 
-void lock_table_keep(struct lock_table *table, struct slice start, struct slice end) {
+static void inherit(struct lock_table *heir, const struct lock_txn *holder, struct slice key) {
+    if (lock_table_try(heir, holder->id, key, holder->heard_ns) == STATUS_OK)
+        lock_find_txn(heir, holder->id)->since_ns = holder->since_ns;
+}
+
+void lock_table_move(struct lock_table *table, struct slice start, struct lock_table *heir) {
     for (struct lock_txn *txn = table->first_txn, *next; txn != NULL; txn = next) {
         for (struct lock *lock = txn->locks, *next_lock; lock != NULL; lock = next_lock) {
             next_lock = lock->txn_next;
             struct slice key = slice_of(lock->key, lock->key_len);
-            bool inside =
-                slice_compare(start, key) <= 0 && (end.len == 0 || slice_compare(key, end) < 0);
-            if (!inside) end_lock(table, txn, lock, STATUS_WRONG_RANGE);
+            if (slice_compare(key, start) < 0) continue;
+            if (heir != NULL) inherit(heir, txn, key);
+            end_lock(table, txn, lock, STATUS_WRONG_RANGE);
         }
         next = txn->next;
         txn_drop_if_idle(table, txn);
@@ -349,6 +354,10 @@ void lock_table_clear(struct lock_table *table) {
 bool lock_table_holds(const struct lock_table *table, struct txn_id id, struct slice key) {
     const struct lock *lock = *find_lock(table, key, hash_key(key));
     return lock != NULL && txn_id_equal(lock->holder->id, id);
+}
+
+uint64_t lock_table_oldest_ns(const struct lock_table *table, uint64_t now_ns) {
+    return table->first_txn != NULL ? now_ns - table->first_txn->since_ns : 0;
 }
 
 size_t lock_table_locks(const struct lock_table *table) { return table->lock_count; }

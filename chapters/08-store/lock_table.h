@@ -70,9 +70,9 @@ void lock_table_cancel(struct lock_table *table, struct lock_wait *wait);
 /* Takes the locks of transactions not heard of for the timeout; their waits stay. Returns how
  * many transactions. */
 size_t lock_table_expire(struct lock_table *table, uint64_t now_ns);
-/* Drops the locks on keys outside of [start, end), an empty end being none; waits for them end with
- * WRONG_RANGE. */
-void lock_table_keep(struct lock_table *table, struct slice start, struct slice end);
+/* Moves the locks on keys from `start` on to `heir`, or drops them if that is NULL or has no room.
+ * Waits for them end with WRONG_RANGE. */
+void lock_table_move(struct lock_table *table, struct slice start, struct lock_table *heir);
 /* Drops every lock; all waits end with NOT_LEADER. */
 void lock_table_clear(struct lock_table *table);
 
@@ -89,6 +89,8 @@ bool lock_table_blocker(const struct lock_table *table, struct txn_id waiter,
 
 bool lock_table_holds(const struct lock_table *table, struct txn_id txn, struct slice key);
 size_t lock_table_locks(const struct lock_table *table);
+/* For how long the earliest of the transactions here has been here; 0: there is none. */
+uint64_t lock_table_oldest_ns(const struct lock_table *table, uint64_t now_ns);
 size_t lock_table_waiters(const struct lock_table *table);
 /* Asserts invariants 1 and 3 and the counts. */
 void lock_table_check_invariants(const struct lock_table *table);

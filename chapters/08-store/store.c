@@ -127,7 +127,12 @@ void store_set_span(struct store *store, struct slice start, struct slice end) {
     store->options.end = end;
     store->spans++;
     operations_leave(store);
-    lock_table_keep(store->locks, start, end);
+}
+
+void store_pass_locks(struct store *store, struct store *heir) {
+    bool inherits = heir != NULL && heir->leads;
+    lock_table_move(store->locks, store->options.end, inherits ? heir->locks : NULL);
+    if (inherits && !env_timer_started(&heir->upkeep)) start_upkeep(heir);
 }
 
 /* ---- the registry --------------------------------------------------------------------------- */
@@ -204,6 +209,7 @@ struct store_status store_status(const struct store *store) {
         .commands_per_s = store->commands_per_s,
         .latches = store->latches.count,
         .locks = lock_table_locks(store->locks),
+        .oldest_lock_ns = lock_table_oldest_ns(store->locks, env_now_ns(store->env)),
         .undecided = store->held_count,
         .lock_waiters = lock_table_waiters(store->locks),
         .keeps_iterator = store->kept.it != NULL,

@@ -242,8 +242,11 @@ struct store_owner {
 /* `owner` is static. */
 void store_set_owner(struct store *store, const struct store_owner *owner, void *arg);
 /* The range holds these keys from now on; borrowed, as in store_options. Commands that wait or are
- * evaluated later are answered WRONG_RANGE if they touch others, and the row locks on others go. */
+ * evaluated later are answered WRONG_RANGE if they touch others. */
 void store_set_span(struct store *store, struct slice start, struct slice end);
+/* After a split and store_set_span: the row locks on keys beyond the range's new end move to the
+ * store that has these keys now. They are dropped if it is NULL or does not lead. */
+void store_pass_locks(struct store *store, struct store *heir);
 
 /* Registers a command. Two with one id: an assert. */
 void store_register(struct store *store, const struct command *command);
@@ -290,8 +293,9 @@ struct store_status {
     size_t requests, request_bytes; /* under way */
     uint64_t commands_per_s;        /* its load, over the last second or so */
     size_t latches, locks, lock_waiters;
-    size_t undecided;    /* transactions that keep latches */
-    bool keeps_iterator; /* which pins files of the engine */
+    uint64_t oldest_lock_ns; /* for how long one transaction has held or awaited row locks */
+    size_t undecided;        /* transactions that keep latches */
+    bool keeps_iterator;     /* which pins files of the engine */
 };
 struct store_status store_status(const struct store *store);
 /* For how long the oldest of the undecided transactions has been so, as far as this leadership

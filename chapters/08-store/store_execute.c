@@ -306,10 +306,17 @@ static bool is_current(const struct operation *operation) {
     return !store->closed && store->leads && store->term == operation->term;
 }
 
+/* A leader that is handing over grants no row locks: they would be gone in a moment. */
+static bool is_left_to_heir(const struct operation *operation) {
+    struct replicator *replicator = operation->store->replicator;
+    return operation->evaluation.command->kind == COMMAND_LOCK &&
+           replicator->ops->hands_over != NULL && replicator->ops->hands_over(replicator);
+}
+
 /* False: it was answered, because this node stops, or does not lead any more. */
 static bool may_go_on(struct operation *operation) {
     const struct store *store = operation->store;
-    if (is_current(operation)) return true;
+    if (is_current(operation) && !is_left_to_heir(operation)) return true;
     answer_plain(operation, store->closed ? STATUS_CANCELLED : STATUS_NOT_LEADER);
     return false;
 }

@@ -11,11 +11,14 @@
 #define SETTLED_NS (5 * NS_PER_S)
 #define PAUSE_MIN_NS (10 * NS_PER_S)
 #define PAUSE_MAX_NS (600 * NS_PER_S)
+/* Invariant 3: so long it waits for a moment without row locks; and what counts as short. */
+#define PATIENCE_NS (10 * NS_PER_S)
+#define SHORT_NS (200 * NS_PER_MS)
 /* A group takes no writes while it is handed over: not all at the same time. */
 enum { MOVES_A_LOOK = 8 };
 
 struct colocated {
-    struct replica *replica;
+    const struct local_range *range;
     uint64_t not_before_ns, pause_ns; /* after the last time that we gave it away */
 };
 
@@ -39,9 +42,16 @@ static void look_for_home(struct colocation *colocation, uint64_t now_ns) {
         colocation->groups[i].not_before_ns = colocation->groups[i].pause_ns = 0;
 }
 
+static bool spares_locks(const struct colocation *colocation, const struct colocated *group,
+                         uint64_t now_ns) {
+    struct store_status status = store_status(group->range->store);
+    bool has_waited = now_ns - colocation->home_since_ns >= SETTLED_NS + PATIENCE_NS;
+    return status.locks > 0 && (!has_waited || status.oldest_lock_ns > SHORT_NS);
+}
+
 static bool give_away(struct colocation *colocation, struct colocated *group, uint64_t now_ns) {
-    if (now_ns < group->not_before_ns) return false;
-    if (replica_hand_over(group->replica, colocation->home) != STATUS_OK) return false;
+    if (now_ns < group->not_before_ns || spares_locks(colocation, group, now_ns)) return false;
+    if (replica_hand_over(group->range->replica, colocation->home) != STATUS_OK) return false;
     uint64_t pause_ns = group->pause_ns == 0 ? PAUSE_MIN_NS : 2 * group->pause_ns;
     group->pause_ns = pause_ns < PAUSE_MAX_NS ? pause_ns : PAUSE_MAX_NS;
     group->not_before_ns = now_ns + group->pause_ns;
@@ -64,14 +74,14 @@ static void look(void *arg) {
     env_timer_start(colocation->env, &colocation->timer, now_ns + LOOK_INTERVAL_NS);
 }
 
-void colocation_add(struct colocation *colocation, struct replica *replica) {
+void colocation_add(struct colocation *colocation, const struct local_range *range) {
     MEM_GROW(colocation->groups, colocation->count, colocation->capacity);
-    colocation->groups[colocation->count++] = (struct colocated){.replica = replica};
+    colocation->groups[colocation->count++] = (struct colocated){.range = range};
 }
 
-void colocation_remove(struct colocation *colocation, const struct replica *replica) {
+void colocation_remove(struct colocation *colocation, const struct local_range *range) {
     for (size_t i = 0; i < colocation->count; i++) {
-        if (colocation->groups[i].replica != replica) continue;
+        if (colocation->groups[i].range != range) continue;
         colocation->groups[i] = colocation->groups[--colocation->count];
         return;
     }

@@ -11,12 +11,14 @@
  *     the group by little.
  *  2. One that comes back is given away again later, and each time after twice as long: a node that
  *     cannot carry it does not get it every second.
+ *  3. Row locks do not move with a leadership. So it moves when there are none; in a range that
+ *     is never free of them, after a while, and only if all belong to short transactions.
  *
  * Loop only. */
 #ifndef CAIRN_COLOCATION_H
 #define CAIRN_COLOCATION_H
 
-#include "replica.h"
+#include "ranges.h"
 
 struct colocation;
 
@@ -24,8 +26,8 @@ struct colocation;
 struct colocation *colocation_new(struct env *env, struct replicator *clock, uint64_t node_id);
 void colocation_free(struct colocation *colocation); /* NULL is fine */
 
-/* A group whose leader shall be where the clock's is; until colocation_remove. */
-void colocation_add(struct colocation *colocation, struct replica *replica);
-void colocation_remove(struct colocation *colocation, const struct replica *replica);
+/* A range whose leader shall be where the clock's is; until colocation_remove. */
+void colocation_add(struct colocation *colocation, const struct local_range *range);
+void colocation_remove(struct colocation *colocation, const struct local_range *range);
 
 #endif

@@ -4,8 +4,8 @@
  * A split reaches every replica as an entry of the range's log. When that is applied, the engine
  * has both descriptors and both halves' own state. What is left to do is done here, in one step:
  * the old range lets go of the keys, and the new one gets a group, whose log begins where the old
- * one's is. On the node that proposed the split it leads from the first moment, so that clients
- * only see a range that answers "not here" once.
+ * one's is. On the node that proposed the split it leads from the first moment and takes over the
+ * row locks, so that clients only see a range that answers "not here" once.
  *
  * After a crash the engine may be older than the log. So the log store keeps with the new group
  * where it came from. If the engine lacks its data, the range waits until its parent has applied
@@ -113,6 +113,7 @@ static enum status carry_out(struct held_range *range, const struct store_effect
     range_take_descriptor(range, &left);
     TRY(bear(range, &right, split, error));
     struct held_range *child = group_map_find(&range->ranges->by_id, right.id);
+    store_pass_locks(range->seen.store, child ? child->seen.store : NULL);
     if (split->own && child) range->size.state = child->size.state = SIZE_WANTED;
     return STATUS_OK;
 }

@@ -158,7 +158,7 @@ static enum status refresh_evaluate(struct evaluation *evaluation, struct error 
 
 /* ---- signs of life, and of the end ---------------------------------------------------------- */
 
-static enum status ids_declare(struct evaluation *evaluation, struct error *error) {
+static enum status heartbeat_declare(struct evaluation *evaluation, struct error *error) {
     return leader_decode(evaluation, &cairn__txn_ids__descriptor, error);
 }
 
@@ -170,11 +170,22 @@ static enum status heartbeat_evaluate(struct evaluation *evaluation, struct erro
     return STATUS_OK;
 }
 
+static enum status release_declare(struct evaluation *evaluation, struct error *error) {
+    TRY(leader_decode(evaluation, &cairn__txn_release__descriptor, error));
+    const Cairn__TxnRelease *release = evaluation->decoded;
+    return release->id ? STATUS_OK : error_set(error, STATUS_INVALID, "a release without an id");
+}
+
 static enum status release_evaluate(struct evaluation *evaluation, struct error *error) {
     (void)error;
-    const Cairn__TxnIds *ids = evaluation->decoded;
-    for (size_t i = 0; i < ids->n_ids; i++)
-        evaluation_release(evaluation, leader_txn_id(ids->ids[i]));
+    const struct leader_commands *commands = evaluation->command->context;
+    Cairn__TxnRelease rest = *(const Cairn__TxnRelease *)evaluation->decoded;
+    evaluation_release(evaluation, leader_txn_id(rest.id));
+    struct span asked = span_range(0, rpc_slice(rest.start), rpc_slice(rest.end));
+    struct slice border = store_span(commands->mvcc->store).end;
+    if (border.len == 0 || !span_contains(&asked, border)) return STATUS_OK;
+    rest.start = rpc_bytes(border);
+    rpc_pack(evaluation->reply, &rest.base);
     return STATUS_OK;
 }
 
@@ -248,9 +259,9 @@ void leader_commands_register(struct leader_commands *commands, struct mvcc_stor
             {TXN_LOCK_FREE, COMMAND_LOCK, "txn_lock_free", commands, lock_free_declare,
              lock_free_evaluate},
             {TXN_REFRESH, COMMAND_READ, "txn_refresh", commands, refresh_declare, refresh_evaluate},
-            {TXN_HEARTBEAT, COMMAND_LOCK, "txn_heartbeat", commands, ids_declare,
+            {TXN_HEARTBEAT, COMMAND_LOCK, "txn_heartbeat", commands, heartbeat_declare,
              heartbeat_evaluate},
-            {TXN_RELEASE, COMMAND_LOCK, "txn_release", commands, ids_declare, release_evaluate},
+            {TXN_RELEASE, COMMAND_LOCK, "txn_release", commands, release_declare, release_evaluate},
             {TXN_WAITS, COMMAND_LOCK, "txn_waits", commands, waits_declare, waits_evaluate},
             {TXN_CHASE, COMMAND_LOCK, "txn_chase", commands, chase_declare, chase_evaluate},
             {TXN_COLLECT, COMMAND_WRITE, "txn_collect", commands, leader_collect_declare,

@@ -6,7 +6,7 @@
  *   TXN_LOCK_FREE  TxnLockFree -> TxnLockFreeReply the same for keys that nobody has locked
  *   TXN_REFRESH    TxnRefresh  -> TxnRefreshReply  did these spans change between two moments?
  *   TXN_HEARTBEAT  TxnIds      -> TxnEmptyReply    they are alive: their locks stay
- *   TXN_RELEASE    TxnIds      -> TxnEmptyReply    they are over: their locks go
+ *   TXN_RELEASE    TxnRelease  -> TxnRelease       it is over: its locks go
  *   TXN_WAITS      TxnWait     -> TxnEmptyReply    a holder of locks here waits in another range
  *   TXN_CHASE      TxnChase    -> TxnChase         whom does it wait for, and where does that wait?
  *   TXN_COLLECT    TxnCollect  -> TxnEmptyReply    forget the records of old commits

@@ -118,13 +118,33 @@ void txn_notify_locked(const struct txn *txn, uint32_t command, const ProtobufCM
     arena_deinit(&arena);
 }
 
+static void on_released(struct txn_manager *manager, struct slice reply);
+
+static void send_release(struct txn_manager *manager, const Cairn__TxnRelease *release) {
+    txn_send_notice(manager, TXN_RELEASE, rpc_slice(release->start), &release->base, on_released);
+}
+
+/* A split takes locks along, and this node may not have heard of it yet. */
+static void on_released(struct txn_manager *manager, struct slice reply) {
+    if (reply.len == 0) return;
+    struct arena arena;
+    arena_init(&arena, 0);
+    const Cairn__TxnRelease *rest =
+        (Cairn__TxnRelease *)rpc_unpack(&cairn__txn_release__descriptor, reply, &arena);
+    if (rest) send_release(manager, rest);
+    arena_deinit(&arena);
+}
+
 void txn_release_locks(const struct txn *txn) {
-    Cairn__TxnId id, *list[] = {&id};
-    Cairn__TxnIds ids = CAIRN__TXN_IDS__INIT;
+    Cairn__TxnId id;
+    Cairn__TxnRelease release = CAIRN__TXN_RELEASE__INIT;
     txn_fill_id(&id, txn->id);
-    ids.n_ids = 1;
-    ids.ids = list;
-    txn_notify_locked(txn, TXN_RELEASE, &ids.base);
+    release.id = &id;
+    for (const struct txn_locked *locked = txn->locked; locked; locked = locked->next) {
+        release.start = rpc_bytes(locked->start);
+        release.end = rpc_bytes(locked->end);
+        send_release(txn->manager, &release);
+    }
 }
 
 void txn_give_up_locks(struct txn *txn) {

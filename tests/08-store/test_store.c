@@ -494,6 +494,7 @@ TEST("6", 0, who_waits_for_a_key_that_leaves_the_range_is_told) {
     box_turns(&box, 3);
     assert_int_equal(2, store_status(box.store).locks);
     store_set_span(box.store, SLICE_EMPTY, SLICE_LITERAL("m"));
+    store_pass_locks(box.store, NULL);
     solo_replicator_hold(box.solo, false);
     box_settle(&box);
     assert_status(STATUS_OK, proposed.status); /* it was evaluated before */

@@ -73,7 +73,7 @@ def an_inserted_value_is_copied_only_where_the_page_says():
     if platform.system() != "Linux" or SLOW > 1:
         say("skipped: copies are watched on Linux, in nodes without a sanitizer")
         return
-    cluster = Cluster()
+    cluster = Cluster(flags=["--leaders-apart"])  # the page is about a leader that stays
     reports = start_watched(cluster)
     with cluster:
         leader = cluster.leader()

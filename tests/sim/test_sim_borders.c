@@ -105,3 +105,70 @@ TEST("1", 0, a_new_leader_writes_above_the_reads_that_its_predecessor_served) {
     expect(&scene.reader, 3, "1\n1\n", "SELECT v FROM t");
     close_scene(&scene);
 }
+
+/* ---- row locks ------------------------------------------------------------------------------ */
+
+static const char try_lock[] = "SELECT id FROM t WHERE id = 200 FOR UPDATE SKIP LOCKED";
+
+static void lock_row(struct scene *scene, uint64_t gateway) {
+    expect(&scene->writer, gateway, "", "BEGIN");
+    expect(&scene->writer, gateway, "200\n", "SELECT id FROM t WHERE id = 200 FOR UPDATE");
+}
+
+static void split_before_the_row(struct scene *scene) {
+    sim_cluster_split(&scene->cluster, 2, "/101/1/150");
+    sim_run(scene->cluster.sim, 100 * NS_PER_MS);
+    assert_non_null(range_at(scene, 2, RIGHT + 1));
+}
+
+TEST("1", 0, a_row_stays_locked_when_a_split_takes_it_to_a_new_range) {
+    struct scene scene;
+    open_scene(&scene);
+    lock_row(&scene, 3);
+    split_before_the_row(&scene);
+    expect(&scene.reader, 1, "", try_lock);
+    sim_run(scene.cluster.sim, 20 * NS_PER_S); /* its heartbeats have to find the new range */
+    expect(&scene.reader, 1, "", try_lock);
+    expect(&scene.writer, 3, "", "COMMIT");
+    expect(&scene.reader, 1, "200\n", try_lock);
+    close_scene(&scene);
+}
+
+TEST("1", 0, a_lock_that_a_split_has_moved_expires_when_its_gateway_dies) {
+    struct scene scene;
+    open_scene(&scene);
+    lock_row(&scene, 3);
+    sim_crash(scene.cluster.sim, 3, LOSE_ALL_UNSYNCED);
+    split_before_the_row(&scene);
+    sim_run(scene.cluster.sim, 8 * NS_PER_S);
+    expect(&scene.reader, 1, "200\n", try_lock);
+    close_scene(&scene);
+}
+
+static bool is_split_at_leader(void *arg) { return range_at(arg, 2, RIGHT + 1) != NULL; }
+
+TEST("1", 0, a_gateway_that_has_not_heard_of_a_split_releases_the_locks_that_it_moved) {
+    struct scene scene;
+    open_scene(&scene);
+    lock_row(&scene, 3);
+    sim_cluster_split(&scene.cluster, 2, "/101/1/150");
+    assert_true(sim_run_until(scene.cluster.sim, is_split_at_leader, &scene, NS_PER_S));
+    assert_null(range_at(&scene, 3, RIGHT + 1));
+    expect(&scene.writer, 3, "", "ROLLBACK");
+    sim_run(scene.cluster.sim, 200 * NS_PER_MS);
+    expect(&scene.reader, 1, "200\n", try_lock);
+    close_scene(&scene);
+}
+
+TEST("1", 0, a_leader_that_is_handing_over_leaves_new_locks_to_its_heir) {
+    struct scene scene;
+    open_scene(&scene);
+    expect(&scene.writer, 2, "", "UPDATE t SET v = 1 WHERE id = 200");
+    expect(&scene.writer, 2, "", "BEGIN");
+    assert_status(STATUS_OK, replica_hand_over(range_at(&scene, 2, RIGHT)->replica, 3));
+    expect(&scene.writer, 2, "200\n", "SELECT id FROM t WHERE id = 200 FOR UPDATE");
+    sim_run(scene.cluster.sim, NS_PER_S);
+    assert_true(store_leads(range_at(&scene, 3, RIGHT)->store, NULL));
+    expect(&scene.reader, 1, "", try_lock);
+    close_scene(&scene);
+}

@@ -85,6 +85,64 @@ TEST("1", 0, leaders_that_are_together_stay_where_they_are) {
     each_seed(3, stay);
 }
 
+/* Returns the node that leads the data, and no longer the clock. */
+static uint64_t move_the_clock(struct sim_cluster *cluster) {
+    uint64_t node = clock_leader(cluster);
+    struct replica *clock = cairn_node_clock(sim_node(cluster->sim, node));
+    assert_status(STATUS_OK, replica_hand_over(clock, node % NODES + 1));
+    return node;
+}
+
+static void expect_ok(struct sim_client *client, const char *sql) {
+    assert_int_equal(SIM_OK, sim_client_run(client, 1, sql, 5 * NS_PER_S));
+}
+
+static void hold_a_lock(struct sim_cluster *cluster) {
+    struct sim_client client;
+    sim_client_init(&client, cluster);
+    sim_client_surely(&client, "CREATE TABLE t AS SELECT 1 AS v");
+    expect_together(cluster);
+    expect_ok(&client, "BEGIN");
+    expect_ok(&client, "UPDATE t SET v = 2");
+    uint64_t node = move_the_clock(cluster);
+    sim_run(cluster->sim, 60 * NS_PER_S);
+    assert_int_equal(node, sim_cluster_leader(cluster));
+    expect_ok(&client, "COMMIT");
+    expect_together(cluster);
+    sim_client_deinit(&client);
+}
+
+TEST("1", 0, a_leader_does_not_follow_the_clock_while_a_long_transaction_holds_locks) {
+    TEST_LIMIT(60000);
+    each_seed(2, hold_a_lock);
+}
+
+/* Two clients take turns, so that one of them always has a lock. */
+static void lock_all_the_time(struct sim_cluster *cluster) {
+    static const char *const locks[] = {"ROLLBACK; BEGIN; SELECT FROM t WHERE id = 1 FOR UPDATE",
+                                        "ROLLBACK; BEGIN; SELECT FROM t WHERE id = 2 FOR UPDATE"};
+    struct sim_client clients[2];
+    sim_client_init(&clients[0], cluster);
+    sim_client_init(&clients[1], cluster);
+    sim_client_surely(&clients[0], "CREATE TABLE t (id INT PRIMARY KEY)");
+    sim_client_surely(&clients[0], "INSERT INTO t VALUES (1), (2)");
+    expect_together(cluster);
+    uint64_t node = move_the_clock(cluster), began_ns = sim_now_ns(cluster->sim);
+    for (size_t turn = 0; sim_cluster_leader(cluster) == node; turn++) {
+        assert_true(sim_now_ns(cluster->sim) - began_ns < 20 * NS_PER_S);
+        expect_ok(&clients[turn % 2], locks[turn % 2]);
+        sim_run(cluster->sim, 30 * NS_PER_MS);
+    }
+    assert_true(sim_now_ns(cluster->sim) - began_ns > 10 * NS_PER_S);
+    sim_client_deinit(&clients[0]);
+    sim_client_deinit(&clients[1]);
+}
+
+TEST("1", 0, a_range_that_is_never_free_of_locks_follows_the_clock_in_the_end) {
+    TEST_LIMIT(60000);
+    each_seed(2, lock_all_the_time);
+}
+
 /* ---- wall clocks ---------------------------------------------------------------------------- */
 
 static void expect_writes_everywhere(struct sim_client *client) {
