@@ -170,9 +170,10 @@ enum status sql_run_keep_all(struct sql_run *run, struct sql_error *error) {
 uint32_t sql_run_kept_rows(const struct sql_run *run) { return run->kept.row_count; }
 
 void sql_run_seek(struct sql_run *run, uint32_t row) {
-    run->next_chunk = row / SQL_BATCH_ROWS;
+    bool inside = row < run->kept.row_count;
+    run->next_chunk = inside ? row / SQL_BATCH_ROWS : run->kept.chunk_count;
     run->given = row % SQL_BATCH_ROWS;
-    run->batch = row < run->kept.row_count ? run->kept.chunks[run->next_chunk++] : NULL;
+    run->batch = inside ? run->kept.chunks[run->next_chunk++] : NULL;
 }
 
 enum status sql_run_next(struct sql_run *run, uint64_t max_rows, const struct sql_batch **batch,
