@@ -192,6 +192,25 @@ static enum status scroll(struct sql_session *session, struct sql_portal *portal
     return STATUS_OK;
 }
 
+/* A cursor that keeps no rows gets to a later one by passing over those in between. */
+static enum status advance(struct sql_session *session, struct sql_portal *portal,
+                           const struct ast_named *fetch, bool give, uint64_t *count,
+                           struct sql_error *error) {
+    int64_t rows = fetch->rows - (fetch->fetch == AST_FETCH_ROW ? portal->at : 0);
+    if (rows <= 0) {
+        (void)sql_error_set(error, "55000", "cursor can only scan forward");
+        sql_error_hint(error, "Declare it with SCROLL option to enable backward scan.");
+        return STATUS_INVALID;
+    }
+    uint64_t wanted = fetch->fetch == AST_FETCH_ON ? (uint64_t)rows : 1, passed = 0;
+    sql_run_resume(portal->run);
+    TRY(go_on(session, portal->run, (uint64_t)rows - wanted, false, &passed, error));
+    TRY(go_on(session, portal->run, wanted, give, count, error));
+    sql_run_suspend(portal->run);
+    portal->at += (int64_t)(passed + *count);
+    return STATUS_OK;
+}
+
 static enum status fetch(struct sql_session *session, const struct sql_execution_request *request,
                          char *tag, struct sql_error *error) {
     const struct ast_statement *statement = request->prepared->statement;
@@ -203,17 +222,7 @@ static enum status fetch(struct sql_session *session, const struct sql_execution
     if (portal->run == NULL)
         return sql_error_set(error, "55000", "portal \"%s\" cannot be run", named->name);
     if (give && request->describe) TRY(sql_give_columns(session, portal->prepared, error));
-    if (portal->keeps_all) {
-        TRY(scroll(session, portal, named, give, &count, error));
-    } else if (named->fetch != AST_FETCH_ON || named->rows <= 0) {
-        (void)sql_error_set(error, "55000", "cursor can only scan forward");
-        sql_error_hint(error, "Declare it with SCROLL option to enable backward scan.");
-        return STATUS_INVALID;
-    } else {
-        sql_run_resume(portal->run);
-        TRY(go_on(session, portal->run, (uint64_t)named->rows, give, &count, error));
-        sql_run_suspend(portal->run);
-    }
+    TRY((portal->keeps_all ? scroll : advance)(session, portal, named, give, &count, error));
     snprintf(tag, SQL_TAG_MAX, "%s %" PRIu64, give ? "FETCH" : "MOVE", count);
     return STATUS_OK;
 }

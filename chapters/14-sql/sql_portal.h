@@ -16,9 +16,9 @@ struct sql_portal {
     struct sql_run *run; /* under way, suspended; NULL otherwise */
     bool done;
     bool declared; /* by SQL, as a cursor */
-    /* Then all rows may be in `run`, and... */
+    /* Then all rows may be in `run`. */
     bool keeps_all;
-    int64_t at;      /* ...this is the row that it stands on; 0: before the first */
+    int64_t at;      /* the row that it stands on; 0: before the first */
     bool hold, held; /* it outlives its transaction; it has */
     char tag[SQL_TAG_MAX];
 };
