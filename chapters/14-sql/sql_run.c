@@ -57,8 +57,9 @@ enum status sql_run_start(struct sql_session *session, const struct sql_executio
     run->rows = sql_source_rows(&run->source);
     const struct bound_statement *bound = request->prepared->bound;
     const struct sql_plan *first = request->prepared->plan;
-    if (bound->write_count > 0) {
-        first = bound->writes[0]->shared.first;
+    if (bound->write_count > 0) first = bound->writes[0]->shared.first;
+    /* A subquery may be asked for the first time when its statement has written some rows. */
+    if (bound->write_count > 0 || (sql_plan_writes(first->kind) && bound->subquery_count > 0)) {
         run->since = txn_savepoint(run->source.txn);
         run->source.since = &run->since;
     }
