@@ -298,6 +298,11 @@ static enum status refuse(struct question *question, struct sql_error *error) {
 
 /* ---- settling -------------------------------------------------------------------------------- */
 
+static enum ast_reference_action action_of(const struct reference *item) {
+    if (!item->from_parent) return AST_NO_ACTION;
+    return item->updated ? item->key->on_update : item->key->on_delete;
+}
+
 /* There may be no child without its parent: whichever side was written. For many keys first the
  * question whose answer is mostly enough; then, if need be, one by one. */
 static enum status check_keys(struct question *question, struct sql_error *error) {
@@ -305,7 +310,8 @@ static enum status check_keys(struct question *question, struct sql_error *error
     bool from_parent = question->item->from_parent;
     if (from_parent) TRY(count_rows(question, false, &children, error));
     if (from_parent && children == 0) return STATUS_OK;
-    TRY(count_rows(question, true, &parents, error));
+    /* RESTRICT does not let another parent take the place of the one that is gone. */
+    if (action_of(question->item) != AST_RESTRICT) TRY(count_rows(question, true, &parents, error));
     if (parents == question->count) return STATUS_OK;
     if (question->count == 1) {
         if (!from_parent) TRY(count_rows(question, false, &children, error));
@@ -352,17 +358,16 @@ static enum status act(struct question *question, enum ast_reference_action acti
     if (question->item->key->state == SQL_WRITE_ONLY) return postpone(question, error);
     if (action == AST_CASCADE && !question->item->updated)
         return ask(question, arena_printf(arena, "DELETE FROM %s WHERE %s", child, rows), error);
-    return ask(question,
-               arena_printf(arena, "UPDATE %s SET %s WHERE %s", child,
-                            assignments(question, action), rows),
-               error);
+    const char *values = assignments(question, action);
+    TRY(ask(question, arena_printf(arena, "UPDATE %s SET %s WHERE %s", child, values, rows),
+            error));
+    /* The default may be the very key that is gone. */
+    return action == AST_SET_DEFAULT ? check_keys(question, error) : STATUS_OK;
 }
 
 static enum status settle_item(struct sql_session *session, const struct reference *item,
                                struct sql_error *error) {
-    enum ast_reference_action action = !item->from_parent ? AST_NO_ACTION
-                                       : item->updated    ? item->key->on_update
-                                                          : item->key->on_delete;
+    enum ast_reference_action action = action_of(item);
     bool checks = action == AST_NO_ACTION || action == AST_RESTRICT;
     bool one_by_one = item->key->column_count > 1 || (!checks && item->updated);
     uint32_t step = one_by_one ? 1 : KEYS_AT_ONCE;
@@ -384,10 +389,8 @@ static enum status settle_one(struct sql_session *session, struct sql_references
     TRY(sql_arena_check(&references->arena, error));
     for (size_t i = 0; i < references->count; i++) {
         struct reference *item = &references->items[i];
-        bool acts = item->from_parent &&
-                    (item->updated ? item->key->on_update : item->key->on_delete) != AST_NO_ACTION;
         if (item->rows.row_count == 0) continue;
-        if (item->deferred && !acts) {
+        if (item->deferred && action_of(item) == AST_NO_ACTION) {
             *deferred = true;
             continue;
         }
