@@ -22,6 +22,9 @@ struct reference {
     struct sql_row_index index;
     bool updated; /* parents have other keys; else they are gone */
     bool deferred;
+    struct sql_row_store moved; /* keys that parents have left or taken, if children follow them */
+    struct sql_row_index moved_index;
+    bool chained; /* a parent took a key before another one had left it */
 };
 
 struct sql_references {
@@ -78,6 +81,8 @@ static void add_reference(struct sql_session *session, struct sql_references *re
                          : key->deferrable && session->constraints == CONSTRAINTS_DEFERRED;
     sql_row_store_init(&item->rows, arena, types, width);
     sql_row_index_init(&item->index, arena);
+    sql_row_store_init(&item->moved, arena, types, key->column_count);
+    sql_row_index_init(&item->moved_index, arena);
 }
 
 /* A descriptor that is out of date may mention a table that is gone: then all is repeated. */
@@ -174,6 +179,9 @@ static void note(struct sql_references *references, struct reference *item,
     }
     item->updated = item->from_parent && new_row != NULL;
     (void)sql_row_set_add(&item->rows, &item->index, pointers, 0, &number);
+    if (!item->updated || item->key->on_update != AST_CASCADE) return;
+    item->chained |= !sql_row_set_add(&item->moved, &item->moved_index, pointers, 0, &number);
+    (void)sql_row_set_add(&item->moved, &item->moved_index, pointers + count, 0, &number);
 }
 
 void sql_references_note(struct sql_references *references, const struct sql_datum *old_row,
@@ -370,6 +378,11 @@ static enum status settle_item(struct sql_session *session, const struct referen
     enum ast_reference_action action = action_of(item);
     bool checks = action == AST_NO_ACTION || action == AST_RESTRICT;
     bool one_by_one = item->key->column_count > 1 || (!checks && item->updated);
+    if (item->chained) { /* its children would move on with those of the other */
+        return sql_error_set(
+            error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+            "ON UPDATE CASCADE to a key that a later row gives up is not supported");
+    }
     uint32_t step = one_by_one ? 1 : KEYS_AT_ONCE;
     for (uint32_t first = 0; first < item->rows.row_count; first += step) {
         struct question question = {.session = session, .item = item, .first = first};
