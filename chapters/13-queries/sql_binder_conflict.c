@@ -6,25 +6,48 @@
 
 /* ---- which index ---------------------------------------------------------------------------- */
 
-static bool has_column(const struct sql_index *index, uint32_t column) {
-    for (uint32_t i = 0; i < index->column_count; i++) {
-        if (index->columns[i].expression == NULL && index->columns[i].column == column) return true;
-    }
-    return false;
+static bool is_part(const struct sql_index_column *part, const struct sql_expr *expr) {
+    if (part->expression != NULL) return sql_expr_equal(part->bound, expr);
+    return expr->kind == SQL_EXPR_COLUMN && expr->column.index == part->column;
 }
 
-/* Unique over these columns, in any order. */
-static bool is_over(const struct sql_index *index, const uint32_t *columns, uint32_t count) {
-    uint32_t distinct = 0;
+/* Unique over these columns and expressions, in any order. */
+static bool is_over(const struct sql_index *index, struct sql_expr *const *targets,
+                    uint32_t count) {
     for (uint32_t i = 0; i < count; i++) {
-        bool again = false;
-        if (!has_column(index, columns[i])) return false;
-        for (uint32_t j = 0; j < i; j++)
-            again |= columns[j] == columns[i];
-        distinct += !again;
+        bool found = false;
+        for (uint32_t c = 0; c < index->column_count; c++)
+            found |= is_part(&index->columns[c], targets[i]);
+        if (!found) return false;
     }
-    return index->unique && index->state == SQL_PUBLIC && index->predicate == NULL &&
-           distinct == index->column_count;
+    for (uint32_t c = 0; c < index->column_count; c++) {
+        bool named = false;
+        for (uint32_t i = 0; i < count; i++)
+            named |= is_part(&index->columns[c], targets[i]);
+        if (!named) return false;
+    }
+    return index->unique && index->state == SQL_PUBLIC;
+}
+
+/* Does the clause's WHERE repeat each condition of an index's predicate? Either may be NULL. */
+static bool repeats(const struct sql_expr *where, const struct sql_expr *predicate) {
+    if (predicate == NULL || where == NULL) return predicate == NULL;
+    if (predicate->kind == SQL_EXPR_AND) {
+        for (uint32_t i = 0; i < predicate->arg_count; i++)
+            if (!repeats(where, predicate->args[i])) return false;
+        return true;
+    }
+    for (uint32_t i = 0; where->kind == SQL_EXPR_AND && i < where->arg_count; i++)
+        if (repeats(where->args[i], predicate)) return true;
+    return sql_expr_equal(where, predicate);
+}
+
+/* Folded, as the expressions of an index are. */
+static enum status bind_target(struct binder *binder, const struct ast_expr *target,
+                               struct sql_expr **out) {
+    TRY(bind_expr_in(binder, target, "ON CONFLICT", out));
+    *out = sql_expr_fold(binder->arena, *out);
+    return STATUS_OK;
 }
 
 static void add_arbiter(struct binder *binder, struct bound_conflict *out, uint32_t index) {
@@ -34,14 +57,15 @@ static void add_arbiter(struct binder *binder, struct bound_conflict *out, uint3
 static enum status by_columns(struct binder *binder, const struct ast_conflict *conflict,
                               const struct sql_table *table, struct bound_conflict *out) {
     uint32_t count = (uint32_t)conflict->target.count;
-    uint32_t *columns = ARENA_ARRAY(binder->arena, uint32_t, count);
-    for (uint32_t i = 0; i < count; i++) {
-        struct sql_expr *expr = NULL;
-        TRY(bind_expr_in(binder, conflict->target.items[i], "ON CONFLICT", &expr));
-        columns[i] = expr->kind == SQL_EXPR_COLUMN ? expr->column.index : UINT32_MAX;
-    }
+    struct sql_expr **targets = ARENA_ARRAY(binder->arena, struct sql_expr *, count);
+    struct sql_expr *where = NULL;
+    for (uint32_t i = 0; i < count; i++)
+        TRY(bind_target(binder, conflict->target.items[i], &targets[i]));
+    if (conflict->target_where != NULL) TRY(bind_target(binder, conflict->target_where, &where));
     for (uint32_t i = 0; i < table->index_count; i++) {
-        if (is_over(&table->indexes[i], columns, count)) add_arbiter(binder, out, i);
+        const struct sql_index *index = &table->indexes[i];
+        if (is_over(index, targets, count) && repeats(where, index->bound_predicate))
+            add_arbiter(binder, out, i);
     }
     if (out->index_count > 0) return STATUS_OK;
     return sql_error_set(binder->error, "42P10",
