@@ -28,6 +28,8 @@ enum status bind_with_columns(struct binder *binder, struct bound_with *with,
         arena_dup(binder->arena, columns, sizeof(*columns) * ((size_t)count + 1));
     for (size_t i = 0; i < names->count; i++)
         own[i].name = names->items[i];
+    for (uint32_t i = 0; i < count; i++) /* the recursive part cannot wait for a better type */
+        if (own[i].type.type == SQL_UNKNOWN) own[i].type = SQL_TYPED(SQL_TEXT);
     with->columns = own;
     with->column_count = count;
     return STATUS_OK;
