@@ -89,16 +89,28 @@ static enum status bind_write(struct binder *binder, const struct ast_with_item 
     return bind_with_columns(binder, with, columns, count);
 }
 
+/* How often the recursive queries that are being bound have been referred to. */
+static uint32_t open_references(const struct bound_with *with) {
+    uint32_t count = 0;
+    for (; with != NULL; with = with->next)
+        count += with->complete ? 0 : with->references;
+    return count;
+}
+
 static enum status bind_item(struct binder *binder, const struct ast_with_item *item,
                              struct bound_with *with) {
     if (item->write != NULL) return bind_write(binder, item, with);
     bool recursive = item->recursive && item->query->set == AST_UNION;
+    const struct bound_with *older = binder->withs;
+    uint32_t references = open_references(older);
     if (recursive) {
         with->next = binder->withs;
         binder->withs = binder->recursive = with;
     }
     TRY(bind_select(binder, item->query, SELECT_IN_FROM, &with->query));
     binder->recursive = NULL;
+    /* If it reads what a recursion around it found last, it has other rows at every step. */
+    with->query->correlated |= open_references(older) > references;
     struct bound_relation all = bound_subquery_relation(binder, with->query, with->name);
     with->recursive = with->references > 0;
     if (with->recursive) TRY(check_recursive(binder, with, item->query, all.columns));
