@@ -185,6 +185,9 @@ static enum status set_type(struct alter *alter) {
         sql_error_detail(binder->error, "Column \"%s\" is a generated column.", column->name);
         return STATUS_INVALID;
     }
+    const struct ast_expr *value = alter->action->column.default_value;
+    if (value != NULL)
+        TRY(bind_over_row(binder, alter->table, value, "transform expressions", &ignored));
     TRY(bind_type(binder, alter->action->column.type, &column->type));
     enum status status = bind_default(binder, column, &ignored);
     if (status != STATUS_INVALID ||

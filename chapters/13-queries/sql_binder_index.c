@@ -39,7 +39,7 @@ static bool is_constant_part(void *arg, struct sql_expr *node) {
         constancy->status =
             sql_error_set_at(constancy->error, node->position, SQLSTATE_UNDEFINED_PARAMETER,
                              "there is no parameter $%u", node->param + 1);
-    } else if (node->kind == SQL_EXPR_CALL && node->call.function->volatility != SQL_IMMUTABLE) {
+    } else if (!sql_expr_node_is_immutable(node)) {
         constancy->status = sql_error_set(
             constancy->error, "42P17", "functions in %s must be marked IMMUTABLE", constancy->what);
     }
@@ -369,7 +369,8 @@ static enum status check_kind(struct binder *binder, const struct sql_table *tab
 
 enum status bind_create_index(struct binder *binder, const struct ast_create_index *create,
                               struct bound_create_index **out) {
-    struct block block = {.select = ARENA_NEW(binder->arena, struct bound_select)};
+    struct block block = {.select = ARENA_NEW(binder->arena, struct bound_select),
+                          .no_queries = true};
     struct ast_relation relation = create->relation;
     relation.position = 0; /* as PostgreSQL: the error points to nothing */
     *out = ARENA_NEW(binder->arena, struct bound_create_index);
