@@ -72,6 +72,10 @@ static enum status add_part(struct binder *binder, const struct ast_expr *item,
     return STATUS_OK;
 }
 
+static bool is_integer(enum sql_type type) {
+    return type == SQL_INT2 || type == SQL_INT4 || type == SQL_INT8;
+}
+
 /* The value at the end of the frame. The key is brought to its type, which keeps its order. */
 static enum status bind_range_end(struct binder *binder, const struct ast_expr *offset, bool minus,
                                   struct sql_expr **key, struct sql_expr **out) {
@@ -82,9 +86,25 @@ static enum status bind_range_end(struct binder *binder, const struct ast_expr *
     if (distance->type == SQL_UNKNOWN && (category == 'D' || category == 'T'))
         TRY(sql_build_cast(binder->build, distance, SQL_TYPED(SQL_INTERVAL), 0, &distance,
                            binder->error));
+    enum sql_type type = (*key)->type;
+    bool whole = is_integer(type);
+    if (distance->type != SQL_UNKNOWN &&
+        (whole ? !is_integer(distance->type) : category == 'D' && distance->type != SQL_INTERVAL)) {
+        (void)sql_error_set_at(binder->error, offset->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                               "RANGE with offset PRECEDING/FOLLOWING is not supported for "
+                               "column type %s and offset type %s",
+                               sql_type_info(type)->format_name,
+                               sql_type_info(distance->type)->format_name);
+        sql_error_hint(binder->error, "Cast the offset value to an appropriate type.");
+        return STATUS_INVALID;
+    }
+    /* The end of a frame may lie beyond the values of the type: before midnight, above 2^31. */
+    if (whole || type == SQL_TIME)
+        TRY(sql_build_cast(binder->build, *key, SQL_TYPED(whole ? SQL_INT8 : SQL_INTERVAL), 0,
+                           &sides[0], binder->error));
     struct sql_error ignored;
     enum status status =
-        sql_build_operator(binder->build, minus ? SLICE_LITERAL("-") : SLICE_LITERAL("+"), *key,
+        sql_build_operator(binder->build, minus ? SLICE_LITERAL("-") : SLICE_LITERAL("+"), sides[0],
                            distance, offset->position, &sides[1], &ignored);
     if (status != STATUS_OK)
         return sql_error_set_at(binder->error, offset->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
