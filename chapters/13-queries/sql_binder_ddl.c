@@ -286,6 +286,7 @@ static enum status bind_key_column(struct binder *binder, struct sql_table *tabl
         return sql_error_set_at(binder->error, position, SQLSTATE_DUPLICATE_COLUMN,
                                 "column \"%s\" appears twice in primary key constraint", name);
     }
+    TRY(bind_check_indexable(binder, columns[index].type.type));
     columns[index].not_null = true;
     key[table->key_count++] = (uint32_t)index;
     return STATUS_OK;

@@ -72,6 +72,16 @@ static enum status resolve_item(struct binder *binder, const struct ast_expr *it
     return STATUS_OK;
 }
 
+enum status bind_check_comparable(struct binder *binder, const struct sql_expr *key, bool ordered) {
+    if (key == NULL || key->type != SQL_JSON) return STATUS_OK;
+    (void)sql_error_set_at(binder->error, bound_start(key), SQLSTATE_UNDEFINED_FUNCTION,
+                           "could not identify an %s operator for type json",
+                           ordered ? "ordering" : "equality");
+    if (ordered)
+        sql_error_hint(binder->error, "Use an explicit ordering operator or modify the query.");
+    return STATUS_INVALID;
+}
+
 /* ---- ORDER BY ------------------------------------------------------------------------------- */
 
 static struct sql_sort_key sort_key(const struct ast_order *item, uint32_t column) {
@@ -104,6 +114,7 @@ enum status bind_order(struct binder *binder, const struct ast_select *select) {
             TRY(sql_build_output(binder->build, expr, &expr, binder->error));
             bind_add_output(binder, expr, bind_output_name(item->value));
         }
+        TRY(bind_check_comparable(binder, bound->outputs[output].expr, true));
         struct sql_sort_key key = sort_key(item, (uint32_t)output);
         bool repeated = false; /* sorting twice by the same changes nothing */
         for (uint32_t j = 0; j < bound->order_count; j++) {
@@ -149,6 +160,8 @@ enum status bind_distinct(struct binder *binder, const struct ast_select *select
     const struct bound_select *bound = binder->block->select;
     if (!bound->distinct) return STATUS_OK;
     if (select->distinct_on.count > 0) return bind_distinct_on(binder, &select->distinct_on);
+    for (uint32_t i = 0; i < bound->visible_count; i++)
+        TRY(bind_check_comparable(binder, bound->outputs[i].expr, false));
     for (uint32_t i = 0; i < bound->order_count; i++) {
         if (bound->order[i].column < bound->visible_count) continue;
         const struct sql_expr *expr = bound->outputs[bound->order[i].column].expr;
@@ -217,6 +230,7 @@ enum status bind_groups(struct binder *binder, const struct ast_select *select) 
             return sql_error_set_at(binder->error, aggregate->position, SQLSTATE_GROUPING_ERROR,
                                     "aggregate functions are not allowed in GROUP BY");
         }
+        TRY(bind_check_comparable(binder, expr, false));
         bool repeated = false;
         for (uint32_t j = 0; j < bound->group_count; j++) {
             if (sql_expr_equal(bound->groups[j], expr)) repeated = true;

@@ -153,7 +153,7 @@ static const char *joined_names(struct binder *binder, const char **names, size_
     return out;
 }
 
-static enum status check_sortable(struct binder *binder, enum sql_type type) {
+enum status bind_check_indexable(struct binder *binder, enum sql_type type) {
     if (type != SQL_JSON) return STATUS_OK;
     (void)sql_error_set(binder->error, SQLSTATE_UNDEFINED_OBJECT,
                         "data type json has no default operator class for access method \"btree\"");
@@ -234,7 +234,7 @@ enum status bind_unique(struct binder *binder, const struct ast_constraint *cons
     TRY(bind_named(binder, table, &constraint->included, constraint->position, included));
     TRY(check_distinct(binder, constraint, columns));
     for (uint32_t i = 0; i < count; i++)
-        TRY(check_sortable(binder, table->columns[columns[i]].type.type));
+        TRY(bind_check_indexable(binder, table->columns[columns[i]].type.type));
     struct sql_index index = {.id = table->next_index_id,
                               .columns = plain_columns(binder->arena, table, columns, count),
                               .column_count = count,
@@ -282,7 +282,7 @@ static enum status bind_index_column(struct binder *binder, const struct sql_tab
     TRY(bind_expr_in(binder, order->value, "index expressions", &expr));
     TRY(sql_build_output(binder->build, expr, &expr, binder->error));
     TRY(check_constancy(binder, expr, "index expression"));
-    TRY(check_sortable(binder, expr->type));
+    TRY(bind_check_indexable(binder, expr->type));
     *out = (struct sql_index_column){.type = {expr->type, expr->typmod},
                                      .descending = order->descending,
                                      .nulls_first = order->nulls == AST_NULLS_DEFAULT

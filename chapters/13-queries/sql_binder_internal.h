@@ -184,6 +184,9 @@ enum status bind_star(struct binder *binder, const struct ast_expr *star) MUST_C
 enum status bind_order(struct binder *binder, const struct ast_select *select) MUST_CHECK;
 enum status bind_groups(struct binder *binder, const struct ast_select *select) MUST_CHECK;
 enum status bind_distinct(struct binder *binder, const struct ast_select *select) MUST_CHECK;
+/* 42883 if values of the key's type cannot be ordered, or told apart. */
+enum status bind_check_comparable(struct binder *binder, const struct sql_expr *key,
+                                  bool ordered) MUST_CHECK;
 /* string_agg(x, ',' ORDER BY y) */
 enum status bind_fold_order(struct binder *binder, const struct ast_expr *call,
                             struct sql_expr *aggregate) MUST_CHECK;
@@ -243,6 +246,8 @@ enum status check_default(struct binder *binder, const struct ast_column_def *de
                           struct sql_table_column *column) MUST_CHECK;
 enum status bind_create_index(struct binder *binder, const struct ast_create_index *create,
                               struct bound_create_index **out) MUST_CHECK;
+/* 42704 if values of this type cannot be part of a key. */
+enum status bind_check_indexable(struct binder *binder, enum sql_type type) MUST_CHECK;
 /* Adds the index of a UNIQUE constraint; of several alike in one CREATE TABLE only the first. */
 enum status bind_unique(struct binder *binder, const struct ast_constraint *constraint,
                         struct sql_table *table) MUST_CHECK;
