@@ -37,6 +37,7 @@ void sql_path_changed(struct sql_session *session, const char *value) {
         if (strcmp(name, "$user") != 0) path->names[count++] = name;
     }
     path->names[count] = NULL;
+    path->version++;
     session->catalog.path = path->names;
 }
 

@@ -16,6 +16,7 @@ enum { SQL_PATH_MAX = 16 };
 struct sql_path {
     char *text; /* the setting, cut into names */
     const char *names[SQL_PATH_MAX + 2];
+    unsigned version;   /* counts its changes: after one a name may mean another table */
     char temporary[48]; /* the schema of the session's temporary tables; "": it has had none */
     struct sql_session *next_temporary; /* sessions of the node that have one */
 };

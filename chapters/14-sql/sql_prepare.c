@@ -1,8 +1,9 @@
 /* sql_prepare.c - prepared statements: a text's tree, and its binding to the catalog as a
  * transaction sees it.
  *
- * The tree is made once. The binding (types, plan) is made again whenever the catalog has changed,
- * which a client notices only if the result would have other columns than it was told. */
+ * The tree is made once. The binding (types, plan) is made again whenever the catalog or the
+ * search path has changed, which a client notices only if the result would have other columns than
+ * it was told. */
 #include "sql_prepare.h"
 
 #include <string.h>
@@ -193,7 +194,7 @@ enum status sql_prepared_bind(struct sql_session *session, struct sql_prepared *
                               struct sql_error *error) {
     if (prepared->statement == NULL) return STATUS_OK;
     sql_transaction(session);
-    if (prepared->bound_for_all &&
+    if (prepared->bound_for_all && prepared->path_version == session->path.version &&
         sql_catalog_view_reuse(&session->catalog, &prepared->pins, false))
         return STATUS_OK;
     if (in_use(session, prepared)) {
@@ -204,6 +205,7 @@ enum status sql_prepared_bind(struct sql_session *session, struct sql_prepared *
                              "cannot plan the statement again while a portal of it is open");
     }
     unbind(prepared);
+    prepared->path_version = session->path.version;
     TRY(bind_statement(session, prepared, error));
     if (prepared->told == NULL) {
         remember(prepared);

@@ -27,6 +27,7 @@ struct sql_prepared {
     struct sql_catalog_pins pins;
     bool
         bound_for_all; /* also for other transactions: not to a catalog that this one has changed */
+    unsigned path_version;
     struct sql_expansions *expansions; /* as of sql_build */
     struct sql_build build;
     struct bound_statement *bound; /* of CREATE INDEX */
