@@ -161,15 +161,15 @@ static const char *variable_value(struct parser *parser) {
     return parser_label(parser);
 }
 
-static const char *variable_values(struct parser *parser) {
-    const char *first = variable_value(parser);
-    if (!parser_at_self(parser, ',')) return first;
+/* Those of search_path are names, which keep their quotes. */
+static const char *variable_values(struct parser *parser, const char *name) {
+    bool names = strcmp(name, "search_path") == 0;
     struct buf all = BUF_INIT;
-    buf_append_string(&all, first);
-    while (parser_accept_self(parser, ',')) {
-        buf_append_string(&all, ", ");
-        buf_append_string(&all, variable_value(parser));
-    }
+    do {
+        const char *value = variable_value(parser);
+        if (all.len > 0) buf_append_string(&all, ", ");
+        buf_append_string(&all, names ? sql_quote_name(parser->arena, value) : value);
+    } while (parser_accept_self(parser, ','));
     const char *joined = arena_string(parser->arena, buf_slice(&all));
     buf_deinit(&all);
     return joined;
@@ -196,7 +196,7 @@ static bool set_special(struct parser *parser, struct ast_variable *variable) {
     if (parser_at(parser, KW_SCHEMA) && parser_peek(parser, 1)->kind == TOKEN_STRING) {
         parser_advance(parser);
         variable->name = "search_path";
-        variable->value = variable_value(parser);
+        variable->value = sql_quote_name(parser->arena, variable_value(parser));
         return true;
     }
     return false;
@@ -209,7 +209,8 @@ static void set_variable(struct parser *parser, struct ast_variable *variable) {
     if (!parser_accept(parser, KW_TO) && !parser_accept_operator(parser, "=")) {
         parser_syntax_error(parser);
     }
-    if (!parser_accept(parser, KW_DEFAULT)) variable->value = variable_values(parser);
+    if (!parser_accept(parser, KW_DEFAULT))
+        variable->value = variable_values(parser, variable->name);
 }
 
 static void set_statement(struct parser *parser, struct ast_statement *statement) {

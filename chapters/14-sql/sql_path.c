@@ -34,7 +34,7 @@ void sql_path_changed(struct sql_session *session, const char *value) {
     char *at = path->text;
     for (const char *name = next_name(&at); name != NULL && count <= SQL_PATH_MAX;
          name = next_name(&at)) {
-        if (strcmp(name, "$user") != 0) path->names[count++] = name;
+        if (name[0] != '\0' && strcmp(name, "$user") != 0) path->names[count++] = name;
     }
     path->names[count] = NULL;
     path->version++;

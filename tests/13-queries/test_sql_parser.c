@@ -234,7 +234,7 @@ TEST("2", 0, transactions_and_variables) {
     assert_string_equal("START TRANSACTION ISOLATION LEVEL REPEATABLE READ READ WRITE",
                         parse("start transaction read write isolation level repeatable read"));
     assert_string_equal(
-        "SET \"search_path\" TO 'public, Foo'; SET LOCAL \"x.y\" TO '-1'; SET \"timezone\" TO "
+        "SET \"search_path\" TO 'public, \"Foo\"'; SET LOCAL \"x.y\" TO '-1'; SET \"timezone\" TO "
         "DEFAULT",
         parse("set search_path = public, 'Foo'; set local X.y to -1; set time zone default"));
     assert_string_equal(
