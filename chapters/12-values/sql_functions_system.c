@@ -1,4 +1,5 @@
 /* sql_functions_system.c - functions that ask about the session. */
+#include "sql_array.h"
 #include "sql_registry.h"
 
 static enum status context_text(const char *text, struct sql_datum *out) {
@@ -11,8 +12,19 @@ static enum status context_text(const char *text, struct sql_datum *out) {
 
 FUNCTION(version, version)
 FUNCTION(current_database, database)
-FUNCTION(current_schema, schema)
 FUNCTION(current_user, user)
+
+/* The first of the search path that exists. */
+SCALAR(current_schema) {
+    if (context->objects == NULL) return context_text(context->schema, out);
+    struct sql_datum implicit = sql_datum_bool(false), path = {.type = SQL_ARRAY(SQL_NAME)};
+    TRY(sql_object_ask(context->objects, SQL_ASK_PATH, &implicit, 1, context->arena, &path, error));
+    struct sql_array schemas;
+    TRY(sql_array_open(context->arena, &path, &schemas, error));
+    out->is_null = schemas.count == 0;
+    if (!out->is_null) out->text = schemas.elements[0].text;
+    return STATUS_OK;
+}
 
 SCALAR(type_of) {
     out->text = slice_of_string(sql_type_info(args[0].type)->format_name);

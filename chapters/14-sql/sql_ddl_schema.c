@@ -4,12 +4,7 @@
 #include "sql_path.h"
 
 static enum status find_schema(struct ddl *ddl, const char *name, bool *exists) {
-    struct sql_catalog_name ignored;
-    *exists = strcmp(name, "public") == 0;
-    if (*exists) return STATUS_OK;
-    enum status status = sql_catalog_read_name(ddl->catalog, "", name, &ignored, ddl->error);
-    *exists = status == STATUS_OK;
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return sql_path_has_schema(ddl->session, name, exists, ddl->error);
 }
 
 static enum status make_schema(struct ddl *ddl, const char *name) {

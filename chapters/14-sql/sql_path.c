@@ -7,6 +7,7 @@
 #include "mem.h"
 #include "sql_row_writer.h"
 #include "sql_sweep.h"
+#include "sql_transaction.h"
 
 #define TEMPORARY_PREFIX "pg_temp_%u_"
 
@@ -41,10 +42,15 @@ void sql_path_changed(struct sql_session *session, const char *value) {
     session->catalog.path = path->names;
 }
 
-const char *sql_path_current(const struct sql_session *session) {
-    const char *const *at = session->path.names;
-    if (*at == session->path.temporary) at++;
-    return *at != NULL ? *at : "";
+enum status sql_path_has_schema(struct sql_session *session, const char *name, bool *exists,
+                                struct sql_error *error) {
+    struct sql_catalog_name ignored;
+    *exists = strcmp(name, "public") == 0;
+    if (*exists) return STATUS_OK;
+    sql_transaction(session);
+    enum status status = sql_catalog_read_name(&session->catalog, "", name, &ignored, error);
+    *exists = status == STATUS_OK;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
 void sql_path_make_temporary(struct sql_session *session) {

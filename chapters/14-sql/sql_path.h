@@ -8,6 +8,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "sql_error.h"
+
 struct sql_session;
 
 enum { SQL_PATH_MAX = 16 };
@@ -23,8 +25,9 @@ struct sql_path {
 
 /* The setting has this value now: "$user", public. */
 void sql_path_changed(struct sql_session *session, const char *value);
-/* Where new things belong; "" if the path is empty. */
-const char *sql_path_current(const struct sql_session *session);
+/* The path may name schemas that do not exist. Suspends. */
+enum status sql_path_has_schema(struct sql_session *session, const char *name, bool *exists,
+                                struct sql_error *error) MUST_CHECK;
 /* Gives the session a schema of its own, which stands first in its path. */
 void sql_path_make_temporary(struct sql_session *session);
 /* Is it that of a session which has ended, here or before this node has started? */

@@ -245,18 +245,21 @@ static enum status set_setting(struct sql_session *session, const struct sql_dat
 
 /* ---- schemas --------------------------------------------------------------------------------- */
 
-/* Of the search path; pg_catalog stands first in it, which is told if args[0] says so. */
-static enum status list_path(const struct sql_session *session, const struct sql_datum *args,
+/* Those of the search path that exist. The temporary one and pg_catalog stand first in it, which is
+ * told if args[0] says so. */
+static enum status list_path(struct sql_session *session, const struct sql_datum *args,
                              struct arena *arena, struct sql_datum *out, struct sql_error *error) {
-    struct sql_datum *schemas = NULL;
+    struct sql_datum *schemas = ARENA_ARRAY(arena, struct sql_datum, SQL_PATH_MAX + 2);
+    const char *const *at = session->catalog.path;
     uint32_t count = 0;
-    for (const char *const *at = session->catalog.path; *at != NULL; at++) {
-        if (count == 0 && args[0].boolean) {
-            ARENA_GROW(arena, schemas, count);
-            schemas[count++] = sql_datum_text(SQL_NAME, SLICE_LITERAL("pg_catalog"));
-        }
-        ARENA_GROW(arena, schemas, count);
+    if (*at == session->path.temporary && args[0].boolean)
         schemas[count++] = sql_datum_text(SQL_NAME, slice_of_string(*at));
+    if (args[0].boolean) schemas[count++] = sql_datum_text(SQL_NAME, SLICE_LITERAL("pg_catalog"));
+    for (; *at != NULL; at++) {
+        bool exists = strcmp(*at, "pg_catalog") == 0 && !args[0].boolean;
+        if (!exists && *at != session->path.temporary)
+            TRY(sql_path_has_schema(session, *at, &exists, error));
+        if (exists) schemas[count++] = sql_datum_text(SQL_NAME, slice_of_string(*at));
     }
     struct sql_array array = sql_array_of(SQL_NAME, schemas, count);
     return sql_array_close(arena, &array, out, error);
