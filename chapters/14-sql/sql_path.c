@@ -74,7 +74,7 @@ bool sql_path_is_abandoned(struct sql_session *const *sessions, unsigned node, c
     return true;
 }
 
-void sql_path_deinit(struct sql_session *session) {
+static void abandon_temporary(struct sql_session *session) {
     struct sql_session **at = &session->server->temporary;
     while (*at != NULL && *at != session)
         at = &(*at)->path.next_temporary;
@@ -83,5 +83,15 @@ void sql_path_deinit(struct sql_session *session) {
         session->server->leftovers = true;
         sql_sweep_wake(session->server);
     }
+}
+
+void sql_path_discard_temporary(struct sql_session *session) {
+    abandon_temporary(session);
+    session->path.temporary[0] = '\0';
+    sql_path_changed(session, sql_session_show(session, "search_path"));
+}
+
+void sql_path_deinit(struct sql_session *session) {
+    abandon_temporary(session);
     mem_free(session->path.text);
 }

@@ -30,6 +30,8 @@ enum status sql_path_has_schema(struct sql_session *session, const char *name, b
                                 struct sql_error *error) MUST_CHECK;
 /* Gives the session a schema of its own, which stands first in its path. */
 void sql_path_make_temporary(struct sql_session *session);
+/* Leaves that schema to the sweeper, as the end of the session does. This cannot be undone. */
+void sql_path_discard_temporary(struct sql_session *session);
 /* Is it that of a session which has ended, here or before this node has started? */
 bool sql_path_is_abandoned(struct sql_session *const *sessions, unsigned node, const char *schema);
 void sql_path_deinit(struct sql_session *session);

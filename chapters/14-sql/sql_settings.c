@@ -243,6 +243,8 @@ void sql_settings_reset_all(struct sql_session *session) {
         session->settings[i] = NULL;
         changed(session, (int)i);
     }
+    for (const struct sql_setting_value *at = session->custom; at != NULL; at = at->next)
+        set_custom(session, at->name, "");
 }
 
 /* ---- transactions --------------------------------------------------------------------------- */
@@ -270,6 +272,8 @@ void sql_settings_remember(struct sql_session *session, const char *name, bool l
         if (name == NULL && session->settings[i] == NULL) continue; /* RESET ALL changes nothing */
         remember_one(session, settings[i].name, session->settings[i], local);
     }
+    for (const struct sql_setting_value *at = session->custom; at && !name; at = at->next)
+        remember_one(session, at->name, at->value, local);
     if (name == NULL || find(name) >= 0 || strchr(name, '.') == NULL) return;
     const struct sql_setting_value *custom = find_custom(session, name);
     remember_one(session, name, custom == NULL ? "" : custom->value, local);

@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include "mem.h"
+#include "sql_advisory.h"
 #include "sql_analyze.h"
 #include "sql_ddl.h"
 #include "sql_index_ddl.h"
@@ -269,6 +270,12 @@ static enum status discard(struct sql_session *session, const struct ast_stateme
                                                                 : "DISCARD TEMP");
     if (statement->discard_all || ends_with_word(statement->text, "sequences"))
         sql_sequences_forget(session);
+    bool temporary = strcmp(tag, "DISCARD TEMP") == 0;
+    if (temporary && session->state != TRANSACTION_IDLE) {
+        return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                             "DISCARD TEMP inside a transaction block is not supported");
+    }
+    if (temporary) sql_path_discard_temporary(session);
     if (!statement->discard_all) return STATUS_OK;
     if (session->state != TRANSACTION_IDLE) {
         return sql_error_set(error, SQLSTATE_ACTIVE_TRANSACTION,
@@ -278,6 +285,9 @@ static enum status discard(struct sql_session *session, const struct ast_stateme
     while (session->prepared != NULL)
         sql_session_close_prepared(session, session->prepared->name);
     sql_settings_reset_all(session);
+    sql_path_discard_temporary(session);
+    sql_advisory_end(session, SQL_ADVISORY_UNLOCK_ALL);
+    sql_advisory_settle(session);
     return STATUS_OK;
 }
 
