@@ -98,7 +98,12 @@ enum status sql_modes_check(struct sql_session *session, const struct ast_statem
     const char *command = writing_command(statement);
     if (command == NULL && writes_in_with) command = "SELECT";
     if (is_query(statement)) session->queried = true;
-    if (command == NULL || !modes_of(session)->read_only) return STATUS_OK;
+    return command == NULL ? STATUS_OK : sql_modes_check_write(session, command, error);
+}
+
+enum status sql_modes_check_write(struct sql_session *session, const char *command,
+                                  struct sql_error *error) {
+    if (!modes_of(session)->read_only) return STATUS_OK;
     return sql_error_set(error, SQLSTATE_READ_ONLY_TRANSACTION,
                          "cannot execute %s in a read-only transaction", command);
 }

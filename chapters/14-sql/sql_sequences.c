@@ -8,6 +8,7 @@
 #include "mem.h"
 #include "retry.h"
 #include "row_codec.h"
+#include "sql_modes.h"
 #include "sql_transaction.h"
 
 /* ---- the row --------------------------------------------------------------------------------- */
@@ -260,6 +261,7 @@ static enum status next(void *context, uint32_t oid, uint32_t count, int64_t *va
     struct sql_session_sequence *mine;
     uint32_t given = 0;
     TRY(find_sequence(session, oid, &mine, error));
+    TRY(sql_modes_check_write(session, "nextval()", error));
     for (; given < count && mine->kept > 0; mine->kept--)
         values[given++] = mine->last += mine->increment;
     struct wanted wanted = {values + given, count - given};
@@ -309,6 +311,7 @@ static enum status set(void *context, uint32_t oid, int64_t value, bool is_calle
     struct sql_session *session = context;
     struct sql_session_sequence *mine;
     TRY(find_sequence(session, oid, &mine, error));
+    TRY(sql_modes_check_write(session, "setval()", error));
     struct setting setting = {value, is_called};
     TRY(change_now(session, mine, put, &setting, error));
     mine->kept = 0;
