@@ -102,6 +102,13 @@ enum status bind_copy(struct binder *binder, const struct ast_copy *copy,
     struct block block = {.select = ARENA_NEW(binder->arena, struct bound_select)};
     relation.position = 0; /* PostgreSQL does not say where */
     TRY(bind_table(binder, &relation, &table));
+    if (table->kind != AST_TABLE) {
+        (void)sql_error_set(binder->error, SQLSTATE_WRONG_OBJECT_TYPE, "cannot copy %s %s \"%s\"",
+                            copy->from ? "to" : "from",
+                            table->kind == AST_VIEW ? "view" : "sequence", table->name);
+        if (!copy->from) sql_error_hint(binder->error, "Try the COPY (SELECT ...) TO variant.");
+        return STATUS_INVALID;
+    }
     TRY(copied_columns(binder, &copy->columns, table, &columns, &count));
     binder->block = &block;
     out->kind = copy->from ? AST_INSERT : AST_SELECT;

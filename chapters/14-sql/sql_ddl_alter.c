@@ -436,6 +436,10 @@ enum status ddl_alter_table(struct ddl *ddl) {
     }
     TRY(status);
     const struct sql_table *before = alter.table;
+    if (before->kind != AST_TABLE && statement->actions[0].kind != AST_RENAME_TABLE) {
+        return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a table",
+                             before->name);
+    }
     TRY(sql_alter_refuse_busy(before, ddl->error));
     if (alter_may_be_online(&alter)) alter.mode = ALTER_ONLINE;
     for (size_t i = 0; i < statement->action_count; i++) {
