@@ -4,7 +4,15 @@
  * "UNION, CASE, and Related Constructs" (10.5), in their order. */
 #include <assert.h>
 
+#include "sql_datetime.h"
 #include "sql_registry.h"
+
+/* Functions that programs know from PostgreSQL and we have not: "does not exist" would mislead. */
+static const char left_out[] =
+    " array_fill cube json_populate_record json_populate_recordset json_strip_nulls "
+    "jsonb_path_exists jsonb_path_query jsonb_populate_record jsonb_populate_recordset "
+    "pg_get_functiondef pg_notify pg_sleep plainto_tsquery rollup string_to_table to_number "
+    "to_tsquery to_tsvector txid_current ";
 
 enum { CANDIDATES_MAX = 64 };
 
@@ -324,6 +332,11 @@ enum status sql_resolve_among(const struct sql_function_table *const *tables, st
         if (c.count == 1) found = c.items[0];
     }
     if (found != NULL) return fill(found, args, arg_count, out, error);
+    if (!any && sql_is_among(name, left_out)) {
+        return sql_error_set_at(error, position, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                "function %.*s is not supported", (int)name.len,
+                                (const char *)name.data);
+    }
     char types[256];
     print_types(args, arg_count, types, sizeof types);
     enum status status = sql_error_set_at(

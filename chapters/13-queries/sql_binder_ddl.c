@@ -132,6 +132,10 @@ static enum status bind_column_def(struct binder *binder, const struct ast_colum
     *out = (struct sql_table_column){
         .name = def->name, .not_null = def->not_null, .generation = def->generation};
     *serial = is_serial(def->type, &out->type.type);
+    if (*serial && def->type->array) {
+        return sql_error_set_at(binder->error, def->type->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                "array of serial is not implemented");
+    }
     if (*serial) {
         out->type.typmod = -1;
     } else {

@@ -83,7 +83,7 @@ enum status bind_view(struct binder *binder, const struct sql_table *view, const
 /* 42P01 if there is none. */
 enum status bind_table(struct binder *binder, const struct ast_relation *relation,
                        const struct sql_table **out) MUST_CHECK;
-/* The same for a table to be written to: 42809 if it is something else. */
+/* The same for a table to be written to: 0A000 for a view, 42809 for a sequence. */
 enum status bind_written_table(struct binder *binder, const struct ast_relation *relation,
                                const struct sql_table **out) MUST_CHECK;
 enum status bind_column(struct binder *binder, const struct ast_expr *name,

@@ -196,8 +196,11 @@ enum status bind_written_table(struct binder *binder, const struct ast_relation 
                                const struct sql_table **out) {
     TRY(bind_table(binder, relation, out));
     if ((*out)->kind == AST_TABLE) return STATUS_OK;
-    return sql_error_set(binder->error, SQLSTATE_WRONG_OBJECT_TYPE, "cannot change %s \"%s\"",
-                         (*out)->kind == AST_VIEW ? "view" : "sequence", relation->name);
+    if ((*out)->kind == AST_VIEW)
+        return sql_error_set(binder->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                             "writing to a view is not supported");
+    return sql_error_set(binder->error, SQLSTATE_WRONG_OBJECT_TYPE, "cannot change sequence \"%s\"",
+                         relation->name);
 }
 
 enum status bind_target_column(struct binder *binder, const struct sql_table *table,

@@ -58,6 +58,7 @@ static void alter_column(struct parser *parser, struct ast_alter_action *action)
         if (action->column.identity == NULL) parser_syntax_error(parser);
         return;
     }
+    parser_refuse_if(parser, KW_RESTART, "ALTER COLUMN ... RESTART is");
     bool set = parser_accept(parser, KW_SET);
     if (!set) parser_expect(parser, KW_DROP);
     if (parser_accept(parser, KW_NOT)) {

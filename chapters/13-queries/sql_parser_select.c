@@ -55,7 +55,11 @@ static struct ast_from *from_node(struct parser *parser, enum ast_from_kind kind
 static void from_alias(struct parser *parser, struct ast_from *node) {
     bool as = parser_accept(parser, KW_AS);
     if (!as && !parser_at_name(parser)) return;
-    node->alias = parser_name(parser);
+    bool function = node->kind == AST_FROM_FUNCTION;
+    if (!function || !parser_at_self(parser, '(')) node->alias = parser_name(parser);
+    if (function && parser_at_self(parser, '(') && parser_peek(parser, 2)->name != NULL)
+        parser_refuse(parser, parser_position(parser), "a column definition list is");
+    if (node->alias == NULL) parser_syntax_error(parser);
     if (parser_at_self(parser, '(')) node->alias_columns = parser_name_list(parser);
 }
 
@@ -293,7 +297,8 @@ static void group_clause(struct parser *parser, struct ast_select *select) {
     parser_refuse_if(parser, KW_ROLLUP, "ROLLUP is");
     parser_refuse_if(parser, KW_CUBE, "CUBE is");
     parser_refuse_if(parser, KW_DISTINCT, "GROUP BY DISTINCT is");
-    if (parser_at(parser, KW_GROUPING)) {
+    bool empty = parser_at_self(parser, '(') && parser_peek(parser, 1)->self == ')';
+    if (empty || parser_at(parser, KW_GROUPING)) {
         parser_refuse(parser, parser_position(parser), "GROUPING SETS is");
     }
     select->group_by = parser_expr_list(parser);

@@ -97,6 +97,8 @@ void parser_sequence(struct parser *parser, struct ast_statement *statement, boo
     if (!create && !sequence->if_exists &&
         parser_owner(parser, statement, AST_SEQUENCE, sequence->relation))
         return;
+    if (!create) parser_refuse_if(parser, KW_RENAME, "ALTER SEQUENCE ... RENAME is");
+    if (!create) parser_refuse_if(parser, KW_SET, "ALTER SEQUENCE ... SET is");
     while (parser_sequence_option(parser, &sequence->options)) {
     }
 }

@@ -181,6 +181,7 @@ static bool set_special(struct parser *parser, struct ast_variable *variable) {
         parser_advance(parser);
         parser_advance(parser);
         variable->name = "timezone";
+        parser_refuse_if(parser, KW_INTERVAL, "SET TIME ZONE INTERVAL is");
         bool to_default = parser_accept(parser, KW_DEFAULT) || parser_accept(parser, KW_LOCAL);
         if (!to_default) variable->value = variable_value(parser);
         return true;

@@ -105,6 +105,7 @@ static bool constraint_body(struct parser *parser, struct ast_constraint *constr
         parser_advance(parser);
         if (constraint->kind == AST_PRIMARY_KEY) parser_expect(parser, KW_KEY);
         parser_refuse_if(parser, KW_NULLS, "NULLS [NOT] DISTINCT is");
+        if (column == NULL) parser_refuse_if(parser, KW_USING, "a constraint USING INDEX is");
         if (column == NULL) constraint->columns = parser_name_list(parser);
         if (column == NULL) constraint->included = parser_included(parser);
     } else {

@@ -385,6 +385,11 @@ enum status alter_check_views(struct alter *alter) {
                              view->name, alter->action->name);
             return STATUS_INVALID;
         }
+        if (kind != AST_DROP_COLUMN) {
+            return sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                 "changing the names that view \"%s\" goes by is not supported",
+                                 view->name);
+        }
         (void)sql_error_set(ddl->error, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
                             "cannot change table %s because other objects depend on it",
                             alter->table->name);
@@ -443,8 +448,15 @@ enum status ddl_alter_table(struct ddl *ddl) {
     TRY(sql_alter_refuse_busy(before, ddl->error));
     if (alter_may_be_online(&alter)) alter.mode = ALTER_ONLINE;
     for (size_t i = 0; i < statement->action_count; i++) {
-        TRY(alter_act(&alter, &statement->actions[i]));
-        TRY(alter_check_views(&alter));
+        status = alter_act(&alter, &statement->actions[i]);
+        if (status == STATUS_OK) status = alter_check_views(&alter);
+        if (status == STATUS_INVALID && alter.action->cascade &&
+            strcmp(ddl->error->sqlstate, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST) == 0) {
+            return sql_error_set(
+                ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                "CASCADE to what depends on a column or a constraint is not supported");
+        }
+        TRY(status);
     }
     return alter.mode == ALTER_BY_JOB ? alter_by_job(&alter, before) : STATUS_OK;
 }

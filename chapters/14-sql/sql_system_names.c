@@ -139,6 +139,10 @@ enum status system_find_oid(struct sql_session *session, struct arena *arena, en
         *out = sql_type_info(named)->oid;
         return STATUS_OK;
     }
+    if (type == SQL_REGPROC && text.len > 0 && text.data[text.len - 1] == ')') {
+        return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                             "naming a function by the types of its arguments is not supported");
+    }
     if (count == 0 || (count > 1 && most == 1))
         return sql_error_set(error, "42602", "invalid name syntax");
     if (count > most) {

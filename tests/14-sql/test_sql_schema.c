@@ -143,6 +143,23 @@ SQL_TEST("3", 0, who_planned_with_the_old_columns_plans_anew) {
     client_close(&other);
 }
 
+/* ---- what is left out ------------------------------------------------------------------------ */
+
+SQL_TEST("4", 0, what_postgresql_would_do_and_we_cannot_is_refused_by_name) {
+    static const char *const statements[] = {
+        "INSERT INTO v VALUES (1)",           "ALTER TABLE t RENAME TO u",
+        "ALTER TABLE t DROP b CASCADE",       "ALTER TABLE t ADD UNIQUE USING INDEX i",
+        "ALTER TABLE t ALTER a RESTART",      "ALTER SEQUENCE s RENAME TO r",
+        "SET TIME ZONE INTERVAL '1' HOUR",    "SELECT * FROM jsonb_to_record('{}') AS r (a int)",
+        "SELECT a FROM t GROUP BY ()",        "SELECT a FROM t GROUP BY a, ROLLUP (b)",
+        "SELECT pg_get_functiondef(1)", /* psql's \sf asks these two */
+        "SELECT 'lower(text)'::regprocedure",
+    };
+    (void)run(client, "CREATE TABLE t (a int, b int); CREATE VIEW v AS SELECT * FROM t");
+    for (size_t i = 0; i < sizeof(statements) / sizeof(statements[0]); i++)
+        assert_fails("0A000", client, statements[i]);
+}
+
 /* ---- temporary tables ------------------------------------------------------------------------ */
 
 SQL_TEST("4", 0, a_temporary_table_is_its_sessions_and_goes_with_it) {
