@@ -98,8 +98,8 @@ static enum precedence precedence_of_keyword(struct parser *parser, enum sql_key
                        parser_at_ahead(parser, 1, KW_SIMILAR)
                    ? PRECEDENCE_MATCH
                    : PRECEDENCE_NONE;
-    case KW_AT:
-        return PRECEDENCE_AT;
+    case KW_AT: /* alone it is a label */
+        return parser_at_ahead(parser, 1, KW_TIME) ? PRECEDENCE_AT : PRECEDENCE_NONE;
     case KW_COLLATE:
         return PRECEDENCE_COLLATE;
     case KW_OVERLAPS:
