@@ -192,9 +192,7 @@ SCALAR(extract) {
         struct parts parts = parts_of(value, sql_clock_zone(context->clock));
         int64_t whole = unit->get == NULL ? 0 : unit->get(&parts);
         if (unit->get == NULL) TRY(epoch_of(value, &whole, error));
-        number = (double)whole;
-        for (uint8_t i = 0; i < digits; i++)
-            number /= 10;
+        number = (double)whole / (digits == 6 ? 1e6 : digits == 3 ? 1e3 : 1);
         if (out->type == SQL_NUMERIC) out->numeric = shifted(context->arena, whole, digits);
     }
     if (out->type == SQL_FLOAT8) out->float8 = number;
