@@ -135,7 +135,8 @@ static const struct system_table standard[] = {
      "SELECT " OF_CONSTRAINT ", " OF_TABLE ", "
      "CASE k.contype WHEN 'p' THEN 'PRIMARY KEY' WHEN 'u' THEN 'UNIQUE' "
      "WHEN 'f' THEN 'FOREIGN KEY' ELSE 'CHECK' END::varchar AS constraint_type, "
-     "'NO'::varchar(3) AS is_deferrable, 'NO'::varchar(3) AS initially_deferred, "
+     "CASE WHEN k.condeferrable THEN 'YES' ELSE 'NO' END::varchar(3) AS is_deferrable, "
+     "CASE WHEN k.condeferred THEN 'YES' ELSE 'NO' END::varchar(3) AS initially_deferred, "
      "'YES'::varchar(3) AS enforced, "
      "CASE k.contype WHEN 'u' THEN 'YES' END::varchar(3) AS nulls_distinct" CONSTRAINTS, NULL},
     {13006, "key_column_usage",
