@@ -148,7 +148,8 @@ static enum status take_value(struct sql_session *session, uint32_t column, stru
         status = sql_datum_recv(arena, meaning->type, field->bytes, out, error);
     else
         status = sql_datum_parse(arena, &session->clock, meaning->type, field->bytes, out, error);
-    if (status == STATUS_OK) return status;
+    /* Bytes that are no UTF-8 cannot stand in a message. */
+    if (status == STATUS_OK || strcmp(error->sqlstate, "22021") == 0) return status;
     sql_error_context(error, ", column %s: \"%.*s\"", meaning->name,
                       (int)(field->bytes.len < 100 ? field->bytes.len : 100),
                       (const char *)field->bytes.data);
