@@ -27,6 +27,10 @@ static enum status make_schema(struct ddl *ddl, const char *name) {
 enum status ddl_choose_schema(struct ddl *ddl, const struct ast_relation *relation, bool temporary,
                               const char **out) {
     bool exists = false;
+    if (temporary && relation->schema != NULL && strncmp(relation->schema, "pg_temp", 7) != 0) {
+        return sql_error_set_at(ddl->error, relation->position, "42P16",
+                                "cannot create temporary relation in non-temporary schema");
+    }
     if (temporary || (relation->schema != NULL && strcmp(relation->schema, "pg_temp") == 0)) {
         sql_path_make_temporary(ddl->session);
         *out = ddl->session->path.temporary;
