@@ -137,8 +137,8 @@ static enum status unescape_one(struct unescape *unescape, struct sql_error *err
         unescape_byte(unescape, 4, 2);
         return STATUS_OK;
     }
-    static const char names[] = "bfnrtv";
-    static const char values[] = "\b\f\n\r\t\v";
+    static const char names[] = "bfnrt";
+    static const char values[] = "\b\f\n\r\t";
     const char *named = strchr(names, c);
     unescape->out[unescape->len++] = (uint8_t)(named != NULL ? values[named - names] : c);
     lexer->at += 2;
