@@ -21,7 +21,9 @@ struct sql_plan *planner_share(struct planner *planner, struct sql_plan *plan) {
     return share_node(planner, shared, NULL);
 }
 
-static enum status plan_recursive(struct planner *planner, struct bound_with *with) {
+static enum status plan_recursive(const struct planner *reader, struct bound_with *with) {
+    struct planner own = {.arena = reader->arena, .select = with->query, .error = reader->error};
+    struct planner *planner = &own;
     const struct bound_set *set = with->query->relations[0].set;
     uint32_t last = set->count - 1;
     struct bound_set first = *set;
