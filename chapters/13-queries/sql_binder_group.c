@@ -297,6 +297,12 @@ enum status bind_check_groups(struct binder *binder) {
     struct bound_select *select = binder->block->select;
     select->grouped = select->grouped || binder->block->has_aggregates;
     if (!select->grouped) return STATUS_OK;
+    for (uint32_t i = 0; i < select->relation_count && binder->block->has_aggregates; i++) {
+        if (!select->relations[i].last_rows) continue;
+        return sql_error_set(
+            binder->error, "42P19",
+            "aggregate functions are not allowed in a recursive query's recursive term");
+    }
     for (uint32_t i = 0; i < select->output_count; i++) {
         TRY(check_grouped(binder, select->outputs[i].expr, false));
     }

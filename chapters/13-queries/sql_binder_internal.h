@@ -34,6 +34,7 @@ struct block {
     bool no_queries;        /* nor are queries allowed in `clause` */
     const char *no_rows;    /* what functions that return rows are forbidden in, besides `clause` */
     bool has_aggregates;
+    bool nullable;              /* the side of an outer join that may be NULLs is being bound */
     struct ast_window *windows; /* of the clause WINDOW */
     size_t window_count;
     const struct sql_table *target; /* of an INSERT: not in scope, but known to hints */

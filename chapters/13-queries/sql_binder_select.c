@@ -157,10 +157,15 @@ static enum status bind_join(struct binder *binder, const struct ast_from *join,
     }
     struct scope visible = binder->block->scope;
     bool lateral = join->join == AST_JOIN_INNER || join->join == AST_JOIN_LEFT;
+    bool nullable = binder->block->nullable;
+    binder->block->nullable = nullable || !lateral;
     TRY(bind_side(binder, join->left, sides[0], &left));
+    binder->block->nullable =
+        nullable || join->join == AST_JOIN_LEFT || join->join == AST_JOIN_FULL;
     if (lateral) TRY(scope_concat(binder, &visible, &left, &binder->block->scope));
     TRY(bind_side(binder, join->right, sides[1], &right));
     binder->block->scope = visible;
+    binder->block->nullable = nullable;
     TRY(scope_concat(binder, &left, &right, scope));
     return bind_on(binder, join, &left, &right, &list, scope);
 }

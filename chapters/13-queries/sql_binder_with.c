@@ -100,12 +100,13 @@ static uint32_t open_references(const struct bound_with *with) {
 static enum status bind_item(struct binder *binder, const struct ast_with_item *item,
                              struct bound_with *with) {
     if (item->write != NULL) return bind_write(binder, item, with);
-    bool recursive = item->recursive && item->query->set == AST_UNION;
+    bool recursive = item->recursive;
     const struct bound_with *older = binder->withs;
     uint32_t references = open_references(older);
     if (recursive) {
         with->next = binder->withs;
-        binder->withs = binder->recursive = with;
+        binder->withs = with;
+        if (item->query->set == AST_UNION) binder->recursive = with;
     }
     TRY(bind_select(binder, item->query, SELECT_IN_FROM, &with->query));
     binder->recursive = NULL;
@@ -151,8 +152,7 @@ enum status bind_with_reference(struct binder *binder, const struct ast_from *fr
     struct bound_with *with = binder->withs;
     *found = false;
     if (from->relation.schema != NULL) return STATUS_OK;
-    while (with != NULL && ((with->columns == NULL && with->write == NULL) ||
-                            strcmp(with->name, from->relation.name) != 0))
+    while (with != NULL && strcmp(with->name, from->relation.name) != 0)
         with = with->next;
     if (with == NULL) return STATUS_OK;
     *found = true;
@@ -163,10 +163,15 @@ enum status bind_with_reference(struct binder *binder, const struct ast_from *fr
     }
     with->references++;
     bool within = is_within_expression(binder, with);
-    if (!with->complete && (within || with->references > 1)) {
+    const char *where = with->columns == NULL     ? "within its non-recursive term"
+                        : within                  ? "within a subquery"
+                        : binder->block->nullable ? "within an outer join"
+                        : with->references > 1    ? "more than once"
+                                                  : NULL;
+    if (!with->complete && where != NULL) {
         return sql_error_set_at(binder->error, from->relation.position, "42P19",
                                 "recursive reference to query \"%s\" must not appear %s",
-                                with->name, within ? "within a subquery" : "more than once");
+                                with->name, where);
     }
     if (with->write != NULL && with->column_count == 0) {
         return sql_error_set_at(binder->error, from->relation.position,
