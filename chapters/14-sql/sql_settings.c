@@ -307,7 +307,14 @@ void sql_settings_go_back(struct sql_session *session, const struct sql_setting_
 
 void sql_settings_end_transaction(struct sql_session *session, bool committed) {
     while (session->setting_undo != NULL) {
-        if (!committed || session->setting_undo->local) restore(session, session->setting_undo);
+        const struct sql_setting_undo *undo = session->setting_undo;
+        if (!committed || undo->local) restore(session, undo);
+        /* SET overrides an earlier SET LOCAL. */
+        for (struct sql_setting_undo *at = undo->next; at != NULL && !undo->local; at = at->next) {
+            if (strcasecmp(at->name, undo->name) != 0) continue;
+            at->local = false; /* and so it does the same for those before it */
+            break;
+        }
         pop_undo(session);
     }
 }
