@@ -39,6 +39,7 @@ static void list_classes(struct system_rows *rows) {
                                                                       : 0),
             number(has_rows ? (int64_t)sql_table_storage(table) : 0),
             truth(index == NULL && (table->key_name != NULL || table->index_count > 1)),
+            text(strncmp(table->schema, "pg_temp", 7) == 0 ? "t" : "p"),
             text(index != NULL          ? "i"
                  : table->query != NULL ? "v"
                                         : kinds[table->kind]),
@@ -308,7 +309,7 @@ static const struct system_table tables[] = {
      "oid oid, relname name, relnamespace oid, reltype=0, reloftype=0, relowner=10, relam, "
      "relfilenode, reltablespace=0, relpages int4=0, reltuples float4=-1, "
      "relallvisible int4=0, reltoastrelid oid=0, relhasindex bool, relisshared=f, "
-     "relpersistence char=p, relkind, relnatts int2, relchecks, relhasrules bool, "
+     "relpersistence char, relkind, relnatts int2, relchecks, relhasrules bool, "
      "relhastriggers, relhassubclass=f, relrowsecurity=f, relforcerowsecurity=f, "
      "relispopulated=t, relreplident char=d, relispartition bool=f, relrewrite oid=0, "
      "relfrozenxid xid=0, relminmxid=0, relacl _aclitem=NULL, reloptions _text=NULL, "
