@@ -167,11 +167,3 @@ def a_program_in_javascript_gets_what_postgresql_answers():
     if os.environ.get("CLUSTER_NO_NODE") == "1":
         return say("left out: CLUSTER_NO_NODE=1")
     compare_program("javascript.js", "node", env={**os.environ, "NODE_PATH": node_modules()})
-
-
-@test
-def a_program_in_java_gets_what_postgresql_answers():
-    jar = "/usr/share/java/postgresql.jar"
-    if not os.path.exists(jar) or not shutil.which("javac"):
-        return say("left out: libpostgresql-jdbc-java or a JDK is not installed")
-    compare_program("Java.java", "java", "-cp", jar)

@@ -13,6 +13,7 @@ from processes import ROOT, Cluster, free_ports, run_program, until
 from test_clients import HERE
 
 UNLEASH = os.path.join(ROOT, "build", "unleash")
+JDBC = "/usr/share/java/postgresql.jar"
 
 
 def install(thing, package):
@@ -32,6 +33,17 @@ def a_shop_on_django_gets_what_postgresql_answers():
         project = shutil.copytree(os.path.join(HERE, "programs", "django"), f"{directory}/shop")
         code, text = run_program(["/usr/bin/python3", f"{project}/use.py"], 300,
                                  env={**os.environ, "DBPORT": str(cluster[1].port)})
+        equal((0, expected), (code, text))
+
+
+def a_program_in_java_gets_what_postgresql_answers():
+    """Through JDBC. programs/Java.out is what it says on PostgreSQL 15."""
+    install("tool:javac", "default-jdk-headless")
+    install(f"file:{JDBC}", "libpostgresql-jdbc-java")
+    with open(os.path.join(HERE, "programs", "Java.out")) as file:
+        expected = file.read()
+    with Cluster() as cluster:
+        code, text = run_program(["java", "-cp", JDBC, f"{HERE}/programs/Java.java", cluster[1].port, "postgres"], 300)
         equal((0, expected), (code, text))
 
 
@@ -83,3 +95,4 @@ def unleash_migrates_its_schema_and_keeps_features():
 if os.environ.get("CLUSTER_PROGRAMS") == "1":
     test(unleash_migrates_its_schema_and_keeps_features)
     test(a_shop_on_django_gets_what_postgresql_answers)
+    test(a_program_in_java_gets_what_postgresql_answers)
