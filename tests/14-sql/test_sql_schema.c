@@ -160,6 +160,14 @@ SQL_TEST("4", 0, what_postgresql_would_do_and_we_cannot_is_refused_by_name) {
         assert_fails("0A000", client, statements[i]);
 }
 
+SQL_TEST("4", 0, children_are_not_gathered_under_one_key_when_their_parents_move_up) {
+    (void)run(client, "CREATE TABLE p (id int PRIMARY KEY); INSERT INTO p VALUES (1), (2);"
+                      "CREATE TABLE c (id int REFERENCES p ON UPDATE CASCADE);"
+                      "INSERT INTO c VALUES (1), (2)");
+    assert_fails("0A000", client, "UPDATE p SET id = id + 1");
+    assert_answer("UPDATE 2\n", client, "UPDATE p SET id = id - 1");
+}
+
 /* ---- temporary tables ------------------------------------------------------------------------ */
 
 SQL_TEST("4", 0, a_temporary_table_is_its_sessions_and_goes_with_it) {
