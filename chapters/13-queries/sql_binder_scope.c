@@ -64,8 +64,8 @@ static enum status rename_columns(struct binder *binder, struct bound_relation *
                              "table \"%s\" has %u columns available but %zu columns specified",
                              relation->name, available, names->count);
     }
-    struct bound_column *columns = arena_dup(binder->arena, relation->columns,
-                                             sizeof(*columns) * (relation->column_count + 1));
+    struct bound_column *columns =
+        arena_dup(binder->arena, relation->columns, sizeof(*columns) * relation->column_count);
     for (size_t i = 0; i < names->count; i++)
         columns[i].name = names->items[i];
     relation->columns = columns;
