@@ -132,6 +132,10 @@ static enum status bind_column_def(struct binder *binder, const struct ast_colum
     *out = (struct sql_table_column){
         .name = def->name, .not_null = def->not_null, .generation = def->generation};
     *serial = is_serial(def->type, &out->type.type);
+    if (*serial && def->type->array) {
+        return sql_error_set_at(binder->error, def->type->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                "array of serial is not implemented");
+    }
     if (*serial) {
         out->type.typmod = -1;
     } else {
@@ -286,6 +290,7 @@ static enum status bind_key_column(struct binder *binder, struct sql_table *tabl
         return sql_error_set_at(binder->error, position, SQLSTATE_DUPLICATE_COLUMN,
                                 "column \"%s\" appears twice in primary key constraint", name);
     }
+    TRY(bind_check_indexable(binder, columns[index].type.type));
     columns[index].not_null = true;
     key[table->key_count++] = (uint32_t)index;
     return STATUS_OK;

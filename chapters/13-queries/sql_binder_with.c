@@ -28,6 +28,8 @@ enum status bind_with_columns(struct binder *binder, struct bound_with *with,
         arena_dup(binder->arena, columns, sizeof(*columns) * ((size_t)count + 1));
     for (size_t i = 0; i < names->count; i++)
         own[i].name = names->items[i];
+    for (uint32_t i = 0; i < count; i++) /* the recursive part cannot wait for a better type */
+        if (own[i].type.type == SQL_UNKNOWN) own[i].type = SQL_TYPED(SQL_TEXT);
     with->columns = own;
     with->column_count = count;
     return STATUS_OK;
@@ -87,16 +89,29 @@ static enum status bind_write(struct binder *binder, const struct ast_with_item 
     return bind_with_columns(binder, with, columns, count);
 }
 
+/* How often the recursive queries that are being bound have been referred to. */
+static uint32_t open_references(const struct bound_with *with) {
+    uint32_t count = 0;
+    for (; with != NULL; with = with->next)
+        count += with->complete ? 0 : with->references;
+    return count;
+}
+
 static enum status bind_item(struct binder *binder, const struct ast_with_item *item,
                              struct bound_with *with) {
     if (item->write != NULL) return bind_write(binder, item, with);
-    bool recursive = item->recursive && item->query->set == AST_UNION;
+    bool recursive = item->recursive;
+    const struct bound_with *older = binder->withs;
+    uint32_t references = open_references(older);
     if (recursive) {
         with->next = binder->withs;
-        binder->withs = binder->recursive = with;
+        binder->withs = with;
+        if (item->query->set == AST_UNION) binder->recursive = with;
     }
     TRY(bind_select(binder, item->query, SELECT_IN_FROM, &with->query));
     binder->recursive = NULL;
+    /* If it reads what a recursion around it found last, it has other rows at every step. */
+    with->query->correlated |= open_references(older) > references;
     struct bound_relation all = bound_subquery_relation(binder, with->query, with->name);
     with->recursive = with->references > 0;
     if (with->recursive) TRY(check_recursive(binder, with, item->query, all.columns));
@@ -137,8 +152,7 @@ enum status bind_with_reference(struct binder *binder, const struct ast_from *fr
     struct bound_with *with = binder->withs;
     *found = false;
     if (from->relation.schema != NULL) return STATUS_OK;
-    while (with != NULL && ((with->columns == NULL && with->write == NULL) ||
-                            strcmp(with->name, from->relation.name) != 0))
+    while (with != NULL && strcmp(with->name, from->relation.name) != 0)
         with = with->next;
     if (with == NULL) return STATUS_OK;
     *found = true;
@@ -149,10 +163,15 @@ enum status bind_with_reference(struct binder *binder, const struct ast_from *fr
     }
     with->references++;
     bool within = is_within_expression(binder, with);
-    if (!with->complete && (within || with->references > 1)) {
+    const char *where = with->columns == NULL     ? "within its non-recursive term"
+                        : within                  ? "within a subquery"
+                        : binder->block->nullable ? "within an outer join"
+                        : with->references > 1    ? "more than once"
+                                                  : NULL;
+    if (!with->complete && where != NULL) {
         return sql_error_set_at(binder->error, from->relation.position, "42P19",
                                 "recursive reference to query \"%s\" must not appear %s",
-                                with->name, within ? "within a subquery" : "more than once");
+                                with->name, where);
     }
     if (with->write != NULL && with->column_count == 0) {
         return sql_error_set_at(binder->error, from->relation.position,

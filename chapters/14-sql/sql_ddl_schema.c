@@ -4,12 +4,7 @@
 #include "sql_path.h"
 
 static enum status find_schema(struct ddl *ddl, const char *name, bool *exists) {
-    struct sql_catalog_name ignored;
-    *exists = strcmp(name, "public") == 0;
-    if (*exists) return STATUS_OK;
-    enum status status = sql_catalog_read_name(ddl->catalog, "", name, &ignored, ddl->error);
-    *exists = status == STATUS_OK;
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return sql_path_has_schema(ddl->session, name, exists, ddl->error);
 }
 
 static enum status make_schema(struct ddl *ddl, const char *name) {
@@ -32,6 +27,10 @@ static enum status make_schema(struct ddl *ddl, const char *name) {
 enum status ddl_choose_schema(struct ddl *ddl, const struct ast_relation *relation, bool temporary,
                               const char **out) {
     bool exists = false;
+    if (temporary && relation->schema != NULL && strncmp(relation->schema, "pg_temp", 7) != 0) {
+        return sql_error_set_at(ddl->error, relation->position, "42P16",
+                                "cannot create temporary relation in non-temporary schema");
+    }
     if (temporary || (relation->schema != NULL && strcmp(relation->schema, "pg_temp") == 0)) {
         sql_path_make_temporary(ddl->session);
         *out = ddl->session->path.temporary;

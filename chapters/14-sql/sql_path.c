@@ -7,6 +7,7 @@
 #include "mem.h"
 #include "sql_row_writer.h"
 #include "sql_sweep.h"
+#include "sql_transaction.h"
 
 #define TEMPORARY_PREFIX "pg_temp_%u_"
 
@@ -34,16 +35,22 @@ void sql_path_changed(struct sql_session *session, const char *value) {
     char *at = path->text;
     for (const char *name = next_name(&at); name != NULL && count <= SQL_PATH_MAX;
          name = next_name(&at)) {
-        if (strcmp(name, "$user") != 0) path->names[count++] = name;
+        if (name[0] != '\0' && strcmp(name, "$user") != 0) path->names[count++] = name;
     }
     path->names[count] = NULL;
+    path->version++;
     session->catalog.path = path->names;
 }
 
-const char *sql_path_current(const struct sql_session *session) {
-    const char *const *at = session->path.names;
-    if (*at == session->path.temporary) at++;
-    return *at != NULL ? *at : "";
+enum status sql_path_has_schema(struct sql_session *session, const char *name, bool *exists,
+                                struct sql_error *error) {
+    struct sql_catalog_name ignored;
+    *exists = strcmp(name, "public") == 0;
+    if (*exists) return STATUS_OK;
+    sql_transaction(session);
+    enum status status = sql_catalog_read_name(&session->catalog, "", name, &ignored, error);
+    *exists = status == STATUS_OK;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
 void sql_path_make_temporary(struct sql_session *session) {
@@ -67,7 +74,7 @@ bool sql_path_is_abandoned(struct sql_session *const *sessions, unsigned node, c
     return true;
 }
 
-void sql_path_deinit(struct sql_session *session) {
+static void abandon_temporary(struct sql_session *session) {
     struct sql_session **at = &session->server->temporary;
     while (*at != NULL && *at != session)
         at = &(*at)->path.next_temporary;
@@ -76,5 +83,15 @@ void sql_path_deinit(struct sql_session *session) {
         session->server->leftovers = true;
         sql_sweep_wake(session->server);
     }
+}
+
+void sql_path_discard_temporary(struct sql_session *session) {
+    abandon_temporary(session);
+    session->path.temporary[0] = '\0';
+    sql_path_changed(session, sql_session_show(session, "search_path"));
+}
+
+void sql_path_deinit(struct sql_session *session) {
+    abandon_temporary(session);
     mem_free(session->path.text);
 }

@@ -22,6 +22,9 @@ struct reference {
     struct sql_row_index index;
     bool updated; /* parents have other keys; else they are gone */
     bool deferred;
+    struct sql_row_store moved; /* keys that parents have left or taken, if children follow them */
+    struct sql_row_index moved_index;
+    bool chained; /* a parent took a key before another one had left it */
 };
 
 struct sql_references {
@@ -78,6 +81,8 @@ static void add_reference(struct sql_session *session, struct sql_references *re
                          : key->deferrable && session->constraints == CONSTRAINTS_DEFERRED;
     sql_row_store_init(&item->rows, arena, types, width);
     sql_row_index_init(&item->index, arena);
+    sql_row_store_init(&item->moved, arena, types, key->column_count);
+    sql_row_index_init(&item->moved_index, arena);
 }
 
 /* A descriptor that is out of date may mention a table that is gone: then all is repeated. */
@@ -174,6 +179,9 @@ static void note(struct sql_references *references, struct reference *item,
     }
     item->updated = item->from_parent && new_row != NULL;
     (void)sql_row_set_add(&item->rows, &item->index, pointers, 0, &number);
+    if (!item->updated || item->key->on_update != AST_CASCADE) return;
+    item->chained |= !sql_row_set_add(&item->moved, &item->moved_index, pointers, 0, &number);
+    (void)sql_row_set_add(&item->moved, &item->moved_index, pointers + count, 0, &number);
 }
 
 void sql_references_note(struct sql_references *references, const struct sql_datum *old_row,
@@ -298,6 +306,11 @@ static enum status refuse(struct question *question, struct sql_error *error) {
 
 /* ---- settling -------------------------------------------------------------------------------- */
 
+static enum ast_reference_action action_of(const struct reference *item) {
+    if (!item->from_parent) return AST_NO_ACTION;
+    return item->updated ? item->key->on_update : item->key->on_delete;
+}
+
 /* There may be no child without its parent: whichever side was written. For many keys first the
  * question whose answer is mostly enough; then, if need be, one by one. */
 static enum status check_keys(struct question *question, struct sql_error *error) {
@@ -305,7 +318,8 @@ static enum status check_keys(struct question *question, struct sql_error *error
     bool from_parent = question->item->from_parent;
     if (from_parent) TRY(count_rows(question, false, &children, error));
     if (from_parent && children == 0) return STATUS_OK;
-    TRY(count_rows(question, true, &parents, error));
+    /* RESTRICT does not let another parent take the place of the one that is gone. */
+    if (action_of(question->item) != AST_RESTRICT) TRY(count_rows(question, true, &parents, error));
     if (parents == question->count) return STATUS_OK;
     if (question->count == 1) {
         if (!from_parent) TRY(count_rows(question, false, &children, error));
@@ -352,19 +366,23 @@ static enum status act(struct question *question, enum ast_reference_action acti
     if (question->item->key->state == SQL_WRITE_ONLY) return postpone(question, error);
     if (action == AST_CASCADE && !question->item->updated)
         return ask(question, arena_printf(arena, "DELETE FROM %s WHERE %s", child, rows), error);
-    return ask(question,
-               arena_printf(arena, "UPDATE %s SET %s WHERE %s", child,
-                            assignments(question, action), rows),
-               error);
+    const char *values = assignments(question, action);
+    TRY(ask(question, arena_printf(arena, "UPDATE %s SET %s WHERE %s", child, values, rows),
+            error));
+    /* The default may be the very key that is gone. */
+    return action == AST_SET_DEFAULT ? check_keys(question, error) : STATUS_OK;
 }
 
 static enum status settle_item(struct sql_session *session, const struct reference *item,
                                struct sql_error *error) {
-    enum ast_reference_action action = !item->from_parent ? AST_NO_ACTION
-                                       : item->updated    ? item->key->on_update
-                                                          : item->key->on_delete;
+    enum ast_reference_action action = action_of(item);
     bool checks = action == AST_NO_ACTION || action == AST_RESTRICT;
     bool one_by_one = item->key->column_count > 1 || (!checks && item->updated);
+    if (item->chained) { /* its children would move on with those of the other */
+        return sql_error_set(
+            error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+            "ON UPDATE CASCADE to a key that a later row gives up is not supported");
+    }
     uint32_t step = one_by_one ? 1 : KEYS_AT_ONCE;
     for (uint32_t first = 0; first < item->rows.row_count; first += step) {
         struct question question = {.session = session, .item = item, .first = first};
@@ -384,10 +402,8 @@ static enum status settle_one(struct sql_session *session, struct sql_references
     TRY(sql_arena_check(&references->arena, error));
     for (size_t i = 0; i < references->count; i++) {
         struct reference *item = &references->items[i];
-        bool acts = item->from_parent &&
-                    (item->updated ? item->key->on_update : item->key->on_delete) != AST_NO_ACTION;
         if (item->rows.row_count == 0) continue;
-        if (item->deferred && !acts) {
+        if (item->deferred && action_of(item) == AST_NO_ACTION) {
             *deferred = true;
             continue;
         }

@@ -36,7 +36,6 @@ struct sql_eval_context sql_run_eval_context(const struct sql_session *session,
                                      .arena = arena,
                                      .version = "PostgreSQL 15.0 (Cairn)",
                                      .database = session->database,
-                                     .schema = sql_path_current(session),
                                      .user = session->user,
                                      .clock = &session->clock,
                                      .random = random_bytes,
@@ -57,8 +56,9 @@ enum status sql_run_start(struct sql_session *session, const struct sql_executio
     run->rows = sql_source_rows(&run->source);
     const struct bound_statement *bound = request->prepared->bound;
     const struct sql_plan *first = request->prepared->plan;
-    if (bound->write_count > 0) {
-        first = bound->writes[0]->shared.first;
+    if (bound->write_count > 0) first = bound->writes[0]->shared.first;
+    /* A subquery may be asked for the first time when its statement has written some rows. */
+    if (bound->write_count > 0 || (sql_plan_writes(first->kind) && bound->subquery_count > 0)) {
         run->since = txn_savepoint(run->source.txn);
         run->source.since = &run->since;
     }
@@ -170,9 +170,10 @@ enum status sql_run_keep_all(struct sql_run *run, struct sql_error *error) {
 uint32_t sql_run_kept_rows(const struct sql_run *run) { return run->kept.row_count; }
 
 void sql_run_seek(struct sql_run *run, uint32_t row) {
-    run->next_chunk = row / SQL_BATCH_ROWS;
+    bool inside = row < run->kept.row_count;
+    run->next_chunk = inside ? row / SQL_BATCH_ROWS : run->kept.chunk_count;
     run->given = row % SQL_BATCH_ROWS;
-    run->batch = row < run->kept.row_count ? run->kept.chunks[run->next_chunk++] : NULL;
+    run->batch = inside ? run->kept.chunks[run->next_chunk++] : NULL;
 }
 
 enum status sql_run_next(struct sql_run *run, uint64_t max_rows, const struct sql_batch **batch,

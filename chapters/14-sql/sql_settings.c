@@ -243,6 +243,8 @@ void sql_settings_reset_all(struct sql_session *session) {
         session->settings[i] = NULL;
         changed(session, (int)i);
     }
+    for (const struct sql_setting_value *at = session->custom; at != NULL; at = at->next)
+        set_custom(session, at->name, "");
 }
 
 /* ---- transactions --------------------------------------------------------------------------- */
@@ -270,6 +272,8 @@ void sql_settings_remember(struct sql_session *session, const char *name, bool l
         if (name == NULL && session->settings[i] == NULL) continue; /* RESET ALL changes nothing */
         remember_one(session, settings[i].name, session->settings[i], local);
     }
+    for (const struct sql_setting_value *at = session->custom; at && !name; at = at->next)
+        remember_one(session, at->name, at->value, local);
     if (name == NULL || find(name) >= 0 || strchr(name, '.') == NULL) return;
     const struct sql_setting_value *custom = find_custom(session, name);
     remember_one(session, name, custom == NULL ? "" : custom->value, local);
@@ -303,7 +307,14 @@ void sql_settings_go_back(struct sql_session *session, const struct sql_setting_
 
 void sql_settings_end_transaction(struct sql_session *session, bool committed) {
     while (session->setting_undo != NULL) {
-        if (!committed || session->setting_undo->local) restore(session, session->setting_undo);
+        const struct sql_setting_undo *undo = session->setting_undo;
+        if (!committed || undo->local) restore(session, undo);
+        /* SET overrides an earlier SET LOCAL. */
+        for (struct sql_setting_undo *at = undo->next; at != NULL && !undo->local; at = at->next) {
+            if (strcasecmp(at->name, undo->name) != 0) continue;
+            at->local = false; /* and so it does the same for those before it */
+            break;
+        }
         pop_undo(session);
     }
 }
