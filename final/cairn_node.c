@@ -278,7 +278,8 @@ static void open_transactions(struct cairn_node *node) {
     struct txn_manager_options txns = {.kv = node->router,
                                        .env = node->env,
                                        .tickets = cluster_clock_tickets(node->clock),
-                                       .metrics = node->metrics};
+                                       .metrics = node->metrics,
+                                       .piece_bytes = node->options.commit_piece_bytes};
     node->txns = txn_manager_new(&txns);
 }
 

@@ -47,8 +47,9 @@ struct cairn_node_options {
     uint64_t keep_log_bytes;                             /* replica.h; 0: the default */
     uint64_t analyze_after_ns;                           /* sql_analyzer.h; 0: never */
     uint64_t retention_ns;                               /* mvcc_collect.h; 0: the default */
-    size_t range_size_bytes; /* above it a range is split (range_splitter.h); 0: the default */
-    bool leaders_apart;      /* leaderships stay where elections put them, not with the clock's */
+    size_t range_size_bytes;     /* above it a range is split (range_splitter.h); 0: the default */
+    uint64_t commit_piece_bytes; /* txn.h; 0: the default */
+    bool leaders_apart; /* leaderships stay where elections put them, not with the clock's */
     /* engine.h: how often the in-memory engine plays a slow disk in simulation. */
     unsigned engine_would_block_percent, engine_busy_percent;
 };

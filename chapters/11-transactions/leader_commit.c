@@ -19,7 +19,7 @@ enum status leader_declare_part(struct evaluation *evaluation, const Cairn__TxnC
     if (!span_contains(&range, rpc_slice(part->participant)))
         return error_set(error, STATUS_WRONG_RANGE, "a commit for another range");
     evaluation->needs_ticket = true;
-    leader_declare_id(evaluation, leader_txn_id(part->commit_id));
+    leader_declare_id(evaluation, leader_id_of_part(part));
     for (size_t i = 0; i < part->n_reads; i++) {
         TRY(leader_check_span(part->reads[i], error));
         declaration_add(evaluation, leader_span_of(part->reads[i]), SPAN_READ);

@@ -14,8 +14,14 @@ static inline struct txn_id leader_txn_id(const Cairn__TxnId *id) {
 
 /* ---- leader_record.c ------------------------------------------------------------------------- */
 
-/* Latches a commit id, and the floor, which must not pass it meanwhile. */
-void leader_declare_id(struct evaluation *evaluation, struct txn_id commit_id);
+/* A range may hold several parts of one commit. Each is latched, prepared and decided under an id
+ * of its own, which begins when the commit's does. */
+struct txn_id leader_part_id(struct txn_id commit_id, struct slice participant);
+static inline struct txn_id leader_id_of_part(const Cairn__TxnCommit *part) {
+    return leader_part_id(leader_txn_id(part->commit_id), rpc_slice(part->participant));
+}
+/* Latches the id of a part, and the floor, which must not pass it meanwhile. */
+void leader_declare_id(struct evaluation *evaluation, struct txn_id part_id);
 
 /* `participant`: the first key that the transaction touches in this range; the record lies there.
  * *record is NULL if there is none; else in the arena. */
@@ -36,7 +42,7 @@ struct leader_prepared {
     const Cairn__TxnCommit *part;
 };
 /* Both are NULL if it is not, or decided. */
-enum status leader_prepared_read(struct evaluation *evaluation, struct txn_id commit_id,
+enum status leader_prepared_read(struct evaluation *evaluation, struct txn_id part_id,
                                  struct leader_prepared *prepared, struct error *error) MUST_CHECK;
 void leader_prepared_write(struct evaluation *evaluation, const Cairn__TxnCommit *part,
                            hlc_timestamp ticket);
@@ -45,9 +51,9 @@ enum status leader_prepared_unpack(struct slice value, struct arena *arena,
                                    struct leader_prepared *prepared,
                                    struct error *error) MUST_CHECK;
 /* The head alone, and where the part lies in the value. NULL: malformed. */
-const Cairn__TxnPrepared *leader_prepared_head(struct slice value, struct slice *part,
-                                               struct arena *arena) MUST_CHECK;
-void leader_prepared_delete(struct evaluation *evaluation, struct txn_id commit_id);
+Cairn__TxnPrepared *leader_prepared_head(struct slice value, struct slice *part,
+                                         struct arena *arena) MUST_CHECK;
+void leader_prepared_delete(struct evaluation *evaluation, struct txn_id part_id);
 /* The engine keys of all that are undecided, from this one on. */
 struct span leader_prepared_span(const struct leader_commands *commands, struct txn_id from,
                                  struct arena *arena);

@@ -21,8 +21,7 @@ static void record(struct evaluation *evaluation, struct txn_id commit_id, struc
     leader_record_write(evaluation, commit_id, participant, &record);
 }
 
-/* The part of a transaction that is prepared here may be another participant's: ranges can become
- * one. */
+/* The ids of parts are hashes, so two may collide. */
 static bool is_of(const struct leader_prepared *prepared, struct slice participant) {
     return prepared->part != NULL &&
            slice_equal(rpc_slice(prepared->part->participant), participant);
@@ -70,7 +69,7 @@ static void prepare(struct evaluation *evaluation, const Cairn__TxnCommit *part,
                     Cairn__TxnCommitReply *reply) {
     leader_prepared_write(evaluation, part, evaluation->ticket);
     evaluation_stamps(evaluation, evaluation->ticket);
-    evaluation_hold(evaluation, leader_txn_id(part->commit_id), LEADER_OWN_LATCHES);
+    evaluation_hold(evaluation, leader_id_of_part(part), LEADER_OWN_LATCHES);
     if (!evaluation->rehearsal) leader_resolver_wake(evaluation->command->context);
     reply->outcome = CAIRN__TXN_OUTCOME__TXN_PREPARED;
     reply->commit_timestamp = evaluation->ticket;
@@ -87,7 +86,7 @@ enum status leader_prepare_evaluate(struct evaluation *evaluation, struct error 
     bool known;
     evaluation_touch(evaluation, leader_txn_id(part->id));
     evaluation->makes_room = leader_makes_room(part);
-    TRY(leader_prepared_read(evaluation, commit_id, &prepared, error));
+    TRY(leader_prepared_read(evaluation, leader_id_of_part(part), &prepared, error));
     TRY(find(evaluation, commit_id, participant, &prepared, &known, &reply, error));
     if (!known && (evaluation->crowded || prepared.part != NULL))
         reply.outcome = CAIRN__TXN_OUTCOME__TXN_CROWDED;
@@ -129,8 +128,9 @@ enum status leader_decide_evaluate(struct evaluation *evaluation, struct error *
     struct txn_id commit_id = leader_txn_id(decide->commit_id);
     struct slice participant = rpc_slice(decide->participant);
     hlc_timestamp timestamp = decide->commit_timestamp;
+    struct txn_id part_id = leader_part_id(commit_id, participant);
     struct leader_prepared prepared;
-    TRY(leader_prepared_read(evaluation, commit_id, &prepared, error));
+    TRY(leader_prepared_read(evaluation, part_id, &prepared, error));
     if (!is_of(&prepared, participant)) return decide_nothing(evaluation, participant, error);
     if (timestamp != 0 && (timestamp < prepared.head->ticket || timestamp >= evaluation->ticket))
         return error_set(error, STATUS_INVALID, "DECIDE with a ticket that cannot be");
@@ -141,8 +141,8 @@ enum status leader_decide_evaluate(struct evaluation *evaluation, struct error *
     record(evaluation, commit_id, participant,
            commits ? CAIRN__TXN_OUTCOME__TXN_COMMITTED : CAIRN__TXN_OUTCOME__TXN_ABANDONED,
            timestamp);
-    leader_prepared_delete(evaluation, commit_id);
-    evaluation_let_go(evaluation, commit_id);
+    leader_prepared_delete(evaluation, part_id);
+    evaluation_let_go(evaluation, part_id);
     evaluation_release(evaluation, leader_txn_id(prepared.part->id));
     evaluation->makes_room = true; /* or its latches would stay until there is some */
     /* Rows that it has only read may be locked, and NOWAIT does not queue for them. */
@@ -157,8 +157,9 @@ enum status leader_probe_declare(struct evaluation *evaluation, struct error *er
     const Cairn__TxnProbe *probe = evaluation->decoded;
     if (probe->commit_id == NULL) return error_set(error, STATUS_INVALID, "PROBE without an id");
     evaluation->needs_ticket = true;
-    leader_declare_id(evaluation, leader_txn_id(probe->commit_id));
-    declaration_add(evaluation, span_point(STORE_SPACE_RECORDS, rpc_slice(probe->participant)),
+    struct slice participant = rpc_slice(probe->participant);
+    leader_declare_id(evaluation, leader_part_id(leader_txn_id(probe->commit_id), participant));
+    declaration_add(evaluation, span_point(STORE_SPACE_RECORDS, participant),
                     SPAN_READ); /* which must lie in this range */
     return STATUS_OK;
 }
@@ -171,7 +172,7 @@ enum status leader_probe_evaluate(struct evaluation *evaluation, struct error *e
     Cairn__TxnCommitReply reply = CAIRN__TXN_COMMIT_REPLY__INIT;
     struct leader_prepared prepared;
     bool known;
-    TRY(leader_prepared_read(evaluation, commit_id, &prepared, error));
+    TRY(leader_prepared_read(evaluation, leader_part_id(commit_id, participant), &prepared, error));
     TRY(find(evaluation, commit_id, participant, &prepared, &known, &reply, error));
     if (!known) {
         reply.outcome = CAIRN__TXN_OUTCOME__TXN_ABANDONED;
@@ -210,21 +211,14 @@ enum status leader_undecided_evaluate(struct evaluation *evaluation, struct erro
         undecided(evaluation->command->context, reader->engine, reader->snapshot,
                   reader->no_wait ? ENGINE_NO_WAIT : 0, from, evaluation->arena);
     Cairn__TxnUndecidedReply reply = CAIRN__TXN_UNDECIDED_REPLY__INIT;
-    reply.entries =
-        ARENA_ARRAY(evaluation->arena, Cairn__TxnUndecidedReply__Entry *, UNDECIDED_PAGE);
+    reply.entries = ARENA_ARRAY(evaluation->arena, Cairn__TxnPrepared *, UNDECIDED_PAGE);
     for (; engine_iterator_valid(it) && reply.n_entries < UNDECIDED_PAGE;
          (void)engine_iterator_next(it)) {
         struct slice part;
-        const Cairn__TxnPrepared *head =
+        Cairn__TxnPrepared *head =
             leader_prepared_head(engine_iterator_value(it), &part, evaluation->arena);
         if (head == NULL) continue; /* found when it is decided */
-        Cairn__TxnUndecidedReply__Entry *entry =
-            ARENA_NEW(evaluation->arena, Cairn__TxnUndecidedReply__Entry);
-        cairn__txn_undecided_reply__entry__init(entry);
-        entry->commit_id = head->commit_id;
-        entry->n_participants = head->n_participants;
-        entry->participants = head->participants;
-        reply.entries[reply.n_entries++] = entry;
+        reply.entries[reply.n_entries++] = head;
     }
     reply.more = engine_iterator_valid(it);
     enum status status = reply.more ? STATUS_OK : engine_iterator_status(it, error);
@@ -248,8 +242,8 @@ static void restore(struct leader_commands *commands, const Cairn__TxnCommit *pa
         latches[count++] =
             (struct latch){.span = span_point(STORE_SPACE_DATA, rpc_slice(part->writes[i]->key)),
                            .access = part->writes[i]->skip ? SPAN_READ : SPAN_WRITE};
-    store_hold(commands->mvcc->store, leader_txn_id(part->commit_id), ticket - 1, part->rank,
-               latches, count);
+    store_hold(commands->mvcc->store, leader_id_of_part(part), ticket - 1, part->rank, latches,
+               count);
     leader_resolver_wake(commands);
 }
 

@@ -42,12 +42,16 @@ static void put_record_key(struct buf *out, struct txn_id commit_id, struct slic
     put_u64be(out, commit_id.random);
 }
 
-static struct slice prepared_key(const struct evaluation *evaluation, struct txn_id commit_id) {
-    return id_key(range_of(evaluation), 'u', commit_id, evaluation->arena);
+static struct slice prepared_key(const struct evaluation *evaluation, struct txn_id part_id) {
+    return id_key(range_of(evaluation), 'u', part_id, evaluation->arena);
 }
 
-void leader_declare_id(struct evaluation *evaluation, struct txn_id commit_id) {
-    struct slice id = id_key(range_of(evaluation), 'i', commit_id, evaluation->arena);
+struct txn_id leader_part_id(struct txn_id commit_id, struct slice participant) {
+    return (struct txn_id){commit_id.begin, checksum64(participant, commit_id.random)};
+}
+
+void leader_declare_id(struct evaluation *evaluation, struct txn_id part_id) {
+    struct slice id = id_key(range_of(evaluation), 'i', part_id, evaluation->arena);
     leader_declare_floor(evaluation, SPAN_READ);
     declaration_add(evaluation, span_point(STORE_SPACE_LOCAL, id), SPAN_WRITE);
 }
@@ -120,10 +124,10 @@ void leader_records_forget(struct evaluation *evaluation, hlc_timestamp before, 
 
 /* ---- prepared transactions ------------------------------------------------------------------ */
 
-const Cairn__TxnPrepared *leader_prepared_head(struct slice value, struct slice *part,
-                                               struct arena *arena) {
-    const Cairn__TxnPrepared *head = (const Cairn__TxnPrepared *)rpc_unpack_head(
-        &cairn__txn_prepared__descriptor, value, arena, part);
+Cairn__TxnPrepared *leader_prepared_head(struct slice value, struct slice *part,
+                                         struct arena *arena) {
+    Cairn__TxnPrepared *head =
+        (Cairn__TxnPrepared *)rpc_unpack_head(&cairn__txn_prepared__descriptor, value, arena, part);
     return head != NULL && head->commit_id != NULL ? head : NULL;
 }
 
@@ -138,11 +142,11 @@ enum status leader_prepared_unpack(struct slice value, struct arena *arena,
     return error_set(error, STATUS_CORRUPT, "a prepared transaction is malformed");
 }
 
-enum status leader_prepared_read(struct evaluation *evaluation, struct txn_id commit_id,
+enum status leader_prepared_read(struct evaluation *evaluation, struct txn_id part_id,
                                  struct leader_prepared *prepared, struct error *error) {
     *prepared = (struct leader_prepared){0};
     struct buf value = BUF_INIT;
-    enum status status = read_value(evaluation, prepared_key(evaluation, commit_id), &value, error);
+    enum status status = read_value(evaluation, prepared_key(evaluation, part_id), &value, error);
     if (status == STATUS_OK)
         status = leader_prepared_unpack(buf_slice(&value), evaluation->arena, prepared, error);
     buf_deinit(&value);
@@ -156,16 +160,18 @@ void leader_prepared_write(struct evaluation *evaluation, const Cairn__TxnCommit
     head.ticket = ticket;
     head.participants = part->participants;
     head.n_participants = part->n_participants;
+    head.participant = part->participant;
+    head.size_bytes = part->size_bytes;
     struct buf value = BUF_INIT;
     rpc_pack_head(&value, &head.base);
     rpc_pack(&value, &part->base);
-    write_batch_put(evaluation->batch, prepared_key(evaluation, leader_txn_id(part->commit_id)),
+    write_batch_put(evaluation->batch, prepared_key(evaluation, leader_id_of_part(part)),
                     buf_slice(&value));
     buf_deinit(&value);
 }
 
-void leader_prepared_delete(struct evaluation *evaluation, struct txn_id commit_id) {
-    write_batch_delete(evaluation->batch, prepared_key(evaluation, commit_id));
+void leader_prepared_delete(struct evaluation *evaluation, struct txn_id part_id) {
+    write_batch_delete(evaluation->batch, prepared_key(evaluation, part_id));
 }
 
 struct span leader_prepared_span(const struct leader_commands *commands, struct txn_id from,

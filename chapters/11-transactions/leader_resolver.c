@@ -3,7 +3,8 @@
  *
  * Whoever is still undecided at the second look, half a second later, is asked about at all its
  * participants. A range that has not seen it refuses it from then on, so there is always an answer
- * once all ranges have a leader. Where nothing is prepared nobody looks.
+ * once all ranges have a leader. Where nothing is prepared nobody looks. A large transaction
+ * gets more time, because its later parts may not even have been sent yet.
  *
  * If a thousand participants each asked all others, that would be a million messages. So many of
  * them form a tree: the first asks all, and each of the others only its parent. A parent that knows
@@ -24,7 +25,8 @@ enum { LOOKED_MAX = 64, FAN_OUT = 8 };
 /* A transaction that is being asked about. */
 struct inquiry {
     struct leader_resolver *resolver; /* NULL: gone */
-    struct txn_id commit_id;
+    struct txn_id commit_id, part_id;
+    uint64_t part_bytes; /* on average */
     struct txn_round *round;
     bool asks_all; /* else its parent and itself */
     struct inquiry *next, *prev;
@@ -38,6 +40,7 @@ struct leader_resolver {
     struct txn_id after;            /* where the page begins that is looked at; 0: the first */
     struct txn_id seen[LOOKED_MAX]; /* undecided at the last look at this page */
     size_t seen_count;
+    uint64_t term; /* at the last look */
     struct inquiry *inquiries;
     bool looking;
     bool freed; /* while looking: the answer frees it */
@@ -69,6 +72,8 @@ static void answered(void *arg) {
                   "a prepared transaction whose outcome is forgotten begun=%" PRIu64,
                   inquiry->commit_id.begin);
     } else if (fate != TXN_FATE_OPEN) { /* else it is asked about again */
+        for (size_t i = 0; i < inquiry->round->count; i++)
+            inquiry->round->parts[i].size_bytes = inquiry->part_bytes;
         txn_round_decide(inquiry->round, resolver->kv, resolver->env, inquiry->commit_id,
                          timestamp);
         counter_add(resolver->commands->resolved, 1);
@@ -76,10 +81,10 @@ static void answered(void *arg) {
     inquiry_end(inquiry);
 }
 
-static void choose_whom_to_ask(struct inquiry *inquiry, const struct slice *names, size_t count) {
-    struct span range = store_span(inquiry->resolver->commands->mvcc->store);
+static void choose_whom_to_ask(struct inquiry *inquiry, const struct slice *names, size_t count,
+                               struct slice own_name) {
     size_t own = 0;
-    while (own < count && !span_contains(&range, names[own]))
+    while (own < count && !slice_equal(own_name, names[own]))
         own++;
     inquiry->asks_all = count <= FAN_OUT || own == 0 || own == count;
     if (inquiry->asks_all) {
@@ -90,17 +95,19 @@ static void choose_whom_to_ask(struct inquiry *inquiry, const struct slice *name
     }
 }
 
-static void ask(struct leader_resolver *resolver, struct txn_id commit_id,
-                const Cairn__TxnUndecidedReply__Entry *entry) {
+static void ask(struct leader_resolver *resolver, struct txn_id part_id,
+                const Cairn__TxnPrepared *entry) {
     for (const struct inquiry *i = resolver->inquiries; i != NULL; i = i->next)
-        if (txn_id_equal(i->commit_id, commit_id)) return;
+        if (txn_id_equal(i->part_id, part_id)) return;
     struct inquiry *inquiry = MEM_NEW(struct inquiry);
     struct slice *names = mem_alloc((entry->n_participants + 1) * sizeof *names);
     for (size_t i = 0; i < entry->n_participants; i++)
         names[i] = rpc_slice(entry->participants[i]);
     inquiry->resolver = resolver;
-    inquiry->commit_id = commit_id;
-    choose_whom_to_ask(inquiry, names, entry->n_participants);
+    inquiry->commit_id = leader_txn_id(entry->commit_id);
+    inquiry->part_id = part_id;
+    inquiry->part_bytes = entry->size_bytes / entry->n_participants;
+    choose_whom_to_ask(inquiry, names, entry->n_participants, rpc_slice(entry->participant));
     mem_free(names);
     inquiry->next = resolver->inquiries;
     if (inquiry->next != NULL) inquiry->next->prev = inquiry;
@@ -136,10 +143,14 @@ static void remember(struct leader_resolver *resolver, const struct txn_id *unde
 static void take_list(struct leader_resolver *resolver, const Cairn__TxnUndecidedReply *reply) {
     struct txn_id undecided[LOOKED_MAX];
     size_t count = 0;
+    uint64_t waited_ns = store_undecided_ns(resolver->commands->mvcc->store);
     for (size_t i = 0; i < reply->n_entries && count < LOOKED_MAX; i++) {
-        struct txn_id id = leader_txn_id(reply->entries[i]->commit_id);
+        const Cairn__TxnPrepared *entry = reply->entries[i];
+        struct txn_id id =
+            leader_part_id(leader_txn_id(entry->commit_id), rpc_slice(entry->participant));
         undecided[count++] = id;
-        if (was_seen(resolver, id)) ask(resolver, id, reply->entries[i]);
+        if (was_seen(resolver, id) && waited_ns >= txn_round_grace_ns(entry->size_bytes))
+            ask(resolver, id, entry);
     }
     remember(resolver, undecided, count, reply->more && count > 0);
 }
@@ -177,7 +188,10 @@ static void look(void *arg) {
     /* Among the requests may be a PREPARE that is not applied yet. */
     if (status.undecided > 0 || status.requests > 0) look_soon(resolver);
     if (resolver->looking) return;
-    if (store_undecided_ns(store) < OVERDUE_NS) {
+    /* A new leader cannot tell how long they have waited. */
+    bool is_new_leader = status.term != resolver->term;
+    resolver->term = status.term;
+    if (status.undecided == 0 || (!is_new_leader && store_undecided_ns(store) < OVERDUE_NS)) {
         resolver->seen_count = 0;
         return;
     }

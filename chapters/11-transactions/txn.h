@@ -54,6 +54,8 @@ struct txn_manager_options {
     struct ticket_clock *tickets;
     struct metrics *metrics;
     uint64_t heartbeat_interval_ns; /* while locks are held; 0: 1 s */
+    /* A commit of more than three times this size is prepared in pieces of it; 0: 1 MiB. */
+    uint64_t piece_bytes;
 };
 struct txn_manager *txn_manager_new(const struct txn_manager_options *options);
 /* All transactions must be freed. */

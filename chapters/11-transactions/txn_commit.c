@@ -1,8 +1,8 @@
 /* txn_commit.c - the gateway's side of commit.
  *
  * All in one range: one command, which surely happened or surely did not, or else leaves a record
- * to be asked for. In several ranges: txn_prepare.c. A commit that could not be asked about in time
- * has an unknown outcome: SQLSTATE 40003. */
+ * to be asked for. In several ranges, or too large for one command: txn_prepare.c. A commit that
+ * could not be asked about in time has an unknown outcome: SQLSTATE 40003. */
 
 #include "co.h"
 #include "leader_commands.h"
@@ -16,8 +16,29 @@
 #define RETRY_WITHOUT_DEADLINE_NS (30 * NS_PER_S)
 /* How often a transaction is committed anew before its client is told to begin it anew. */
 enum { ATTEMPTS_MAX = 20 };
+enum { WRITES_PER_TURN = 1024 }; /* more are work for milliseconds */
 
 /* ---- what is sent --------------------------------------------------------------------------- */
+
+void txn_let_others_run(void) {
+    if (co_self() != NULL && co_yield() != STATUS_OK) co_cancel(co_self());
+}
+
+/* One entry of 20 MB would hold the loop of every replica for longer than an election timeout. So a
+ * large transaction is cut into pieces as if there were borders between them, and each piece is a
+ * participant. */
+static void cut_into_pieces(struct txn *txn, struct txn_parts *parts) {
+    struct write_iterator it = write_set_seek(&txn->writes, SLICE_EMPTY, false, UINT64_MAX);
+    for (uint64_t piece_bytes = 0; write_iterator_valid(&it); write_iterator_next(&it, false)) {
+        if (piece_bytes >= txn->manager->options.piece_bytes) {
+            txn_parts_add_border(parts, write_iterator_key(&it));
+            txn_let_others_run();
+            piece_bytes = 0;
+        }
+        piece_bytes += write_set_cost_bytes(write_iterator_key(&it).len,
+                                            write_iterator_version(&it)->value_len);
+    }
+}
 
 /* Others get their turn between so many writes. Meanwhile nobody touches this transaction. */
 static void add_writes(struct txn *txn, struct txn_parts *parts) {
@@ -32,12 +53,14 @@ static void add_writes(struct txn *txn, struct txn_parts *parts) {
         write->must_be_absent = version->must_be_absent;
         write->skip = version->deleted && version->must_be_absent; /* there is nothing to delete */
         txn_parts_add_write(parts, write);
-        if (count % TXN_WRITES_PER_TURN == 0) txn_let_others_run();
+        if (count % WRITES_PER_TURN == 0) txn_let_others_run();
     }
 }
 
 void txn_split(struct txn *txn, struct txn_parts *parts) {
     txn_parts_init(parts, txn->manager->options.kv, &txn->call_arena);
+    /* Pieces that raise the same fence would wait for each other's latch. */
+    if (txn->writes.bytes > txn_window_bytes(txn) && !txn->raised) cut_into_pieces(txn, parts);
     txn_split_reads(txn, &txn->reads, parts);
     add_writes(txn, parts);
     txn_split_fences(txn, parts, HLC_MAX);

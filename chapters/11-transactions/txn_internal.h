@@ -174,8 +174,12 @@ enum status txn_outdated(struct txn *txn, struct error *error);
 
 /* ---- txn_commit.c --------------------------------------------------------------------------- */
 
-/* More are work for milliseconds. */
-enum { TXN_WRITES_PER_TURN = 1024 };
+/* After milliseconds of work. Suspends a coroutine; a cancel is left to its next await. */
+void txn_let_others_run(void);
+/* How much of its writes may be on the way at once. A transaction that has more is large. */
+static inline uint64_t txn_window_bytes(const struct txn *txn) {
+    return TXN_PIECES_AT_ONCE * txn->manager->options.piece_bytes;
+}
 /* What is to be committed, range by range, in the call's arena. Suspends if there is much. */
 void txn_split(struct txn *txn, struct txn_parts *parts);
 /* Fills in what every part has, and packs `commit`, in which the caller set the rest. */

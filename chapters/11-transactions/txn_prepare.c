@@ -16,18 +16,20 @@ static struct txn_round *pack_prepare(const struct txn *txn, const struct txn_pa
                                       struct txn_id commit_id) {
     struct txn_round *round = txn_round_new(parts->count);
     ProtobufCBinaryData *names = ARENA_ARRAY(&round->arena, ProtobufCBinaryData, parts->count);
+    Cairn__TxnCommit commit = CAIRN__TXN_COMMIT__INIT;
+    round->window_bytes = txn_window_bytes(txn);
     for (size_t i = 0; i < parts->count; i++) {
         round->parts[i].key = arena_dup_slice(&round->arena, parts->parts[i].first);
         names[i] = rpc_bytes(round->parts[i].key);
-        round->large = round->large || parts->parts[i].n_writes > TXN_WRITES_PER_TURN;
+        round->parts[i].size_bytes = parts->parts[i].size_bytes;
+        commit.size_bytes += parts->parts[i].size_bytes;
     }
-    Cairn__TxnCommit commit = CAIRN__TXN_COMMIT__INIT;
     commit.participants = names;
     commit.n_participants = parts->count;
     commit.rank = rank_of(txn->id);
     for (size_t i = 0; i < parts->count; i++) {
         txn_pack_part(&round->parts[i].payload, txn, &parts->parts[i], commit_id, &commit);
-        if (round->large) txn_let_others_run();
+        if (commit.size_bytes > round->window_bytes) txn_let_others_run();
     }
     return round;
 }

@@ -7,11 +7,14 @@
 #include "rpc.h"
 
 #define DECIDE_LIMIT_NS (5 * NS_PER_S)
+#define GRACE_A_PIECE_NS (250 * NS_PER_MS)
+#define GRACE_MAX_NS (20 * NS_PER_S)
 
 struct txn_round *txn_round_new(size_t count) {
     struct txn_round *round = MEM_NEW(struct txn_round);
     round->parts = mem_zalloc(count * sizeof(*round->parts));
     round->count = count;
+    round->window_bytes = (uint64_t)TXN_PIECES_AT_ONCE * TXN_PIECE_BYTES;
     arena_init(&round->arena, 0);
     return round;
 }
@@ -25,8 +28,9 @@ void txn_round_free(struct txn_round *round) {
     mem_free(round);
 }
 
-void txn_let_others_run(void) {
-    if (co_self() != NULL && co_yield() != STATUS_OK) co_cancel(co_self());
+uint64_t txn_round_grace_ns(uint64_t size_bytes) {
+    uint64_t pieces = size_bytes / TXN_PIECE_BYTES;
+    return pieces < GRACE_MAX_NS / GRACE_A_PIECE_NS ? pieces * GRACE_A_PIECE_NS : GRACE_MAX_NS;
 }
 
 /* ---- sending -------------------------------------------------------------------------------- */
@@ -44,6 +48,35 @@ static void take_answer(struct txn_round_part *part, struct slice bytes) {
     part->failed_key = rpc_slice(reply->key);
 }
 
+static bool has_room(const struct txn_round *round, const struct txn_round_part *part) {
+    return round->sent_bytes == 0 || round->sent_bytes + part->size_bytes <= round->window_bytes;
+}
+
+/* Sends what fits into the window, and ends the round if all have answered. */
+static void go_on(struct txn_round *round) {
+    if (round->sending) return;
+    round->sending = true;
+    while (round->sent < round->count && has_room(round, &round->parts[round->sent])) {
+        struct txn_round_part *part = &round->parts[round->sent++];
+        round->sent_bytes += part->size_bytes;
+        kv_start(round->kv, &part->call);
+    }
+    round->sending = false;
+    if (round->left > 0) return;
+    if (round->done != NULL)
+        round->done(round->arg);
+    else
+        txn_round_free(round);
+}
+
+/* The node is stopping, and its kv takes no more calls. */
+static void cancel_unsent(struct txn_round *round, const struct error *error) {
+    for (; round->sent < round->count; round->sent++, round->left--) {
+        round->parts[round->sent].status = STATUS_CANCELLED;
+        round->parts[round->sent].error = *error;
+    }
+}
+
 static void part_done(struct kv_call *call, enum status status, struct slice reply,
                       const struct error *error) {
     struct txn_round_part *part = call->arg;
@@ -53,16 +86,17 @@ static void part_done(struct kv_call *call, enum status status, struct slice rep
         take_answer(part, reply);
     else
         part->error = *error;
-    if (--round->left > 0) return;
-    if (round->done != NULL)
-        round->done(round->arg);
-    else
-        txn_round_free(round);
+    if (status == STATUS_CANCELLED) cancel_unsent(round, error);
+    round->sent_bytes -= part->size_bytes;
+    round->left--;
+    go_on(round);
 }
 
 void txn_round_start(struct txn_round *round, struct kv *kv, uint32_t command,
                      const struct request *request, void (*done)(void *arg), void *arg) {
-    round->left = round->count + 1; /* nobody is done before all are sent */
+    round->sent = 0;
+    round->left = round->count;
+    round->kv = kv;
     round->done = done;
     round->arg = arg;
     for (size_t i = 0; i < round->count; i++) {
@@ -75,14 +109,8 @@ void txn_round_start(struct txn_round *round, struct kv *kv, uint32_t command,
                                       .request = *request,
                                       .done = part_done,
                                       .arg = part};
-        kv_start(kv, &part->call);
-        if (round->large) txn_let_others_run();
     }
-    if (--round->left > 0) return;
-    if (done != NULL)
-        done(arg);
-    else
-        txn_round_free(round);
+    go_on(round);
 }
 
 static void wake(void *co) { co_wake(co); }
@@ -129,7 +157,8 @@ enum txn_fate txn_round_fate(const struct txn_round *round, hlc_timestamp *times
 void txn_round_decide(const struct txn_round *round, struct kv *kv, struct env *env,
                       struct txn_id commit_id, hlc_timestamp timestamp) {
     struct txn_round *decision = txn_round_new(round->count);
-    decision->large = round->large;
+    decision->window_bytes = round->window_bytes;
+    uint64_t size_bytes = 0;
     Cairn__TxnId id = CAIRN__TXN_ID__INIT;
     id.begin = commit_id.begin;
     id.random = commit_id.random;
@@ -138,10 +167,13 @@ void txn_round_decide(const struct txn_round *round, struct kv *kv, struct env *
     message.commit_timestamp = timestamp;
     for (size_t i = 0; i < round->count; i++) {
         decision->parts[i].key = arena_dup_slice(&decision->arena, round->parts[i].key);
+        decision->parts[i].size_bytes = round->parts[i].size_bytes;
+        size_bytes += round->parts[i].size_bytes;
         message.participant = rpc_bytes(decision->parts[i].key);
         rpc_pack(&decision->parts[i].payload, &message.base);
     }
-    struct request request = request_init(env_deadline_ns(env, DECIDE_LIMIT_NS));
+    struct request request =
+        request_init(env_deadline_ns(env, DECIDE_LIMIT_NS + txn_round_grace_ns(size_bytes)));
     request.priority = PRIORITY_HIGH;
     txn_round_start(decision, kv, TXN_DECIDE, &request, NULL, NULL);
 }

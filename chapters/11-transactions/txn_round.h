@@ -1,5 +1,6 @@
 /* txn_round.h - one command to each range that takes part in a transaction, all at once; and what
- * the answers mean.
+ * the answers mean. Only a large transaction is sent a few parts at a time, so that no leader gets
+ * more work in one turn than it can do between two heartbeats.
  *
  * On the loop. A round lives until all have answered, however its owner fares: whoever cannot wait
  * leaves it to itself. */
@@ -14,11 +15,12 @@
 
 struct txn_round;
 
-/* One range's part. Filled in before the start: key (anywhere in the range) and payload. */
+/* One range's part. Filled in before the start: key (anywhere in the range), payload and size. */
 struct txn_round_part {
     struct slice key; /* in the round's arena */
     struct buf payload;
-    enum status status; /* OK: the answer counts */
+    uint64_t size_bytes; /* of the writes that its leader has to handle */
+    enum status status;  /* OK: the answer counts */
     struct error error;
     Cairn__TxnOutcome outcome;
     hlc_timestamp timestamp;
@@ -30,19 +32,25 @@ struct txn_round_part {
 
 struct txn_round {
     struct txn_round_part *parts;
-    size_t count, left;
-    bool large; /* each part is work for milliseconds: on a coroutine, others run between them */
+    size_t count, sent, left;
+    uint64_t window_bytes; /* so much may be under way, and always one part */
+    uint64_t sent_bytes;   /* of the parts that have not answered */
+    bool sending;          /* answers that come meanwhile leave the rest to that call */
+    struct kv *kv;
     struct arena arena;
     void (*done)(void *arg); /* all have answered; NULL: the round frees itself */
     void *arg;
 };
 
-/* After milliseconds of work. Suspends a coroutine; a cancel is left to its next await. */
-void txn_let_others_run(void);
+/* A large transaction is cut into pieces of this size (txn_split.h); so many travel at once. */
+enum { TXN_PIECE_BYTES = 1024 * 1024, TXN_PIECES_AT_ONCE = 3 };
+
+/* How much longer than a small one's the rounds of a transaction of this size may take. */
+uint64_t txn_round_grace_ns(uint64_t size_bytes);
 
 struct txn_round *txn_round_new(size_t count);
 void txn_round_free(struct txn_round *round);
-/* `done` comes in this call or later. Suspends only if the round is large. Answers are
+/* `done` comes in this call or later. Answers are
  * TxnCommitReply, or of no interest. */
 void txn_round_start(struct txn_round *round, struct kv *kv, uint32_t command,
                      const struct request *request, void (*done)(void *arg), void *arg);

@@ -3,6 +3,7 @@
 
 #include "codec.h"
 #include "rpc.h"
+#include "write_set.h"
 
 void txn_parts_init(struct txn_parts *parts, struct kv *kv, struct arena *arena) {
     *parts = (struct txn_parts){.kv = kv, .arena = arena};
@@ -19,6 +20,23 @@ bool txn_in_one_range(struct kv *kv, struct slice a, struct slice b) {
     return holds(&part, b);
 }
 
+void txn_parts_add_border(struct txn_parts *parts, struct slice key) {
+    ARENA_GROW(parts->arena, parts->borders, parts->border_count);
+    parts->borders[parts->border_count++] = key;
+}
+
+static void narrow_to_piece(const struct txn_parts *parts, struct txn_part *part,
+                            struct slice key) {
+    for (size_t i = 0; i < parts->border_count; i++) {
+        struct slice border = parts->borders[i];
+        if (!holds(part, border)) continue;
+        if (slice_compare(border, key) <= 0)
+            part->start = border;
+        else
+            part->end = border;
+    }
+}
+
 static struct txn_part *part_of(struct txn_parts *parts, struct slice key) {
     if (parts->last < parts->count && holds(&parts->parts[parts->last], key))
         return &parts->parts[parts->last];
@@ -30,6 +48,7 @@ static struct txn_part *part_of(struct txn_parts *parts, struct slice key) {
     part->start = arena_dup_slice(parts->arena, range.start);
     part->end = arena_dup_slice(parts->arena, range.end);
     part->first = key;
+    narrow_to_piece(parts, part, key);
     return part;
 }
 
@@ -42,6 +61,7 @@ void txn_parts_add_write(struct txn_parts *parts, Cairn__TxnWrite *write) {
     touch(part, rpc_slice(write->key));
     ARENA_GROW(parts->arena, part->writes, part->n_writes);
     part->writes[part->n_writes++] = write;
+    part->size_bytes += write_set_cost_bytes(write->key.len, write->value.len);
 }
 
 /* Takes off what lies in the range where the span begins. *more: something is left of it. */

@@ -7,12 +7,13 @@
 #include "txn.pb-c.h"
 
 struct txn_part {
-    struct slice start, end; /* of the range, as far as known */
+    struct slice start, end; /* of the range, as far as known, or of a piece of it */
     struct slice first;      /* the first key that is touched there: it names the participant */
     Cairn__TxnSpan **reads;
     size_t n_reads;
     Cairn__TxnWrite **writes;
     size_t n_writes;
+    uint64_t size_bytes; /* of the writes, as the write set counts */
     Cairn__KvFence **fences;
     size_t n_fences;
     Cairn__TxnFence **raised;
@@ -24,6 +25,8 @@ struct txn_parts {
     struct arena *arena; /* of everything here */
     struct txn_part *parts;
     size_t count;
+    struct slice *borders; /* between pieces, ascending */
+    size_t border_count;
     size_t last; /* where the last key went: the next one often follows it */
 };
 
@@ -32,6 +35,9 @@ struct txn_parts {
 bool txn_in_one_range(struct kv *kv, struct slice a, struct slice b);
 
 void txn_parts_init(struct txn_parts *parts, struct kv *kv, struct arena *arena);
+/* Parts are cut at this key as if a range began there. Borrowed; in ascending order, and before
+ * anything else is added. */
+void txn_parts_add_border(struct txn_parts *parts, struct slice key);
 /* A span that lies in several ranges is cut at their borders. */
 void txn_parts_add_read(struct txn_parts *parts, const Cairn__TxnSpan *span);
 void txn_parts_add_write(struct txn_parts *parts, Cairn__TxnWrite *write);

@@ -12,6 +12,10 @@ struct write_entry {
 
 enum { ENTRY_OVERHEAD_BYTES = 128 };
 
+size_t write_set_cost_bytes(size_t key_len, size_t value_len) {
+    return key_len + value_len + ENTRY_OVERHEAD_BYTES;
+}
+
 void write_set_init(struct write_set *set, uint64_t seed, size_t limit_bytes) {
     *set = (struct write_set){.seed = seed, .limit_bytes = limit_bytes};
 }
@@ -66,7 +70,7 @@ static void log_add(struct write_set *set, struct write_entry *entry) {
 
 enum status write_set_add(struct write_set *set, struct slice key, struct slice value, bool deleted,
                           bool must_be_absent, struct error *error) {
-    if (set->bytes + key.len + value.len + ENTRY_OVERHEAD_BYTES > set->limit_bytes) {
+    if (set->bytes + write_set_cost_bytes(key.len, value.len) > set->limit_bytes) {
         return error_set(error, STATUS_TOO_LARGE,
                          "the transaction's writes are over its limit of %zu bytes",
                          set->limit_bytes);

@@ -41,6 +41,9 @@ struct write_set {
     size_t bytes, limit_bytes;
 };
 
+/* What the first write of a key counts towards `bytes`. */
+size_t write_set_cost_bytes(size_t key_len, size_t value_len);
+
 void write_set_init(struct write_set *set, uint64_t seed, size_t limit_bytes);
 void write_set_deinit(struct write_set *set);
 /* TOO_LARGE: over limit_bytes, nothing changed. Copies. must_be_absent is inherited by later

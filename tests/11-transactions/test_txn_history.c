@@ -261,6 +261,7 @@ static void run_world_with(uint64_t seed, bool faults, bool cuts,
     struct world *world = MEM_NEW(struct world);
     struct node_options own = options != NULL ? *options : (struct node_options){0};
     own.seed = seed;
+    if (seed % 5 == 0) own.piece_bytes = 40; /* each write is a piece */
     node_start(&world->node, &own);
     world->faults = faults;
     world->cuts = cuts;

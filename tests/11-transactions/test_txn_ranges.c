@@ -369,16 +369,21 @@ TEST("11", 0, transactions_that_cannot_be_decided_do_not_hide_others) {
     run_over_borders(hide_behind_others);
 }
 
-static void commit_without_a_pause(void *arg) {
-    struct node *node = arg;
+/* Returns how many commands the ranges took beside two PREPAREs and two DECIDEs a commit. */
+static uint64_t commit_for_a_second(struct node *node) {
     const struct counter *commands =
         metrics_counter(node->metrics, "cairn_store_commands_total", "");
-    uint64_t commits = 0, until_ns = env_deadline_ns(node->env, 2 * NS_PER_S);
-    for (; env_now_ns(node->env) < until_ns; commits++) {
+    uint64_t expected = commands->value, until_ns = env_deadline_ns(node->env, NS_PER_S);
+    for (; env_now_ns(node->env) < until_ns; expected += 4) {
         commit_both(node, "1", "1");
         assert_status(STATUS_OK, co_sleep(node->env, NS_PER_MS / 2));
     }
-    assert_int_equal(4 * commits, commands->value); /* two PREPAREs and two DECIDEs each */
+    return commands->value - expected;
+}
+
+static void commit_without_a_pause(void *node) {
+    commit_for_a_second(node); /* a new leader does look */
+    assert_int_equal(0, commit_for_a_second(node));
 }
 TEST("11", 0, a_busy_range_is_not_searched_for_abandoned_transactions) {
     run_over_borders(commit_without_a_pause);

@@ -108,6 +108,7 @@ void node_start(struct node *node, const struct node_options *options) {
                                               .env = node->env,
                                               .tickets = node->tickets,
                                               .metrics = node->metrics,
+                                              .piece_bytes = options->piece_bytes,
                                               .heartbeat_interval_ns =
                                                   options->heartbeat_interval_ns};
     node->txns = txn_manager_new(&txn_options);

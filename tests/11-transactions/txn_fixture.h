@@ -41,6 +41,7 @@ struct node_options {
      * they come twice. */
     unsigned lost_percent;
     uint64_t ticket_delay_max_ns; /* 0: tickets are at hand */
+    uint64_t piece_bytes;         /* of a large commit; 0: the default */
     bool collects_records, nobody_resolves;
     uint64_t seed;        /* of the machine */
     bool on_real_machine; /* for who stops it between any two turns */

@@ -95,7 +95,7 @@ void chaos_transfer(struct chaos *chaos) {
 
 /* Small logs, so that they are compacted and followers need snapshots; old versions that go at
  * once, soon or never; a machine of one kind or another. With an odd seed ranges are split all the
- * time. */
+ * time; with every third, each write of a commit is a piece of its own. */
 void chaos_prepare(struct chaos *chaos, uint64_t seed) {
     struct prng prng;
     prng_seed(&prng, seed ^ UINT64_C(0x5ca1ab1e));
@@ -115,6 +115,7 @@ void chaos_prepare(struct chaos *chaos, uint64_t seed) {
         node_options->retention_ns = retention_ns;
         if (node_options->range_size_bytes == 0 && seed % 2 == 1)
             node_options->range_size_bytes = 1024;
+        node_options->commit_piece_bytes = seed % 3 == 0 ? 40 : 0;
         node_options->engine_would_block_percent = slow ? 10 : 0;
         node_options->engine_busy_percent = slow ? 20 : 0;
     }

@@ -1,0 +1,146 @@
+/* test_txn_pieces.c - a large transaction commits in pieces, and still as a whole. */
+#include <stdio.h>
+
+#include "harness.h"
+#include "leader_commands.h"
+#include "range_kv.h"
+
+/* Each row is a piece, and three of them fit into the window. */
+enum { ROWS = 20, PIECE_BYTES = 140, WINDOW = 3 };
+
+struct scene {
+    struct node node;
+    struct kv *kv; /* the gateway's */
+    struct txn_manager *gateway;
+    int messages, messages_max; /* those beyond the most are lost */
+    enum status committed;
+};
+
+static const char *key_of(int row) {
+    static char key[8];
+    snprintf(key, sizeof(key), "r%02d", row);
+    return key;
+}
+
+static enum message_fate count_messages(void *arg, uint32_t command, size_t range) {
+    struct scene *scene = arg;
+    (void)range;
+    if (command != TXN_PREPARE && command != TXN_DECIDE && command != TXN_PROBE)
+        return MESSAGE_ARRIVES;
+    return scene->messages++ < scene->messages_max ? MESSAGE_ARRIVES : MESSAGE_IS_LOST;
+}
+
+static void play(void (*body)(void *scene), int messages_max, uint64_t piece_bytes) {
+    struct scene scene = {.messages_max = messages_max};
+    struct node *node = &scene.node;
+    node_start(node, NULL);
+    scene.kv = range_kv_new(node, 0);
+    range_kv_judge(scene.kv, count_messages, &scene);
+    scene.gateway = txn_manager_new(&(struct txn_manager_options){.kv = scene.kv,
+                                                                  .env = node->env,
+                                                                  .tickets = node->tickets,
+                                                                  .metrics = node->metrics,
+                                                                  .piece_bytes = piece_bytes});
+    node_spawn(node, body, &scene);
+    node_run(node);
+    txn_manager_free(scene.gateway);
+    range_kv_free(scene.kv);
+    node_stop(node);
+}
+
+static struct txn *begin(struct scene *scene, uint64_t limit_ns) {
+    struct request request = request_init(env_deadline_ns(scene->node.env, limit_ns));
+    return txn_begin(scene->gateway, &request);
+}
+
+static enum status write_all(struct txn *txn) {
+    for (int row = 0; row < ROWS; row++)
+        assert_status(STATUS_OK, put(txn, key_of(row), "new value"));
+    enum status status = txn_commit(txn, NULL);
+    txn_free(txn);
+    return status;
+}
+
+static void pause_for(struct scene *scene, uint64_t duration_ns) {
+    assert_status(STATUS_OK, co_sleep(scene->node.env, duration_ns));
+}
+
+static void expect_all(struct scene *scene, const char *expected) {
+    char value[16];
+    pause_for(scene, 6 * NS_PER_S);
+    assert_int_equal(0, store_status(scene->node.ranges[0].mvcc.store).undecided);
+    for (int row = 0; row < ROWS; row++)
+        assert_string_equal(expected, get_alone(&scene->node, key_of(row), value));
+}
+
+static void commit_slowly(void *arg) {
+    struct scene *scene = arg;
+    scene->committed = write_all(begin(scene, 20 * NS_PER_S));
+}
+
+static void watch_the_window(void *arg) {
+    struct scene *scene = arg;
+    range_kv_delay(scene->kv, 10 * NS_PER_MS);
+    node_spawn(&scene->node, commit_slowly, scene);
+    pause_for(scene, 15 * NS_PER_MS);
+    assert_in_range(store_status(scene->node.ranges[0].mvcc.store).undecided, 1, WINDOW);
+    expect_all(scene, "new value");
+    assert_status(STATUS_OK, scene->committed);
+    assert_int_equal(2 * ROWS, scene->messages);
+}
+TEST("11", 0, a_large_commit_reaches_its_leader_a_few_pieces_at_a_time) {
+    play(watch_the_window, INT32_MAX, PIECE_BYTES);
+}
+
+static void die_on_the_way(void *arg) {
+    struct scene *scene = arg;
+    (void)!write_all(begin(scene, 100 * NS_PER_MS)); /* what became of it is read back */
+    expect_all(scene, scene->messages_max >= ROWS ? "new value" : "");
+}
+TEST("11", 1, a_gateway_that_dies_after_any_piece_leaves_all_or_nothing) {
+    for (int messages = 0; messages <= 2 * ROWS; messages++)
+        play(die_on_the_way, messages, PIECE_BYTES);
+}
+
+static void read_across_the_pieces(void *arg) {
+    struct scene *scene = arg;
+    char rows[SCAN_TEXT_MAX];
+    struct txn *txn = begin(scene, NS_PER_S);
+    assert_status(STATUS_OK, scan(txn, &(struct txn_scan){0}, rows));
+    put_alone(&scene->node, "r17 and a half", "phantom");
+    assert_status(STATUS_CONFLICT, write_all(txn));
+    expect_all(scene, "");
+    txn = begin(scene, NS_PER_S);
+    assert_status(STATUS_OK, scan(txn, &(struct txn_scan){0}, rows));
+    assert_status(STATUS_OK, write_all(txn));
+    expect_all(scene, "new value");
+}
+TEST("11", 2, a_scan_across_the_pieces_is_validated_in_each_of_them) {
+    play(read_across_the_pieces, INT32_MAX, PIECE_BYTES);
+}
+
+static void raise_a_fence(void *arg) {
+    struct txn *txn = begin(arg, NS_PER_S);
+    txn_raise_fence(txn, SLICE_LITERAL("r"));
+    assert_status(STATUS_OK, write_all(txn));
+    expect_all(arg, "new value");
+}
+TEST("11", 0, a_large_commit_can_raise_a_fence) { play(raise_a_fence, INT32_MAX, PIECE_BYTES); }
+
+/* Twelve pieces of a megabyte need four trips of half a second. */
+static void take_two_seconds(void *arg) {
+    struct scene *scene = arg;
+    static const uint8_t megabyte[1024 * 1024 - 128 - 3];
+    range_kv_delay(scene->kv, 500 * NS_PER_MS);
+    struct txn *txn = begin(scene, 20 * NS_PER_S);
+    for (int row = 0; row < 12; row++)
+        assert_status(STATUS_OK, txn_put(txn, slice_of_string(key_of(row)),
+                                         slice_of(megabyte, sizeof(megabyte)), NULL));
+    assert_status(STATUS_OK, txn_commit(txn, NULL));
+    txn_free(txn);
+    pause_for(scene, 6 * NS_PER_S);
+    assert_int_equal(2 * 12, scene->messages); /* at the first attempt */
+}
+TEST("11", 0, a_commit_of_many_megabytes_is_not_abandoned_after_a_second) {
+    play(take_two_seconds, INT32_MAX, 0);
+}
