@@ -33,9 +33,11 @@ void leader_fence_latches(const struct leader_commands *commands, const Cairn__T
         const Cairn__TxnFence *raised = part->raised[i];
         latches[count++] = (struct latch){
             .span = mvcc_fence_span(mvcc, rpc_slice(raised->prefix), arena), .access = SPAN_WRITE};
-        /* So the store answers WRONG_RANGE if they do not all lie here. */
-        latches[count++] =
-            (struct latch){.span = leader_span_of(raised->keys), .access = SPAN_READ};
+        /* So the store answers WRONG_RANGE if the keys do not all lie here. The rows themselves are
+         * not latched: other pieces of this commit may write them. */
+        struct span keys = leader_span_of(raised->keys);
+        keys.space = STORE_SPACE_RECORDS;
+        latches[count++] = (struct latch){.span = keys, .access = SPAN_READ};
     }
 }
 

@@ -59,13 +59,12 @@ static void add_writes(struct txn *txn, struct txn_parts *parts) {
 
 void txn_split(struct txn *txn, struct txn_parts *parts) {
     txn_parts_init(parts, txn->manager->options.kv, &txn->call_arena);
-    /* Pieces that raise the same fence would wait for each other's latch. */
-    if (txn->writes.bytes > txn_window_bytes(txn) && !txn->raised) cut_into_pieces(txn, parts);
+    if (txn->writes.bytes > txn_window_bytes(txn)) cut_into_pieces(txn, parts);
     txn_split_reads(txn, &txn->reads, parts);
     add_writes(txn, parts);
-    txn_split_fences(txn, parts, HLC_MAX);
     for (const struct txn_fence *raised = txn->raised; raised != NULL; raised = raised->next)
         txn_parts_add_raised(parts, raised->prefix);
+    txn_split_fences(txn, parts, HLC_MAX);
 }
 
 void txn_pack_part(struct buf *out, const struct txn *txn, const struct txn_part *part,

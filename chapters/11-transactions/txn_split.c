@@ -45,8 +45,8 @@ static struct txn_part *part_of(struct txn_parts *parts, struct slice key) {
     struct kv_range range = kv_locate(parts->kv, key, false);
     ARENA_GROW(parts->arena, parts->parts, parts->count);
     struct txn_part *part = &parts->parts[parts->count++];
-    part->start = arena_dup_slice(parts->arena, range.start);
-    part->end = arena_dup_slice(parts->arena, range.end);
+    part->start = part->range_start = arena_dup_slice(parts->arena, range.start);
+    part->end = part->range_end = arena_dup_slice(parts->arena, range.end);
     part->first = key;
     narrow_to_piece(parts, part, key);
     return part;
@@ -64,24 +64,29 @@ void txn_parts_add_write(struct txn_parts *parts, Cairn__TxnWrite *write) {
     part->size_bytes += write_set_cost_bytes(write->key.len, write->value.len);
 }
 
-/* Takes off what lies in the range where the span begins. *more: something is left of it. */
-static struct txn_part *cut(struct txn_parts *parts, Cairn__TxnSpan *span, Cairn__TxnSpan **piece,
-                            bool *more) {
+/* The part in which a span begins. */
+static struct txn_part *enter_part(struct txn_parts *parts, const Cairn__TxnSpan *span) {
     struct txn_part *part = part_of(parts, rpc_slice(span->start));
     touch(part, rpc_slice(span->start));
-    *piece = arena_dup(parts->arena, span, sizeof *span);
-    *more = !span->point && part->end.len > 0 &&
-            (span->end.len == 0 || slice_compare(part->end, rpc_slice(span->end)) < 0);
-    if (*more) (*piece)->end = span->start = rpc_bytes(part->end);
     return part;
 }
 
+/* Takes off what lies below the border, if there is one. *more: something is left of the span. */
+static Cairn__TxnSpan *cut(struct txn_parts *parts, Cairn__TxnSpan *span, struct slice border,
+                           bool *more) {
+    Cairn__TxnSpan *front = arena_dup(parts->arena, span, sizeof(*span));
+    *more = !span->point && border.len > 0 &&
+            (span->end.len == 0 || slice_compare(border, rpc_slice(span->end)) < 0);
+    if (*more) front->end = span->start = rpc_bytes(border);
+    return front;
+}
+
 void txn_parts_add_read(struct txn_parts *parts, const Cairn__TxnSpan *span) {
-    Cairn__TxnSpan rest = *span, *piece;
+    Cairn__TxnSpan rest = *span;
     for (bool more = true; more;) {
-        struct txn_part *part = cut(parts, &rest, &piece, &more);
+        struct txn_part *part = enter_part(parts, &rest);
         ARENA_GROW(parts->arena, part->reads, part->n_reads);
-        part->reads[part->n_reads++] = piece;
+        part->reads[part->n_reads++] = cut(parts, &rest, part->end, &more);
     }
 }
 
@@ -127,15 +132,35 @@ static bool writes_under(const struct txn_part *part, struct slice prefix) {
     return low < part->n_writes && begins_with(rpc_slice(part->writes[low]->key), prefix);
 }
 
+static bool raises(const struct txn_part *part, struct slice prefix) {
+    for (size_t i = 0; i < part->n_raised; i++)
+        if (slice_equal(rpc_slice(part->raised[i]->prefix), prefix)) return true;
+    return false;
+}
+
+/* The piece that raises a fence holds its latch alone, so it asks for the others in its range. */
+static struct txn_part *who_asks(struct txn_parts *parts, struct txn_part *part,
+                                 struct slice prefix) {
+    for (size_t i = 0; parts->border_count > 0 && i < parts->count; i++) {
+        struct txn_part *other = &parts->parts[i];
+        if (raises(other, prefix) && slice_equal(other->range_start, part->range_start) &&
+            slice_equal(other->range_end, part->range_end))
+            return other;
+    }
+    return part;
+}
+
 bool txn_parts_add_fence(struct txn_parts *parts, Cairn__KvFence *fence) {
     bool any = false;
     for (size_t i = 0; i < parts->count; i++) {
         struct txn_part *part = &parts->parts[i];
         struct slice prefix = rpc_slice(fence->prefix);
         if (!writes_under(part, prefix) && !reads_under(part, prefix)) continue;
+        any = true;
+        part = who_asks(parts, part, prefix);
+        if (part->n_fences > 0 && part->fences[part->n_fences - 1] == fence) continue;
         ARENA_GROW(parts->arena, part->fences, part->n_fences);
         part->fences[part->n_fences++] = fence;
-        any = true;
     }
     return any;
 }
@@ -150,15 +175,15 @@ static struct slice end_of_prefix(struct slice prefix, struct arena *arena) {
 }
 
 void txn_parts_add_raised(struct txn_parts *parts, struct slice prefix) {
-    Cairn__TxnSpan rest = CAIRN__TXN_SPAN__INIT, *piece;
+    Cairn__TxnSpan rest = CAIRN__TXN_SPAN__INIT;
     rest.start = rpc_bytes(prefix);
     rest.end = rpc_bytes(end_of_prefix(prefix, parts->arena));
     for (bool more = true; more;) {
-        struct txn_part *part = cut(parts, &rest, &piece, &more);
+        struct txn_part *part = enter_part(parts, &rest);
         Cairn__TxnFence *raised = ARENA_NEW(parts->arena, Cairn__TxnFence);
         cairn__txn_fence__init(raised);
         raised->prefix = rpc_bytes(prefix);
-        raised->keys = piece;
+        raised->keys = cut(parts, &rest, part->range_end, &more);
         ARENA_GROW(parts->arena, part->raised, part->n_raised);
         part->raised[part->n_raised++] = raised;
     }

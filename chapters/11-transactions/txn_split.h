@@ -7,8 +7,9 @@
 #include "txn.pb-c.h"
 
 struct txn_part {
-    struct slice start, end; /* of the range, as far as known, or of a piece of it */
-    struct slice first;      /* the first key that is touched there: it names the participant */
+    struct slice range_start, range_end; /* as far as known */
+    struct slice start, end;             /* the same, unless this is one piece of several */
+    struct slice first; /* the first key that is touched there: it names the participant */
     Cairn__TxnSpan **reads;
     size_t n_reads;
     Cairn__TxnWrite **writes;
@@ -44,9 +45,9 @@ void txn_parts_add_write(struct txn_parts *parts, Cairn__TxnWrite *write);
 /* Whether a key with this prefix may lie in [start, end), or be `start`. */
 bool txn_span_meets(struct slice start, struct slice end, bool point, struct slice prefix);
 /* Into each part where one of its keys is read or written. So after all reads and writes, which
- * must have come in the order of keys. True: there is one. */
+ * must have come in the order of keys, and after the fences that are raised. True: there is one. */
 bool txn_parts_add_fence(struct txn_parts *parts, Cairn__KvFence *fence);
-/* Into each range that may hold keys with the prefix. */
+/* Into one part for each range that may hold keys with the prefix. */
 void txn_parts_add_raised(struct txn_parts *parts, struct slice prefix);
 
 #endif

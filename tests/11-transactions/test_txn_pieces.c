@@ -119,13 +119,26 @@ TEST("11", 2, a_scan_across_the_pieces_is_validated_in_each_of_them) {
     play(read_across_the_pieces, INT32_MAX, PIECE_BYTES);
 }
 
-static void raise_a_fence(void *arg) {
-    struct txn *txn = begin(arg, NS_PER_S);
+/* As a migration does, which changes a table and fills it. */
+static struct txn *begin_migration(struct scene *scene) {
+    struct txn *txn = begin(scene, 20 * NS_PER_S);
+    txn_expect_fence(txn, SLICE_LITERAL("r"), scene->node.tickets->known);
     txn_raise_fence(txn, SLICE_LITERAL("r"));
-    assert_status(STATUS_OK, write_all(txn));
-    expect_all(arg, "new value");
+    return txn;
 }
-TEST("11", 0, a_large_commit_can_raise_a_fence) { play(raise_a_fence, INT32_MAX, PIECE_BYTES); }
+
+static void migrate_twice_at_once(void *arg) {
+    struct scene *scene = arg;
+    put_alone(&scene->node, "a", "so that a ticket is known");
+    struct txn *first = begin_migration(scene), *second = begin_migration(scene);
+    assert_status(STATUS_OK, write_all(first));
+    expect_all(scene, "new value");
+    assert_int_equal(2 * ROWS, scene->messages);
+    assert_status(STATUS_CONFLICT, write_all(second));
+}
+TEST("11", 0, a_large_commit_that_raises_a_fence_is_cut_too_and_outdates_its_rival) {
+    play(migrate_twice_at_once, INT32_MAX, PIECE_BYTES);
+}
 
 /* Twelve pieces of a megabyte need four trips of half a second. */
 static void take_two_seconds(void *arg) {
