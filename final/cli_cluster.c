@@ -306,6 +306,10 @@ int cli_cluster_start(const struct cli_options *options) {
         pid_t pid = running(options, node);
         if (pid > 0) {
             printf("node %u runs already (pid %ld)\n", node, (long)pid);
+            if (options->engine || options->range_size || options->leaders_apart)
+                fprintf(stderr,
+                        "cairn: node %u keeps its old flags; stop the cluster to change them\n",
+                        node);
         } else {
             started[node] = start_node(options, node);
             serving = started[node] > 0;

@@ -77,10 +77,11 @@ void cli_key_print(struct slice key, struct buf *out) {
 /* ---- from text ------------------------------------------------------------------------------ */
 
 static enum status malformed(const char *at, struct error *error) {
-    return error_set(error, STATUS_INVALID,
-                     "a key looks like /TABLE/INDEX/VALUE, say /104/1/42 or /104/1/'text': what is "
-                     "\"%.40s\"?",
-                     at);
+    return error_set(
+        error, STATUS_INVALID,
+        "a key looks like /TABLE/INDEX/VALUE, say /104/1/42 or \"/104/1/'text'\" (with both kinds "
+        "of quotes; TABLE is the table's relfilenode in pg_class): what is \"%.40s\"?",
+        at);
 }
 
 static bool parse_number(const char **at, uint64_t max, uint64_t *out) {

@@ -74,7 +74,7 @@ static bool connect_to(struct prompt *prompt, unsigned port, struct error *error
 }
 
 /* To the node that was asked for, or to the first that answers of those beside it. */
-static bool connect_again(struct prompt *prompt) {
+static bool connect_to_any(struct prompt *prompt) {
     const struct cli_options *options = prompt->options;
     struct error error, other;
     if (connect_to(prompt, options->port, &error)) return true;
@@ -93,7 +93,7 @@ static bool run(struct prompt *prompt, struct slice sql) {
         .columns = on_columns, .row = on_row, .complete = on_complete, .message = on_message};
     struct error error;
     bool failed = false;
-    if (prompt->client == NULL && !connect_again(prompt)) return false;
+    if (prompt->client == NULL && !connect_to_any(prompt)) return false;
     interrupted = 0;
     cli_answer_begin(&prompt->answer, sql);
     uint64_t start_ns = env_now_ns(prompt->env);
@@ -256,9 +256,7 @@ int cli_sql(const struct cli_options *options) {
     struct prompt prompt = {.options = options, .env = env_uv_new(&log)};
     bool terminal = isatty(0) != 0;
     char history[PATH_BYTES];
-    struct error error;
-    bool succeeded = connect_to(&prompt, options->port, &error);
-    if (!succeeded) fprintf(stderr, "cairn: %s\n", error.message);
+    bool succeeded = connect_to_any(&prompt);
     if (succeeded && options->sql != NULL) {
         succeeded = run(&prompt, slice_of_string(options->sql));
     } else if (succeeded) {

@@ -25,10 +25,10 @@ static void on_state(void *arg, struct rpc_client *client, const struct rpc_iden
                      const struct error *reason) {
     struct peer *peer = arg;
     if (identity != NULL) {
-        log_info(env_log(peer->peers->rpc->env), "peers", "connected to node=%" PRIu64 " at %s",
+        log_info(env_log(peer->peers->rpc->env), "peers", "connected peer=%" PRIu64 " at %s",
                  peer->node_id, rpc_client_address(client));
     } else {
-        log_info(env_log(peer->peers->rpc->env), "peers", "lost node=%" PRIu64 " at %s: %s",
+        log_info(env_log(peer->peers->rpc->env), "peers", "lost peer=%" PRIu64 " at %s: %s",
                  peer->node_id, rpc_client_address(client), reason->message);
     }
     if (peer->peers->set != NULL)

@@ -19,6 +19,7 @@
 #include "rpc_caller.h"
 
 enum { TIMEOUT_S = 10, ADDRESS_BYTES = 160 };
+#define START_PAUSE_NS (50 * NS_PER_MS)
 
 struct sharding_prompt {
     struct env *env;
@@ -51,20 +52,30 @@ static void on_answer(void *arg, enum status status, struct slice payload,
     co_wake(answer->co);
 }
 
+/* A node that has just started takes calls before it serves these, so it is asked again. */
+static void call_when_ready(struct sharding_prompt *prompt, uint32_t method, struct slice payload,
+                            struct answer *answer) {
+    struct request request = request_init(env_deadline_ns(prompt->env, TIMEOUT_S * NS_PER_S));
+    do {
+        answer->is_here = false;
+        rpc_caller_call(prompt->caller, method, payload, RPC_IDEMPOTENT, &request, on_answer,
+                        answer);
+        while (!answer->is_here)
+            (void)!co_await();
+    } while (answer->status == STATUS_UNSUPPORTED &&
+             co_sleep(prompt->env, START_PAUSE_NS) == STATUS_OK);
+}
+
 /* On a coroutine. The next question goes to the next node. */
 static enum status ask(struct sharding_prompt *prompt, uint32_t method,
                        const ProtobufCMessage *message, struct arena *arena,
                        const ProtobufCMessageDescriptor *reply_type, const ProtobufCMessage **reply,
                        struct error *error) {
-    struct request request = request_init(env_now_ns(prompt->env) + TIMEOUT_S * NS_PER_S);
     struct answer answer = {.co = co_self(), .arena = arena};
     struct buf payload = BUF_INIT;
     if (message) rpc_pack(&payload, message);
-    rpc_caller_call(prompt->caller, method, buf_slice(&payload), RPC_IDEMPOTENT, &request,
-                    on_answer, &answer);
+    call_when_ready(prompt, method, buf_slice(&payload), &answer);
     buf_deinit(&payload);
-    while (!answer.is_here)
-        (void)!co_await();
     rpc_pool_move_on(prompt->pool, rpc_pool_pick(prompt->pool));
     if (answer.status != STATUS_OK) {
         *error = answer.error;

@@ -64,6 +64,7 @@ static void print_help(void) {
            "SESSION put KEY VALUE  SESSION insert KEY VALUE  SESSION delete KEY\n"
            "SESSION commit, and die            when all ranges have prepared it\n"
            "SESSION commit, and die halfway    when one has, and no other was asked\n"
+           "ranges                 which there are\n"
            "split KEY              cuts the range that holds the key\n"
            "wait                   until no session waits any more\n"
            "help                   quit\n"
@@ -120,7 +121,9 @@ static enum status run_in_txn(struct session *session, struct error *error) {
     if (verb_is(session, "insert", 2))
         return txn_put_absent(session->txn, words[2], words[3], TXN_IMMEDIATE, error);
     if (verb_is(session, "delete", 1)) return txn_delete(session->txn, words[2], error);
-    return error_set(error, STATUS_INVALID, "no such command; try help");
+    return error_set(
+        error, STATUS_INVALID,
+        "no such command; a line begins with the name of a session, as in \"a put x 1\"; try help");
 }
 
 /* Of what it knew nothing is left, but for what it has sent. */
@@ -324,6 +327,9 @@ static void run_words(struct console *console, struct slice *words, size_t count
             wait_for_sessions(console, LONG_PATIENCE_MS);
         else
             next_line(console);
+    } else if (count == 1 && slice_equal(words[0], SLICE_LITERAL("ranges"))) {
+        print_ranges(console->node.ranges);
+        next_line(console);
     } else if (count == 2 && slice_equal(words[0], SLICE_LITERAL("split"))) {
         struct request request =
             request_init(env_deadline_ns(console->env, LONG_PATIENCE_MS * NS_PER_MS));
