@@ -81,10 +81,11 @@ TEST("5", 0, a_split_is_published_though_its_leader_dies_at_once) {
 }
 
 static const struct kv_ops *router_ops;
+static uint32_t failing_command;
 
-static void start_unless_publishing(struct kv *kv, struct kv_call *call) {
+static void start_unless_failing(struct kv *kv, struct kv_call *call) {
     struct error error;
-    if (call->command == RANGE_PUBLISH)
+    if (call->command == failing_command)
         call->done(call, error_set(&error, STATUS_DEADLINE, "no answer"), SLICE_EMPTY, &error);
     else
         router_ops->start(kv, call);
@@ -96,7 +97,8 @@ TEST("5", 0, a_publication_that_has_failed_is_repeated) {
     expect_rows(world, 1, "", 1);
     router_ops = ranges_node_kv(node_of(world, 1))->ops;
     struct kv_ops ops = *router_ops;
-    ops.start = start_unless_publishing;
+    ops.start = start_unless_failing;
+    failing_command = RANGE_PUBLISH;
     for (uint64_t node = 1; node <= NODES; node++)
         ranges_node_kv(node_of(world, node))->ops = &ops;
     assert_status(STATUS_OK, split_and_wait(world, 1, 30));
@@ -122,10 +124,8 @@ TEST("5", 0, an_invented_descriptor_does_not_get_into_the_directory) {
     world_close(world);
 }
 
-TEST("5", 0, one_miss_fills_the_cache_with_a_page_of_rows) {
-    struct world *world = MEM_NEW(struct world);
-    world_open(world, 4, RANGES_MAX);
-    expect_rows(world, 1, "", RANGES_MAX);
+/* Node 1 forgets all ranges but the first, and reads in another. Returns how many it knows then. */
+static size_t miss_once(struct world *world) {
     struct ranges *ranges = ranges_node_ranges(node_of(world, 1));
     struct range_routes *routes = CONTAINER_OF(ranges_routes(ranges), struct range_routes, ranges);
     range_directory_free(routes->directory);
@@ -133,7 +133,30 @@ TEST("5", 0, one_miss_fills_the_cache_with_a_page_of_rows) {
     range_directory_put(routes->directory, ranges_find(ranges, RANGE_ID_FIRST)->descriptor);
     assert_status(STATUS_OK, ask_and_wait(&world->clients[0], 1, 2, false));
     sim_run(world->sim, NS_PER_S);
-    assert_int_equal(RANGES_MAX, range_directory_count(routes->directory));
+    return range_directory_count(routes->directory);
+}
+
+TEST("5", 0, one_miss_fills_the_cache_with_a_page_of_rows) {
+    struct world *world = MEM_NEW(struct world);
+    world_open(world, 4, RANGES_MAX);
+    expect_rows(world, 1, "", RANGES_MAX);
+    assert_int_equal(RANGES_MAX, miss_once(world));
+    world_close(world);
+}
+
+TEST("5", 0, the_directory_is_asked_again_after_a_lookup_has_failed) {
+    struct world *world = MEM_NEW(struct world);
+    world_open(world, 4, RANGES_MAX);
+    expect_rows(world, 1, "", RANGES_MAX);
+    struct kv *kv = ranges_node_kv(node_of(world, 1));
+    router_ops = kv->ops;
+    struct kv_ops ops = *router_ops;
+    ops.start = start_unless_failing;
+    failing_command = RANGE_LOOKUP;
+    kv->ops = &ops;
+    assert_true(miss_once(world) < RANGES_MAX);
+    kv->ops = router_ops;
+    assert_int_equal(RANGES_MAX, miss_once(world));
     world_close(world);
 }
 

@@ -230,6 +230,26 @@ TEST("10", 2, a_new_leader_serves_nothing_that_an_earlier_one_has_prepared) {
     run_prepared(change_the_leader);
 }
 
+/* A write that got in now could lie below the common timestamp, unseen by the reader. */
+static void overwrite_what_was_read(void *arg) {
+    struct node *node = arg;
+    struct part part = {.id = new_id(node), .reads = "k", .read_timestamp = node->tickets->known};
+    struct verdict verdict = prepare(node, &part);
+    expect(PREPARED, verdict);
+    solo_replicator_depose(node->ranges->solo, false);
+    node_lead(node);
+    struct watcher writer = {.node = node, .key = "k"};
+    node_spawn(node, write_key, &writer);
+    rest(node);
+    assert_false(writer.done);
+    assert_status(STATUS_OK, decide(node, &part, verdict.timestamp));
+    rest(node);
+    assert_true(writer.done);
+}
+TEST("10", 2, a_new_leader_lets_nobody_write_what_a_prepared_transaction_has_read) {
+    run_prepared(overwrite_what_was_read);
+}
+
 /* ---- ages ----------------------------------------------------------------------------------- */
 
 struct preparer {

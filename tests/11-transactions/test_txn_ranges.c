@@ -341,6 +341,40 @@ TEST("11", 1, a_record_stays_until_all_participants_have_decided) {
     node_stop(&node);
 }
 
+static void stay_away_for_long(struct node *node, size_t range) {
+    solo_replicator_depose(node->ranges[range].solo, false);
+    for (int minute = 0; minute < 25; minute++) {
+        put_alone(node, "b", "life goes on");
+        assert_status(STATUS_OK, co_sleep(node->env, 60 * NS_PER_S));
+    }
+    solo_replicator_lead(node->ranges[range].solo);
+    assert_status(STATUS_OK, co_sleep(node->env, 60 * NS_PER_S));
+}
+
+/* One collection has had to wait for the last range. The next must ask the others again. */
+static void remember_after_a_delayed_collection(void *arg) {
+    struct node *node = arg;
+    char value[16];
+    stay_away_for_long(node, 2);
+    put_alone(node, "b", "1");
+    struct txn_id id = new_id(node);
+    struct part a = {.id = id, .writes = "a", .value = "1", .other = "k"};
+    struct part k = {.range = 1, .id = id, .writes = "k", .value = "1"};
+    assert_int_equal(CAIRN__TXN_OUTCOME__TXN_PREPARED, prepare(node, &a).outcome);
+    assert_status(STATUS_OK, decide(node, &a, prepare(node, &k).timestamp));
+    stay_away_for_long(node, 1);
+    assert_int_equal(0, undecided(node));
+    assert_string_equal("1", get_alone(node, "k", value));
+}
+
+TEST("11", 1, a_record_stays_for_a_range_that_had_agreed_to_an_earlier_collection) {
+    struct node node;
+    node_start(&node, &(struct node_options){.borders = {"g", "p"}, .collects_records = true});
+    node_spawn(&node, remember_after_a_delayed_collection, &node);
+    node_run(&node);
+    node_stop(&node);
+}
+
 static enum message_fate lose_probes_to_the_last(void *arg, uint32_t command, size_t range) {
     const struct node *node = arg;
     return command == TXN_PROBE && range == node->range_count - 1 ? MESSAGE_IS_LOST
@@ -382,6 +416,24 @@ static void commit_without_a_pause(void *arg) {
 }
 TEST("11", 0, a_busy_range_is_not_searched_for_abandoned_transactions) {
     run_over_borders(commit_without_a_pause);
+}
+
+static void abandon_among_others(void *arg) {
+    struct node *node = arg;
+    char value[16];
+    put_both(node, "1", "1");
+    struct part part = {.id = new_id(node), .writes = "b", .value = "1"};
+    assert_int_equal(CAIRN__TXN_OUTCOME__TXN_PREPARED, prepare(node, &part).outcome);
+    uint64_t until_ns = env_deadline_ns(node->env, 2 * NS_PER_S);
+    while (env_now_ns(node->env) < until_ns) {
+        commit_both(node, "1", "1");
+        assert_status(STATUS_OK, co_sleep(node->env, NS_PER_MS / 2));
+    }
+    assert_string_equal("", get_alone(node, "b", value));
+    assert_true(env_now_ns(node->env) < until_ns + 10 * NS_PER_MS); /* the read did not wait */
+}
+TEST("11", 0, an_abandoned_transaction_is_decided_though_its_range_stays_busy) {
+    run_over_borders(abandon_among_others);
 }
 
 /* ---- old versions --------------------------------------------------------------------------- */

@@ -115,8 +115,8 @@ static void lock_row(struct scene *scene, uint64_t gateway) {
     expect(&scene->writer, gateway, "200\n", "SELECT id FROM t WHERE id = 200 FOR UPDATE");
 }
 
-static void split_before_the_row(struct scene *scene) {
-    sim_cluster_split(&scene->cluster, 2, "/101/1/150");
+static void split_at(struct scene *scene, const char *key) {
+    sim_cluster_split(&scene->cluster, 2, key);
     sim_run(scene->cluster.sim, 100 * NS_PER_MS);
     assert_non_null(range_at(scene, 2, RIGHT + 1));
 }
@@ -125,9 +125,20 @@ TEST("1", 0, a_row_stays_locked_when_a_split_takes_it_to_a_new_range) {
     struct scene scene;
     open_scene(&scene);
     lock_row(&scene, 3);
-    split_before_the_row(&scene);
+    split_at(&scene, "/101/1/150");
     expect(&scene.reader, 1, "", try_lock);
     sim_run(scene.cluster.sim, 20 * NS_PER_S); /* its heartbeats have to find the new range */
+    expect(&scene.reader, 1, "", try_lock);
+    expect(&scene.writer, 3, "", "COMMIT");
+    expect(&scene.reader, 1, "200\n", try_lock);
+    close_scene(&scene);
+}
+
+TEST("1", 0, a_row_stays_locked_when_it_becomes_the_first_of_a_new_range) {
+    struct scene scene;
+    open_scene(&scene);
+    lock_row(&scene, 3);
+    split_at(&scene, "/101/1/200");
     expect(&scene.reader, 1, "", try_lock);
     expect(&scene.writer, 3, "", "COMMIT");
     expect(&scene.reader, 1, "200\n", try_lock);
@@ -139,7 +150,7 @@ TEST("1", 0, a_lock_that_a_split_has_moved_expires_when_its_gateway_dies) {
     open_scene(&scene);
     lock_row(&scene, 3);
     sim_crash(scene.cluster.sim, 3, LOSE_ALL_UNSYNCED);
-    split_before_the_row(&scene);
+    split_at(&scene, "/101/1/150");
     sim_run(scene.cluster.sim, 8 * NS_PER_S);
     expect(&scene.reader, 1, "200\n", try_lock);
     close_scene(&scene);
