@@ -306,7 +306,8 @@ static bool is_current(const struct operation *operation) {
     return !store->closed && store->leads && store->term == operation->term;
 }
 
-/* A leader that is handing over grants no row locks: they would be gone in a moment. */
+/* A leader that is handing over leaves everything about row locks to its heir: a lock that it
+ * granted would be gone in a moment. */
 static bool is_left_to_heir(const struct operation *operation) {
     struct replicator *replicator = operation->store->replicator;
     return operation->evaluation.command->kind == COMMAND_LOCK &&

@@ -11,7 +11,8 @@
 #define SETTLED_NS (5 * NS_PER_S)
 #define PAUSE_MIN_NS (10 * NS_PER_S)
 #define PAUSE_MAX_NS (600 * NS_PER_S)
-/* Invariant 3: so long it waits for a moment without row locks; and what counts as short. */
+/* Invariant 3: how long to wait for a moment without row locks, and how long a short transaction
+ * may hold them. */
 #define PATIENCE_NS (10 * NS_PER_S)
 #define SHORT_NS (200 * NS_PER_MS)
 /* A group takes no writes while it is handed over: not all at the same time. */
@@ -19,7 +20,8 @@ enum { MOVES_A_LOOK = 8 };
 
 struct colocated {
     const struct local_range *range;
-    uint64_t not_before_ns, pause_ns; /* after the last time that we gave it away */
+    uint64_t not_before_ns, pause_ns;      /* after the last time that we gave it away */
+    uint64_t spared_since_ns, spared_term; /* every look since then has found row locks */
 };
 
 struct colocation {
@@ -39,18 +41,19 @@ static void look_for_home(struct colocation *colocation, uint64_t now_ns) {
     colocation->home = leader;
     colocation->home_since_ns = now_ns;
     for (size_t i = 0; i < colocation->count; i++)
-        colocation->groups[i].not_before_ns = colocation->groups[i].pause_ns = 0;
+        colocation->groups[i] = (struct colocated){.range = colocation->groups[i].range};
 }
 
-static bool spares_locks(const struct colocation *colocation, const struct colocated *group,
-                         uint64_t now_ns) {
+static bool spares_locks(struct colocated *group, uint64_t now_ns) {
     struct store_status status = store_status(group->range->store);
-    bool has_waited = now_ns - colocation->home_since_ns >= SETTLED_NS + PATIENCE_NS;
+    if (status.locks == 0 || group->spared_term != status.term) group->spared_since_ns = now_ns;
+    group->spared_term = status.term;
+    bool has_waited = now_ns - group->spared_since_ns >= PATIENCE_NS;
     return status.locks > 0 && (!has_waited || status.oldest_lock_ns > SHORT_NS);
 }
 
 static bool give_away(struct colocation *colocation, struct colocated *group, uint64_t now_ns) {
-    if (now_ns < group->not_before_ns || spares_locks(colocation, group, now_ns)) return false;
+    if (now_ns < group->not_before_ns || spares_locks(group, now_ns)) return false;
     if (replica_hand_over(group->range->replica, colocation->home) != STATUS_OK) return false;
     uint64_t pause_ns = group->pause_ns == 0 ? PAUSE_MIN_NS : 2 * group->pause_ns;
     group->pause_ns = pause_ns < PAUSE_MAX_NS ? pause_ns : PAUSE_MAX_NS;

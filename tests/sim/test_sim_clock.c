@@ -117,6 +117,30 @@ TEST("1", 0, a_leader_does_not_follow_the_clock_while_a_long_transaction_holds_l
     each_seed(2, hold_a_lock);
 }
 
+/* The clock has not moved for a long time; it is the range that strays. */
+static void stray_with_a_young_lock(struct sim_cluster *cluster) {
+    struct sim_client client;
+    sim_client_init(&client, cluster);
+    sim_client_surely(&client, "CREATE TABLE t AS SELECT 1 AS v");
+    expect_together(cluster);
+    sim_run(cluster->sim, 30 * NS_PER_S);
+    uint64_t home = clock_leader(cluster), away = home % NODES + 1;
+    expect_ok(&client, "UPDATE t SET v = 2");
+    assert_status(STATUS_OK,
+                  replica_hand_over(cairn_node_replica(sim_node(cluster->sim, home)), away));
+    for (int turn = 0; turn < 20; turn++) {
+        expect_ok(&client, "ROLLBACK; BEGIN; UPDATE t SET v = 3");
+        sim_run(cluster->sim, 150 * NS_PER_MS);
+        assert_int_equal(away, sim_cluster_leader(cluster));
+    }
+    sim_client_deinit(&client);
+}
+
+TEST("1", 0, a_range_that_strays_later_waits_for_a_moment_without_locks_too) {
+    TEST_LIMIT(60000);
+    each_seed(2, stray_with_a_young_lock);
+}
+
 /* Two clients take turns, so that one of them always has a lock. */
 static void lock_all_the_time(struct sim_cluster *cluster) {
     static const char *const locks[] = {"ROLLBACK; BEGIN; SELECT FROM t WHERE id = 1 FOR UPDATE",
