@@ -161,6 +161,7 @@ void leader_prepared_write(struct evaluation *evaluation, const Cairn__TxnCommit
     head.participants = part->participants;
     head.n_participants = part->n_participants;
     head.participant = part->participant;
+    head.names_parent = part->names_parent;
     head.size_bytes = part->size_bytes;
     struct buf value = BUF_INIT;
     rpc_pack_head(&value, &head.base);

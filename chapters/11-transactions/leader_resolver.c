@@ -6,9 +6,9 @@
  * once all ranges have a leader. Where nothing is prepared nobody looks. A large transaction
  * gets more time, because its later parts may not even have been sent yet.
  *
- * If a thousand participants each asked all others, that would be a million messages. So many of
- * them form a tree: the first asks all, and each of the others only its parent. A parent that knows
- * no outcome is undecided itself, and is asking, too. */
+ * If a thousand participants each asked all others, that would be a million messages. So the
+ * gateway arranges many of them in a tree: the first asks all, and each of the others only its
+ * parent. A parent that knows no outcome is undecided itself, and is asking, too. */
 #include <inttypes.h>
 
 #include "leader_internal.h"
@@ -20,7 +20,7 @@
  * which has to step over the tombstones of all those that were decided lately. */
 #define OVERDUE_NS (100 * NS_PER_MS)
 #define PROBE_LIMIT_NS (2 * NS_PER_S)
-enum { LOOKED_MAX = 64, FAN_OUT = 8 };
+enum { LOOKED_MAX = 64 };
 
 /* A transaction that is being asked about. */
 struct inquiry {
@@ -81,20 +81,6 @@ static void answered(void *arg) {
     inquiry_end(inquiry);
 }
 
-static void choose_whom_to_ask(struct inquiry *inquiry, const struct slice *names, size_t count,
-                               struct slice own_name) {
-    size_t own = 0;
-    while (own < count && !slice_equal(own_name, names[own]))
-        own++;
-    inquiry->asks_all = count <= FAN_OUT || own == 0 || own == count;
-    if (inquiry->asks_all) {
-        inquiry->round = txn_round_probe(inquiry->commit_id, names, count);
-    } else {
-        struct slice pair[] = {names[(own - 1) / FAN_OUT], names[own]};
-        inquiry->round = txn_round_probe(inquiry->commit_id, pair, ARRAY_LEN(pair));
-    }
-}
-
 static void ask(struct leader_resolver *resolver, struct txn_id part_id,
                 const Cairn__TxnPrepared *entry) {
     for (const struct inquiry *i = resolver->inquiries; i != NULL; i = i->next)
@@ -107,7 +93,8 @@ static void ask(struct leader_resolver *resolver, struct txn_id part_id,
     inquiry->commit_id = leader_txn_id(entry->commit_id);
     inquiry->part_id = part_id;
     inquiry->part_bytes = entry->size_bytes / entry->n_participants;
-    choose_whom_to_ask(inquiry, names, entry->n_participants, rpc_slice(entry->participant));
+    inquiry->asks_all = !entry->names_parent;
+    inquiry->round = txn_round_probe(inquiry->commit_id, names, entry->n_participants);
     mem_free(names);
     inquiry->next = resolver->inquiries;
     if (inquiry->next != NULL) inquiry->next->prev = inquiry;

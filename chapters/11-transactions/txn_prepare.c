@@ -4,14 +4,25 @@
  * client is answered; DECIDE travels behind its back. So it takes one round trip more than nothing,
  * and no coordinator's log. Where answers are missing, PROBE asks for them. */
 #include "leader_commands.h"
+#include "mem.h"
 #include "rpc.h"
 #include "txn_internal.h"
+
+enum { FAN_OUT = 8, PARTS_AT_ONCE = 512 };
 
 /* Every attempt has an id of its own, but keeps its age: the oldest is never in anybody's way. */
 static uint64_t rank_of(struct txn_id id) {
     return (id.begin & ~UINT64_C(0xffff)) | (id.random & 0xffff) | 1;
 }
 
+/* Even a part without writes is a proposal, and thousands at once would hold the loop. */
+static uint64_t weigh(const struct txn *txn, const struct txn_part *part) {
+    uint64_t least_bytes = txn_window_bytes(txn) / PARTS_AT_ONCE;
+    return part->size_bytes > least_bytes ? part->size_bytes : least_bytes;
+}
+
+/* If each of n parts named all others, that would be n * n names. So only the first does. The
+ * others form a tree below it, and name their parent and themselves. */
 static struct txn_round *pack_prepare(const struct txn *txn, const struct txn_parts *parts,
                                       struct txn_id commit_id) {
     struct txn_round *round = txn_round_new(parts->count);
@@ -21,13 +32,15 @@ static struct txn_round *pack_prepare(const struct txn *txn, const struct txn_pa
     for (size_t i = 0; i < parts->count; i++) {
         round->parts[i].key = arena_dup_slice(&round->arena, parts->parts[i].first);
         names[i] = rpc_bytes(round->parts[i].key);
-        round->parts[i].size_bytes = parts->parts[i].size_bytes;
-        commit.size_bytes += parts->parts[i].size_bytes;
+        round->parts[i].size_bytes = weigh(txn, &parts->parts[i]);
+        commit.size_bytes += round->parts[i].size_bytes;
     }
-    commit.participants = names;
-    commit.n_participants = parts->count;
     commit.rank = rank_of(txn->id);
     for (size_t i = 0; i < parts->count; i++) {
+        ProtobufCBinaryData pair[] = {names[i > 0 ? (i - 1) / FAN_OUT : 0], names[i]};
+        commit.names_parent = i > 0 && parts->count > FAN_OUT;
+        commit.participants = commit.names_parent ? pair : names;
+        commit.n_participants = commit.names_parent ? ARRAY_LEN(pair) : parts->count;
         txn_pack_part(&round->parts[i].payload, txn, &parts->parts[i], commit_id, &commit);
         if (commit.size_bytes > round->window_bytes) txn_let_others_run();
     }
@@ -95,7 +108,6 @@ enum status txn_commit_in_ranges(struct txn *txn, const struct txn_parts *parts,
     if (fate == TXN_FATE_COMMITTED) {
         txn->commit_timestamp = timestamp;
         ticket_heard(options->tickets, timestamp);
-        txn->locked = NULL; /* DECIDE releases them */
     } else if (fate == TXN_FATE_ABORTED) {
         *sequel = sequel_of(refusal, failure.status);
         if (refusal != NULL) ticket_heard(options->tickets, refusal->timestamp);

@@ -2,7 +2,7 @@
 """What ranges cost, on three nodes of this machine.
 
     make bench-ranges ARGS=commit     a commit in two ranges against one in a single range
-    make bench-ranges ARGS=idle       5,000 idle ranges: memory, CPU, messages; then a scan, a death, a restart
+    make bench-ranges ARGS=idle       5,000 idle ranges: memory, CPU, messages; then a scan, a commit, a death, a restart
     make bench-ranges ARGS=load       a table of 2 GB through psql, while another client writes to it
     make bench-ranges ARGS=bulk       one INSERT of 100,000 rows, and how long other clients wait meanwhile
     make bench-ranges ARGS=garbage    what remains of a million updates, and of a million deleted rows
@@ -95,6 +95,10 @@ def idle(cluster, options):
     many = watch_idle(cluster, 60)
     print("a range takes", ", ".join(f"{(now - then) / options.ranges:.1f} KiB" for now, then in zip(many, few)))
     report_count("while they sleep", leader)
+    with leader.connect(timeout_s=300) as connection:
+        elections = counter(cluster, "raft_leader_changes")
+        took = timed(connection.query, "UPDATE t SET v = 'new'")
+        print(f"one commit in all of them: {took:.1f} s, {counter(cluster, 'raft_leader_changes') - elections} changes of leader")
     leader.kill()
     report_count("after their leader's death", cluster[leader.number % 3 + 1])
     cluster.kill_all()
