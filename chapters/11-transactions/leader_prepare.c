@@ -143,7 +143,8 @@ enum status leader_decide_evaluate(struct evaluation *evaluation, struct error *
            timestamp);
     leader_prepared_delete(evaluation, part_id);
     evaluation_let_go(evaluation, part_id);
-    evaluation_release(evaluation, leader_txn_id(prepared.part->id));
+    /* After an abort the gateway may try again; if it does not, it releases the locks itself. */
+    if (commits) evaluation_release(evaluation, leader_txn_id(prepared.part->id));
     evaluation->makes_room = true; /* or its latches would stay until there is some */
     /* Rows that it has only read may be locked, and NOWAIT does not queue for them. */
     evaluation->can_wait = commits && prepared.part->n_reads <= prepared.part->n_writes;

@@ -30,13 +30,14 @@ void txn_let_others_run(void) {
 static void cut_into_pieces(struct txn *txn, struct txn_parts *parts) {
     struct write_iterator it = write_set_seek(&txn->writes, SLICE_EMPTY, false, UINT64_MAX);
     for (uint64_t piece_bytes = 0; write_iterator_valid(&it); write_iterator_next(&it, false)) {
-        if (piece_bytes >= txn->manager->options.piece_bytes) {
-            txn_parts_add_border(parts, write_iterator_key(&it));
+        struct slice key = write_iterator_key(&it);
+        size_t cost_bytes = write_set_cost_bytes(key.len, write_iterator_version(&it)->value_len);
+        if (piece_bytes > 0 && piece_bytes + cost_bytes > txn->manager->options.piece_bytes) {
+            txn_parts_add_border(parts, key);
             txn_let_others_run();
             piece_bytes = 0;
         }
-        piece_bytes += write_set_cost_bytes(write_iterator_key(&it).len,
-                                            write_iterator_version(&it)->value_len);
+        piece_bytes += cost_bytes;
     }
 }
 
@@ -190,7 +191,6 @@ static enum status take_answer(struct txn *txn, struct txn_id commit_id,
     struct ticket_clock *tickets = txn->manager->options.tickets;
     Cairn__TxnOutcome outcome = reply->outcome;
     ticket_heard(tickets, reply->commit_timestamp);
-    txn->locked = NULL; /* the command released them */
     if (outcome == CAIRN__TXN_OUTCOME__TXN_FORGOTTEN) outcome = CAIRN__TXN_OUTCOME__TXN_TOO_OLD;
     if (outcome == CAIRN__TXN_OUTCOME__TXN_TOO_OLD && commit_id.begin < tickets->known)
         *sequel = TXN_AGAIN;
@@ -209,7 +209,6 @@ static enum status ask_record(struct txn *txn, const struct txn_part *part, stru
         return txn_conclude(txn, CAIRN__TXN_OUTCOME__TXN_FORGOTTEN, 0, SLICE_EMPTY, error);
     bool committed = fate == TXN_FATE_COMMITTED;
     if (committed) ticket_heard(txn->manager->options.tickets, timestamp);
-    if (committed) txn->locked = NULL;
     if (!committed) *sequel = TXN_AGAIN;
     return txn_conclude(
         txn, committed ? CAIRN__TXN_OUTCOME__TXN_COMMITTED : CAIRN__TXN_OUTCOME__TXN_ABANDONED,
@@ -237,6 +236,25 @@ static bool may_begin_anew(struct txn *txn, struct txn_patience *patience, enum 
     return (sequel == TXN_AGAIN && attempts == 1) || txn_pause(txn, patience);
 }
 
+static bool is_a_part(const struct txn_parts *parts, const struct txn_locked *locked) {
+    for (size_t i = 0; i < parts->count; i++)
+        if (slice_equal(parts->parts[i].range_start, locked->start) &&
+            slice_equal(parts->parts[i].range_end, locked->end))
+            return true;
+    return false;
+}
+
+/* A commit releases the locks in the ranges that take part in it. There may be locks in others: on
+ * rows that were not found, or of a statement that failed. */
+static void forget_released(struct txn *txn, const struct txn_parts *parts) {
+    for (struct txn_locked **at = &txn->locked; *at != NULL;) {
+        if (is_a_part(parts, *at))
+            *at = (*at)->next;
+        else
+            at = &(*at)->next;
+    }
+}
+
 /* Every attempt has an id of its own, and is cut anew where the ranges have their borders now. */
 static enum status commit_writes(struct txn *txn, struct error *error) {
     struct txn_patience patience = txn_patience(txn);
@@ -249,6 +267,7 @@ static enum status commit_writes(struct txn *txn, struct error *error) {
             parts.count == 1 ? commit_in_one_range(txn, &parts.parts[0], &patience, &sequel, error)
                              : txn_commit_in_ranges(txn, &parts, &patience, &sequel, error);
         if (may_begin_anew(txn, &patience, sequel, attempts)) continue;
+        if (status == STATUS_OK) forget_released(txn, &parts);
         if (status != STATUS_WRONG_RANGE) return status;
         return error_set(error, STATUS_UNAVAILABLE, "its ranges are being split all the time");
     }

@@ -1,6 +1,7 @@
 /* txn_manager.c - a gateway's transactions together: signs of life for their locks, and notices
  * that locks are given up. */
 #include <assert.h>
+#include <stdlib.h>
 
 #include "leader_commands.h"
 #include "mem.h"
@@ -175,45 +176,58 @@ void txn_note_locked(struct txn *txn, struct slice key) {
     start_heartbeat(txn->manager);
 }
 
-/* Those that have locks in one range. */
-struct beats {
-    struct slice key; /* somewhere in it */
-    Cairn__TxnIds ids;
-    struct beats *next;
+/* A transaction, and a range in which it may have locks. */
+struct beat {
+    struct slice start; /* of the range */
+    struct txn_id id;
 };
 
-static void add_beat(struct txn_manager *manager, struct beats **all, const struct txn *txn,
-                     struct slice key, struct arena *arena) {
-    struct beats *beats = *all;
-    while (beats != NULL && !txn_in_one_range(manager->options.kv, beats->key, key))
-        beats = beats->next;
-    if (beats == NULL) {
-        beats = ARENA_NEW(arena, struct beats);
-        *beats = (struct beats){key, CAIRN__TXN_IDS__INIT, *all};
-        *all = beats;
+struct beats {
+    struct beat *items;
+    size_t count;
+};
+
+static void add_beats(struct beats *beats, const struct txn *txn, struct arena *arena) {
+    for (const struct txn_locked *locked = txn->locked; locked; locked = locked->next) {
+        struct slice start = locked->start;
+        do {
+            ARENA_GROW(arena, beats->items, beats->count);
+            beats->items[beats->count++] = (struct beat){start, txn->id};
+        } while (next_range(txn->manager, &start, locked->end, arena));
     }
-    ARENA_GROW(arena, beats->ids.ids, beats->ids.n_ids);
-    Cairn__TxnId *id = ARENA_NEW(arena, Cairn__TxnId);
-    txn_fill_id(id, txn->id);
-    beats->ids.ids[beats->ids.n_ids++] = id;
+}
+
+static int compare_beats(const void *a, const void *b) {
+    return slice_compare(((const struct beat *)a)->start, ((const struct beat *)b)->start);
+}
+
+/* Sends one message for all beats of the first one's range. Returns how many those were. */
+static size_t send_beats(struct txn_manager *manager, const struct beat *beats, size_t count,
+                         struct arena *arena) {
+    Cairn__TxnIds ids = CAIRN__TXN_IDS__INIT;
+    for (size_t i = 0; i < count && slice_equal(beats[i].start, beats[0].start); i++) {
+        Cairn__TxnId *id = ARENA_NEW(arena, Cairn__TxnId);
+        txn_fill_id(id, beats[i].id);
+        ARENA_GROW(arena, ids.ids, ids.n_ids);
+        ids.ids[ids.n_ids++] = id;
+    }
+    txn_send_notice(manager, TXN_HEARTBEAT, beats[0].start, &ids.base, NULL);
+    return ids.n_ids;
 }
 
 /* Without locks the timer rests until someone takes one. */
 static void beat(void *arg) {
     struct txn_manager *manager = arg;
     struct arena arena;
-    struct beats *all = NULL;
+    struct beats all = {0};
     arena_init(&arena, 0);
-    for (struct txn *txn = manager->first; txn != NULL; txn = txn->next) {
-        for (const struct txn_locked *locked = txn->locked; locked; locked = locked->next) {
-            struct slice key = locked->start;
-            do
-                add_beat(manager, &all, txn, key, &arena);
-            while (next_range(manager, &key, locked->end, &arena));
-        }
+    for (const struct txn *txn = manager->first; txn != NULL; txn = txn->next)
+        add_beats(&all, txn, &arena);
+    if (all.count > 0) {
+        start_heartbeat(manager);
+        qsort(all.items, all.count, sizeof(*all.items), compare_beats);
     }
-    if (all != NULL) start_heartbeat(manager);
-    for (; all != NULL; all = all->next)
-        txn_send_notice(manager, TXN_HEARTBEAT, all->key, &all->ids.base, NULL);
+    for (size_t sent = 0; sent < all.count;)
+        sent += send_beats(manager, all.items + sent, all.count - sent, &arena);
     arena_deinit(&arena);
 }

@@ -14,12 +14,6 @@ static bool holds(const struct txn_part *part, struct slice key) {
            (part->end.len == 0 || slice_compare(key, part->end) < 0);
 }
 
-bool txn_in_one_range(struct kv *kv, struct slice a, struct slice b) {
-    struct kv_range range = kv_locate(kv, a, false);
-    struct txn_part part = {.start = range.start, .end = range.end};
-    return holds(&part, b);
-}
-
 void txn_parts_add_border(struct txn_parts *parts, struct slice key) {
     ARENA_GROW(parts->arena, parts->borders, parts->border_count);
     parts->borders[parts->border_count++] = key;

@@ -31,10 +31,6 @@ struct txn_parts {
     size_t last; /* where the last key went: the next one often follows it */
 };
 
-/* As far as is known. (Not by the range's id: between two ranges that it knows, a node takes one of
- * them for the holder of what lies between.) */
-bool txn_in_one_range(struct kv *kv, struct slice a, struct slice b);
-
 void txn_parts_init(struct txn_parts *parts, struct kv *kv, struct arena *arena);
 /* Parts are cut at this key as if a range began there. Borrowed; in ascending order, and before
  * anything else is added. */

@@ -4,6 +4,8 @@
 #include "harness.h"
 #include "leader_commands.h"
 #include "range_kv.h"
+#include "rpc.h"
+#include "txn.pb-c.h"
 
 /* Each row is a piece, and three of them fit into the window. */
 enum { ROWS = 20, PIECE_BYTES = 140, WINDOW = 3 };
@@ -102,6 +104,29 @@ TEST("11", 1, a_gateway_that_dies_after_any_piece_leaves_all_or_nothing) {
         play(die_on_the_way, messages, PIECE_BYTES);
 }
 
+static void count_names(void *arg) {
+    struct scene *scene = arg;
+    struct buf reply = BUF_INIT;
+    struct arena arena;
+    arena_init(&arena, 0);
+    assert_status(STATUS_OK, write_all(begin(scene, NS_PER_S)));
+    struct kv_call call = {.command = TXN_UNDECIDED, .request = node_request(&scene->node)};
+    assert_status(STATUS_OK, kv_await(scene->node.kv, &call, &reply, NULL));
+    const Cairn__TxnUndecidedReply *list = (Cairn__TxnUndecidedReply *)rpc_unpack(
+        &cairn__txn_undecided_reply__descriptor, buf_slice(&reply), &arena);
+    assert_int_equal(ROWS, list->n_entries);
+    size_t names = 0;
+    for (size_t i = 0; i < ROWS; i++)
+        names += list->entries[i]->n_participants;
+    assert_in_range(names, ROWS, 3 * ROWS);
+    arena_deinit(&arena);
+    buf_deinit(&reply);
+    expect_all(scene, "new value");
+}
+TEST("11", 0, many_participants_do_not_each_carry_the_names_of_all_others) {
+    play(count_names, ROWS, PIECE_BYTES); /* no DECIDE arrives */
+}
+
 static void read_across_the_pieces(void *arg) {
     struct scene *scene = arg;
     char rows[SCAN_TEXT_MAX];
@@ -138,6 +163,29 @@ static void migrate_twice_at_once(void *arg) {
 }
 TEST("11", 0, a_large_commit_that_raises_a_fence_is_cut_too_and_outdates_its_rival) {
     play(migrate_twice_at_once, INT32_MAX, PIECE_BYTES);
+}
+
+static enum message_fate lose_a_piece_and_the_release(void *arg, uint32_t command, size_t range) {
+    struct scene *scene = arg;
+    (void)range;
+    bool is_last_piece = command == TXN_PREPARE && ++scene->messages == ROWS;
+    return is_last_piece || command == TXN_RELEASE ? MESSAGE_IS_LOST : MESSAGE_ARRIVES;
+}
+
+static void abort_with_a_lock(void *arg) {
+    struct scene *scene = arg;
+    char value[16];
+    range_kv_judge(scene->kv, lose_a_piece_and_the_release, scene);
+    struct txn *txn = begin(scene, 20 * NS_PER_S);
+    assert_status(STATUS_NOT_FOUND, get(txn, "r00", TXN_FOR_UPDATE, value));
+    assert_status(STATUS_UNAVAILABLE, write_all(txn));
+    pause_for(scene, 100 * NS_PER_MS);
+    struct store_status status = store_status(scene->node.ranges[0].mvcc.store);
+    assert_int_equal(0, status.undecided);
+    assert_int_equal(1, status.locks);
+}
+TEST("11", 0, an_aborted_attempt_leaves_the_row_locks_for_the_next_one) {
+    play(abort_with_a_lock, INT32_MAX, PIECE_BYTES);
 }
 
 /* Twelve pieces of a megabyte need four trips of half a second. */

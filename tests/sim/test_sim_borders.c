@@ -183,3 +183,16 @@ TEST("1", 0, a_leader_that_is_handing_over_leaves_new_locks_to_its_heir) {
     expect(&scene.reader, 1, "", try_lock);
     close_scene(&scene);
 }
+
+TEST("1", 0, a_commit_releases_the_locks_in_a_range_that_takes_no_part_in_it) {
+    struct scene scene;
+    open_scene(&scene);
+    expect(&scene.writer, 3, "", "BEGIN ISOLATION LEVEL READ COMMITTED");
+    expect(&scene.writer, 3, "", "UPDATE t SET v = 1 WHERE id = 300"); /* there is no such row */
+    expect(&scene.writer, 3, "", "UPDATE t SET v = 1 WHERE id = 1");
+    assert_int_equal(1, store_status(range_at(&scene, 2, RIGHT)->store).locks);
+    expect(&scene.writer, 3, "", "COMMIT");
+    sim_run(scene.cluster.sim, 100 * NS_PER_MS);
+    assert_int_equal(0, store_status(range_at(&scene, 2, RIGHT)->store).locks);
+    close_scene(&scene);
+}
