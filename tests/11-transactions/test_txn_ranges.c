@@ -403,6 +403,22 @@ TEST("11", 0, transactions_that_cannot_be_decided_do_not_hide_others) {
     run_over_borders(hide_behind_others);
 }
 
+static void change_leaders_all_the_time(void *arg) {
+    struct node *node = arg;
+    put_alone(node, "first", "1");
+    struct part part = {.id = new_id(node), .writes = "a", .value = "1"};
+    assert_int_equal(CAIRN__TXN_OUTCOME__TXN_PREPARED, prepare(node, &part).outcome);
+    for (int change = 0; change < 100; change++) {
+        solo_replicator_depose(node->ranges[0].solo, true);
+        node_lead(node);
+        assert_status(STATUS_OK, co_sleep(node->env, 30 * NS_PER_MS));
+    }
+    assert_int_equal(0, undecided(node));
+}
+TEST("11", 0, an_abandoned_transaction_is_decided_though_no_leader_stays_for_long) {
+    run_over_borders(change_leaders_all_the_time);
+}
+
 /* Returns how many commands the ranges took beside two PREPAREs and two DECIDEs a commit. */
 static uint64_t commit_for_a_second(struct node *node) {
     const struct counter *commands =
