@@ -145,6 +145,8 @@ enum status leader_restore_latches(void *arg, struct error *error) MUST_CHECK;
 
 /* Something is prepared, or will soon be. */
 void leader_resolver_wake(struct leader_commands *commands);
+/* A new leader has found something prepared: it looks at once. */
+void leader_resolver_hurry(struct leader_commands *commands);
 
 /* ---- leader_commands.c ----------------------------------------------------------------------- */
 

@@ -245,7 +245,7 @@ static void restore(struct leader_commands *commands, const Cairn__TxnCommit *pa
                            .access = part->writes[i]->skip ? SPAN_READ : SPAN_WRITE};
     store_hold(commands->mvcc->store, leader_id_of_part(part), ticket - 1, part->rank, latches,
                count);
-    leader_resolver_wake(commands);
+    leader_resolver_hurry(commands);
 }
 
 enum status leader_restore_latches(void *arg, struct error *error) {

@@ -42,6 +42,7 @@ struct leader_resolver {
     size_t seen_count;
     uint64_t term; /* at the last look */
     struct inquiry *inquiries;
+    bool is_first_look; /* in that term */
     bool looking;
     bool freed; /* while looking: the answer frees it */
 };
@@ -127,17 +128,26 @@ static void remember(struct leader_resolver *resolver, const struct txn_id *unde
     if (count == 0) resolver->after = (struct txn_id){0, 0};
 }
 
+/* Where leaders keep changing, no node may get a second look. So a new leader goes by the time of
+ * day in the PREPARE's ticket. A wrong clock does no harm here: asking is always safe. */
+static bool is_overdue(const struct leader_resolver *resolver, struct txn_id id,
+                       const Cairn__TxnPrepared *entry) {
+    uint64_t grace_ns = txn_round_grace_ns(entry->size_bytes);
+    if (was_seen(resolver, id) && store_undecided_ns(resolver->commands->mvcc->store) >= grace_ns)
+        return true;
+    uint64_t due_ns = hlc_to_wall_ns(entry->ticket) + 2 * LOOK_INTERVAL_NS + grace_ns;
+    return resolver->is_first_look && env_wall_ns(resolver->env) >= due_ns;
+}
+
 static void take_list(struct leader_resolver *resolver, const Cairn__TxnUndecidedReply *reply) {
     struct txn_id undecided[LOOKED_MAX];
     size_t count = 0;
-    uint64_t waited_ns = store_undecided_ns(resolver->commands->mvcc->store);
     for (size_t i = 0; i < reply->n_entries && count < LOOKED_MAX; i++) {
         const Cairn__TxnPrepared *entry = reply->entries[i];
         struct txn_id id =
             leader_part_id(leader_txn_id(entry->commit_id), rpc_slice(entry->participant));
         undecided[count++] = id;
-        if (was_seen(resolver, id) && waited_ns >= txn_round_grace_ns(entry->size_bytes))
-            ask(resolver, id, entry);
+        if (is_overdue(resolver, id, entry)) ask(resolver, id, entry);
     }
     remember(resolver, undecided, count, reply->more && count > 0);
 }
@@ -168,6 +178,12 @@ void leader_resolver_wake(struct leader_commands *commands) {
     if (commands->resolver != NULL) look_soon(commands->resolver);
 }
 
+void leader_resolver_hurry(struct leader_commands *commands) {
+    struct leader_resolver *resolver = commands->resolver;
+    if (resolver != NULL)
+        env_timer_start(resolver->env, &resolver->timer, env_now_ns(resolver->env));
+}
+
 static void look(void *arg) {
     struct leader_resolver *resolver = arg;
     struct store *store = resolver->commands->mvcc->store;
@@ -176,9 +192,10 @@ static void look(void *arg) {
     if (status.undecided > 0 || status.requests > 0) look_soon(resolver);
     if (resolver->looking) return;
     /* A new leader cannot tell how long they have waited. */
-    bool is_new_leader = status.term != resolver->term;
+    resolver->is_first_look = status.term != resolver->term;
     resolver->term = status.term;
-    if (status.undecided == 0 || (!is_new_leader && store_undecided_ns(store) < OVERDUE_NS)) {
+    if (status.undecided == 0 ||
+        (!resolver->is_first_look && store_undecided_ns(store) < OVERDUE_NS)) {
         resolver->seen_count = 0;
         return;
     }

@@ -408,8 +408,9 @@ static void change_leaders_all_the_time(void *arg) {
     put_alone(node, "first", "1");
     struct part part = {.id = new_id(node), .writes = "a", .value = "1"};
     assert_int_equal(CAIRN__TXN_OUTCOME__TXN_PREPARED, prepare(node, &part).outcome);
-    for (int change = 0; change < 100; change++) {
+    for (int change = 0; change < 10; change++) {
         solo_replicator_depose(node->ranges[0].solo, true);
+        assert_status(STATUS_OK, co_sleep(node->env, 600 * NS_PER_MS)); /* others lead */
         node_lead(node);
         assert_status(STATUS_OK, co_sleep(node->env, 30 * NS_PER_MS));
     }

@@ -204,3 +204,10 @@ TEST("1", 0, sql_is_strictly_serializable_among_splits_transfers_and_faults) {
     TEST_LIMIT(600000);
     for_each_seed(SEEDS, run);
 }
+
+/* A gateway dies in a commit of many pieces, and then no leader stays for half a second. */
+TEST("1", 0, seeds_in_which_nobody_decided_an_abandoned_transaction_make_progress) {
+    TEST_LIMIT(60000);
+    run(4008);
+    run(4977);
+}
