@@ -87,6 +87,8 @@ struct prompt {
     struct env *env;
     struct agree *agree;
     struct env_work read;
+    struct env_timer start;
+    uint64_t start_by_ns;
     char line[LINE_BYTES];
     bool end;
 };
@@ -192,11 +194,24 @@ static int play_naive(void) {
 
 static void stop(void *env) { env_stop(env); }
 
+/* Commands from a pipe may be there before the first election. They wait for it, a little. */
+static void start_reading(void *arg) {
+    struct prompt *prompt = arg;
+    bool has_leader = raft_status(agree_raft(prompt->agree)).leader != 0;
+    if (has_leader || isatty(STDIN_FILENO) || env_now_ns(prompt->env) >= prompt->start_by_ns)
+        env_work_submit(prompt->env, LANE_BACKGROUND, &prompt->read);
+    else
+        env_timer_start(prompt->env, &prompt->start, env_deadline_ns(prompt->env, 20 * NS_PER_MS));
+}
+
 static void run(struct env *env, struct agree *agree, bool quiet) {
     struct prompt prompt = {.env = env, .agree = agree};
     prompt.read = (struct env_work){.run = read_line, .done = run_command, .arg = &prompt};
-    if (!quiet) env_work_submit(env, LANE_BACKGROUND, &prompt.read);
+    prompt.start_by_ns = env_deadline_ns(env, 5 * NS_PER_S);
+    env_timer_init(&prompt.start, start_reading, &prompt);
+    if (!quiet) start_reading(&prompt);
     env_run(env);
+    env_timer_stop(&prompt.start);
 }
 
 static int start(struct env *env, struct rpc_context *context, const struct options *options) {
