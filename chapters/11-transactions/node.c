@@ -358,7 +358,8 @@ static void on_line(void *arg, struct slice *words, size_t count) {
     } else {
         give_command(session, words, count);
         console->awaited = session;
-        wait_for_sessions(console, PATIENCE_MS);
+        /* The only session can wait for nothing but the disk. */
+        wait_for_sessions(console, console->session_count > 1 ? PATIENCE_MS : LONG_PATIENCE_MS);
     }
 }
 
