@@ -50,8 +50,7 @@ uint64_t txn_round_grace_ns(uint64_t size_bytes);
 
 struct txn_round *txn_round_new(size_t count);
 void txn_round_free(struct txn_round *round);
-/* `done` comes in this call or later. Answers are
- * TxnCommitReply, or of no interest. */
+/* `done` comes in this call or later. Answers are TxnCommitReply, or of no interest. */
 void txn_round_start(struct txn_round *round, struct kv *kv, uint32_t command,
                      const struct request *request, void (*done)(void *arg), void *arg);
 /* The same for a coroutine. Not OK: it was cancelled, and the round is gone. */
