@@ -55,6 +55,10 @@ enum status engine_reserve_writable(struct engine *engine) {
     return always ? STATUS_OK : engine->ops->reserve_writable(engine);
 }
 
+bool engine_holds_garbage(struct engine *engine) {
+    return engine->ops->holds_garbage != NULL && engine->ops->holds_garbage(engine);
+}
+
 enum status engine_sync(struct engine *engine, struct error *error) {
     return engine->ops->sync(engine, error);
 }

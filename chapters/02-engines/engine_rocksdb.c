@@ -91,6 +91,13 @@ static enum status db_write(struct engine *base, const struct write_batch *batch
     return status;
 }
 
+static enum status db_write_noting_garbage(struct engine *base, const struct write_batch *batch,
+                                           struct error *error) {
+    TRY(db_write(base, batch, error));
+    engine_rocksdb_note_garbage(rocksdb_of(base), batch);
+    return STATUS_OK;
+}
+
 /* Any thread. */
 static enum status flush_now(struct engine_rocksdb *engine, struct error *error) {
     char *message = NULL;
@@ -133,6 +140,7 @@ static void flush_done(void *arg) {
 static void db_flush_start(struct engine *base, struct engine_flush_op *op) {
     struct engine_rocksdb *engine = rocksdb_of(base);
     engine->flushes++;
+    engine_rocksdb_plan_room(engine);
     op->work = (struct env_work){.run = run_flush, .done = flush_done, .arg = op};
     env_work_submit(engine->env, LANE_BACKGROUND, &op->work);
 }
@@ -441,12 +449,13 @@ const struct engine_ops engine_rocksdb_ops = {
     .kind = "rocksdb",
     .open = db_open,
     .close = db_close,
-    .write = db_write,
+    .write = db_write_noting_garbage,
     .writable = engine_rocksdb_writable,
     .reserve_writable = engine_rocksdb_reserve_writable,
     .sync = db_sync,
     .flush_start = db_flush_start,
     .flush = db_flush,
+    .holds_garbage = engine_rocksdb_holds_garbage,
     .get = db_get,
     .persisted_get = db_persisted_get,
     .snapshot_new = db_snapshot_new,

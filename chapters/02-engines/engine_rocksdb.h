@@ -3,6 +3,7 @@
 #define CAIRN_ENGINE_ROCKSDB_H
 
 #include <rocksdb/c.h>
+#include <stdatomic.h>
 
 #include "engine_impl.h"
 #include "mem.h"
@@ -21,6 +22,13 @@ struct disk_room {
     uint64_t compaction; /* and by a compaction after it */
 };
 
+/* What deleted ranges hide. */
+struct garbage {
+    bool unflushed;       /* one of them is in memory only */
+    uint64_t table_bytes; /* an estimate, since a compaction was last asked for */
+    atomic_uint rounds;   /* of compaction that are still to come, one after each flush */
+};
+
 struct engine_rocksdb {
     struct engine base;
     struct env *env;
@@ -35,8 +43,9 @@ struct engine_rocksdb {
     struct disk_room room;  /* as of the last look */
     uint64_t look_ns;       /* when to look again */
     uint64_t failures;      /* of RocksDB's own work, when it was last woken */
-    size_t flushes;         /* under way */
-    bool closed;            /* freed when the last of them has ended */
+    struct garbage garbage;
+    size_t flushes; /* under way */
+    bool closed;    /* freed when the last of them has ended */
 };
 
 static inline struct engine_rocksdb *rocksdb_of(struct engine *base) {
@@ -47,6 +56,11 @@ static inline struct engine_rocksdb *rocksdb_of(struct engine *base) {
 
 enum status engine_rocksdb_writable(struct engine *base) MUST_CHECK;
 enum status engine_rocksdb_reserve_writable(struct engine *base) MUST_CHECK;
+bool engine_rocksdb_holds_garbage(struct engine *base);
+/* After a batch was written. */
+void engine_rocksdb_note_garbage(struct engine_rocksdb *engine, const struct write_batch *batch);
+/* Before a flush, on the loop. */
+void engine_rocksdb_plan_room(struct engine_rocksdb *engine);
 /* After a flush, on its thread. */
 void engine_rocksdb_make_room(struct engine_rocksdb *engine);
 

@@ -1,12 +1,19 @@
 /* engine_rocksdb_room.c - the room that RocksDB needs on the disk. What lives here: how much of it
  * is kept free, and how deleted bytes are given back. What must not: reads and writes. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "codec.h"
 #include "engine_rocksdb.h"
 
-enum { MANY_RANGES = 64 /* deleted, before they are worth a compaction */ };
+/* A compaction may rewrite all tables. These say when that is worth it. */
+enum {
+    LITTLE_BYTES = 256 * 1024,  /* less garbage is in nobody's way */
+    GARBAGE_SHARE = 4,          /* a quarter of the tables is deleted */
+    MANY_RANGES = 64,           /* or so many ranges are, however small, */
+    BYTES_A_RANGE = 1024 * 1024 /* and one for so much of the tables */
+};
 
 #define LOOK_INTERVAL_NS (10 * NS_PER_MS)
 /* What one compaction writes beside its inputs, before it can remove them: at most this much, or
@@ -52,6 +59,60 @@ enum status engine_rocksdb_reserve_writable(struct engine *base) {
     return room->free < room->flush + SPARE_BYTES ? STATUS_NO_SPACE : STATUS_OK;
 }
 
+/* ---- what was deleted ----------------------------------------------------------------------- */
+
+void engine_rocksdb_note_garbage(struct engine_rocksdb *engine, const struct write_batch *batch) {
+    struct slice rest = write_batch_encoded(batch);
+    struct write_op op;
+    while (write_batch_next(&rest, &op)) {
+        if (op.kind != WRITE_DELETE_RANGE) continue;
+        engine->garbage.unflushed = true;
+        engine->garbage.table_bytes += engine_size_estimate(&engine->base, op.key, op.value);
+    }
+}
+
+static bool tables_hold_garbage(const struct engine_rocksdb *engine) {
+    uint64_t deleted = engine->garbage.table_bytes;
+    return deleted >= LITTLE_BYTES &&
+           deleted >= property(engine, "rocksdb.live-sst-files-size") / GARBAGE_SHARE;
+}
+
+/* Those that hold tables, level 0 aside. Any thread. */
+static unsigned count_lower_levels(const struct engine_rocksdb *engine) {
+    unsigned count = 0;
+    for (int level = 1; level < rocksdb_options_get_num_levels(engine->options); level++) {
+        char name[64];
+        snprintf(name, sizeof(name), "rocksdb.num-files-at-level%d", level);
+        char *text = rocksdb_property_value(engine->db, name);
+        count += text != NULL && strcmp(text, "0") != 0;
+        rocksdb_free(text);
+    }
+    return count;
+}
+
+static bool is_compacting(const struct engine_rocksdb *engine) {
+    return property(engine, "rocksdb.compaction-pending") > 0 ||
+           property(engine, "rocksdb.num-running-compactions") > 0;
+}
+
+/* How much of a memtable is deleted, RocksDB does not say. */
+bool engine_rocksdb_holds_garbage(struct engine *base) {
+    const struct engine_rocksdb *engine = rocksdb_of(base);
+    if (atomic_load(&engine->garbage.rounds) > 0) return !is_compacting(engine);
+    if (!engine->garbage.unflushed) return false;
+    return tables_hold_garbage(engine) ||
+           property(engine, "rocksdb.cur-size-active-mem-table") >= LITTLE_BYTES;
+}
+
+/* A round takes the deletions one level down, and what they hide may lie on the lowest. */
+void engine_rocksdb_plan_room(struct engine_rocksdb *engine) {
+    engine->garbage.unflushed = false;
+    if (!tables_hold_garbage(engine)) return;
+    engine->garbage.table_bytes = 0;
+    unsigned levels = count_lower_levels(engine);
+    atomic_store(&engine->garbage.rounds, levels > 0 ? levels : 1);
+}
+
 /* In all tables; the C API has them in a text only. */
 static uint64_t count_deleted_ranges(const struct engine_rocksdb *engine) {
     static const char label[] = "# range deletions=";
@@ -60,6 +121,20 @@ static uint64_t count_deleted_ranges(const struct engine_rocksdb *engine) {
     uint64_t count = at != NULL ? strtoull(at + strlen(label), NULL, 10) : 0;
     rocksdb_free(text);
     return count;
+}
+
+static bool has_many_deleted_ranges(const struct engine_rocksdb *engine) {
+    uint64_t count = count_deleted_ranges(engine);
+    return count >= MANY_RANGES &&
+           count >= property(engine, "rocksdb.live-sst-files-size") / BYTES_A_RANGE;
+}
+
+static void compact_and_wait(struct engine_rocksdb *engine, const char *first, const char *last,
+                             size_t len) {
+    rocksdb_compactoptions_t *options = rocksdb_compactoptions_create();
+    rocksdb_compactoptions_set_exclusive_manual_compaction(options, 0);
+    rocksdb_compact_range_opt(engine->db, options, first, len, last, len);
+    rocksdb_compactoptions_destroy(options);
 }
 
 /* A compaction of a single key that no caller can have, for it is too long. It stands behind all
@@ -73,11 +148,7 @@ static void compact_one_key(struct engine_rocksdb *engine, uint64_t number) {
     char *message = NULL;
     rocksdb_delete(engine->db, engine->write_options, text, key.len, &message);
     if (message == NULL) rocksdb_flush(engine->db, engine->flush_options, &message);
-    rocksdb_compactoptions_t *options = rocksdb_compactoptions_create();
-    rocksdb_compactoptions_set_exclusive_manual_compaction(options, 0);
-    if (message == NULL)
-        rocksdb_compact_range_opt(engine->db, options, text, key.len, text, key.len);
-    rocksdb_compactoptions_destroy(options);
+    if (message == NULL) compact_and_wait(engine, text, text, key.len);
     rocksdb_free(message); /* what fails is tried again after the next flush */
     buf_deinit(&key);
 }
@@ -93,14 +164,25 @@ static void wake_compaction(struct engine_rocksdb *engine, const struct disk_roo
     compact_one_key(engine, failures);
 }
 
+/* RocksDB takes a suggestion for all levels but the lowest in use: for none, if that is level 0.
+ * Then there are only a few tables, and it does no harm to wait for them. */
+static void compact_a_round(struct engine_rocksdb *engine) {
+    char *message = NULL;
+    if (count_lower_levels(engine) == 0)
+        compact_and_wait(engine, NULL, NULL, 0);
+    else
+        rocksdb_suggest_compact_range(engine->db, NULL, 0, NULL, 0, &message);
+    rocksdb_free(message);
+}
+
 /* What was deleted stands in the way of every scan, and keeps its room, until it is compacted.
- * RocksDB does that once enough is written: on a full disk, never. */
+ * RocksDB does that once enough is written: on a full disk or a quiet node, never. */
 void engine_rocksdb_make_room(struct engine_rocksdb *engine) {
     struct disk_room room = measure(engine);
-    char *message = NULL;
+    bool planned = atomic_load(&engine->garbage.rounds) > 0;
+    if (planned) atomic_fetch_sub(&engine->garbage.rounds, 1);
     wake_compaction(engine, &room);
     if (room.free < room.compaction) return;
-    if (!is_short(engine, &room) && count_deleted_ranges(engine) < MANY_RANGES) return;
-    rocksdb_suggest_compact_range(engine->db, NULL, 0, NULL, 0, &message);
-    rocksdb_free(message);
+    if (planned || is_short(engine, &room) || has_many_deleted_ranges(engine))
+        compact_a_round(engine);
 }

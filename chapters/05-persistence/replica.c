@@ -254,6 +254,7 @@ void replica_set_peer_connected(struct replica_set *set, uint64_t node_id, bool 
 
 static void flush_timer_fired(void *arg) {
     struct replica_set *set = arg;
+    replica_set_look_for_garbage(set);
     replica_set_maybe_flush(set);
     replica_set_give_way(set);
     env_timer_start(set->env, &set->flush_timer, env_now_ns(set->env) + NS_PER_S);

@@ -359,6 +359,15 @@ static bool flush_is_due(const struct replica_set *set, uint64_t log_end) {
            log_store_writable(set->options.log) == STATUS_NO_SPACE;
 }
 
+/* A busy node flushes soon enough, and more flushes would only make for more compactions. */
+void replica_set_look_for_garbage(struct replica_set *set) {
+    enum { QUIET_BYTES = 64 * 1024 /* of log, since the last look */ };
+    uint64_t end = log_store_end(set->options.log);
+    bool quiet = end - set->watched_log_end < QUIET_BYTES;
+    set->watched_log_end = end;
+    if (quiet && engine_holds_garbage(set->options.engine)) set->flush_wanted = true;
+}
+
 void replica_set_maybe_flush(void *arg) {
     struct replica_set *set = arg;
     uint64_t end = log_store_end(set->options.log);

@@ -162,6 +162,7 @@ struct replica_set {
     struct engine_flush_op *flush; /* under way */
     bool flush_wanted;             /* whatever the size of the log */
     uint64_t flushed_log_end;
+    uint64_t watched_log_end; /* at the last look for garbage */
 
     uint64_t give_way_tries, give_way_due_ns; /* since the disk is full; see replica_set_give_way */
     void (*handed_over)(void *arg); /* told when no group is being handed over; NULL: nobody */
@@ -260,6 +261,8 @@ enum status replica_read_applied(const struct replica *replica, bool flushed, ui
                                  uint64_t *term, struct error *error) MUST_CHECK;
 void replica_release_barriers(struct replica *replica);
 void replica_set_maybe_flush(void *set);
+/* Once a second. */
+void replica_set_look_for_garbage(struct replica_set *set);
 
 /* replica_snapshot.c */
 void replica_snapshot_send(struct replica *replica, uint64_t to);

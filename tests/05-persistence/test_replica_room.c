@@ -83,3 +83,21 @@ TEST("3", 0, who_was_away_for_a_moment_needs_no_snapshot_though_the_log_was_cut)
     assert_int_equal(0, away->restored);
     replica_cluster_stop(&cluster);
 }
+
+static bool always(struct engine *engine) {
+    (void)engine;
+    return true;
+}
+
+TEST("3", 0, a_quiet_node_flushes_an_engine_that_holds_garbage) {
+    struct replica_cluster cluster = {0};
+    replica_cluster_start(&cluster, 1);
+    assert_status(STATUS_OK, replica_cluster_put(&cluster, "k", "v"));
+    struct cluster_node *leader = replica_cluster_leader(&cluster);
+    static struct engine_ops littered_ops;
+    littered_ops = *leader->engine->ops;
+    littered_ops.holds_garbage = always;
+    leader->engine->ops = &littered_ops;
+    replica_cluster_until(&cluster, is_cut, leader, "the log is cut behind a flush");
+    replica_cluster_stop(&cluster);
+}

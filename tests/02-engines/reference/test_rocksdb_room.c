@@ -1,5 +1,6 @@
-/* test_rocksdb_room.c - a disk that is full while RocksDB compacts, and has room again later. What
- * RocksDB's files see of the disk is replaced here: its calls of write and statvfs come by. */
+/* test_rocksdb_room.c - how RocksDB gives back the room of what was deleted, also on a disk that is
+ * full while it compacts. What RocksDB's files see of the disk is replaced here: its calls of write
+ * and statvfs come by. */
 #include <errno.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -102,5 +103,58 @@ TEST("8", 0, rocksdb_compacts_again_when_a_full_disk_has_room) {
     atomic_store(&is_full, false);
     while (size_of(&f) > half)
         write_and_flush(&f);
+    teardown(&f);
+}
+
+TEST("8", 0, rocksdb_gives_back_the_room_of_one_large_range_after_one_flush) {
+    struct fixture f;
+    setup(&f, "rocksdb");
+    put_rows(&f);
+    write_and_flush(&f);
+    assert_false(engine_holds_garbage(f.engine));
+    write_batch_delete_range(&f.batch, text("000010"), text("999999"));
+    commit(&f);
+    assert_true(engine_holds_garbage(f.engine));
+    write_and_flush(&f);
+    assert_false(engine_holds_garbage(f.engine));
+    assert_true(size_of(&f) < 100 * ROW_BYTES);
+    teardown(&f);
+}
+
+TEST("8", 0, rocksdb_gives_back_the_room_of_rows_that_lie_on_a_lower_level) {
+    TEST_LIMIT(60 * 1000);
+    struct fixture f;
+    setup(&f, "rocksdb");
+    f.options.write_buffer_bytes = 1024 * 1024;
+    reopen(&f);
+    put_rows(&f);
+    write_and_flush(&f);
+    write_batch_delete_range(&f.batch, text("000010"), text("999999"));
+    commit(&f);
+    while (size_of(&f) > 100 * ROW_BYTES) {
+        if (engine_holds_garbage(f.engine)) write_and_flush(&f);
+    }
+    teardown(&f);
+}
+
+TEST("8", 0, rocksdb_asks_for_a_flush_of_a_large_memtable_with_a_deleted_range) {
+    struct fixture f;
+    setup(&f, "rocksdb");
+    put_rows(&f);
+    assert_false(engine_holds_garbage(f.engine));
+    write_batch_delete_range(&f.batch, text("000010"), text("999999"));
+    commit(&f);
+    assert_true(engine_holds_garbage(f.engine));
+    teardown(&f);
+}
+
+TEST("8", 0, rocksdb_does_not_flush_for_a_few_deleted_rows) {
+    struct fixture f;
+    setup(&f, "rocksdb");
+    put_rows(&f);
+    write_and_flush(&f);
+    write_batch_delete_range(&f.batch, text("000010"), text("000500"));
+    commit(&f);
+    assert_false(engine_holds_garbage(f.engine));
     teardown(&f);
 }
