@@ -15,8 +15,10 @@
  * may hold them. */
 #define PATIENCE_NS (10 * NS_PER_S)
 #define SHORT_NS (200 * NS_PER_MS)
-/* A group takes no writes while it is handed over: not all at the same time. */
-enum { MOVES_A_LOOK = 8 };
+enum {
+    MOVES_A_LOOK = 8,   /* a group takes no writes while it is handed over: not all at once */
+    GROUPS_A_LOOK = 256 /* thousands that sleep must not keep an idle node busy */
+};
 
 struct colocated {
     const struct local_range *range;
@@ -31,6 +33,7 @@ struct colocation {
     uint64_t home, home_since_ns; /* who leads the clock; 0: nobody, as far as we know */
     struct colocated *groups;
     size_t count, capacity;
+    size_t next; /* where the next look begins */
     struct env_timer timer;
 };
 
@@ -61,15 +64,22 @@ static bool give_away(struct colocation *colocation, struct colocated *group, ui
     return true;
 }
 
+static size_t give_some_away(struct colocation *colocation, uint64_t now_ns) {
+    size_t moves = 0;
+    for (size_t i = 0; i < colocation->count && i < GROUPS_A_LOOK && moves < MOVES_A_LOOK; i++) {
+        struct colocated *group = &colocation->groups[colocation->next++ % colocation->count];
+        moves += give_away(colocation, group, now_ns);
+    }
+    return moves;
+}
+
 static void look(void *arg) {
     struct colocation *colocation = arg;
     uint64_t now_ns = env_now_ns(colocation->env);
     look_for_home(colocation, now_ns);
     bool elsewhere = colocation->home != 0 && colocation->home != colocation->node_id;
     bool settled = now_ns - colocation->home_since_ns >= SETTLED_NS;
-    size_t moves = 0;
-    for (size_t i = 0; elsewhere && settled && i < colocation->count && moves < MOVES_A_LOOK; i++)
-        moves += give_away(colocation, &colocation->groups[i], now_ns);
+    size_t moves = elsewhere && settled ? give_some_away(colocation, now_ns) : 0;
     if (moves > 0)
         log_info(env_log(colocation->env), "colocation",
                  "gives leaderships to the clock's leader heir=%" PRIu64 " groups=%zu",
