@@ -330,6 +330,9 @@ test: $(picked_suites) $(tested_programs)
 	@CC="$(CC)" python3 tests/harness/run_suites.py --build=$(B) $(picked_suites) $(if $(picked_scripts),--scripts $(picked_scripts))
 
 # What is worth hours: the campaigns that files tests/*/soak name, with CH= those of one directory.
+# What only they need is in tests/*/soak-deps.
+soak: picked_deps += $(wildcard $(patsubst %,tests/%/soak-deps,$(picked_dirs))) \
+                     $(if $(filter site,$(picked_dirs)),exercises/tool/deps final/live/deps)
 soak: $(picked_suites) $(tested_programs)
 	$(install_picked)
 	@CC="$(CC)" CAIRN_TEST_LIMIT=$${CAIRN_TEST_LIMIT:-14400000} CAIRN_SUITE_LIMIT=28800 CAIRN_SCRIPT_LIMIT=28800 \
