@@ -79,10 +79,9 @@ void arena_reset(struct arena *arena) {
 }
 
 /* A block with room for `size` bytes. Blocks have the sizes that a budget keeps, each twice the one
- * before. */
-static struct arena_block *find_room(struct arena *arena, size_t size) {
+ * before. Not inlined, or every allocation would save the registers that this one needs. */
+__attribute__((noinline)) static struct arena_block *add_block(struct arena *arena, size_t size) {
     struct arena_block *current = arena->blocks;
-    if (current != NULL && current->capacity - current->used >= size) return current;
     size_t header = sizeof(struct arena_block);
     size_t next = BUDGET_BLOCK_MIN_BYTES;
     while (current != NULL && next <= current->capacity && next < BUDGET_BLOCK_MAX_BYTES)
@@ -102,7 +101,8 @@ static struct arena_block *find_room(struct arena *arena, size_t size) {
 void *arena_alloc(struct arena *arena, size_t size_bytes) {
     assert(size_bytes < SIZE_MAX / 4);
     size_t size = (size_bytes + ARENA_ALIGNMENT - 1) / ARENA_ALIGNMENT * ARENA_ALIGNMENT;
-    struct arena_block *block = find_room(arena, size);
+    struct arena_block *block = arena->blocks;
+    if (block == NULL || block->capacity - block->used < size) block = add_block(arena, size);
     void *memory = block->data + block->used;
     MEM_ALLOW(memory, size_bytes);
     block->used += size;

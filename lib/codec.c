@@ -92,12 +92,6 @@ void put_bytes(struct buf *buf, struct slice bytes) {
 
 /* ---- decoders ---------------------------------------------------------------------------- */
 
-struct reader reader_of(struct slice slice) {
-    return (struct reader){.data = slice.data, .len = slice.len, .failed = false};
-}
-
-bool reader_ok(const struct reader *reader) { return !reader->failed; }
-
 bool reader_done(const struct reader *reader) { return !reader->failed && reader->len == 0; }
 
 /* The next `len` bytes, or NULL after a failure. */
@@ -145,22 +139,6 @@ uint32_t get_u32be(struct reader *reader) {
 uint64_t get_u64be(struct reader *reader) {
     const uint8_t *at = take(reader, 8);
     return at != NULL ? load_u64be(at) : 0;
-}
-
-uint64_t get_varint(struct reader *reader) {
-    uint64_t value = 0;
-    for (size_t i = 0; i < reader->len && !reader->failed; i++) {
-        uint8_t byte = reader->data[i];
-        /* The tenth byte has room for one bit. */
-        if (i == 9 && byte > 1) break;
-        value |= (uint64_t)(byte & 0x7f) << 7 * i;
-        if (byte >= 0x80) continue;
-        reader->data += i + 1;
-        reader->len -= i + 1;
-        return value;
-    }
-    reader->failed = true;
-    return 0;
 }
 
 struct slice get_raw(struct reader *reader, size_t len) {

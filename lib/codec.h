@@ -18,9 +18,13 @@ struct reader {
     bool failed; /* sticky */
 };
 
-struct reader reader_of(struct slice slice);
-bool reader_ok(const struct reader *reader);   /* nothing malformed so far */
-bool reader_done(const struct reader *reader); /* ok and nothing left */
+static inline struct reader reader_of(struct slice slice) {
+    return (struct reader){.data = slice.data, .len = slice.len, .failed = false};
+}
+/* Nothing was malformed so far. */
+static inline bool reader_ok(const struct reader *reader) { return !reader->failed; }
+/* The same, and nothing is left. */
+bool reader_done(const struct reader *reader);
 
 void put_u8(struct buf *buf, uint8_t value);
 void put_u16le(struct buf *buf, uint16_t value);
@@ -51,10 +55,26 @@ uint64_t get_u64le(struct reader *reader);
 uint16_t get_u16be(struct reader *reader);
 uint32_t get_u32be(struct reader *reader);
 uint64_t get_u64be(struct reader *reader);
-uint64_t get_varint(struct reader *reader);    /* refuses more than 10 bytes */
 struct slice get_bytes(struct reader *reader); /* as put_bytes; borrows from the input */
 struct slice get_raw(struct reader *reader, size_t len);
 struct slice get_cstring(struct reader *reader); /* up to a NUL, which is consumed, not included */
+
+/* Refuses more than 10 bytes. Inline, because a scan reads several of them in every row. */
+static inline uint64_t get_varint(struct reader *reader) {
+    uint64_t value = 0;
+    for (size_t i = 0; i < reader->len && !reader->failed; i++) {
+        uint8_t byte = reader->data[i];
+        /* The tenth byte has room for one bit. */
+        if (i == 9 && byte > 1) break;
+        value |= (uint64_t)(byte & 0x7f) << 7 * i;
+        if (byte >= 0x80) continue;
+        reader->data += i + 1;
+        reader->len -= i + 1;
+        return value;
+    }
+    reader->failed = true;
+    return 0;
+}
 
 /* Ordered encodings: memcmp of the encodings orders as the values do, and an encoding is
  * self-delimiting, so that several may follow one another in a key. */
