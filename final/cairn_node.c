@@ -19,6 +19,7 @@
 #include "range_publisher.h"
 #include "range_service.h"
 #include "range_splitter.h"
+#include "row_cache.h"
 #include "sql_catalog_store.h"
 #include "sql_digest.h"
 #include "sql_session.h"
@@ -242,12 +243,14 @@ static enum status create_ranges(struct cairn_node *node, const struct node_stat
 static enum status open_ranges(struct cairn_node *node, const struct node_state *state,
                                struct error *error) {
     TRY(create_ranges(node, state, error));
+    struct row_cache *rows = row_cache_new(node->metrics, node->options.cache_bytes / 2);
     node->parts = (struct data_range_parts){.env = node->env,
                                             .engine = node->engine,
                                             .tickets = cluster_clock_tickets(node->clock),
                                             .metrics = node->metrics,
                                             .retention_ns = node->options.retention_ns,
-                                            .digester = &sql_digester};
+                                            .digester = &sql_digester,
+                                            .row_cache = rows};
     struct ranges_options ranges = {.env = node->env,
                                     .log = node->log,
                                     .engine = node->engine,
@@ -346,7 +349,7 @@ static enum status open_files(struct cairn_node *node, struct error *error) {
     struct engine_options engine = {.dir = node->folders.engine,
                                     .own_log = false,
                                     .prefix = &mvcc_engine_prefix,
-                                    .cache_bytes = options->cache_bytes,
+                                    .cache_bytes = options->cache_bytes / 2,
                                     .would_block_percent = options->engine_would_block_percent,
                                     .busy_percent = options->engine_busy_percent};
     TRY(env_dir_create(node->env, options->data_dir, error));
@@ -497,6 +500,7 @@ void cairn_node_stop(struct cairn_node *node) {
     peers_free(node->peers); /* ends the calls that carry snapshots: the replicas hear of it */
     replica_set_free(node->replicas);
     ranges_free(node->ranges);
+    row_cache_free(node->parts.row_cache);
     cluster_clock_free(node->clock);
     cluster_free(node->cluster);
     if (node->port != NULL) port_free(node->port);

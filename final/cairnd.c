@@ -37,7 +37,7 @@ static void usage(FILE *out) {
             "everything\n"
             "  --advertise=A      host:port at which the other nodes reach this one\n"
             "  --engine=KIND      %s (rocksdb)\n"
-            "  --cache=SIZE       memory for blocks of the engine: 512M, 2G (a quarter of the "
+            "  --cache=SIZE       memory for cached blocks and rows: 512M, 2G (a quarter of the "
             "machine's,\n"
             "                     shared with the nodes of --join that are on this host)\n"
             "  --sql-memory=SIZE  memory for statements, their results and what is prepared (as "

@@ -126,6 +126,7 @@ void store_set_span(struct store *store, struct slice start, struct slice end) {
     store->options.start = start;
     store->options.end = end;
     store->spans++;
+    store->edition++;
     operations_leave(store);
 }
 
@@ -194,6 +195,8 @@ struct slice store_local_key(uint64_t range, char kind, uint8_t out[STORE_LOCAL_
 hlc_timestamp store_applied_timestamp(const struct store *store) {
     return store->applied_timestamp;
 }
+
+uint64_t store_edition(const struct store *store) { return store->edition; }
 
 struct store_churn store_churn(const struct store *store) {
     return store->churn;

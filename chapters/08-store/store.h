@@ -129,6 +129,11 @@ struct evaluation {
      * (NO_SPACE, BUSY), so that a command can take back what it has noted of it. */
     void (*refused)(struct evaluation *evaluation);
 
+    /* evaluate, READ, on the loop before it says WOULD_BLOCK, or NULL: called on the loop again
+     * when the lane is done, however it has ended, to take back what was `lent` to it. */
+    void (*back_from_lane)(struct evaluation *evaluation);
+    void *lent;
+
     struct store_reader reader;
     hlc_timestamp applied_timestamp; /* the largest ticket of any write applied here */
     uint64_t term;                   /* of this leadership */
@@ -278,6 +283,9 @@ void store_execute(struct store *store, uint32_t command_id, struct slice payloa
 /* True while commands are evaluated here. `leader` (may be NULL) as replicator_ops.leads. */
 bool store_leads(struct store *store, uint64_t *leader);
 hlc_timestamp store_applied_timestamp(const struct store *store);
+/* Rises when entries or a snapshot are applied, and when the borders move: before any command is
+ * evaluated that has waited for that. What was read at one edition holds as long as it lasts. */
+uint64_t store_edition(const struct store *store);
 
 /* What was applied to STORE_SPACE_DATA since the store was made, as leader or as follower. */
 struct store_churn {

@@ -141,6 +141,7 @@ static void applied(void *self, uint64_t index) {
     struct store *store = self;
     (void)index;
     store_drop_iterator(store);
+    store->edition++;
     store->applied_timestamp = store->applying_timestamp;
     while (store->effects != NULL)
         take_first_effect(store, true);
@@ -172,6 +173,7 @@ static void restored(void *self, uint64_t index) {
     struct store *store = self;
     (void)index;
     store_drop_iterator(store);
+    store->edition++;
     struct error error;
     if (store_load_bound(store, &error) != STATUS_OK)
         env_fatal(store->env, "the timestamp bound cannot be read: %s", error.message);

@@ -440,10 +440,12 @@ static void run_on_lane(void *arg) {
 
 static void lane_done(void *arg) {
     struct operation *operation = arg;
+    struct evaluation *evaluation = &operation->evaluation;
     engine_snapshot_release(operation->store->engine, operation->snapshot);
     operation->snapshot = NULL;
-    operation->evaluation.rehearsal = false;
-    if (operation->evaluation.command->kind != COMMAND_READ)
+    evaluation->rehearsal = false;
+    if (evaluation->back_from_lane != NULL) evaluation->back_from_lane(evaluation);
+    if (evaluation->command->kind != COMMAND_READ)
         evaluate_on_loop(operation); /* with the blocks in the cache now */
     else if (may_go_on(operation))
         answer(operation, operation->outcome);

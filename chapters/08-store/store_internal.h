@@ -157,6 +157,7 @@ struct store {
     uint64_t commands_taken; /* since then */
     uint64_t commands_per_s; /* in the interval before */
     struct store_churn churn;
+    uint64_t edition;
 
     struct operation *first, *last;
     size_t request_count, request_bytes;

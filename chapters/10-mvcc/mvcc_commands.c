@@ -304,6 +304,7 @@ void mvcc_store_init(struct mvcc_store *mvcc, const struct store_options *option
 
 void mvcc_store_deinit(struct mvcc_store *mvcc) {
     store_free(mvcc->store);
+    row_shelf_clear(&mvcc->shelf);
     recent_writes_free(mvcc->recent);
     mvcc_fences_deinit(&mvcc->fences);
     *mvcc = (struct mvcc_store){0};

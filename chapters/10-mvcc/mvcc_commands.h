@@ -18,6 +18,7 @@
 #include "mvcc.h"
 #include "mvcc_collect.h"
 #include "mvcc_fence.h"
+#include "row_cache.h"
 
 struct mvcc_digester;
 struct recent_writes;
@@ -30,6 +31,7 @@ struct mvcc_store {
     struct mvcc_threshold threshold;
     struct mvcc_fences fences;
     const struct mvcc_digester *digester; /* NULL: all rows that are asked for travel */
+    struct row_shelf shelf;               /* for the digester; the owner may set its cache */
     struct command commands[5];
 };
 

@@ -5,7 +5,9 @@
  * above reads the rows and makes results of them, which take the rows' place in the page. All else
  * is as for any scan: its moment, its fences, and where the next page begins. But a page of results
  * covers many more rows than one that travels, so it is always read on the scan lane. It also
- * names the middle of what is left, so that the gateway can have both halves read at once. */
+ * names the middle of what is left, so that the gateway can have both halves read at once.
+ *
+ * The rows come from the engine, or from the row cache (row_cache.h): the digester cannot tell. */
 #ifndef CAIRN_MVCC_DIGEST_H
 #define CAIRN_MVCC_DIGEST_H
 
@@ -17,6 +19,8 @@ struct mvcc_feed;
 /* To the next row; valid until the next call. `key` may be NULL, which is faster. False: there is
  * none in this page. Whoever stops earlier finds the rest in the next one. */
 bool mvcc_feed_next(struct mvcc_feed *feed, struct slice *key, struct slice *value);
+/* True if all rows stay valid until the digester returns, so that it need not copy them. */
+bool mvcc_feed_rows_last(const struct mvcc_feed *feed);
 /* Adds a result to the page. Copied. */
 void mvcc_feed_give(struct mvcc_feed *feed, struct slice result);
 

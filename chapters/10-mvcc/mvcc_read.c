@@ -16,7 +16,7 @@ struct mvcc_scan {
     hlc_timestamp timestamp;
     bool reverse, tombstones;
     bool started, has_row;
-    bool corrupt;
+    bool met_newer, corrupt;
     uint64_t moves;     /* of the engine's iterator */
     struct buf prefix;  /* of the current row's engine key */
     struct buf seek;    /* scratch */
@@ -177,6 +177,7 @@ static bool next_forward(struct mvcc_scan *scan) {
     while (valid) {
         remember_key(scan, prefix);
         if (version > scan->timestamp) {
+            scan->met_newer = true;
             valid = find_visible(scan, &prefix, &version);
             if (!valid || !same_key(scan, prefix)) continue;
         }
@@ -271,6 +272,7 @@ struct slice mvcc_scan_key(const struct mvcc_scan *scan) {
 struct slice mvcc_scan_value(const struct mvcc_scan *scan) {
     return slice_from(scan->value, 1);
 }
+bool mvcc_scan_met_newer(const struct mvcc_scan *scan) { return scan->met_newer; }
 uint64_t mvcc_scan_moves(const struct mvcc_scan *scan) { return scan->moves; }
 hlc_timestamp mvcc_scan_version(const struct mvcc_scan *scan) { return scan->version; }
 bool mvcc_scan_is_tombstone(const struct mvcc_scan *scan) {

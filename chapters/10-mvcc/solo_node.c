@@ -17,6 +17,7 @@ enum status solo_node_open(struct solo_node *node, struct env *env, const char *
                                   .has_clock_alone = true,
                                   .metrics = node->metrics};
     mvcc_store_init(&node->mvcc, &store, 0);
+    node->mvcc.shelf.cache = node->row_cache = row_cache_new(node->metrics, 0);
     node->solo = solo_replicator_new(env, node->engine, &store_state_machine, node->mvcc.store);
     solo_replicator_sync(node->solo, options->own_log);
     enum status status =
@@ -30,6 +31,7 @@ void solo_node_lead(struct solo_node *node) { solo_replicator_lead(node->solo); 
 void solo_node_close(struct solo_node *node) {
     solo_replicator_free(node->solo);
     mvcc_store_deinit(&node->mvcc);
+    row_cache_free(node->row_cache);
     ticket_local_free(node->tickets);
     metrics_free(node->metrics);
     engine_close(node->engine);

@@ -15,6 +15,7 @@ struct solo_node {
     struct engine *engine;
     struct metrics *metrics;
     struct ticket_clock *tickets;
+    struct row_cache *row_cache;
     struct mvcc_store mvcc;
     struct solo_replicator *solo;
 };

@@ -15,6 +15,7 @@ struct data_range_parts {
     struct metrics *metrics;
     uint64_t retention_ns;                /* mvcc_collect.h; 0: the default */
     const struct mvcc_digester *digester; /* mvcc_digest.h; may be NULL */
+    struct row_cache *row_cache;          /* row_cache.h; likewise */
 };
 
 /* Once commands find their way: finishes what needs other ranges, too. The kv outlives the range's

@@ -3,6 +3,9 @@
 The contenders take turns, and their answers must be equal. PostgreSQL keeps its defaults (two parallel workers beside the
 leader, JIT), has a quarter of the memory as shared buffers, and has vacuumed and analyzed the table. A last column shows
 it without parallel workers.
+
+Every query is timed twice: on a table at rest, which Cairn has in its row cache, and right after a row was updated in each
+of its ranges, when Cairn reads all of them from the engine.
 """
 import re
 import statistics
@@ -12,6 +15,7 @@ TABLE = "CREATE TABLE {table} (id int PRIMARY KEY, kind int, amount int, note te
 ROWS = """INSERT INTO {table} SELECT n, n % 10, n::bigint * 7919 % 10000019, md5(n::text)
     FROM generate_series({first}, {last}) n;\n"""
 ROWS_PER_INSERT = 20000
+ROWS_BETWEEN_UPDATES = 100000  # a range has some 400,000
 QUERIES = {
     "count": "SELECT count(*) FROM {table}",
     "group by": "SELECT kind, count(*), sum(amount) FROM {table} GROUP BY kind ORDER BY kind",
@@ -28,19 +32,20 @@ def load(server, psql, table, rows):
     server.tidy()
 
 
-def measure(server, psql, setup, query):
-    """The rows and the milliseconds of the second of two runs: the first warms the connection and the caches."""
-    _, _, rows, time, _ = re.split(r"Time: ([\d.]+) ms.*\n", psql(server, f"{setup}\n\\timing on\n{query};\n{query};\n"))
+def measure(server, psql, setup, between, query):
+    """The rows and the milliseconds of the last of three runs: the others warm the connection and the caches."""
+    script = f"{setup}\n\\o /dev/null\n{query};\n{query};\n{between}\n\\o\n\\timing on\n{query};\n"
+    rows, time, _ = re.split(r"Time: ([\d.]+) ms.*\n", psql(server, script))
     return tuple(sorted(rows.splitlines())), float(time)
 
 
-def compare(servers, psql, table, rounds):
+def compare(servers, psql, table, between, rounds):
     columns = [(f"{server.name}, {server.nodes}", server, "") for server in servers]
     columns += [("PostgreSQL, no workers", server, "SET max_parallel_workers_per_gather = 0;")
                 for server in servers if server.name == "PostgreSQL"]
     print(" " * 10 + "".join(f"{title:>24}" for title, _, _ in columns))
     for name, query in QUERIES.items():
-        results = [[measure(server, psql, setup, query.format(table=table)) for _, server, setup in columns] for _ in range(rounds)]
+        results = [[measure(server, psql, setup, between, query.format(table=table)) for _, server, setup in columns] for _ in range(rounds)]
         if len({rows for turn in results for rows, _ in turn}) != 1:
             sys.exit(f"bench: the answers to {name} differ")
         medians = [statistics.median(time for _, time in column) for column in zip(*results)]
@@ -53,5 +58,7 @@ def run(servers, psql, sizes, rounds):
     for rows in sizes:
         for server in servers:
             load(server, psql, f"scan_{rows}", rows)
-        print(f"\n{rows:,} rows (median of {rounds}; contender, nodes)")
-        compare(servers, psql, f"scan_{rows}", rounds)
+        ids = ", ".join(map(str, range(1, rows + 1, ROWS_BETWEEN_UPDATES)))
+        for state, between in (("at rest", ""), ("just written", f"UPDATE scan_{rows} SET kind = kind WHERE id IN ({ids});")):
+            print(f"\n{rows:,} rows, {state} (median of {rounds}; contender, nodes)")
+            compare(servers, psql, f"scan_{rows}", between, rounds)

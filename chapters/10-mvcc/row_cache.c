@@ -1,0 +1,209 @@
+/* row_cache.c - see the header. What lives here: which runs are kept, and for how long. What must
+ * not: the engine, and what a page does with a run (mvcc_digest.c). */
+#include "row_cache.h"
+
+#include <assert.h>
+
+#include "env.h"
+#include "mem.h"
+
+#define UNUSED_NS (60 * NS_PER_S)
+enum { DEFAULT_LIMIT_BYTES = 32 * 1024 * 1024 };
+
+/* A page ends where a run does. So a shelf has only a few short ones, or many small scans would cut
+ * a later large one into as many pages. */
+enum { SHORT_RUN_ROWS = 1024, FEW_RUNS = 16 };
+
+struct row_cache {
+    hlc_timestamp now;
+    size_t limit_bytes;
+    struct counter *bytes; /* of runs that were kept and are not freed yet */
+    struct counter *hits;
+    struct row_shelf *oldest, *newest;
+};
+
+/* ---- runs ----------------------------------------------------------------------------------- */
+
+void row_run_add(struct row_run *run, struct slice key, struct slice value) {
+    assert(run->bytes.len + key.len + value.len <= UINT32_MAX);
+    MEM_GROW(run->places, run->count, run->capacity);
+    uint32_t key_at = (uint32_t)run->bytes.len;
+    run->places[run->count++] = (struct row_place){key_at, key_at + (uint32_t)key.len};
+    buf_append_slice(&run->bytes, key);
+    buf_append_slice(&run->bytes, value);
+}
+
+/* It grows no more, so it gives back the room for that. */
+void row_run_end(struct row_run *run, struct slice end, hlc_timestamp newest) {
+    buf_append_slice(&run->end, end);
+    run->newest = newest;
+    run->complete = true;
+    run->bytes.capacity = run->bytes.len + 1;
+    run->bytes.data = mem_realloc(run->bytes.data, run->bytes.capacity);
+    run->capacity = run->count + 1;
+    run->places = mem_realloc(run->places, run->capacity * sizeof(*run->places));
+    run->places[run->count].key_at = (uint32_t)run->bytes.len;
+}
+
+struct slice row_run_key(const struct row_run *run, size_t index) {
+    const struct row_place *place = &run->places[index];
+    return slice_of(run->bytes.data + place->key_at, place->value_at - place->key_at);
+}
+
+struct slice row_run_value(const struct row_run *run, size_t index) {
+    const struct row_place *place = &run->places[index];
+    return slice_of(run->bytes.data + place->value_at, place[1].key_at - place->value_at);
+}
+
+size_t row_run_rank(const struct row_run *run, struct slice key) {
+    size_t low = 0, high = run->count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (slice_compare(row_run_key(run, middle), key) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+static bool run_ends_behind(const struct row_run *run, struct slice key) {
+    return run->end.len == 0 || slice_compare(buf_slice(&run->end), key) > 0;
+}
+
+static size_t run_size_bytes(const struct row_run *run) {
+    return sizeof(*run) + run->start.capacity + run->end.capacity + run->bytes.capacity +
+           run->capacity * sizeof(*run->places);
+}
+
+static void run_free(struct row_run *run) {
+    buf_deinit(&run->start);
+    buf_deinit(&run->end);
+    buf_deinit(&run->bytes);
+    mem_free(run->places);
+    mem_free(run);
+}
+
+static void run_release(struct row_cache *cache, struct row_run *run) {
+    if (--run->holders > 0) return;
+    cache->bytes->value -= run_size_bytes(run);
+    run_free(run);
+}
+
+/* ---- shelves, in the order of their use ----------------------------------------------------- */
+
+static void shelf_unlink(struct row_shelf *shelf) {
+    struct row_cache *cache = shelf->cache;
+    *(shelf->older != NULL ? &shelf->older->newer : &cache->oldest) = shelf->newer;
+    *(shelf->newer != NULL ? &shelf->newer->older : &cache->newest) = shelf->older;
+}
+
+static void shelf_note_use(struct row_shelf *shelf) {
+    struct row_cache *cache = shelf->cache;
+    if (shelf->count > 0) shelf_unlink(shelf);
+    shelf->used = cache->now;
+    shelf->older = cache->newest;
+    shelf->newer = NULL;
+    *(cache->newest != NULL ? &cache->newest->newer : &cache->oldest) = shelf;
+    cache->newest = shelf;
+}
+
+void row_shelf_clear(struct row_shelf *shelf) {
+    if (shelf->count == 0) return;
+    shelf_unlink(shelf);
+    for (size_t i = 0; i < shelf->count; i++)
+        run_release(shelf->cache, shelf->runs[i]);
+    mem_free(shelf->runs);
+    *shelf = (struct row_shelf){.cache = shelf->cache, .edition = shelf->edition};
+}
+
+/* Invariant 3. The run that fills the cache may reach beyond its limit. */
+static bool cache_makes_room(struct row_cache *cache) {
+    while (cache->bytes->value >= cache->limit_bytes) {
+        if (cache->oldest == NULL || hlc_to_wall_ns(cache->now - cache->oldest->used) < UNUSED_NS)
+            return false;
+        row_shelf_clear(cache->oldest);
+    }
+    return true;
+}
+
+/* ---- loans ---------------------------------------------------------------------------------- */
+
+/* The index of the first run that ends behind the key. */
+static size_t shelf_find(const struct row_shelf *shelf, struct slice key) {
+    size_t low = 0, high = shelf->count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (run_ends_behind(shelf->runs[middle], key))
+            high = middle;
+        else
+            low = middle + 1;
+    }
+    return low;
+}
+
+struct row_loan row_shelf_lend(struct row_shelf *shelf, uint64_t edition, struct slice start,
+                               hlc_timestamp timestamp, struct arena *arena) {
+    struct row_loan loan = {.edition = edition};
+    if (shelf->cache == NULL) return loan;
+    if (timestamp > shelf->cache->now) shelf->cache->now = timestamp;
+    if (shelf->edition != edition) {
+        row_shelf_clear(shelf);
+        shelf->edition = edition;
+        shelf->first_scan = timestamp;
+    }
+    if (shelf->count > 0) shelf_note_use(shelf);
+    size_t at = shelf_find(shelf, start);
+    struct row_run *run = at < shelf->count ? shelf->runs[at] : NULL;
+    if (run != NULL && slice_compare(buf_slice(&run->start), start) <= 0) {
+        if (run->newest > timestamp) return loan;
+        run->holders++;
+        loan.cached = run;
+        loan.stop = arena_dup_slice(arena, buf_slice(&run->end));
+        counter_add(shelf->cache->hits, 1);
+        return loan;
+    }
+    if (run != NULL) loan.stop = arena_dup_slice(arena, buf_slice(&run->start));
+    if (timestamp == shelf->first_scan || !cache_makes_room(shelf->cache)) return loan;
+    loan.blank = MEM_NEW(struct row_run);
+    buf_append_slice(&loan.blank->start, start);
+    return loan;
+}
+
+/* False: the run is not worth its place, or another page has recorded some of it meanwhile. */
+static bool shelf_keeps(struct row_shelf *shelf, struct row_run *run) {
+    if (run->count < SHORT_RUN_ROWS && shelf->count >= FEW_RUNS) return false;
+    if (!cache_makes_room(shelf->cache)) return false;
+    size_t at = shelf_find(shelf, buf_slice(&run->start));
+    if (at < shelf->count && run_ends_behind(run, buf_slice(&shelf->runs[at]->start))) return false;
+    shelf_note_use(shelf);
+    MEM_GROW(shelf->runs, shelf->count, shelf->capacity);
+    memmove(&shelf->runs[at + 1], &shelf->runs[at], (shelf->count++ - at) * sizeof(*shelf->runs));
+    shelf->runs[at] = run;
+    run->holders = 1;
+    shelf->cache->bytes->value += run_size_bytes(run);
+    return true;
+}
+
+void row_shelf_take_back(struct row_shelf *shelf, uint64_t edition, struct row_loan *loan) {
+    if (loan->cached != NULL) run_release(shelf->cache, loan->cached);
+    if (loan->blank == NULL) return;
+    bool is_current = loan->blank->complete && loan->edition == edition;
+    if (!is_current || !shelf_keeps(shelf, loan->blank)) run_free(loan->blank);
+}
+
+/* ---- life ----------------------------------------------------------------------------------- */
+
+struct row_cache *row_cache_new(struct metrics *metrics, size_t limit_bytes) {
+    struct row_cache *cache = MEM_NEW(struct row_cache);
+    cache->limit_bytes = limit_bytes > 0 ? limit_bytes : DEFAULT_LIMIT_BYTES;
+    cache->bytes = metrics_gauge(metrics, "cairn_row_cache_bytes", "Rows that are kept for scans.");
+    cache->hits = metrics_counter(metrics, "cairn_row_cache_hits_total",
+                                  "Pages of scans that were read from the row cache.");
+    return cache;
+}
+
+void row_cache_free(struct row_cache *cache) {
+    assert(cache == NULL || cache->bytes->value == 0);
+    mem_free(cache);
+}

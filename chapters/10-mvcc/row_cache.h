@@ -1,0 +1,93 @@
+/* row_cache.h - the rows of ranges that nobody writes to, side by side in memory.
+ *
+ * An engine's iterator merges its levels anew for every scan, and that costs five times as much as
+ * all that a query does with a row. So a page that was read for a digest (mvcc_digest.h) is kept
+ * as a *run*: the newest version of every key of a span, in order. A range has its runs on a
+ * *shelf*, and the shelves of a node share one limit.
+ *
+ * Nothing here is ever updated: any entry that the range applies empties its shelf. The first scan
+ * after that records nothing, so a range that is written between any two scans pays nothing. The
+ * engine remains the truth.
+ *
+ * Invariants
+ *  1. A run holds what the engine held in its span at the shelf's edition (store.h), and is lent
+ *     only at that edition, to a read that sees all its versions.
+ *  2. The runs of a shelf do not overlap.
+ *  3. A full cache gives up only shelves that were not used for a minute: a table that is larger
+ *     than the cache keeps a part of itself there, instead of pushing itself out.
+ *
+ * Pure: its time is the latest at which anybody has read. Loop only, but for the functions of a
+ * run: these are for the lane that has it on loan. (TiKV's in-memory engine keeps regions in this
+ * way; Oracle's column store, tables.) */
+#ifndef CAIRN_ROW_CACHE_H
+#define CAIRN_ROW_CACHE_H
+
+#include "arena.h"
+#include "buf.h"
+#include "hlc.h"
+#include "metrics.h"
+
+/* ---- runs ----------------------------------------------------------------------------------- */
+
+struct row_place {
+    uint32_t key_at, value_at; /* in the run's bytes; the value ends where the next key begins */
+};
+
+struct row_run {
+    struct buf start, end; /* end empty: no bound */
+    hlc_timestamp newest;  /* of its versions, deletions too */
+    struct buf bytes;
+    struct row_place *places;
+    size_t count, capacity;
+    bool complete;  /* row_run_end was called */
+    size_t holders; /* its shelf, and loans */
+};
+
+/* Keys in ascending order; less than 4 GiB in all. */
+void row_run_add(struct row_run *run, struct slice key, struct slice value);
+/* It has all rows below `end`, and no key there has a newer version than `newest`. A run that is
+ * not ended is not kept. */
+void row_run_end(struct row_run *run, struct slice end, hlc_timestamp newest);
+
+/* How many rows lie below the key. */
+size_t row_run_rank(const struct row_run *run, struct slice key);
+struct slice row_run_key(const struct row_run *run, size_t index);
+struct slice row_run_value(const struct row_run *run, size_t index);
+
+/* ---- the cache and its shelves -------------------------------------------------------------- */
+
+struct row_cache;
+
+/* limit_bytes 0: 32 MiB. */
+struct row_cache *row_cache_new(struct metrics *metrics, size_t limit_bytes);
+/* After all its shelves were cleared. NULL is fine. */
+void row_cache_free(struct row_cache *cache);
+
+/* Embedded in its range, zeroed. */
+struct row_shelf {
+    struct row_cache *cache; /* NULL: nothing is kept */
+    uint64_t edition;
+    hlc_timestamp first_scan; /* at this edition; all pages of a scan have one timestamp */
+    struct row_run **runs;    /* ascending */
+    size_t count, capacity;
+    hlc_timestamp used;
+    struct row_shelf *older, *newer; /* by that time, among those that have runs */
+};
+/* Runs that are on loan live until they are taken back. */
+void row_shelf_clear(struct row_shelf *shelf);
+
+/* What a page gets for its time on the lane: at most one of the two runs. */
+struct row_loan {
+    struct row_run *cached; /* its span has the page's first key; for reading only */
+    struct row_run *blank;  /* begins at that key: for what the page reads from the engine */
+    struct slice stop;      /* the page ends here at the latest; empty: no such bound */
+    uint64_t edition;
+};
+/* For a page that reads forward from `start` at the timestamp. `edition` is that of the engine's
+ * snapshot on which it is read. `stop` lies in the arena. */
+struct row_loan row_shelf_lend(struct row_shelf *shelf, uint64_t edition, struct slice start,
+                               hlc_timestamp timestamp, struct arena *arena);
+/* Once for each loan. `edition`: the range's, now. */
+void row_shelf_take_back(struct row_shelf *shelf, uint64_t edition, struct row_loan *loan);
+
+#endif
