@@ -214,7 +214,9 @@ suite_libs    = $(if $(suite_layer),$(call upto,PKG_LIBS,$(suite_layer)),$(WHOLE
 # of Raft what makes their histories short.
 suite_helpers = $(if $(filter live,$(1)),$(call object,final/live/protobuf_c.c)) \
                 $(if $(filter 04-raft%,$(1)),$(call object,chapters/06-simulation/shrink.c)) $(call object,$(filter-out tests/harness/harness.c $(wildcard tests/$(1)/test_*.c tests/$(1:/reference=)/test_*.c),$(sort $(wildcard tests/$(1)/*.c tests/$(1:/reference=)/*.c))))
-$(foreach t,$(SUITE_DIRS),$(foreach s,$(wildcard tests/$(t)/test_*.c),\
+# Their rules are most of what make has to read before it begins: who starts a node does not wait for them.
+NO_SUITES := $(if $(MAKECMDGOALS),$(if $(filter-out run node $(B)/%/node $(B)/bench/% $(EXERCISES),$(MAKECMDGOALS)),,yes))
+$(foreach t,$(if $(NO_SUITES),,$(SUITE_DIRS)),$(foreach s,$(wildcard tests/$(t)/test_*.c),\
   $(eval $(call program,$(s:.c=),$(call object,$(s)) $(HARNESS_OBJ) $(call suite_helpers,$(t)) $(call suite_objects,$(t)),$(call suite_libs,$(t))))))
 
 -include $(patsubst %.o,%.d,$(sort $(OBJECTS)))

@@ -1,12 +1,13 @@
 """A scratch clone for the transcripts of a page, and the process that runs them in it.
 
 The clone holds the project's files (those git knows or would add) and build/, with their times, so that make
-finds nothing to compile; the suites' programs, which are large, only for a page that may run them. The runner
-is this file, started as a process: where the system allows it in namespaces of its own (network, mounts,
+finds nothing to compile; the suites' programs only for a page that may run them. The runner is this file,
+started as a process: where the system allows it in namespaces of its own (network, mounts,
 processes), so that ports and /tmp belong to the page, absolute paths are always the same, and whatever was
 started ends with it. Elsewhere pages run one after the other, and what they started is found by a mark in its
 environment. What the programs printed comes back as JSON.
 """
+import contextlib
 import fcntl
 import functools
 import json
@@ -25,12 +26,20 @@ from chapter import ROOT, Trouble
 
 PLACE = "/tmp/cairn"           # of the clone, for who runs in it
 RUNS_SUITES = re.compile(r"^\$ .*\bmake( +(?!(node|run|help)\b)|$)", re.M)
-LEFT_OUT = {"exercise", "asan", "tsan", "cov"}  # of build/
+LEFT_OUT = {"exercise", "asan", "tsan", "cov", "live", "site", "unleash"}  # of build/
 PAGE_LIMIT_S = 600
 SLOW_S = 1.5  # of a command: said with -v
 SIOCSIFFLAGS, IFF_UP_RUNNING = 0x8914, 0x41
 MARK = "CAIRN_TRANSCRIPT"
 NAMESPACES = ["--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
+
+
+def share_or_copy(source, target):
+    """Objects and programs are a gigabyte. A hard link will do: compilers and linkers remove a file before they write it."""
+    if source.endswith(".o") or os.access(source, os.X_OK):
+        with contextlib.suppress(OSError):  # another file system
+            return os.link(source, target)
+    return shutil.copy2(source, target)
 
 
 def make_clone(files, suites=False):
@@ -42,10 +51,9 @@ def make_clone(files, suites=False):
         os.makedirs(os.path.dirname(f"{clone}/{path}"), exist_ok=True)
         shutil.copy2(path, f"{clone}/{path}", follow_symlinks=False)
     left_out = LEFT_OUT | (set() if suites else {"tests"})
-    kept = [f"build/{name}" for name in sorted(os.listdir("build")) if name not in left_out] \
-        if os.path.isdir("build") else []
-    if kept:
-        subprocess.run(["cp", "-a", *kept, f"{clone}/build/"], check=True)
+    if os.path.isdir("build"):
+        shutil.copytree("build", f"{clone}/build", symlinks=True, copy_function=share_or_copy, dirs_exist_ok=True,
+                        ignore=lambda folder, _: left_out if folder == "build" else ())
     return scratch
 
 
