@@ -79,8 +79,10 @@ static void delete_doomed(struct walk *walk) {
         put_ordered_u64_desc(&walk->last, 0); /* no version is that old */
         write_batch_delete_range(batch, walk->doomed[0], buf_slice(&walk->last));
     } else {
-        for (size_t i = 0; i < walk->doomed_count; i++)
-            write_batch_delete(batch, walk->doomed[i]);
+        /* Oldest first: a large batch is applied in portions, and a deletion's mark must outlast
+         * what it hides. */
+        for (size_t i = walk->doomed_count; i > 0; i--)
+            write_batch_delete(batch, walk->doomed[i - 1]);
     }
     walk->doomed_count = 0;
 }

@@ -1,7 +1,7 @@
 /* test_mvcc_collect.c - collecting old versions changes no read that is still allowed. */
 #include <stdio.h>
 
-#include "engine.h"
+#include "engine_impl.h"
 #include "harness.h"
 #include "mvcc_fixture.h"
 #include "prng.h"
@@ -219,5 +219,44 @@ TEST("6", 1, no_read_at_or_above_the_threshold_changes_by_a_collection) {
         }
         assert_true(versions_stored(&fixture) <= (size_t)(KEYS + count - threshold));
     }
+    finish(&fixture);
+}
+
+static const struct engine_ops *real_ops;
+
+/* As the replicator applies a large batch, but in the smallest portions; a read after each. */
+static enum status write_in_portions(struct engine *engine, const struct write_batch *batch,
+                                     struct error *error) {
+    struct slice rest = write_batch_encoded(batch);
+    struct write_op op;
+    while (write_batch_next(&rest, &op)) {
+        struct write_batch portion;
+        struct mvcc_points points;
+        struct mvcc_version version;
+        write_batch_init(&portion);
+        if (op.kind == WRITE_PUT)
+            write_batch_put(&portion, op.key, op.value);
+        else
+            write_batch_delete(&portion, op.key);
+        assert_ok(real_ops->write(engine, &portion, error), error);
+        write_batch_deinit(&portion);
+        mvcc_points_init(&points, &(struct store_reader){.engine = engine});
+        assert_ok(mvcc_points_read(&points, SLICE_LITERAL("k"), HLC_MAX, &version, error), error);
+        assert_false(version.found);
+        mvcc_points_deinit(&points);
+    }
+    return STATUS_OK;
+}
+
+TEST("5", 0, a_deleted_row_does_not_come_back_while_its_collection_is_applied) {
+    struct fixture fixture;
+    start(&fixture);
+    write_key(&fixture, "k", "1");
+    hlc_timestamp deleted = write_key(&fixture, "k", NULL);
+    real_ops = fixture.node.engine->ops;
+    struct engine_ops ops = *real_ops;
+    ops.write = write_in_portions;
+    fixture.node.engine->ops = &ops;
+    assert_int_equal(1, collect(&fixture, deleted));
     finish(&fixture);
 }
