@@ -55,8 +55,8 @@ enum status engine_reserve_writable(struct engine *engine) {
     return always ? STATUS_OK : engine->ops->reserve_writable(engine);
 }
 
-bool engine_holds_garbage(struct engine *engine) {
-    return engine->ops->holds_garbage != NULL && engine->ops->holds_garbage(engine);
+bool engine_wants_flush(struct engine *engine) {
+    return engine->ops->wants_flush != NULL && engine->ops->wants_flush(engine);
 }
 
 enum status engine_sync(struct engine *engine, struct error *error) {

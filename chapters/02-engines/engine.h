@@ -111,9 +111,9 @@ struct engine_flush_op {
 void engine_flush_start(struct engine *engine, struct engine_flush_op *op);
 /* The same, waiting. Not while one is under way: BUSY. */
 enum status engine_flush(struct engine *engine, struct error *error) MUST_CHECK;
-/* Deleted ranges keep their room, and slow scans down, until a flush; and an engine that nobody
+/* What was deleted keeps its room, and slows scans down, until a flush; and an engine that nobody
  * writes to has no reason for one. True if enough was deleted to be worth a flush of its own. */
-bool engine_holds_garbage(struct engine *engine);
+bool engine_wants_flush(struct engine *engine);
 
 /* ---- reading -------------------------------------------------------------------------------- */
 

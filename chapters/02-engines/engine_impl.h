@@ -19,7 +19,7 @@ struct engine_ops {
     enum status (*sync)(struct engine *engine, struct error *error);
     void (*flush_start)(struct engine *engine, struct engine_flush_op *op);
     enum status (*flush)(struct engine *engine, struct error *error);
-    bool (*holds_garbage)(struct engine *engine); /* NULL: never */
+    bool (*wants_flush)(struct engine *engine); /* NULL: never */
     enum status (*get)(struct engine *engine, const struct engine_snapshot *snapshot,
                        struct slice key, unsigned flags, struct buf *out, struct error *error);
     enum status (*persisted_get)(struct engine *engine, struct slice key, struct buf *out,

@@ -22,10 +22,14 @@ struct disk_room {
     uint64_t compaction; /* and by a compaction after it */
 };
 
-/* What deleted ranges hide. */
+/* What was deleted, and is not compacted yet. */
 struct garbage {
-    bool unflushed;       /* one of them is in memory only */
-    uint64_t table_bytes; /* an estimate, since a compaction was last asked for */
+    /* Since the last flush was started: */
+    uint64_t written_bytes;
+    bool any_range;
+    /* Since a compaction was last planned: */
+    uint64_t keys;        /* deleted one by one */
+    uint64_t table_bytes; /* under deleted ranges; an estimate */
     atomic_uint rounds;   /* of compaction that are still to come, one after each flush */
 };
 
@@ -56,7 +60,7 @@ static inline struct engine_rocksdb *rocksdb_of(struct engine *base) {
 
 enum status engine_rocksdb_writable(struct engine *base) MUST_CHECK;
 enum status engine_rocksdb_reserve_writable(struct engine *base) MUST_CHECK;
-bool engine_rocksdb_holds_garbage(struct engine *base);
+bool engine_rocksdb_wants_flush(struct engine *base);
 /* After a batch was written. */
 void engine_rocksdb_note_garbage(struct engine_rocksdb *engine, const struct write_batch *batch);
 /* Before a flush, on the loop. */

@@ -7,12 +7,16 @@
 #include "codec.h"
 #include "engine_rocksdb.h"
 
-/* A compaction may rewrite all tables. These say when that is worth it. */
+/* A compaction may rewrite all tables, and every fourth flush brings one. So it takes much garbage
+ * to be worth either: a share of what the tables hold, and more than a little. */
 enum {
-    LITTLE_BYTES = 256 * 1024,  /* less garbage is in nobody's way */
-    GARBAGE_SHARE = 4,          /* a quarter of the tables is deleted */
-    MANY_RANGES = 64,           /* or so many ranges are, however small, */
-    BYTES_A_RANGE = 1024 * 1024 /* and one for so much of the tables */
+    GARBAGE_SHARE = 4,
+    LITTLE_BYTES = 256 * 1024,
+    FEW_KEYS = 4096,
+    MEMTABLE_BYTES = 8 * 1024 * 1024, /* beyond this it slows scans down, whatever the tables */
+    /* Deleted ranges are also in the way by their number: so many, and one per MiB of tables. */
+    MANY_RANGES = 64,
+    BYTES_PER_RANGE = 1024 * 1024
 };
 
 #define LOOK_INTERVAL_NS (10 * NS_PER_MS)
@@ -62,19 +66,37 @@ enum status engine_rocksdb_reserve_writable(struct engine *base) {
 /* ---- what was deleted ----------------------------------------------------------------------- */
 
 void engine_rocksdb_note_garbage(struct engine_rocksdb *engine, const struct write_batch *batch) {
+    struct garbage *garbage = &engine->garbage;
     struct slice rest = write_batch_encoded(batch);
     struct write_op op;
+    garbage->written_bytes += rest.len;
     while (write_batch_next(&rest, &op)) {
-        if (op.kind != WRITE_DELETE_RANGE) continue;
-        engine->garbage.unflushed = true;
-        engine->garbage.table_bytes += engine_size_estimate(&engine->base, op.key, op.value);
+        if (op.kind == WRITE_DELETE) {
+            garbage->keys++;
+        } else if (op.kind == WRITE_DELETE_RANGE) {
+            garbage->any_range = true;
+            garbage->table_bytes += engine_size_estimate(&engine->base, op.key, op.value);
+        }
     }
 }
 
+static uint64_t share_of(const struct engine_rocksdb *engine, const char *name, uint64_t least) {
+    uint64_t share = property(engine, name) / GARBAGE_SHARE;
+    return share > least ? share : least;
+}
+
 static bool tables_hold_garbage(const struct engine_rocksdb *engine) {
-    uint64_t deleted = engine->garbage.table_bytes;
-    return deleted >= LITTLE_BYTES &&
-           deleted >= property(engine, "rocksdb.live-sst-files-size") / GARBAGE_SHARE;
+    const struct garbage *garbage = &engine->garbage;
+    return garbage->table_bytes >= share_of(engine, "rocksdb.live-sst-files-size", LITTLE_BYTES) ||
+           garbage->keys >= share_of(engine, "rocksdb.estimate-num-keys", FEW_KEYS);
+}
+
+/* How much of it lies under the deleted ranges, RocksDB does not say. */
+static bool memtable_may_hold_garbage(const struct engine_rocksdb *engine) {
+    uint64_t written = engine->garbage.written_bytes;
+    if (!engine->garbage.any_range) return false;
+    return written >= MEMTABLE_BYTES ||
+           written >= share_of(engine, "rocksdb.live-sst-files-size", LITTLE_BYTES);
 }
 
 /* Those that hold tables, level 0 aside. Any thread. */
@@ -95,20 +117,18 @@ static bool is_compacting(const struct engine_rocksdb *engine) {
            property(engine, "rocksdb.num-running-compactions") > 0;
 }
 
-/* How much of a memtable is deleted, RocksDB does not say. */
-bool engine_rocksdb_holds_garbage(struct engine *base) {
+bool engine_rocksdb_wants_flush(struct engine *base) {
     const struct engine_rocksdb *engine = rocksdb_of(base);
     if (atomic_load(&engine->garbage.rounds) > 0) return !is_compacting(engine);
-    if (!engine->garbage.unflushed) return false;
-    return tables_hold_garbage(engine) ||
-           property(engine, "rocksdb.cur-size-active-mem-table") >= LITTLE_BYTES;
+    return tables_hold_garbage(engine) || memtable_may_hold_garbage(engine);
 }
 
 /* A round takes the deletions one level down, and what they hide may lie on the lowest. */
 void engine_rocksdb_plan_room(struct engine_rocksdb *engine) {
-    engine->garbage.unflushed = false;
+    engine->garbage.written_bytes = 0;
+    engine->garbage.any_range = false;
     if (!tables_hold_garbage(engine)) return;
-    engine->garbage.table_bytes = 0;
+    engine->garbage.table_bytes = engine->garbage.keys = 0;
     unsigned levels = count_lower_levels(engine);
     atomic_store(&engine->garbage.rounds, levels > 0 ? levels : 1);
 }
@@ -126,7 +146,7 @@ static uint64_t count_deleted_ranges(const struct engine_rocksdb *engine) {
 static bool has_many_deleted_ranges(const struct engine_rocksdb *engine) {
     uint64_t count = count_deleted_ranges(engine);
     return count >= MANY_RANGES &&
-           count >= property(engine, "rocksdb.live-sst-files-size") / BYTES_A_RANGE;
+           count >= property(engine, "rocksdb.live-sst-files-size") / BYTES_PER_RANGE;
 }
 
 static void compact_and_wait(struct engine_rocksdb *engine, const char *first, const char *last,

@@ -365,7 +365,7 @@ void replica_set_look_for_garbage(struct replica_set *set) {
     uint64_t end = log_store_end(set->options.log);
     bool quiet = end - set->watched_log_end < QUIET_BYTES;
     set->watched_log_end = end;
-    if (quiet && engine_holds_garbage(set->options.engine)) set->flush_wanted = true;
+    if (quiet && engine_wants_flush(set->options.engine)) set->flush_wanted = true;
 }
 
 void replica_set_maybe_flush(void *arg) {

@@ -96,7 +96,7 @@ TEST("3", 0, a_quiet_node_flushes_an_engine_that_holds_garbage) {
     struct cluster_node *leader = replica_cluster_leader(&cluster);
     static struct engine_ops littered_ops;
     littered_ops = *leader->engine->ops;
-    littered_ops.holds_garbage = always;
+    littered_ops.wants_flush = always;
     leader->engine->ops = &littered_ops;
     replica_cluster_until(&cluster, is_cut, leader, "the log is cut behind a flush");
     replica_cluster_stop(&cluster);

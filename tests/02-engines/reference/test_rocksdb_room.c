@@ -111,12 +111,12 @@ TEST("8", 0, rocksdb_gives_back_the_room_of_one_large_range_after_one_flush) {
     setup(&f, "rocksdb");
     put_rows(&f);
     write_and_flush(&f);
-    assert_false(engine_holds_garbage(f.engine));
+    assert_false(engine_wants_flush(f.engine));
     write_batch_delete_range(&f.batch, text("000010"), text("999999"));
     commit(&f);
-    assert_true(engine_holds_garbage(f.engine));
+    assert_true(engine_wants_flush(f.engine));
     write_and_flush(&f);
-    assert_false(engine_holds_garbage(f.engine));
+    assert_false(engine_wants_flush(f.engine));
     assert_true(size_of(&f) < 100 * ROW_BYTES);
     teardown(&f);
 }
@@ -132,7 +132,7 @@ TEST("8", 0, rocksdb_gives_back_the_room_of_rows_that_lie_on_a_lower_level) {
     write_batch_delete_range(&f.batch, text("000010"), text("999999"));
     commit(&f);
     while (size_of(&f) > 100 * ROW_BYTES) {
-        if (engine_holds_garbage(f.engine)) write_and_flush(&f);
+        if (engine_wants_flush(f.engine)) write_and_flush(&f);
     }
     teardown(&f);
 }
@@ -141,20 +141,43 @@ TEST("8", 0, rocksdb_asks_for_a_flush_of_a_large_memtable_with_a_deleted_range) 
     struct fixture f;
     setup(&f, "rocksdb");
     put_rows(&f);
-    assert_false(engine_holds_garbage(f.engine));
+    assert_false(engine_wants_flush(f.engine));
     write_batch_delete_range(&f.batch, text("000010"), text("999999"));
     commit(&f);
-    assert_true(engine_holds_garbage(f.engine));
+    assert_true(engine_wants_flush(f.engine));
     teardown(&f);
 }
 
-TEST("8", 0, rocksdb_does_not_flush_for_a_few_deleted_rows) {
+TEST("8", 0, rocksdb_gives_back_the_room_of_rows_that_were_deleted_one_by_one) {
     struct fixture f;
     setup(&f, "rocksdb");
     put_rows(&f);
     write_and_flush(&f);
+    for (unsigned i = 0; i < DELETED; i++) {
+        char key[16];
+        snprintf(key, sizeof(key), "%06u", i);
+        write_batch_delete(&f.batch, text(key));
+    }
+    commit(&f);
+    assert_true(engine_wants_flush(f.engine));
+    write_and_flush(&f);
+    assert_true(size_of(&f) < ROWS * ROW_BYTES / 2);
+    teardown(&f);
+}
+
+static size_t whole_key(struct slice key) { return key.len; }
+
+/* With a prefix, as on a node: its filter makes an empty memtable look large. */
+TEST("8", 0, rocksdb_does_not_flush_for_a_few_deleted_rows) {
+    static const struct engine_prefix prefix = {.name = "whole", .length = whole_key};
+    struct fixture f;
+    setup(&f, "rocksdb");
+    f.options.prefix = &prefix;
+    reopen(&f);
+    put_rows(&f);
+    write_and_flush(&f);
     write_batch_delete_range(&f.batch, text("000010"), text("000500"));
     commit(&f);
-    assert_false(engine_holds_garbage(f.engine));
+    assert_false(engine_wants_flush(f.engine));
     teardown(&f);
 }
