@@ -33,7 +33,7 @@ struct cairn_node_options {
     const char *advertise; /* host:port for the other nodes; NULL: host and port */
     const char *data_dir;
     const char *engine;      /* kind; NULL: "rocksdb" */
-    size_t cache_bytes;      /* half for the engine's blocks, half for rows; 0: little */
+    size_t cache_bytes;      /* half for the engine's blocks, half for rows; 0: 64 and 32 MiB */
     size_t sql_memory_bytes; /* of all SQL sessions; 0: sql_session.h's default */
     size_t sql_disk_bytes;   /* of their temporary files; likewise */
     const char *const *join; /* addresses of all nodes; empty: a cluster of one */

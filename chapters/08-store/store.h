@@ -284,7 +284,8 @@ void store_execute(struct store *store, uint32_t command_id, struct slice payloa
 bool store_leads(struct store *store, uint64_t *leader);
 hlc_timestamp store_applied_timestamp(const struct store *store);
 /* Rises when entries or a snapshot are applied, and when the borders move: before any command is
- * evaluated that has waited for that. What was read at one edition holds as long as it lasts. */
+ * evaluated that has waited for that. The engine may show a part of an entry earlier; but whoever
+ * has to see it waits for its latches, and so for the next edition. */
 uint64_t store_edition(const struct store *store);
 
 /* What was applied to STORE_SPACE_DATA since the store was made, as leader or as follower. */

@@ -16,14 +16,14 @@
 #define PATIENCE_NS (10 * NS_PER_S)
 #define SHORT_NS (200 * NS_PER_MS)
 enum {
-    MOVES_A_LOOK = 8,   /* a group takes no writes while it is handed over: not all at once */
-    GROUPS_A_LOOK = 256 /* thousands that sleep must not keep an idle node busy */
+    MOVES_PER_LOOK = 8,   /* a group takes no writes while it is handed over: not all at once */
+    GROUPS_PER_LOOK = 256 /* thousands that sleep must not keep an idle node busy */
 };
 
 struct colocated {
     const struct local_range *range;
     uint64_t not_before_ns, pause_ns;      /* after the last time that we gave it away */
-    uint64_t spared_since_ns, spared_term; /* every look since then has found row locks */
+    uint64_t spared_since_ns, spared_term; /* every visit since then has found row locks */
 };
 
 struct colocation {
@@ -66,7 +66,8 @@ static bool give_away(struct colocation *colocation, struct colocated *group, ui
 
 static size_t give_some_away(struct colocation *colocation, uint64_t now_ns) {
     size_t moves = 0;
-    for (size_t i = 0; i < colocation->count && i < GROUPS_A_LOOK && moves < MOVES_A_LOOK; i++) {
+    for (size_t i = 0; i < colocation->count && i < GROUPS_PER_LOOK && moves < MOVES_PER_LOOK;
+         i++) {
         struct colocated *group = &colocation->groups[colocation->next++ % colocation->count];
         moves += give_away(colocation, group, now_ns);
     }

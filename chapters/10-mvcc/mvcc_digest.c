@@ -9,7 +9,7 @@ enum { FEED_ROWS_MAX = 32 * 1024, FEED_BYTES_MAX = 8 * 1024 * 1024 };
 struct mvcc_feed {
     const struct row_loan *loan;
     struct mvcc_scan *scan; /* NULL: the rows are those of the loan's cached run */
-    size_t next, last;      /* the page has the rows [next, last) of that run */
+    size_t next, end;       /* the page has the rows [next, end) of that run */
     struct arena *arena;    /* of the reply */
     Cairn__KvScanReply *reply;
     size_t rows, bytes; /* that were read, deleted ones too */
@@ -20,7 +20,7 @@ struct mvcc_feed {
 
 static bool next_cached(struct mvcc_feed *feed, struct slice *key, struct slice *value) {
     const struct row_run *run = feed->loan->cached;
-    feed->ended = feed->next == feed->last;
+    feed->ended = feed->next == feed->end;
     if (feed->ended) return false;
     if (key != NULL) *key = row_run_key(run, feed->next);
     *value = row_run_value(run, feed->next++);
@@ -54,7 +54,7 @@ bool mvcc_feed_next(struct mvcc_feed *feed, struct slice *key, struct slice *val
     return feed->scan != NULL ? next_stored(feed, key, value) : next_cached(feed, key, value);
 }
 
-bool mvcc_feed_rows_last(const struct mvcc_feed *feed) { return feed->scan == NULL; }
+bool mvcc_feed_rows_are_stable(const struct mvcc_feed *feed) { return feed->scan == NULL; }
 
 void mvcc_feed_give(struct mvcc_feed *feed, struct slice result) {
     Cairn__KvScanReply *reply = feed->reply;
@@ -72,9 +72,9 @@ static void feed_open(struct mvcc_feed *feed, const struct store_reader *reader,
         feed->scan = mvcc_scan_new(reader, options);
         return;
     }
-    feed->last = options->end.len > 0 ? row_run_rank(run, options->end) : run->count;
+    feed->end = options->end.len > 0 ? row_run_rank(run, options->end) : run->count;
     feed->next = row_run_rank(run, options->start);
-    if (feed->next > feed->last) feed->next = feed->last;
+    if (feed->next > feed->end) feed->next = feed->end;
     feed->reply->newest = run->newest;
 }
 

@@ -20,7 +20,7 @@ struct mvcc_feed;
  * none in this page. Whoever stops earlier finds the rest in the next one. */
 bool mvcc_feed_next(struct mvcc_feed *feed, struct slice *key, struct slice *value);
 /* True if all rows stay valid until the digester returns, so that it need not copy them. */
-bool mvcc_feed_rows_last(const struct mvcc_feed *feed);
+bool mvcc_feed_rows_are_stable(const struct mvcc_feed *feed);
 /* Adds a result to the page. Copied. */
 void mvcc_feed_give(struct mvcc_feed *feed, struct slice result);
 

@@ -10,8 +10,8 @@
 #define UNUSED_NS (60 * NS_PER_S)
 enum { DEFAULT_LIMIT_BYTES = 32 * 1024 * 1024 };
 
-/* A page ends where a run does. So a shelf has only a few short ones, or many small scans would cut
- * a later large one into as many pages. */
+/* A page ends where a run does. So a shelf with more than a few takes no short one, or many small
+ * scans would cut a later large one into as many pages. */
 enum { SHORT_RUN_ROWS = 1024, FEW_RUNS = 16 };
 
 struct row_cache {
@@ -33,7 +33,8 @@ void row_run_add(struct row_run *run, struct slice key, struct slice value) {
     buf_append_slice(&run->bytes, value);
 }
 
-/* It grows no more, so it gives back the room for that. */
+/* It grows no more, so its spare capacity is freed. One more place marks the end of the last
+ * value. */
 void row_run_end(struct row_run *run, struct slice end, hlc_timestamp newest) {
     buf_append_slice(&run->end, end);
     run->newest = newest;
@@ -67,7 +68,7 @@ size_t row_run_rank(const struct row_run *run, struct slice key) {
     return low;
 }
 
-static bool run_ends_behind(const struct row_run *run, struct slice key) {
+static bool run_ends_after(const struct row_run *run, struct slice key) {
     return run->end.len == 0 || slice_compare(buf_slice(&run->end), key) > 0;
 }
 
@@ -117,8 +118,12 @@ void row_shelf_clear(struct row_shelf *shelf) {
     *shelf = (struct row_shelf){.cache = shelf->cache, .edition = shelf->edition};
 }
 
+void row_shelf_clear_void(struct row_shelf *shelf, uint64_t edition) {
+    if (shelf->edition != edition) row_shelf_clear(shelf);
+}
+
 /* Invariant 3. The run that fills the cache may reach beyond its limit. */
-static bool cache_makes_room(struct row_cache *cache) {
+static bool cache_try_make_room(struct row_cache *cache) {
     while (cache->bytes->value >= cache->limit_bytes) {
         if (cache->oldest == NULL || hlc_to_wall_ns(cache->now - cache->oldest->used) < UNUSED_NS)
             return false;
@@ -129,12 +134,12 @@ static bool cache_makes_room(struct row_cache *cache) {
 
 /* ---- loans ---------------------------------------------------------------------------------- */
 
-/* The index of the first run that ends behind the key. */
+/* The index of the first run that ends after the key. */
 static size_t shelf_find(const struct row_shelf *shelf, struct slice key) {
     size_t low = 0, high = shelf->count;
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        if (run_ends_behind(shelf->runs[middle], key))
+        if (run_ends_after(shelf->runs[middle], key))
             high = middle;
         else
             low = middle + 1;
@@ -147,8 +152,8 @@ struct row_loan row_shelf_lend(struct row_shelf *shelf, uint64_t edition, struct
     struct row_loan loan = {.edition = edition};
     if (shelf->cache == NULL) return loan;
     if (timestamp > shelf->cache->now) shelf->cache->now = timestamp;
+    row_shelf_clear_void(shelf, edition);
     if (shelf->edition != edition) {
-        row_shelf_clear(shelf);
         shelf->edition = edition;
         shelf->first_scan = timestamp;
     }
@@ -164,18 +169,18 @@ struct row_loan row_shelf_lend(struct row_shelf *shelf, uint64_t edition, struct
         return loan;
     }
     if (run != NULL) loan.stop = arena_dup_slice(arena, buf_slice(&run->start));
-    if (timestamp == shelf->first_scan || !cache_makes_room(shelf->cache)) return loan;
+    if (timestamp == shelf->first_scan || !cache_try_make_room(shelf->cache)) return loan;
     loan.blank = MEM_NEW(struct row_run);
     buf_append_slice(&loan.blank->start, start);
     return loan;
 }
 
 /* False: the run is not worth its place, or another page has recorded some of it meanwhile. */
-static bool shelf_keeps(struct row_shelf *shelf, struct row_run *run) {
+static bool shelf_try_keep(struct row_shelf *shelf, struct row_run *run) {
     if (run->count < SHORT_RUN_ROWS && shelf->count >= FEW_RUNS) return false;
-    if (!cache_makes_room(shelf->cache)) return false;
+    if (!cache_try_make_room(shelf->cache)) return false;
     size_t at = shelf_find(shelf, buf_slice(&run->start));
-    if (at < shelf->count && run_ends_behind(run, buf_slice(&shelf->runs[at]->start))) return false;
+    if (at < shelf->count && run_ends_after(run, buf_slice(&shelf->runs[at]->start))) return false;
     shelf_note_use(shelf);
     MEM_GROW(shelf->runs, shelf->count, shelf->capacity);
     memmove(&shelf->runs[at + 1], &shelf->runs[at], (shelf->count++ - at) * sizeof(*shelf->runs));
@@ -189,7 +194,7 @@ void row_shelf_take_back(struct row_shelf *shelf, uint64_t edition, struct row_l
     if (loan->cached != NULL) run_release(shelf->cache, loan->cached);
     if (loan->blank == NULL) return;
     bool is_current = loan->blank->complete && loan->edition == edition;
-    if (!is_current || !shelf_keeps(shelf, loan->blank)) run_free(loan->blank);
+    if (!is_current || !shelf_try_keep(shelf, loan->blank)) run_free(loan->blank);
 }
 
 /* ---- life ----------------------------------------------------------------------------------- */

@@ -5,9 +5,9 @@
  * as a *run*: the newest version of every key of a span, in order. A range has its runs on a
  * *shelf*, and the shelves of a node share one limit.
  *
- * Nothing here is ever updated: any entry that the range applies empties its shelf. The first scan
- * after that records nothing, so a range that is written between any two scans pays nothing. The
- * engine remains the truth.
+ * Nothing here is ever updated: any entry that the range applies makes its runs void, and they go
+ * at the next look. The first scan after that records nothing, so a range that is written between
+ * every two scans pays nothing. The engine remains the truth.
  *
  * Invariants
  *  1. A run holds what the engine held in its span at the shelf's edition (store.h), and is lent
@@ -16,8 +16,8 @@
  *  3. A full cache gives up only shelves that were not used for a minute: a table that is larger
  *     than the cache keeps a part of itself there, instead of pushing itself out.
  *
- * Pure: its time is the latest at which anybody has read. Loop only, but for the functions of a
- * run: these are for the lane that has it on loan. (TiKV's in-memory engine keeps regions in this
+ * It has no clock: the highest read timestamp serves as one. Loop only, except for the functions of
+ * a run, which are for the lane that has it on loan. (TiKV's in-memory engine keeps regions in this
  * way; Oracle's column store, tables.) */
 #ifndef CAIRN_ROW_CACHE_H
 #define CAIRN_ROW_CACHE_H
@@ -49,7 +49,7 @@ void row_run_add(struct row_run *run, struct slice key, struct slice value);
  * not ended is not kept. */
 void row_run_end(struct row_run *run, struct slice end, hlc_timestamp newest);
 
-/* How many rows lie below the key. */
+/* Of a run that was ended. The rank of a key is the number of rows below it. */
 size_t row_run_rank(const struct row_run *run, struct slice key);
 struct slice row_run_key(const struct row_run *run, size_t index);
 struct slice row_run_value(const struct row_run *run, size_t index);
@@ -75,6 +75,8 @@ struct row_shelf {
 };
 /* Runs that are on loan live until they are taken back. */
 void row_shelf_clear(struct row_shelf *shelf);
+/* The same, if its runs are of another edition. */
+void row_shelf_clear_void(struct row_shelf *shelf, uint64_t edition);
 
 /* What a page gets for its time on the lane: at most one of the two runs. */
 struct row_loan {
@@ -84,10 +86,12 @@ struct row_loan {
     uint64_t edition;
 };
 /* For a page that reads forward from `start` at the timestamp. `edition` is that of the engine's
- * snapshot on which it is read. `stop` lies in the arena. */
+ * snapshot on which it is read. `stop` lies in the arena. It lends neither run to a read that is
+ * older than the cached one, to the first scan of an edition, or when the cache is full. May clear
+ * this shelf and others. */
 struct row_loan row_shelf_lend(struct row_shelf *shelf, uint64_t edition, struct slice start,
                                hlc_timestamp timestamp, struct arena *arena);
-/* Once for each loan. `edition`: the range's, now. */
+/* Once for each loan; keeps or frees its blank. `edition`: the range's, now. */
 void row_shelf_take_back(struct row_shelf *shelf, uint64_t edition, struct row_loan *loan);
 
 #endif

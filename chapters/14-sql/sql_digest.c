@@ -59,16 +59,17 @@ static enum status rows_next(void *cursor, uint32_t max_rows, struct sql_row_pag
     struct digest *digest = cursor;
     struct slice key = SLICE_EMPTY, value;
     struct slice *wanted = digest->wants_key ? &key : NULL;
-    bool lasts = mvcc_feed_rows_last(digest->feed);
+    bool are_stable = mvcc_feed_rows_are_stable(digest->feed);
     (void)error;
     arena_reset(&digest->rows);
     *page = (struct sql_row_page){digest->keys, digest->values, 0};
     while (page->count < max_rows && !digest->full &&
            mvcc_feed_next(digest->feed, wanted, &value)) {
         if (wanted != NULL)
-            digest->keys[page->count] = lasts ? key : arena_dup_slice(&digest->rows, key);
+            digest->keys[page->count] = are_stable ? key : arena_dup_slice(&digest->rows, key);
         if (digest->wants_value)
-            digest->values[page->count] = lasts ? value : arena_dup_slice(&digest->rows, value);
+            digest->values[page->count] =
+                are_stable ? value : arena_dup_slice(&digest->rows, value);
         page->count++;
     }
     digest->rows_read += page->count;

@@ -106,6 +106,32 @@ TEST("5", 0, the_first_scan_after_a_write_records_none_of_its_pages) {
     finish(&fixture);
 }
 
+static void stop_loop(void *env) { env_stop(env); }
+
+TEST("5", 0, void_runs_are_freed_though_nobody_scans_the_range_again) {
+    struct fixture fixture;
+    start_with_digester(&fixture);
+    write_key(&fixture, "a", "1");
+    for (int i = 0; i < 2; i++)
+        digest_all(&fixture, 0);
+    write_key(&fixture, "a", "2");
+    assert_int_equal(1, fixture.node.mvcc.shelf.count);
+    struct mvcc_collector *collector =
+        mvcc_collector_new(&(struct mvcc_collector_options){.env = fixture.env,
+                                                            .mvcc = &fixture.node.mvcc,
+                                                            .engine = fixture.node.engine,
+                                                            .metrics = fixture.node.metrics,
+                                                            .retention_ns = NS_PER_S});
+    struct env_timer timer;
+    env_timer_init(&timer, stop_loop, fixture.env);
+    while (fixture.node.mvcc.shelf.count > 0) {
+        env_timer_start(fixture.env, &timer, env_deadline_ns(fixture.env, NS_PER_MS));
+        env_run(fixture.env);
+    }
+    mvcc_collector_free(collector);
+    finish(&fixture);
+}
+
 TEST("5", 0, a_wide_scan_fills_the_gaps_around_what_a_narrow_one_has_left) {
     struct fixture fixture;
     start_with_digester(&fixture);
