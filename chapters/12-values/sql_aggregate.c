@@ -13,26 +13,18 @@ struct count_state {
     int64_t count;
 };
 
-static enum status count_rows(void *const *states, const struct sql_column *const *args,
-                              struct sql_selection rows, struct arena *arena,
-                              struct sql_error *error) {
-    (void)args;
-    (void)arena;
-    (void)error;
+static enum status count_rows(void *const *states, UNUSED const struct sql_column *const *args,
+                              struct sql_selection rows, UNUSED struct arena *arena,
+                              UNUSED struct sql_error *error) {
     for (uint32_t i = 0; i < rows.count; i++)
         ((struct count_state *)states[i])->count++;
     return STATUS_OK;
 }
 
-AGGREGATE_UPDATE(count_values, struct count_state, {
-    (void)at;
-    state->count++;
-})
+AGGREGATE_UPDATE(count_values, struct count_state, { state->count++; })
 
 AGGREGATE_FINISH(count_finish) {
     const struct count_state *state = opaque;
-    (void)arena;
-    (void)error;
     out->integer = state->count;
     return STATUS_OK;
 }
@@ -51,7 +43,6 @@ AGGREGATE_UPDATE(integer_add, struct integer_state, {
 
 AGGREGATE_FINISH(integer_sum_narrow) {
     const struct integer_state *state = opaque;
-    (void)arena;
     out->is_null = state->count == 0;
     out->integer = (int64_t)state->sum;
     bool inside = state->sum >= INT64_MIN && state->sum <= INT64_MAX;
@@ -76,7 +67,6 @@ static struct numeric numeric_from_wide(struct arena *arena, __int128 value) {
 
 AGGREGATE_FINISH(integer_sum_wide) {
     const struct integer_state *state = opaque;
-    (void)error;
     out->is_null = state->count == 0;
     if (!out->is_null) out->numeric = numeric_from_wide(arena, state->sum);
     return STATUS_OK;
@@ -131,30 +121,31 @@ struct float_state {
     bool infinite_input;
 };
 
-AGGREGATE_UPDATE(float_add, struct float_state, {
-    double value = args[0]->floats[at];
-    state->sum += value;
-    state->count++;
-    state->infinite_input |= isinf(value) != 0;
-    if (isinf(state->sum) && !state->infinite_input) {
-        return sql_error_set(error, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE,
-                             "value out of range: overflow");
-    }
-})
+/* A sum of reals is a real after every step, and loses what PostgreSQL's loses. */
+#define FLOAT_ADD(name, precision)                                                                 \
+    AGGREGATE_UPDATE(name, struct float_state, {                                                   \
+        double value = args[0]->floats[at];                                                        \
+        state->sum = (precision)state->sum + (precision)value;                                     \
+        state->count++;                                                                            \
+        state->infinite_input |= isinf(value) != 0;                                                \
+        if (isinf(state->sum) && !state->infinite_input) {                                         \
+            return sql_error_set(error, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE,                       \
+                                 "value out of range: overflow");                                  \
+        }                                                                                          \
+    })
+
+FLOAT_ADD(float_add, double)
+FLOAT_ADD(real_add, float)
 
 AGGREGATE_FINISH(float_sum) {
     const struct float_state *state = opaque;
-    (void)arena;
-    (void)error;
     out->is_null = state->count == 0;
-    out->float8 = out->type == SQL_FLOAT4 ? (double)(float)state->sum : state->sum;
+    out->float8 = state->sum;
     return STATUS_OK;
 }
 
 AGGREGATE_FINISH(float_average) {
     const struct float_state *state = opaque;
-    (void)arena;
-    (void)error;
     out->is_null = state->count == 0;
     out->float8 = state->count == 0 ? 0 : state->sum / (double)state->count;
     return STATUS_OK;
@@ -195,7 +186,6 @@ static void keep(struct extreme_state *state, struct arena *arena, const struct 
 
 #define EXTREME(name, better)                                                                      \
     AGGREGATE_UPDATE(name, struct extreme_state, {                                                 \
-        (void)at;                                                                                  \
         struct sql_datum value = sql_column_get(args[0], row);                                     \
         if (!pace_step(arena_pace(arena), sql_datum_steps(&value))) break;                         \
         if (!state->any || sql_datum_compare_at(arena_pace(arena), &value, &state->value)          \
@@ -211,7 +201,6 @@ EXTREME(keep_greatest, >= 0)
 
 AGGREGATE_FINISH(extreme_finish) {
     const struct extreme_state *state = opaque;
-    (void)error;
     enum sql_type type = out->type;
     *out = state->any ? sql_datum_dup(arena, &state->value) : sql_datum_null(type);
     out->type = type;
@@ -234,8 +223,6 @@ AGGREGATE_UPDATE(bool_note, struct bool_state, {
 
 AGGREGATE_FINISH(bool_all) {
     const struct bool_state *state = opaque;
-    (void)arena;
-    (void)error;
     out->is_null = !state->any;
     out->boolean = !state->has_false;
     return STATUS_OK;
@@ -243,8 +230,6 @@ AGGREGATE_FINISH(bool_all) {
 
 AGGREGATE_FINISH(bool_some) {
     const struct bool_state *state = opaque;
-    (void)arena;
-    (void)error;
     out->is_null = !state->any;
     out->boolean = state->has_true;
     return STATUS_OK;
@@ -285,7 +270,6 @@ AGGREGATE_UPDATE(string_append, struct string_state, {
 
 AGGREGATE_FINISH(string_finish) {
     const struct string_state *state = opaque;
-    (void)error;
     out->is_null = !state->any;
     out->text = arena_dup_slice(arena, slice_of(state->text, state->len));
     return STATUS_OK;
@@ -305,8 +289,6 @@ AGGREGATE_UPDATE(interval_sum, struct interval_state, {
 
 AGGREGATE_FINISH(interval_total) {
     const struct interval_state *state = opaque;
-    (void)arena;
-    (void)error;
     out->is_null = state->count == 0;
     out->interval = state->sum;
     return STATUS_OK;
@@ -314,7 +296,6 @@ AGGREGATE_FINISH(interval_total) {
 
 AGGREGATE_FINISH(interval_average) {
     const struct interval_state *state = opaque;
-    (void)arena;
     out->is_null = state->count == 0;
     if (out->is_null) return STATUS_OK;
     return sql_interval_scale(state->sum, (double)state->count, true, &out->interval, error);
@@ -356,7 +337,7 @@ static const struct sql_aggregate aggregates[] = {
     EXTREMES(SQL_FLOAT4),
     EXTREMES(SQL_BPCHAR),
     EXTREMES(SQL_ANYARRAY),
-    ROW("sum", SQL_FLOAT4, SQL_FLOAT4, float_state, float_add, float_sum),
+    ROW("sum", SQL_FLOAT4, SQL_FLOAT4, float_state, real_add, float_sum),
     ROW("avg", SQL_FLOAT4, SQL_FLOAT8, float_state, float_add, float_average),
     EXTREMES(SQL_DATE),
     EXTREMES(SQL_TIME),

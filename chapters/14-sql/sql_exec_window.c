@@ -3,6 +3,8 @@
  *
  * An aggregate goes on from the row before as long as its frame only grows at the end; else it
  * begins anew. */
+#include <math.h>
+
 #include "sql_exec_internal.h"
 
 struct span {
@@ -197,8 +199,11 @@ static enum status find_end(const struct window_state *state, const struct call 
     if (frame->mode == SQL_FRAME_RANGE) {
         uint32_t key = call->expr->window.arg_count + call->over->partition_count;
         struct sql_datum own = value_of(state, call->expr, key, row);
-        int order = compare(&offset, &own, &call->over->order[0]);
         if (offset.is_null && !own.is_null) return bad_offset(start, true, error);
+        /* Infinity less infinity is no number: such a frame has no end on this side. */
+        if (offset.type == SQL_FLOAT8 && !own.is_null && isinf(own.float8) && isnan(offset.float8))
+            offset.float8 = start == call->over->order[0].descending ? INFINITY : -INFINITY;
+        int order = compare(&offset, &own, &call->over->order[0]);
         if (bound == SQL_BOUND_BEFORE ? order > 0 : order < 0)
             return sql_error_set(error, "22013",
                                  "invalid preceding or following size in window function");

@@ -64,7 +64,8 @@ select 1.10 * 3, 1.10 + 3.000, 10.00 / 4, 1e3 / 7, 0.00001 / 3, 1000000000000000
 select 12345.678::numeric(6,1), 0.5::numeric(1,0), 12345::numeric(3,-2), 0.00123::numeric(2,4), ' +1.50 '::numeric, '.5'::numeric;
 select 0.995::numeric(2,2);
 select 19.99::float8 * 100, (19.99::float8 * 100)::int, floor(19.99::float8 * 100), 19.99::real::numeric, 16777217::real, 9007199254740993::float8::bigint;
-select sum(x::float8), sum(x) from (select 0.1 from generate_series(1, 10)) v (x);
+select sum(x::real), sum(x::float8), sum(x) from (select 0.1 from generate_series(1, 10)) v (x);
+select sum(x) from (values (3e38::real), (3e38::real)) v (x);
 select generate_series(0, 1, 0.25);
 select to_char(amount, 'S999G990D00'), to_char(amount, 'FM990.00MI'), to_char(amount, '990.9') from entry where account = 1001 order by n;
 select gcd(1071, 462), lcm(4, 6), factorial(20), 2::numeric ^ 64, 9223372036854775807 + 1.0, 32767::int2 + 1, 21012345678901234567131400 % 97;

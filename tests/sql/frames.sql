@@ -112,3 +112,5 @@ select rank() over (w partition by id) from tick window w as ();
 select sum(id) over (w) from tick window w as (rows 1 preceding);
 select rank() over (order by to_json(id)) from tick;
 select rank() over () from tick for update;
+select id, sum(id) over (order by f range between 'infinity' preceding and current row) from tick order by id;
+select id, sum(id) over (order by f desc range between 'infinity' preceding and 'infinity' following) from tick order by id;
