@@ -36,6 +36,14 @@ bool sql_expr_is_runtime_constant(const struct sql_expr *expr) {
     return true;
 }
 
+bool sql_expr_is_volatile(const struct sql_expr *expr) {
+    if (expr->kind == SQL_EXPR_CALL && expr->call.function->volatility == SQL_VOLATILE) return true;
+    for (uint32_t i = 0; i < expr->arg_count; i++) {
+        if (sql_expr_is_volatile(expr->args[i])) return true;
+    }
+    return false;
+}
+
 bool sql_expr_node_is_immutable(const struct sql_expr *expr) {
     if (expr->kind == SQL_EXPR_CAST) return !sql_cast_needs_clock(expr->args[0]->type, expr->type);
     return expr->kind != SQL_EXPR_CALL || expr->call.function->volatility == SQL_IMMUTABLE;

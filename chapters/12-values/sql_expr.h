@@ -158,6 +158,8 @@ bool sql_expr_walk(struct sql_expr *expr, bool (*visit)(void *arg, struct sql_ex
 bool sql_expr_is_runtime_constant(const struct sql_expr *expr);
 /* A call of a function that returns rows: an operator calls it, not the evaluator. */
 bool sql_expr_returns_rows(const struct sql_expr *expr);
+/* Does it call a function that may answer otherwise each time? */
+bool sql_expr_is_volatile(const struct sql_expr *expr);
 /* Does what the node itself does depend on its arguments alone? */
 bool sql_expr_node_is_immutable(const struct sql_expr *expr);
 /* What is below casts that leave value and order as they are (varchar to text, int4 to int8): the

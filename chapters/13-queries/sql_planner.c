@@ -253,18 +253,58 @@ static struct sql_plan *ordered_scan(const struct bound_select *select, struct s
     return plan->kind == SQL_PLAN_SCAN && select->relation_count == 1 ? plan : NULL;
 }
 
-static struct sql_plan *plan_sort(struct planner *planner, struct sql_plan *input) {
+static struct sql_plan *plan_sort(struct planner *planner, struct sql_plan *input,
+                                  struct sql_sort_key *keys, bool limited) {
     const struct bound_select *select = planner->select;
     struct sql_plan *plan = planner_node(planner, SQL_PLAN_SORT, input, NULL);
-    plan->sort = (struct sql_plan_sort){.keys = select->order,
-                                        .key_count = select->order_count,
-                                        .limit = select->limit,
-                                        .offset = select->offset};
-    if (select->distinct_on_count > 0 || select->ties) plan->sort.limit = NULL;
-    if (plan->sort.limit == NULL) plan->sort.offset = NULL;
+    plan->sort = (struct sql_plan_sort){.keys = keys, .key_count = select->order_count};
+    if (limited && select->limit != NULL && !select->ties) {
+        plan->sort.limit = select->limit;
+        plan->sort.offset = select->offset;
+    }
     same_columns(plan);
     planner_estimate(plan);
     return plan;
+}
+
+struct sql_plan *planner_sort_input(struct planner *planner, struct sql_plan *input,
+                                    struct sql_expr *const *outputs, bool limited) {
+    const struct bound_select *select = planner->select;
+    uint32_t own = input->column_count;
+    uint32_t count = own + select->order_count;
+    struct sql_expr **exprs = ARENA_ARRAY(planner->arena, struct sql_expr *, count);
+    struct sql_plan_column *columns = ARENA_ARRAY(planner->arena, struct sql_plan_column, count);
+    struct sql_sort_key *keys = ARENA_ARRAY(planner->arena, struct sql_sort_key, count);
+    for (uint32_t i = 0; i < own; i++) {
+        exprs[i] = planner_column(planner, input, i);
+        columns[i] = input->columns[i];
+    }
+    for (uint32_t i = 0; i < select->order_count; i++) {
+        struct sql_expr *value = exprs[own + i] = outputs[select->order[i].column];
+        columns[own + i].type = (struct sql_typed){value->type, value->typmod};
+        if (value->kind == SQL_EXPR_COLUMN) columns[own + i] = input->columns[value->column.index];
+        keys[i] = select->order[i];
+        keys[i].column = own + i;
+    }
+    struct sql_plan *project = planner_node(planner, SQL_PLAN_PROJECT, input, NULL);
+    project->project.exprs = exprs;
+    project->columns = columns;
+    project->column_count = count;
+    planner_estimate(project);
+    return plan_sort(planner, project, keys, limited);
+}
+
+/* A volatile output that is not sorted by is computed after the sort: nextval() numbers the rows in
+ * the order in which they are given out. */
+static bool sorts_first(const struct bound_select *select) {
+    if (select->order_count == 0 || select->distinct || select->distinct_on_count > 0) return false;
+    for (uint32_t i = 0; i < select->visible_count; i++) {
+        bool key = false;
+        for (uint32_t k = 0; k < select->order_count; k++)
+            key |= select->order[k].column == i;
+        if (!key && sql_expr_is_volatile(select->outputs[i].expr)) return true;
+    }
+    return false;
 }
 
 /* With ORDER BY, `input` is its sort. That may name only some of the keys: the others are added. */
@@ -342,12 +382,19 @@ enum status planner_select(struct arena *arena, const struct bound_select *selec
     struct sql_plan *many = planner_output_rows(planner, plan, outputs, folded->output_count);
     input.sorted &= many == plan;
     plan = many;
+    if (!input.sorted && sorts_first(folded)) {
+        uint32_t own = plan->column_count;
+        plan = planner_sort_input(planner, plan, outputs, true);
+        for (uint32_t i = 0; i < folded->order_count; i++)
+            outputs[folded->order[i].column] = planner_column(planner, plan, own + i);
+        input.sorted = true;
+    }
     struct sql_plan *scan = ordered_scan(folded, plan);
     plan = planner_project(planner, plan, outputs, folded->output_count);
     bool first_rows = folded->distinct_on_count > 0; /* they are known in the order of ORDER BY */
     if (folded->distinct && !first_rows) plan = planner_distinct(planner, plan);
     bool sorted = folded->order_count == 0 || input.sorted;
-    if (!sorted) plan = plan_sort(planner, plan);
+    if (!sorted) plan = plan_sort(planner, plan, folded->order, !first_rows);
     if (first_rows) plan = plan_distinct_on(planner, plan);
     if (folded->limit != NULL || folded->offset != NULL) {
         bool direct = sorted && scan != NULL && (plan == scan || plan->left == scan);

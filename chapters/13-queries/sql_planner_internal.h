@@ -95,6 +95,10 @@ struct sql_plan *planner_distinct(struct planner *planner, struct sql_plan *inpu
  * has. */
 struct sql_plan *planner_project(struct planner *planner, struct sql_plan *input,
                                  struct sql_expr **exprs, uint32_t count);
+/* ORDER BY before the select list, `outputs`, is computed: behind the columns of the input come the
+ * values that are sorted by. `limited`: only rows that LIMIT lets through are needed. */
+struct sql_plan *planner_sort_input(struct planner *planner, struct sql_plan *input,
+                                    struct sql_expr *const *outputs, bool limited);
 /* The block's LIMIT and OFFSET. `scan`: what feeds the rows one by one up to here, to be told how
  * many will do; or NULL. */
 struct sql_plan *planner_limit(struct planner *planner, struct sql_plan *input,

@@ -41,40 +41,6 @@ static struct sql_plan *lock_node(struct planner *planner, const struct planned 
     return plan;
 }
 
-/* Behind the columns of the input come the values that are sorted by. */
-static struct sql_plan *sort_raw(struct planner *planner, const struct planned *input) {
-    const struct bound_select *select = planner->select;
-    uint32_t own = input->plan->column_count;
-    uint32_t count = own + select->order_count;
-    struct sql_expr **exprs = ARENA_ARRAY(planner->arena, struct sql_expr *, count);
-    struct sql_plan_column *columns = ARENA_ARRAY(planner->arena, struct sql_plan_column, count);
-    struct sql_sort_key *keys = ARENA_ARRAY(planner->arena, struct sql_sort_key, count);
-    for (uint32_t i = 0; i < own; i++) {
-        exprs[i] = planner_column(planner, input->plan, i);
-        columns[i] = input->plan->columns[i];
-    }
-    for (uint32_t i = 0; i < select->order_count; i++) {
-        const struct sql_expr *value = select->outputs[select->order[i].column].expr;
-        exprs[own + i] = planner_remap(planner, value, input);
-        columns[own + i].type = (struct sql_typed){value->type, value->typmod};
-        if (value->kind == SQL_EXPR_COLUMN)
-            columns[own + i] = input->plan->columns[exprs[own + i]->column.index];
-        keys[i] = select->order[i];
-        keys[i].column = own + i;
-    }
-    struct sql_plan *project = planner_node(planner, SQL_PLAN_PROJECT, input->plan, NULL);
-    project->project.exprs = exprs;
-    project->columns = columns;
-    project->column_count = count;
-    planner_estimate(project);
-    struct sql_plan *sort = planner_node(planner, SQL_PLAN_SORT, project, NULL);
-    sort->sort = (struct sql_plan_sort){.keys = keys, .key_count = select->order_count};
-    sort->columns = columns;
-    sort->column_count = count;
-    planner_estimate(sort);
-    return sort;
-}
-
 /* All conditions that no outer join stands above: true of each row as it is in the end. */
 static struct sql_expr *conditions(struct planner *planner, struct sql_expr *const *conjuncts,
                                    uint32_t count, const struct planned *input) {
@@ -111,7 +77,15 @@ enum status planner_locked(struct planner *planner, struct bound_from *from,
     }
     TRY(planner_joins(planner, from, &input));
     struct sql_plan *plan = input.plan;
-    if (select->order_count > 0 && !input.sorted) plan = sort_raw(planner, &input);
+    struct sql_expr **outputs =
+        ARENA_ARRAY(planner->arena, struct sql_expr *, select->output_count + 1);
+    for (uint32_t i = 0; i < select->output_count; i++) {
+        outputs[i] =
+            sql_expr_fold(planner->arena, planner_remap(planner, select->outputs[i].expr, &input));
+    }
+    if (select->order_count > 0 && !input.sorted) {
+        plan = planner_sort_input(planner, plan, outputs, false);
+    }
     if (can_lock_in_scan(planner, &input)) {
         input.plan->scan.for_write = true;
     } else {
@@ -120,12 +94,6 @@ enum status planner_locked(struct planner *planner, struct bound_from *from,
             plan = lock_node(planner, &input, plan, &select->locks[i], filter);
     }
     if (select->limit != NULL || select->offset != NULL) plan = planner_limit(planner, plan, NULL);
-    struct sql_expr **outputs =
-        ARENA_ARRAY(planner->arena, struct sql_expr *, select->visible_count + 1);
-    for (uint32_t i = 0; i < select->visible_count; i++) {
-        outputs[i] =
-            sql_expr_fold(planner->arena, planner_remap(planner, select->outputs[i].expr, &input));
-    }
     *out = planner_project(planner, plan, outputs, select->visible_count);
     return STATUS_OK;
 }

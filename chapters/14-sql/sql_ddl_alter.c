@@ -138,14 +138,6 @@ static enum status save_and_check(struct alter *alter, const struct sql_table *c
 
 /* ---- ADD COLUMN ------------------------------------------------------------------------------ */
 
-static bool is_volatile(const struct sql_expr *expr) {
-    if (expr->kind == SQL_EXPR_CALL && expr->call.function->volatility == SQL_VOLATILE) return true;
-    for (uint32_t i = 0; i < expr->arg_count; i++) {
-        if (is_volatile(expr->args[i])) return true;
-    }
-    return false;
-}
-
 /* The default is computed once for all rows, unless each must have its own. */
 static enum status fill_missing(struct alter *alter, struct sql_table_column *column,
                                 bool *each_row) {
@@ -156,7 +148,7 @@ static enum status fill_missing(struct alter *alter, struct sql_table_column *co
     if (column->default_text == NULL || *each_row) return STATUS_OK;
     TRY(sql_bind_table_expr(ddl->arena, alter->table, column->default_text, NULL, &value,
                             ddl->error));
-    *each_row = is_volatile(value);
+    *each_row = sql_expr_is_volatile(value);
     if (*each_row) return STATUS_OK;
     inner.text = arena_printf(ddl->arena, "SELECT CAST((%s) AS %s)", column->default_text,
                               sql_type_format(ddl->arena, column->type.type, -1));

@@ -4,6 +4,7 @@
 struct sort_state {
     struct sql_sorter *sorter;
     bool loaded;
+    uint64_t wanted; /* rows that may still be given: what is above computes no others */
 };
 
 static enum status sort_init(struct sql_node *node, struct sql_error *error) {
@@ -18,14 +19,13 @@ static enum status sort_init(struct sql_node *node, struct sql_error *error) {
 
 static enum status sort_load(struct sql_node *node, struct sql_error *error) {
     struct sort_state *state = node->state;
-    uint64_t wanted;
-    TRY(sql_exec_rows_wanted(node, node->plan->sort.limit, node->plan->sort.offset, &wanted,
+    TRY(sql_exec_rows_wanted(node, node->plan->sort.limit, node->plan->sort.offset, &state->wanted,
                              error));
     for (;;) {
         struct sql_batch *input;
         TRY(sql_exec_pull(node, node->left, &input, error));
         if (!input) return STATUS_OK;
-        TRY(sql_sorter_add(state->sorter, input, wanted, error));
+        TRY(sql_sorter_add(state->sorter, input, state->wanted, error));
     }
 }
 
@@ -34,7 +34,12 @@ static enum status sort_next(struct sql_node *node, struct sql_batch **out,
     struct sort_state *state = node->state;
     if (!state->loaded) TRY(sort_load(node, error));
     state->loaded = true;
-    return sql_sorter_next(state->sorter, out, error);
+    *out = NULL;
+    if (state->wanted > 0) TRY(sql_sorter_next(state->sorter, out, error));
+    if (!*out) return STATUS_OK;
+    if (sql_batch_rows(*out) > state->wanted) (*out)->selection.count = (uint32_t)state->wanted;
+    state->wanted -= sql_batch_rows(*out);
+    return STATUS_OK;
 }
 
 static void sort_reset(struct sql_node *node) {
