@@ -61,7 +61,9 @@ static bool take_change(struct slice *text, struct zone_change *out) {
 
 static bool read_rule(struct slice text, struct time_zone *zone) {
     int32_t west;
-    if (!take_name(&text, zone->rule_names[0]) || !take_seconds(&text, &west)) return false;
+    bool nameless = text.len > 0 && (text.data[0] == '+' || text.data[0] == '-');
+    if (!nameless && !take_name(&text, zone->rule_names[0])) return false;
+    if (!take_seconds(&text, &west)) return false;
     zone->east_seconds[0] = -west; /* POSIX counts westwards */
     zone->has_rule = true;
     if (text.len == 0) return true;

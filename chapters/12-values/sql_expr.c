@@ -1,6 +1,8 @@
 /* sql_expr.c - bound expressions as trees: walking, comparing, copying, folding constants. */
 #include "sql_expr.h"
 
+#include "time_zone.h"
+
 bool sql_expr_walk(struct sql_expr *expr, bool (*visit)(void *arg, struct sql_expr *node),
                    void *arg) {
     if (!visit(arg, expr)) return false;
@@ -44,9 +46,19 @@ bool sql_expr_is_volatile(const struct sql_expr *expr) {
     return false;
 }
 
+/* AT TIME ZONE 'UTC' needs no tz database, in which two nodes might differ. */
+static bool is_at_fixed_zone(const struct sql_expr *call) {
+    int32_t east_seconds;
+    if (strcmp(call->call.function->name, "timezone") != 0) return false;
+    const struct sql_expr *zone = call->args[0];
+    return zone->kind == SQL_EXPR_CONST && zone->type == SQL_TEXT && !zone->constant.is_null &&
+           time_zone_abbreviation(zone->constant.text, &east_seconds);
+}
+
 bool sql_expr_node_is_immutable(const struct sql_expr *expr) {
     if (expr->kind == SQL_EXPR_CAST) return !sql_cast_needs_clock(expr->args[0]->type, expr->type);
-    return expr->kind != SQL_EXPR_CALL || expr->call.function->volatility == SQL_IMMUTABLE;
+    return expr->kind != SQL_EXPR_CALL || expr->call.function->volatility == SQL_IMMUTABLE ||
+           is_at_fixed_zone(expr);
 }
 
 /* The same value in every evaluation: no columns, params, aggregates, volatile or stable calls. */

@@ -39,7 +39,14 @@ static bool is_constant_part(void *arg, struct sql_expr *node) {
         constancy->status =
             sql_error_set_at(constancy->error, node->position, SQLSTATE_UNDEFINED_PARAMETER,
                              "there is no parameter $%u", node->param + 1);
-    } else if (!sql_expr_node_is_immutable(node)) {
+    } else if (sql_expr_node_is_immutable(node)) {
+        return true;
+    } else if (node->kind == SQL_EXPR_CALL && strcmp(node->call.function->name, "timezone") == 0) {
+        constancy->status = sql_error_set(
+            constancy->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+            "AT TIME ZONE in %s is supported only with an interval or an abbreviation like 'UTC'",
+            constancy->what);
+    } else {
         constancy->status = sql_error_set(
             constancy->error, "42P17", "functions in %s must be marked IMMUTABLE", constancy->what);
     }
