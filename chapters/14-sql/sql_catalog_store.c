@@ -351,12 +351,13 @@ static enum status read_table(struct sql_catalog_view *view, uint64_t id, bool p
     return STATUS_OK;
 }
 
-/* pg_temp is the session's own, which stands first in its path. */
+/* pg_temp is the session's own, which is always in its path. */
 static const char *real_schema(const struct sql_catalog_view *view, const char *schema) {
-    const char *first = view->path[0];
-    bool mine =
-        strcmp(schema, "pg_temp") == 0 && first != NULL && strncmp(first, "pg_temp_", 8) == 0;
-    return mine ? first : schema;
+    if (strcmp(schema, "pg_temp") != 0) return schema;
+    for (const char *const *at = view->path; *at != NULL; at++) {
+        if (strncmp(*at, "pg_temp_", 8) == 0) return *at;
+    }
+    return schema;
 }
 
 enum status sql_catalog_read_name(struct sql_catalog_view *view, const char *schema,

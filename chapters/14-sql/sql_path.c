@@ -35,6 +35,10 @@ void sql_path_changed(struct sql_session *session, const char *value) {
     char *at = path->text;
     for (const char *name = next_name(&at); name != NULL && count <= SQL_PATH_MAX;
          name = next_name(&at)) {
+        if (count > 0 && path->names[0] == path->temporary && strcmp(name, "pg_temp") == 0) {
+            memmove(path->names, path->names + 1, --count * sizeof(*path->names));
+            name = path->temporary; /* it is sought here, and not first */
+        }
         if (name[0] != '\0' && strcmp(name, "$user") != 0) path->names[count++] = name;
     }
     path->names[count] = NULL;

@@ -28,7 +28,8 @@ void sql_path_changed(struct sql_session *session, const char *value);
 /* The path may name schemas that do not exist. Suspends. */
 enum status sql_path_has_schema(struct sql_session *session, const char *name, bool *exists,
                                 struct sql_error *error) MUST_CHECK;
-/* Gives the session a schema of its own, which stands first in its path. */
+/* Gives the session a schema of its own, which stands first in its path unless that names
+ * pg_temp. */
 void sql_path_make_temporary(struct sql_session *session);
 /* Leaves that schema to the sweeper, as the end of the session does. This cannot be undone. */
 void sql_path_discard_temporary(struct sql_session *session);

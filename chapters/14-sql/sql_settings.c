@@ -2,6 +2,8 @@
  *
  * Settings that change nothing here are accepted because drivers set them; a value that would
  * promise something we do not do is refused. */
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -115,6 +117,19 @@ static bool parse_size_bytes(const char *text, uint64_t *out) {
     return parse_quantity(text, sizes_bytes, ARRAY_LEN(sizes_bytes), out);
 }
 
+/* In the largest unit of which it is a whole number: "60000" is shown as "1min". */
+static void spell_quantity(const char **value, const struct unit *units, size_t count,
+                           char spelled[SQL_ZONE_SPELLED_MAX]) {
+    uint64_t quantity;
+    if (!parse_quantity(*value, units, count, &quantity)) return;
+    size_t i = quantity == 0 ? 0 : count - 1;
+    while (quantity % units[i].size != 0)
+        i--;
+    snprintf(spelled, SQL_ZONE_SPELLED_MAX, "%" PRIu64 "%s", quantity / units[i].size,
+             units[i].name);
+    *value = spelled;
+}
+
 /* ISO dates, months before days: the style in which values are shown, in any of its spellings. */
 static bool same_date_style(const char *value) {
     static const char *const words[] = {"ISO", "MDY", "US", "NonEuro", "NonEuropean"};
@@ -199,6 +214,10 @@ enum status sql_session_set(struct sql_session *session, const char *name, const
     TRY(sql_modes_spell(settings[i].name, &value, error));
     if (strcmp(settings[i].name, "TimeZone") == 0)
         TRY(sql_zone_spell(session, &value, spelled, error));
+    if (strstr(settings[i].name, "timeout") != NULL)
+        spell_quantity(&value, durations_ms, ARRAY_LEN(durations_ms), spelled);
+    if (strstr(settings[i].name, "_mem") != NULL)
+        spell_quantity(&value, sizes_bytes, ARRAY_LEN(sizes_bytes), spelled);
     if (settings[i].initial == NULL)
         return sql_modes_set_named(session, settings[i].name, value, error);
     mem_free(session->settings[i]);

@@ -138,32 +138,33 @@ static enum status begin(struct sql_session *session, const struct ast_transacti
     return STATUS_OK;
 }
 
-static void warn_idle(struct sql_session *session) {
-    sql_notice(session, SQL_WARNING, SQLSTATE_NO_ACTIVE_TRANSACTION,
-               "there is no transaction in progress");
-}
-
-/* COMMIT of a failed transaction is its ROLLBACK. */
-static enum status commit(struct sql_session *session, char *tag, struct sql_error *error) {
-    enum transaction_state state = session->state;
-    if (state == TRANSACTION_IDLE) warn_idle(session);
-    session->state = TRANSACTION_IDLE;
-    set_tag(tag, state == TRANSACTION_FAILED ? "ROLLBACK" : "COMMIT");
-    sql_portals_close(session, SQL_PORTALS_COMMIT);
-    sql_savepoints_forget(session);
-    if (state == TRANSACTION_FAILED) {
-        sql_transaction_rollback(session);
-        return STATUS_OK;
+/* COMMIT or ROLLBACK. COMMIT of a failed transaction is its ROLLBACK. */
+static enum status end(struct sql_session *session, const struct ast_statement *statement,
+                       char *tag, struct sql_error *error) {
+    bool commits = statement->kind == AST_COMMIT && session->state != TRANSACTION_FAILED;
+    bool chain = statement->transaction->chain;
+    set_tag(tag, commits ? "COMMIT" : "ROLLBACK");
+    if (session->state == TRANSACTION_IDLE && chain) {
+        return sql_error_set(error, SQLSTATE_NO_ACTIVE_TRANSACTION,
+                             "%s AND CHAIN can only be used in transaction blocks", tag);
     }
-    return sql_transaction_commit(session, NULL, error);
-}
-
-static void rollback(struct sql_session *session, char *tag) {
-    if (session->state == TRANSACTION_IDLE) warn_idle(session);
+    if (session->state == TRANSACTION_IDLE) {
+        sql_notice(session, SQL_WARNING, SQLSTATE_NO_ACTIVE_TRANSACTION,
+                   "there is no transaction in progress");
+    }
     session->state = TRANSACTION_IDLE;
-    set_tag(tag, "ROLLBACK");
-    sql_transaction_rollback(session);
-    sql_settings_end_transaction(session, false);
+    if (commits) {
+        sql_portals_close(session, SQL_PORTALS_COMMIT);
+        sql_savepoints_forget(session);
+        TRY(sql_transaction_commit(session, NULL, error));
+    } else {
+        sql_transaction_rollback(session);
+        sql_settings_end_transaction(session, false);
+    }
+    if (!chain) return STATUS_OK;
+    session->state = TRANSACTION_OPEN; /* with the modes of the block before */
+    session->clock.transaction_us = session->clock.statement_us;
+    return STATUS_OK;
 }
 
 static enum status set_transaction(struct sql_session *session, const struct ast_transaction *modes,
@@ -180,17 +181,12 @@ enum status sql_transaction_command(struct sql_session *session,
     const struct ast_transaction *settings = statement->transaction;
     if (session->state == TRANSACTION_FAILED && !sql_ends_failure(statement))
         return sql_refuse_failed(error);
-    if (settings->chain) {
-        return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED, "AND CHAIN is not supported");
-    }
     switch (statement->kind) {
     case AST_BEGIN:
         return begin(session, settings, tag, error);
     case AST_COMMIT:
-        return commit(session, tag, error);
     case AST_ROLLBACK:
-        rollback(session, tag);
-        return STATUS_OK;
+        return end(session, statement, tag, error);
     case AST_SAVEPOINT:
     case AST_ROLLBACK_TO:
     case AST_RELEASE:

@@ -564,7 +564,7 @@ SQL_TEST("6", 0, settings_are_set_shown_and_reset) {
 SQL_TEST("6", 1, settings_follow_their_transaction) {
     run(client, "SET application_name = 'a'");
     run(client, "BEGIN; SET application_name = 'b'; SET LOCAL statement_timeout = 5000");
-    assert_answer("application_name\nb\nSHOW\nstatement_timeout\n5000\nSHOW\n", client,
+    assert_answer("application_name\nb\nSHOW\nstatement_timeout\n5s\nSHOW\n", client,
                   "SHOW application_name; SHOW statement_timeout");
     assert_answer("COMMIT\nstatement_timeout\n0\nSHOW\n", client, "COMMIT; SHOW statement_timeout");
     run(client, "BEGIN; RESET ALL; SET application_name = 'c'; SET my.own = 'x'");

@@ -57,6 +57,8 @@ create temp table client (id int, name text);
 insert into client values (0, 'temporary');
 execute clients;
 select (select count(*) from pg_temp.client), (select count(*) from north.client), (select count(*) from paying);
+set search_path = north, pg_temp;
+select count(*), (select count(*) from pg_temp.client) from client;
 select count(*) from client;
 reset search_path;
 create temp table north.wrong (a int);
