@@ -641,6 +641,8 @@ struct ast_statement {
 struct ast_script {
     struct ast_statement **statements;
     size_t count;
+    const char **notices; /* for the client: names that were cut */
+    size_t notice_count;
 };
 
 #endif

@@ -305,6 +305,7 @@ static enum status rename_column(struct alter *alter) {
         return sql_error_set(alter->binder->error, SQLSTATE_UNDEFINED_COLUMN,
                              "column \"%s\" does not exist", alter->action->name);
     }
+    TRY(sql_check_column_name(alter->action->new_name, alter->binder->error));
     if (sql_table_find_column(table, alter->action->new_name) >= 0) {
         return sql_error_set(alter->binder->error, SQLSTATE_DUPLICATE_COLUMN,
                              "column \"%s\" of relation \"%s\" already exists",

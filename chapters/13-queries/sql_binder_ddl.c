@@ -1,5 +1,6 @@
 /* sql_binder_ddl.c - CREATE TABLE: types, defaults, conditions and the primary key of a table to
  * be. */
+#include "mem.h"
 #include "sql_binder_internal.h"
 #include "sql_planner.h"
 
@@ -147,6 +148,16 @@ static enum status bind_column_def(struct binder *binder, const struct ast_colum
     return STATUS_OK;
 }
 
+enum status sql_check_column_name(const char *name, struct sql_error *error) {
+    static const char *const taken[] = {"tableoid", "ctid", "xmin", "xmax", "cmin", "cmax"};
+    for (size_t i = 0; i < ARRAY_LEN(taken); i++) {
+        if (strcmp(name, taken[i]) != 0) continue;
+        return sql_error_set(error, SQLSTATE_DUPLICATE_COLUMN,
+                             "column name \"%s\" conflicts with a system column name", name);
+    }
+    return STATUS_OK;
+}
+
 enum status bind_columns(struct binder *binder, const struct ast_create_table *create,
                          const struct sql_table *table, struct sql_table_column *columns,
                          struct bound_create_table *out) {
@@ -163,6 +174,7 @@ enum status bind_columns(struct binder *binder, const struct ast_create_table *c
         bool serial;
         const struct ast_column_def *def = &create->columns[i];
         struct bound_sequence sequence = {.column = (uint32_t)i};
+        TRY(sql_check_column_name(def->name, binder->error));
         TRY(bind_column_def(binder, def, &columns[i], &serial));
         if (!serial && def->identity == NULL) continue;
         TRY(bind_column_sequence(binder, def, table, serial, &columns[i], &sequence));

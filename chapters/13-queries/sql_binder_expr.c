@@ -35,21 +35,37 @@ static const char *foreign_type(const char *name) {
     return NULL;
 }
 
+/* No schema but pg_catalog has types and functions: a name in another one is looked up with its
+ * schema, and not found. 3F000 if there is no such schema. */
+static enum status qualify(struct binder *binder, const char *schema, int position,
+                           const char **name) {
+    const struct sql_catalog *catalog = binder->catalog;
+    const struct sql_table *found;
+    if (schema == NULL || strcmp(schema, "pg_catalog") == 0 ||
+        strcmp(schema, "information_schema") == 0)
+        return STATUS_OK;
+    *name = arena_printf(binder->arena, "%s.%s", schema, *name);
+    if (strcmp(schema, "public") == 0) return STATUS_OK;
+    enum status status = STATUS_NOT_FOUND;
+    if (catalog != NULL)
+        status = catalog->find_table(catalog->context, "", schema, &found, binder->error);
+    if (status != STATUS_NOT_FOUND) return status;
+    return sql_error_set_at(binder->error, position, "3F000", "schema \"%s\" does not exist",
+                            schema);
+}
+
 enum status bind_type(struct binder *binder, const struct ast_type *type, struct sql_typed *out) {
-    bool ours = type->schema == NULL || strcmp(type->schema, "pg_catalog") == 0;
-    bool found = ours && sql_type_by_name(slice_of_string(type->name), &out->type);
-    const char *foreign = ours && !found ? foreign_type(type->name) : NULL;
+    const char *name = type->name;
+    TRY(qualify(binder, type->schema, type->position, &name));
+    bool found = sql_type_by_name(slice_of_string(name), &out->type);
+    const char *foreign = found ? NULL : foreign_type(name);
     if (foreign != NULL) {
         return sql_error_set_at(binder->error, type->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
                                 "type %s is not supported", foreign);
     }
-    if (!ours) {
-        return sql_error_set_at(binder->error, type->position, "3F000",
-                                "schema \"%s\" does not exist", type->schema);
-    }
     if (!found) {
         return sql_error_set_at(binder->error, type->position, SQLSTATE_UNDEFINED_OBJECT,
-                                "type \"%s\" does not exist", type->name);
+                                "type \"%s\" does not exist", name);
     }
     TRY(sql_type_make_typmod(out->type, type->modifiers, type->modifier_count, type->position,
                              &out->typmod, binder->error));
@@ -248,17 +264,7 @@ static enum status bind_call(struct binder *binder, const struct ast_expr *expr,
     const char *name;
     TRY(bind_call_args(binder, expr, &args, &name));
     if (expr->filter != NULL) TRY(bind_filter(binder, expr->filter, &options.filter));
-    bool ours = expr->schema == NULL || strcmp(expr->schema, "pg_catalog") == 0 ||
-                strcmp(expr->schema, "information_schema") == 0;
-    if (!ours) {
-        return sql_error_set_at(binder->error, expr->position, "3F000",
-                                "schema \"%s\" does not exist", expr->schema);
-    }
-    if (expr->args.count > SQL_FUNCTION_ARGS_MAX) {
-        return sql_error_set_at(binder->error, expr->position, "54023",
-                                "cannot pass more than %d arguments to a function",
-                                SQL_FUNCTION_ARGS_MAX);
-    }
+    TRY(qualify(binder, expr->schema, expr->position, &name));
     TRY(sql_build_function(binder->build, slice_of_string(name), args, (uint32_t)expr->args.count,
                            options, expr->position, out, binder->error));
     if ((*out)->kind == SQL_EXPR_CALL && (*out)->call.function->volatility == SQL_VOLATILE)

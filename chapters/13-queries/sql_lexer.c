@@ -124,12 +124,20 @@ enum status sql_lexer_skip_space(struct sql_lexer *lexer, struct sql_error *erro
     }
 }
 
+static char fold(int c) { return (char)(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c); }
+
 /* Identifiers are cut to SQL_NAME_MAX bytes, at a character's boundary. */
-static size_t name_length(const uint8_t *bytes, size_t len) {
+static size_t cut_name(struct sql_lexer *lexer, const uint8_t *bytes, size_t len, bool quoted) {
     if (len <= SQL_NAME_MAX) return len;
+    char *whole = arena_string(lexer->arena, slice_of(bytes, len));
+    for (size_t i = 0; i < len && !quoted; i++)
+        whole[i] = fold(whole[i]);
     len = SQL_NAME_MAX;
     while ((bytes[len] & 0xc0) == 0x80)
         len--;
+    ARENA_GROW(lexer->arena, lexer->notices, lexer->notice_count);
+    lexer->notices[lexer->notice_count++] = arena_printf(
+        lexer->arena, "identifier \"%s\" will be truncated to \"%.*s\"", whole, (int)len, whole);
     return len;
 }
 
@@ -138,11 +146,10 @@ static enum status lex_word(struct sql_lexer *lexer, struct sql_token *token) {
     size_t begin = lexer->at;
     while (is_name_part(byte_at(lexer, lexer->at)))
         lexer->at++;
-    size_t len = name_length(word, lexer->at - begin);
+    size_t len = cut_name(lexer, word, lexer->at - begin, false);
     char folded[SQL_NAME_MAX + 1];
-    for (size_t i = 0; i < len; i++) {
-        folded[i] = (char)(word[i] >= 'A' && word[i] <= 'Z' ? word[i] - 'A' + 'a' : word[i]);
-    }
+    for (size_t i = 0; i < len; i++)
+        folded[i] = fold(word[i]);
     folded[len] = '\0';
     token->keyword = sql_keyword_find(folded);
     if (token->keyword != KW_NO_KEYWORD) {
@@ -176,7 +183,7 @@ static enum status lex_quoted_name(struct sql_lexer *lexer, struct sql_token *to
     if (len == 0) {
         return sql_lexer_error(lexer, begin, end, "zero-length delimited identifier", error);
     }
-    raw[name_length(raw, len)] = '\0';
+    raw[cut_name(lexer, raw, len, true)] = '\0';
     token->name = (const char *)raw;
     token->kind = TOKEN_IDENTIFIER;
     lexer->at = end;

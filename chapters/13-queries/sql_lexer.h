@@ -40,9 +40,11 @@ struct sql_token {
 struct sql_lexer {
     struct arena *arena;
     struct slice text;
-    size_t at;      /* next byte */
-    size_t counted; /* bytes of which the characters are counted... */
-    int characters; /* ...this many */
+    size_t at;            /* next byte */
+    size_t counted;       /* bytes of which the characters are counted... */
+    int characters;       /* ...this many */
+    const char **notices; /* one for each name that was cut */
+    size_t notice_count;
 };
 
 /* 22021 with PostgreSQL's message if the text is not UTF-8 or holds a NUL byte. */

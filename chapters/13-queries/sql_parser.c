@@ -331,6 +331,8 @@ enum status sql_parse(struct arena *arena, struct slice text, struct ast_script 
         out->statements = parser_grow(&parser, out->statements, out->count, sizeof(statement));
         out->statements[out->count++] = statement;
     }
+    out->notices = parser.lexer.notices;
+    out->notice_count = parser.lexer.notice_count;
     check_budget(&parser);
     return parser.status;
 }

@@ -33,6 +33,7 @@ static enum status name_columns(struct ddl *ddl, const struct ast_create_as *cre
     }
     for (uint32_t i = 0; i < count; i++) {
         if (i < create->columns.count) columns[i].name = create->columns.items[i];
+        if (create->kind == AST_TABLE) TRY(sql_check_column_name(columns[i].name, ddl->error));
         for (uint32_t j = 0; j < i; j++) {
             if (strcmp(columns[i].name, columns[j].name) != 0) continue;
             return sql_error_set(ddl->error, SQLSTATE_DUPLICATE_COLUMN,

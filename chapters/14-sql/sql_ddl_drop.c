@@ -39,14 +39,22 @@ static enum status doom_named(struct drop *drop, const struct ast_drop *statemen
     const struct sql_table *table = NULL;
     const struct ast_relation schema = {.schema = "", .name = relation->name};
     bool is_schema = statement->kind == AST_SCHEMA;
-    const char *kind = ddl_kind_name(statement->kind);
     enum status status = ddl_find(ddl, is_schema ? &schema : relation, &table);
+    const char *name = relation->name;
+    if (status == STATUS_NOT_FOUND && relation->schema != NULL &&
+        strncmp(relation->schema, "pg_", 3) != 0) {
+        bool exists;
+        TRY(sql_path_has_schema(ddl->session, relation->schema, &exists, ddl->error));
+        is_schema = !exists; /* what is missing */
+        if (is_schema) name = relation->schema;
+    }
+    const char *kind = ddl_kind_name(is_schema ? AST_SCHEMA : statement->kind);
     if (status == STATUS_NOT_FOUND && !statement->if_exists) {
         return sql_error_set(ddl->error, is_schema ? "3F000" : SQLSTATE_UNDEFINED_TABLE,
-                             "%s \"%s\" does not exist", kind, relation->name);
+                             "%s \"%s\" does not exist", kind, name);
     }
     if (status == STATUS_NOT_FOUND) {
-        ddl_notice_skip(ddl, "00000", kind, relation->name, "does not exist");
+        ddl_notice_skip(ddl, "00000", kind, name, "does not exist");
         return STATUS_OK;
     }
     bool index =

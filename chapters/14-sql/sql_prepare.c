@@ -238,11 +238,19 @@ void sql_session_close_prepared(struct sql_session *session, const char *name) {
     }
 }
 
-static enum status parse_one(struct sql_prepared *prepared, struct slice text,
-                             struct sql_error *error) {
+enum status sql_session_parse(struct sql_session *session, struct arena *arena, struct slice text,
+                              struct ast_script *out, struct sql_error *error) {
+    enum status status = sql_parse(arena, text, out, error);
+    for (size_t i = 0; i < out->notice_count; i++)
+        sql_notice(session, SQL_NOTICE, "42622", out->notices[i]);
+    return status;
+}
+
+static enum status parse_one(struct sql_session *session, struct sql_prepared *prepared,
+                             struct slice text, struct sql_error *error) {
     struct ast_script script;
     text = arena_dup_slice(&prepared->syntax, text);
-    TRY(sql_parse(&prepared->syntax, text, &script, error));
+    TRY(sql_session_parse(session, &prepared->syntax, text, &script, error));
     if (script.count > 1) {
         return sql_error_set(error, SQLSTATE_SYNTAX_ERROR,
                              "cannot insert multiple commands into a prepared statement");
@@ -306,7 +314,7 @@ enum status sql_session_prepare(struct sql_session *session, const char *name, s
     struct sql_prepared *prepared = sql_prepared_new(session, &session->memory, name);
     declare_types(prepared, type_oids, type_count);
     sql_statement_begin(session);
-    status = parse_one(prepared, text, error);
+    status = parse_one(session, prepared, text, error);
     if (status == STATUS_OK) status = bind_first(session, prepared, error);
     status = sql_statement_end(session, status, error);
     if (status != STATUS_OK) {

@@ -36,6 +36,9 @@ struct sql_prepared {
     size_t column_count;
 };
 
+/* sql_parse for a text of the client's, who is told of names that are too long. */
+enum status sql_session_parse(struct sql_session *session, struct arena *arena, struct slice text,
+                              struct ast_script *out, struct sql_error *error) MUST_CHECK;
 /* Without a statement yet. `memory`: where its budget lies below; it outlives the last
  * reference. */
 struct sql_prepared *sql_prepared_new(const struct sql_session *session, struct budget *memory,

@@ -195,7 +195,7 @@ static enum status run_statement(struct sql_session *session, const struct ast_s
 static enum status parse(struct sql_session *session, struct slice text, struct arena *arena,
                          struct ast_script *script, struct sql_error *error) {
     sql_statement_begin(session);
-    enum status status = sql_parse(arena, text, script, error);
+    enum status status = sql_session_parse(session, arena, text, script, error);
     status = sql_statement_end(session, status, error);
     if (status != STATUS_OK) sql_transaction_fail(session);
     return status;

@@ -11,9 +11,10 @@ create index on "Order Items" ("a""b", "select" desc);
 select indexdef from pg_indexes where tablename = 'Order Items' order by 1;
 select '"Order Items"'::regclass, to_regclass('"order items"');
 select to_json(o) from "Order Items" o;
-create table a_name_that_a_generator_made_from_a_model_and_its_many_relation (a_rather_long_column_name_for_a_reference_id int unique);
+create table a_name_that_a_generator_made_from_a_model_and_its_many_relations_table (a_rather_long_column_name_for_a_reference_id int unique);
 select relname from pg_class where relname like 'a\_name%' order by 1;
-select count(*) from a_name_that_a_generator_made_from_a_model_and_its_many_relation;
+select count(*) from a_name_that_a_generator_made_from_a_model_and_its_many_relations_other;
+select 1 as "A Quoted Name Keeps Its Case, And Is Cut Between Two Letters: äöü", 2 as UPPER_CASE_IS_FOLDED_BEFORE_THE_CLIENT_IS_TOLD_OF_A_NAME_THAT_IS_TOO_LONG;
 select 'it''s', E'it\'s', $$it's$$, $a$ $$ $a$, 'a\b', E'a\\b', E'\x41\101\u0041';
 select 'one'
   ' and two';

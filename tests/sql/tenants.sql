@@ -77,10 +77,14 @@ select * from basket;
 select * from nowhere.client;
 create table nowhere.t (a int);
 select nowhere.lower('a');
+select public.lower('a');
+select north.lower('a');
+select 1::north.int4;
 \set VERBOSITY sqlstate
 select * from otherdb.public.plan;
 \set VERBOSITY verbose
-drop table if exists north.nothing;
+drop table if exists nowhere.t, north.nothing;
+drop table nowhere.t;
 create index by_plan on north.client (plan);
 create index by_plan on "South".client (plan);
 drop index by_plan;
