@@ -260,6 +260,8 @@ enum status sql_bind_types(struct arena *arena, const struct ast_type *const *ty
 enum status sql_bind_arguments(struct sql_build *build, const struct ast_exprs *args,
                                const enum sql_type *types, struct sql_expr **out,
                                struct sql_error *error) MUST_CHECK;
+/* "FOR UPDATE" */
+const char *sql_lock_clause(const struct ast_lock *lock);
 /* 42701 for the names of the columns that every table of PostgreSQL's has. */
 enum status sql_check_column_name(const char *name, struct sql_error *error) MUST_CHECK;
 /* 42804 if a foreign key's column cannot be compared with the one that it refers to. */

@@ -8,6 +8,8 @@ static const char *const clauses[] = {[AST_KEY_SHARE] = "FOR KEY SHARE",
                                       [AST_NO_KEY_UPDATE] = "FOR NO KEY UPDATE",
                                       [AST_UPDATE_LOCK] = "FOR UPDATE"};
 
+const char *sql_lock_clause(const struct ast_lock *lock) { return clauses[lock->strength]; }
+
 static enum status refuse(struct binder *binder, const struct ast_lock *lock, const char *why) {
     return sql_error_set(binder->error, SQLSTATE_FEATURE_NOT_SUPPORTED, "%s %s",
                          clauses[lock->strength], why);

@@ -61,6 +61,7 @@ void parser_deallocate(struct parser *parser, struct ast_statement *statement) {
 
 void parser_declare(struct parser *parser, struct ast_statement *statement) {
     struct ast_named *cursor = named(parser, statement, AST_DECLARE);
+    bool no_scroll = false;
     cursor->name = parser_name(parser);
     if (parser_at_word(parser, "binary")) {
         parser_refuse(parser, parser_position(parser), "BINARY CURSOR is");
@@ -68,7 +69,8 @@ void parser_declare(struct parser *parser, struct ast_statement *statement) {
     while (!parser_accept_word(parser, "cursor") && !parser_failed(parser)) {
         bool no = parser_accept(parser, KW_NO);
         if (parser_accept_word(parser, "scroll")) {
-            cursor->scroll = !no;
+            cursor->scroll |= !no;
+            no_scroll |= no;
         } else if (no || (!parser_accept_word(parser, "insensitive") &&
                           !parser_accept_word(parser, "asensitive"))) {
             parser_syntax_error(parser);
@@ -81,6 +83,8 @@ void parser_declare(struct parser *parser, struct ast_statement *statement) {
     }
     parser_expect(parser, KW_FOR);
     cursor->statement = inner(parser, false);
+    if (cursor->scroll && no_scroll)
+        parser_error(parser, 0, "42P11", "cannot specify both SCROLL and NO SCROLL");
 }
 
 /* A number, perhaps negative. False: there is none. */

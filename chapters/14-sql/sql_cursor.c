@@ -129,6 +129,15 @@ static enum status declare(struct sql_session *session, const struct ast_stateme
         return sql_error_set(error, SQLSTATE_NO_ACTIVE_TRANSACTION,
                              "DECLARE CURSOR can only be used in transaction blocks");
     }
+    const struct ast_select *query = named->statement->select;
+    if ((named->hold || named->scroll) && query->lock_count > 0) {
+        (void)sql_error_set(
+            error, SQLSTATE_FEATURE_NOT_SUPPORTED, "DECLARE %s ... %s is not supported",
+            named->hold ? "CURSOR WITH HOLD" : "SCROLL CURSOR", sql_lock_clause(&query->locks[0]));
+        sql_error_detail(error, "%s cursors must be READ ONLY.",
+                         named->hold ? "Holdable" : "Scrollable");
+        return STATUS_INVALID;
+    }
     if (sql_session_portal(session, named->name) != NULL) {
         return sql_error_set(error, "42P03", "cursor \"%s\" already exists", named->name);
     }

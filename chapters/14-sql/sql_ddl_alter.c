@@ -438,6 +438,8 @@ enum status ddl_alter_table(struct ddl *ddl) {
                              before->name);
     }
     TRY(sql_alter_refuse_busy(before, ddl->error));
+    if (statement->actions[0].new_name == NULL) /* other names do not disturb a cursor */
+        TRY(sql_portals_refuse_use(ddl->session, before, "ALTER TABLE", ddl->arena, ddl->error));
     if (alter_may_be_online(&alter)) alter.mode = ALTER_ONLINE;
     for (size_t i = 0; i < statement->action_count; i++) {
         status = alter_act(&alter, &statement->actions[i]);

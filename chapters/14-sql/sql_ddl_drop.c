@@ -205,8 +205,10 @@ static enum status drop_all(struct drop *drop, const struct ast_drop *statement)
     }
     tell_dependents(drop);
     for (size_t i = 0; i < drop->all.count; i++) {
-        if (drop->doomed[i])
-            TRY(sql_catalog_drop_table(ddl->catalog, drop->all.items[i], ddl->error));
+        const struct sql_table *table = drop->all.items[i];
+        if (!drop->doomed[i]) continue;
+        TRY(sql_portals_refuse_use(ddl->session, table, "DROP TABLE", ddl->arena, ddl->error));
+        TRY(sql_catalog_drop_table(ddl->catalog, table, ddl->error));
     }
     for (size_t i = 0; i < drop->all.count; i++) {
         if (drop->doomed[i]) TRY(ddl_tell_parents(ddl, drop->all.items[i], NULL));

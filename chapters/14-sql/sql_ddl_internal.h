@@ -3,6 +3,7 @@
 #define CAIRN_SQL_DDL_INTERNAL_H
 
 #include "sql_ddl.h"
+#include "sql_portal.h"
 
 /* One statement. */
 struct ddl {

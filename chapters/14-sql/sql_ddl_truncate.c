@@ -75,7 +75,10 @@ enum status ddl_truncate(struct ddl *ddl) {
     }
     for (size_t i = 0; i < truncation.count; i++)
         TRY(add_referrers(&truncation, truncation.tables[i], statement->cascade));
-    for (size_t i = 0; i < truncation.count; i++)
-        TRY(sql_catalog_new_storage(ddl->catalog, truncation.tables[i], ddl->error));
+    for (size_t i = 0; i < truncation.count; i++) {
+        const struct sql_table *table = truncation.tables[i];
+        TRY(sql_portals_refuse_use(ddl->session, table, "TRUNCATE", ddl->arena, ddl->error));
+        TRY(sql_catalog_new_storage(ddl->catalog, table, ddl->error));
+    }
     return statement->restart ? restart_sequences(&truncation) : STATUS_OK;
 }

@@ -9,6 +9,7 @@
 #include "sql_backfill.h"
 #include "sql_ddl.h"
 #include "sql_job.h"
+#include "sql_portal.h"
 #include "sql_transaction.h"
 #include "sql_utility.h"
 
@@ -76,8 +77,10 @@ static enum status create_on(struct sql_session *session, const struct sql_table
     if (sql_is_alone(session, request->last)) {
         status = build_beside_others(session, table, create->index, &arena, error);
     } else {
-        status = sql_catalog_add_index(&session->catalog, table, &create->index, &arena, &changed,
-                                       error);
+        status = sql_portals_refuse_use(session, table, "CREATE INDEX", &arena, error);
+        if (status == STATUS_OK)
+            status = sql_catalog_add_index(&session->catalog, table, &create->index, &arena,
+                                           &changed, error);
         if (status == STATUS_OK) status = sql_index_fill(session, &changed, request->memory, error);
     }
     arena_deinit(&arena);

@@ -40,6 +40,25 @@ void sql_portals_close(struct sql_session *session, enum sql_portals which) {
     }
 }
 
+enum status sql_portals_refuse_use(const struct sql_session *session, const struct sql_table *table,
+                                   const char *command, struct arena *arena,
+                                   struct sql_error *error) {
+    for (const struct sql_portal *portal = session->portals; portal != NULL;
+         portal = portal->next) {
+        if (portal->run == NULL || portal->held || portal->prepared->statement->kind != AST_SELECT)
+            continue;
+        struct sql_catalog_tables read = sql_catalog_pinned(&portal->prepared->pins, arena);
+        for (size_t i = 0; i < read.count; i++) {
+            if (read.items[i]->id != table->id || table->kind != AST_TABLE) continue;
+            return sql_error_set(
+                error, "55006",
+                "cannot %s \"%s\" because it is being used by active queries in this session",
+                command, table->name);
+        }
+    }
+    return STATUS_OK;
+}
+
 void sql_portals_hold(struct sql_session *session) {
     for (struct sql_portal *portal = session->portals; portal != NULL; portal = portal->next) {
         portal->held = portal->hold;

@@ -31,6 +31,10 @@ enum sql_portals {
     SQL_PORTALS_COMMIT    /* all but those that are to outlive it */
 };
 void sql_portals_close(struct sql_session *session, enum sql_portals which);
+/* 55006 if an open cursor reads the table, which `command` would change under it. */
+enum status sql_portals_refuse_use(const struct sql_session *session, const struct sql_table *table,
+                                   const char *command, struct arena *arena,
+                                   struct sql_error *error) MUST_CHECK;
 /* A transaction commits: what is to outlive it does. */
 void sql_portals_hold(struct sql_session *session);
 /* Those that were made behind so many savepoints, or more. */
