@@ -426,7 +426,10 @@ struct ast_alter_action {
     struct ast_create_table *add; /* a table of this column or constraint alone */
 };
 
+enum ast_relation_kind { AST_TABLE, AST_SEQUENCE, AST_VIEW, AST_SCHEMA, AST_INDEX };
+
 struct ast_alter_table {
+    enum ast_relation_kind kind; /* the word behind ALTER: others than tables are only renamed */
     struct ast_relation relation;
     bool if_exists;
     struct ast_alter_action *actions;
@@ -439,8 +442,6 @@ struct ast_sequence {
     bool if_exists; /* CREATE: IF NOT EXISTS */
     struct ast_sequence_options options;
 };
-
-enum ast_relation_kind { AST_TABLE, AST_SEQUENCE, AST_VIEW, AST_SCHEMA };
 
 /* CREATE VIEW, CREATE TABLE ... AS, SELECT ... INTO. */
 struct ast_create_as {

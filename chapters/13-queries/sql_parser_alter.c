@@ -74,7 +74,8 @@ static void alter_column(struct parser *parser, struct ast_alter_action *action)
         parser_expect(parser, KW_TYPE);
         set_type(parser, action);
     } else {
-        parser_refuse(parser, parser_position(parser), "this change of a column is");
+        parser_refuse_word(parser, parser_position(parser),
+                           set ? "ALTER COLUMN ... SET" : "ALTER COLUMN ... DROP");
     }
 }
 
@@ -100,20 +101,19 @@ static void one_action(struct parser *parser, struct ast_alter_table *alter,
         drop(parser, action);
     } else if (parser_accept(parser, KW_ALTER)) {
         alter_column(parser, action);
+    } else if (parser_accept(parser, KW_SET)) {
+        if (parser_at_self(parser, '('))
+            parser_refuse(parser, parser_position(parser), "this storage parameter is");
+        parser_refuse_word(parser, parser_position(parser), "ALTER TABLE ... SET");
     } else {
-        parser_refuse_if(parser, KW_SET, "ALTER TABLE ... SET is");
         parser_syntax_error(parser);
     }
 }
 
-void parser_alter_table(struct parser *parser, struct ast_statement *statement) {
-    struct ast_alter_table *alter = ARENA_NEW(parser->arena, struct ast_alter_table);
+void parser_alter_table(struct parser *parser, struct ast_statement *statement,
+                        struct ast_alter_table *alter) {
     statement->kind = AST_ALTER_TABLE;
     statement->alter_table = alter;
-    alter->if_exists = parser_if_exists(parser, false);
-    (void)parser_accept(parser, KW_ONLY);
-    alter->relation = parser_relation(parser);
-    if (!alter->if_exists && parser_owner(parser, statement, AST_TABLE, alter->relation)) return;
     bool renames = parser_accept(parser, KW_RENAME);
     do {
         struct ast_alter_action action = {0};

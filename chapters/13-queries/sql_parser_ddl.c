@@ -93,8 +93,7 @@ static void create_table(struct parser *parser, struct ast_statement *statement,
     parser_refuse_any(parser, suffixes, ARRAY_LEN(suffixes));
 }
 
-/* Refuses "CREATE INDEX" with that name: the command and the words behind it. */
-static void refuse_object(struct parser *parser, int position, const char *command) {
+void parser_refuse_word(struct parser *parser, int position, const char *command) {
     const struct sql_token *token = parser_peek(parser, 0);
     if (token->kind != TOKEN_IDENTIFIER && token->kind != TOKEN_KEYWORD) {
         parser_syntax_error(parser);
@@ -125,11 +124,13 @@ void parser_create(struct parser *parser, struct ast_statement *statement) {
     } else if (!temporary && parser_accept(parser, KW_SCHEMA)) {
         create_schema(parser, statement);
     } else if (parser_accept(parser, KW_SEQUENCE)) {
-        parser_sequence(parser, statement, true);
+        bool if_not_exists = parser_if_exists(parser, true);
+        statement->kind = AST_CREATE_SEQUENCE;
+        parser_sequence(parser, statement, parser_relation(parser), if_not_exists);
     } else if (parser_at(parser, KW_UNIQUE) || parser_at(parser, KW_INDEX)) {
         parser_create_index(parser, statement);
     } else {
-        refuse_object(parser, position, "CREATE");
+        parser_refuse_word(parser, position, "CREATE");
     }
 }
 
@@ -141,32 +142,44 @@ static bool relation_kind(struct parser *parser, int position, const char *comma
         *kind = (enum ast_relation_kind)i;
         if (parser_accept(parser, words[i])) return true;
     }
-    refuse_object(parser, position, command);
+    parser_refuse_word(parser, position, command);
     return false;
 }
 
-bool parser_owner(struct parser *parser, struct ast_statement *statement,
-                  enum ast_relation_kind kind, struct ast_relation relation) {
-    if (!parser_accept(parser, KW_OWNER)) return false;
+/* Behind OWNER. */
+static void set_owner(struct parser *parser, struct ast_statement *statement,
+                      const struct ast_alter_table *alter) {
     parser_expect(parser, KW_TO);
     (void)parser_label(parser);
     statement->kind = AST_SET_OWNER;
     statement->annotation = ARENA_NEW(parser->arena, struct ast_annotation);
-    *statement->annotation = (struct ast_annotation){.kind = kind, .relation = relation};
-    return true;
+    *statement->annotation =
+        (struct ast_annotation){.kind = alter->kind, .relation = alter->relation};
 }
 
 void parser_alter(struct parser *parser, struct ast_statement *statement) {
+    static const char *const commands[] = {"ALTER TABLE ...", "ALTER SEQUENCE ...",
+                                           "ALTER VIEW ...", "ALTER SCHEMA ...", "ALTER INDEX ..."};
+    struct ast_alter_table *alter = ARENA_NEW(parser->arena, struct ast_alter_table);
     int position = parser_position(parser);
-    enum ast_relation_kind kind;
     parser_expect(parser, KW_ALTER);
-    if (!relation_kind(parser, position, "ALTER", &kind)) return;
-    if (kind == AST_SEQUENCE) {
-        parser_sequence(parser, statement, false);
-    } else if (kind == AST_TABLE) {
-        parser_alter_table(parser, statement);
-    } else if (!parser_owner(parser, statement, kind, parser_relation(parser))) {
-        parser_refuse(parser, position, kind == AST_VIEW ? "ALTER VIEW is" : "ALTER SCHEMA is");
+    alter->kind = AST_INDEX;
+    if (!parser_accept(parser, KW_INDEX) && !relation_kind(parser, position, "ALTER", &alter->kind))
+        return;
+    enum ast_relation_kind kind = alter->kind;
+    alter->if_exists = parser_if_exists(parser, false);
+    if (kind == AST_TABLE) (void)parser_accept(parser, KW_ONLY);
+    alter->relation = parser_relation(parser);
+    bool renames = parser_at(parser, KW_RENAME) && parser_at_ahead(parser, 1, KW_TO);
+    if (kind != AST_INDEX && !alter->if_exists && parser_accept(parser, KW_OWNER)) {
+        set_owner(parser, statement, alter);
+    } else if (kind == AST_TABLE || (renames && kind != AST_SCHEMA)) {
+        parser_alter_table(parser, statement, alter);
+    } else if (kind == AST_SEQUENCE && !parser_at(parser, KW_SET)) {
+        statement->kind = AST_ALTER_SEQUENCE;
+        parser_sequence(parser, statement, alter->relation, alter->if_exists);
+    } else {
+        parser_refuse_word(parser, position, commands[kind]);
     }
 }
 

@@ -62,6 +62,8 @@ void parser_syntax_error(struct parser *parser);
 void parser_refuse(struct parser *parser, int position, const char *what);
 /* If the keyword is the current token. */
 void parser_refuse_if(struct parser *parser, enum sql_keyword keyword, const char *what);
+/* The same for `command` with the word that is the current token: "CREATE" and TRIGGER. */
+void parser_refuse_word(struct parser *parser, int position, const char *command);
 struct parser_refusal {
     enum sql_keyword keyword;
     const char *what;
@@ -187,8 +189,9 @@ void parser_fetch(struct parser *parser, struct ast_statement *statement); /* MO
 void parser_close(struct parser *parser, struct ast_statement *statement);
 void parser_vacuum(struct parser *parser, struct ast_statement *statement); /* ANALYZE too */
 void parser_lock(struct parser *parser, struct ast_statement *statement);
-/* CREATE (else ALTER) SEQUENCE, after these words. */
-void parser_sequence(struct parser *parser, struct ast_statement *statement, bool create);
+/* The options of CREATE or ALTER SEQUENCE, behind the name. */
+void parser_sequence(struct parser *parser, struct ast_statement *statement,
+                     struct ast_relation relation, bool if_exists);
 /* False if there is none here. */
 bool parser_sequence_option(struct parser *parser, struct ast_sequence_options *options);
 /* Behind CREATE and DROP. */
@@ -200,11 +203,10 @@ struct ast_names parser_included(struct parser *parser);
 bool parser_if_exists(struct parser *parser, bool no);
 /* Names behind DROP, up to CASCADE or RESTRICT. */
 struct ast_relation *parser_dropped(struct parser *parser, size_t *count, bool *cascade);
-void parser_alter_table(struct parser *parser, struct ast_statement *statement);
+/* Behind the name, of which `alter` knows all. */
+void parser_alter_table(struct parser *parser, struct ast_statement *statement,
+                        struct ast_alter_table *alter);
 void parser_comment(struct parser *parser, struct ast_statement *statement);
-/* OWNER TO somebody, behind ALTER and a name. False if that does not follow. */
-bool parser_owner(struct parser *parser, struct ast_statement *statement,
-                  enum ast_relation_kind kind, struct ast_relation relation);
 /* Behind GENERATED. */
 void parser_generated(struct parser *parser, struct ast_column_def *column, int position,
                       const char *table);

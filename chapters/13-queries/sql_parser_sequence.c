@@ -88,17 +88,10 @@ bool parser_sequence_option(struct parser *parser, struct ast_sequence_options *
     return !parser_failed(parser);
 }
 
-void parser_sequence(struct parser *parser, struct ast_statement *statement, bool create) {
-    struct ast_sequence *sequence = ARENA_NEW(parser->arena, struct ast_sequence);
-    statement->kind = create ? AST_CREATE_SEQUENCE : AST_ALTER_SEQUENCE;
-    statement->sequence = sequence;
-    sequence->if_exists = parser_if_exists(parser, create);
-    sequence->relation = parser_relation(parser);
-    if (!create && !sequence->if_exists &&
-        parser_owner(parser, statement, AST_SEQUENCE, sequence->relation))
-        return;
-    if (!create) parser_refuse_if(parser, KW_RENAME, "ALTER SEQUENCE ... RENAME is");
-    if (!create) parser_refuse_if(parser, KW_SET, "ALTER SEQUENCE ... SET is");
-    while (parser_sequence_option(parser, &sequence->options)) {
+void parser_sequence(struct parser *parser, struct ast_statement *statement,
+                     struct ast_relation relation, bool if_exists) {
+    statement->sequence = ARENA_NEW(parser->arena, struct ast_sequence);
+    *statement->sequence = (struct ast_sequence){.relation = relation, .if_exists = if_exists};
+    while (parser_sequence_option(parser, &statement->sequence->options)) {
     }
 }

@@ -28,7 +28,7 @@ static const struct {
     {AST_CREATE_AS, "CREATE TABLE AS", ddl_create_as},
     {AST_CREATE_SCHEMA, "CREATE SCHEMA", ddl_create_schema},
     {AST_TRUNCATE, "TRUNCATE TABLE", ddl_truncate},
-    {AST_ALTER_TABLE, "ALTER TABLE", ddl_alter_table},
+    {AST_ALTER_TABLE, NULL, ddl_alter_table},
     {AST_CREATE_SEQUENCE, "CREATE SEQUENCE", ddl_create_sequence},
     {AST_ALTER_SEQUENCE, "ALTER SEQUENCE", ddl_alter_sequence},
     {AST_COMMENT, "COMMENT", ddl_comment},
@@ -39,7 +39,8 @@ static const struct {
 const char *sql_ddl_tag(const struct ast_statement *statement) {
     static const char *const drops[] = {"DROP TABLE", "DROP SEQUENCE", "DROP VIEW", "DROP SCHEMA"};
     static const char *const alters[] = {"ALTER TABLE", "ALTER SEQUENCE", "ALTER VIEW",
-                                         "ALTER SCHEMA"};
+                                         "ALTER SCHEMA", "ALTER INDEX"};
+    if (statement->kind == AST_ALTER_TABLE) return alters[statement->alter_table->kind];
     if (statement->kind == AST_SET_OWNER) return alters[statement->annotation->kind];
     if (statement->kind == AST_CREATE_AS && statement->create_as->kind == AST_VIEW)
         return "CREATE VIEW";

@@ -422,7 +422,11 @@ enum status alter_act(struct alter *alter, const struct ast_alter_action *action
 enum status ddl_alter_table(struct ddl *ddl) {
     const struct ast_alter_table *statement = ddl->statement->alter_table;
     struct alter alter = {.ddl = ddl};
-    enum status status = ddl_find(ddl, &statement->relation, &alter.table);
+    struct sql_catalog_name named;
+    bool renames = statement->actions[0].kind == AST_RENAME_TABLE;
+    bool any_kind = statement->kind == AST_TABLE || statement->kind == AST_INDEX;
+    enum status status = sql_catalog_read_name(ddl->catalog, statement->relation.schema,
+                                               statement->relation.name, &named, ddl->error);
     if (status == STATUS_NOT_FOUND && statement->if_exists) {
         ddl_notice_skip(ddl, "00000", "relation", statement->relation.name, "does not exist");
         return STATUS_OK;
@@ -432,10 +436,12 @@ enum status ddl_alter_table(struct ddl *ddl) {
                              statement->relation.name);
     }
     TRY(status);
+    if (named.index_id != 0 && renames && any_kind) return alter_rename_index(&alter, named);
+    TRY(ddl_find(ddl, &statement->relation, &alter.table));
     const struct sql_table *before = alter.table;
-    if (before->kind != AST_TABLE && statement->actions[0].kind != AST_RENAME_TABLE) {
-        return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a table",
-                             before->name);
+    if (before->kind != statement->kind && !(renames && any_kind)) {
+        return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a %s",
+                             before->name, ddl_kind_name(statement->kind));
     }
     TRY(sql_alter_refuse_busy(before, ddl->error));
     if (statement->actions[0].new_name == NULL) /* other names do not disturb a cursor */

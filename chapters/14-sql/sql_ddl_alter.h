@@ -61,6 +61,7 @@ enum status alter_act(struct alter *alter, const struct ast_alter_action *action
 enum status alter_check_views(struct alter *alter) MUST_CHECK;
 enum status alter_set_type(struct alter *alter) MUST_CHECK;
 enum status alter_rename_table(struct alter *alter) MUST_CHECK;
+enum status alter_rename_index(struct alter *alter, struct sql_catalog_name index) MUST_CHECK;
 enum status alter_rename_constraint(struct alter *alter) MUST_CHECK;
 
 #endif

@@ -39,6 +39,17 @@ static enum status rename_index(struct alter *alter, uint32_t place) {
     return alter_save(alter, &changed);
 }
 
+enum status alter_rename_index(struct alter *alter, struct sql_catalog_name index) {
+    struct ddl *ddl = alter->ddl;
+    uint32_t place = 0;
+    alter->action = &ddl->statement->alter_table->actions[0];
+    TRY(sql_catalog_view_read_id(ddl->catalog, index.table_id, &alter->table, ddl->error));
+    TRY(sql_alter_refuse_busy(alter->table, ddl->error));
+    while (alter->table->indexes[place].id != index.index_id)
+        place++;
+    return rename_index(alter, place);
+}
+
 enum status alter_rename_constraint(struct alter *alter) {
     struct ddl *ddl = alter->ddl;
     struct sql_table changed = *alter->table;

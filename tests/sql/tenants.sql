@@ -172,6 +172,9 @@ drop view if exists ranked, latest, top2;
 create table snapshot as select * from labels order by code limit 2;
 create table copied as select code, upper(label) shout from labels where code > 'n';
 select * from snapshot natural full join copied order by code;
+alter view labels rename to tags;
+select count(*) from tags;
+select count(*) from labels;
 create table if not exists snapshot as select 1 / 0;
 create table named (a, b) as values (1, null), (2, 'x');
 \d named
