@@ -64,8 +64,13 @@ struct bound_with {
     const struct ast_names *names;
     int position;
     const struct block *home;
+    bool ahead;    /* it stands for a query further on in WITH RECURSIVE, which is not bound yet */
     bool complete; /* false: only its own recursive part can refer to it */
 };
+
+/* May LATERAL use an item of FROM that stands before it? Not the table that is written, nor the
+ * left side of a RIGHT or FULL join. */
+enum bound_reach { BOUND_REACHABLE, BOUND_WRITTEN, BOUND_ACROSS_JOIN };
 
 /* An item of FROM. */
 struct bound_relation {
@@ -81,6 +86,7 @@ struct bound_relation {
     bool ordinality;
     bool scalar; /* a function of one column: its name stands for the value, not for a row */
     bool marked; /* its last column is hidden and true: NULL only where an outer join met no row */
+    enum bound_reach reach;             /* while the items of FROM behind it are bound */
     const struct bound_column *columns; /* of a table: all, in the descriptor's order */
     uint32_t column_count;
 };

@@ -261,7 +261,9 @@ static enum status bind_rows_of(struct binder *binder, const struct ast_relation
     TRY(bind_written_table(binder, relation, table));
     TRY(scope_of_relation(binder, bound_table_relation(binder, *table, alias), NULL,
                           &block->scope));
+    scope_set_reach(binder, &block->scope, BOUND_WRITTEN);
     TRY(bind_from(binder, from, from_count));
+    scope_set_reach(binder, &block->scope, BOUND_REACHABLE);
     if (where == NULL) return STATUS_OK;
     return bind_condition(binder, where, "WHERE", "WHERE", &block->select->from.conjuncts,
                           &block->select->from.conjunct_count);

@@ -72,6 +72,9 @@ enum status scope_of_relation(struct binder *binder, struct bound_relation relat
 /* `left` and what `right` has; 42712 if a name is in both. */
 enum status scope_concat(struct binder *binder, const struct scope *left, const struct scope *right,
                          struct scope *out) MUST_CHECK;
+/* The same, whatever their names. */
+struct scope scope_both(struct binder *binder, const struct scope *left, const struct scope *right);
+void scope_set_reach(struct binder *binder, const struct scope *scope, enum bound_reach reach);
 /* The relations of a table. */
 struct bound_relation bound_table_relation(struct binder *binder, const struct sql_table *table,
                                            const char *alias);

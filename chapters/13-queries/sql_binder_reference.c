@@ -95,6 +95,17 @@ enum status sql_check_reference(struct arena *arena, const char *name,
     return STATUS_INVALID;
 }
 
+/* No action may write to a generated column. */
+static enum status check_generated(struct binder *binder, const struct sql_foreign_key *key) {
+    bool on_update = key->on_update != AST_NO_ACTION && key->on_update != AST_RESTRICT;
+    if (!on_update && key->on_delete != AST_SET_NULL && key->on_delete != AST_SET_DEFAULT)
+        return STATUS_OK;
+    return sql_error_set(
+        binder->error, SQLSTATE_SYNTAX_ERROR,
+        "invalid ON %s action for foreign key constraint containing generated column",
+        on_update ? "UPDATE" : "DELETE");
+}
+
 static enum status match_columns(struct binder *binder, const struct ast_constraint *constraint,
                                  const struct sql_table *table, const struct sql_table *parent,
                                  struct sql_foreign_key *key) {
@@ -121,6 +132,7 @@ static enum status match_columns(struct binder *binder, const struct ast_constra
     }
     for (size_t i = 0; i < count; i++) {
         const struct sql_table_column *column = &parent->columns[parent_places[i]];
+        if (table->columns[places[i]].generation == AST_STORED) TRY(check_generated(binder, key));
         TRY(sql_check_reference(binder->arena, key->name, &table->columns[places[i]], column,
                                 binder->error));
         places[i] = table->columns[places[i]].id;

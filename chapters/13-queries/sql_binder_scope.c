@@ -114,6 +114,11 @@ static bool names_conflict(const struct bound_relation *a, const struct bound_re
     return !plain || a->table->id == b->table->id;
 }
 
+void scope_set_reach(struct binder *binder, const struct scope *scope, enum bound_reach reach) {
+    for (size_t i = 0; i < scope->relation_count; i++)
+        binder->block->select->relations[scope->relations[i]].reach = reach;
+}
+
 enum status scope_concat(struct binder *binder, const struct scope *left, const struct scope *right,
                          struct scope *out) {
     for (size_t i = 0; i < left->relation_count; i++) {
@@ -125,6 +130,12 @@ enum status scope_concat(struct binder *binder, const struct scope *left, const 
                                  "table name \"%s\" specified more than once", b->name);
         }
     }
+    *out = scope_both(binder, left, right);
+    return STATUS_OK;
+}
+
+struct scope scope_both(struct binder *binder, const struct scope *left,
+                        const struct scope *right) {
     struct scope both = {0};
     both.column_count = left->column_count + right->column_count;
     both.columns = ARENA_ARRAY(binder->arena, struct scope_column, both.column_count + 1);
@@ -138,8 +149,7 @@ enum status scope_concat(struct binder *binder, const struct scope *left, const 
         both.relations[i] = i < left->relation_count ? left->relations[i]
                                                      : right->relations[i - left->relation_count];
     }
-    *out = both;
-    return STATUS_OK;
+    return both;
 }
 
 /* ---- what short forms stand for -------------------------------------------------------------- */
@@ -394,6 +404,22 @@ static enum status bind_row_here(struct binder *binder, const struct ast_expr *s
     return bind_row_as_json(binder, star, number, out);
 }
 
+/* A value of this block is wanted in one within it. */
+static enum status check_reach(struct binder *binder, const struct sql_expr *value, int position) {
+    const struct sql_expr *column = bound_find(value, SQL_EXPR_COLUMN);
+    if (column == NULL) return STATUS_OK;
+    const struct bound_relation *relation = relation_at(binder, column->column.relation);
+    if (relation->reach == BOUND_REACHABLE) return STATUS_OK;
+    (void)invalid_reference(
+        binder, &(struct ast_expr){.table = relation->name, .position = position}, NULL);
+    strcpy(binder->error->sqlstate, SQLSTATE_INVALID_COLUMN_REFERENCE);
+    if (relation->reach == BOUND_WRITTEN) return STATUS_INVALID;
+    binder->error->hint[0] = '\0';
+    sql_error_detail(binder->error,
+                     "The combining JOIN type must be INNER or LEFT for a LATERAL reference.");
+    return STATUS_INVALID;
+}
+
 /* In this block, or else in those around it. */
 static enum status bind_outward(struct binder *binder, bind_here *here, const struct ast_expr *name,
                                 struct sql_expr **out) {
@@ -402,6 +428,7 @@ static enum status bind_outward(struct binder *binder, bind_here *here, const st
     if (status != STATUS_NOT_FOUND || block->around == NULL) return status;
     binder->block = block->around;
     status = bind_outward(binder, here, name, out);
+    if (status == STATUS_OK) status = check_reach(binder, *out, name->position);
     binder->block = block;
     if (status == STATUS_OK) *out = bind_outer(binder, block, *out);
     return status;

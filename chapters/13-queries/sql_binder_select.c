@@ -162,8 +162,10 @@ static enum status bind_join(struct binder *binder, const struct ast_from *join,
     TRY(bind_side(binder, join->left, sides[0], &left));
     binder->block->nullable =
         nullable || join->join == AST_JOIN_LEFT || join->join == AST_JOIN_FULL;
-    if (lateral) TRY(scope_concat(binder, &visible, &left, &binder->block->scope));
+    TRY(scope_concat(binder, &visible, &left, &binder->block->scope));
+    scope_set_reach(binder, &left, lateral ? BOUND_REACHABLE : BOUND_ACROSS_JOIN);
     TRY(bind_side(binder, join->right, sides[1], &right));
+    scope_set_reach(binder, &left, BOUND_REACHABLE);
     binder->block->scope = visible;
     binder->block->nullable = nullable;
     TRY(scope_concat(binder, &left, &right, scope));

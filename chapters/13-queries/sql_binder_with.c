@@ -47,13 +47,15 @@ static enum status check_recursive(struct binder *binder, const struct bound_wit
                                                     : "OFFSET");
     }
     for (uint32_t i = 0; i < with->column_count; i++) {
-        if (with->columns[i].type.type == columns[i].type.type) continue;
-        (void)sql_error_set(binder->error, SQLSTATE_DATATYPE_MISMATCH,
-                            "recursive query \"%s\" column %u has type %s in non-recursive term "
-                            "but type %s overall",
-                            with->name, i + 1,
-                            sql_type_info(with->columns[i].type.type)->format_name,
-                            sql_type_info(columns[i].type.type)->format_name);
+        struct sql_typed first = with->columns[i].type, all = columns[i].type;
+        if (first.type == all.type && first.typmod == all.typmod) continue;
+        const struct sql_expr *value = with->query->relations[0].set->queries[0]->outputs[i].expr;
+        (void)sql_error_set_at(
+            binder->error, value != NULL ? bound_start(value) : 0, SQLSTATE_DATATYPE_MISMATCH,
+            "recursive query \"%s\" column %u has type %s in non-recursive term "
+            "but type %s overall",
+            with->name, i + 1, sql_type_format(binder->arena, first.type, first.typmod),
+            sql_type_format(binder->arena, all.type, all.typmod));
         sql_error_hint(binder->error,
                        "Cast the output of the non-recursive term to the correct type.");
         return STATUS_INVALID;
@@ -125,6 +127,11 @@ static enum status bind_item(struct binder *binder, const struct ast_with_item *
 }
 
 enum status bind_with(struct binder *binder, const struct ast_with *with) {
+    for (size_t i = 1; with != NULL && with->items[0].recursive && i < with->count; i++) {
+        struct bound_with ahead = {
+            .name = with->items[i].name, .next = binder->withs, .ahead = true};
+        binder->withs = arena_dup(binder->arena, &ahead, sizeof(ahead));
+    }
     for (size_t i = 0; with != NULL && i < with->count; i++) {
         const struct ast_with_item *item = &with->items[i];
         struct bound_with *bound = ARENA_NEW(binder->arena, struct bound_with);
@@ -156,6 +163,11 @@ enum status bind_with_reference(struct binder *binder, const struct ast_from *fr
         with = with->next;
     if (with == NULL) return STATUS_OK;
     *found = true;
+    if (with->ahead) {
+        return sql_error_set_at(binder->error, from->relation.position,
+                                SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                "a reference to a later query of WITH RECURSIVE is not supported");
+    }
     if (with->write != NULL && !with->complete) {
         return sql_error_set_at(binder->error, with->position, "42P19",
                                 "recursive query \"%s\" must not contain data-modifying statements",

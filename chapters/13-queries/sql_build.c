@@ -203,6 +203,10 @@ static enum status build_plain(struct sql_build *build, struct slice name, struc
         return sql_build_cast(build, args[0], SQL_TYPED(to), position, out, error);
     }
     TRY(sql_resolve_function(name, types, arg_count, position, &resolved, error));
+    if (options.over && options.filter != NULL && resolved.function->window != NULL) {
+        return sql_error_set_at(error, position, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                "FILTER is not implemented for non-aggregate window functions");
+    }
     if (options.star || options.distinct || options.filter != NULL) {
         return not_an_aggregate(name, options, position, error);
     }

@@ -114,3 +114,4 @@ select rank() over (order by to_json(id)) from tick;
 select rank() over () from tick for update;
 select id, sum(id) over (order by f range between 'infinity' preceding and current row) from tick order by id;
 select id, sum(id) over (order by f desc range between 'infinity' preceding and 'infinity' following) from tick order by id;
+select rank() filter (where true) over () from tick;

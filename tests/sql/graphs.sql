@@ -92,3 +92,7 @@ select s.id, j.* from staff s, lateral (select * from (select id from staff wher
 select id from staff s where exists (select from road r, lateral (select r.km * 100 m) x where m = s.pay) order by 1;
 select * from staff s, (select * from staff where boss = s.id) k;
 select * from lateral (select s.id) k, staff s;
+select * from staff s right join lateral (select s.id) k on true;
+select * from staff s full join generate_series(1, s.id) g on true;
+with recursive t (id, path) as (select id, name from staff where id = 1 union all select s.id, path || '/' || name from staff s join t on boss = t.id) select * from t;
+with recursive t (n, s) as (select 1::bigint, 'x' union all select n::int + 1, s::varchar from t where n < 3) select count(*) from t;

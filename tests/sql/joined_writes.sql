@@ -112,3 +112,4 @@ update counter c set n = coalesce((select n from counter where id = c.id - 1500)
 select n, count(*) from counter group by n order by n;
 with d as (delete from counter where id > 1 returning (select count(*) from counter) was) select min(was), count(*) from d;
 insert into counter values (2, 2), (3, 3) returning (select count(*) from counter);
+update product p set rank = l.qty from lateral (select qty from sale where product = p.id limit 1) l;

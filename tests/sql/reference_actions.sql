@@ -189,6 +189,7 @@ create table bad (x int references heads (id));
 drop view heads;
 create unique index some_lax on lax (n) where n > 0;
 create table bad (x int references lax (n));
+create table bad (x int, y int generated always as (x + 1) stored references head on delete set null);
 alter table head alter id type text;
 \set VERBOSITY sqlstate
 alter table code drop constraint code_n_key;
