@@ -81,6 +81,11 @@ static enum status by_constraint(struct binder *binder, const struct ast_conflic
         if (strcmp(index->name, conflict->constraint) == 0) add_arbiter(binder, out, i);
     }
     if (out->index_count > 0) return STATUS_OK;
+    if (sql_table_find_check(table, conflict->constraint) >= 0 ||
+        sql_table_find_foreign_key(table, conflict->constraint) >= 0) {
+        return sql_error_set(binder->error, SQLSTATE_WRONG_OBJECT_TYPE,
+                             "constraint in ON CONFLICT clause has no associated index");
+    }
     return sql_error_set(binder->error, SQLSTATE_UNDEFINED_OBJECT,
                          "constraint \"%s\" for table \"%s\" does not exist", conflict->constraint,
                          table->name);
@@ -104,11 +109,9 @@ static enum status by_any(struct binder *binder, const struct ast_conflict *conf
 static enum status bind_action(struct binder *binder, const struct ast_conflict *conflict,
                                const struct sql_table *table, struct bound_conflict *out) {
     struct scope excluded;
-    struct scope both;
     TRY(scope_of_relation(binder, bound_table_relation(binder, table, "excluded"), NULL,
                           &excluded));
-    TRY(scope_concat(binder, &binder->block->scope, &excluded, &both));
-    binder->block->scope = both;
+    binder->block->scope = scope_both(binder, &binder->block->scope, &excluded);
     TRY(bind_assignments(binder, table, &conflict->assignments, &out->assignments));
     if (conflict->where == NULL) return STATUS_OK;
     TRY(bind_expr_in(binder, conflict->where, "WHERE", &out->where));

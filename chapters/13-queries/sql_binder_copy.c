@@ -110,6 +110,12 @@ enum status bind_copy(struct binder *binder, const struct ast_copy *copy,
         return STATUS_INVALID;
     }
     TRY(copied_columns(binder, &copy->columns, table, &columns, &count));
+    for (size_t i = 0; i < copy->option_count; i++) { /* FORCE_QUOTE (a, b) */
+        const struct ast_names *names = &copy->options[i].names;
+        uint32_t place;
+        for (size_t n = 0; n < names->count; n++)
+            TRY(bind_target_column(binder, table, names->items[n], 0, &place));
+    }
     binder->block = &block;
     out->kind = copy->from ? AST_INSERT : AST_SELECT;
     enum status status = copy->from ? bind_table_in(binder, copy, table, columns, count)

@@ -105,6 +105,10 @@ static void conflict_target(struct parser *parser, struct ast_conflict *conflict
         struct ast_expr *element = parser_primary(parser);
         if (!parser_failed(parser)) element->position = position; /* errors point at the list */
         parser_append(parser, &conflict->target, element);
+        if (parser_at(parser, KW_ASC) || parser_at(parser, KW_DESC)) {
+            parser_error(parser, position, SQLSTATE_INVALID_COLUMN_REFERENCE,
+                         "ASC/DESC is not allowed in ON CONFLICT clause");
+        }
         parser_refuse_if(parser, KW_COLLATE, "COLLATE in ON CONFLICT is");
         if (parser_at_name(parser)) {
             parser_refuse(parser, parser_position(parser), "an operator class in ON CONFLICT is");

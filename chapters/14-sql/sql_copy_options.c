@@ -1,4 +1,5 @@
 /* sql_copy_options.c - what the options of COPY say, with PostgreSQL's errors. */
+#include <ctype.h>
 #include <string.h>
 
 #include "mem.h"
@@ -88,17 +89,23 @@ static enum status take_header(struct sql_copy_format *format, const char *value
 static enum status take_columns(struct sql_copy_format *format,
                                 const struct ast_copy_option *option, size_t offset,
                                 const char *relation, struct sql_error *error) {
-    bool found = option->star;
     for (size_t i = 0; i < (option->star ? 1 : option->names.count); i++) {
+        bool found = option->star;
         for (uint32_t c = 0; c < format->column_count; c++) {
             struct sql_copy_column *column = &format->columns[c];
             if (!option->star && strcmp(column->name, option->names.items[i]) != 0) continue;
             *((bool *)column + offset) = found = true;
         }
         if (found) continue;
-        return sql_error_set(error, SQLSTATE_UNDEFINED_COLUMN,
-                             "column \"%s\" of relation \"%s\" does not exist",
-                             option->names.items[i], relation == NULL ? "*SELECT*" : relation);
+        const char *name = option->names.items[i];
+        if (relation == NULL)
+            return sql_error_set(error, SQLSTATE_UNDEFINED_COLUMN, "column \"%s\" does not exist",
+                                 name);
+        char title[SQL_NAME_MAX + 1] = {0};
+        for (size_t at = 0; option->name[at] != '\0'; at++)
+            title[at] = (char)toupper(option->name[at]);
+        return sql_error_set(error, SQLSTATE_INVALID_COLUMN_REFERENCE,
+                             "%s column \"%s\" not referenced by COPY", title, name);
     }
     return STATUS_OK;
 }
@@ -135,8 +142,10 @@ static enum status take(struct sql_copy_format *format, const struct ast_copy_op
 static enum status check_place(const struct sql_copy_format *format, const struct option *meaning,
                                bool from, struct sql_error *error) {
     if (format->kind == SQL_COPY_BINARY && !meaning->csv_only && meaning->title[0] != '\0') {
-        return sql_error_set(error, SQLSTATE_SYNTAX_ERROR, "cannot specify %s in BINARY mode",
-                             meaning->title);
+        return sql_error_set(error,
+                             meaning->type == OPTION_HEADER ? SQLSTATE_FEATURE_NOT_SUPPORTED
+                                                            : SQLSTATE_SYNTAX_ERROR,
+                             "cannot specify %s in BINARY mode", meaning->title);
     }
     if (format->kind != SQL_COPY_CSV && meaning->csv_only) {
         return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,

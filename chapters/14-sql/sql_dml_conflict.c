@@ -141,7 +141,22 @@ static enum status plan_updates(struct dml *dml, struct sql_eval_context *contex
                                      : dml_assign(dml, context, both, conflicts->places, error);
 }
 
-static enum status refuse_second(struct sql_error *error) {
+/* An earlier row of this statement has written what a new one wants. If it has left all of that
+ * free, PostgreSQL would insert the new one; but we have looked before either was written. */
+static enum status refuse_second(struct dml *dml, const struct slice *wanted,
+                                 struct sql_error *error) {
+    uint32_t count = dml->plan->conflict->index_count;
+    struct txn_value *now = ARENA_ARRAY(&dml->scratch, struct txn_value, count);
+    bool taken = false;
+    TRY(sql_row_writer_flush(&dml->writer, error));
+    TRY(read_keys(dml, wanted, count, now, error));
+    for (uint32_t a = 0; a < count; a++)
+        taken |= now[a].found;
+    if (!taken) {
+        return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                             "inserting a key that ON CONFLICT DO UPDATE has given up in the same "
+                             "statement is not supported");
+    }
     (void)sql_error_set(error, "21000",
                         "ON CONFLICT DO UPDATE command cannot affect row a second time");
     sql_error_hint(error, "Ensure that no rows proposed for insertion within the same command have "
@@ -174,9 +189,9 @@ enum status dml_insert_or(struct dml *dml, struct sql_eval_context *context,
         uint32_t at = sql_selected(batch->selection, i);
         bool found = conflicts.keys[i].len > 0;
         if (found && !(plan->update && conflicts.update[at])) continue;
-        bool first = found ? dml_mark_written(dml, conflicts.keys[i])
-                           : mark_wanted(dml, &conflicts.wanted[i * plan->index_count]);
-        if (!first && plan->update) return refuse_second(error);
+        const struct slice *wanted = &conflicts.wanted[i * plan->index_count];
+        bool first = found ? dml_mark_written(dml, conflicts.keys[i]) : mark_wanted(dml, wanted);
+        if (!first && plan->update) return refuse_second(dml, wanted, error);
         if (!first) continue;
         if (found) {
             TRY(dml_replace(dml, &conflicts.both, conflicts.places, at, error));

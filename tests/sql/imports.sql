@@ -145,6 +145,10 @@ copy node to stdout (format csv, null 'a,b');
 copy node to stdout (format csv, force_null (label));
 copy node to stdout (header match);
 copy node to stdout (header maybe);
+copy node (id) to stdout (format csv, force_quote (label));
+copy node to stdout (format binary, header);
+copy node to stdout (format csv, force_quote (label, nope));
+copy (select 1 a) to stdout (format csv, force_quote (b));
 \set VERBOSITY sqlstate
 copy node to stdout where id = 1;
 \set VERBOSITY verbose

@@ -105,3 +105,6 @@ insert into heap values (1), (1) on conflict do nothing returning a;
 insert into heap values (1) on conflict (a) do nothing;
 create table excluded (a int primary key, b int);
 insert into excluded as e values (1, 1) on conflict (a) do update set b = excluded.b + e.b returning *;
+insert into hits values ('/') on conflict (page desc) do nothing;
+insert into person (email) values ('b@x') on conflict on constraint person_seen_check do nothing;
+insert into excluded values (1, 1) on conflict (a) do update set b = excluded.b;
