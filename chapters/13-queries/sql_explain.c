@@ -162,7 +162,7 @@ static void print_key_name(const struct explain *explain, const struct sql_plan_
                            uint32_t i, struct buf *out) {
     const struct sql_index_column *column = &scan->index->columns[i];
     if (explain->qualify && column->expression == NULL) buf_printf(out, "%s.", scan->name);
-    sql_explain_index_column(scan->table, column, out);
+    sql_explain_index_column(scan->table, column, true, out);
 }
 
 static void print_bound(const struct explain *explain, const struct sql_plan_scan *scan, uint32_t i,
@@ -250,7 +250,7 @@ static void add_join_details(struct explain *explain, uint32_t indent,
     const struct sql_plan_join *join = &plan->join;
     struct explain_scope left = {.left = plan->left, .qualify = explain->qualify};
     struct explain_scope right = {.left = plan->right, .qualify = explain->qualify};
-    struct explain_scope both = {plan->left, plan->right, explain->qualify};
+    struct explain_scope both = {plan->left, plan->right, explain->qualify, EXPLAIN_PLAN};
     const struct sql_plan_lookup *lookup = lookup_of(plan);
     if (join->key_count > (lookup != NULL ? lookup->key_count : 0)) {
         struct buf text = BUF_INIT;

@@ -116,14 +116,17 @@ static void print_call(const struct sql_expr *expr, const struct explain_scope *
 /* (x)::type; casts that were not written are not shown, as long as they change nothing visible. */
 static void print_cast(const struct sql_expr *expr, const struct explain_scope *scope,
                        struct buf *out) {
-    if (expr->cast.context != SQL_CAST_EXPLICIT && expr->cast.cast != NULL &&
+    bool shown = scope->style != EXPLAIN_PLAN && expr->args[0]->type == SQL_VARCHAR &&
+                 expr->type == SQL_TEXT;
+    bool bare = scope->style == EXPLAIN_PRETTY && expr->args[0]->kind == SQL_EXPR_COLUMN;
+    if (!shown && expr->cast.context != SQL_CAST_EXPLICIT && expr->cast.cast != NULL &&
         sql_type_storage(expr->type) == sql_type_storage(expr->args[0]->type)) {
         explain_expr(expr->args[0], scope, out);
         return;
     }
-    buf_append_byte(out, '(');
+    if (!bare) buf_append_byte(out, '(');
     explain_expr(expr->args[0], scope, out);
-    buf_append_string(out, ")::");
+    buf_append_string(out, bare ? "::" : ")::");
     print_type(expr->type, expr->typmod, out);
 }
 
@@ -318,7 +321,7 @@ void explain_column(const struct sql_plan *plan, uint32_t index, bool qualify, s
         sql_put_identifier(out, column->name);
         return;
     }
-    struct explain_scope scope = {plan->left, plan->right, qualify};
+    struct explain_scope scope = {plan->left, plan->right, qualify, EXPLAIN_PLAN};
     if (plan->kind != SQL_PLAN_AGGREGATE) {
         struct sql_expr passed_on = {.kind = SQL_EXPR_COLUMN, .column.index = index};
         explain_expr(plan->kind == SQL_PLAN_PROJECT ? plan->project.exprs[index] : &passed_on,
@@ -335,7 +338,7 @@ void explain_column(const struct sql_plan *plan, uint32_t index, bool qualify, s
 }
 
 void sql_print_expr(const struct sql_expr *expr, bool pretty, struct buf *out) {
-    static const struct explain_scope none = {.qualify = false};
+    struct explain_scope scope = {.style = pretty ? EXPLAIN_PRETTY : EXPLAIN_DEFINITION};
     bool joined = pretty && expr->kind == SQL_EXPR_AND;
     for (uint32_t i = 0; joined && i < expr->arg_count; i++) {
         if (i > 0) buf_append_string(out, " AND ");
@@ -343,7 +346,7 @@ void sql_print_expr(const struct sql_expr *expr, bool pretty, struct buf *out) {
     }
     if (joined) return;
     struct buf text = BUF_INIT;
-    explain_expr(expr, &none, &text);
+    explain_expr(expr, &scope, &text);
     bool enclosed = text.data[0] == '(' && text.data[text.len - 1] == ')';
     struct slice whole = buf_slice(&text);
     if (pretty && enclosed) whole = slice_of(text.data + 1, text.len - 2);
@@ -361,10 +364,11 @@ const char *sql_expr_text(struct arena *arena, const struct sql_expr *expr) {
 }
 
 void sql_explain_index_column(const struct sql_table *table, const struct sql_index_column *column,
-                              struct buf *out) {
+                              bool pretty, struct buf *out) {
+    struct explain_scope scope = {.style = pretty ? EXPLAIN_PRETTY : EXPLAIN_DEFINITION};
     if (column->bound == NULL) {
         sql_put_identifier(out, table->columns[column->column].name);
     } else {
-        sql_print_expr(column->bound, false, out);
+        explain_expr(column->bound, &scope, out);
     }
 }

@@ -5,10 +5,15 @@
 #include "buf.h"
 #include "sql_plan.h"
 
+/* A definition in the catalog shows where a varchar is taken as text: (a)::text, or pretty
+ * a::text. */
+enum explain_style { EXPLAIN_PLAN, EXPLAIN_DEFINITION, EXPLAIN_PRETTY };
+
 /* Where an expression's columns are: the left input's, then the right one's. */
 struct explain_scope {
     const struct sql_plan *left, *right; /* either may be NULL */
     bool qualify;                        /* "t.a" rather than "a" */
+    enum explain_style style;
 };
 
 /* As PostgreSQL's ruleutils prints it: every operator in parentheses. */

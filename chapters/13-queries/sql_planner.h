@@ -34,7 +34,7 @@ void sql_explain(struct arena *arena, const struct sql_plan *plan,
 void sql_print_expr(const struct sql_expr *expr, bool pretty, struct buf *out);
 /* What an index goes by, as pg_get_indexdef prints it: a, lower(b), (a + 1). */
 void sql_explain_index_column(const struct sql_table *table, const struct sql_index_column *column,
-                              struct buf *out);
+                              bool pretty, struct buf *out);
 /* As pg_get_expr shows it; NULL for NULL. */
 const char *sql_expr_text(struct arena *arena, const struct sql_expr *expr);
 

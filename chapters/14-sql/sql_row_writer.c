@@ -212,7 +212,7 @@ static void print_key(const struct sql_clock *clock, const struct sql_table *tab
         struct row_order order = {column->descending, column->nulls_first};
         struct sql_datum value = row_key_get_ordered(&reader, column->type.type, order, &arena);
         if (i > 0) buf_append_string(names, ", ");
-        sql_explain_index_column(table, column, names);
+        sql_explain_index_column(table, column, true, names);
         if (i > 0) buf_append_string(values, ", ");
         struct sql_error error; /* the key has lost the zeros of 1.50 */
         bool known = !value.is_null && sql_datum_apply_typmod(&arena, column->type.typmod, true,

@@ -22,7 +22,7 @@ static void put_index_column(struct buf *out, const struct sql_table *table,
         (bound->kind != SQL_EXPR_CALL || bound->call.is_operator ||
          strchr("[A", bound->call.function->name[0]));
     if (enclosed) buf_append_byte(out, '(');
-    sql_explain_index_column(table, column, out);
+    sql_explain_index_column(table, column, !whole, out);
     if (enclosed) buf_append_byte(out, ')');
 }
 

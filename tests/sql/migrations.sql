@@ -1,6 +1,6 @@
 -- A schema that grows the way migration tools grow one, with rows in it all the time.
 create table schema_migrations (version varchar(14) not null primary key, applied_at timestamptz not null default now());
-create table users (id serial primary key, email text not null, name text);
+create table users (id serial primary key, email varchar(60) not null, name text);
 insert into users (email, name) values ('ada@example.com', 'Ada Lovelace'), ('Bob@Example.com', 'Bob'), ('cy@example.org', null), ('bob@example.com', 'Bob Two');
 begin;
 alter table users add column created_on date not null default '2020-01-01';
@@ -19,6 +19,7 @@ select column_name from information_schema.columns where table_name = 'users' or
 delete from users a using users b where lower(a.email) = lower(b.email) and a.id > b.id returning a.id, b.id;
 create unique index users_email_lower on users (lower(email));
 insert into users (email, created_on) values ('ADA@example.com', '2021-01-01');
+\d users
 -- Split a column in two.
 alter table users add first_name text, add last_name text;
 update users set first_name = split_part(name, ' ', 1), last_name = nullif(split_part(name, ' ', 2), '');
