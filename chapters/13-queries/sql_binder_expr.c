@@ -265,6 +265,10 @@ static enum status bind_call(struct binder *binder, const struct ast_expr *expr,
     TRY(bind_call_args(binder, expr, &args, &name));
     if (expr->filter != NULL) TRY(bind_filter(binder, expr->filter, &options.filter));
     TRY(qualify(binder, expr->schema, expr->position, &name));
+    if (expr->within && expr->args.count == 2 && sql_type_is_array(args[0]->type)) {
+        return sql_error_set_at(binder->error, expr->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                "%s of an array of fractions is not supported", name);
+    }
     TRY(sql_build_function(binder->build, slice_of_string(name), args, (uint32_t)expr->args.count,
                            options, expr->position, out, binder->error));
     if ((*out)->kind == SQL_EXPR_CALL && (*out)->call.function->volatility == SQL_VOLATILE)

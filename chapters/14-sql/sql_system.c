@@ -8,6 +8,7 @@
 #include "mem.h"
 #include "row_codec.h"
 #include "sql_binder.h"
+#include "sql_datetime.h"
 #include "sql_parser.h"
 #include "sql_system_internal.h"
 
@@ -174,11 +175,21 @@ static const struct sql_table *find_shape(struct sql_system_shapes *shapes, cons
     return found;
 }
 
+/* Views that programs know from PostgreSQL and we have not: "does not exist" would mislead. */
+static const char left_out[] = " pg_cursors pg_prepared_statements pg_prepared_xacts pg_stats "
+                               "pg_timezone_abbrevs pg_timezone_names ";
+
 enum status sql_system_find_table(void *context, const char *schema, const char *name,
                                   const struct sql_table **out, struct sql_error *error) {
     struct sql_session *session = context;
     *out = find_shape(session->server->system, schema, name);
     if (*out != NULL) return STATUS_OK;
+    bool in_catalog = schema == NULL || strcmp(schema, "pg_catalog") == 0;
+    if (in_catalog && strncmp(name, "pg_", 3) == 0 &&
+        sql_is_among(slice_of_string(name), left_out)) {
+        return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED, "view %s is not supported",
+                             name);
+    }
     return sql_catalog_view_find(&session->catalog, schema, name, out, error);
 }
 

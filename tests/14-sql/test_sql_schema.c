@@ -160,6 +160,51 @@ SQL_TEST("4", 0, what_postgresql_would_do_and_we_cannot_is_refused_by_name) {
         assert_fails("0A000", client, statements[i]);
 }
 
+SQL_TEST("4", 0, a_refusal_names_what_is_left_out) {
+    static const struct {
+        const char *statement, *named;
+    } cases[] = {
+        {"SELECT * FROM pg_cursors", "view pg_cursors"},
+        {"SELECT * FROM pg_catalog.pg_prepared_statements", "view pg_prepared_statements"},
+        {"SELECT percentile_cont(ARRAY[0.25, 0.75]) WITHIN GROUP (ORDER BY a) FROM t",
+         "an array of fractions"},
+        {"WITH RECURSIVE u AS (TABLE t), t AS (SELECT 1) TABLE u",
+         "a later query of WITH RECURSIVE"},
+        {"INSERT INTO t VALUES (1), (1) ON CONFLICT (a) DO UPDATE SET a = 2", "has given up"},
+        {"CREATE INDEX ON t ((at AT TIME ZONE 'Europe/Berlin'))", "AT TIME ZONE"},
+        {"ALTER TABLE t ADD CHECK (b > 5) NOT VALID", "NOT VALID"},
+        {"ALTER TABLE t VALIDATE CONSTRAINT c", "VALIDATE"},
+        {"ALTER TABLE t DROP a", "a column of the primary key"},
+        {"ALTER TABLE t ALTER a SET GENERATED ALWAYS", "SET GENERATED"},
+        {"ALTER TABLE t ALTER a DROP IDENTITY", "DROP IDENTITY"},
+        {"ALTER TABLE t SET SCHEMA public", "ALTER TABLE ... SET SCHEMA"},
+        {"ALTER SCHEMA s RENAME TO r", "ALTER SCHEMA ... RENAME"},
+        {"ALTER INDEX t_pkey SET (fillfactor = 70)", "ALTER INDEX ... SET"},
+        {"ALTER VIEW v RENAME a TO c", "ALTER VIEW ... RENAME"},
+        {"CREATE TABLE u (LIKE t)", "LIKE"},
+        {"CREATE TABLE u (a int REFERENCES t MATCH FULL)", "MATCH FULL"},
+        {"CREATE TEMP TABLE u (a int) ON COMMIT DROP", "ON COMMIT"},
+        {"CREATE TEMP TABLE u (a int REFERENCES t)", "foreign keys of temporary tables"},
+        {"SET CONSTRAINTS c IMMEDIATE", "SET CONSTRAINTS"},
+        {"LOCK TABLE t", "LOCK TABLE"},
+        {"UPDATE t SET b[1] = 1", "a part of a column"},
+        {"SELECT * FROM t, LATERAL (SELECT max(t.b)) m", "aggregates of an outer query"},
+        {"SELECT to_date('2024-W36-2', 'IYYY-IW-ID')", "IYYY"},
+        {"SELECT jsonb_each('{}')", "several columns"},
+        {"SELECT array_fill(0, ARRAY[3])", "array_fill"},
+        {"SELECT a FROM t ORDER BY a USING >", "ORDER BY USING"},
+        {"SELECT * FROM t JOIN v USING (a) AS j", "an alias for JOIN USING"},
+        {"SELECT count(DISTINCT (a, b)) FROM t", "row expressions"},
+        {"SELECT U&'e'", "U&"},
+    };
+    (void)run(client, "CREATE TABLE t (a int PRIMARY KEY, b int, at timestamptz);"
+                      "CREATE VIEW v AS SELECT * FROM t; INSERT INTO t VALUES (1)");
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        assert_fails("0A000", client, cases[i].statement);
+        assert_answer_has(cases[i].named, client, cases[i].statement);
+    }
+}
+
 SQL_TEST("4", 0, children_are_not_gathered_under_one_key_when_their_parents_move_up) {
     (void)run(client, "CREATE TABLE p (id int PRIMARY KEY); INSERT INTO p VALUES (1), (2);"
                       "CREATE TABLE c (id int REFERENCES p ON UPDATE CASCADE);"
