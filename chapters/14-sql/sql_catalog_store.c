@@ -507,6 +507,8 @@ enum status sql_catalog_change_table(struct sql_catalog_view *view, const struct
                                      struct sql_error *error) {
     uint8_t prefix[TABLE_PREFIX_BYTES];
     struct sql_table changed = *table;
+    struct sql_catalog_entry *cached = cache_find_id(view->cache, table->id);
+    if (cached != NULL) pin(&view->used, cached); /* to be forgotten, however it was found */
     changed.version++;
     txn_raise_fence(view->txn, table_prefix(table, prefix));
     return write_table(view, &changed, error);
