@@ -41,11 +41,10 @@ static enum status qualify(struct binder *binder, const char *schema, int positi
                            const char **name) {
     const struct sql_catalog *catalog = binder->catalog;
     const struct sql_table *found;
-    if (schema == NULL || strcmp(schema, "pg_catalog") == 0 ||
-        strcmp(schema, "information_schema") == 0)
-        return STATUS_OK;
+    if (schema == NULL || strcmp(schema, "pg_catalog") == 0) return STATUS_OK;
     *name = arena_printf(binder->arena, "%s.%s", schema, *name);
-    if (strcmp(schema, "public") == 0) return STATUS_OK;
+    if (strcmp(schema, "public") == 0 || strcmp(schema, "information_schema") == 0)
+        return STATUS_OK;
     enum status status = STATUS_NOT_FOUND;
     if (catalog != NULL)
         status = catalog->find_table(catalog->context, "", schema, &found, binder->error);
@@ -264,7 +263,8 @@ static enum status bind_call(struct binder *binder, const struct ast_expr *expr,
     const char *name;
     TRY(bind_call_args(binder, expr, &args, &name));
     if (expr->filter != NULL) TRY(bind_filter(binder, expr->filter, &options.filter));
-    TRY(qualify(binder, expr->schema, expr->position, &name));
+    if (expr->schema != NULL && strcmp(expr->schema, "information_schema") != 0)
+        TRY(qualify(binder, expr->schema, expr->position, &name));
     if (expr->within && expr->args.count == 2 && sql_type_is_array(args[0]->type)) {
         return sql_error_set_at(binder->error, expr->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
                                 "%s of an array of fractions is not supported", name);

@@ -92,6 +92,8 @@ void parser_sequence(struct parser *parser, struct ast_statement *statement,
                      struct ast_relation relation, bool if_exists) {
     statement->sequence = ARENA_NEW(parser->arena, struct ast_sequence);
     *statement->sequence = (struct ast_sequence){.relation = relation, .if_exists = if_exists};
-    while (parser_sequence_option(parser, &statement->sequence->options)) {
-    }
+    bool needs_option = statement->kind == AST_ALTER_SEQUENCE;
+    while (parser_sequence_option(parser, &statement->sequence->options))
+        needs_option = false;
+    if (needs_option) parser_syntax_error(parser);
 }

@@ -195,6 +195,7 @@ alter sequence invoice minvalue 2000;
 alter sequence invoice restart with 5;
 alter sequence invoice increment 0;
 alter sequence if exists nope restart;
+alter sequence invoice;
 select start_value, min_value, max_value, increment_by, cycle, data_type from pg_sequences where sequencename = 'invoice';
 create sequence if not exists invoice;
 create sequence ledger;

@@ -80,6 +80,7 @@ select nowhere.lower('a');
 select public.lower('a');
 select north.lower('a');
 select 1::north.int4;
+select 1::information_schema.int4;
 \set VERBOSITY sqlstate
 select * from otherdb.public.plan;
 \set VERBOSITY verbose
