@@ -126,7 +126,9 @@ static bool same_node(const struct sql_expr *a, const struct sql_expr *b) {
     case SQL_EXPR_CALL:
         return a->call.function == b->call.function;
     case SQL_EXPR_CAST:
-        return a->cast.cast == b->cast.cast && a->cast.context == b->cast.context;
+        /* Whether it was written matters only to a text that is too long for the modifier. */
+        return a->cast.cast == b->cast.cast &&
+               (a->cast.context == b->cast.context || a->typmod == -1);
     case SQL_EXPR_QUANTIFIED:
         return sql_expr_equal(a->quantified.test, b->quantified.test);
     case SQL_EXPR_WINDOW:

@@ -108,3 +108,6 @@ insert into excluded as e values (1, 1) on conflict (a) do update set b = exclud
 insert into hits values ('/') on conflict (page desc) do nothing;
 insert into person (email) values ('b@x') on conflict on constraint person_seen_check do nothing;
 insert into excluded values (1, 1) on conflict (a) do update set b = excluded.b;
+create table login (email varchar(20));
+create unique index on login (lower(email::text));
+insert into login values ('a@x'), ('A@x') on conflict (lower(email)) do nothing returning *;
