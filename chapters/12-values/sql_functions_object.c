@@ -3,6 +3,7 @@
  * What they ask is answered by whoever keeps the catalog (sql_object.h). Many have one answer only,
  * as long as there are no roles and no rules. */
 #include "sql_registry.h"
+#include "sql_text.h"
 
 enum status sql_object_ask(const struct sql_objects *objects, enum sql_question question,
                            const struct sql_datum *args, uint32_t arg_count, struct arena *arena,
@@ -52,10 +53,8 @@ ANSWER(always_6, out->integer = 6) /* PostgreSQL's number for UTF8 */
 /* What is stored is the text already. Its outer parentheses are left out where that is asked
  * for. */
 SCALAR(get_expr) {
-    struct slice text = args[0].text;
     bool pretty = arg_count > 2 && args[2].boolean;
-    if (pretty && text.len > 1 && text.data[0] == '(') text = slice_of(text.data + 1, text.len - 2);
-    out->text = text;
+    out->text = pretty ? sql_text_unwrap(args[0].text) : args[0].text;
     return STATUS_OK;
 }
 

@@ -158,3 +158,15 @@ size_t sql_utf8_encode(uint32_t code, uint8_t *out) {
     out[0] = (uint8_t)(lead[len] | code);
     return len;
 }
+
+struct slice sql_text_unwrap(struct slice text) {
+    uint8_t quote = 0;
+    size_t at = 1;
+    if (text.len == 0 || text.data[0] != '(') return text;
+    for (int depth = 1; depth > 0 && at < text.len; at++) {
+        uint8_t c = text.data[at];
+        if (quote == 0) depth += (c == '(') - (c == ')');
+        if (quote == 0 ? c == '\'' || c == '"' : c == quote) quote ^= c;
+    }
+    return at == text.len && at > 1 ? slice_of(text.data + 1, text.len - 2) : text;
+}

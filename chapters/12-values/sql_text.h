@@ -55,4 +55,7 @@ size_t sql_utf8_offset(struct slice text, size_t count);
 /* Writes a character, 1 to 4 bytes; returns how many. */
 size_t sql_utf8_encode(uint32_t code, uint8_t *out);
 
+/* An expression without the parentheses around all of it, if there are any. */
+struct slice sql_text_unwrap(struct slice text);
+
 #endif

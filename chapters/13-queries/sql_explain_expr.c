@@ -5,6 +5,7 @@
 #include "sql_explain_internal.h"
 #include "sql_lexer.h"
 #include "sql_planner.h"
+#include "sql_text.h"
 
 static void print_list(const struct sql_expr *expr, uint32_t from, const char *separator,
                        const struct explain_scope *scope, struct buf *out) {
@@ -347,10 +348,7 @@ void sql_print_expr(const struct sql_expr *expr, bool pretty, struct buf *out) {
     if (joined) return;
     struct buf text = BUF_INIT;
     explain_expr(expr, &scope, &text);
-    bool enclosed = text.data[0] == '(' && text.data[text.len - 1] == ')';
-    struct slice whole = buf_slice(&text);
-    if (pretty && enclosed) whole = slice_of(text.data + 1, text.len - 2);
-    buf_append_slice(out, whole);
+    buf_append_slice(out, pretty ? sql_text_unwrap(buf_slice(&text)) : buf_slice(&text));
     buf_deinit(&text);
 }
 

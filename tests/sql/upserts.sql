@@ -111,3 +111,5 @@ insert into excluded values (1, 1) on conflict (a) do update set b = excluded.b;
 create table login (email varchar(20));
 create unique index on login (lower(email::text));
 insert into login values ('a@x'), ('A@x') on conflict (lower(email)) do nothing returning *;
+alter table login add n text, add m int generated always as (n::int) stored;
+select pg_get_expr(adbin, adrelid, true) like '%::integer' from pg_attrdef where adrelid = 'login'::regclass;
