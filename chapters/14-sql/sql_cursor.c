@@ -12,8 +12,6 @@
 
 bool sql_is_named(enum ast_statement_kind kind) { return kind >= AST_PREPARE && kind <= AST_CLOSE; }
 
-static void set_tag(char *tag, const char *text) { snprintf(tag, SQL_TAG_MAX, "%s", text); }
-
 /* ---- prepared statements --------------------------------------------------------------------- */
 
 static enum status find_prepared(struct sql_session *session, const char *name,
@@ -254,16 +252,16 @@ enum status sql_named_command(struct sql_session *session,
     const char *name = statement->named->name;
     switch (statement->kind) {
     case AST_PREPARE:
-        set_tag(tag, "PREPARE");
+        sql_set_tag(tag, "PREPARE");
         return prepare(session, statement, error);
     case AST_DEALLOCATE:
-        set_tag(tag, name == NULL ? "DEALLOCATE ALL" : "DEALLOCATE");
+        sql_set_tag(tag, name == NULL ? "DEALLOCATE ALL" : "DEALLOCATE");
         return deallocate(session, name, error);
     case AST_DECLARE:
-        set_tag(tag, "DECLARE CURSOR");
+        sql_set_tag(tag, "DECLARE CURSOR");
         return declare(session, statement, error);
     case AST_CLOSE:
-        set_tag(tag, name == NULL ? "CLOSE CURSOR ALL" : "CLOSE CURSOR");
+        sql_set_tag(tag, name == NULL ? "CLOSE CURSOR ALL" : "CLOSE CURSOR");
         return close_cursor(session, name, error);
     default:
         return fetch(session, request, tag, error);

@@ -2,8 +2,6 @@
  * rollback. */
 #include "sql_transaction.h"
 
-#include <stdio.h>
-
 #include "sql_advisory.h"
 #include "sql_modes.h"
 #include "sql_portal.h"
@@ -121,8 +119,6 @@ bool sql_ends_failure(const struct ast_statement *statement) {
            statement->kind == AST_ROLLBACK_TO;
 }
 
-static void set_tag(char *tag, const char *text) { snprintf(tag, SQL_TAG_MAX, "%s", text); }
-
 static enum status begin(struct sql_session *session, const struct ast_transaction *begin,
                          char *tag, struct sql_error *error) {
     if (session->state == TRANSACTION_OPEN) {
@@ -134,7 +130,7 @@ static enum status begin(struct sql_session *session, const struct ast_transacti
     TRY(sql_modes_set(session, begin, error));
     session->state = TRANSACTION_OPEN;
     sql_modes_apply(session); /* the script may have begun the transaction before */
-    set_tag(tag, begin->start ? "START TRANSACTION" : "BEGIN");
+    sql_set_tag(tag, begin->start ? "START TRANSACTION" : "BEGIN");
     return STATUS_OK;
 }
 
@@ -143,7 +139,7 @@ static enum status end(struct sql_session *session, const struct ast_statement *
                        char *tag, struct sql_error *error) {
     bool commits = statement->kind == AST_COMMIT && session->state != TRANSACTION_FAILED;
     bool chain = statement->transaction->chain;
-    set_tag(tag, commits ? "COMMIT" : "ROLLBACK");
+    sql_set_tag(tag, commits ? "COMMIT" : "ROLLBACK");
     if (session->state == TRANSACTION_IDLE && chain) {
         return sql_error_set(error, SQLSTATE_NO_ACTIVE_TRANSACTION,
                              "%s AND CHAIN can only be used in transaction blocks", tag);
@@ -192,10 +188,10 @@ enum status sql_transaction_command(struct sql_session *session,
     case AST_RELEASE:
         return sql_savepoint_command(session, statement, tag, error);
     case AST_SET_TRANSACTION:
-        set_tag(tag, "SET");
+        sql_set_tag(tag, "SET");
         return set_transaction(session, settings, error);
     default:
-        set_tag(tag, "SET");
+        sql_set_tag(tag, "SET");
         return sql_modes_set_default(session, settings, error);
     }
 }

@@ -2,6 +2,8 @@
 #ifndef CAIRN_SQL_TRANSACTION_H
 #define CAIRN_SQL_TRANSACTION_H
 
+#include <stdio.h>
+
 #include "sql_ast.h"
 #include "sql_session_internal.h"
 
@@ -29,6 +31,9 @@ bool sql_ends_failure(const struct ast_statement *statement);
 enum status sql_transaction_command(struct sql_session *session,
                                     const struct ast_statement *statement, char *tag,
                                     struct sql_error *error) MUST_CHECK;
+static inline void sql_set_tag(char *tag, const char *text) {
+    snprintf(tag, SQL_TAG_MAX, "%s", text);
+}
 void sql_notice(struct sql_session *session, enum sql_notice_severity severity,
                 const char *sqlstate, const char *message);
 

@@ -18,8 +18,6 @@
 #include "sql_settings.h"
 #include "sql_transaction.h"
 
-static void set_tag(char *tag, const char *text) { snprintf(tag, SQL_TAG_MAX, "%s", text); }
-
 void sql_notice_skip(struct sql_session *session, const char *sqlstate, const char *what,
                      const char *name, const char *why) {
     char message[SQL_MESSAGE_MAX];
@@ -208,7 +206,7 @@ static enum status show_columns(struct sql_session *session,
 
 static enum status set_variable(struct sql_session *session, const struct ast_variable *variable,
                                 char *tag, struct sql_error *error) {
-    set_tag(tag, "SET");
+    sql_set_tag(tag, "SET");
     if (variable->local && session->state == TRANSACTION_IDLE) {
         sql_notice(session, SQL_WARNING, SQLSTATE_NO_ACTIVE_TRANSACTION,
                    "SET LOCAL can only be used in transaction blocks");
@@ -221,7 +219,7 @@ static enum status set_variable(struct sql_session *session, const struct ast_va
 
 static enum status reset_variable(struct sql_session *session, const struct ast_variable *variable,
                                   char *tag, struct sql_error *error) {
-    set_tag(tag, "RESET");
+    sql_set_tag(tag, "RESET");
     bool all = strcmp(variable->name, "all") == 0;
     sql_settings_remember(session, all ? NULL : variable->name, false);
     if (!all) return sql_settings_reset(session, variable->name, error);
@@ -264,10 +262,10 @@ static bool ends_with_word(struct slice text, const char *word) {
  * not in the session's list, or a portal holds it. */
 static enum status discard(struct sql_session *session, const struct ast_statement *statement,
                            char *tag, struct sql_error *error) {
-    set_tag(tag, statement->discard_all                         ? "DISCARD ALL"
-                 : ends_with_word(statement->text, "plans")     ? "DISCARD PLANS"
-                 : ends_with_word(statement->text, "sequences") ? "DISCARD SEQUENCES"
-                                                                : "DISCARD TEMP");
+    sql_set_tag(tag, statement->discard_all                         ? "DISCARD ALL"
+                     : ends_with_word(statement->text, "plans")     ? "DISCARD PLANS"
+                     : ends_with_word(statement->text, "sequences") ? "DISCARD SEQUENCES"
+                                                                    : "DISCARD TEMP");
     if (statement->discard_all || ends_with_word(statement->text, "sequences"))
         sql_sequences_forget(session);
     bool temporary = strcmp(tag, "DISCARD TEMP") == 0;
@@ -297,7 +295,7 @@ static enum status discard(struct sql_session *session, const struct ast_stateme
 static enum status look_at_tables(struct sql_session *session, const struct ast_tables *tables,
                                   struct arena *arena, char *tag, struct sql_error *error) {
     bool in_block = session->state != TRANSACTION_IDLE;
-    set_tag(tag, tables->command);
+    sql_set_tag(tag, tables->command);
     if (strcmp(tables->command, "VACUUM") == 0 && in_block) {
         return sql_error_set(error, SQLSTATE_ACTIVE_TRANSACTION,
                              "VACUUM cannot run inside a transaction block");
@@ -326,15 +324,15 @@ static enum status execute(struct sql_session *session, const struct sql_executi
     const struct ast_statement *statement = request->prepared->statement;
     struct text_rows rows = {.arena = arena, .column_count = request->prepared->column_count};
     if (sql_ddl_tag(statement) != NULL) {
-        set_tag(tag, sql_ddl_tag(statement));
+        sql_set_tag(tag, sql_ddl_tag(statement));
         return sql_ddl_execute(session, request, arena, tag, error);
     }
     switch (statement->kind) {
     case AST_CREATE_INDEX:
-        set_tag(tag, "CREATE INDEX");
+        sql_set_tag(tag, "CREATE INDEX");
         return sql_create_index(session, request, error);
     case AST_DROP_INDEX:
-        set_tag(tag, "DROP INDEX");
+        sql_set_tag(tag, "DROP INDEX");
         return sql_drop_index(session, statement->drop_index, request->last, arena, error);
     case AST_TABLES:
         return look_at_tables(session, statement->tables, arena, tag, error);
@@ -343,22 +341,22 @@ static enum status execute(struct sql_session *session, const struct sql_executi
     case AST_RESET:
         return reset_variable(session, statement->variable, tag, error);
     case AST_SET_CONSTRAINTS:
-        set_tag(tag, "SET CONSTRAINTS");
+        sql_set_tag(tag, "SET CONSTRAINTS");
         session->constraints = statement->deferred ? CONSTRAINTS_DEFERRED : CONSTRAINTS_IMMEDIATE;
         return statement->deferred ? STATUS_OK : sql_references_settle_deferred(session, error);
     case AST_DISCARD:
         return discard(session, statement, tag, error);
     case AST_SHOW:
-        set_tag(tag, "SHOW");
+        sql_set_tag(tag, "SHOW");
         return show_variable(session, request, &rows, error);
     case AST_SHOW_TABLES:
-        set_tag(tag, "SHOW");
+        sql_set_tag(tag, "SHOW");
         return show_tables(session, request, &rows, error);
     case AST_SHOW_JOBS:
-        set_tag(tag, "SHOW");
+        sql_set_tag(tag, "SHOW");
         return show_jobs(session, request, &rows, error);
     case AST_SHOW_COLUMNS:
-        set_tag(tag, "SHOW");
+        sql_set_tag(tag, "SHOW");
         return show_columns(session, request, &rows, error);
     default:
         return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
