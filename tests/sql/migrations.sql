@@ -91,6 +91,8 @@ update posts set price = 6 where price <= 5;
 alter table posts add constraint price_positive check (price > 5);
 insert into posts (user_id, price) values (1, 2);
 select conname, convalidated from pg_constraint where conrelid = 'posts'::regclass order by 1;
+update posts set title = title where id = 2;
+insert into posts (user_id, price) values (1, 2);
 alter table posts rename constraint price_positive to price_floor;
 update posts set price = 1 where id = 1;
 alter table posts rename constraint nope to other;

@@ -93,6 +93,7 @@ insert into talk values (5, 'B', '2024-05-02');
 update talk set day = '2024-05-01' where id = 3;
 insert into hold values (1, null, null), (2, '2024-05-02', 'A');
 insert into hold values (3, '2024-05-02', null);
+update hold set room = null where id = 2;
 update slot set day = day + 7 where day = '2024-05-01';
 update slot set room = 'The great hall' where room = 'B';
 update slot set room = 'C' where day = '2024-05-02';
@@ -195,3 +196,4 @@ alter table head alter id type text;
 alter table code drop constraint code_n_key;
 \set VERBOSITY verbose
 insert into strict values (404);
+insert into strict values (405);

@@ -51,6 +51,7 @@ show search_path;
 begin;
 set local search_path = "South";
 select name from client;
+insert into client (name) values ('Sam') returning id;
 commit;
 select count(*) from client;
 create temp table client (id int, name text);
@@ -158,6 +159,7 @@ drop view everything;
 \set VERBOSITY sqlstate
 alter table sale drop column day;
 alter table sale alter amount type float8;
+create table sale (id int);
 \set VERBOSITY verbose
 select count(*) from ranked;
 select region from ranked where rank = 1;
@@ -174,6 +176,7 @@ create table snapshot as select * from labels order by code limit 2;
 create table copied as select code, upper(label) shout from labels where code > 'n';
 select * from snapshot natural full join copied order by code;
 alter view labels rename to tags;
+\d tags
 select count(*) from tags;
 select count(*) from labels;
 create table if not exists snapshot as select 1 / 0;
