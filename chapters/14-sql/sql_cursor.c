@@ -12,8 +12,6 @@
 
 bool sql_is_named(enum ast_statement_kind kind) { return kind >= AST_PREPARE && kind <= AST_CLOSE; }
 
-static void set_tag(char *tag, const char *text) { snprintf(tag, SQL_TAG_MAX, "%s", text); }
-
 /* ---- prepared statements --------------------------------------------------------------------- */
 
 static enum status find_prepared(struct sql_session *session, const char *name,
@@ -128,6 +126,15 @@ static enum status declare(struct sql_session *session, const struct ast_stateme
     if (session->state == TRANSACTION_IDLE && !named->hold) {
         return sql_error_set(error, SQLSTATE_NO_ACTIVE_TRANSACTION,
                              "DECLARE CURSOR can only be used in transaction blocks");
+    }
+    const struct ast_select *query = named->statement->select;
+    if ((named->hold || named->scroll) && query->lock_count > 0) {
+        (void)sql_error_set(
+            error, SQLSTATE_FEATURE_NOT_SUPPORTED, "DECLARE %s ... %s is not supported",
+            named->hold ? "CURSOR WITH HOLD" : "SCROLL CURSOR", sql_lock_clause(&query->locks[0]));
+        sql_error_detail(error, "%s cursors must be READ ONLY.",
+                         named->hold ? "Holdable" : "Scrollable");
+        return STATUS_INVALID;
     }
     if (sql_session_portal(session, named->name) != NULL) {
         return sql_error_set(error, "42P03", "cursor \"%s\" already exists", named->name);
@@ -245,16 +252,16 @@ enum status sql_named_command(struct sql_session *session,
     const char *name = statement->named->name;
     switch (statement->kind) {
     case AST_PREPARE:
-        set_tag(tag, "PREPARE");
+        sql_set_tag(tag, "PREPARE");
         return prepare(session, statement, error);
     case AST_DEALLOCATE:
-        set_tag(tag, name == NULL ? "DEALLOCATE ALL" : "DEALLOCATE");
+        sql_set_tag(tag, name == NULL ? "DEALLOCATE ALL" : "DEALLOCATE");
         return deallocate(session, name, error);
     case AST_DECLARE:
-        set_tag(tag, "DECLARE CURSOR");
+        sql_set_tag(tag, "DECLARE CURSOR");
         return declare(session, statement, error);
     case AST_CLOSE:
-        set_tag(tag, name == NULL ? "CLOSE CURSOR ALL" : "CLOSE CURSOR");
+        sql_set_tag(tag, name == NULL ? "CLOSE CURSOR ALL" : "CLOSE CURSOR");
         return close_cursor(session, name, error);
     default:
         return fetch(session, request, tag, error);

@@ -138,14 +138,6 @@ static enum status save_and_check(struct alter *alter, const struct sql_table *c
 
 /* ---- ADD COLUMN ------------------------------------------------------------------------------ */
 
-static bool is_volatile(const struct sql_expr *expr) {
-    if (expr->kind == SQL_EXPR_CALL && expr->call.function->volatility == SQL_VOLATILE) return true;
-    for (uint32_t i = 0; i < expr->arg_count; i++) {
-        if (is_volatile(expr->args[i])) return true;
-    }
-    return false;
-}
-
 /* The default is computed once for all rows, unless each must have its own. */
 static enum status fill_missing(struct alter *alter, struct sql_table_column *column,
                                 bool *each_row) {
@@ -156,7 +148,7 @@ static enum status fill_missing(struct alter *alter, struct sql_table_column *co
     if (column->default_text == NULL || *each_row) return STATUS_OK;
     TRY(sql_bind_table_expr(ddl->arena, alter->table, column->default_text, NULL, &value,
                             ddl->error));
-    *each_row = is_volatile(value);
+    *each_row = sql_expr_is_volatile(value);
     if (*each_row) return STATUS_OK;
     inner.text = arena_printf(ddl->arena, "SELECT CAST((%s) AS %s)", column->default_text,
                               sql_type_format(ddl->arena, column->type.type, -1));
@@ -430,7 +422,11 @@ enum status alter_act(struct alter *alter, const struct ast_alter_action *action
 enum status ddl_alter_table(struct ddl *ddl) {
     const struct ast_alter_table *statement = ddl->statement->alter_table;
     struct alter alter = {.ddl = ddl};
-    enum status status = ddl_find(ddl, &statement->relation, &alter.table);
+    struct sql_catalog_name named;
+    bool renames = statement->actions[0].kind == AST_RENAME_TABLE;
+    bool any_kind = statement->kind == AST_TABLE || statement->kind == AST_INDEX;
+    enum status status = sql_catalog_read_name(ddl->catalog, statement->relation.schema,
+                                               statement->relation.name, &named, ddl->error);
     if (status == STATUS_NOT_FOUND && statement->if_exists) {
         ddl_notice_skip(ddl, "00000", "relation", statement->relation.name, "does not exist");
         return STATUS_OK;
@@ -440,12 +436,16 @@ enum status ddl_alter_table(struct ddl *ddl) {
                              statement->relation.name);
     }
     TRY(status);
+    if (named.index_id != 0 && renames && any_kind) return alter_rename_index(&alter, named);
+    TRY(ddl_find(ddl, &statement->relation, &alter.table));
     const struct sql_table *before = alter.table;
-    if (before->kind != AST_TABLE && statement->actions[0].kind != AST_RENAME_TABLE) {
-        return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a table",
-                             before->name);
+    if (before->kind != statement->kind && !(renames && any_kind)) {
+        return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a %s",
+                             before->name, ddl_kind_name(statement->kind));
     }
     TRY(sql_alter_refuse_busy(before, ddl->error));
+    if (statement->actions[0].new_name == NULL) /* other names do not disturb a cursor */
+        TRY(sql_portals_refuse_use(ddl->session, before, "ALTER TABLE", ddl->arena, ddl->error));
     if (alter_may_be_online(&alter)) alter.mode = ALTER_ONLINE;
     for (size_t i = 0; i < statement->action_count; i++) {
         status = alter_act(&alter, &statement->actions[i]);

@@ -51,12 +51,15 @@ show search_path;
 begin;
 set local search_path = "South";
 select name from client;
+insert into client (name) values ('Sam') returning id;
 commit;
 select count(*) from client;
 create temp table client (id int, name text);
 insert into client values (0, 'temporary');
 execute clients;
 select (select count(*) from pg_temp.client), (select count(*) from north.client), (select count(*) from paying);
+set search_path = north, pg_temp;
+select count(*), (select count(*) from pg_temp.client) from client;
 select count(*) from client;
 reset search_path;
 create temp table north.wrong (a int);
@@ -75,10 +78,15 @@ select * from basket;
 select * from nowhere.client;
 create table nowhere.t (a int);
 select nowhere.lower('a');
+select public.lower('a');
+select north.lower('a');
+select 1::north.int4;
+select 1::information_schema.int4;
 \set VERBOSITY sqlstate
 select * from otherdb.public.plan;
 \set VERBOSITY verbose
-drop table if exists north.nothing;
+drop table if exists nowhere.t, north.nothing;
+drop table nowhere.t;
 create index by_plan on north.client (plan);
 create index by_plan on "South".client (plan);
 drop index by_plan;
@@ -151,6 +159,7 @@ drop view everything;
 \set VERBOSITY sqlstate
 alter table sale drop column day;
 alter table sale alter amount type float8;
+create table sale (id int);
 \set VERBOSITY verbose
 select count(*) from ranked;
 select region from ranked where rank = 1;
@@ -166,6 +175,10 @@ drop view if exists ranked, latest, top2;
 create table snapshot as select * from labels order by code limit 2;
 create table copied as select code, upper(label) shout from labels where code > 'n';
 select * from snapshot natural full join copied order by code;
+alter view labels rename to tags;
+\d tags
+select count(*) from tags;
+select count(*) from labels;
 create table if not exists snapshot as select 1 / 0;
 create table named (a, b) as values (1, null), (2, 'x');
 \d named
