@@ -357,6 +357,7 @@ def main():
     postgres = pgwire.Connection(options.postgres, user="postgres", database="postgres")
     for setting in ("statement_timeout = '5s'", "jit = off", "join_collapse_limit = 1", "from_collapse_limit = 1"):
         postgres.query(f"SET {setting}")  # it would think about joins for seconds
+    postgres.query("SET enable_memoize = off")  # with it, PostgreSQL 15 gives some LATERAL joins the values of another row
     cairn.query("SET statement_timeout = '5s'")
     print(f"seeds from {options.seed} on", flush=True)
     seeds = itertools.count(options.seed)
