@@ -14,12 +14,8 @@ enum status leader_declare_part(struct evaluation *evaluation, const Cairn__TxnC
                                 struct error *error) {
     if (part->id == NULL || part->commit_id == NULL)
         return error_set(error, STATUS_INVALID, "a commit without an id");
-    const struct leader_commands *commands = evaluation->command->context;
-    struct span range = store_span(commands->mvcc->store);
-    if (!span_contains(&range, rpc_slice(part->participant)))
-        return error_set(error, STATUS_WRONG_RANGE, "a commit for another range");
     evaluation->needs_ticket = true;
-    leader_declare_id(evaluation, leader_id_of_part(part));
+    leader_declare_record(evaluation, leader_txn_id(part->commit_id), rpc_slice(part->participant));
     for (size_t i = 0; i < part->n_reads; i++) {
         TRY(leader_check_span(part->reads[i], error));
         declaration_add(evaluation, leader_span_of(part->reads[i]), SPAN_READ);

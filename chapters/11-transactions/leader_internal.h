@@ -20,8 +20,10 @@ struct txn_id leader_part_id(struct txn_id commit_id, struct slice participant);
 static inline struct txn_id leader_id_of_part(const Cairn__TxnCommit *part) {
     return leader_part_id(leader_txn_id(part->commit_id), rpc_slice(part->participant));
 }
-/* Latches the id of a part, and the floor, which must not pass it meanwhile. */
-void leader_declare_id(struct evaluation *evaluation, struct txn_id part_id);
+/* Latches what the record of a part depends on: its id, the floor, which must not pass it
+ * meanwhile, and the key under which it lies, which must not leave the range. */
+void leader_declare_record(struct evaluation *evaluation, struct txn_id commit_id,
+                           struct slice participant);
 
 /* `participant`: the first key that the transaction touches in this range; the record lies there.
  * *record is NULL if there is none; else in the arena. */
@@ -126,8 +128,8 @@ void leader_fences_raise(struct evaluation *evaluation, const Cairn__TxnCommit *
 
 /* ---- leader_prepare.c ----------------------------------------------------------------------- */
 
-/* Latches that a PREPARE gives back when it is applied: of the floor and of its record. */
-enum { LEADER_OWN_LATCHES = 2 };
+/* Latches that a PREPARE gives back when it is applied: those of leader_declare_record. */
+enum { LEADER_OWN_LATCHES = 3 };
 
 enum status leader_prepare_declare(struct evaluation *evaluation, struct error *error) MUST_CHECK;
 enum status leader_prepare_evaluate(struct evaluation *evaluation, struct error *error) MUST_CHECK;

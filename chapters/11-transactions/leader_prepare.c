@@ -158,10 +158,8 @@ enum status leader_probe_declare(struct evaluation *evaluation, struct error *er
     const Cairn__TxnProbe *probe = evaluation->decoded;
     if (probe->commit_id == NULL) return error_set(error, STATUS_INVALID, "PROBE without an id");
     evaluation->needs_ticket = true;
-    struct slice participant = rpc_slice(probe->participant);
-    leader_declare_id(evaluation, leader_part_id(leader_txn_id(probe->commit_id), participant));
-    declaration_add(evaluation, span_point(STORE_SPACE_RECORDS, participant),
-                    SPAN_READ); /* which must lie in this range */
+    leader_declare_record(evaluation, leader_txn_id(probe->commit_id),
+                          rpc_slice(probe->participant));
     return STATUS_OK;
 }
 

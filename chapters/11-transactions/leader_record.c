@@ -50,10 +50,13 @@ struct txn_id leader_part_id(struct txn_id commit_id, struct slice participant) 
     return (struct txn_id){commit_id.begin, checksum64(participant, commit_id.random)};
 }
 
-void leader_declare_id(struct evaluation *evaluation, struct txn_id part_id) {
+void leader_declare_record(struct evaluation *evaluation, struct txn_id commit_id,
+                           struct slice participant) {
+    struct txn_id part_id = leader_part_id(commit_id, participant);
     struct slice id = id_key(range_of(evaluation), 'i', part_id, evaluation->arena);
     leader_declare_floor(evaluation, SPAN_READ);
     declaration_add(evaluation, span_point(STORE_SPACE_LOCAL, id), SPAN_WRITE);
+    declaration_add(evaluation, span_point(STORE_SPACE_RECORDS, participant), SPAN_READ);
 }
 
 static enum status read_value(const struct evaluation *evaluation, struct slice key,

@@ -412,6 +412,35 @@ TEST("10", 1, a_floor_that_was_only_proposed_does_not_count) {
     run_prepared(ask_while_the_floor_rises);
 }
 
+/* A refusal that is recorded in the wrong range does not keep a copy of the PREPARE from succeeding
+ * in the right one. The rising floor stands for a split, which latches it too. */
+static void crowd_while_the_border_moves(void *arg) {
+    struct node *node = arg;
+    struct store *store = node->ranges->mvcc.store;
+    struct span before = store_span(store);
+    struct part old = {.id = new_id(node), .rank = 3, .writes = "k", .value = "1"};
+    expect(PREPARED, prepare(node, &old));
+    struct kv_call collect;
+    Cairn__TxnCollect floor = CAIRN__TXN_COLLECT__INIT;
+    floor.floor = node->ranges->commands.floor_allowed = old.id.begin;
+    solo_replicator_hold(node->ranges->solo, true);
+    start(node, &collect, TXN_COLLECT, &floor.base);
+    struct preparer young = {.node = node,
+                             .part = {.id = new_id(node), .rank = 9, .writes = "k", .value = "2"}};
+    node_spawn(node, run_prepare, &young);
+    rest(node);
+    assert_false(young.done);
+    store_set_span(store, before.start, SLICE_LITERAL("f"));
+    solo_replicator_hold(node->ranges->solo, false);
+    rest(node);
+    assert_status(STATUS_WRONG_RANGE, young.verdict.status);
+    store_set_span(store, before.start, before.end);
+    assert_status(STATUS_OK, decide(node, &old, 0));
+}
+TEST("10", 1, a_crowded_prepare_is_not_refused_by_a_range_that_its_key_has_left) {
+    run_prepared(crowd_while_the_border_moves);
+}
+
 /* ---- a full disk ---------------------------------------------------------------------------- */
 
 static struct {

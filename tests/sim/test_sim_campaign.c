@@ -2,6 +2,7 @@
  * CAIRN_SEEDS=n runs that many. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "campaign.h"
 #include "chaos.h"
@@ -74,6 +75,13 @@ TEST("1", 0, histories_that_once_went_wrong_go_right) {
         printf("seed %" PRIu64 "\n", kept_seeds[i]);
         run(kept_seeds[i]);
     }
+}
+
+/* A PREPARE was refused, and that was recorded, by a range from which a split had taken its key. */
+TEST("1", 0, a_history_that_once_went_wrong_among_hundreds_of_ranges_goes_right) {
+    TEST_LIMIT(600000);
+    setenv("CAIRN_RANGE_SIZE", "256", 1);
+    run(7);
 }
 
 TEST("1", 0, the_same_seed_gives_the_same_campaign) {
