@@ -1,7 +1,4 @@
-/* sql_functions_bytes.c - bytea: its operators and functions, its encodings as text, and
- * digests. */
-#include <openssl/evp.h>
-
+/* sql_functions_bytes.c - bytea: its operators and functions, and its encodings as text. */
 #include "sql_registry.h"
 
 /* ---- parts ---------------------------------------------------------------------------------- */
