@@ -111,8 +111,9 @@ struct engine_flush_op {
 void engine_flush_start(struct engine *engine, struct engine_flush_op *op);
 /* The same, waiting. Not while one is under way: BUSY. */
 enum status engine_flush(struct engine *engine, struct error *error) MUST_CHECK;
-/* What was deleted keeps its room, and slows scans down, until a flush; and an engine that nobody
- * writes to has no reason for one. True if enough was deleted to be worth a flush of its own. */
+/* What was deleted keeps its room, and slows scans down, until it is flushed and compacted; and an
+ * engine that nobody writes to has no reason for either. True if enough was deleted to be worth an
+ * engine_flush_start, which brings the compaction. */
 bool engine_wants_flush(struct engine *engine);
 
 /* ---- reading -------------------------------------------------------------------------------- */

@@ -1,7 +1,7 @@
 /* row_cache.h - the rows of ranges that nobody writes to, side by side in memory.
  *
- * An engine's iterator merges its levels anew for every scan, and that costs five times as much as
- * all that a query does with a row. So a page that was read for a digest (mvcc_digest.h) is kept
+ * An engine's iterator merges its levels anew for every scan, and that costs several times as much
+ * as all that a query does with a row. So a page that was read for a digest (mvcc_digest.h) is kept
  * as a *run*: the newest version of every key of a span, in order. A range has its runs on a
  * *shelf*, and the shelves of a node share one limit.
  *
