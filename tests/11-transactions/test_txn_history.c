@@ -221,6 +221,10 @@ static void run_nemesis(void *arg) {
     struct world *world = arg;
     struct node *node = &world->node;
     while (world->clients_left > 0 && node->range_count + 2 <= NODE_RANGES_EVER) {
+        /* A leader that is always deposed before a ticket can reach it commits nothing. */
+        uint64_t delay_ns = node->options.ticket_delay_max_ns;
+        if (world->faults && delay_ns > 0)
+            assert_status(STATUS_OK, co_sleep(node->env, prng_below(&world->prng, 4 * delay_ns)));
         struct node_range *range = some_range(world);
         for (uint64_t i = prng_below(&world->prng, 60); i > 0; i--)
             assert_status(STATUS_OK, co_yield());
@@ -373,7 +377,7 @@ TEST("9", 2, random_transactions_over_several_ranges_are_strictly_serializable_w
 
 TEST("9", 2, no_ticket_is_drawn_before_its_latch_though_the_clock_answers_up_to_50_ms_late) {
     TEST_LIMIT(60000);
-    run_ranges(711, 711, 0, 50 * NS_PER_MS);
+    run_ranges(711, 712, 0, 50 * NS_PER_MS);
 }
 
 /* ---- over ranges that are split and merged --------------------------------------------------- */
