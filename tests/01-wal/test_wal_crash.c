@@ -22,6 +22,7 @@ struct world {
     uint64_t appended;
     uint64_t replayed;  /* the number of the last record replayed */
     uint64_t truncated; /* records below may be gone */
+    bool lane_reached; /* by let_the_sync_end */
 };
 
 static const struct wal_options small_segments = {.segment_bytes = 8192};
@@ -339,13 +340,19 @@ static void append_one(struct world *world) {
 }
 
 static void nothing(void *arg) { (void)arg; }
-static void stop_world(void *arg) { env_stop(((struct world *)arg)->env); }
+static void note_lane_reached(void *arg) {
+    struct world *world = arg;
+    world->lane_reached = true;
+    env_stop(world->env);
+}
 
 /* The lane works in the order in which it was asked: the sync reports first. */
 static void let_the_sync_end(struct world *world) {
-    struct env_work work = {.run = nothing, .done = stop_world, .arg = world};
+    struct env_work work = {.run = nothing, .done = note_lane_reached, .arg = world};
+    world->lane_reached = false;
     env_work_submit(world->env, LANE_SYNC, &work);
-    env_run(world->env);
+    while (!world->lane_reached) /* a sync that fails stops the loop, too */
+        env_run(world->env);
 }
 
 TEST("2.3", 1, blocking_sync_writes_and_then_asks_the_disk_to_sync) {
