@@ -59,6 +59,14 @@ static bool is_cut(void *arg) {
     return log_store_group(node->log, log_store_group_at(node->log, 0))->log_start_index > 0;
 }
 
+/* A flush that is under way when its node stops is never reported, and so never freed. */
+static bool none_is_flushing(void *arg) {
+    const struct replica_cluster *cluster = arg;
+    for (uint64_t id = 1; id <= cluster->count; id++)
+        if (engine_flush(cluster->nodes[id].engine, NULL) == STATUS_BUSY) return false;
+    return true;
+}
+
 static void put_until_bytes(struct replica_cluster *cluster, struct cluster_node *leader,
                             uint64_t bytes) {
     char value[1024];
@@ -81,6 +89,7 @@ TEST("3", 0, who_was_away_for_a_moment_needs_no_snapshot_though_the_log_was_cut)
     cluster_node_up(&cluster, away->id);
     replica_cluster_converge(&cluster);
     assert_int_equal(0, away->restored);
+    replica_cluster_until(&cluster, none_is_flushing, &cluster, "all flushes have ended");
     replica_cluster_stop(&cluster);
 }
 
