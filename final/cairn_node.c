@@ -294,7 +294,8 @@ static void open_splits(struct cairn_node *node) {
                                               .range_size_bytes = node->options.range_size_bytes};
     node->splitter = range_splitter_new(&splitter);
     node->publisher = range_publisher_new(node->ranges, node->router);
-    node->range_service = (struct range_service){.ranges = node->ranges, .kv = node->router};
+    node->range_service = (struct range_service){
+        .ranges = node->ranges, .kv = node->router, .clock = node->clock_replica};
     range_service_register(&node->range_service, node->rpc_server);
 }
 

@@ -5,36 +5,25 @@
 
 #include "mem.h"
 #include "range_cut.h"
-#include "range_splitter.h"
+#include "range_report.h"
 #include "rpc.h"
 
 enum { KEY_MEMORY_BYTES = 64 * 1024 };
 
 /* ---- listing -------------------------------------------------------------------------------- */
 
-static Cairn__RangeReport *report(const struct local_range *range, struct arena *arena) {
-    Cairn__RangeReport *report = ARENA_NEW(arena, Cairn__RangeReport);
-    cairn__range_report__init(report);
-    report->range = range_descriptor_to_wire(range->descriptor, arena);
-    report->leader = replica_raft_status(range->replica).leader;
-    report->size_bytes = range_size_bytes(range);
-    report->commands_per_s = store_status(range->store).commands_per_s;
-    report->leads = store_leads(range->store, NULL);
-    return report;
-}
-
 static void on_list(void *arg, struct rpc_call *call, struct slice payload) {
-    const struct range_service *service = arg;
-    size_t count = ranges_count(service->ranges);
-    Cairn__RangeReports reports = CAIRN__RANGE_REPORTS__INIT;
     struct arena arena;
-    (void)payload;
-    arena_init(&arena, 0);
-    reports.reports = ARENA_ARRAY(&arena, Cairn__RangeReport *, count);
-    for (; reports.n_reports < count; reports.n_reports++)
-        reports.reports[reports.n_reports] =
-            report(ranges_at(service->ranges, reports.n_reports), &arena);
-    rpc_reply_message(call, &reports.base);
+    struct error error;
+    arena_init(&arena, KEY_MEMORY_BYTES);
+    const Cairn__RangeList *wish =
+        (Cairn__RangeList *)rpc_unpack(&cairn__range_list__descriptor, payload, &arena);
+    if (wish) {
+        rpc_reply_message(call, &range_reports_make(arg, wish, &arena)->base);
+    } else {
+        error_set(&error, STATUS_INVALID, "malformed question");
+        rpc_reply_error(call, &error);
+    }
     arena_deinit(&arena);
 }
 

@@ -1,6 +1,6 @@
 /* range_service.h - what people ask a node about ranges, over RPC: to list, cut or transfer them.
  *
- *   METHOD_RANGE_LIST       nothing       -> RangeReports       the ranges that this node holds
+ *   METHOD_RANGE_LIST       RangeList     -> RangeReports       the ranges that this node holds
  *   METHOD_RANGE_CUT        RangeSplit    -> RangeDescription   as range_cut.h; new_id is 0
  *   METHOD_RANGE_TRANSFER   RangeTransfer -> nothing            as replica_hand_over
  *
@@ -18,7 +18,8 @@ enum { METHOD_RANGE_LIST = 0x0903, METHOD_RANGE_CUT = 0x0904, METHOD_RANGE_TRANS
 /* Embedded in its owner, as long as the server. */
 struct range_service {
     struct ranges *ranges;
-    struct kv *kv; /* ends before the server */
+    struct kv *kv;         /* ends before the server */
+    struct replica *clock; /* of the clock's group; NULL: this node has none */
 };
 void range_service_register(struct range_service *service, struct rpc_server *server);
 

@@ -26,7 +26,7 @@ struct ranges;
 struct local_range;
 
 /* Ids of Raft groups. Those between are for groups that hold no range, such as the clock's. */
-enum { RANGE_ID_FIRST = 1, RANGE_ID_NEXT = 16 };
+enum { RANGE_ID_FIRST = 1, RANGE_ID_CLOCK = 2, RANGE_ID_NEXT = 16 };
 
 /* Makes the state machine of a range, with whatever else belongs to it. */
 struct range_machine {

@@ -1,0 +1,85 @@
+/* range_report.c - see the header. */
+#include "range_report.h"
+
+#include "mem.h"
+#include "range_splitter.h"
+
+static void add_followers(Cairn__RangeReport *report, const struct replica *replica,
+                          uint64_t last_index, struct arena *arena) {
+    struct raft_progress_view views[RAFT_MAX_VOTERS];
+    report->n_followers = replica_progress(replica, views, ARRAY_LEN(views));
+    report->followers = ARENA_ARRAY(arena, Cairn__RangeFollower *, report->n_followers);
+    for (size_t i = 0; i < report->n_followers; i++) {
+        Cairn__RangeFollower *follower = ARENA_NEW(arena, Cairn__RangeFollower);
+        cairn__range_follower__init(follower);
+        follower->node_id = views[i].node;
+        follower->lag = last_index - views[i].match;
+        follower->active = views[i].active;
+        follower->snapshot = views[i].snapshot;
+        report->followers[i] = follower;
+    }
+}
+
+static Cairn__RangeReport *report_group(const struct range_descriptor *descriptor,
+                                        const struct replica *replica, struct arena *arena) {
+    struct raft_status status = replica_raft_status(replica);
+    Cairn__RangeReport *report = ARENA_NEW(arena, Cairn__RangeReport);
+    cairn__range_report__init(report);
+    report->range = range_descriptor_to_wire(descriptor, arena);
+    report->leader = status.leader;
+    report->term = status.term;
+    report->leads = status.leader_ready;
+    add_followers(report, replica, status.last_index, arena);
+    return report;
+}
+
+static Cairn__RangeReport *report_range(const struct local_range *range, struct arena *arena) {
+    Cairn__RangeReport *report = report_group(range->descriptor, range->replica, arena);
+    report->size_bytes = range_size_bytes(range);
+    report->commands_per_s = store_status(range->store).commands_per_s;
+    report->leads = store_leads(range->store, NULL);
+    return report;
+}
+
+/* The clock's group has no descriptor, so its leader makes one up from its members. */
+static Cairn__RangeReport *report_clock(const struct replica *clock, struct arena *arena) {
+    struct raft_progress_view views[RAFT_MAX_VOTERS - 1];
+    struct raft_status status = replica_raft_status(clock);
+    if (status.role != RAFT_LEADER) return NULL;
+    struct range_descriptor group = {.id = RANGE_ID_CLOCK, .replica_count = 1};
+    group.replicas[0].node_id = status.leader;
+    size_t count = replica_progress(clock, views, ARRAY_LEN(views));
+    for (size_t i = 0; i < count; i++)
+        group.replicas[group.replica_count++].node_id = views[i].node;
+    return report_group(&group, clock, arena);
+}
+
+static size_t first_after(const struct ranges *ranges, uint64_t id) {
+    size_t low = 0, high = ranges_count(ranges);
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (ranges_at(ranges, middle)->id <= id)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+Cairn__RangeReports *range_reports_make(const struct range_service *service,
+                                        const Cairn__RangeList *wish, struct arena *arena) {
+    Cairn__RangeReports *page = ARENA_NEW(arena, Cairn__RangeReports);
+    cairn__range_reports__init(page);
+    size_t count = ranges_count(service->ranges), key_bytes = 0;
+    for (size_t i = first_after(service->ranges, wish->after); i < count; i++) {
+        page->more = wish->paged && (page->n_reports == RANGE_REPORTS_PER_PAGE ||
+                                     key_bytes >= RANGE_REPORT_KEY_BYTES);
+        if (page->more) break;
+        const struct local_range *range = ranges_at(service->ranges, i);
+        key_bytes += range->descriptor->start.len + range->descriptor->end.len;
+        ARENA_GROW(arena, page->reports, page->n_reports);
+        page->reports[page->n_reports++] = report_range(range, arena);
+    }
+    if (wish->after == 0 && service->clock) page->clock = report_clock(service->clock, arena);
+    return page;
+}
