@@ -57,7 +57,7 @@ static void set_options(struct raft *raft, const struct raft_options *options) {
 }
 
 enum status raft_new(const struct raft_options *options, struct raft **out, struct error *error) {
-    TRY(raft_quorum_check(options->voters, options->voter_count, options->node_id, error));
+    TRY(raft_check_members(options, error));
     if (options->plain && options->leases)
         return error_set(error, STATUS_INVALID, "plain cores promise nothing: there are no leases");
     if (options->plain && options->sleep_after_ns > 0)
@@ -76,6 +76,7 @@ enum status raft_new(const struct raft_options *options, struct raft **out, stru
     raft->now_ns = raft->heard_ns = options->now_ns;
     prng_seed(&raft->prng, options->seed);
     raft_reset_election_deadline(raft);
+    raft_init_members(raft, options);
     *out = raft;
     return STATUS_OK;
 }
@@ -85,6 +86,7 @@ void raft_free(struct raft *raft) {
     raft_quorum_deinit(&raft->quorum);
     raft_log_deinit(&raft->log);
     mem_free(raft->reads.waiting);
+    mem_free(raft->members.changes);
     mem_free(raft);
 }
 
@@ -144,9 +146,13 @@ static const struct message_row message_rows[RAFT_MESSAGE_COUNT] = {
                                .before = {raft_hear_read_round},
                                .same = raft_on_snapshot,
                                .older = raft_on_old_leader},
-    [RAFT_MESSAGE_TIMEOUT_NOW] = {.same = raft_on_timeout_now},
+    [RAFT_MESSAGE_TIMEOUT_NOW] = {.before = {raft_declines_to_stand}, .same = raft_on_timeout_now},
     [RAFT_MESSAGE_SLEEP] = {.adopts_newer = always, .same = raft_on_sleep},
     [RAFT_MESSAGE_SLEEP_REPLY] = {.adopts_newer = always, .same = raft_on_sleep_reply},
+    [RAFT_MESSAGE_INQUIRY] = {.same = raft_on_inquiry},
+    [RAFT_MESSAGE_REMOVED] = {.newer = raft_on_removed,
+                              .same = raft_on_removed,
+                              .older = raft_on_removed},
 };
 
 bool raft_credible(const struct raft *raft, const struct raft_message *message) {
@@ -163,8 +169,6 @@ static enum status on_message(struct raft *raft, const struct raft_event *event,
                               struct raft_update *update) {
     const struct raft_message *message = event->message;
     if ((unsigned)message->type >= RAFT_MESSAGE_COUNT) return STATUS_INVALID;
-    if (message->to != raft->node_id || !raft_quorum_peer(&raft->quorum, message->from))
-        return STATUS_INVALID;
     /* Before the first election a node can do no more than refuse. */
     if (message->term == 0 && !message->reject) return STATUS_INVALID;
     const struct message_row *row = &message_rows[message->type];
@@ -191,13 +195,14 @@ typedef enum status (*event_rule)(struct raft *, const struct raft_event *, stru
 typedef bool (*event_gate)(struct raft *, const struct raft_event *, struct raft_update *);
 
 struct event_row {
-    event_gate before[3]; /* asked before the rule */
+    event_gate before[4]; /* asked before the rule */
     event_rule rule;
 };
 
 static const struct event_row event_rows[RAFT_EVENT_COUNT] = {
     [RAFT_EVENT_MESSAGE] = {.rule = on_message},
-    [RAFT_EVENT_TICK] = {.before = {raft_tick_asleep, raft_tick_meanwhile, raft_guard_leader},
+    [RAFT_EVENT_TICK] = {.before = {raft_tick_asleep, raft_tick_meanwhile, raft_tick_without_vote,
+                                    raft_guard_leader},
                          .rule = raft_on_tick},
     [RAFT_EVENT_PROPOSE] = {.rule = raft_propose_unless_leaving},
     [RAFT_EVENT_PERSISTED] = {.rule = raft_on_persisted},
@@ -205,16 +210,24 @@ static const struct event_row event_rows[RAFT_EVENT_COUNT] = {
     [RAFT_EVENT_READ] = {.before = {raft_read_by_lease}, .rule = raft_on_read},
     [RAFT_EVENT_COMPACT] = {.rule = raft_on_compact},
     [RAFT_EVENT_SNAPSHOT_INSTALLED] = {.rule = raft_on_snapshot_installed},
-    [RAFT_EVENT_SNAPSHOT_SENT] = {.rule = raft_on_snapshot_sent},
+    [RAFT_EVENT_SNAPSHOT_SENT] = {.before = {raft_snapshot_was_for_another},
+                                  .rule = raft_on_snapshot_sent},
     [RAFT_EVENT_UNREACHABLE] = {.rule = raft_on_unreachable},
-    [RAFT_EVENT_TRANSFER] = {.rule = raft_on_transfer},
+    [RAFT_EVENT_TRANSFER] = {.rule = raft_transfer_to_voter},
     [RAFT_EVENT_WAKE] = {.rule = raft_on_wake},
     [RAFT_EVENT_BORN] = {.rule = raft_on_born},
     [RAFT_EVENT_COMMITTED] = {.rule = raft_on_committed},
+    [RAFT_EVENT_CHANGE] = {.rule = raft_on_change},
 };
 
 static enum status take_event(struct raft *raft, const struct raft_event *event,
                               struct raft_update *update) {
+    if (event->type == RAFT_EVENT_MESSAGE) {
+        enum raft_admission admission = raft_admit(raft, event->message, update);
+        if (admission == RAFT_MALFORMED) return STATUS_INVALID;
+        if (admission == RAFT_TURNED_AWAY) return STATUS_OK;
+    }
+    raft_rouse(raft, event, update);
     const struct event_row *row = &event_rows[event->type];
     for (size_t i = 0; i < ARRAY_LEN(row->before); i++)
         if (row->before[i] && row->before[i](raft, event, update)) return STATUS_OK;
@@ -227,11 +240,13 @@ enum status raft_step(struct raft *raft, const struct raft_event *event,
     bool led = raft->role == RAFT_LEADER;
     if (event->now_ns > raft->now_ns) raft->now_ns = event->now_ns;
     raft->stored = (struct raft_range){1, 0};
-    raft_rouse(raft, event, update);
+    size_t posted = update->message_count;
     enum status status = take_event(raft, event, update);
     bool leads = raft->role == RAFT_LEADER;
     if (leads && !led) raft_begin_to_lead(raft, update);
     if (led && !leads) raft_fail_reads(raft, update);
+    raft_track_members(raft, event, update);
+    raft_address(raft, event->type == RAFT_EVENT_MESSAGE ? event->message : NULL, posted, update);
     return status;
 }
 
@@ -254,10 +269,14 @@ static void finish_leader(struct raft *raft, struct raft_update *update) {
 }
 
 void raft_finish(struct raft *raft, struct raft_update *update) {
+    size_t posted = update->message_count;
     update->deadline_ns = raft->election_deadline_ns;
     if (raft->role == RAFT_LEADER && !raft_rests(raft, update)) finish_leader(raft, update);
     raft_stamp_read_round(raft, update);
+    raft_resign_if_removed(raft, update);
+    raft_address(raft, NULL, posted, update);
     raft_keep_promises(raft, update);
+    update->removed = raft->members.standing == RAFT_GONE;
     update->commit = raft->commit > raft->applied ? raft_applicable(raft) : raft->applied;
     update->role_changed = raft->role != raft->told_role || raft->term != raft->told_term ||
                            raft->leader != raft->told_leader;
@@ -282,7 +301,8 @@ struct raft_status raft_status(const struct raft *raft) {
                                 .leader_ready = raft_leader_ready(raft),
                                 .heir = raft_heir(raft),
                                 .asleep = raft_asleep(raft),
-                                .sleeps_without = raft_sleeps_without(raft)};
+                                .sleeps_without = raft_sleeps_without(raft),
+                                .removed = raft->members.standing == RAFT_GONE};
 }
 
 size_t raft_progress(const struct raft *raft, struct raft_progress_view *out, size_t capacity) {
@@ -295,7 +315,9 @@ size_t raft_progress(const struct raft *raft, struct raft_progress_view *out, si
                                              .active = raft_asleep(raft) ||
                                                        raft->now_ns < peer->heard_ns +
                                                                           raft->election_timeout_ns,
-                                             .snapshot = peer->state == PROGRESS_SNAPSHOT};
+                                             .snapshot = peer->state == PROGRESS_SNAPSHOT,
+                                             .replica = peer->replica,
+                                             .suffrage = peer->suffrage};
     }
     return raft->quorum.peer_count;
 }
@@ -317,6 +339,7 @@ void raft_check_invariants(const struct raft *raft) {
     assert(raft->role == RAFT_LEADER || raft->reads.count == 0);
     assert(raft->role != RAFT_CANDIDATE || raft->vote == raft->node_id);
     raft_check_sleep(raft);
+    raft_check_membership(raft);
     if (raft->role != RAFT_LEADER) return;
     assert(raft->vote == raft->node_id && raft->install.index == 0);
     for (size_t i = 0; i < raft->quorum.peer_count; i++) {

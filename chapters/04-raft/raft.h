@@ -35,10 +35,10 @@
 #include <stdint.h>
 
 #include "buf.h"
+#include "raft_configuration.h"
 #include "raft_trace.h"
 #include "status.h"
 
-enum { RAFT_MAX_VOTERS = 15 };
 #define RAFT_HEARTBEAT_INTERVAL_NS UINT64_C(50000000)
 #define RAFT_ELECTION_TIMEOUT_NS UINT64_C(250000000)
 
@@ -48,7 +48,7 @@ const char *raft_role_name(enum raft_role role);
 enum raft_entry_type {
     RAFT_ENTRY_NOOP = 0, /* what a new leader appends first (Raft 8); no payload */
     RAFT_ENTRY_NORMAL = 1,
-    RAFT_ENTRY_CONFIGURATION = 2 /* reserved for membership changes */
+    RAFT_ENTRY_CONFIGURATION = 2 /* changes the members; see "membership" below */
 };
 
 /* What the core keeps of an entry. */
@@ -56,6 +56,12 @@ struct raft_entry {
     uint64_t term;
     uint32_t size_bytes; /* of the payload, for batching and flow control */
     uint8_t type;        /* enum raft_entry_type */
+};
+
+/* The configuration that the CONFIGURATION entry at `index` brings. */
+struct raft_change {
+    uint64_t index;
+    struct raft_configuration configuration;
 };
 
 /* Survives a crash (Raft, Figure 2: persistent state). */
@@ -76,7 +82,9 @@ struct raft_hard_state {
     X(SNAPSHOT)    /* to a follower too far behind: the shell has staged a snapshot there */       \
     X(TIMEOUT_NOW) /* the leader wants the receiver to lead (Thesis 3.10) */                       \
     X(SLEEP)       /* the leader has nothing to do and asks whether all may sleep */               \
-    X(SLEEP_REPLY) /* agreed; refused, which also means: I am awake */
+    X(SLEEP_REPLY) /* agreed; refused, which also means: I am awake */                             \
+    X(INQUIRY)     /* of one that may not stand: I hear no leader; am I still a member? */         \
+    X(REMOVED)     /* a committed configuration proves that the receiver is no member */
 
 enum raft_message_type {
 #define RAFT_MESSAGE_ENUM(name) RAFT_MESSAGE_##name,
@@ -109,6 +117,12 @@ struct raft_message {
      * the number of the question; SLEEP_REPLY: echoed. */
     uint64_t read_round;
     bool transfer; /* VOTE: the leader wishes it; no promise to wait for it stands against it */
+    /* Replica ids; 0 in a group whose members are fixed. to_replica 0: whichever is there. */
+    uint64_t from_replica, to_replica;
+    /* APPEND: one for each CONFIGURATION entry, in order. Borrowed; in an outgoing message from the
+     * core, until the next step that stores, compacts or installs. */
+    const struct raft_change *changes;
+    uint32_t change_count;
 };
 
 /* ---- events --------------------------------------------------------------------------------- */
@@ -128,6 +142,7 @@ enum raft_event_type {
     RAFT_EVENT_WAKE,               /* the watch over the nodes says so; see `sleep_after_ns` */
     RAFT_EVENT_BORN,               /* the group is new (raft_birth.c); .ok: this node leads it */
     RAFT_EVENT_COMMITTED,          /* there is proof that entries up to .index are committed */
+    RAFT_EVENT_CHANGE,             /* .change: a proposal to change the members */
     RAFT_EVENT_COUNT
 };
 
@@ -146,6 +161,13 @@ struct raft_event {
     /* To a follower that sleeps: when its leader's node was last heard of. 0: nobody vouches for
      * it. */
     uint64_t vouched_ns;
+    struct {
+        const struct raft_configuration *wanted; /* as for raft_configuration_towards */
+        uint32_t size_bytes;                     /* of the entry's payload, if it has one */
+    } change;
+    /* SNAPSHOT_INSTALLED: the one that came with the snapshot. NULL if the members are fixed. */
+    const struct raft_configuration *configuration;
+    uint64_t replica; /* SNAPSHOT_SENT: the one on .node that it was for; 0: whichever is there */
 };
 
 /* ---- the update ----------------------------------------------------------------------------- */
@@ -193,6 +215,7 @@ struct raft_update {
 
     bool role_changed;    /* or the term, or the known leader */
     uint64_t deadline_ns; /* when the next TICK is due, at the latest */
+    bool removed;         /* as in raft_status, in every update from then on */
 };
 
 void raft_update_init(struct raft_update *update);
@@ -235,6 +258,13 @@ struct raft_options {
     uint64_t sleep_after_ns;
     raft_listener listener; /* told why the core decides as it does; NULL: nobody */
     void *listener_arg;
+    /* In place of `voters`, for a group whose members may change: the configuration at
+     * log_start_index. A replica that joins with an empty log passes one that is all zero, or any
+     * that is committed. */
+    const struct raft_configuration *configuration;
+    uint64_t replica_id;               /* 0: that of this node in `configuration` */
+    const struct raft_change *changes; /* one for each CONFIGURATION entry of `entries`, in order */
+    size_t change_count;
 };
 
 /* INVALID with a message if the options contradict each other. */
@@ -256,10 +286,10 @@ void raft_free(struct raft *raft);
 bool raft_credible(const struct raft *raft, const struct raft_message *message) MUST_CHECK;
 
 /* Takes one event. Returns OK, or for PROPOSE: NOT_LEADER (nothing was appended; a leader that
- * hands over says so, too); for READ: NOT_LEADER; for TRANSFER: NOT_LEADER, INVALID (no such peer),
- * BUSY (it hands over already); for MESSAGE: INVALID when a peer breaks the protocol or speaks of
- * what this core does not know (logged by the shell, the message is dropped). When the step put
- * entries into the log, raft_stored tells which. */
+ * hands over says so, too); for READ: NOT_LEADER; for TRANSFER: NOT_LEADER, INVALID (no such
+ * voter), BUSY (it hands over already); for CHANGE: see "membership"; for MESSAGE: INVALID when a
+ * peer breaks the protocol or speaks of what this core does not know (logged by the shell, the
+ * message is dropped). When the step put entries into the log, raft_stored tells which. */
 enum status raft_step(struct raft *raft, const struct raft_event *event,
                       struct raft_update *update) MUST_CHECK;
 
@@ -275,6 +305,34 @@ struct raft_range raft_stored(const struct raft *raft);
  * only then. */
 void raft_finish(struct raft *raft, struct raft_update *update);
 
+/* ---- membership (Thesis 4) ------------------------------------------------------------------ */
+
+/* The newest configuration in the log counts, committed or not, and is rolled back when the log is
+ * cut. The core keeps the configurations of its log; payloads stay the state machine's own.
+ *
+ * RAFT_EVENT_CHANGE appends one CONFIGURATION entry. It returns NOT_LEADER as PROPOSE does; BUSY
+ * while raft_changes_members, and until an entry of the leader's own term is committed; INVALID if
+ * the members are fixed, or raft_configuration_towards refuses. When a joint configuration is
+ * committed, the leader appends the entry that leaves it by itself. That entry has no payload and
+ * is reported by raft_stored like a no-op, after a MESSAGE, PERSISTED or TICK. A new learner is
+ * sent nothing until the entry that adds it is committed, so no node ever hears of a replica id
+ * that may be rolled back. A leader that is removed hands over, and then stops leading.
+ *
+ * What the shell does:
+ *  - It stores raft_configuration_at(index) with each CONFIGURATION entry that it persists, with
+ *    the start of the log when it compacts, and with each snapshot that it sends.
+ *  - It hands them back: in raft_options after a restart, and by SNAPSHOT_INSTALLED.
+ *  - It destroys a replica that is `removed`, and never again makes one with that id or a lower.
+ * Appends carry their configurations through raft_wire without its help. */
+
+/* The newest, and the one that held at an index in [log start, last]. Both are valid until the next
+ * step. Fixed members all have replica id 0. */
+const struct raft_configuration *raft_configuration(const struct raft *raft);
+const struct raft_configuration *raft_configuration_at(const struct raft *raft, uint64_t index);
+/* True while the newest configuration is joint, or not applied here. */
+bool raft_changes_members(const struct raft *raft);
+uint64_t raft_replica_id(const struct raft *raft);
+
 /* ---- looking -------------------------------------------------------------------------------- */
 
 struct raft_status {
@@ -286,17 +344,23 @@ struct raft_status {
     uint64_t heir;     /* to whom this leader hands over; 0: it stays */
     bool asleep;
     uint64_t sleeps_without; /* a leader: a member that was silent when all others agreed; or 0 */
+    /* It is certain that this replica is no member any more: a configuration that is committed here
+     * says so, a member said REMOVED, or a message came for a later replica on this node. From then
+     * on it does not lead, answers nothing and needs no ticks. */
+    bool removed;
 };
 struct raft_status raft_status(const struct raft *raft);
 /* A leader with leases: until then, by its clock, no other leader can arise, and reads need no
  * round. 0: there is no lease. In a group that sleeps it runs out, and the next read wakes all. */
 uint64_t raft_lease_end(const struct raft *raft);
 
-/* Replication progress of a voter, for operators. */
+/* Replication progress of a member, for operators. */
 struct raft_progress_view {
     uint64_t node, match, next;
     bool active;   /* heard from within an election timeout, or before both fell asleep */
     bool snapshot; /* waits for a snapshot */
+    uint64_t replica;
+    enum raft_suffrage suffrage; /* LEARNER also for one whose removal is not committed yet */
 };
 /* Leader only (0 otherwise): fills up to `capacity`, returns the number of peers. */
 size_t raft_progress(const struct raft *raft, struct raft_progress_view *out, size_t capacity);

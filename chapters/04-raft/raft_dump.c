@@ -34,6 +34,13 @@ static void dump_progress(const struct progress *progress, struct buf *out) {
     buf_append_byte(out, '\n');
 }
 
+static void dump_members(const struct raft *raft, struct buf *out) {
+    buf_printf(out, "replica %" PRIu64 " %s members: ", raft->members.replica_id,
+               raft->members.standing == RAFT_GONE ? "removed; last known" : "of");
+    raft_configuration_dump(raft_configuration(raft), out);
+    buf_append_byte(out, '\n');
+}
+
 void raft_dump(const struct raft *raft, struct buf *out) {
     buf_printf(out, "node %" PRIu64 " %s term=%" PRIu64 " vote=%" PRIu64 " leader=%" PRIu64 "\n",
                raft->node_id, raft_role_name(raft->role), raft->term, raft->vote, raft->leader);
@@ -43,6 +50,7 @@ void raft_dump(const struct raft *raft, struct buf *out) {
     if (raft->install.index > 0)
         buf_printf(out, "installing %" PRIu64 "/%" PRIu64 "\n", raft->install.index,
                    raft->install.term);
+    if (!raft_members_are_fixed(raft)) dump_members(raft, out);
     if (raft_asleep(raft)) buf_append_string(out, "asleep\n");
     if (raft->role != RAFT_LEADER) return;
     if (raft->reads.count > 0)
@@ -63,6 +71,11 @@ static void dump_append(const struct raft_message *message, struct buf *out) {
                    message->first_index + message->entry_count - 1);
     for (uint32_t i = 0; message->entries && i < message->entry_count; i++)
         buf_printf(out, "%s%" PRIu64, i == 0 ? " terms=" : ",", message->entries[i].term);
+    for (uint32_t i = 0; i < message->change_count; i++) {
+        buf_printf(out, " members@%" PRIu64 "=[", message->changes[i].index);
+        raft_configuration_dump(&message->changes[i].configuration, out);
+        buf_append_byte(out, ']');
+    }
     buf_printf(out, " commit=%" PRIu64, message->commit);
 }
 
@@ -101,6 +114,8 @@ void raft_message_dump(const struct raft_message *message, struct buf *out) {
         buf_append_string(out, message->reject ? " refused" : " agreed");
         break;
     case RAFT_MESSAGE_TIMEOUT_NOW:
+    case RAFT_MESSAGE_INQUIRY:
+    case RAFT_MESSAGE_REMOVED:
     case RAFT_MESSAGE_COUNT:
         break;
     }

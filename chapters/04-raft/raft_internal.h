@@ -13,9 +13,11 @@
  *   raft_transfer.c     a leader hands over
  *   raft_sleep.c        an idle group costs nothing
  *   raft_birth.c        a group begins with a leader
+ *   raft_membership.c   the members change
+ *   raft_removal.c      who is listened to, and how a replica learns that it was removed
  *   raft_update.c       what goes into an update
  *   raft_dump.c, raft_trace.c   text
- *   raft_log, raft_quorum, raft_progress: pure parts with headers of their own
+ *   raft_log, raft_quorum, raft_progress, raft_configuration: pure parts with headers of their own
  *
  * A feature comes as a file, rows in the tables of raft.c, and a struct of its own here. No file
  * branches on what a later one brings. */
@@ -81,6 +83,15 @@ struct raft_sleep {
     uint64_t question, give_up_ns; /* the latest SLEEP */
 };
 
+enum raft_standing { RAFT_MEMBER, RAFT_LEAVING, RAFT_GONE }; /* LEAVING: leaders only */
+struct raft_members {
+    uint64_t replica_id;         /* ours; 0: the members are fixed */
+    struct raft_change *changes; /* the one at the log's start, then those in the log */
+    size_t count;
+    uint64_t settled_index; /* of the committed one by which the quorum is seated */
+    enum raft_standing standing;
+};
+
 struct raft {
     /* Settings. */
     uint64_t node_id;
@@ -118,6 +129,7 @@ struct raft {
     struct raft_lease lease;
     struct raft_transfer transfer;
     struct raft_sleep sleep;
+    struct raft_members members;
 
     /* Of this step and this turn. */
     struct raft_range stored;
@@ -290,6 +302,55 @@ enum status raft_on_sleep_reply(struct raft *, const struct raft_message *, stru
 
 enum status raft_on_born(struct raft *, const struct raft_event *, struct raft_update *);
 enum status raft_on_committed(struct raft *, const struct raft_event *, struct raft_update *);
+
+/* ---- raft_membership.c ---------------------------------------------------------------------- */
+
+static inline bool raft_members_are_fixed(const struct raft *raft) {
+    return raft->members.replica_id == 0;
+}
+enum status raft_check_members(const struct raft_options *options, struct error *error) MUST_CHECK;
+/* The last part of raft_new. */
+void raft_init_members(struct raft *raft, const struct raft_options *options);
+void raft_check_membership(const struct raft *raft);
+/* The newest configuration that is known to be committed. */
+const struct raft_configuration *raft_settled_configuration(const struct raft *raft);
+/* True if `changes` are valid, and belong one by one to the CONFIGURATION entries. */
+bool raft_changes_fit(const struct raft_entry *entries, size_t entry_count, uint64_t first_index,
+                      const struct raft_change *changes, size_t change_count);
+/* Gives an outgoing append the configurations of its entries. */
+void raft_attach_changes(const struct raft *raft, struct raft_message *append);
+bool raft_may_stand(const struct raft *raft);
+/* It votes, and will when a joint configuration is left. */
+bool raft_may_inherit(const struct progress *peer);
+/* After every step: the quorum follows the log and the commit index. */
+void raft_track_members(struct raft *, const struct raft_event *, struct raft_update *);
+
+enum status raft_on_change(struct raft *, const struct raft_event *, struct raft_update *);
+enum status raft_transfer_to_voter(struct raft *, const struct raft_event *, struct raft_update *);
+
+/* ---- raft_removal.c ------------------------------------------------------------------------- */
+
+/* Asked before a message has any effect. TURNED_AWAY: it has been dealt with. */
+enum raft_admission { RAFT_ADMITTED, RAFT_TURNED_AWAY, RAFT_MALFORMED };
+enum raft_admission raft_admit(struct raft *, const struct raft_message *, struct raft_update *);
+/* Completes the update's messages from `first` on with replica ids and configurations. `cause` is
+ * the message that this step took, or NULL. */
+void raft_address(struct raft *raft, const struct raft_message *cause, size_t first,
+                  struct raft_update *update);
+/* Another configuration is settled: a leader tells the peers that it has removed, and everybody
+ * looks for itself in it. */
+void raft_dismiss_peers(struct raft *raft, struct raft_update *update);
+void raft_notice_removal(struct raft *raft);
+/* LEAVING, after a step: hands over, or is GONE if it no longer leads. */
+void raft_go_on_leaving(struct raft *raft, struct raft_update *update);
+/* End of turn, after the appends. */
+void raft_resign_if_removed(struct raft *raft, struct raft_update *update);
+
+bool raft_tick_without_vote(struct raft *, const struct raft_event *, struct raft_update *);
+bool raft_declines_to_stand(struct raft *, const struct raft_message *, struct raft_update *);
+bool raft_snapshot_was_for_another(struct raft *, const struct raft_event *, struct raft_update *);
+enum status raft_on_inquiry(struct raft *, const struct raft_message *, struct raft_update *);
+enum status raft_on_removed(struct raft *, const struct raft_message *, struct raft_update *);
 
 /* ---- raft_update.c -------------------------------------------------------------------------- */
 

@@ -22,6 +22,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "raft_configuration.h"
+
 enum progress_state { PROGRESS_PROBE, PROGRESS_REPLICATE, PROGRESS_SNAPSHOT };
 const char *progress_state_name(enum progress_state state);
 
@@ -47,6 +49,9 @@ struct progress {
     uint64_t sent_commit;    /* the highest commit index sent to it */
     uint64_t read_round;     /* the latest one it echoed */
     uint64_t sleep_question; /* the latest one to which it agreed (raft_sleep.c) */
+
+    uint64_t replica; /* which replica on the node, and how it counts (raft_membership.c) */
+    enum raft_suffrage suffrage;
 
     struct inflight_append *window; /* ring */
     size_t window_head, window_count, window_capacity;

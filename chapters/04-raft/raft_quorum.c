@@ -27,14 +27,29 @@ enum status raft_quorum_check(const uint64_t *voters, size_t count, uint64_t sel
     return error_set(error, STATUS_INVALID, "node %" PRIu64 " is not among the voters", self);
 }
 
+struct progress *raft_quorum_add(struct raft_quorum *quorum, uint64_t node) {
+    assert(quorum->peer_count < RAFT_MAX_VOTERS);
+    quorum->votes[quorum->peer_count] = RAFT_VOTE_MISSING;
+    struct progress *peer = &quorum->peers[quorum->peer_count++];
+    progress_init(peer, node, quorum->window_capacity, quorum->window_limit_bytes);
+    return peer;
+}
+
+void raft_quorum_drop(struct raft_quorum *quorum, size_t at) {
+    progress_deinit(&quorum->peers[at]);
+    quorum->peer_count--;
+    for (size_t i = at; i < quorum->peer_count; i++) {
+        quorum->peers[i] = quorum->peers[i + 1];
+        quorum->votes[i] = quorum->votes[i + 1];
+    }
+}
+
 void raft_quorum_init(struct raft_quorum *quorum, const uint64_t *voters, size_t count,
                       uint64_t self, size_t window_capacity, uint64_t window_limit_bytes) {
-    *quorum = (struct raft_quorum){0};
-    for (size_t i = 0; i < count; i++) {
-        if (voters[i] == self) continue;
-        progress_init(&quorum->peers[quorum->peer_count++], voters[i], window_capacity,
-                      window_limit_bytes);
-    }
+    *quorum = (struct raft_quorum){.window_capacity = window_capacity,
+                                   .window_limit_bytes = window_limit_bytes};
+    for (size_t i = 0; i < count; i++)
+        if (voters[i] != self) raft_quorum_add(quorum, voters[i]);
 }
 
 void raft_quorum_deinit(struct raft_quorum *quorum) {
@@ -50,18 +65,37 @@ struct progress *raft_quorum_peer(struct raft_quorum *quorum, uint64_t node) {
 
 /* ---- counting ------------------------------------------------------------------------------- */
 
-uint64_t raft_quorum_reached(const struct raft_quorum *quorum, uint64_t own,
-                             uint64_t (*value_of)(const struct progress *peer)) {
+/* The two sets of voters of a joint configuration, each named by those who are in it alone. In any
+ * other configuration they are the same. */
+#define OLD_VOTERS RAFT_OUTGOING
+#define NEW_VOTERS RAFT_INCOMING
+
+static bool is_among(enum raft_suffrage set, enum raft_suffrage suffrage) {
+    return suffrage == RAFT_VOTER || suffrage == set;
+}
+
+static uint64_t reached_among(const struct raft_quorum *quorum, enum raft_suffrage set,
+                              uint64_t own, uint64_t (*value_of)(const struct progress *peer)) {
     uint64_t sorted[RAFT_MAX_VOTERS] = {own}; /* falling */
-    size_t count = 1;
+    size_t count = is_among(set, quorum->own);
     for (size_t i = 0; i < quorum->peer_count; i++) {
+        if (!is_among(set, quorum->peers[i].suffrage)) continue;
         uint64_t value = value_of(&quorum->peers[i]);
         size_t at = count++;
         for (; at > 0 && sorted[at - 1] < value; at--)
             sorted[at] = sorted[at - 1];
         sorted[at] = value;
     }
+    assert(count > 0);
     return sorted[majority(count) - 1];
+}
+
+uint64_t raft_quorum_reached(const struct raft_quorum *quorum, uint64_t own,
+                             uint64_t (*value_of)(const struct progress *peer)) {
+    uint64_t by_new = reached_among(quorum, NEW_VOTERS, own, value_of);
+    if (!quorum->joint) return by_new;
+    uint64_t by_old = reached_among(quorum, OLD_VOTERS, own, value_of);
+    return by_old < by_new ? by_old : by_new;
 }
 
 void raft_quorum_begin_election(struct raft_quorum *quorum) {
@@ -76,13 +110,29 @@ void raft_quorum_count_vote(struct raft_quorum *quorum, uint64_t from, bool gran
     if (*vote == RAFT_VOTE_MISSING) *vote = granted ? RAFT_VOTE_GRANTED : RAFT_VOTE_REFUSED;
 }
 
-enum raft_election raft_quorum_election(const struct raft_quorum *quorum) {
-    size_t voters = quorum->peer_count + 1, granted = 1, refused = 0;
-    for (size_t i = 0; i < quorum->peer_count; i++) {
-        granted += quorum->votes[i] == RAFT_VOTE_GRANTED;
-        refused += quorum->votes[i] == RAFT_VOTE_REFUSED;
+/* One vote for each of the voters, ours among them. */
+static enum raft_election judge_election(const enum raft_vote *votes, size_t voters) {
+    size_t granted = 0, refused = 0;
+    for (size_t i = 0; i < voters; i++) {
+        granted += votes[i] == RAFT_VOTE_GRANTED;
+        refused += votes[i] == RAFT_VOTE_REFUSED;
     }
     if (granted >= majority(voters)) return RAFT_ELECTION_WON;
     if (voters - refused < majority(voters)) return RAFT_ELECTION_LOST;
     return RAFT_ELECTION_OPEN;
+}
+
+static enum raft_election election_among(const struct raft_quorum *quorum, enum raft_suffrage set) {
+    enum raft_vote votes[RAFT_MAX_VOTERS] = {RAFT_VOTE_GRANTED};
+    size_t voters = is_among(set, quorum->own);
+    for (size_t i = 0; i < quorum->peer_count; i++)
+        if (is_among(set, quorum->peers[i].suffrage)) votes[voters++] = quorum->votes[i];
+    return judge_election(votes, voters);
+}
+
+enum raft_election raft_quorum_election(const struct raft_quorum *quorum) {
+    enum raft_election by_old = election_among(quorum, OLD_VOTERS);
+    enum raft_election by_new = election_among(quorum, NEW_VOTERS);
+    if (by_old == RAFT_ELECTION_LOST || by_new == RAFT_ELECTION_LOST) return RAFT_ELECTION_LOST;
+    return by_old == by_new ? by_new : RAFT_ELECTION_OPEN;
 }

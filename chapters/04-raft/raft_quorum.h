@@ -2,8 +2,8 @@
  *
  * Any two majorities share a voter: elections, commitment, reads and check-quorum all rest on
  * nothing else. The rest of the core never counts voters. It talks to the `peers`, one by one, and
- * asks here what they and we amount to. So another way to form quorums (joint consensus, Thesis
- * 4.3) changes this module alone.
+ * asks here what they and we amount to. So only this module knows that learners do not
+ * count, and that a joint configuration needs two majorities (Thesis 4.3).
  *
  * Pure. */
 #ifndef CAIRN_RAFT_QUORUM_H
@@ -19,6 +19,11 @@ struct raft_quorum {
     struct progress peers[RAFT_MAX_VOTERS]; /* the other members: ask, tell and send to each */
     size_t peer_count;
     enum raft_vote votes[RAFT_MAX_VOTERS]; /* of the peers */
+    /* For members that change: how we count, and whether there are old voters and new ones. */
+    enum raft_suffrage own;
+    bool joint;
+    size_t window_capacity; /* of each peer's progress */
+    uint64_t window_limit_bytes;
 };
 
 /* INVALID with a message: no voters or too many, an id that is 0 or there twice, or `self` is not
@@ -30,6 +35,11 @@ enum status raft_quorum_check(const uint64_t *voters, size_t count, uint64_t sel
 void raft_quorum_init(struct raft_quorum *quorum, const uint64_t *voters, size_t count,
                       uint64_t self, size_t window_capacity, uint64_t window_limit_bytes);
 void raft_quorum_deinit(struct raft_quorum *quorum);
+
+/* A new peer, which is a voter until the caller says otherwise. There must be room. */
+struct progress *raft_quorum_add(struct raft_quorum *quorum, uint64_t node);
+/* Forgets peers[at]; those behind it move up. */
+void raft_quorum_drop(struct raft_quorum *quorum, size_t at);
 
 /* NULL: no such peer. */
 struct progress *raft_quorum_peer(struct raft_quorum *quorum, uint64_t node);

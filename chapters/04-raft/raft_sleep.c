@@ -71,6 +71,7 @@ static bool event_rouses(struct raft *raft, const struct raft_event *event) {
     case RAFT_EVENT_PROPOSE:
     case RAFT_EVENT_READ:
     case RAFT_EVENT_TRANSFER:
+    case RAFT_EVENT_CHANGE:
     case RAFT_EVENT_WAKE:
         return true;
     default:
@@ -159,7 +160,7 @@ static bool is_level(const struct raft *raft, const struct progress *peer) {
 static bool may_ask(const struct raft *raft) {
     if (raft->sleep_after_ns == 0 || raft->now_ns < raft->sleep.ask_ns) return false;
     if (!raft_leader_ready(raft) || !log_is_done(raft)) return false;
-    if (raft->reads.count > 0 || raft_heir(raft) != 0) return false;
+    if (raft->reads.count > 0 || raft_heir(raft) != 0 || raft->quorum.joint) return false;
     for (size_t i = 0; i < raft->quorum.peer_count; i++) {
         const struct progress *peer = &raft->quorum.peers[i];
         if (!is_absent(raft, peer) && !is_level(raft, peer)) return false;

@@ -64,7 +64,14 @@
     X(STAYS, "goes on leading: node {peer} did not take over in time")                             \
     /* Sleep. */                                                                                   \
     X(FALLS_ASLEEP, "falls asleep: nobody wants anything of it")                                   \
-    X(WAKES, "wakes up")
+    X(WAKES, "wakes up")                                                                           \
+    /* Membership. */                                                                              \
+    X(CHANGES_MEMBERS, "changes the members by entry {ours}")                                      \
+    X(LEAVES_JOINT, "leaves the joint configuration by entry {ours}: entry {theirs} is committed") \
+    X(INQUIRES, "asks whether it is still a member: no word from a leader for {ours} ms")          \
+    X(TELLS_OF_REMOVAL, "tells node {peer} that it was removed")                                   \
+    X(HEARS_OF_ITS_REMOVAL, "is no member any more: node {peer} has proof of it")                  \
+    X(IS_REMOVED, "is no member any more: its removal is committed")
 
 enum raft_decision_type {
 #define RAFT_DECISION_ENUM(name, sentence) RAFT_##name,

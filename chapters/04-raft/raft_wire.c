@@ -22,6 +22,32 @@ static void fill_entries(RaftEntry *wire, RaftEntry **pointers, const struct raf
     }
 }
 
+/* Configurations are rare, so they may allocate. The arena owns what `wire` then points to. */
+static void fill_changes(RaftMessage *wire, const struct raft_message *message,
+                         struct arena *arena) {
+    struct buf bytes = BUF_INIT;
+    wire->n_changes = message->change_count;
+    wire->changes = arena_alloc(arena, wire->n_changes * sizeof(*wire->changes));
+    for (size_t i = 0; i < wire->n_changes; i++) {
+        RaftChange *change = wire->changes[i] = arena_alloc(arena, sizeof(*change));
+        raft_change__init(change);
+        change->index = message->changes[i].index;
+        buf_clear(&bytes);
+        raft_configuration_encode(&message->changes[i].configuration, &bytes);
+        change->configuration = rpc_bytes(arena_dup_slice(arena, buf_slice(&bytes)));
+    }
+    buf_deinit(&bytes);
+}
+
+static void pack_with_changes(RaftMessage wire, const struct raft_message *message,
+                              struct buf *out) {
+    struct arena arena;
+    arena_init(&arena, 0);
+    fill_changes(&wire, message, &arena);
+    rpc_pack_head(out, &wire.base);
+    arena_deinit(&arena);
+}
+
 void raft_wire_encode(uint64_t group, const struct raft_message *message,
                       const struct raft_entry *entries, const struct slice *payloads,
                       struct buf *out) {
@@ -51,7 +77,12 @@ void raft_wire_encode(uint64_t group, const struct raft_message *message,
     wire.hint_term = message->hint_term;
     wire.read_round = message->read_round;
     wire.transfer = message->transfer;
-    rpc_pack_head(out, &wire.base);
+    wire.from_replica = message->from_replica;
+    wire.to_replica = message->to_replica;
+    if (count > 0 && message->change_count > 0)
+        pack_with_changes(wire, message, out);
+    else
+        rpc_pack_head(out, &wire.base);
     for (uint32_t i = 0; i < count; i++)
         buf_append_slice(out, payloads[i]);
     if (on_heap) {
@@ -77,7 +108,25 @@ static void copy_fields(const RaftMessage *wire, struct raft_message *message) {
         .hint_term = wire->hint_term,
         .read_round = wire->read_round,
         .transfer = wire->transfer,
+        .from_replica = wire->from_replica,
+        .to_replica = wire->to_replica,
     };
+}
+
+static enum status decode_changes(const RaftMessage *wire, struct arena *arena,
+                                  struct raft_message *message) {
+    if (wire->n_changes == 0) return STATUS_OK;
+    if (wire->n_changes > wire->n_entries) return STATUS_INVALID;
+    struct raft_change *changes = arena_try_alloc(arena, wire->n_changes * sizeof(*changes));
+    if (!changes) return STATUS_TOO_LARGE;
+    for (size_t i = 0; i < wire->n_changes; i++) {
+        changes[i].index = wire->changes[i]->index;
+        TRY(raft_configuration_decode(rpc_slice(wire->changes[i]->configuration),
+                                      &changes[i].configuration));
+    }
+    message->changes = changes;
+    message->change_count = (uint32_t)wire->n_changes;
+    return STATUS_OK;
 }
 
 enum status raft_wire_decode(struct slice bytes, struct arena *arena,
@@ -103,5 +152,5 @@ enum status raft_wire_decode(struct slice bytes, struct arena *arena,
     copy_fields(wire, &out->message);
     out->message.entries = entries;
     out->payloads = payloads;
-    return STATUS_OK;
+    return decode_changes(wire, arena, &out->message);
 }

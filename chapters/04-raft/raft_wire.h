@@ -10,7 +10,8 @@
 enum { RAFT_WIRE_MEMORY_BYTES = 2 * FRAME_PAYLOAD_LIMIT_DEFAULT };
 
 /* payloads: one for each entry of an APPEND (message->entry_count), with the entries' terms and
- * types in `entries`; NULL for other messages. Appends to `out`. */
+ * types in `entries`; NULL for other messages. The replica ids and the configurations travel as
+ * `message` has them. Appends to `out`. */
 void raft_wire_encode(uint64_t group, const struct raft_message *message,
                       const struct raft_entry *entries, const struct slice *payloads,
                       struct buf *out);
@@ -18,7 +19,7 @@ void raft_wire_encode(uint64_t group, const struct raft_message *message,
 /* A decoded message. It lives in the arena; the payloads are borrowed from the bytes. */
 struct raft_wire_message {
     uint64_t group;
-    struct raft_message message;  /* message.entries is set */
+    struct raft_message message;  /* message.entries and message.changes are set */
     const struct slice *payloads; /* message.entry_count */
 };
 
