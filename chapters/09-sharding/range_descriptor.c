@@ -15,6 +15,13 @@ bool range_holds_before(const struct range_descriptor *range, struct slice key) 
            (range->end.len == 0 || slice_compare(key, range->end) <= 0);
 }
 
+const struct range_replica *range_replica_on(const struct range_descriptor *range,
+                                             uint64_t node_id) {
+    for (size_t i = 0; i < range->replica_count; i++)
+        if (range->replicas[i].node_id == node_id) return &range->replicas[i];
+    return NULL;
+}
+
 struct range_descriptor *range_descriptor_copy(const struct range_descriptor *range) {
     size_t start_len = range->start.len, end_len = range->end.len;
     struct range_descriptor *copy = mem_alloc(sizeof(*copy) + start_len + end_len);
@@ -44,6 +51,7 @@ Cairn__RangeDescriptor *range_descriptor_to_wire(const struct range_descriptor *
         cairn__range_replica__init(wire->replicas[i]);
         wire->replicas[i]->node_id = range->replicas[i].node_id;
         wire->replicas[i]->replica_id = range->replicas[i].replica_id;
+        wire->replicas[i]->learner = range->replicas[i].learner;
     }
     return wire;
 }
@@ -61,7 +69,8 @@ enum status range_descriptor_from_wire(const Cairn__RangeDescriptor *wire,
                                      .replica_count = wire->n_replicas};
     for (size_t i = 0; i < wire->n_replicas; i++)
         out->replicas[i] = (struct range_replica){.node_id = wire->replicas[i]->node_id,
-                                                  .replica_id = wire->replicas[i]->replica_id};
+                                                  .replica_id = wire->replicas[i]->replica_id,
+                                                  .learner = wire->replicas[i]->learner};
     return STATUS_OK;
 }
 

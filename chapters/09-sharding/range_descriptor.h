@@ -19,6 +19,7 @@
 struct range_replica {
     uint64_t node_id;
     uint64_t replica_id; /* never used again */
+    bool learner;        /* it is being filled, and does not vote yet */
 };
 
 struct range_descriptor {
@@ -32,6 +33,10 @@ struct range_descriptor {
 bool range_holds(const struct range_descriptor *range, struct slice key);
 /* The keys just below `key`, however close; an empty key stands for the end of all. */
 bool range_holds_before(const struct range_descriptor *range, struct slice key);
+
+/* NULL: the node has none. */
+const struct range_replica *range_replica_on(const struct range_descriptor *range,
+                                             uint64_t node_id);
 
 /* One block, keys included: mem_free. */
 struct range_descriptor *range_descriptor_copy(const struct range_descriptor *range);
