@@ -1,0 +1,143 @@
+/* node.c - chapter 07's node: finds the others through any one of them, and says who comes and
+ * goes.
+ *
+ *     node --node-id=2 --port=9702 [--join=127.0.0.1:9701] [--locality=zone=a] [--period-ms=1000]
+ *
+ * It runs until it is interrupted. `make node CH=07` starts three.
+ *
+ *     node --play       cores in memory that do what you tell them to (swim_play.h) */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "env_uv.h"
+#include "gossip.h"
+#include "swim_play.h"
+
+struct options {
+    struct node_record self;
+    uint16_t port;
+    const char *join; /* may be NULL */
+    uint64_t period_ms;
+};
+
+static int usage(const char *complaint) {
+    fprintf(stderr,
+            "node: %s\n"
+            "usage: node --node-id=N --port=PORT [--join=HOST:PORT] [--locality=TIER=NAME,...]\n"
+            "            [--period-ms=N]\n"
+            "       node --play\n",
+            complaint);
+    return 2;
+}
+
+/* What follows `flag` in `argument`; NULL if that is another flag. */
+static const char *value_of(const char *argument, const char *flag) {
+    return strncmp(argument, flag, strlen(flag)) == 0 ? argument + strlen(flag) : NULL;
+}
+
+static enum status parse_options(int argc, char **argv, struct options *out, struct error *error) {
+    uint64_t port = 0;
+    for (int i = 1; i < argc; i++) {
+        const char *value;
+        if ((value = value_of(argv[i], "--node-id=")))
+            out->self.id = strtoull(value, NULL, 10);
+        else if ((value = value_of(argv[i], "--port=")))
+            port = strtoull(value, NULL, 10);
+        else if ((value = value_of(argv[i], "--join=")))
+            out->join = value;
+        else if ((value = value_of(argv[i], "--period-ms=")))
+            out->period_ms = strtoull(value, NULL, 10);
+        else if ((value = value_of(argv[i], "--locality=")))
+            TRY(locality_parse(value, &out->self.locality, error));
+        else
+            return error_set(error, STATUS_INVALID, "there is no flag %s", argv[i]);
+    }
+    if (out->self.id == 0 || port == 0 || port > UINT16_MAX)
+        return error_set(error, STATUS_INVALID, "a node needs an id and a port");
+    if (out->period_ms < 10 || out->period_ms > 60000)
+        return error_set(error, STATUS_INVALID, "a period has 10 to 60000 ms");
+    out->port = (uint16_t)port;
+    snprintf(out->self.address, sizeof(out->self.address), "127.0.0.1:%u", (unsigned)port);
+    return STATUS_OK;
+}
+
+static int play(void) {
+    struct swim_play *game = swim_play_new();
+    struct buf out = BUF_INIT;
+    for (char line[256];; buf_clear(&out)) {
+        if (isatty(STDIN_FILENO)) printf("gossip> ");
+        fflush(stdout);
+        if (!fgets(line, sizeof(line), stdin)) break;
+        line[strcspn(line, "\n")] = '\0';
+        if (strcmp(line, "quit") == 0) break;
+        swim_play_run(game, line, &out);
+        if (out.len > 0) fwrite(out.data, 1, out.len, stdout);
+    }
+    buf_deinit(&out);
+    swim_play_free(game);
+    return 0;
+}
+
+static void print_change(void *gossip, const struct node_entry *node, enum node_change change) {
+    char locality[LOCALITY_TEXT_MAX];
+    printf("node %" PRIu64 " says: node %" PRIu64 " %s", gossip_self(gossip)->record.id,
+           node->record.id, node_change_text(change));
+    locality_format(&node->record.locality, locality);
+    if (node->health == NODE_ALIVE)
+        printf(", at %s%s%s", node->record.address, locality[0] ? " in " : "", locality);
+    printf("\n");
+    fflush(stdout);
+}
+
+static void stop(void *env) { env_stop(env); }
+
+static enum status serve(struct rpc_context *rpc, const struct options *options,
+                         struct error *error) {
+    struct port_options port_options = port_options_default();
+    struct port *port;
+    env_uv_on_terminate(rpc->env, stop, rpc->env);
+    port_options.port = options->port;
+    TRY(port_listen(rpc->env, &port_options, &port, error));
+    struct rpc_server *server = rpc_server_new(rpc);
+    struct port_protocol protocol = rpc_server_protocol(server);
+    port_add(port, &protocol);
+
+    struct gossip_options gossip_options = {.rpc = rpc,
+                                            .server = server,
+                                            .self = options->self,
+                                            .period_ns = options->period_ms * NS_PER_MS};
+    struct gossip *gossip = gossip_new(&gossip_options);
+    struct gossip_listener listener = {.on_change = print_change, .arg = gossip};
+    gossip_listen(gossip, &listener);
+    enum status status =
+        options->join ? gossip_add_contact(gossip, options->join, error) : STATUS_OK;
+    if (status == STATUS_OK) env_run(rpc->env);
+
+    port_free(port);
+    rpc_server_free(server);
+    gossip_free(gossip);
+    return status;
+}
+
+int main(int argc, char **argv) {
+    struct options options = {.period_ms = 1000};
+    struct error error;
+    if (argc == 2 && strcmp(argv[1], "--play") == 0) return play();
+    if (parse_options(argc, argv, &options, &error) != STATUS_OK) return usage(error.message);
+    struct log log;
+    log_init_stderr(&log, LOG_WARN);
+    log.node_id = options.self.id;
+    struct env *env = env_uv_new(&log);
+    struct metrics *metrics = metrics_new();
+    struct rpc_context rpc;
+    rpc_context_init(&rpc, env, metrics);
+    rpc.self.node_id = options.self.id;
+    enum status status = serve(&rpc, &options, &error);
+    if (status != STATUS_OK) log_error(env_log(env), "node", "%s", error.message);
+    env_uv_free(env);
+    metrics_free(metrics);
+    return status == STATUS_OK ? 0 : 1;
+}
