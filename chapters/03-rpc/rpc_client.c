@@ -374,13 +374,55 @@ static void on_close(void *arg, const struct error *reason) {
         client->options.on_state(client->options.on_state_arg, client, NULL, &client->last_error);
 }
 
-static const struct rpc_link_handler link_handler = {on_ready, on_frame, on_close, NULL};
+static enum status check_who_answers(void *arg, const struct rpc_identity *peer,
+                                     struct error *error) {
+    const struct rpc_client *client = arg;
+    uint64_t wanted = client->options.node_id;
+    if (wanted == 0 || peer->node_id == wanted) return STATUS_OK;
+    return error_set(error, STATUS_UNAVAILABLE, "node %" PRIu64 " is no longer at %s", wanted,
+                     client->address);
+}
+
+static const struct rpc_link_handler link_handler = {on_ready, on_frame, on_close,
+                                                     check_who_answers};
+
+static void leave_old_address(struct rpc_client *client) {
+    struct error reason;
+    (void)error_set(&reason, STATUS_CLOSED, "the peer has left its address");
+    rpc_link_close(client->link);
+    on_close(client, &reason);
+}
 
 static void dial(void *arg) {
     struct rpc_client *client = arg;
-    client->state = CLIENT_DIALLING;
-    client->link = rpc_link_dial(client->context, client->host, client->port,
-                                 client->options.dial_timeout_ns, &link_handler, client);
+    if (client->link) {
+        leave_old_address(client); /* we come here again after a pause */
+    } else if (client->host) {
+        client->state = CLIENT_DIALLING;
+        client->link = rpc_link_dial(client->context, client->host, client->port,
+                                     client->options.dial_timeout_ns, &link_handler, client);
+    } else {
+        client->state = CLIENT_PAUSING;
+        (void)error_set(&client->last_error, STATUS_UNAVAILABLE, "the peer has no address");
+    }
+}
+
+static void set_address(struct rpc_client *client, const char *host, uint16_t port) {
+    const char *shown = host ? host : "nowhere";
+    size_t size = strlen(shown) + sizeof(":65535");
+    mem_free(client->host);
+    mem_free(client->address);
+    client->host = host ? mem_strdup(host) : NULL;
+    client->port = port;
+    client->address = mem_alloc(size);
+    (void)snprintf(client->address, size, "%s:%u", shown, (unsigned)port);
+}
+
+void rpc_client_move(struct rpc_client *client, const char *host, uint16_t port) {
+    struct env *env = client->context->env;
+    set_address(client, host, port);
+    client->failures = 0;
+    env_timer_start(env, &client->pause, env_now_ns(env));
 }
 
 /* ---- lifetime ------------------------------------------------------------------------------- */
@@ -390,11 +432,7 @@ struct rpc_client *rpc_client_new(struct rpc_context *context, const char *host,
     struct rpc_client *client = MEM_NEW(struct rpc_client);
     client->context = context;
     client->options = options ? *options : rpc_client_options_default();
-    client->host = mem_strdup(host);
-    client->port = port;
-    size_t size = strlen(host) + sizeof(":65535");
-    client->address = mem_alloc(size);
-    (void)snprintf(client->address, size, "%s:%u", host, (unsigned)port);
+    set_address(client, host, port);
     env_random(context->env, client->address, &client->prng);
     env_timer_init(&client->pause, dial, client);
     client->end_task.callback = run_ending;

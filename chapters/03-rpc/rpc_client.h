@@ -27,6 +27,7 @@ struct rpc_client_options {
      * caller can ask another node. true: they wait for a connection until their deadline. */
     bool wait_for_ready;
     size_t max_calls; /* queued and in flight; above it BUSY. 200,000 */
+    uint64_t node_id; /* who must answer at the address; anybody else is hung up on. 0: anybody */
     /* The connection came up (peer is set) or was lost (peer is NULL, reason says why). Optional.
      */
     void (*on_state)(void *arg, struct rpc_client *client, const struct rpc_identity *peer,
@@ -36,17 +37,21 @@ struct rpc_client_options {
 
 struct rpc_client_options rpc_client_options_default(void);
 
-/* `host` is copied. `options` may be NULL: the defaults. */
+/* `host` is copied; NULL: as in rpc_client_move. `options` may be NULL: the defaults. */
 struct rpc_client *rpc_client_new(struct rpc_context *context, const char *host, uint16_t port,
                                   const struct rpc_client_options *options);
 /* Closes the connection. Calls that are under way end with CANCELLED (their callbacks run inside).
  * May be called from a callback of this client. */
 void rpc_client_free(struct rpc_client *client);
 
+/* The peer is at another address now. In a later step the connection breaks, and the new address is
+ * dialled. `host` NULL: it is nowhere, and nothing is dialled. */
+void rpc_client_move(struct rpc_client *client, const char *host, uint16_t port);
+
 bool rpc_client_connected(const struct rpc_client *client);
 /* The peer's handshake; NULL unless connected. Valid until the loop's next step. */
 const struct rpc_identity *rpc_client_peer(const struct rpc_client *client);
-/* The address that is dialled, as "host:port". Valid as long as the client. */
+/* The address that is dialled, as "host:port". Valid until the client moves. */
 const char *rpc_client_address(const struct rpc_client *client);
 /* Queued and in flight. */
 size_t rpc_client_calls(const struct rpc_client *client);

@@ -181,8 +181,8 @@ static enum status check_peer(struct rpc_link *link, struct error *error) {
         return error_set(error, STATUS_INVALID,
                          "node of another cluster: %016" PRIx64 ", ours is %016" PRIx64,
                          peer->cluster_id, self->cluster_id);
-    if (context->check) TRY(context->check(context->check_arg, peer, error));
-    return link->handler->admit ? link->handler->admit(link->arg, peer, error) : STATUS_OK;
+    if (link->handler->admit) TRY(link->handler->admit(link->arg, peer, error));
+    return context->check ? context->check(context->check_arg, peer, error) : STATUS_OK;
 }
 
 /* What is left to do when the peer's handshake is acceptable, at either end. */

@@ -57,7 +57,8 @@ static void publish_identity(struct cluster *cluster) {
     const struct node_state *state = cluster_state(cluster);
     struct rpc_identity *self = &cluster->options.rpc->self;
     self->cluster_id = state->cluster_id;
-    self->node_id = state->node_id;
+    /* A node that will be given its id asks for it as a client. */
+    self->node_id = state->cluster_id != 0 ? state->node_id : cluster->options.node_id;
     self->instance_id = state->instance_id;
     snprintf(self->listen_address, sizeof self->listen_address, "%s", cluster->address);
 }
@@ -82,7 +83,8 @@ static enum status check_peer(void *arg, const struct rpc_identity *peer, struct
 
 static enum status make_identity(struct cluster *cluster, struct error *error) {
     const struct cluster_options *options = &cluster->options;
-    struct node_state state = {.node_id = options->node_id};
+    struct node_state state = *cluster_state(cluster);
+    state.node_id = options->node_id;
     while (state.instance_id == 0) {
         env_random_bytes(options->env, &state.instance_id, sizeof state.instance_id);
     }
@@ -113,7 +115,7 @@ enum status cluster_new(const struct cluster_options *options, struct cluster **
                         struct error *error) {
     TRY(check_join(options, error));
     const struct node_state *state = log_store_node(options->log);
-    if (state->node_id != 0 && state->node_id != options->node_id) {
+    if (state->node_id != 0 && options->node_id != 0 && state->node_id != options->node_id) {
         return error_set(error, STATUS_INVALID,
                          "the data directory belongs to node %" PRIu64 ", not to node %" PRIu64,
                          state->node_id, options->node_id);
@@ -163,7 +165,7 @@ static void ready(struct cluster *cluster) {
 }
 
 /* Invariant 3: synced before anything follows from it. */
-static void adopt(struct cluster *cluster, const struct node_state *state) {
+void cluster_adopt(struct cluster *cluster, const struct node_state *state) {
     struct error error;
     log_store_set_node(cluster->options.log, state);
     if (log_store_sync_blocking(cluster->options.log, &error) != STATUS_OK) {
@@ -194,7 +196,7 @@ static void form(struct cluster *cluster) {
             (struct member){.node_id = identity->node_id, .instance_id = identity->instance_id};
         snprintf(member->address, sizeof member->address, "%s", identity->listen_address);
     }
-    adopt(cluster, &state);
+    cluster_adopt(cluster, &state);
 }
 
 /* Two directories that claim one node id must not go on. */
@@ -223,7 +225,7 @@ static void adopt_from(struct cluster *cluster, const struct candidate *candidat
     state.cluster_id = candidate->state.cluster_id;
     state.member_count = candidate->state.member_count;
     memcpy(state.members, candidate->state.members, sizeof state.members);
-    adopt(cluster, &state);
+    cluster_adopt(cluster, &state);
 }
 
 static void consider(struct cluster *cluster) {

@@ -35,7 +35,7 @@ struct cluster_options {
     struct env *env;
     struct log_store *log;
     struct rpc_context *rpc; /* its `self` and `check` are set here */
-    uint64_t node_id;        /* > 0 */
+    uint64_t node_id;        /* 0: the directory's, or the one that cluster_adopt will bring */
     const char *address;     /* host:port at which others reach this node */
     /* host:port of all nodes of the cluster, with or without this one. May be empty. */
     const char *const *join;
@@ -55,6 +55,9 @@ void cluster_register(struct cluster *cluster, struct rpc_server *server);
 /* Forms or joins the cluster if that has not happened yet, then on_ready. A cluster that exists
  * without this node ends it (env_fatal). */
 void cluster_start(struct cluster *cluster);
+/* In place of cluster_start, for a node that a running cluster has taken in: syncs `state`, then
+ * on_ready, inside. */
+void cluster_adopt(struct cluster *cluster, const struct node_state *state);
 const struct node_state *cluster_state(const struct cluster *cluster);
 
 /* Splits "host:port"; INVALID with a message that names the text. host: at least MEMBER_ADDRESS_MAX

@@ -204,7 +204,7 @@ static void write_preamble(void *arg, struct wal *wal) {
     (void)wal;
     struct buf scratch = store->scratch; /* in use by the record that caused the new segment */
     store->scratch = BUF_INIT;
-    if (store->node.node_id != 0) write_node(store);
+    if (store->node.node_id != 0 || store->node.instance_id != 0) write_node(store);
     for (size_t i = 0; i < store->group_count; i++)
         write_group(store, &store->groups[i]->state);
     buf_deinit(&store->scratch);

@@ -18,11 +18,17 @@ struct member {
 };
 
 struct node_state {
-    uint64_t node_id; /* 0: a new data directory */
-    uint64_t instance_id;
-    uint64_t cluster_id; /* 0: not yet part of a cluster; members are then unknown */
-    struct member members[RAFT_MAX_VOTERS];
+    uint64_t node_id;     /* 0: it has none yet */
+    uint64_t instance_id; /* 0: a new data directory */
+    uint64_t cluster_id;  /* 0: not yet part of a cluster; members are then unknown */
+    struct member members[RAFT_MAX_VOTERS]; /* who formed it; a node that joined is not here */
     size_t member_count;
+    /* Some other nodes and where they were last seen, for the next start; without instance ids. */
+    struct member contacts[RAFT_MAX_VOTERS];
+    size_t contact_count;
+    /* This founder has made the groups that the cluster is born with. If they are missing now, they
+     * have moved away, and must not be made again. */
+    bool has_first_groups;
 };
 
 /* The folders in a node's data directory. */

@@ -2,23 +2,37 @@
 #include "peers.h"
 
 #include <inttypes.h>
+#include <string.h>
 
+#include "group_map.h"
 #include "mem.h"
 #include "raft_message.pb-c.h"
 
 #define CHUNK_TIMEOUT_NS (30 * NS_PER_S)
+enum { PEERS_MAX = 4096 }; /* of further ones no address is taken */
+
+enum peer_state {
+    PEER_UNPLACED, /* Raft has named it, and nobody has said where it is */
+    PEER_PLACED,
+    PEER_DISMISSED
+};
 
 struct peer {
     struct peers *peers;
     uint64_t node_id;
+    enum peer_state state;
     struct rpc_client *client;
 };
 
 struct peers {
     struct rpc_context *rpc;
     struct replica_set *set;
-    struct peer peers[RAFT_MAX_VOTERS];
-    size_t count;
+    uint64_t self;
+    struct group_map by_id;
+    struct peer **all;
+    size_t count, capacity;
+    uint64_t *placed; /* ids, ascending */
+    size_t placed_count, placed_capacity;
 };
 
 static void on_state(void *arg, struct rpc_client *client, const struct rpc_identity *identity,
@@ -35,27 +49,75 @@ static void on_state(void *arg, struct rpc_client *client, const struct rpc_iden
         replica_set_peer_connected(peer->peers->set, peer->node_id, identity != NULL);
 }
 
+static struct peer *add_peer(struct peers *peers, uint64_t node_id, const char *host,
+                             uint16_t port) {
+    struct peer *peer = MEM_NEW(struct peer);
+    struct rpc_client_options options = rpc_client_options_default();
+    options.node_id = node_id;
+    options.on_state = on_state;
+    options.on_state_arg = peer;
+    *peer = (struct peer){.peers = peers,
+                          .node_id = node_id,
+                          .client = rpc_client_new(peers->rpc, host, port, &options)};
+    MEM_GROW(peers->all, peers->count, peers->capacity);
+    peers->all[peers->count++] = peer;
+    group_map_add(&peers->by_id, node_id, peer);
+    return peer;
+}
+
+static struct peer *find_or_add_peer(struct peers *peers, uint64_t node_id) {
+    struct peer *peer = group_map_find(&peers->by_id, node_id);
+    return peer ? peer : add_peer(peers, node_id, NULL, 0);
+}
+
+static void list_as_placed(struct peers *peers, uint64_t node_id) {
+    MEM_GROW(peers->placed, peers->placed_count, peers->placed_capacity);
+    size_t at = peers->placed_count++;
+    for (; at > 0 && peers->placed[at - 1] > node_id; at--)
+        peers->placed[at] = peers->placed[at - 1];
+    peers->placed[at] = node_id;
+}
+
+void peers_set_address(struct peers *peers, uint64_t node_id, const char *address) {
+    char host[MEMBER_ADDRESS_MAX];
+    uint16_t port;
+    if (node_id == 0 || node_id == peers->self) return;
+    if (address_parse(address, host, &port, NULL) != STATUS_OK) return;
+    struct peer *peer = group_map_find(&peers->by_id, node_id);
+    if (!peer) {
+        if (peers->count >= PEERS_MAX) return;
+        peer = add_peer(peers, node_id, host, port);
+    } else if (peer->state == PEER_DISMISSED) {
+        return;
+    } else if (strcmp(rpc_client_address(peer->client), address) != 0) {
+        log_info(env_log(peers->rpc->env), "peers", "peer=%" PRIu64 " is at %s now", node_id,
+                 address);
+        rpc_client_move(peer->client, host, port);
+    }
+    if (peer->state == PEER_UNPLACED) list_as_placed(peers, node_id);
+    peer->state = PEER_PLACED;
+}
+
+void peers_dismiss(struct peers *peers, uint64_t node_id) {
+    if (node_id == peers->self) return;
+    struct peer *peer = find_or_add_peer(peers, node_id);
+    if (peer->state == PEER_DISMISSED) return;
+    peer->state = PEER_DISMISSED;
+    rpc_client_move(peer->client, NULL, 0);
+    size_t kept = 0;
+    for (size_t i = 0; i < peers->placed_count; i++)
+        if (peers->placed[i] != node_id) peers->placed[kept++] = peers->placed[i];
+    peers->placed_count = kept;
+}
+
 struct peers *peers_new(struct rpc_context *rpc, const struct node_state *state) {
     struct peers *peers = MEM_NEW(struct peers);
     peers->rpc = rpc;
-    for (size_t i = 0; i < state->member_count; i++) {
-        char host[MEMBER_ADDRESS_MAX];
-        uint16_t port;
-        struct error error;
-        const struct member *member = &state->members[i];
-        if (member->node_id == state->node_id) continue;
-        if (address_parse(member->address, host, &port, &error) != STATUS_OK) {
-            log_error(env_log(rpc->env), "peers", "node=%" PRIu64 ": %s", member->node_id,
-                      error.message);
-            continue;
-        }
-        struct peer *peer = &peers->peers[peers->count++];
-        *peer = (struct peer){.peers = peers, .node_id = member->node_id};
-        struct rpc_client_options options = rpc_client_options_default();
-        options.on_state = on_state;
-        options.on_state_arg = peer;
-        peer->client = rpc_client_new(rpc, host, port, &options);
-    }
+    peers->self = state->node_id;
+    const struct member *nodes = state->contact_count > 0 ? state->contacts : state->members;
+    size_t count = state->contact_count > 0 ? state->contact_count : state->member_count;
+    for (size_t i = 0; i < count; i++)
+        peers_set_address(peers, nodes[i].node_id, nodes[i].address);
     return peers;
 }
 
@@ -63,15 +125,26 @@ void peers_free(struct peers *peers) {
     if (peers == NULL) return;
     peers->set = NULL;
     for (size_t i = 0; i < peers->count; i++)
-        rpc_client_free(peers->peers[i].client);
+        rpc_client_free(peers->all[i]->client);
+    for (size_t i = 0; i < peers->count; i++)
+        mem_free(peers->all[i]);
+    group_map_deinit(&peers->by_id);
+    mem_free(peers->all);
+    mem_free(peers->placed);
     mem_free(peers);
 }
 
 struct rpc_client *peers_client(struct peers *peers, uint64_t node_id) {
-    for (size_t i = 0; i < peers->count; i++) {
-        if (peers->peers[i].node_id == node_id) return peers->peers[i].client;
-    }
-    return NULL;
+    const struct peer *peer = group_map_find(&peers->by_id, node_id);
+    return peer && peer->state != PEER_UNPLACED ? peer->client : NULL;
+}
+
+size_t peers_count(const struct peers *peers) { return peers->placed_count; }
+
+uint64_t peers_at(const struct peers *peers, size_t i) { return peers->placed[i]; }
+
+uint64_t peers_in_turn(const struct peers *peers, size_t turn) {
+    return peers->placed_count > 0 ? peers->placed[turn % peers->placed_count] : 0;
 }
 
 /* ---- out ------------------------------------------------------------------------------------- */
@@ -101,7 +174,8 @@ static void send_chunk(void *self, uint64_t to, struct slice chunk,
     struct chunk_call *call = MEM_NEW(struct chunk_call);
     *call = (struct chunk_call){.done = done, .arg = arg};
     struct request request = request_init(env_now_ns(peers->rpc->env) + CHUNK_TIMEOUT_NS);
-    rpc_call(peers_client(peers, to), METHOD_SNAPSHOT_CHUNK, chunk, &request, on_chunk_reply, call);
+    rpc_call(find_or_add_peer(peers, to)->client, METHOD_SNAPSHOT_CHUNK, chunk, &request,
+             on_chunk_reply, call);
 }
 
 const struct raft_transport_ops peers_transport_ops = {.send = send, .send_chunk = send_chunk};

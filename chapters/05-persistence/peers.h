@@ -1,8 +1,15 @@
-/* peers.h - connections to the other members, and what travels over them.
+/* peers.h - connections to the other nodes, and what travels over them.
  *
- * One RPC client per member, kept up. Raft messages are one-way: a lost one is sent again by Raft's
- * own timers. Snapshot chunks are calls. Other layers use the same connections for their calls
- * (peers_client). On the loop. */
+ * One RPC client for each node whose address is known, kept up. Raft messages are one-way: a lost
+ * one is sent again by Raft's own timers. Snapshot chunks are calls. Other layers use the same
+ * connections for their calls (peers_client).
+ *
+ * Nodes come, go and change their address: whoever hears of it tells (peers_set_address).
+ *
+ * Invariant: what is sent to a node reaches that node or nobody. Another one that answers at its
+ * address, as after a disk was replaced, is hung up on before anything is sent.
+ *
+ * On the loop. */
 #ifndef CAIRN_PEERS_H
 #define CAIRN_PEERS_H
 
@@ -11,7 +18,7 @@
 
 struct peers;
 
-/* Connects to every member but `self`. `set` may be given later. */
+/* Connects to the contacts in `state`, or if there are none to the other founders. */
 struct peers *peers_new(struct rpc_context *rpc, const struct node_state *state);
 void peers_free(struct peers *peers);
 /* Messages from the network go to `set`; loss of a connection is told to it. */
@@ -19,7 +26,20 @@ void peers_attach(struct peers *peers, struct replica_set *set, struct rpc_serve
 /* For replica_set_options. */
 extern const struct raft_transport_ops peers_transport_ops;
 
-/* NULL: no such member, or this node itself. Valid as long as `peers`. */
+/* The node is at "host:port" from now on. No-op for this node itself, for an address that is
+ * malformed or known already, and for a node that is dismissed. */
+void peers_set_address(struct peers *peers, uint64_t node_id, const char *address);
+/* The node has left for good: it is dialled no more, and calls to it fail with UNAVAILABLE. */
+void peers_dismiss(struct peers *peers, uint64_t node_id);
+
+/* NULL: nothing is known of that node yet, or it is this one. Valid as long as `peers`, wherever
+ * the node goes. */
 struct rpc_client *peers_client(struct peers *peers, uint64_t node_id);
+
+/* The other nodes that are not dismissed, ascending by id, whether they answer or not. */
+size_t peers_count(const struct peers *peers);
+uint64_t peers_at(const struct peers *peers, size_t i);
+/* Goes round them as `turn` counts up; 0: there are none. */
+uint64_t peers_in_turn(const struct peers *peers, size_t turn);
 
 #endif
