@@ -28,7 +28,8 @@ struct kv_ranges_ops {
     void (*learn)(struct kv_ranges *self, struct slice description);
 
     /* For the server. OK; NOT_LEADER: no replica is here, or nobody knows of the key; WRONG_RANGE:
-     * another range holds the key, and `describe` says which. */
+     * another range holds the key, and `describe` says which. In any case *out is this node's store
+     * of `range`, or NULL. */
     enum status (*serve)(struct kv_ranges *self, uint64_t range, struct slice key,
                          struct store **out);
     /* Appends what this node knows of where `key` is. */

@@ -7,6 +7,7 @@
 
 #include <assert.h>
 
+#include "kv_search.h"
 #include "mem.h"
 #include "retry.h"
 #include "store.pb-c.h"
@@ -15,6 +16,11 @@
 #define PAUSE_MAX_NS (100 * NS_PER_MS)
 #define DEFAULT_TIMEOUT_NS (30 * NS_PER_S)
 #define WATCH_INTERVAL_NS (100 * NS_PER_MS)
+/* An attempt that takes longer raises the question whether its target still leads. */
+#define SLOW_ATTEMPT_NS (200 * NS_PER_MS)
+/* So many pauses are longer than most elections. Then this node's replica may be the one that is
+ * out of date: it is no member any more, and nobody tells it anything. */
+enum { PAUSES_UNTIL_DOUBT = 16 };
 
 struct kv_router {
     struct kv kv;
@@ -26,6 +32,7 @@ struct kv_router {
     struct routed *first;        /* calls under way */
     struct routed *next_watched; /* during `watch` */
     struct env_timer watch;      /* runs while there are any */
+    struct kv_searches searches;
     struct buf scratch;
     struct counter *local, *remote, *retries;
 };
@@ -46,6 +53,9 @@ struct routed {
     enum attempt_state state;
     struct rpc_pending *pending;
     uint64_t range, target; /* of the attempt */
+    uint64_t sent_ns;       /* likewise */
+    uint64_t raft_leader;   /* whom Raft named then */
+    uint64_t hint;          /* whom the next attempt is to ask; 0: whoever seems best */
     size_t next_member;
     unsigned pauses;
     bool followed; /* a hint, without a pause */
@@ -56,10 +66,19 @@ struct routed {
 
 static void attempt(struct routed *routed);
 
+static bool is_member(const struct kv_route *route, uint64_t node_id) {
+    for (size_t i = 0; i < route->member_count; i++)
+        if (route->members[i] == node_id) return true;
+    return false;
+}
+
+/* A replica that the range has left behind is of no use, though it may not have heard of it. */
 static struct kv_route find_route(const struct kv_router *router, struct slice key, bool before) {
     struct kv_ranges *ranges = router->options.ranges;
     struct kv_route route = router->only;
-    if (ranges != NULL) ranges->ops->find(ranges, key, before, &route);
+    if (ranges == NULL) return route;
+    ranges->ops->find(ranges, key, before, &route);
+    if (!is_member(&route, router->options.node_id)) route.store = NULL;
     return route;
 }
 
@@ -136,6 +155,7 @@ static void note_leader(const struct routed *routed, uint64_t leader) {
 /* The attempt had no effect. `leader` as above. */
 static void retry(struct routed *routed, uint64_t leader) {
     if (leader == routed->target) leader = 0;
+    routed->hint = leader;
     note_leader(routed, leader);
     try_again(routed, leader != 0);
 }
@@ -184,6 +204,16 @@ static void on_store(void *arg, const struct store_result *result) {
     }
 }
 
+/* Without a replica here nothing else tells the next call where to go. */
+static void note_success(const struct routed *routed) {
+    if (routed->raft_leader != routed->target) note_leader(routed, routed->target);
+}
+
+static void learn_from(const struct routed *routed, const Cairn__StoreExecuteReply *reply) {
+    struct kv_ranges *ranges = routed->router->options.ranges;
+    if (ranges != NULL) ranges->ops->learn(ranges, rpc_slice(reply->description));
+}
+
 static void on_reply(struct routed *routed, struct slice bytes) {
     struct arena arena;
     struct slice rest;
@@ -198,12 +228,13 @@ static void on_reply(struct routed *routed, struct slice bytes) {
     } else if (reply->not_leader) {
         error_set(&routed->error, STATUS_NOT_LEADER, "node %llu does not lead the range",
                   (unsigned long long)routed->target);
+        learn_from(routed, reply);
         failed(routed, reply->leader);
     } else if (reply->missing != CAIRN__STORE_EXECUTE_REPLY__MISSING__NOTHING) {
-        struct kv_ranges *ranges = routed->router->options.ranges;
-        if (ranges != NULL) ranges->ops->learn(ranges, rpc_slice(reply->description));
+        learn_from(routed, reply);
         wrong_range(routed, reply->missing == CAIRN__STORE_EXECUTE_REPLY__MISSING__SOME_KEYS);
     } else {
+        note_success(routed);
         finish(routed, STATUS_OK, rest);
     }
     arena_deinit(&arena);
@@ -239,13 +270,39 @@ static uint64_t known_leader(const struct kv_router *router, const struct routed
     return !leads && leader == router->options.node_id ? 0 : leader;
 }
 
+/* Who says that it leads the range; 0: nobody has, so far. */
+static uint64_t claimed_leader(struct kv_router *router, const struct routed *routed) {
+    if (router->options.ranges == NULL) return 0;
+    return kv_search_leader(&router->searches, routed->range, routed->call->key);
+}
+
+/* Who has taken over from the target of the attempt; 0: nobody, as far as we can tell. */
+static uint64_t successor(struct kv_router *router, const struct routed *routed) {
+    uint64_t leader = known_leader(router, routed);
+    if (leader == routed->target) return 0;
+    if (leader != 0 && leader != routed->raft_leader) return leader;
+    if (env_now_ns(router->options.env) - routed->sent_ns < SLOW_ATTEMPT_NS) return 0;
+    leader = claimed_leader(router, routed);
+    return leader != routed->target ? leader : 0;
+}
+
+/* Attempts fail, one after the other: the range may be on nodes that we do not know of. */
+static void search_if_lost(struct kv_router *router, struct routed *routed) {
+    if (routed->pauses == 0) return;
+    bool has_replica = find_route(router, routed->call->key, false).store != NULL;
+    if (has_replica && routed->pauses < PAUSES_UNTIL_DOUBT) return;
+    uint64_t leader = claimed_leader(router, routed);
+    if (leader != 0 && routed->state == ATTEMPT_PAUSING) routed->hint = leader;
+}
+
 /* A node that hangs, or is cut off, answers nothing, not even that it no longer leads. But the
- * others elect a new leader, and Raft tells us of it: then there is nothing to wait for from the
+ * others elect a new leader, and we hear of it: then there is nothing to wait for from the
  * old one. */
 static void watch_one(struct kv_router *router, struct routed *routed) {
+    search_if_lost(router, routed);
     if (routed->state != ATTEMPT_REMOTE) return;
-    uint64_t leader = known_leader(router, routed);
-    if (leader == 0 || leader == routed->target) return;
+    uint64_t leader = successor(router, routed);
+    if (leader == 0) return;
     rpc_cancel(routed->pending);
     routed->followed = false;
     error_set(&routed->error, STATUS_UNKNOWN_OUTCOME,
@@ -261,7 +318,8 @@ static void watch(void *arg) {
         router->next_watched = routed->next;
         watch_one(router, routed);
     }
-    if (router->first != NULL)
+    kv_searches_go_on(&router->searches);
+    if (router->first != NULL || router->searches.first != NULL)
         env_timer_start(router->options.env, &router->watch,
                         env_now_ns(router->options.env) + WATCH_INTERVAL_NS);
 }
@@ -269,8 +327,11 @@ static void watch(void *arg) {
 /* ---- attempts ------------------------------------------------------------------------------- */
 
 static uint64_t choose_target(struct routed *routed, const struct kv_route *route) {
-    uint64_t self = routed->router->options.node_id, leader = 0;
+    uint64_t self = routed->router->options.node_id, leader = 0, hint = routed->hint;
+    routed->hint = 0;
     if (route->store != NULL && store_leads(route->store, &leader)) return self;
+    routed->raft_leader = leader;
+    if (hint != 0 && hint != self) return hint;
     /* May be this node, elected and not yet ready to serve: nobody else is worth asking. */
     if (leader != 0) return leader;
     if (*route->leader != 0 && *route->leader != self) return *route->leader;
@@ -298,6 +359,7 @@ static void attempt_remote(struct routed *routed) {
     buf_clear(&router->scratch);
     rpc_pack_head(&router->scratch, &message.base);
     routed->state = ATTEMPT_REMOTE;
+    routed->sent_ns = env_now_ns(router->options.env);
     routed->pending = rpc_call2(client, METHOD_STORE_EXECUTE, buf_slice(&router->scratch),
                                 routed->call->payload, &routed->request, on_rpc, routed);
 }
@@ -372,6 +434,7 @@ struct kv *kv_router_new(const struct kv_router_options *options) {
     struct kv_router *router = MEM_NEW(struct kv_router);
     router->kv.ops = &ops;
     router->options = *options;
+    router->searches.options = &router->options;
     note_only_range(router);
     env_random(options->env, "kv_router", &router->prng);
     env_timer_init(&router->watch, watch, router);
@@ -400,6 +463,7 @@ void kv_router_free(struct kv *kv) {
             mem_free(routed);
     }
     env_timer_stop(&router->watch);
+    kv_searches_deinit(&router->searches);
     buf_deinit(&router->scratch);
     mem_free(router);
 }

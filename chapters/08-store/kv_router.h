@@ -12,7 +12,8 @@
  * each.
  *
  * A leader that falls silent is not waited for once Raft names another: the call then counts as
- * one whose outcome is unknown.
+ * one whose outcome is unknown. A node without a replica of the range hears nothing from Raft, and
+ * asks around instead (kv_search.h); so it does when nobody that it knows of holds the range.
  *
  * Invariants
  *  1. A call that is not idempotent is repeated only after answers that exclude any effect of it.
@@ -29,8 +30,8 @@
 #include "rpc_server.h"
 #include "store.h"
 
-/* Number of the method of the node's RPC server; never reused. */
-enum { METHOD_STORE_EXECUTE = 0x0801 };
+/* Numbers of the methods of the node's RPC server; never reused. */
+enum { METHOD_STORE_EXECUTE = 0x0801, METHOD_STORE_WHO_LEADS = 0x0810 };
 
 struct kv_router_options {
     struct env *env;
@@ -43,7 +44,9 @@ struct kv_router_options {
     size_t member_count;     /* at most RAFT_MAX_VOTERS */
     /* The connection to a member; NULL: there is none. */
     struct rpc_client *(*client)(void *arg, uint64_t node_id);
-    void *client_arg;
+    /* As in leader_poll_options: whom to ask for a range that is lost. NULL: only its members. */
+    uint64_t (*other_node)(void *arg, size_t turn);
+    void *client_arg; /* of both */
 };
 
 struct kv *kv_router_new(const struct kv_router_options *options);
@@ -52,7 +55,7 @@ void kv_router_free(struct kv *kv);
 
 /* Registers METHOD_STORE_EXECUTE: commands from other nodes go to `store`, whatever their range. */
 void kv_server_register(struct rpc_server *server, struct store *store);
-/* The same, to the store of their range. */
+/* The same, to the store of their range; and METHOD_STORE_WHO_LEADS. */
 void kv_server_register_ranges(struct rpc_server *server, struct kv_ranges *ranges);
 
 #endif

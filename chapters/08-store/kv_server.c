@@ -1,6 +1,7 @@
 /* kv_server.c - commands that arrive from other nodes: unpacked, given to the store of their range,
  * answered. */
 #include "kv_router.h"
+#include "leader_poll.h"
 #include "mem.h"
 #include "store.pb-c.h"
 
@@ -83,11 +84,27 @@ static void reply_wrong_range(struct kv_ranges *ranges, struct rpc_call *call, u
     buf_deinit(&description);
 }
 
+/* With where the range is, as far as this node knows: the caller may know only nodes that it has
+ * left. */
+static void reply_not_leader(struct kv_ranges *ranges, struct rpc_call *call, struct slice key,
+                             uint64_t leader) {
+    struct buf description = BUF_INIT;
+    Cairn__StoreExecuteReply head = CAIRN__STORE_EXECUTE_REPLY__INIT;
+    ranges->ops->describe(ranges, key, &description);
+    head.not_leader = true;
+    head.leader = leader;
+    head.description = rpc_bytes(buf_slice(&description));
+    reply(call, &head, SLICE_EMPTY);
+    buf_deinit(&description);
+}
+
 static void on_ranged_result(void *arg, const struct store_result *result) {
     struct ranged_call *ranged = arg;
+    struct slice key = slice_of(ranged->key, ranged->key_len);
     if (result->status == STATUS_WRONG_RANGE)
-        reply_wrong_range(ranged->ranges, ranged->call, ranged->range,
-                          slice_of(ranged->key, ranged->key_len));
+        reply_wrong_range(ranged->ranges, ranged->call, ranged->range, key);
+    else if (result->status == STATUS_NOT_LEADER)
+        reply_not_leader(ranged->ranges, ranged->call, key, result->leader);
     else
         on_result(ranged->call, result);
     mem_free(ranged);
@@ -120,11 +137,27 @@ static void on_ranged_call(void *arg, struct rpc_call *call, struct slice payloa
         } else if (status == STATUS_WRONG_RANGE) {
             reply_wrong_range(ranges, call, execute->range, key);
         } else {
-            Cairn__StoreExecuteReply head = CAIRN__STORE_EXECUTE_REPLY__INIT;
-            head.not_leader = true;
-            reply(call, &head, SLICE_EMPTY);
+            reply_not_leader(ranges, call, key, 0);
         }
     }
+    arena_deinit(&arena);
+}
+
+static void on_who_leads(void *arg, struct rpc_call *call, struct slice payload) {
+    struct kv_ranges *ranges = arg;
+    struct buf description = BUF_INIT;
+    struct arena arena;
+    arena_init(&arena, HEAD_MEMORY_BYTES);
+    const Cairn__StoreExecute *question =
+        (Cairn__StoreExecute *)rpc_unpack(&cairn__store_execute__descriptor, payload, &arena);
+    struct store *store = NULL;
+    if (question != NULL) {
+        (void)ranges->ops->serve(ranges, question->range, rpc_slice(question->key), &store);
+        ranges->ops->describe(ranges, rpc_slice(question->key), &description);
+    }
+    bool leads = store != NULL && store_leads(store, NULL);
+    leader_poll_reply(call, leads ? store_status(store).term : 0, buf_slice(&description));
+    buf_deinit(&description);
     arena_deinit(&arena);
 }
 
@@ -133,5 +166,10 @@ void kv_server_register_ranges(struct rpc_server *server, struct kv_ranges *rang
                                 .name = "store_execute",
                                 .on_call = on_ranged_call,
                                 .arg = ranges};
+    struct rpc_method who_leads = {.id = METHOD_STORE_WHO_LEADS,
+                                   .name = "store_who_leads",
+                                   .on_call = on_who_leads,
+                                   .arg = ranges};
     rpc_server_register(server, &method);
+    rpc_server_register(server, &who_leads);
 }

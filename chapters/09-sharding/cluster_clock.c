@@ -159,10 +159,11 @@ static void applied(void *self, uint64_t index) {
 }
 
 static void on_leader(void *self, bool leads, uint64_t term) {
+    struct cluster_clock *clock = self;
     struct clock_event event =
-        clock_event_now(self, leads ? CLOCK_EVENT_LEADS : CLOCK_EVENT_FOLLOWS);
-    (void)term;
-    clock_handle(self, &event);
+        clock_event_now(clock, leads ? CLOCK_EVENT_LEADS : CLOCK_EVENT_FOLLOWS);
+    clock->term = term;
+    clock_handle(clock, &event);
 }
 
 static void restored(void *self, uint64_t index) {
@@ -215,6 +216,12 @@ static void on_asked(void *arg, struct rpc_call *call, struct slice payload) {
     clock_handle(clock, &event);
 }
 
+static void on_who_leads(void *arg, struct rpc_call *call, struct slice payload) {
+    const struct cluster_clock *clock = arg;
+    (void)payload;
+    leader_poll_reply(call, clock->core.leads ? clock->term : 0, SLICE_EMPTY);
+}
+
 /* ---- its life ------------------------------------------------------------------------------- */
 
 struct cluster_clock *cluster_clock_new(const struct cluster_clock_options *options) {
@@ -229,15 +236,39 @@ struct cluster_clock *cluster_clock_new(const struct cluster_clock_options *opti
     return clock;
 }
 
+static void limit_frames(struct cluster_clock *clock) {
+    if (clock->rpc != NULL)
+        clock->rpc->clock_limit = clock->replicator != NULL ? &clock->core.bound : NULL;
+}
+
+enum status cluster_clock_attach(struct cluster_clock *clock, struct replicator *replicator,
+                                 struct error *error) {
+    TRY(read_bound(clock, error));
+    clock->replicator = replicator;
+    clock->core.raising = clock->core.proving = false; /* an earlier replica answers no more */
+    limit_frames(clock);
+    applied(clock, 0);
+    return STATUS_OK;
+}
+
+void cluster_clock_detach(struct cluster_clock *clock) {
+    clock->replicator = NULL;
+    clock->applying = 0; /* the engine loses the bound: the next replica must write its own */
+    limit_frames(clock);
+    on_leader(clock, false, 0);
+}
+
 enum status cluster_clock_serve(struct cluster_clock *clock, struct replicator *replicator,
                                 struct rpc_server *server, struct error *error) {
     struct rpc_method draw = {
         .id = METHOD_CLOCK_DRAW, .name = "clock draw", .on_call = on_asked, .arg = clock};
-    TRY(read_bound(clock, error));
-    clock->replicator = replicator;
+    struct rpc_method who_leads = {.id = METHOD_CLOCK_WHO_LEADS,
+                                   .name = "clock who leads",
+                                   .on_call = on_who_leads,
+                                   .arg = clock};
     rpc_server_register(server, &draw);
-    applied(clock, 0);
-    return STATUS_OK;
+    rpc_server_register(server, &who_leads);
+    return replicator != NULL ? cluster_clock_attach(clock, replicator, error) : STATUS_OK;
 }
 
 void cluster_clock_free(struct cluster_clock *clock) {
@@ -259,5 +290,6 @@ uint64_t cluster_clock_messages(const struct cluster_clock *clock) {
 
 void cluster_clock_tell_frames(struct cluster_clock *clock, struct rpc_context *rpc) {
     rpc->clock = &clock->tickets.known;
-    rpc->clock_limit = &clock->core.bound;
+    clock->rpc = rpc;
+    limit_frames(clock);
 }

@@ -5,14 +5,17 @@
  * message is under way for each node; what is drawn meanwhile goes with the next. So a node asks at
  * most once in a round trip, however much it does.
  *
+ * A node need not be in the group to draw. Then Raft does not tell it who leads, and it asks the
+ * other nodes (leader_poll.h).
+ *
  *   cluster_clock.c         the group: entries, leadership, the nodes that ask this one
  *   cluster_clock_draw.c    the draws of this node, until they are answered
  *   clock_core.h            who may get which ticket
  *
  * Invariants, after those of ticket.h
  *  3. A draw ends: with a ticket, or with UNAVAILABLE after 5 s at most.
- *  4. Only members are given tickets, each a bounded number at a time. Others could drive the clock
- *     ahead of the time of day.
+ *  4. Only nodes of the cluster are given tickets, each a bounded number at a time. Others could
+ *     drive the clock ahead of the time of day.
  *
  * Loop only; nothing suspends. */
 #ifndef CAIRN_CLUSTER_CLOCK_H
@@ -25,8 +28,8 @@
 #include "rpc_server.h"
 #include "ticket.h"
 
-/* Number of the method of the node's RPC server; never reused. */
-enum { METHOD_CLOCK_DRAW = 0x0901 };
+/* Numbers of the methods of the node's RPC server; never reused. */
+enum { METHOD_CLOCK_DRAW = 0x0901, METHOD_CLOCK_WHO_LEADS = 0x0920 };
 
 struct cluster_clock;
 
@@ -37,16 +40,24 @@ struct cluster_clock_options {
     uint64_t node_id;
     /* of the bound in the engine, in the group's part of it; outlives the clock */
     struct slice key;
-    /* The connection to a member; NULL: it is none, or this node itself. */
+    /* The connection to a node of the cluster; NULL: it is none, or this node itself. */
     struct rpc_client *(*client)(void *arg, uint64_t node_id);
-    void *client_arg;
+    /* As in leader_poll_options. NULL: this node is always in the group. */
+    uint64_t (*other_node)(void *arg, size_t turn);
+    void *client_arg; /* of both */
 };
 
-/* Draws wait until the clock is served. */
+/* Draws wait until there is a leader to ask. */
 struct cluster_clock *cluster_clock_new(const struct cluster_clock_options *options);
-/* The replica is open: takes up its bound, and answers other nodes from now on. IO, CORRUPT. */
+/* Answers other nodes from now on. Once. With a `replicator`, also cluster_clock_attach. */
 enum status cluster_clock_serve(struct cluster_clock *clock, struct replicator *replicator,
                                 struct rpc_server *server, struct error *error) MUST_CHECK;
+/* A replica of the group is open on this node: takes up its bound. IO, CORRUPT. */
+enum status cluster_clock_attach(struct cluster_clock *clock, struct replicator *replicator,
+                                 struct error *error) MUST_CHECK;
+/* The replica is destroyed in this step, before or after the call. Draws go on, from other nodes;
+ * another replica may be attached later. */
+void cluster_clock_detach(struct cluster_clock *clock);
 /* After the server, the connections and the replica. Whoever still waits is forgotten: `done` does
  * not come, and ticket_leave does no harm. NULL is fine. */
 void cluster_clock_free(struct cluster_clock *clock);
@@ -57,7 +68,8 @@ extern const struct state_machine_ops cluster_clock_machine;
 struct ticket_clock *cluster_clock_tickets(struct cluster_clock *clock);
 /* How many messages this node has sent to draw tickets. */
 uint64_t cluster_clock_messages(const struct cluster_clock *clock);
-/* Frames carry the largest ticket that the node knows (rpc.h), and believe none above the bound. */
+/* Frames carry the largest ticket that the node knows (rpc.h), and believe none above the bound,
+ * where there is a replica to know it. */
 void cluster_clock_tell_frames(struct cluster_clock *clock, struct rpc_context *rpc);
 
 #endif

@@ -11,7 +11,13 @@
 /* A draw may wait so long for those asked for before it, and so long again. */
 #define GIVE_UP_NS (2500 * NS_PER_MS)
 
-enum { UNPACK_MEMORY_BYTES = 1024 };
+/* A call that takes longer raises the question whether its target still leads. */
+#define SLOW_CALL_NS (100 * NS_PER_MS)
+
+enum {
+    UNPACK_MEMORY_BYTES = 1024,
+    PAUSES_UNTIL_DOUBT = 8 /* that this node's replica is still told who leads */
+};
 
 /* ---- lists that anybody may leave ----------------------------------------------------------- */
 
@@ -75,6 +81,7 @@ static void on_reply(void *arg, enum status status, struct slice reply, const st
     hlc_timestamp first = status == STATUS_OK ? unpack_first(reply) : 0;
     (void)error;
     clock->draws.call = NULL;
+    if (first == 0) clock->draws.claimant = 0;
     if (first != 0)
         end_draws(clock, STATUS_OK, first);
     else
@@ -98,17 +105,28 @@ static void ask_leader(struct cluster_clock *clock, struct rpc_client *client, u
     message.count = draws->count;
     draws->state = DRAW_FROM_LEADER;
     draws->leader = leader;
+    draws->sent_ns = env_now_ns(clock->options.env);
     draws->call =
         rpc_call_message(client, METHOD_CLOCK_DRAW, &message.base, &request, on_reply, clock);
     counter_add(draws->messages, 1);
 }
 
-/* Whom Raft names; 0: nobody. */
-static uint64_t find_leader(const struct cluster_clock *clock) {
+/* Who has claimed to lead, or else whom Raft names; 0: nobody. */
+static uint64_t find_leader(struct cluster_clock *clock) {
     struct replicator *replicator = clock->replicator;
+    struct draws *draws = &clock->draws;
     uint64_t leader = 0;
     if (replicator != NULL) (void)replicator->ops->leads(replicator, &leader);
-    return leader;
+    if (draws->poll.leader != 0) draws->claimant = draws->poll.leader;
+    draws->poll.leader = 0;
+    if (draws->claimant == leader) draws->claimant = 0;
+    return draws->claimant != 0 ? draws->claimant : leader;
+}
+
+/* The answers are in when the timer next brings us to find_leader. */
+static void ask_who_leads(struct cluster_clock *clock, uint64_t likely) {
+    if (clock->options.other_node != NULL)
+        leader_poll_ask(&clock->draws.poll, &likely, likely != 0 ? 1 : 0, SLICE_EMPTY);
 }
 
 static void attempt(struct cluster_clock *clock) {
@@ -117,6 +135,8 @@ static void attempt(struct cluster_clock *clock) {
     struct rpc_client *client =
         leader != 0 ? clock->options.client(clock->options.client_arg, leader) : NULL;
     env_timer_start(env, &clock->draws.timer, env_deadline_ns(env, WATCH_INTERVAL_NS));
+    if (clock->replicator != NULL ? clock->draws.pauses >= PAUSES_UNTIL_DOUBT : client == NULL)
+        ask_who_leads(clock, 0);
     if (clock->core.leads)
         ask_self(clock);
     else if (client != NULL)
@@ -136,6 +156,8 @@ static void watch_leader(struct cluster_clock *clock) {
         draws->call = NULL;
         attempt(clock);
     } else {
+        bool is_slow = env_now_ns(clock->options.env) - draws->sent_ns >= SLOW_CALL_NS;
+        if (is_slow && (draws->claimant != 0 || leader == 0)) ask_who_leads(clock, draws->leader);
         env_timer_start(clock->options.env, &draws->timer,
                         env_deadline_ns(clock->options.env, WATCH_INTERVAL_NS));
     }
@@ -194,6 +216,12 @@ void draws_init(struct cluster_clock *clock) {
     struct env *env = clock->options.env;
     draws->messages = metrics_counter(clock->options.metrics, "cairn_clock_messages_total",
                                       "Messages that asked another node for tickets.");
+    struct leader_poll_options poll = {.env = env,
+                                       .method = METHOD_CLOCK_WHO_LEADS,
+                                       .client = clock->options.client,
+                                       .other_node = clock->options.other_node,
+                                       .nodes_arg = clock->options.client_arg};
+    leader_poll_init(&draws->poll, &poll);
     env_random(env, "cluster_clock", &draws->prng);
     env_timer_init(&draws->timer, on_timer, clock);
     draws->task = (struct env_task){.callback = next_turn, .arg = clock};
@@ -204,6 +232,7 @@ void draws_init(struct cluster_clock *clock) {
 void draws_deinit(struct cluster_clock *clock) {
     struct draws *draws = &clock->draws;
     if (draws->call != NULL) rpc_cancel(draws->call);
+    leader_poll_deinit(&draws->poll);
     env_timer_stop(&draws->timer);
     env_unpost(clock->options.env, &draws->task);
     env_turn_hook_remove(clock->options.env, &draws->hook);

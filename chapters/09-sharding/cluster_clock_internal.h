@@ -4,6 +4,7 @@
 
 #include "clock_core.h"
 #include "cluster_clock.h"
+#include "leader_poll.h"
 
 /* Of the draws that this node has asked for. From IDLE and PAUSES by attempt; back to IDLE by
  * end_draws; from the other two to PAUSES by pause_draws. */
@@ -21,6 +22,9 @@ struct draws {
     uint32_t count; /* asked for; who has left is among them */
     struct rpc_pending *call;
     uint64_t leader;
+    uint64_t sent_ns;
+    struct leader_poll poll;
+    uint64_t claimant; /* says that it leads, and Raft does not say so here; 0: nobody */
     uint64_t give_up_ns;
     unsigned pauses;
     struct prng prng;
@@ -39,7 +43,9 @@ struct clock_caller {
 struct cluster_clock {
     struct ticket_clock tickets;
     struct cluster_clock_options options;
-    struct replicator *replicator; /* NULL: not served yet */
+    struct replicator *replicator; /* NULL: this node has no replica of the group */
+    struct rpc_context *rpc;       /* whose frames carry tickets; NULL: none do */
+    uint64_t term;                 /* of the last leadership */
     struct clock_core core;
     hlc_timestamp applying; /* the bound in the turn's batch */
     struct env_timer tick;
