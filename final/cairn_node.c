@@ -12,7 +12,9 @@
 #include "kv_router.h"
 #include "mem.h"
 #include "mvcc.h"
+#include "node_join.h"
 #include "node_pages.h"
+#include "node_roster.h"
 #include "peers.h"
 #include "pg_server.h"
 #include "port.h"
@@ -35,7 +37,7 @@ enum node_phase { NODE_SERVES, NODE_SENDS_CLIENTS_AWAY, NODE_HANDS_OVER, NODE_RE
 struct cairn_node {
     struct env *env;
     struct cairn_node_options options;
-    char *strings[4 + RAFT_MAX_VOTERS]; /* the options' */
+    char *strings[4 + 2 * RAFT_MAX_VOTERS]; /* the options' */
     char address[MEMBER_ADDRESS_MAX];
     struct node_folders folders;
     uint64_t started_ns;
@@ -51,16 +53,19 @@ struct cairn_node {
     struct http_server *http;
     struct node_pages pages;
     struct cluster *cluster;
+    struct node_join *join; /* NULL: it did not have to, since it was started */
 
     /* From here on: NULL until the cluster is formed. */
     struct peers *peers;
     struct replica_set *replicas;
     struct cluster_clock *clock;
-    struct replica *clock_replica;
+    struct replica *clock_replica; /* NULL also while this node is not in the clock's group */
     struct colocation *colocation; /* NULL also when leaders stay apart */
     struct data_range_parts parts; /* of each range */
     struct ranges *ranges;
     struct kv *router;
+    struct node_roster *roster;
+    struct node_join_service join_service;
     struct range_service range_service;
     struct range_splitter *splitter;
     struct range_publisher *publisher;
@@ -81,23 +86,37 @@ static const char *keep(struct cairn_node *node, size_t slot, const char *text) 
     return node->strings[slot];
 }
 
+static const char *const *keep_all(struct cairn_node *node, size_t slot, const char *const *texts,
+                                   size_t count) {
+    for (size_t i = 0; i < count; i++)
+        keep(node, slot + i, texts[i]);
+    return (const char *const *)&node->strings[slot];
+}
+
+static enum status check_addresses(const struct cairn_node_options *options, struct error *error) {
+    char host[MEMBER_ADDRESS_MAX];
+    uint16_t port;
+    if (options->found && options->join_count > 0)
+        return error_set(error, STATUS_INVALID, "a node takes --found or --join, not both");
+    if (options->founder_count > RAFT_MAX_VOTERS || options->join_count > RAFT_MAX_VOTERS)
+        return error_set(error, STATUS_INVALID, "at most %d addresses can be given",
+                         RAFT_MAX_VOTERS);
+    for (size_t i = 0; i < options->join_count; i++)
+        TRY(address_parse(options->join[i], host, &port, error));
+    return STATUS_OK;
+}
+
 static enum status copy_options(struct cairn_node *node, const struct cairn_node_options *options,
                                 struct error *error) {
-    if (options->node_id == 0)
-        return error_set(error, STATUS_INVALID, "the node id must be 1 or more");
-    if (options->join_count > RAFT_MAX_VOTERS) {
-        return error_set(error, STATUS_INVALID, "at most %d nodes can form a cluster",
-                         RAFT_MAX_VOTERS);
-    }
+    TRY(check_addresses(options, error));
     TRY(node_folders_name(options->data_dir, &node->folders, error));
     node->options = *options;
     node->options.host = keep(node, 0, options->host == NULL ? "127.0.0.1" : options->host);
     node->options.data_dir = keep(node, 1, options->data_dir);
     node->options.engine = keep(node, 2, options->engine == NULL ? "rocksdb" : options->engine);
     node->options.advertise = keep(node, 3, options->advertise);
-    for (size_t i = 0; i < options->join_count; i++)
-        keep(node, 4 + i, options->join[i]);
-    node->options.join = (const char *const *)&node->strings[4];
+    node->options.founders = keep_all(node, 4, options->founders, options->founder_count);
+    node->options.join = keep_all(node, 4 + RAFT_MAX_VOTERS, options->join, options->join_count);
     return STATUS_OK;
 }
 
@@ -125,12 +144,30 @@ static void look_at_groups(const struct cairn_node *node, NodeStatus *status, st
     if (node->ranges == NULL) return;
     size_t count = ranges_count(node->ranges);
     status->groups = ARENA_ARRAY(arena, GroupStatus *, count + 1);
-    for (size_t i = 0; i < count; i++) {
-        const struct local_range *range = ranges_at(node->ranges, i);
-        status->groups[status->n_groups++] = group_status_new(range->replica, range->id, arena);
-        if (range->id == CAIRN_SYSTEM_RANGE) /* in the order of ids */
+    size_t before_clock = ranges_find(node->ranges, CAIRN_SYSTEM_RANGE) ? 1 : 0; /* by ids */
+    for (size_t i = 0; i <= count; i++) {
+        if (i == before_clock && node->clock_replica != NULL)
             status->groups[status->n_groups++] =
                 group_status_new(node->clock_replica, CAIRN_CLOCK_GROUP, arena);
+        if (i == count) break;
+        const struct local_range *range = ranges_at(node->ranges, i);
+        status->groups[status->n_groups++] = group_status_new(range->replica, range->id, arena);
+    }
+}
+
+static void look_at_others(const struct cairn_node *node, NodeStatus *status, struct arena *arena) {
+    if (node->roster == NULL) return;
+    if (ranges_find(node->ranges, CAIRN_SYSTEM_RANGE) == NULL)
+        status->first_range = node_roster_is_current(node->roster) ? NODE_STATUS__REACH__REACHED
+                                                                   : NODE_STATUS__REACH__UNREACHED;
+    status->n_peers = peers_count(node->peers);
+    status->peers = ARENA_ARRAY(arena, PeerStatus *, status->n_peers);
+    for (size_t i = 0; i < status->n_peers; i++) {
+        PeerStatus *peer = status->peers[i] = ARENA_NEW(arena, PeerStatus);
+        peer_status__init(peer);
+        peer->node_id = peers_at(node->peers, i);
+        peer->address =
+            arena_strdup(arena, rpc_client_address(peers_client(node->peers, peer->node_id)));
     }
 }
 
@@ -138,7 +175,7 @@ static const NodeStatus *look(void *arg, struct arena *arena) {
     const struct cairn_node *node = arg;
     NodeStatus *status = ARENA_NEW(arena, NodeStatus);
     node_status__init(status);
-    status->node_id = node->options.node_id;
+    status->node_id = node->rpc.self.node_id;
     status->cluster_id = cluster_state(node->cluster)->cluster_id;
     status->address = arena_strdup(arena, node->address);
     status->engine = arena_strdup(arena, node->options.engine);
@@ -148,6 +185,7 @@ static const NodeStatus *look(void *arg, struct arena *arena) {
     status->connections = rpc_server_connections(node->rpc_server);
     look_at_sql(node, status);
     look_at_groups(node, status, arena);
+    look_at_others(node, status, arena);
     return status;
 }
 
@@ -183,26 +221,15 @@ static struct rpc_client *client_of(void *arg, uint64_t node_id) {
     return peers_client(node->peers, node_id);
 }
 
+static uint64_t other_node(void *arg, size_t turn) {
+    const struct cairn_node *node = arg;
+    return peers_in_turn(node->peers, turn);
+}
+
 /* Its data lies behind that of all tables. */
 #define CLOCK_KEY SLICE_LITERAL("\xff-clock")
 
-static enum status open_clock(struct cairn_node *node, const struct node_state *state,
-                              struct error *error) {
-    struct cluster_clock_options options = {.env = node->env,
-                                            .engine = node->engine,
-                                            .metrics = node->metrics,
-                                            .node_id = node->options.node_id,
-                                            .key = CLOCK_KEY,
-                                            .client = client_of,
-                                            .client_arg = node};
-    node->clock = cluster_clock_new(&options);
-    cluster_clock_tell_frames(node->clock, &node->rpc);
-    if (log_store_group(node->log, CAIRN_CLOCK_GROUP) == NULL) {
-        struct group_state group = {.group = CAIRN_CLOCK_GROUP, .voter_count = state->member_count};
-        for (size_t i = 0; i < state->member_count; i++)
-            group.voters[i] = state->members[i].node_id;
-        log_store_create_group(node->log, &group);
-    }
+static enum status open_clock_replica(struct cairn_node *node, struct error *error) {
     struct replica_options replica = {.group = CAIRN_CLOCK_GROUP,
                                       .data_start = SLICE_LITERAL("\xff"),
                                       .data_end = SLICE_LITERAL("\xff\xff"),
@@ -211,10 +238,27 @@ static enum status open_clock(struct cairn_node *node, const struct node_state *
                                       .stays_awake = true};
     TRY(replica_open(node->replicas, &replica, &node->clock_replica, error));
     struct replicator *replicator = replica_replicator(node->clock_replica);
-    TRY(cluster_clock_serve(node->clock, replicator, node->rpc_server, error));
+    TRY(cluster_clock_attach(node->clock, replicator, error));
     if (!node->options.leaders_apart)
         node->colocation = colocation_new(node->env, replicator, node->options.node_id);
     return STATUS_OK;
+}
+
+static enum status open_clock(struct cairn_node *node, struct error *error) {
+    struct cluster_clock_options options = {.env = node->env,
+                                            .engine = node->engine,
+                                            .metrics = node->metrics,
+                                            .node_id = node->options.node_id,
+                                            .key = CLOCK_KEY,
+                                            .client = client_of,
+                                            .other_node = other_node,
+                                            .client_arg = node};
+    node->clock = cluster_clock_new(&options);
+    cluster_clock_tell_frames(node->clock, &node->rpc);
+    TRY(cluster_clock_serve(node->clock, NULL, node->rpc_server, error));
+    const struct group_state *group = log_store_group(node->log, CAIRN_CLOCK_GROUP);
+    bool is_here = group != NULL && group->erasure.len == 0;
+    return is_here ? open_clock_replica(node, error) : STATUS_OK;
 }
 
 /* After a split, or with a snapshot of a range that was split while this node was away. */
@@ -240,9 +284,27 @@ static enum status create_ranges(struct cairn_node *node, const struct node_stat
     return status;
 }
 
-static enum status open_ranges(struct cairn_node *node, const struct node_state *state,
-                               struct error *error) {
-    TRY(create_ranges(node, state, error));
+static void create_clock_group(struct cairn_node *node, const struct node_state *state) {
+    if (log_store_group(node->log, CAIRN_CLOCK_GROUP) != NULL) return;
+    struct group_state group = {.group = CAIRN_CLOCK_GROUP, .voter_count = state->member_count};
+    for (size_t i = 0; i < state->member_count; i++)
+        group.voters[i] = state->members[i].node_id;
+    log_store_create_group(node->log, &group);
+}
+
+/* A founder does it once. The log keeps the groups if it keeps the note that follows them. */
+static enum status create_first_groups(struct cairn_node *node, struct error *error) {
+    struct node_state state = *cluster_state(node->cluster);
+    if (state.has_first_groups || node_state_member(&state, state.node_id) == NULL)
+        return STATUS_OK;
+    create_clock_group(node, &state);
+    TRY(create_ranges(node, &state, error));
+    state.has_first_groups = true;
+    log_store_set_node(node->log, &state);
+    return STATUS_OK;
+}
+
+static enum status open_ranges(struct cairn_node *node, struct error *error) {
     struct row_cache *rows = row_cache_new(node->metrics, node->options.cache_bytes / 2);
     node->parts = (struct data_range_parts){.env = node->env,
                                             .engine = node->engine,
@@ -273,6 +335,7 @@ static void open_transactions(struct cairn_node *node) {
                                        .node_id = node->options.node_id,
                                        .ranges = ranges_routes(node->ranges),
                                        .client = client_of,
+                                       .other_node = other_node,
                                        .client_arg = node};
     node->router = kv_router_new(&router);
     kv_server_register_ranges(node->rpc_server, ranges_routes(node->ranges));
@@ -299,14 +362,26 @@ static void open_splits(struct cairn_node *node) {
     range_service_register(&node->range_service, node->rpc_server);
 }
 
+static void open_roster(struct cairn_node *node) {
+    struct node_roster_options roster = {
+        .rpc = &node->rpc, .log = node->log, .peers = node->peers, .kv = node->router};
+    node->roster = node_roster_new(&roster);
+    node->join_service =
+        (struct node_join_service){.rpc = &node->rpc, .kv = node->router, .cluster = node->cluster};
+    node_join_service_register(&node->join_service, node->rpc_server);
+}
+
+/* Where a part of the catalog has no replica, it may have changed at any time. */
 static uint64_t catalog_progress(void *arg) {
     const struct cairn_node *node = arg;
+    struct slice key = SLICE_EMPTY;
     uint64_t applied = 0;
-    for (size_t i = 0; i < ranges_count(node->ranges); i++) {
-        const struct local_range *range = ranges_at(node->ranges, i);
-        if (slice_compare(range->descriptor->start, SQL_CATALOG_END) < 0)
-            applied += replica_raft_status(range->replica).applied;
-    }
+    do {
+        const struct local_range *range = ranges_find_key(node->ranges, key);
+        if (range == NULL || !range_holds(range->descriptor, key)) return env_now_ns(node->env);
+        applied += replica_raft_status(range->replica).applied;
+        key = range->descriptor->end;
+    } while (key.len > 0 && slice_compare(key, SQL_CATALOG_END) < 0);
     return applied;
 }
 
@@ -331,14 +406,16 @@ static void open_sql(struct cairn_node *node) {
 static void on_ready(void *arg, const struct node_state *state) {
     struct cairn_node *node = arg;
     struct error error;
+    env_log(node->env)->node_id = node->options.node_id = state->node_id;
     node->peers = peers_new(&node->rpc, state);
     open_replicas(node);
-    if (open_clock(node, state, &error) != STATUS_OK ||
-        open_ranges(node, state, &error) != STATUS_OK) {
+    if (create_first_groups(node, &error) != STATUS_OK || open_clock(node, &error) != STATUS_OK ||
+        open_ranges(node, &error) != STATUS_OK) {
         env_fatal(node->env, "cannot open the data: %s", error.message);
         return;
     }
     open_transactions(node);
+    open_roster(node);
     open_splits(node);
     open_sql(node);
 }
@@ -391,47 +468,56 @@ static enum status open_network(struct cairn_node *node, struct error *error) {
     return STATUS_OK;
 }
 
-static bool is_member_address(const struct node_state *state, const char *address) {
-    for (size_t i = 0; i < state->member_count; i++) {
-        if (strcmp(state->members[i].address, address) == 0) return true;
-    }
-    return false;
+/* Founders that were given no ids take their places in the list. */
+static enum status choose_founder_id(const struct cairn_node *node, uint64_t *out,
+                                     struct error *error) {
+    const struct cairn_node_options *options = &node->options;
+    *out = options->founder_count == 0 ? 1 : 0;
+    for (size_t i = 0; i < options->founder_count; i++)
+        if (strcmp(options->founders[i], node->address) == 0) *out = i + 1;
+    if (*out != 0) return STATUS_OK;
+    return error_set(error, STATUS_INVALID, "--found does not name this node, %s: add --node-id",
+                     node->address);
 }
 
-/* Who the members are, and where, was settled when the cluster was formed. Whoever starts a node
- * with other flags should not have to wonder why they do nothing. */
-static void say_what_is_ignored(const struct cairn_node *node) {
-    const struct node_state *state = cluster_state(node->cluster);
-    const struct member *self = node_state_member(state, node->options.node_id);
-    if (self == NULL) return; /* not formed yet */
-    if (strcmp(self->address, node->address) != 0) {
-        log_warn(env_log(node->env), "node",
-                 "listens on %s, but the cluster looks for this node at %s, where it was when the "
-                 "cluster was formed: start it there",
-                 node->address, self->address);
-    }
-    for (size_t i = 0; i < node->options.join_count; i++) {
-        if (is_member_address(state, node->options.join[i])) continue;
-        log_warn(env_log(node->env), "node",
-                 "--join=%s is ignored: the members are those that formed the cluster",
-                 node->options.join[i]);
-    }
+/* The id that the node has or takes; 0: it will be given one. */
+static enum status choose_id(const struct cairn_node *node, uint64_t *out, struct error *error) {
+    const struct cairn_node_options *options = &node->options;
+    const struct node_state *state = log_store_node(node->log);
+    *out = options->join_count > 0 ? 0 : options->node_id;
+    if (state->cluster_id != 0 || options->join_count > 0) return STATUS_OK;
+    if (!options->found)
+        return error_set(error, STATUS_INVALID,
+                         "%s belongs to no cluster yet: found one with --found, or join one with "
+                         "--join=HOST:PORT of any of its nodes",
+                         options->data_dir);
+    if (*out == 0) *out = state->node_id;
+    return *out != 0 ? STATUS_OK : choose_founder_id(node, out, error);
 }
 
 static enum status open_cluster(struct cairn_node *node, struct error *error) {
+    const struct cairn_node_options *options = &node->options;
     struct cluster_options cluster = {.env = node->env,
                                       .log = node->log,
                                       .rpc = &node->rpc,
-                                      .node_id = node->options.node_id,
                                       .address = node->address,
-                                      .join = node->options.join,
-                                      .join_count = node->options.join_count,
+                                      .join = options->founders,
+                                      .join_count = options->founder_count,
                                       .on_ready = on_ready,
                                       .arg = node};
+    TRY(choose_id(node, &cluster.node_id, error));
     TRY(cluster_new(&cluster, &node->cluster, error));
     cluster_register(node->cluster, node->rpc_server);
-    say_what_is_ignored(node);
-    cluster_start(node->cluster);
+    if (cluster_state(node->cluster)->cluster_id != 0 || options->found) {
+        cluster_start(node->cluster);
+        return STATUS_OK;
+    }
+    struct node_join_options join = {.rpc = &node->rpc,
+                                     .cluster = node->cluster,
+                                     .addresses = options->join,
+                                     .address_count = options->join_count,
+                                     .wish = options->node_id};
+    node->join = node_join_start(&join);
     return STATUS_OK;
 }
 
@@ -494,6 +580,7 @@ void cairn_node_stop(struct cairn_node *node) {
     sql_server_free(node->sql);
     txn_manager_free(node->txns);
     if (node->router != NULL) kv_router_free(node->router);
+    node_roster_free(node->roster);
     range_splitter_free(node->splitter);
     range_publisher_free(node->publisher);
     if (node->rpc_server != NULL) rpc_server_free(node->rpc_server);
@@ -503,6 +590,7 @@ void cairn_node_stop(struct cairn_node *node) {
     ranges_free(node->ranges);
     row_cache_free(node->parts.row_cache);
     cluster_clock_free(node->clock);
+    node_join_free(node->join);
     cluster_free(node->cluster);
     if (node->port != NULL) port_free(node->port);
     engine_close(node->engine);
@@ -516,6 +604,14 @@ void cairn_node_stop(struct cairn_node *node) {
 }
 
 /* ---- looking --------------------------------------------------------------------------------- */
+
+uint64_t cairn_node_id(const struct cairn_node *node) {
+    return node->peers != NULL ? node->options.node_id : 0;
+}
+
+struct node_roster *cairn_node_roster(struct cairn_node *node) {
+    return node->roster;
+}
 
 struct ranges *cairn_node_ranges(struct cairn_node *node) {
     return node->ranges;

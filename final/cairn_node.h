@@ -14,6 +14,7 @@
 #include "status.h"
 
 struct cairn_node;
+struct node_roster;
 
 /* What a cluster is born with: the clock's group and two ranges (ranges.h). In the first is the
  * catalog, which no statement on a table that its node knows has to ask. In the other are all
@@ -27,7 +28,7 @@ enum {
 enum { METHOD_NODE_STATUS = 0x0F01 };
 
 struct cairn_node_options {
-    uint64_t node_id;
+    uint64_t node_id;      /* a founder's; with `join` a wish; 0: any */
     const char *host;      /* to listen on, as env_listen; NULL: 127.0.0.1 */
     uint16_t port;         /* one port for everything */
     const char *advertise; /* host:port for the other nodes; NULL: host and port */
@@ -36,8 +37,12 @@ struct cairn_node_options {
     size_t cache_bytes;      /* half for the engine's blocks, half for rows; 0: 64 and 32 MiB */
     size_t sql_memory_bytes; /* of all SQL sessions; 0: sql_session.h's default */
     size_t sql_disk_bytes;   /* of their temporary files; likewise */
-    const char *const *join; /* addresses of all nodes; empty: a cluster of one */
-    size_t join_count;
+    /* What an empty data directory does: one of these two, or it is refused. It founds a cluster,
+     * with the nodes at `founders` (its own address may be among them) or alone; or it joins the
+     * cluster of any node in `join`. A directory that belongs to a cluster needs neither. */
+    bool found;
+    const char *const *founders, *const *join;
+    size_t founder_count, join_count; /* at most RAFT_MAX_VOTERS each */
     /* Keys at which the tables are cut as well when the cluster is born (ranges_create), the same
      * on all nodes; borrowed as long as the node lives. */
     const struct slice *borders;
@@ -67,8 +72,11 @@ void cairn_node_shutdown(struct cairn_node *node, void (*done)(void *arg), void 
  * the node may be under way on the lanes (env_uv_settle). NULL is fine. */
 void cairn_node_stop(struct cairn_node *node);
 
-/* For operators and for the checks of a simulation. All but the engine: NULL until the cluster is
- * formed. Replica and store are those of the range of the tables, the first if it was cut. */
+/* For operators and for the checks of a simulation. All but the engine: NULL (or 0) until the node
+ * is in a cluster. Replica and store are those of the range of the tables, the first if it was cut;
+ * they and the clock are NULL also while the node has no such replica. */
+uint64_t cairn_node_id(const struct cairn_node *node);
+struct node_roster *cairn_node_roster(struct cairn_node *node);
 struct ranges *cairn_node_ranges(struct cairn_node *node);
 struct kv *cairn_node_kv(struct cairn_node *node);
 struct replica *cairn_node_replica(struct cairn_node *node);

@@ -15,23 +15,30 @@ enum { CACHE_SHARE = 4 };
 /* Of the same memory, for what statements hold: results, sorts, what is prepared. */
 enum { SQL_SHARE = 4 };
 
+struct address_list {
+    const char *items[RAFT_MAX_VOTERS];
+    size_t count;
+    char *text; /* a copy to take apart: ps shows argv */
+};
+
 struct flags {
     struct cairn_node_options node;
-    const char *join[RAFT_MAX_VOTERS];
-    char *join_text; /* a copy to take apart: ps shows argv */
+    struct address_list founders, join;
     bool insecure;
     enum log_level level;
 };
 
 static void usage(FILE *out) {
     fprintf(out,
-            "usage: cairnd --node-id=N --port=P --data=DIR [--join=host:port,...]\n"
+            "usage: cairnd --port=P --data=DIR [--found | --join=HOST:PORT,...]\n"
             "\n"
-            "  --node-id=N        1 or more, one number for each node\n"
             "  --port=P           the port for everything: SQL, other nodes\n"
             "  --data=DIR         where this node keeps its data; created if missing\n"
-            "  --join=A,B,...     host:port of every node of the cluster; without it: a cluster of "
-            "one\n"
+            "  --found            found a cluster, if DIR belongs to none\n"
+            "  --found=A,B,...    the same, together with the nodes at these addresses\n"
+            "  --join=A,B,...     join the cluster of any of these nodes; never founds one, so it\n"
+            "                     is the flag to keep for restarts, which need none\n"
+            "  --node-id=N        a wish, granted if no node has ever had that id\n"
             "  --host=H           the address to listen on (127.0.0.1)\n"
             "  --insecure         allow any --host: whoever reaches it reads and writes "
             "everything\n"
@@ -39,7 +46,7 @@ static void usage(FILE *out) {
             "  --engine=KIND      %s (rocksdb)\n"
             "  --cache=SIZE       memory for cached blocks and rows: 512M, 2G (a quarter of the "
             "machine's,\n"
-            "                     shared with the nodes of --join that are on this host)\n"
+            "                     shared with the nodes of --found or --join on this host)\n"
             "  --sql-memory=SIZE  memory for statements, their results and what is prepared (as "
             "--cache)\n"
             "  --sql-disk=SIZE    disk space for sorts and hash tables that exceed it (16G)\n"
@@ -92,28 +99,30 @@ static bool parse_duration(const char *text, uint64_t *out_ns) {
 
 static size_t host_len(const char *address) { return strcspn(address, ":"); }
 
-/* Nodes of the cluster that share this machine, as far as --join tells: at least this one. */
+/* Nodes of the cluster that share this machine, as far as the flags tell: at least this one. */
 static size_t nodes_here(const struct cairn_node_options *node) {
     const char *own = node->advertise != NULL ? node->advertise
                       : node->host != NULL    ? node->host
                                               : "127.0.0.1";
+    const char *const *others = node->found ? node->founders : node->join;
     size_t count = 0;
-    for (size_t i = 0; i < node->join_count; i++) {
-        size_t len = host_len(node->join[i]);
-        if (len == host_len(own) && memcmp(node->join[i], own, len) == 0) count++;
+    for (size_t i = 0; i < (node->found ? node->founder_count : node->join_count); i++) {
+        size_t len = host_len(others[i]);
+        if (len == host_len(own) && memcmp(others[i], own, len) == 0) count++;
     }
     return count > 0 ? count : 1;
 }
 
-static bool parse_join(struct flags *flags, char *text) {
-    char *rest = text;
+static bool parse_addresses(const char *text, struct address_list *list) {
+    mem_free(list->text);
+    *list = (struct address_list){.text = mem_strdup(text)};
+    char *rest = list->text;
     for (char *part; (part = strsep(&rest, ",")) != NULL;) {
         if (*part == '\0') continue;
-        if (flags->node.join_count == RAFT_MAX_VOTERS) return false;
-        flags->join[flags->node.join_count++] = part;
+        if (list->count == RAFT_MAX_VOTERS) return false;
+        list->items[list->count++] = part;
     }
-    flags->node.join = flags->join;
-    return true;
+    return list->count > 0 || *text == '\0';
 }
 
 static bool parse_flag(struct flags *flags, int flag, char *value) {
@@ -129,8 +138,11 @@ static bool parse_flag(struct flags *flags, int flag, char *value) {
         flags->node.data_dir = value;
         return *value != '\0';
     case 'j':
-        flags->join_text = mem_strdup(value);
-        return parse_join(flags, flags->join_text);
+        if (*value == '\0') flags->node.found = true;
+        return parse_addresses(value, &flags->join);
+    case 'F':
+        flags->node.found = true;
+        return value == NULL || parse_addresses(value, &flags->founders);
     case 'H':
         flags->node.host = value;
         return true;
@@ -187,6 +199,7 @@ static void parse_flags(int argc, char **argv, struct flags *flags) {
         {"node-id", required_argument, NULL, 'n'},
         {"port", required_argument, NULL, 'p'},
         {"data", required_argument, NULL, 'd'},
+        {"found", optional_argument, NULL, 'F'},
         {"join", required_argument, NULL, 'j'},
         {"host", required_argument, NULL, 'H'},
         {"advertise", required_argument, NULL, 'a'},
@@ -216,8 +229,7 @@ static void parse_flags(int argc, char **argv, struct flags *flags) {
             exit(2);
         }
     }
-    const char *missing = flags->node.node_id == 0       ? "--node-id"
-                          : flags->node.port == 0        ? "--port"
+    const char *missing = flags->node.port == 0          ? "--port"
                           : flags->node.data_dir == NULL ? "--data"
                                                          : NULL;
     if (missing != NULL || optind < argc) {
@@ -227,6 +239,15 @@ static void parse_flags(int argc, char **argv, struct flags *flags) {
         exit(2);
     }
     check_host(flags);
+    flags->node.founders = flags->founders.items;
+    flags->node.founder_count = flags->founders.count;
+    flags->node.join = flags->join.items;
+    flags->node.join_count = flags->join.count;
+}
+
+static void flags_deinit(struct flags *flags) {
+    mem_free(flags->founders.text);
+    mem_free(flags->join.text);
 }
 
 struct process {
@@ -259,12 +280,12 @@ int main(int argc, char **argv) {
     struct log log;
     struct error error;
     log_init_stderr(&log, flags.level);
-    log.node_id = flags.node.node_id;
+    if (flags.node.found) log.node_id = flags.node.node_id; /* else it is only a wish */
     struct process process = {.env = env_uv_new(&log)};
     if (cairn_node_start(process.env, &flags.node, &process.node, &error) != STATUS_OK) {
         fprintf(stderr, "cairnd: %s\n", error.message);
         env_uv_free(process.env);
-        mem_free(flags.join_text);
+        flags_deinit(&flags);
         return 1;
     }
     if (!only_this_machine_reaches(flags.node.host))
@@ -275,6 +296,6 @@ int main(int argc, char **argv) {
     env_uv_settle(process.env);
     cairn_node_stop(process.node);
     env_uv_free(process.env);
-    mem_free(flags.join_text);
+    flags_deinit(&flags);
     return 0;
 }

@@ -137,7 +137,7 @@ static void exec_node(const struct cli_options *options, unsigned node) {
     snprintf(id, sizeof id, "--node-id=%u", node);
     snprintf(port, sizeof port, "--port=%u", options->port + node - 1);
     snprintf(data, sizeof data, "--data=%.400s/n%u", options->dir, node);
-    snprintf(join, sizeof join, "--join=");
+    snprintf(join, sizeof join, "--found=");
     join_list(options, join + strlen(join), sizeof join - strlen(join));
     char *argv[9] = {program, id, port, data, join}, **more = &argv[5];
     if (options->engine) {

@@ -2,6 +2,7 @@
 #include "sim_cluster.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -23,34 +24,71 @@ static void set_log(struct sim_options *options) {
     (void)known;
 }
 
+/* How many machines have a node. */
+static size_t count_nodes(const struct sim_cluster *cluster) {
+    return cluster->last_machine - (cluster->client_machine != 0 ? 1 : 0);
+}
+
+static uint64_t add_machine(struct sim_cluster *cluster, const struct cairn_node_options *options) {
+    uint64_t id = cluster->last_machine + 1;
+    assert(id <= SIM_CLUSTER_MACHINES_MAX);
+    cluster->last_machine = sim_add(cluster->sim, &node_ops, &cluster->options[id]);
+    assert(cluster->last_machine == id);
+    char *address = cluster->addresses[id - 1];
+    snprintf(address, sizeof(cluster->addresses[0]), "%s:%d", sim_address(cluster->sim, id),
+             SIM_CLUSTER_PORT);
+    cluster->nodes[count_nodes(cluster) - 1] = address;
+    cluster->options[id] = *options;
+    cluster->options[id].node_id = id;
+    cluster->options[id].advertise = address;
+    return id;
+}
+
 void sim_cluster_prepare(struct sim_cluster *cluster, const struct sim_options *options,
                          uint64_t nodes) {
     const char *text = getenv("CAIRN_RANGE_SIZE");
-    size_t range_size = text ? strtoull(text, NULL, 10) : 0;
     struct sim_options with_log = *options;
     set_log(&with_log);
     *cluster =
         (struct sim_cluster){.sim = sim_new(&with_log), .seed = options->seed, .node_count = nodes};
-    for (uint64_t id = 1; id <= nodes; id++) {
-        uint64_t machine = sim_add(cluster->sim, &node_ops, &cluster->options[id]);
-        assert(machine == id);
-        (void)machine;
-        snprintf(cluster->addresses[id - 1], sizeof(cluster->addresses[0]), "%s:%d",
-                 sim_address(cluster->sim, id), SIM_CLUSTER_PORT);
-        cluster->join[id - 1] = cluster->addresses[id - 1];
-        cluster->options[id] = (struct cairn_node_options){.node_id = id,
-                                                           .host = "",
-                                                           .port = SIM_CLUSTER_PORT,
-                                                           .advertise = cluster->addresses[id - 1],
-                                                           .data_dir = "data",
-                                                           .engine = "mem",
-                                                           .join = cluster->join,
-                                                           .join_count = nodes,
-                                                           .log_segment_bytes = 256 * 1024,
-                                                           .flush_log_bytes = 64 * 1024,
-                                                           .range_size_bytes = range_size};
-    }
-    cluster->client_machine = sim_add(cluster->sim, NULL, NULL);
+    struct cairn_node_options founder = {.host = "",
+                                         .port = SIM_CLUSTER_PORT,
+                                         .data_dir = "data",
+                                         .engine = "mem",
+                                         .found = true,
+                                         .founders = cluster->nodes,
+                                         .founder_count = nodes,
+                                         .log_segment_bytes = 256 * 1024,
+                                         .flush_log_bytes = 64 * 1024,
+                                         .range_size_bytes = text ? strtoull(text, NULL, 10) : 0};
+    for (uint64_t id = 1; id <= nodes; id++)
+        add_machine(cluster, &founder);
+    cluster->last_machine = cluster->client_machine = sim_add(cluster->sim, NULL, NULL);
+}
+
+/* Through the youngest nodes, if there are too many. */
+static void let_join(struct sim_cluster *cluster, uint64_t machine) {
+    struct cairn_node_options *options = &cluster->options[machine];
+    size_t count = count_nodes(cluster);
+    options->found = false;
+    options->founder_count = 0;
+    options->join_count = count < RAFT_MAX_VOTERS ? count : RAFT_MAX_VOTERS;
+    options->join = &cluster->nodes[count - options->join_count];
+}
+
+uint64_t sim_cluster_add(struct sim_cluster *cluster) {
+    uint64_t machine = add_machine(cluster, &cluster->options[1]);
+    cluster->options[machine].data_dir = "data";
+    let_join(cluster, machine);
+    return machine;
+}
+
+void sim_cluster_lose_data(struct sim_cluster *cluster, uint64_t machine) {
+    char *name = cluster->data_dirs[machine - 1];
+    assert(!sim_is_up(cluster->sim, machine));
+    snprintf(name, sizeof(cluster->data_dirs[0]), "data-%" PRIu64, sim_event_count(cluster->sim));
+    cluster->options[machine].data_dir = name;
+    let_join(cluster, machine);
 }
 
 void sim_cluster_stop(struct sim_cluster *cluster) { sim_free(cluster->sim); }
@@ -63,7 +101,7 @@ const struct raft *sim_cluster_raft(const struct sim_cluster *cluster, uint64_t 
 
 uint64_t sim_cluster_leader(const struct sim_cluster *cluster) {
     uint64_t leader = 0, term = 0;
-    for (uint64_t id = 1; id <= cluster->node_count; id++) {
+    for (uint64_t id = 1; id <= cluster->last_machine; id++) {
         if (!sim_cluster_raft(cluster, id)) continue;
         struct raft_status status = raft_status(sim_cluster_raft(cluster, id));
         if (status.role != RAFT_LEADER || status.term <= term) continue;

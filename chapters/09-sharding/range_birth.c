@@ -5,6 +5,7 @@
  * to them. So there is no moment at which a range does not know what it is. Those that come later
  * are born in range_changes.c. */
 #include "mem.h"
+#include "node_registry.h"
 #include "ranges_internal.h"
 #include "rpc.h"
 #include "store.pb-c.h"
@@ -12,7 +13,8 @@
 enum { BIRTH_TERM = 1 };
 
 /* What the leader of BIRTH_TERM would have proposed (store.proto). */
-static void put_first_entry(const struct range_descriptor *range, struct buf *out) {
+static void put_first_entry(const struct range_descriptor *range, const struct node_state *node,
+                            struct buf *out) {
     Cairn__StoreEntry head = CAIRN__STORE_ENTRY__INIT;
     struct write_batch batch;
     struct buf key = BUF_INIT, value = BUF_INIT;
@@ -21,6 +23,8 @@ static void put_first_entry(const struct range_descriptor *range, struct buf *ou
     range_descriptor_encode(range, &value);
     write_batch_init(&batch);
     write_batch_put(&batch, buf_slice(&key), buf_slice(&value));
+    if (range->id == RANGE_ID_FIRST)
+        node_registry_put_founders(node->members, node->member_count, &batch);
     rpc_pack_head(out, &head.base);
     buf_append_slice(out, write_batch_encoded(&batch));
     write_batch_deinit(&batch);
@@ -57,7 +61,7 @@ static enum status bear(struct log_store *log, const struct range_descriptor *ra
     if (is_born(log, range->id)) return STATUS_OK;
     if (!log_store_group(log, range->id))
         range_create_group(log, range, &(struct group_state){.hard_state.term = BIRTH_TERM});
-    put_first_entry(range, &payload);
+    put_first_entry(range, log_store_node(log), &payload);
     struct raft_entry entry = {
         .term = BIRTH_TERM, .size_bytes = (uint32_t)payload.len, .type = RAFT_ENTRY_NORMAL};
     enum status status =

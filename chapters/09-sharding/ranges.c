@@ -89,6 +89,7 @@ enum status range_open(struct ranges *ranges, const struct range_descriptor *des
     range->machine = machine->open(ranges->options.machine_arg, range->descriptor);
     range->store = machine->store(range->machine);
     range_commands_register(held);
+    node_commands_register(held);
     store_set_owner(range->store, &range_owner, held);
     TRY(open_replica(ranges, range, error));
     range_directory_put(ranges->routes.directory, range->descriptor);
@@ -140,6 +141,18 @@ static struct store *store_of(void *arg, uint64_t id) {
     return range ? range->store : NULL;
 }
 
+/* The router needs some entry to begin with. That the first range is here is as good a guess as
+ * any: when it fails, the router asks around. */
+static enum status begin_without_ranges(struct ranges *ranges, struct error *error) {
+    const struct group_state *first = log_store_group(ranges->options.log, RANGE_ID_FIRST);
+    if (first && first->purpose.len == 0 && first->erasure.len == 0)
+        return error_set(error, STATUS_UNSUPPORTED,
+                         "the log knows of no range: this data is of an older version");
+    struct range_descriptor guess = range_guess(&log_store_node(ranges->options.log)->node_id, 1);
+    range_directory_put(ranges->routes.directory, &guess);
+    return STATUS_OK;
+}
+
 enum status ranges_open(const struct ranges_options *options, struct ranges **out,
                         struct error *error) {
     struct ranges *ranges = *out = MEM_NEW(struct ranges);
@@ -149,9 +162,7 @@ enum status ranges_open(const struct ranges_options *options, struct ranges **ou
     TRY(ranges_open_groups(ranges, error));
     TRY(ranges_find_lost(ranges, error));
     ranges->is_open = true;
-    if (ranges->count > 0) return STATUS_OK;
-    return error_set(error, STATUS_UNSUPPORTED,
-                     "the log knows of no range: this data is of an older version");
+    return ranges->count > 0 ? STATUS_OK : begin_without_ranges(ranges, error);
 }
 
 /* ---- ending --------------------------------------------------------------------------------- */

@@ -65,8 +65,8 @@ struct ranges_options {
 };
 
 /* Opens a replica of every range that the log store knows. CORRUPT, IO: as replica_open, or a
- * descriptor cannot be read. UNSUPPORTED: there are none, because the data was written before there
- * were ranges. On an error, too, *out is to be closed and freed. */
+ * descriptor cannot be read. There may be none. UNSUPPORTED: the data was written before there were
+ * ranges. On an error, too, *out is to be closed and freed. */
 enum status ranges_open(const struct ranges_options *options, struct ranges **out,
                         struct error *error) MUST_CHECK;
 /* The second step of a store's end (store.h), for all. The callers end after it, and the

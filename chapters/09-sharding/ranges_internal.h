@@ -24,6 +24,7 @@ struct held_range {
     struct ranges *ranges;
     struct command commands[4];
     struct range_size size;
+    struct command node_commands[3];
     uint64_t published_epoch; /* the directory has a row of at least this one */
 };
 
@@ -74,6 +75,10 @@ enum status range_publish_declare(struct evaluation *evaluation, struct error *e
 enum status range_publish_evaluate(struct evaluation *evaluation, struct error *error) MUST_CHECK;
 enum status range_lookup_declare(struct evaluation *evaluation, struct error *error) MUST_CHECK;
 enum status range_lookup_evaluate(struct evaluation *evaluation, struct error *error) MUST_CHECK;
+
+/* ---- node_registry.c ------------------------------------------------------------------------ */
+
+void node_commands_register(struct held_range *range);
 
 /* ---- range_changes.c ------------------------------------------------------------------------ */
 

@@ -38,7 +38,10 @@ GroupStatus *group_status_new(const struct replica *replica, uint64_t group, str
 const char *node_trouble(const NodeStatus *status, struct arena *arena) {
     if (status->stopping) return "the node is shutting down";
     if (status->cluster_id == 0) return "the cluster is not formed: its nodes wait for each other";
-    if (status->n_groups == 0) return "the node is opening its data";
+    if (status->first_range == NODE_STATUS__REACH__UNREACHED)
+        return "the nodes that hold the first range do not answer";
+    if (status->n_groups == 0 && status->first_range == NODE_STATUS__REACH__NOT_NEEDED)
+        return "the node is opening its data";
     for (size_t i = 0; i < status->n_groups; i++) {
         if (status->groups[i]->leader == 0)
             return arena_printf(arena, "no leader is known for group %" PRIu64,

@@ -154,7 +154,7 @@ class Node:
     def command(self):
         join = ",".join(f"127.0.0.1:{node.port}" for node in self.cluster.nodes)
         return [CAIRND, f"--node-id={self.number}", f"--port={self.port}", f"--data={self.data}",
-                f"--join={join}", *self.cluster.flags]
+                f"--found={join}", *self.cluster.flags]
 
     @property
     def running(self):

@@ -129,20 +129,16 @@ def a_start_names_the_node_that_does_not_answer_and_its_log():
 
 
 @test
-def a_node_says_which_of_its_flags_come_too_late():
+def a_node_may_come_back_at_another_address():
     with Cluster() as cluster:
         moved = cluster[3]
         moved.kill()
-        before, formed_with = len(moved.log_text()), moved.port
-        moved.port = processes.free_ports(1)  # the command's --join names it, too
-        moved.start()
-        processes.until("it says so", lambda: "is ignored" in moved.log_text()[before:])
-        within(moved.log_text()[before:], f"listens on 127.0.0.1:{moved.port}", f"at 127.0.0.1:{formed_with}",
-               f"--join=127.0.0.1:{moved.port} is ignored")
-        moved.kill()
-        before, moved.port = len(moved.log_text()), formed_with
+        moved.port = processes.free_ports(1)
         moved.start().await_serving()
-        assert "ignored" not in moved.log_text()[before:], "it complains without a reason"
+        cluster[2].kill()  # so nothing is written unless node 1 finds node 3
+        with cluster[1].connect() as connection:
+            equal("CREATE TABLE", connection.query("CREATE TABLE t (id int4 PRIMARY KEY)").tag)
+        within(cluster[1].log_text(), f"peer=3 is at 127.0.0.1:{moved.port} now")
 
 
 @test
@@ -475,7 +471,7 @@ def a_node_with_a_wiped_directory_is_refused():
         assert code != 0, "it ended as if all were well"
         said = wiped.log_text()[before:]
         say("it says: " + said.strip().splitlines()[-1])
-        within(said.lower(), "node 2 joined with another data directory", "if that is lost, leave this node off")
+        within(said.lower(), "node 2 joined with another data directory", "if that is lost, start this one with --join")
         for node in (cluster[1], cluster[3]):
             with node.connect() as connection:
                 equal("1", connection.query("SELECT count(*) FROM t").value)

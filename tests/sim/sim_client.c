@@ -83,7 +83,7 @@ static void check_range(const struct sim_cluster *cluster, uint64_t node,
 }
 
 void sim_cluster_check(const struct sim_cluster *cluster) {
-    for (uint64_t node = 1; node <= cluster->node_count; node++) {
+    for (uint64_t node = 1; node <= cluster->last_machine; node++) {
         const struct ranges *ranges = sim_cluster_ranges(cluster, node);
         for (size_t i = 0; ranges && i < ranges_count(ranges); i++)
             check_range(cluster, node, ranges_at(ranges, i));

@@ -36,7 +36,8 @@ TEST("1", 0, a_cluster_holds_the_ranges_that_it_was_born_with) {
 
 /* ---- the system range ----------------------------------------------------------------------- */
 
-/* Every command that is for the system range asks for the way there. */
+/* Every command that is for the system range asks for the way there. Those without a key are not
+ * for the catalog: every node fetches the list of nodes now and then, whatever its clients do. */
 static struct {
     const struct kv_ranges_ops *usual;
     struct kv_ranges_ops counting;
@@ -46,7 +47,7 @@ static struct {
 static void find_and_count(struct kv_ranges *self, struct slice key, bool before,
                            struct kv_route *out) {
     way.usual->find(self, key, before, out);
-    way.visits += out->range.id == CAIRN_SYSTEM_RANGE;
+    way.visits += out->range.id == CAIRN_SYSTEM_RANGE && key.len > 0;
 }
 
 static void count_visits(const struct sim_cluster *cluster) {

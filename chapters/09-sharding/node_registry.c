@@ -1,0 +1,270 @@
+/* node_registry.c - see the header. A row lies under its node's id. There are few, and they change
+ * seldom: so every command reads all of them, and one that writes latches all. */
+#include "node_registry.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "cluster.h"
+#include "codec.h"
+#include "mem.h"
+#include "node_registry.pb-c.h"
+#include "ranges_internal.h"
+#include "rpc.h"
+
+/* Names of the first range's own state. They sort behind all that a split copies. */
+#define NODE_ROWS_START "~nodes/"
+#define NODE_ROWS_END "~nodes0"
+
+enum { ROW_MEMORY_BYTES = 4096 };
+
+/* ---- rows as bytes -------------------------------------------------------------------------- */
+
+const char *node_standing_name(enum node_standing standing) {
+    static const char *const names[] = {"active", "draining", "leaving", "removed"};
+    return names[standing];
+}
+
+enum status node_row_check_standing(const struct node_row *row, struct error *error) {
+    if (row->standing != NODE_REMOVED) return STATUS_OK;
+    return error_set(error, STATUS_OUTDATED,
+                     "node %" PRIu64 " was removed from the cluster; to use this machine again, "
+                     "start it with an empty data directory and --join",
+                     row->node_id);
+}
+
+static void row_to_wire(const struct node_row *row, Cairn__NodeRow *out) {
+    cairn__node_row__init(out);
+    out->node_id = row->node_id;
+    out->instance_id = row->instance_id;
+    out->address = (char *)(uintptr_t)row->address;
+    out->standing = row->standing;
+}
+
+static enum status row_from_wire(const Cairn__NodeRow *wire, struct node_row *out,
+                                 struct error *error) {
+    if (!wire || strlen(wire->address) >= sizeof(out->address) || wire->standing > NODE_REMOVED)
+        return error_set(error, STATUS_INVALID, "malformed row of a node");
+    *out = (struct node_row){.node_id = wire->node_id,
+                             .instance_id = wire->instance_id,
+                             .standing = (enum node_standing)wire->standing};
+    snprintf(out->address, sizeof(out->address), "%s", wire->address);
+    return STATUS_OK;
+}
+
+void node_row_encode(const struct node_row *row, struct buf *out) {
+    Cairn__NodeRow wire;
+    row_to_wire(row, &wire);
+    rpc_pack(out, &wire.base);
+}
+
+enum status node_row_decode(struct slice bytes, struct node_row *out, struct error *error) {
+    struct arena arena;
+    arena_init(&arena, ROW_MEMORY_BYTES);
+    const Cairn__NodeRow *wire =
+        (Cairn__NodeRow *)rpc_unpack(&cairn__node_row__descriptor, bytes, &arena);
+    enum status status = row_from_wire(wire, out, error);
+    arena_deinit(&arena);
+    return status;
+}
+
+enum status node_rows_decode(struct slice bytes, struct arena *arena, struct node_row **out,
+                             size_t *count, struct error *error) {
+    const Cairn__NodeRows *wire =
+        (Cairn__NodeRows *)rpc_unpack(&cairn__node_rows__descriptor, bytes, arena);
+    if (!wire || wire->n_rows > NODE_ROWS_MAX)
+        return error_set(error, STATUS_INVALID, "malformed list of nodes");
+    *out = ARENA_ARRAY(arena, struct node_row, wire->n_rows);
+    for (size_t i = 0; i < wire->n_rows; i++)
+        TRY(row_from_wire(wire->rows[i], &(*out)[i], error));
+    *count = wire->n_rows;
+    return STATUS_OK;
+}
+
+/* ---- rows in the engine --------------------------------------------------------------------- */
+
+static void put_row(const struct node_row *row, struct write_batch *batch) {
+    struct buf key = BUF_INIT, value = BUF_INIT;
+    range_local_key(&key, RANGE_ID_FIRST, NODE_ROWS_START);
+    put_u64be(&key, row->node_id);
+    node_row_encode(row, &value);
+    write_batch_put(batch, buf_slice(&key), buf_slice(&value));
+    buf_deinit(&key);
+    buf_deinit(&value);
+}
+
+void node_registry_put_founders(const struct member *founders, size_t count,
+                                struct write_batch *batch) {
+    for (size_t i = 0; i < count; i++) {
+        struct node_row row = {.node_id = founders[i].node_id,
+                               .instance_id = founders[i].instance_id};
+        snprintf(row.address, sizeof(row.address), "%s", founders[i].address);
+        put_row(&row, batch);
+    }
+}
+
+static struct slice border_of_rows(struct arena *arena, const char *name) {
+    struct buf key = BUF_INIT;
+    range_local_key(&key, RANGE_ID_FIRST, name);
+    struct slice copy = arena_dup_slice(arena, buf_slice(&key));
+    buf_deinit(&key);
+    return copy;
+}
+
+static struct span span_of_rows(struct arena *arena) {
+    return span_range(STORE_SPACE_LOCAL, border_of_rows(arena, NODE_ROWS_START),
+                      border_of_rows(arena, NODE_ROWS_END));
+}
+
+struct node_rows {
+    struct node_row *items; /* ascending by id */
+    size_t count;
+};
+
+static enum status read_rows(const struct evaluation *evaluation, struct node_rows *out,
+                             struct error *error) {
+    const struct store_reader *reader = &evaluation->reader;
+    struct span span = span_of_rows(evaluation->arena);
+    struct engine_iterator_options bounds = {.lower = span.start,
+                                             .upper = span.end,
+                                             .snapshot = reader->snapshot,
+                                             .flags = reader->no_wait ? ENGINE_NO_WAIT : 0};
+    struct engine_iterator *it = engine_iterator_new(reader->engine, &bounds);
+    bool more = engine_iterator_seek_first(it);
+    *out = (struct node_rows){0};
+    for (; more; more = engine_iterator_next(it)) {
+        ARENA_GROW(evaluation->arena, out->items, out->count);
+        if (node_row_decode(engine_iterator_value(it), &out->items[out->count++], NULL) !=
+            STATUS_OK)
+            break;
+    }
+    enum status status = more ? error_set(error, STATUS_CORRUPT, "the row of a node is malformed")
+                              : engine_iterator_status(it, error);
+    engine_iterator_free(it);
+    return status;
+}
+
+static const struct node_row *row_with_id(const struct node_rows *rows, uint64_t node_id) {
+    for (size_t i = 0; i < rows->count; i++)
+        if (rows->items[i].node_id == node_id) return &rows->items[i];
+    return NULL;
+}
+
+/* ---- what the commands share ---------------------------------------------------------------- */
+
+static enum status check_first_range(const struct evaluation *evaluation, struct error *error) {
+    uint64_t range = ((const struct held_range *)evaluation->command->context)->seen.id;
+    if (range == RANGE_ID_FIRST) return STATUS_OK;
+    return error_set(error, STATUS_INVALID, "range %" PRIu64 " does not hold the nodes", range);
+}
+
+static enum status change_declare(struct evaluation *evaluation, struct error *error) {
+    TRY(check_first_range(evaluation, error));
+    evaluation->decoded = ARENA_NEW(evaluation->arena, struct node_row);
+    TRY(node_row_decode(evaluation->payload, evaluation->decoded, error));
+    evaluation->stamps_nothing = true;
+    declaration_add(evaluation, span_of_rows(evaluation->arena), SPAN_WRITE);
+    return STATUS_OK;
+}
+
+/* It is written even if it is the same as before: that shows that this node still leads. */
+static enum status answer_with_row(struct evaluation *evaluation, const struct node_row *row) {
+    put_row(row, evaluation->batch);
+    node_row_encode(row, evaluation->reply);
+    return STATUS_OK;
+}
+
+/* ---- NODE_REGISTER -------------------------------------------------------------------------- */
+
+static enum status register_declare(struct evaluation *evaluation, struct error *error) {
+    char host[MEMBER_ADDRESS_MAX];
+    uint16_t port;
+    TRY(change_declare(evaluation, error));
+    const struct node_row *asked = evaluation->decoded;
+    if (asked->instance_id == 0)
+        return error_set(error, STATUS_INVALID, "a node must name its data directory");
+    return address_parse(asked->address, host, &port, error);
+}
+
+static uint64_t choose_id(const struct node_rows *rows, uint64_t wish) {
+    if (wish > 0 && wish <= NODE_ID_WISH_MAX && !row_with_id(rows, wish)) return wish;
+    return rows->items[rows->count - 1].node_id + 1;
+}
+
+static enum status register_evaluate(struct evaluation *evaluation, struct error *error) {
+    struct node_row row = *(const struct node_row *)evaluation->decoded;
+    struct node_rows rows;
+    TRY(read_rows(evaluation, &rows, error));
+    for (size_t i = 0; i < rows.count; i++) {
+        if (rows.items[i].instance_id != row.instance_id) continue;
+        row.node_id = rows.items[i].node_id;
+        row.standing = rows.items[i].standing;
+        return answer_with_row(evaluation, &row);
+    }
+    if (rows.count == 0)
+        return error_set(error, STATUS_INVALID, "this cluster does not know its founders' ids");
+    if (rows.count >= NODE_ROWS_MAX)
+        return error_set(error, STATUS_TOO_LARGE, "the cluster has had %d nodes, and takes no more",
+                         NODE_ROWS_MAX);
+    row.node_id = choose_id(&rows, row.node_id);
+    row.standing = NODE_ACTIVE;
+    return answer_with_row(evaluation, &row);
+}
+
+/* ---- NODE_SET_STANDING ---------------------------------------------------------------------- */
+
+static enum status set_standing_evaluate(struct evaluation *evaluation, struct error *error) {
+    const struct node_row *asked = evaluation->decoded;
+    struct node_rows rows;
+    TRY(read_rows(evaluation, &rows, error));
+    const struct node_row *old = row_with_id(&rows, asked->node_id);
+    if (!old)
+        return error_set(error, STATUS_NOT_FOUND, "there is no node %" PRIu64, asked->node_id);
+    if (old->standing == NODE_REMOVED && asked->standing != NODE_REMOVED)
+        return error_set(error, STATUS_INVALID, "node %" PRIu64 " is removed for good",
+                         old->node_id);
+    struct node_row row = *old;
+    row.standing = asked->standing;
+    return answer_with_row(evaluation, &row);
+}
+
+/* ---- NODE_LIST ------------------------------------------------------------------------------ */
+
+static enum status list_declare(struct evaluation *evaluation, struct error *error) {
+    TRY(check_first_range(evaluation, error));
+    const Cairn__NodeList *list = (Cairn__NodeList *)rpc_unpack(
+        &cairn__node_list__descriptor, evaluation->payload, evaluation->arena);
+    if (!list) return error_set(error, STATUS_INVALID, "malformed question for the nodes");
+    evaluation->needs_barrier = !list->may_be_old;
+    return STATUS_OK;
+}
+
+static enum status list_evaluate(struct evaluation *evaluation, struct error *error) {
+    Cairn__NodeRows reply = CAIRN__NODE_ROWS__INIT;
+    struct node_rows rows;
+    TRY(read_rows(evaluation, &rows, error));
+    reply.n_rows = rows.count;
+    reply.rows = ARENA_ARRAY(evaluation->arena, Cairn__NodeRow *, rows.count);
+    for (size_t i = 0; i < rows.count; i++) {
+        reply.rows[i] = ARENA_NEW(evaluation->arena, Cairn__NodeRow);
+        row_to_wire(&rows.items[i], reply.rows[i]);
+    }
+    rpc_pack(evaluation->reply, &reply.base);
+    return STATUS_OK;
+}
+
+/* ---- the table ------------------------------------------------------------------------------ */
+
+void node_commands_register(struct held_range *range) {
+    struct command *commands = range->node_commands;
+    commands[0] = (struct command){NODE_REGISTER, COMMAND_WRITE,    "node_register",
+                                   range,         register_declare, register_evaluate};
+    commands[1] =
+        (struct command){NODE_SET_STANDING, COMMAND_WRITE,        "node_set_standing", range,
+                         change_declare,    set_standing_evaluate};
+    commands[2] =
+        (struct command){NODE_LIST, COMMAND_READ, "node_list", range, list_declare, list_evaluate};
+    for (size_t i = 0; i < ARRAY_LEN(range->node_commands); i++)
+        store_register(range->seen.store, &commands[i]);
+}

@@ -1,0 +1,70 @@
+/* node_registry.h - which nodes belong to the cluster: rows of the first range.
+ *
+ * Gossip says who is alive and where; that may be wrong for a while, and is forgotten. What all
+ * must agree on for good is here: who has which id, and whether the operator still wants it. The
+ * rows are part of the first range's own state, which no split copies. Those of the founders are
+ * written by the range's first entry.
+ *
+ * Commands of the first range (a kv_call with an empty key; all are idempotent):
+ *
+ *   NODE_REGISTER      NodeRow -> NodeRow   an id for this data directory; the id in the
+ *                                                 request is a wish
+ *   NODE_LIST          NodeList -> NodeRows    all rows, ascending by id, removed nodes too.
+ *                                                 With an empty payload a linearizable read
+ *   NODE_SET_STANDING  NodeRow -> NodeRow   only id and standing count. NOT_FOUND: no such
+ *                                                 node; INVALID: it is removed
+ *
+ * Invariants
+ *  1. An id is given once, to one data directory. No row is ever deleted.
+ *  2. A data directory that asks again gets the same id.
+ *  3. A node that is removed stays so. Any other standing may follow any other. */
+#ifndef CAIRN_NODE_REGISTRY_H
+#define CAIRN_NODE_REGISTRY_H
+
+#include "arena.h"
+#include "node_state.h"
+#include "write_batch.h"
+
+/* Never reused. */
+enum { NODE_REGISTER = 0x921, NODE_LIST = 0x922, NODE_SET_STANDING = 0x923 };
+
+enum {
+    NODE_ROWS_MAX = 4096,    /* in the life of a cluster; then NODE_REGISTER says TOO_LARGE */
+    NODE_ID_WISH_MAX = 65535 /* a larger wish is not granted */
+};
+
+/* The numbers are stored. */
+enum node_standing {
+    NODE_ACTIVE = 0,
+    NODE_DRAINING = 1, /* is to lead nothing and to get nothing new, but keeps its replicas */
+    NODE_LEAVING = 2,  /* its replicas are to go elsewhere */
+    NODE_REMOVED = 3   /* the others refuse it, and it ends when it hears of it */
+};
+
+struct node_row {
+    uint64_t node_id;
+    uint64_t instance_id;             /* of its data directory */
+    char address[MEMBER_ADDRESS_MAX]; /* where it last registered; gossip may know better */
+    enum node_standing standing;
+};
+
+/* "active", "draining", "leaving", "removed". */
+const char *node_standing_name(enum node_standing standing);
+
+/* OUTDATED, with a message for that node: it is removed. */
+enum status node_row_check_standing(const struct node_row *row, struct error *error) MUST_CHECK;
+
+/* Appends a NodeRow. */
+void node_row_encode(const struct node_row *row, struct buf *out);
+/* INVALID: malformed. */
+enum status node_row_decode(struct slice bytes, struct node_row *out,
+                            struct error *error) MUST_CHECK;
+/* The reply to NODE_LIST, as an array in the arena. INVALID: malformed. */
+enum status node_rows_decode(struct slice bytes, struct arena *arena, struct node_row **out,
+                             size_t *count, struct error *error) MUST_CHECK;
+
+/* Adds the rows of the founders to the first entry of the first range. */
+void node_registry_put_founders(const struct member *founders, size_t count,
+                                struct write_batch *batch);
+
+#endif

@@ -1,0 +1,221 @@
+/* node_roster.c - see the header. */
+#include "node_roster.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "mem.h"
+#include "node_registry.pb-c.h"
+
+#define LOOK_INTERVAL_NS (500 * NS_PER_MS)
+#define FETCH_INTERVAL_NS (3 * NS_PER_S)
+#define FETCH_LIMIT_NS (3 * NS_PER_S)
+
+struct node_roster {
+    struct node_roster_options options;
+    struct env *env;
+    struct node_row *rows;
+    size_t row_count;
+    bool is_current;
+    struct env_timer look, fetch; /* the second runs while `call` is not under way */
+    struct kv_call call;
+    struct buf payload;
+};
+
+const struct node_row *node_roster_rows(const struct node_roster *roster, size_t *count) {
+    *count = roster->row_count;
+    return roster->rows;
+}
+
+const struct node_row *node_roster_find(const struct node_roster *roster, uint64_t node_id) {
+    for (size_t i = 0; i < roster->row_count; i++)
+        if (roster->rows[i].node_id == node_id) return &roster->rows[i];
+    return NULL;
+}
+
+bool node_roster_is_current(const struct node_roster *roster) { return roster->is_current; }
+
+/* ---- who connects --------------------------------------------------------------------------- */
+
+/* 0: we cannot tell. */
+static uint64_t instance_of(const struct node_roster *roster, uint64_t node_id) {
+    const struct node_state *state = log_store_node(roster->options.log);
+    const struct member *founder = node_state_member(state, node_id);
+    const struct node_row *row = node_roster_find(roster, node_id);
+    if (node_id == state->node_id) return state->instance_id;
+    return founder ? founder->instance_id : row ? row->instance_id : 0;
+}
+
+/* EXISTS is what a node understands that is still forming a cluster (cluster.c). */
+static enum status check_peer(void *arg, const struct rpc_identity *peer, struct error *error) {
+    struct node_roster *roster = arg;
+    if (peer->node_id == 0) return STATUS_OK;
+    const struct node_row *row = node_roster_find(roster, peer->node_id);
+    uint64_t instance_id = instance_of(roster, peer->node_id);
+    if (instance_id != 0 && instance_id != peer->instance_id)
+        return error_set(error, STATUS_EXISTS,
+                         "node %" PRIu64 " joined with another data directory; if that is lost, "
+                         "start this one with --join in place of --found: it gets a new id",
+                         peer->node_id);
+    if (instance_id == 0 && peer->cluster_id == 0)
+        return error_set(error, STATUS_EXISTS,
+                         "the cluster was founded without node %" PRIu64
+                         ": start it with --join in place of --found",
+                         peer->node_id);
+    if (row) TRY(node_row_check_standing(row, error));
+    peers_set_address(roster->options.peers, peer->node_id, peer->listen_address);
+    return STATUS_OK;
+}
+
+/* Why another node does not let us in, if it is for good; else NULL. */
+static const struct error *find_refusal(const struct node_roster *roster) {
+    struct peers *peers = roster->options.peers;
+    for (size_t i = 0; i < peers_count(peers); i++) {
+        const struct error *error = rpc_client_last_error(peers_client(peers, peers_at(peers, i)));
+        if (error->status == STATUS_OUTDATED) return error;
+    }
+    return NULL;
+}
+
+/* ---- addresses for the next start ----------------------------------------------------------- */
+
+static void add_contact(struct peers *peers, uint64_t node_id, struct node_state *state) {
+    if (state->contact_count == RAFT_MAX_VOTERS) return;
+    struct member *contact = &state->contacts[state->contact_count++];
+    *contact = (struct member){.node_id = node_id};
+    snprintf(contact->address, sizeof(contact->address), "%s",
+             rpc_client_address(peers_client(peers, node_id)));
+}
+
+/* Where there is no room for all, each node keeps the next living ones after its own id: so the
+ * contacts of all nodes together form a ring, and nobody is forgotten by everybody. */
+static void choose_contacts(struct peers *peers, struct node_state *state) {
+    size_t count = peers_count(peers), first = 0;
+    while (first < count && peers_at(peers, first) < state->node_id)
+        first++;
+    state->contact_count = 0;
+    for (size_t i = 0; i < 2 * count; i++) {
+        uint64_t node_id = peers_at(peers, (first + i) % count);
+        bool is_preferred =
+            count <= RAFT_MAX_VOTERS || rpc_client_connected(peers_client(peers, node_id));
+        if (is_preferred == (i < count)) add_contact(peers, node_id, state);
+    }
+}
+
+static bool same_contacts(const struct node_state *a, const struct node_state *b) {
+    for (size_t i = 0; i < a->contact_count && i < b->contact_count; i++) {
+        if (a->contacts[i].node_id != b->contacts[i].node_id ||
+            strcmp(a->contacts[i].address, b->contacts[i].address) != 0)
+            return false;
+    }
+    return a->contact_count == b->contact_count;
+}
+
+static void keep_contacts(struct node_roster *roster) {
+    struct log_store *log = roster->options.log;
+    struct node_state state = *log_store_node(log);
+    choose_contacts(roster->options.peers, &state);
+    if (!same_contacts(&state, log_store_node(log)) && log_store_writable(log) == STATUS_OK)
+        log_store_set_node(log, &state);
+}
+
+static void look(void *arg) {
+    struct node_roster *roster = arg;
+    const struct error *refusal = find_refusal(roster);
+    if (refusal) {
+        env_fatal(roster->env, "%s", refusal->message);
+        return;
+    }
+    keep_contacts(roster);
+    env_timer_start(roster->env, &roster->look, env_deadline_ns(roster->env, LOOK_INTERVAL_NS));
+}
+
+/* ---- the registry --------------------------------------------------------------------------- */
+
+/* A deposed leader may answer with rows that are older than ours. */
+static bool is_older(const struct node_roster *roster, const struct node_row *rows, size_t count) {
+    for (size_t i = 0; i < roster->row_count && count == roster->row_count; i++)
+        if (roster->rows[i].standing == NODE_REMOVED && rows[i].standing != NODE_REMOVED)
+            return true;
+    return count < roster->row_count;
+}
+
+static void follow_row(struct node_roster *roster, const struct node_row *row) {
+    struct peers *peers = roster->options.peers;
+    if (row->standing == NODE_REMOVED)
+        peers_dismiss(peers, row->node_id);
+    else if (!peers_client(peers, row->node_id))
+        peers_set_address(peers, row->node_id, row->address);
+}
+
+static void take_rows(struct node_roster *roster, struct slice reply) {
+    struct node_row *rows;
+    size_t count;
+    struct arena arena;
+    arena_init(&arena, 0);
+    if (node_rows_decode(reply, &arena, &rows, &count, NULL) == STATUS_OK &&
+        !is_older(roster, rows, count)) {
+        mem_free(roster->rows);
+        roster->rows = mem_dup(rows, count * sizeof(*rows));
+        roster->row_count = count;
+        for (size_t i = 0; i < count; i++)
+            follow_row(roster, &rows[i]);
+    }
+    arena_deinit(&arena);
+}
+
+static void on_fetched(struct kv_call *call, enum status status, struct slice reply,
+                       const struct error *failure) {
+    struct node_roster *roster = call->arg;
+    struct error error;
+    (void)failure;
+    roster->is_current = status == STATUS_OK;
+    if (roster->is_current) take_rows(roster, reply);
+    uint64_t pause_ns = roster->is_current ? FETCH_INTERVAL_NS : LOOK_INTERVAL_NS;
+    env_timer_start(roster->env, &roster->fetch, env_deadline_ns(roster->env, pause_ns));
+    const struct node_row *own = node_roster_find(roster, roster->options.rpc->self.node_id);
+    if (status == STATUS_OK && own && node_row_check_standing(own, &error) != STATUS_OK)
+        env_fatal(roster->env, "%s", error.message);
+}
+
+static void fetch(void *arg) {
+    struct node_roster *roster = arg;
+    roster->call =
+        (struct kv_call){.command = NODE_LIST,
+                         .payload = buf_slice(&roster->payload),
+                         .idempotent = true,
+                         .request = request_init(env_deadline_ns(roster->env, FETCH_LIMIT_NS)),
+                         .done = on_fetched,
+                         .arg = roster};
+    kv_start(roster->options.kv, &roster->call);
+}
+
+/* ---- life ----------------------------------------------------------------------------------- */
+
+struct node_roster *node_roster_new(const struct node_roster_options *options) {
+    struct node_roster *roster = MEM_NEW(struct node_roster);
+    struct env *env = options->rpc->env;
+    Cairn__NodeList list = CAIRN__NODE_LIST__INIT;
+    roster->options = *options;
+    roster->env = env;
+    list.may_be_old = true;
+    rpc_pack(&roster->payload, &list.base);
+    options->rpc->check = check_peer;
+    options->rpc->check_arg = roster;
+    env_timer_init(&roster->look, look, roster);
+    env_timer_init(&roster->fetch, fetch, roster);
+    env_timer_start(env, &roster->look, env_now_ns(env));
+    env_timer_start(env, &roster->fetch, env_now_ns(env));
+    return roster;
+}
+
+void node_roster_free(struct node_roster *roster) {
+    if (!roster) return;
+    roster->options.rpc->check = NULL;
+    env_timer_stop(&roster->look);
+    env_timer_stop(&roster->fetch);
+    buf_deinit(&roster->payload);
+    mem_free(roster->rows);
+    mem_free(roster);
+}

@@ -1,0 +1,45 @@
+/* node_roster.h - what this node knows of the others: whom it lets in, and where it finds them.
+ *
+ * Three sources tell of nodes. The registry (node_registry.h), of which a copy is fetched every few
+ * seconds, says who belongs to the cluster. A node that connects says where it is, and gossip says
+ * it of all. What follows from them goes to `peers`, and some addresses go into the log, so that
+ * the node finds the cluster after a restart, whoever is left of its founders.
+ *
+ * A node that the copy does not have yet is let in if it names our cluster: the first range may
+ * need that very node to elect a leader.
+ *
+ * Invariants
+ *  1. A node that is known to be removed is neither dialled nor let in, and is told why.
+ *  2. This node ends (env_fatal) when it learns that it is removed.
+ *  3. Nobody is let in under an id that is known to belong to another data directory.
+ *
+ * On the loop; nothing suspends. */
+#ifndef CAIRN_NODE_ROSTER_H
+#define CAIRN_NODE_ROSTER_H
+
+#include "kv.h"
+#include "node_registry.h"
+#include "peers.h"
+
+struct node_roster;
+
+struct node_roster_options {
+    struct rpc_context *rpc; /* its `check` is set here */
+    struct log_store *log;
+    struct peers *peers;
+    struct kv *kv;
+};
+
+struct node_roster *node_roster_new(const struct node_roster_options *options);
+/* After the kv, which answers what is under way. NULL is fine. */
+void node_roster_free(struct node_roster *roster);
+
+/* The copy of the registry, ascending by id: some seconds old, and empty at first. Valid until the
+ * loop's next event. */
+const struct node_row *node_roster_rows(const struct node_roster *roster, size_t *count);
+/* NULL: not in the copy. */
+const struct node_row *node_roster_find(const struct node_roster *roster, uint64_t node_id);
+/* Whether the first range answered when it was last asked. */
+bool node_roster_is_current(const struct node_roster *roster);
+
+#endif

@@ -1,0 +1,285 @@
+/* test_sim_join.c - nodes that come to a running cluster: their ids, and how they serve SQL with
+ * data that lies elsewhere. */
+#include <stdio.h>
+
+#include "harness.h"
+#include "mem.h"
+#include "node_roster.h"
+#include "sim_client.h"
+
+enum { FOUNDERS = 3 };
+
+struct scene {
+    struct sim_cluster cluster;
+    struct sim_client client;
+    struct sim *sim;
+    uint64_t watched; /* the machine that a condition is about */
+};
+
+static void begin(struct scene *scene, uint64_t seed) {
+    TEST_LIMIT(60000);
+    sim_cluster_start(&scene->cluster, &(struct sim_options){.seed = seed}, FOUNDERS);
+    scene->sim = scene->cluster.sim;
+    sim_client_init(&scene->client, &scene->cluster);
+    sim_client_surely(&scene->client, "CREATE TABLE t (id INT PRIMARY KEY, v INT)");
+    sim_client_surely(&scene->client, "INSERT INTO t VALUES (1, 1), (100, 1), (200, 1), (300, 1)");
+}
+
+static void finish(struct scene *scene) {
+    sim_client_deinit(&scene->client);
+    sim_cluster_stop(&scene->cluster);
+}
+
+static void start(struct scene *scene, uint64_t machine) {
+    struct error error;
+    assert_ok(sim_start(scene->sim, machine, &error), &error);
+}
+
+static uint64_t id_of(const struct scene *scene, uint64_t machine) {
+    return sim_is_up(scene->sim, machine) ? cairn_node_id(sim_node(scene->sim, machine)) : 0;
+}
+
+static bool has_id(void *arg) {
+    const struct scene *scene = arg;
+    return id_of(scene, scene->watched) != 0;
+}
+
+static bool is_off(void *arg) {
+    const struct scene *scene = arg;
+    return !sim_is_up(scene->sim, scene->watched);
+}
+
+static void await(struct scene *scene, uint64_t machine, bool (*condition)(void *arg)) {
+    scene->watched = machine;
+    assert_true(sim_run_until(scene->sim, condition, scene, 30 * NS_PER_S));
+}
+
+static uint64_t start_and_get_id(struct scene *scene, uint64_t machine) {
+    start(scene, machine);
+    await(scene, machine, has_id);
+    return id_of(scene, machine);
+}
+
+static uint64_t join(struct scene *scene) {
+    uint64_t machine = sim_cluster_add(&scene->cluster);
+    assert_int_equal(machine, start_and_get_id(scene, machine));
+    return machine;
+}
+
+static void expect(struct scene *scene, uint64_t machine, const char *rows, const char *sql) {
+    enum sim_outcome outcome = sim_client_run(&scene->client, machine, sql, 20 * NS_PER_S);
+    if (outcome != SIM_OK)
+        fail_msg("%s: outcome %d, SQLSTATE %s", sql, outcome, scene->client.sqlstate);
+    assert_slice_equal(slice_of_string(rows), buf_slice(&scene->client.rows));
+}
+
+static void split(struct scene *scene, const char *key) {
+    sim_cluster_split(&scene->cluster, 1, key);
+    sim_run(scene->sim, NS_PER_S / 2);
+}
+
+/* ---- the registry --------------------------------------------------------------------------- */
+
+struct answer {
+    bool has_come;
+    enum status status;
+    struct buf reply;
+};
+
+static void on_answer(struct kv_call *call, enum status status, struct slice reply,
+                      const struct error *error) {
+    struct answer *answer = call->arg;
+    (void)error;
+    answer->has_come = true;
+    answer->status = status;
+    buf_append_slice(&answer->reply, reply);
+}
+
+static bool has_come(void *arg) { return ((struct answer *)arg)->has_come; }
+
+static struct answer ask_registry(struct scene *scene, uint32_t command, struct slice payload) {
+    struct answer answer = {0};
+    struct kv_call call = {.command = command,
+                           .payload = payload,
+                           .idempotent = true,
+                           .request = request_init(REQUEST_NO_DEADLINE),
+                           .done = on_answer,
+                           .arg = &answer};
+    kv_start(cairn_node_kv(sim_node(scene->sim, 1)), &call);
+    assert_true(sim_run_until(scene->sim, has_come, &answer, 60 * NS_PER_S));
+    return answer;
+}
+
+static enum status set_standing(struct scene *scene, uint64_t id, enum node_standing standing) {
+    struct buf payload = BUF_INIT;
+    node_row_encode(&(struct node_row){.node_id = id, .standing = standing}, &payload);
+    struct answer answer = ask_registry(scene, NODE_SET_STANDING, buf_slice(&payload));
+    buf_deinit(&payload);
+    buf_deinit(&answer.reply);
+    return answer.status;
+}
+
+/* "1 2 3 " */
+static void expect_registered(struct scene *scene, const char *ids) {
+    struct answer answer = ask_registry(scene, NODE_LIST, SLICE_EMPTY);
+    struct buf found = BUF_INIT;
+    struct node_row *rows;
+    struct arena arena;
+    size_t count;
+    arena_init(&arena, 0);
+    assert_int_equal(STATUS_OK, answer.status);
+    assert_ok(node_rows_decode(buf_slice(&answer.reply), &arena, &rows, &count, NULL), NULL);
+    for (size_t i = 0; i < count; i++)
+        buf_printf(&found, "%u ", (unsigned)rows[i].node_id);
+    assert_slice_equal(slice_of_string(ids), buf_slice(&found));
+    arena_deinit(&arena);
+    buf_deinit(&found);
+    buf_deinit(&answer.reply);
+}
+
+/* ---- ids ------------------------------------------------------------------------------------ */
+
+TEST("1", 0, a_wish_for_an_id_is_granted_only_if_nobody_has_had_it) {
+    static const uint64_t wishes[] = {2, 40, 0, 40}, granted[] = {4, 40, 41, 42};
+    struct scene scene;
+    begin(&scene, 1);
+    for (size_t i = 0; i < ARRAY_LEN(wishes); i++) {
+        uint64_t machine = sim_cluster_add(&scene.cluster);
+        scene.cluster.options[machine].node_id = wishes[i];
+        assert_int_equal(granted[i], start_and_get_id(&scene, machine));
+        sim_crash(scene.sim, machine, LOSE_ALL_UNSYNCED);
+        assert_int_equal(granted[i], start_and_get_id(&scene, machine));
+    }
+    expect_registered(&scene, "1 2 3 4 40 41 42 ");
+    finish(&scene);
+}
+
+TEST("1", 0, a_node_that_crashes_again_and_again_while_it_joins_uses_up_one_id) {
+    struct scene scene;
+    begin(&scene, 2);
+    uint64_t machine = sim_cluster_add(&scene.cluster);
+    scene.cluster.options[machine].node_id = 0;
+    for (uint64_t life_ns = 48 * NS_PER_MS, id = 0; id == 0; life_ns += NS_PER_MS / 4) {
+        start(&scene, machine);
+        sim_run(scene.sim, life_ns);
+        id = id_of(&scene, machine);
+        sim_crash(scene.sim, machine, LOSE_ALL_UNSYNCED);
+    }
+    assert_int_equal(4, start_and_get_id(&scene, machine));
+    expect_registered(&scene, "1 2 3 4 ");
+    finish(&scene);
+}
+
+TEST("1", 0, a_node_that_is_to_join_founds_nothing_while_nobody_answers) {
+    struct scene scene;
+    begin(&scene, 3);
+    for (uint64_t node = 1; node <= FOUNDERS; node++)
+        sim_crash(scene.sim, node, LOSE_ALL_UNSYNCED);
+    uint64_t machine = sim_cluster_add(&scene.cluster);
+    start(&scene, machine);
+    sim_run(scene.sim, 20 * NS_PER_S);
+    assert_int_equal(0, id_of(&scene, machine));
+    for (uint64_t node = 1; node <= FOUNDERS; node++)
+        start(&scene, node);
+    await(&scene, machine, has_id);
+    expect(&scene, machine, "4\n", "SELECT sum(v) FROM t");
+    finish(&scene);
+}
+
+TEST("1", 0, an_empty_directory_at_the_address_of_a_lost_node_does_not_count_for_that_node) {
+    struct scene scene;
+    begin(&scene, 4);
+    sim_crash(scene.sim, 3, LOSE_ALL_UNSYNCED);
+    sim_cluster_lose_data(&scene.cluster, 3);
+    assert_int_equal(4, start_and_get_id(&scene, 3));
+    expect(&scene, 3, "4\n", "SELECT sum(v) FROM t");
+    sim_crash(scene.sim, 2, LOSE_ALL_UNSYNCED);
+    assert_int_not_equal(
+        SIM_OK, sim_client_run(&scene.client, 1, "INSERT INTO t VALUES (2, 0)", 10 * NS_PER_S));
+    assert_int_equal(0, ranges_count(sim_cluster_ranges(&scene.cluster, 3)));
+    finish(&scene);
+}
+
+TEST("1", 0, a_removed_node_ends_and_is_not_let_in_again) {
+    struct scene scene;
+    begin(&scene, 5);
+    uint64_t machine = join(&scene);
+    assert_int_equal(STATUS_NOT_FOUND, set_standing(&scene, 77, NODE_REMOVED));
+    assert_int_equal(STATUS_OK, set_standing(&scene, machine, NODE_REMOVED));
+    await(&scene, machine, is_off);
+    assert_int_equal(STATUS_INVALID, set_standing(&scene, machine, NODE_ACTIVE));
+    sim_run(scene.sim, 5 * NS_PER_S); /* now all know: it cannot even ask for the registry */
+    start(&scene, machine);
+    await(&scene, machine, is_off);
+    sim_cluster_lose_data(&scene.cluster, machine);
+    assert_int_equal(machine + 1, start_and_get_id(&scene, machine));
+    finish(&scene);
+}
+
+/* ---- a gateway without replicas ------------------------------------------------------------- */
+
+TEST("1", 0, a_node_without_a_replica_reads_and_writes_in_all_ranges) {
+    struct scene scene;
+    begin(&scene, 6);
+    split(&scene, "/101/1/100");
+    split(&scene, "/101/1/200");
+    assert_int_equal(4, ranges_count(sim_cluster_ranges(&scene.cluster, 1)));
+    uint64_t gateway = join(&scene);
+    expect(&scene, gateway, "", "UPDATE t SET v = v + 1");
+    split(&scene, "/101/1/300");
+    split(&scene, "/101/1/50");
+    expect(&scene, gateway, "300\n200\n100\n1\n", "SELECT id FROM t ORDER BY id DESC");
+    expect(&scene, gateway, "", "INSERT INTO t VALUES (60, 1), (360, 1)");
+    expect(&scene, gateway, "", "CREATE INDEX by_v ON t (v)");
+    expect(&scene, 2, "10\n", "SELECT sum(v) FROM t");
+    expect(&scene, 2, "", "ALTER TABLE t ADD COLUMN w INT");
+    expect(&scene, gateway, "1|2|~\n", "SELECT * FROM t WHERE id = 1");
+    assert_int_equal(0, ranges_count(sim_cluster_ranges(&scene.cluster, gateway)));
+    finish(&scene);
+}
+
+static void cut_off(struct scene *scene, uint64_t machine) {
+    for (uint64_t other = 1; other <= scene->cluster.last_machine; other++)
+        if (other != machine) sim_cut(scene->sim, machine, other, true);
+}
+
+/* Its connections take five seconds to find out that they are dead. */
+static void expect_quick_answer_despite_silent_leader(uint64_t seed, const char *rows,
+                                                      const char *sql) {
+    struct scene scene;
+    begin(&scene, seed);
+    uint64_t gateway = join(&scene);
+    sim_run(scene.sim, 5 * NS_PER_S); /* the leaders come together at the clock's */
+    expect(&scene, gateway, "4\n", "SELECT sum(v) FROM t");
+    cut_off(&scene, sim_cluster_leader(&scene.cluster));
+    uint64_t began_ns = sim_now_ns(scene.sim);
+    expect(&scene, gateway, rows, sql);
+    assert_in_range(sim_now_ns(scene.sim) - began_ns, 0, 3 * NS_PER_S);
+    finish(&scene);
+}
+
+TEST("1", 0, a_leader_that_falls_silent_does_not_hold_a_read_of_a_node_without_a_replica) {
+    expect_quick_answer_despite_silent_leader(7, "1\n", "SELECT v FROM t WHERE id = 1");
+}
+
+TEST("1", 0, a_silent_leader_of_the_clock_does_not_hold_a_node_outside_its_group) {
+    expect_quick_answer_despite_silent_leader(8, "", "UPDATE t SET v = v + 1");
+}
+
+TEST("1", 0, a_whole_cluster_starts_again_without_being_told_any_address) {
+    struct scene scene;
+    begin(&scene, 9);
+    uint64_t first = join(&scene), second = join(&scene);
+    const uint64_t machines[] = {second, first, 3, 2, 1};
+    sim_run(scene.sim, NS_PER_S);
+    for (size_t i = 0; i < ARRAY_LEN(machines); i++)
+        sim_crash(scene.sim, machines[i], LOSE_ALL_UNSYNCED);
+    for (size_t i = 0; i < ARRAY_LEN(machines); i++) {
+        struct cairn_node_options *options = &scene.cluster.options[machines[i]];
+        options->found = false;
+        options->node_id = options->founder_count = options->join_count = 0;
+        assert_int_equal(machines[i], start_and_get_id(&scene, machines[i]));
+    }
+    expect(&scene, second, "4\n", "SELECT sum(v) FROM t");
+    finish(&scene);
+}
