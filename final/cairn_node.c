@@ -15,6 +15,7 @@
 #include "node_join.h"
 #include "node_pages.h"
 #include "node_roster.h"
+#include "node_vitals.h"
 #include "peers.h"
 #include "pg_server.h"
 #include "port.h"
@@ -64,6 +65,8 @@ struct cairn_node {
     struct data_range_parts parts; /* of each range */
     struct ranges *ranges;
     struct kv *router;
+    struct gossip *gossip;
+    struct node_vitals vitals;
     struct node_roster *roster;
     struct node_join_service join_service;
     struct range_service range_service;
@@ -362,9 +365,45 @@ static void open_splits(struct cairn_node *node) {
     range_service_register(&node->range_service, node->rpc_server);
 }
 
+static struct node_record describe_self(const struct cairn_node *node) {
+    struct node_record self = {
+        .id = node->options.node_id, .locality = node->options.locality, .version = CAIRN_VERSION};
+    struct locality by_address;
+    char text[LOCALITY_TEXT_MAX];
+    snprintf(self.address, sizeof(self.address), "%s", node->address);
+    snprintf(text, sizeof(text), "host=%.*s", (int)strcspn(node->address, ":"), node->address);
+    if (self.locality.host[0] == '\0' && locality_parse(text, &by_address, NULL) == STATUS_OK)
+        memcpy(self.locality.host, by_address.host, sizeof(by_address.host));
+    return self;
+}
+
+/* Through `join` a node finds a cluster whose nodes have all moved while it was off. */
+static enum status open_gossip(struct cairn_node *node, struct error *error) {
+    struct gossip_options gossip = {.rpc = &node->rpc,
+                                    .server = node->rpc_server,
+                                    .self = describe_self(node),
+                                    .connection = client_of,
+                                    .arg = node};
+    node->gossip = gossip_new(&gossip);
+    for (size_t i = 0; i < node->options.join_count; i++)
+        TRY(gossip_add_contact(node->gossip, node->options.join[i], error));
+    node->vitals = (struct node_vitals){.env = node->env,
+                                        .gossip = node->gossip,
+                                        .ranges = node->ranges,
+                                        .engine = node->engine,
+                                        .log = node->log,
+                                        .data_dir = node->options.data_dir,
+                                        .cpu_ns = node->options.cpu_ns};
+    node_vitals_start(&node->vitals);
+    return STATUS_OK;
+}
+
 static void open_roster(struct cairn_node *node) {
-    struct node_roster_options roster = {
-        .rpc = &node->rpc, .log = node->log, .peers = node->peers, .kv = node->router};
+    struct node_roster_options roster = {.rpc = &node->rpc,
+                                         .log = node->log,
+                                         .peers = node->peers,
+                                         .gossip = node->gossip,
+                                         .kv = node->router};
     node->roster = node_roster_new(&roster);
     node->join_service =
         (struct node_join_service){.rpc = &node->rpc, .kv = node->router, .cluster = node->cluster};
@@ -410,7 +449,7 @@ static void on_ready(void *arg, const struct node_state *state) {
     node->peers = peers_new(&node->rpc, state);
     open_replicas(node);
     if (create_first_groups(node, &error) != STATUS_OK || open_clock(node, &error) != STATUS_OK ||
-        open_ranges(node, &error) != STATUS_OK) {
+        open_ranges(node, &error) != STATUS_OK || open_gossip(node, &error) != STATUS_OK) {
         env_fatal(node->env, "cannot open the data: %s", error.message);
         return;
     }
@@ -584,6 +623,8 @@ void cairn_node_stop(struct cairn_node *node) {
     range_splitter_free(node->splitter);
     range_publisher_free(node->publisher);
     if (node->rpc_server != NULL) rpc_server_free(node->rpc_server);
+    node_vitals_stop(&node->vitals);
+    gossip_free(node->gossip);
     colocation_free(node->colocation);
     peers_free(node->peers); /* ends the calls that carry snapshots: the replicas hear of it */
     replica_set_free(node->replicas);
@@ -611,6 +652,10 @@ uint64_t cairn_node_id(const struct cairn_node *node) {
 
 struct node_roster *cairn_node_roster(struct cairn_node *node) {
     return node->roster;
+}
+
+const struct node_directory *cairn_node_directory(const struct cairn_node *node) {
+    return node->gossip != NULL ? gossip_directory(node->gossip) : NULL;
 }
 
 struct ranges *cairn_node_ranges(struct cairn_node *node) {

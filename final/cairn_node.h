@@ -10,8 +10,11 @@
 #define CAIRN_CAIRN_NODE_H
 
 #include "env.h"
+#include "node_directory.h"
 #include "ranges.h"
 #include "status.h"
+
+#define CAIRN_VERSION "0.1-dev"
 
 struct cairn_node;
 struct node_roster;
@@ -28,10 +31,12 @@ enum {
 enum { METHOD_NODE_STATUS = 0x0F01 };
 
 struct cairn_node_options {
-    uint64_t node_id;      /* a founder's; with `join` a wish; 0: any */
-    const char *host;      /* to listen on, as env_listen; NULL: 127.0.0.1 */
-    uint16_t port;         /* one port for everything */
-    const char *advertise; /* host:port for the other nodes; NULL: host and port */
+    uint64_t node_id;         /* a founder's; with `join` a wish; 0: any */
+    const char *host;         /* to listen on, as env_listen; NULL: 127.0.0.1 */
+    uint16_t port;            /* one port for everything */
+    const char *advertise;    /* host:port for the other nodes; NULL: host and port */
+    struct locality locality; /* without a host: that of the address */
+    uint64_t (*cpu_ns)(void); /* node_vitals.h; may be NULL */
     const char *data_dir;
     const char *engine;      /* kind; NULL: "rocksdb" */
     size_t cache_bytes;      /* half for the engine's blocks, half for rows; 0: 64 and 32 MiB */
@@ -77,6 +82,7 @@ void cairn_node_stop(struct cairn_node *node);
  * they and the clock are NULL also while the node has no such replica. */
 uint64_t cairn_node_id(const struct cairn_node *node);
 struct node_roster *cairn_node_roster(struct cairn_node *node);
+const struct node_directory *cairn_node_directory(const struct cairn_node *node);
 struct ranges *cairn_node_ranges(struct cairn_node *node);
 struct kv *cairn_node_kv(struct cairn_node *node);
 struct replica *cairn_node_replica(struct cairn_node *node);

@@ -43,6 +43,7 @@ static void usage(FILE *out) {
             "  --insecure         allow any --host: whoever reaches it reads and writes "
             "everything\n"
             "  --advertise=A      host:port at which the other nodes reach this one\n"
+            "  --locality=L       where it stands: region=eu,zone=a,host=x, or some of these\n"
             "  --engine=KIND      %s (rocksdb)\n"
             "  --cache=SIZE       memory for cached blocks and rows: 512M, 2G (a quarter of the "
             "machine's,\n"
@@ -152,6 +153,8 @@ static bool parse_flag(struct flags *flags, int flag, char *value) {
     case 'a':
         flags->node.advertise = value;
         return true;
+    case 'L':
+        return locality_parse(value, &flags->node.locality, NULL) == STATUS_OK;
     case 'e':
         flags->node.engine = value;
         return true;
@@ -203,6 +206,7 @@ static void parse_flags(int argc, char **argv, struct flags *flags) {
         {"join", required_argument, NULL, 'j'},
         {"host", required_argument, NULL, 'H'},
         {"advertise", required_argument, NULL, 'a'},
+        {"locality", required_argument, NULL, 'L'},
         {"engine", required_argument, NULL, 'e'},
         {"log-level", required_argument, NULL, 'l'},
         {"insecure", no_argument, NULL, 'i'},
@@ -272,6 +276,7 @@ int main(int argc, char **argv) {
     if (range_size != NULL && !parse_size(range_size, &flags.node.range_size_bytes))
         fprintf(stderr, "cairnd: CAIRN_RANGE_SIZE=%s is ignored\n", range_size);
     parse_flags(argc, argv, &flags);
+    flags.node.cpu_ns = env_uv_cpu_ns;
 
     uint64_t memory_bytes = env_uv_memory_bytes() / nodes_here(&flags.node);
     if (flags.node.cache_bytes == 0) flags.node.cache_bytes = memory_bytes / CACHE_SHARE;

@@ -18,5 +18,7 @@ void env_uv_on_terminate(struct env *env, void (*callback)(void *arg), void *arg
 /* Memory that this process may use: the machine's, or less where a container or a service has a
  * limit. */
 uint64_t env_uv_memory_bytes(void);
+/* Processor time that all threads of this process have used. */
+uint64_t env_uv_cpu_ns(void);
 
 #endif

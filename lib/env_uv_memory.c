@@ -53,6 +53,13 @@ uint64_t env_uv_group_limit(const char *membership, const char *mount) {
     return least;
 }
 
+uint64_t env_uv_cpu_ns(void) {
+    uv_rusage_t usage;
+    if (uv_getrusage(&usage) != 0) return 0;
+    return (uint64_t)(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) * NS_PER_S +
+           (uint64_t)(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) * 1000;
+}
+
 uint64_t env_uv_memory_bytes(void) {
     uint64_t machine = uv_get_total_memory();
     uint64_t group = env_uv_group_limit("/proc/self/cgroup", "/sys/fs/cgroup");

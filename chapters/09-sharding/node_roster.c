@@ -21,6 +21,7 @@ struct node_roster {
     struct env_timer look, fetch; /* the second runs while `call` is not under way */
     struct kv_call call;
     struct buf payload;
+    struct gossip_listener listener;
 };
 
 const struct node_row *node_roster_rows(const struct node_roster *roster, size_t *count) {
@@ -76,6 +77,24 @@ static const struct error *find_refusal(const struct node_roster *roster) {
         if (error->status == STATUS_OUTDATED) return error;
     }
     return NULL;
+}
+
+/* ---- what gossip says ----------------------------------------------------------------------- */
+
+static void on_gossip(void *arg, const struct node_entry *node, enum node_change change) {
+    struct node_roster *roster = arg;
+    if (change == NODE_JOINED || change == NODE_RETURNED || change == NODE_CHANGED)
+        peers_set_address(roster->options.peers, node->record.id, node->record.address);
+}
+
+static void begin_to_gossip(struct node_roster *roster) {
+    struct peers *peers = roster->options.peers;
+    for (size_t i = 0; i < peers_count(peers); i++) {
+        const struct rpc_client *client = peers_client(peers, peers_at(peers, i));
+        gossip_seed(roster->options.gossip, peers_at(peers, i), rpc_client_address(client));
+    }
+    roster->listener = (struct gossip_listener){.on_change = on_gossip, .arg = roster};
+    gossip_listen(roster->options.gossip, &roster->listener);
 }
 
 /* ---- addresses for the next start ----------------------------------------------------------- */
@@ -143,10 +162,13 @@ static bool is_older(const struct node_roster *roster, const struct node_row *ro
 
 static void follow_row(struct node_roster *roster, const struct node_row *row) {
     struct peers *peers = roster->options.peers;
-    if (row->standing == NODE_REMOVED)
+    if (row->standing == NODE_REMOVED) {
         peers_dismiss(peers, row->node_id);
-    else if (!peers_client(peers, row->node_id))
-        peers_set_address(peers, row->node_id, row->address);
+        gossip_forget(roster->options.gossip, row->node_id);
+        return;
+    }
+    if (!peers_client(peers, row->node_id)) peers_set_address(peers, row->node_id, row->address);
+    gossip_seed(roster->options.gossip, row->node_id, row->address);
 }
 
 static void take_rows(struct node_roster *roster, struct slice reply) {
@@ -203,6 +225,7 @@ struct node_roster *node_roster_new(const struct node_roster_options *options) {
     rpc_pack(&roster->payload, &list.base);
     options->rpc->check = check_peer;
     options->rpc->check_arg = roster;
+    begin_to_gossip(roster);
     env_timer_init(&roster->look, look, roster);
     env_timer_init(&roster->fetch, fetch, roster);
     env_timer_start(env, &roster->look, env_now_ns(env));
@@ -213,6 +236,7 @@ struct node_roster *node_roster_new(const struct node_roster_options *options) {
 void node_roster_free(struct node_roster *roster) {
     if (!roster) return;
     roster->options.rpc->check = NULL;
+    gossip_unlisten(roster->options.gossip, &roster->listener);
     env_timer_stop(&roster->look);
     env_timer_stop(&roster->fetch);
     buf_deinit(&roster->payload);

@@ -17,6 +17,7 @@
 #ifndef CAIRN_NODE_ROSTER_H
 #define CAIRN_NODE_ROSTER_H
 
+#include "gossip.h"
 #include "kv.h"
 #include "node_registry.h"
 #include "peers.h"
@@ -27,11 +28,12 @@ struct node_roster_options {
     struct rpc_context *rpc; /* its `check` is set here */
     struct log_store *log;
     struct peers *peers;
+    struct gossip *gossip; /* is told whom to expect, and whom to forget */
     struct kv *kv;
 };
 
 struct node_roster *node_roster_new(const struct node_roster_options *options);
-/* After the kv, which answers what is under way. NULL is fine. */
+/* After the kv, which answers what is under way, and before the gossip. NULL is fine. */
 void node_roster_free(struct node_roster *roster);
 
 /* The copy of the registry, ascending by id: some seconds old, and empty at first. Valid until the

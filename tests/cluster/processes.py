@@ -150,11 +150,13 @@ class Node:
         self.port = cluster.port + number - 1
         self.log = f"{data}.log" if cluster.logs is None else os.path.join(cluster.logs, f"n{number}.log")
         self.process = None
+        self.joins = False  # else it is one of those that found the cluster
 
     def command(self):
-        join = ",".join(f"127.0.0.1:{node.port}" for node in self.cluster.nodes)
+        others = [node for node in self.cluster.nodes if self.joins or not node.joins]
+        addresses = ",".join(f"127.0.0.1:{node.port}" for node in others[:15])
         return [CAIRND, f"--node-id={self.number}", f"--port={self.port}", f"--data={self.data}",
-                f"--found={join}", *self.cluster.flags]
+                f"--{'join' if self.joins else 'found'}={addresses}", *self.cluster.flags]
 
     @property
     def running(self):
@@ -209,11 +211,11 @@ class Node:
 class Cluster:
     """Three cairnd processes with the directories DIR/n1, DIR/n2, DIR/n3."""
 
-    def __init__(self, nodes=3, flags=(), directory=None, logs=None):
+    def __init__(self, nodes=3, flags=(), directory=None, logs=None, room=2):
         self.directory = directory or temporary_directory()
         self.logs = logs
         self.flags = list(flags) + ENGINE
-        self.port = free_ports(nodes)
+        self.port = free_ports(nodes + room)  # for those that are added
         self.nodes = []
         self.stirring = None  # the event that ends it
         for k in range(1, nodes + 1):
@@ -258,6 +260,14 @@ class Cluster:
             self.stirring = threading.Event()
             threading.Thread(target=stir, args=(self.port, len(self.nodes), self.stirring), daemon=True).start()
         return self
+
+    def add(self):
+        """One more node, which joins and serves."""
+        number = len(self.nodes) + 1
+        node = Node(self, number, os.path.join(self.directory, f"n{number}"))
+        node.joins = True
+        self.nodes.append(node)
+        return node.start().await_serving()
 
     def kill_all(self):
         if self.stirring is not None:

@@ -283,3 +283,28 @@ TEST("1", 0, a_whole_cluster_starts_again_without_being_told_any_address) {
     expect(&scene, second, "4\n", "SELECT sum(v) FROM t");
     finish(&scene);
 }
+
+/* ---- gossip --------------------------------------------------------------------------------- */
+
+static const struct node_entry *seen_by(const struct scene *scene, uint64_t machine, uint64_t id) {
+    return node_directory_find(cairn_node_directory(sim_node(scene->sim, machine)), id);
+}
+
+TEST("1", 0, all_nodes_learn_where_a_newcomer_stands_what_the_others_hold_and_who_has_died) {
+    struct scene scene;
+    begin(&scene, 10);
+    uint64_t machine = sim_cluster_add(&scene.cluster);
+    assert_ok(locality_parse("zone=b", &scene.cluster.options[machine].locality, NULL), NULL);
+    start(&scene, machine);
+    sim_run(scene.sim, 10 * NS_PER_S);
+    for (uint64_t node = 1; node <= FOUNDERS; node++) {
+        assert_string_equal("b", seen_by(&scene, node, machine)->record.locality.zone);
+        assert_string_equal("10.0.0.5", seen_by(&scene, node, machine)->record.locality.host);
+        assert_int_equal(2, seen_by(&scene, machine, node)->record.load.replicas);
+    }
+    sim_crash(scene.sim, 2, LOSE_ALL_UNSYNCED);
+    sim_run(scene.sim, 20 * NS_PER_S);
+    assert_int_equal(NODE_DEAD, seen_by(&scene, machine, 2)->health);
+    assert_int_equal(NODE_ALIVE, seen_by(&scene, machine, 3)->health);
+    finish(&scene);
+}

@@ -1,0 +1,46 @@
+/* node_vitals.c - see the header. */
+#include "node_vitals.h"
+
+#define MEASURE_INTERVAL_NS (2 * NS_PER_S)
+
+static void add_ranges(const struct ranges *ranges, struct node_load *load) {
+    for (size_t i = 0; i < ranges_count(ranges); i++) {
+        const struct local_range *range = ranges_at(ranges, i);
+        load->replicas++;
+        if (!store_leads(range->store, NULL)) continue;
+        load->leaders++;
+        load->commands_per_s += (uint32_t)store_status(range->store).commands_per_s;
+    }
+}
+
+/* Since it was last asked. */
+static uint32_t cpu_percent(struct node_vitals *vitals) {
+    if (!vitals->cpu_ns) return 0;
+    uint64_t now_ns = env_now_ns(vitals->env), cpu_ns = vitals->cpu_ns();
+    uint64_t passed_ns = now_ns - vitals->measured_ns, used_ns = cpu_ns - vitals->measured_cpu_ns;
+    bool is_first = vitals->measured_ns == 0;
+    vitals->measured_ns = now_ns;
+    vitals->measured_cpu_ns = cpu_ns;
+    return is_first || passed_ns == 0 ? 0 : (uint32_t)(100 * used_ns / passed_ns);
+}
+
+/* Others may fill the same disk, so its capacity is what this node has and could still get. */
+static void measure(void *arg) {
+    struct node_vitals *vitals = arg;
+    struct node_record self = gossip_self(vitals->gossip)->record;
+    uint64_t free_bytes = env_disk_free_bytes(vitals->env, vitals->data_dir);
+    uint64_t data_bytes = engine_size_estimate(vitals->engine, SLICE_EMPTY, SLICE_LITERAL("\xff"));
+    self.load = (struct node_load){.used_bytes = data_bytes + log_store_size_bytes(vitals->log),
+                                   .cpu_percent = cpu_percent(vitals)};
+    add_ranges(vitals->ranges, &self.load);
+    self.capacity_bytes = free_bytes == UINT64_MAX ? 0 : self.load.used_bytes + free_bytes;
+    gossip_update(vitals->gossip, &self);
+    env_timer_start(vitals->env, &vitals->timer, env_deadline_ns(vitals->env, MEASURE_INTERVAL_NS));
+}
+
+void node_vitals_start(struct node_vitals *vitals) {
+    env_timer_init(&vitals->timer, measure, vitals);
+    measure(vitals);
+}
+
+void node_vitals_stop(struct node_vitals *vitals) { env_timer_stop(&vitals->timer); }

@@ -1,0 +1,29 @@
+/* node_vitals.h - measures how full and how busy this node is, and lets gossip tell the others.
+ *
+ * Looking wakes no group. On the loop; nothing suspends. */
+#ifndef CAIRN_NODE_VITALS_H
+#define CAIRN_NODE_VITALS_H
+
+#include "gossip.h"
+#include "ranges.h"
+
+/* Embedded in its owner, who sets the first members. All of them outlive it. */
+struct node_vitals {
+    struct env *env;
+    struct gossip *gossip;
+    const struct ranges *ranges;
+    struct engine *engine;
+    const struct log_store *log;
+    const char *data_dir;
+    uint64_t (*cpu_ns)(void); /* that the process has used so far; NULL: nobody knows */
+
+    struct env_timer timer;
+    uint64_t measured_ns, measured_cpu_ns;
+};
+
+/* Measures now, and every few seconds. */
+void node_vitals_start(struct node_vitals *vitals);
+/* Also of one that is zero-filled. */
+void node_vitals_stop(struct node_vitals *vitals);
+
+#endif
