@@ -72,8 +72,7 @@ enum engine_flags {
 enum status engine_open(struct env *env, const char *kind, const struct engine_options *options,
                         struct engine **out, struct error *error) MUST_CHECK;
 /* Iterators and snapshots must be gone. Neither flushes nor syncs. A flush under way does not
- * report; one of RocksDB holds the directory's lock, and its engine_flush_op, until it ends. NULL
- * is fine. */
+ * report; one of RocksDB holds the directory's lock until it ends. NULL is fine. */
 void engine_close(struct engine *engine);
 /* "mem, lsm, btree, rocksdb": for usage lines. */
 const char *engine_kinds(void);
@@ -98,7 +97,7 @@ enum status engine_sync(struct engine *engine, struct error *error) MUST_CHECK;
 
 /* Makes every write before the call durable in the engine's files. `done` runs on the loop, never
  * inside the call. Flushes report in the order in which they were started. Embedded in its owner,
- * who keeps it until `done`. */
+ * who keeps it until `done`, or until it closes the engine. */
 struct engine_flush_op {
     void (*done)(void *arg, enum status status, const struct error *error);
     void *arg;

@@ -135,10 +135,13 @@ static void flush_done(void *arg) {
         op->done(op->arg, op->status, &op->error);
     else if (engine->flushes == 0)
         free_closed(engine);
+    mem_free(op);
 }
 
-static void db_flush_start(struct engine *base, struct engine_flush_op *op) {
+/* The thread works on a copy: the caller's may go when the engine is closed. */
+static void db_flush_start(struct engine *base, struct engine_flush_op *asked) {
     struct engine_rocksdb *engine = rocksdb_of(base);
+    struct engine_flush_op *op = mem_dup(asked, sizeof(*asked));
     engine->flushes++;
     engine_rocksdb_plan_room(engine);
     op->work = (struct env_work){.run = run_flush, .done = flush_done, .arg = op};
