@@ -289,9 +289,7 @@ static enum status create_ranges(struct cairn_node *node, const struct node_stat
 
 static void create_clock_group(struct cairn_node *node, const struct node_state *state) {
     if (log_store_group(node->log, CAIRN_CLOCK_GROUP) != NULL) return;
-    struct group_state group = {.group = CAIRN_CLOCK_GROUP, .voter_count = state->member_count};
-    for (size_t i = 0; i < state->member_count; i++)
-        group.voters[i] = state->members[i].node_id;
+    struct group_state group = group_state_of_members(CAIRN_CLOCK_GROUP, state);
     log_store_create_group(node->log, &group);
 }
 

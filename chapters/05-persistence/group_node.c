@@ -46,9 +46,7 @@ static uint64_t group_of(const struct group_machine *machine) {
 static void create_group(struct group_node *node, const struct node_state *members) {
     uint64_t id = group_of(node->options->machine);
     if (log_store_group(node->log, id)) return;
-    struct group_state group = {.group = id, .voter_count = members->member_count};
-    for (size_t i = 0; i < members->member_count; i++)
-        group.voters[i] = members->members[i].node_id;
+    struct group_state group = group_state_of_members(id, members);
     log_store_create_group(node->log, &group);
 }
 

@@ -16,7 +16,9 @@
 
 enum {
     RECORD_MEMORY_BYTES = 2 * WAL_PAYLOAD_MAX,
-    GROUP_RECORD_BYTES = 128 /* without its slices */
+    GROUP_RECORD_BYTES = 128, /* without its slices and its members */
+    MEMBER_BYTES = 24,
+    ERASED_RECORD_BYTES = 48
 };
 
 struct group_log {
@@ -103,11 +105,23 @@ static void clear_entries(struct log_store *store, struct group_log *log) {
     leave_order(store, log);
 }
 
-static void make_tombstone(struct log_store *store, struct group_log *log, struct slice erasure) {
-    clear_entries(store, log);
-    keep_purpose(log, SLICE_EMPTY);
-    mem_free((void *)(uintptr_t)log->state.erasure.data);
+/* Nothing stays of what the group was here before: one replica, or a tombstone, replaces
+ * another. */
+static void replace_state(struct log_store *store, struct group_log *log,
+                          const struct group_state *state) {
+    struct group_state old = log->state;
+    struct slice purpose = state->purpose, erasure = state->erasure;
+    log->state = *state;
+    log->state.purpose = slice_of(mem_dup(purpose.data, purpose.len), purpose.len);
     log->state.erasure = slice_of(mem_dup(erasure.data, erasure.len), erasure.len);
+    mem_free((void *)(uintptr_t)old.purpose.data);
+    mem_free((void *)(uintptr_t)old.erasure.data);
+    clear_entries(store, log);
+    mem_free(log->entries);
+    mem_free(log->positions);
+    log->entries = NULL;
+    log->positions = NULL;
+    log->capacity = 0;
     log->start_is_guessed = false;
 }
 
@@ -130,8 +144,8 @@ static void push_entry(struct log_store *store, struct group_log *log, struct ra
 }
 
 /* Forgets entries up to `index`, which becomes the log start. */
-static void move_log_start(struct log_store *store, struct group_log *log, uint64_t index,
-                           uint64_t term) {
+static void drop_entries(struct log_store *store, struct group_log *log, uint64_t index,
+                         uint64_t term) {
     uint64_t drop = index - log->state.log_start_index;
     if (drop >= log->count) {
         log->count = 0;
@@ -143,6 +157,22 @@ static void move_log_start(struct log_store *store, struct group_log *log, uint6
     log->state.log_start_index = index;
     log->state.log_start_term = term;
     if (drop > 0) keep_order(store, log);
+}
+
+/* The same, keeping the members that these entries have left the group with. */
+static void move_log_start(struct log_store *store, struct group_log *log, uint64_t index,
+                           uint64_t term) {
+    struct group_state *state = &log->state;
+    struct error error;
+    uint64_t count = index - state->log_start_index;
+    while (count > 0 && log->entries[count - 1].type != RAFT_ENTRY_CONFIGURATION)
+        count--;
+    if (count > 0 && log_store_read_change(store, state->group, state->log_start_index + count,
+                                           &state->configuration, &error) != STATUS_OK) {
+        env_fatal(store->env, "cannot compact the log: %s", error.message);
+        return;
+    }
+    drop_entries(store, log, index, term);
 }
 
 /* ---- records --------------------------------------------------------------------------------- */
@@ -174,28 +204,37 @@ static uint64_t write_node(struct log_store *store) {
 
 static void reserve_preamble(struct log_store *store, struct group_log *log) {
     store->preamble_bytes -= log->preamble_bytes;
-    log->preamble_bytes = GROUP_RECORD_BYTES + log->state.purpose.len + log->state.erasure.len;
+    log->preamble_bytes =
+        (log->state.standing == GROUP_ERASED ? ERASED_RECORD_BYTES : GROUP_RECORD_BYTES) +
+        log->state.configuration.count * MEMBER_BYTES + log->state.purpose.len +
+        log->state.erasure.len;
     store->preamble_bytes += log->preamble_bytes;
     wal_reserve_preamble(store->wal, store->preamble_bytes);
 }
 
 static uint64_t write_group(struct log_store *store, const struct group_state *state) {
     reserve_preamble(store, find_group(store, state->group));
+    struct buf members = BUF_INIT;
+    raft_configuration_encode(&state->configuration, &members);
     GroupState wire = GROUP_STATE__INIT;
     wire.group = state->group;
     wire.term = state->hard_state.term;
     wire.vote = state->hard_state.vote;
     wire.log_start_index = state->log_start_index;
     wire.log_start_term = state->log_start_term;
-    wire.n_voters = state->voter_count;
-    wire.voters = (uint64_t *)(uintptr_t)state->voters;
+    wire.configuration = rpc_bytes(buf_slice(&members));
     wire.snapshot_index = state->snapshot_index;
     wire.snapshot_term = state->snapshot_term;
     wire.purpose = rpc_bytes(state->purpose);
     wire.parent = state->parent;
     wire.parent_index = state->parent_index;
     wire.erasure = rpc_bytes(state->erasure);
-    return append_record(store, LOG_RECORD_GROUP, &wire.base);
+    wire.replica = state->replica;
+    wire.standing = state->standing;
+    wire.awaits_snapshot = state->awaits_snapshot;
+    uint64_t position = append_record(store, LOG_RECORD_GROUP, &wire.base);
+    buf_deinit(&members);
+    return position;
 }
 
 /* A new segment opens with everything that the older ones would be needed for, entries aside. */
@@ -232,39 +271,66 @@ static enum status replay_node(struct log_store *store, struct slice payload) {
     return node_state_decode(payload, &store->node) == STATUS_OK ? STATUS_OK : STATUS_CORRUPT;
 }
 
-static enum status replay_group(struct log_store *store, struct slice payload) {
+/* The slices are borrowed from the record. */
+static enum status decode_group(struct log_store *store, struct slice payload,
+                                struct group_state *out) {
     const GroupState *wire = unpack(store, &group_state__descriptor, payload);
-    if (wire == NULL || wire->n_voters > RAFT_MAX_VOTERS) return STATUS_CORRUPT;
-    struct group_log *log = find_group(store, wire->group);
-    if (log == NULL) {
-        log = add_group(store, wire->group);
-        log->state.log_start_index = wire->log_start_index;
-        log->state.log_start_term = wire->log_start_term;
-    }
+    if (wire == NULL || wire->standing > GROUP_ERASED) return STATUS_CORRUPT;
+    if (wire->replica == 0) return STATUS_UNSUPPORTED;
+    *out = (struct group_state){.group = wire->group,
+                                .replica = wire->replica,
+                                .standing = (enum group_standing)wire->standing,
+                                .hard_state = {.term = wire->term, .vote = wire->vote},
+                                .log_start_index = wire->log_start_index,
+                                .log_start_term = wire->log_start_term,
+                                .awaits_snapshot = wire->awaits_snapshot,
+                                .snapshot_index = wire->snapshot_index,
+                                .snapshot_term = wire->snapshot_term,
+                                .purpose = rpc_slice(wire->purpose),
+                                .parent = wire->parent,
+                                .parent_index = wire->parent_index,
+                                .erasure = rpc_slice(wire->erasure)};
+    enum status status =
+        raft_configuration_decode(rpc_slice(wire->configuration), &out->configuration);
+    return status == STATUS_OK ? STATUS_OK : STATUS_CORRUPT;
+}
+
+static void replay_log_start(struct log_store *store, struct group_log *log,
+                             const struct group_state *read) {
     struct group_state *state = &log->state;
     /* A snapshot's record makes the log empty even if older entries reach beyond it: they may
      * differ. */
-    bool snapshot = wire->snapshot_index > state->snapshot_index &&
-                    wire->snapshot_index == wire->log_start_index;
-    bool confirmed = log->start_is_guessed && wire->log_start_index == state->log_start_index;
+    bool snapshot = read->snapshot_index > state->snapshot_index &&
+                    read->snapshot_index == read->log_start_index;
+    bool confirmed = log->start_is_guessed && read->log_start_index == state->log_start_index;
     if (snapshot) clear_entries(store, log);
     if (snapshot || confirmed) {
-        state->log_start_index = wire->log_start_index;
-        state->log_start_term = wire->log_start_term;
+        state->log_start_index = read->log_start_index;
+        state->log_start_term = read->log_start_term;
         log->start_is_guessed = false;
-    } else if (wire->log_start_index > state->log_start_index) {
-        move_log_start(store, log, wire->log_start_index, wire->log_start_term);
+    } else if (read->log_start_index > state->log_start_index) {
+        drop_entries(store, log, read->log_start_index, read->log_start_term);
         log->start_is_guessed = false;
     }
-    state->hard_state = (struct raft_hard_state){.term = wire->term, .vote = wire->vote};
-    state->voter_count = wire->n_voters;
-    memcpy(state->voters, wire->voters, wire->n_voters * sizeof *wire->voters);
-    state->snapshot_index = wire->snapshot_index;
-    state->snapshot_term = wire->snapshot_term;
-    state->parent = wire->parent;
-    state->parent_index = wire->parent_index;
-    keep_purpose(log, rpc_slice(wire->purpose));
-    if (wire->erasure.len > 0) make_tombstone(store, log, rpc_slice(wire->erasure));
+}
+
+static enum status replay_group(struct log_store *store, struct slice payload) {
+    struct group_state read;
+    TRY(decode_group(store, payload, &read));
+    struct group_log *log = find_group(store, read.group);
+    if (log == NULL) log = add_group(store, read.group);
+    struct group_state *state = &log->state;
+    if (read.replica != state->replica || read.standing != GROUP_LIVE) {
+        replace_state(store, log, &read);
+        return STATUS_OK;
+    }
+    replay_log_start(store, log, &read);
+    state->hard_state = read.hard_state;
+    state->configuration = read.configuration;
+    state->awaits_snapshot = read.awaits_snapshot;
+    state->snapshot_index = read.snapshot_index;
+    state->snapshot_term = read.snapshot_term;
+    keep_purpose(log, read.purpose);
     return STATUS_OK;
 }
 
@@ -300,6 +366,8 @@ static enum status replay_entry(struct log_store *store, struct slice record, ui
     const LogEntry *wire = unpack_entry(store, record, &payload);
     struct group_log *log = wire == NULL ? NULL : find_group(store, wire->group);
     if (log == NULL || wire->index == 0 || wire->type > UINT8_MAX) return STATUS_CORRUPT;
+    struct raft_configuration members;
+    if (wire->type == RAFT_ENTRY_CONFIGURATION) TRY(log_change_decode(payload, &members, &payload));
     replay_entry_at(store, log, wire, payload.len, position);
     return STATUS_OK;
 }
@@ -325,6 +393,10 @@ static enum status replay(void *arg, uint64_t position, uint8_t type, struct sli
         break;
     }
     if (status == STATUS_OK) return STATUS_OK;
+    if (status == STATUS_UNSUPPORTED)
+        return error_set(error, status,
+                         "this data is of an older version, whose groups had fixed members: "
+                         "start with an empty directory");
     return error_set(error, status, "record of type %u at log position %" PRIu64 " makes no sense",
                      type, position);
 }
@@ -405,6 +477,11 @@ const struct group_state *log_store_group(const struct log_store *store, uint64_
     return log == NULL ? NULL : &log->state;
 }
 
+bool log_store_may_create(const struct log_store *store, uint64_t group, uint64_t replica) {
+    const struct group_state *state = log_store_group(store, group);
+    return !state || (state->standing == GROUP_ERASED && state->replica < replica);
+}
+
 const struct raft_entry *log_store_entries(const struct log_store *store, uint64_t group,
                                            size_t *count) {
     const struct group_log *log = find_group(store, group);
@@ -431,6 +508,18 @@ enum status log_store_read(struct log_store *store, uint64_t group, uint64_t ind
     return STATUS_OK;
 }
 
+enum status log_store_read_change(struct log_store *store, uint64_t group, uint64_t index,
+                                  struct raft_configuration *out, struct error *error) {
+    struct buf payload = BUF_INIT;
+    struct slice rest;
+    enum status status = log_store_read(store, group, index, &payload, error);
+    if (status == STATUS_OK && log_change_decode(buf_slice(&payload), out, &rest) != STATUS_OK)
+        status = error_set(error, STATUS_CORRUPT,
+                           "group %" PRIu64 ": entry %" PRIu64 " names no members", group, index);
+    buf_deinit(&payload);
+    return status;
+}
+
 /* ---- writing --------------------------------------------------------------------------------- */
 
 uint64_t log_store_set_node(struct log_store *store, const struct node_state *node) {
@@ -439,18 +528,33 @@ uint64_t log_store_set_node(struct log_store *store, const struct node_state *no
 }
 
 uint64_t log_store_create_group(struct log_store *store, const struct group_state *state) {
-    assert(find_group(store, state->group) == NULL);
-    struct group_log *log = add_group(store, state->group);
-    log->state = *state;
-    log->state.purpose = SLICE_EMPTY;
-    keep_purpose(log, state->purpose);
+    assert(state->replica > 0 && state->standing == GROUP_LIVE);
+    assert(log_store_may_create(store, state->group, state->replica));
+    struct group_log *log = find_group(store, state->group);
+    if (log == NULL) log = add_group(store, state->group);
+    replace_state(store, log, state);
     return write_group(store, &log->state);
 }
 
-uint64_t log_store_destroy_group(struct log_store *store, uint64_t group, struct slice erasure) {
+uint64_t log_store_destroy_group(struct log_store *store, uint64_t group,
+                                 const struct raft_configuration *members, struct slice erasure) {
     struct group_log *log = find_group(store, group);
-    assert(erasure.len > 0);
-    make_tombstone(store, log, erasure);
+    struct group_state tombstone = {.group = group,
+                                    .replica = log->state.replica,
+                                    .standing = GROUP_ERASING,
+                                    .configuration = *members,
+                                    .erasure = erasure};
+    replace_state(store, log, &tombstone);
+    return write_group(store, &log->state);
+}
+
+uint64_t log_store_note_erased(struct log_store *store, uint64_t group) {
+    struct group_log *log = find_group(store, group);
+    struct group_state tombstone = log->state;
+    assert(tombstone.standing == GROUP_ERASING);
+    tombstone.standing = GROUP_ERASED;
+    tombstone.erasure = SLICE_EMPTY;
+    replace_state(store, log, &tombstone);
     return write_group(store, &log->state);
 }
 
@@ -491,9 +595,11 @@ enum status log_store_append(struct log_store *store, uint64_t group, uint64_t i
 }
 
 uint64_t log_store_install_snapshot(struct log_store *store, uint64_t group, uint64_t index,
-                                    uint64_t term) {
+                                    uint64_t term, const struct raft_configuration *members) {
     struct group_log *log = find_group(store, group);
     clear_entries(store, log);
+    log->state.configuration = *members;
+    log->state.awaits_snapshot = false;
     log->state.log_start_index = index;
     log->state.log_start_term = term;
     log->state.snapshot_index = index;

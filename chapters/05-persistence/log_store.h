@@ -10,6 +10,7 @@
  *  2. An entry record replaces everything of its group from its index on.
  *  3. A segment goes only when every group's log start lies beyond it (log_store_compact).
  *  4. What the callback of log_store_on_synced has announced survives a crash.
+ *  5. A node holds one replica of a group at a time, and each has a higher id than the one before.
  *
  * On the loop; nothing suspends. Entry reads may touch the disk. */
 #ifndef CAIRN_LOG_STORE_H
@@ -19,6 +20,7 @@
 #include "metrics.h"
 #include "node_state.h"
 #include "raft.h"
+#include "raft_configuration.h"
 #include "slice.h"
 #include "status.h"
 
@@ -32,12 +34,25 @@ enum log_record {
     LOG_RECORD_ENTRY = 4
 };
 
+/* Numbers are on disk. */
+enum group_standing {
+    GROUP_LIVE = 0,
+    GROUP_ERASING = 1, /* a tombstone; the engine's files may still hold the replica's data */
+    GROUP_ERASED = 2   /* a tombstone; they do not, and a later replica may come */
+};
+
 struct group_state {
     uint64_t group;
+    uint64_t replica; /* the id of this node's replica */
+    enum group_standing standing;
     struct raft_hard_state hard_state;
     uint64_t log_start_index, log_start_term;
-    uint64_t voters[RAFT_MAX_VOTERS];
-    size_t voter_count;
+    /* The members at the log's start; entries may change them. Of a tombstone: the last that it
+     * knew to be committed. */
+    struct raft_configuration configuration;
+    /* It came later than the group, and has nothing yet. Only a snapshot can fill it: the first
+     * entries were written for other members, and perhaps for other keys. */
+    bool awaits_snapshot;
     /* A snapshot to be installed (again) if the engine is older; 0: none. */
     uint64_t snapshot_index, snapshot_term;
     /* What the group is for, in the words of who made it. Copied when the group is created. */
@@ -45,9 +60,23 @@ struct group_state {
     /* The entry of another group that it grew out of, which is committed therefore; 0: it did not
      * grow out of any. */
     uint64_t parent, parent_index;
-    /* Not empty: the group is destroyed, and this is its tombstone (log_store_destroy_group). */
-    struct slice erasure;
+    struct slice erasure; /* GROUP_ERASING: the write batch that deletes the data */
 };
+
+/* The state of a group that begins empty, with these nodes as its voters. Each of them gives the
+ * same list, and itself as `self`: nodes[i] holds replica i + 1. */
+struct group_state group_state_at_birth(uint64_t group, uint64_t self, const uint64_t *nodes,
+                                        size_t count);
+/* The same with all members of the node's cluster. */
+struct group_state group_state_of_members(uint64_t group, const struct node_state *node);
+
+/* The payload of a CONFIGURATION entry, as this store takes and gives it, begins with the members;
+ * the entry's size_bytes counts only what follows them. */
+void log_change_encode(const struct raft_configuration *members, struct slice rest,
+                       struct buf *out);
+/* `rest` is borrowed from `payload`. CORRUPT: malformed. */
+enum status log_change_decode(struct slice payload, struct raft_configuration *members,
+                              struct slice *rest) MUST_CHECK;
 
 /* Opens the WAL in `dir` and replays it. CORRUPT (file and offset in the message), IN_USE never
  * (the caller holds the directory's lock), IO, NO_SPACE. segment_bytes 0: the WAL's default. */
@@ -65,8 +94,11 @@ uint64_t log_store_set_node(struct log_store *store, const struct node_state *no
 /* Group ids in ascending order. */
 size_t log_store_group_count(const struct log_store *store);
 uint64_t log_store_group_at(const struct log_store *store, size_t i);
-/* NULL: no such group here. Valid until the next call that changes the store. */
+/* NULL: no such group here, nor its tombstone. Valid until the next call that changes the store. */
 const struct group_state *log_store_group(const struct log_store *store, uint64_t group);
+/* Whether log_store_create_group may be called: the group was never here, or an earlier replica is
+ * GROUP_ERASED. */
+bool log_store_may_create(const struct log_store *store, uint64_t group, uint64_t replica);
 /* The entries after the log start; entry i has index log_start_index + 1 + i. Borrowed likewise. */
 const struct raft_entry *log_store_entries(const struct log_store *store, uint64_t group,
                                            size_t *count);
@@ -79,8 +111,11 @@ uint64_t log_store_set_hard_state(struct log_store *store, uint64_t group,
                                   struct raft_hard_state state);
 /* Copied. */
 uint64_t log_store_set_purpose(struct log_store *store, uint64_t group, struct slice purpose);
-/* Drops entries and purpose, and keeps a tombstone with a copy of `erasure`, which is not empty. */
-uint64_t log_store_destroy_group(struct log_store *store, uint64_t group, struct slice erasure);
+/* Drops entries and purpose, and keeps a tombstone with copies of `members` and `erasure`. */
+uint64_t log_store_destroy_group(struct log_store *store, uint64_t group,
+                                 const struct raft_configuration *members, struct slice erasure);
+/* The engine has flushed the erasure: the tombstone gives it up, and is a few bytes from now on. */
+uint64_t log_store_note_erased(struct log_store *store, uint64_t group);
 /* index: at most last + 1 and above the log start. payload is copied. TOO_LARGE: over the WAL's
  * record limit; NO_SPACE: nothing was appended. */
 enum status log_store_append(struct log_store *store, uint64_t group, uint64_t index,
@@ -88,7 +123,7 @@ enum status log_store_append(struct log_store *store, uint64_t group, uint64_t i
                              struct error *error) MUST_CHECK;
 /* A staged snapshot up to (index, term) becomes the state: the group's log is empty after it. */
 uint64_t log_store_install_snapshot(struct log_store *store, uint64_t group, uint64_t index,
-                                    uint64_t term);
+                                    uint64_t term, const struct raft_configuration *members);
 /* Entries up to `index` are in the engine's files: forgets them and removes segments that nobody
  * needs. */
 void log_store_compact(struct log_store *store, uint64_t group, uint64_t index, uint64_t term);
@@ -99,6 +134,10 @@ uint64_t log_store_last_before(const struct log_store *store, uint64_t group, ui
 /* The payload of an entry, appended to `out`. NOT_FOUND: compacted or beyond the end. */
 enum status log_store_read(struct log_store *store, uint64_t group, uint64_t index, struct buf *out,
                            struct error *error) MUST_CHECK;
+
+/* The members that the CONFIGURATION entry at `index` brings. Fails as log_store_read. */
+enum status log_store_read_change(struct log_store *store, uint64_t group, uint64_t index,
+                                  struct raft_configuration *out, struct error *error) MUST_CHECK;
 
 /* Waits until everything appended is durable: for the start of a node, before its loop runs. */
 enum status log_store_sync_blocking(struct log_store *store, struct error *error) MUST_CHECK;

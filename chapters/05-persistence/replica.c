@@ -16,6 +16,7 @@ enum {
     FLUSH_LOG_BYTES_DEFAULT = 64 * MIB,
     KEEP_LOG_BYTES_DEFAULT = 256 * MIB,
     PROPOSAL_QUOTA_DEFAULT = 32 * MIB,
+    SNAPSHOT_BYTES_PER_S_DEFAULT = 64 * MIB,
     FEW_BYTES = 16
 };
 #define REFUSAL_LOG_INTERVAL_NS (10 * NS_PER_S)
@@ -38,10 +39,11 @@ enum status replica_step(struct replica *replica, struct raft_event *event,
     struct raft_range stored = raft_stored(replica->raft);
     bool append = event->type == RAFT_EVENT_MESSAGE && event->message->type == RAFT_MESSAGE_APPEND;
     uint64_t first = append ? event->message->first_index : stored.first;
-    bool has_payloads = append || event->type == RAFT_EVENT_PROPOSE;
+    bool has_payloads =
+        append || event->type == RAFT_EVENT_PROPOSE || event->type == RAFT_EVENT_CHANGE;
     for (uint64_t i = stored.first; i <= stored.last && status == STATUS_OK; i++) {
-        /* A step that makes us leader stores the no-op, which has none. */
-        payload_cache_put(&replica->cache, i, has_payloads ? payloads[i - first] : SLICE_EMPTY);
+        /* What a leader stores by itself has none: its no-op, and the end of a joint consensus. */
+        replica_keep_payload(replica, i, has_payloads ? payloads[i - first] : SLICE_EMPTY);
     }
     /* Nothing more is applied, even if this turn does not come to the update. */
     if (replica->update.install.index != 0) replica->installing = true;
@@ -56,14 +58,16 @@ static void on_timer(void *arg) {
 
 struct slice replica_payload(struct replica *replica, uint64_t index, struct buf *scratch) {
     struct slice payload;
-    if (payload_cache_get(&replica->cache, index, &payload)) return payload;
+    if (payload_cache_get(&replica->cache, index, &payload))
+        return replica_own_payload(replica, index, payload);
     struct error error;
     buf_clear(scratch);
     if (log_store_read(replica->set->options.log, replica->group, index, scratch, &error) !=
         STATUS_OK) {
         env_fatal(replica->set->env, "group %" PRIu64 ": %s", replica->group, error.message);
+        return SLICE_EMPTY;
     }
-    return buf_slice(scratch);
+    return replica_own_payload(replica, index, buf_slice(scratch));
 }
 
 /* ---- answers --------------------------------------------------------------------------------- */
@@ -124,6 +128,10 @@ static void propose(struct replicator *base, struct proposal *proposal) {
                                    .type = RAFT_ENTRY_NORMAL};
         struct raft_event event = {.type = RAFT_EVENT_PROPOSE,
                                    .propose = {.entries = &entry, .count = 1}};
+        if (proposal->members)
+            event = (struct raft_event){
+                .type = RAFT_EVENT_CHANGE,
+                .change = {.wanted = proposal->members, .size_bytes = entry.size_bytes}};
         status = replica_step(replica, &event, &proposal->payload);
     }
     if (status != STATUS_OK) {
@@ -182,6 +190,14 @@ struct replica *replica_set_find(struct replica_set *set, uint64_t group) {
     return group_map_find(&set->by_group, group);
 }
 
+void replica_set_send(struct replica_set *set, uint64_t group, const struct raft_message *message) {
+    buf_clear(&set->scratch);
+    raft_wire_encode(group, message, NULL, NULL, &set->scratch);
+    bool sent = set->options.transport->send(set->options.transport_arg, message->to,
+                                             buf_slice(&set->scratch));
+    counter_add(sent ? set->messages_out : set->messages_dropped, 1);
+}
+
 /* A new leader's empty entry brings none: with full disks, too, somebody must be able to lead, so
  * that reads are answered. */
 static size_t largest_entry(const struct raft_message *message) {
@@ -194,6 +210,10 @@ static size_t largest_entry(const struct raft_message *message) {
 /* Whether it fits in now: without room a follower must not accept entries, and once the log names a
  * snapshot there is no way back, so that it must be here. The leader will ask again. */
 static bool can_take(struct replica *replica, const struct raft_message *message) {
+    /* Of one for a later replica the core takes nothing but the news that this one is removed. */
+    if (message->to_replica != 0 && message->to_replica != replica->id)
+        return message->to_replica > replica->id;
+    if (replica->awaits_snapshot && !replica_empty_may_hear(message)) return false;
     size_t bytes = largest_entry(message);
     if (bytes > 0 && has_room(replica->set, bytes, true) != STATUS_OK) return false;
     if (message->type == RAFT_MESSAGE_TIMEOUT_NOW && !replica_set_can_lead(replica->set))
@@ -228,9 +248,12 @@ void replica_set_receive(struct replica_set *set, uint64_t from, struct slice by
     }
     if (wire.message.from == from && replica_set_hear_node(set, &wire)) return;
     struct replica *replica = replica_set_find(set, wire.group);
-    if (replica == NULL && wire.message.from == from) replica_meet_stranger(set, &wire);
-    if (replica == NULL || wire.message.to != set->options.node_id || wire.message.from != from ||
-        !can_take(replica, &wire.message)) {
+    bool in_order = wire.message.from == from && wire.message.to == set->options.node_id;
+    if (replica == NULL && in_order) {
+        replica_answer_for_tombstone(set, &wire);
+        replica_meet_stranger(set, &wire);
+    }
+    if (replica == NULL || !in_order || !can_take(replica, &wire.message)) {
         counter_add(set->messages_dropped, 1);
         return;
     }
@@ -289,6 +312,8 @@ struct replica_set *replica_set_new(const struct replica_set_options *options) {
     if (set->options.keep_log_bytes == 0) set->options.keep_log_bytes = KEEP_LOG_BYTES_DEFAULT;
     if (set->options.proposal_quota_bytes == 0)
         set->options.proposal_quota_bytes = PROPOSAL_QUOTA_DEFAULT;
+    if (set->options.snapshot_bytes_per_s == 0)
+        set->options.snapshot_bytes_per_s = SNAPSHOT_BYTES_PER_S_DEFAULT;
     if (set->options.heartbeat_interval_ns == 0)
         set->options.heartbeat_interval_ns = RAFT_HEARTBEAT_INTERVAL_NS;
     if (set->options.election_timeout_ns == 0)
@@ -302,6 +327,7 @@ struct replica_set *replica_set_new(const struct replica_set_options *options) {
     register_metrics(set, options->metrics);
     set->answer_task = (struct env_task){.callback = give_answers, .arg = set};
     set->again_task = (struct env_task){.callback = next_turn, .arg = set};
+    set->removal_task = (struct env_task){.callback = replica_set_tell_removed, .arg = set};
     set->raft_hook =
         (struct env_turn_hook){.callback = replica_turn_raft, .arg = set, .order = TURN_RAFT};
     set->apply_hook =
@@ -316,6 +342,7 @@ struct replica_set *replica_set_new(const struct replica_set_options *options) {
     log_store_on_synced(options->log, replica_on_synced, set);
     set->flushed_log_end = log_store_end(options->log);
     replica_set_redo_erasures(set);
+    replica_set_sweep_staged(set);
     return set;
 }
 
@@ -371,6 +398,7 @@ void replica_set_free(struct replica_set *set) {
     env_turn_hook_remove(set->env, &set->apply_hook);
     env_unpost(set->env, &set->answer_task);
     env_unpost(set->env, &set->again_task);
+    env_unpost(set->env, &set->removal_task);
     env_timer_stop(&set->flush_timer);
     env_timer_stop(&set->retry_timer);
     env_timer_stop(&set->install_timer);
@@ -387,7 +415,10 @@ void replica_set_free(struct replica_set *set) {
         next = answer->next;
         mem_free(answer);
     }
+    replica_set_drop_deliveries(set);
     replica_watch_deinit(set);
+    mem_free(set->flush);
+    mem_free(set->erased);
     write_batch_deinit(set->batch);
     mem_free(set->batch);
     arena_deinit(&set->arena);
@@ -421,8 +452,8 @@ static enum status open_raft(struct replica *replica, bool stays_awake, struct e
     env_random(set->env, "raft", &prng);
     struct raft_options options = {
         .node_id = set->options.node_id,
-        .voters = state->voters,
-        .voter_count = state->voter_count,
+        .replica_id = state->replica,
+        .configuration = &state->configuration,
         .seed = prng_u64(&prng) + replica->group,
         .now_ns = env_now_ns(set->env),
         .heartbeat_interval_ns = set->options.heartbeat_interval_ns,
@@ -438,17 +469,24 @@ static enum status open_raft(struct replica *replica, bool stays_awake, struct e
         .listener = set->options.listener,
         .listener_arg = set->options.listener_arg,
     };
-    return raft_new(&options, &replica->raft, error);
+    struct raft_change *changes;
+    enum status status = replica_read_changes(replica, &changes, &options.change_count, error);
+    options.changes = changes;
+    if (status == STATUS_OK) status = raft_new(&options, &replica->raft, error);
+    mem_free(changes);
+    return status;
 }
 
 enum status replica_open(struct replica_set *set, const struct replica_options *options,
                          struct replica **out, struct error *error) {
     const struct group_state *state = log_store_group(set->options.log, options->group);
-    assert(state != NULL && state->erasure.len == 0);
+    assert(state != NULL && state->standing == GROUP_LIVE);
     struct replica *replica = MEM_NEW(struct replica);
     replica->base.ops = &replica_ops;
     replica->set = set;
     replica->group = options->group;
+    replica->id = state->replica;
+    replica->awaits_snapshot = state->awaits_snapshot;
     replica->machine = options->machine;
     replica->machine_arg = options->machine_arg;
     replica->proposals_tail = &replica->proposals;
@@ -474,7 +512,7 @@ enum status replica_open(struct replica_set *set, const struct replica_options *
     replica->next = set->replicas;
     set->replicas = replica;
     group_map_add(&set->by_group, replica->group, replica);
-    replica_watch_voters(set, state->voters, state->voter_count);
+    replica_follow_members(replica);
     replica_watch_open(replica);
     replica_note_written(replica);
     replica_touch(replica);

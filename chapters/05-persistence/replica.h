@@ -17,6 +17,8 @@
  *  3. The log is compacted only below the applied index that the engine has *flushed*.
  *  4. A snapshot is staged in a synced file; one log record makes it current; installing it is
  *     repeated after a crash until the engine's flushed applied index reaches it.
+ *  5. A replica is made, and told that it is removed, only on the word of a committed
+ *     configuration. It never answers for another replica of the group on its node.
  *
  * On the loop; nothing suspends. */
 #ifndef CAIRN_REPLICA_H
@@ -60,11 +62,12 @@ struct replica_set_options {
     uint64_t flush_log_bytes; /* flush the engine and compact when the log is larger; 0: 64 MiB */
     uint64_t keep_log_bytes;  /* of log kept for a follower that lags; 0: 256 MiB */
     uint64_t proposal_quota_bytes; /* proposals under way, of all groups; above: BUSY; 0: 32 MiB */
+    uint64_t snapshot_bytes_per_s; /* of all snapshots that this node sends; 0: 64 MiB */
 };
 
 struct replica_set *replica_set_new(const struct replica_set_options *options);
 /* Proposals and reads under way are not answered. No chunk may be under way: free the transport
- * first. */
+ * first. Close the engine next, before the loop goes on: a flush under way must not report. */
 void replica_set_free(struct replica_set *set);
 
 /* Keys of the engine, from `start` to below `end`. */
@@ -84,7 +87,7 @@ struct replica_options {
     bool stays_awake; /* its leader always needs a lease (raft_lease_end) */
 };
 
-/* Brings up a group that the log store knows (log_store_create_group). Repeats a snapshot's
+/* Brings up a group that the log store has as GROUP_LIVE. Repeats a snapshot's
  * installation if the crash came in between. CORRUPT: log and engine do not fit together. */
 enum status replica_open(struct replica_set *set, const struct replica_options *options,
                          struct replica **out, struct error *error) MUST_CHECK;
@@ -106,8 +109,8 @@ void replica_set_peer_connected(struct replica_set *set, uint64_t node_id, bool 
 void replica_set_hand_over(struct replica_set *set, void (*done)(void *arg), void *arg);
 
 /* Lets `heir` lead the group, which this node leads. OK: it is on its way, if nothing comes in
- * between. UNAVAILABLE: the heir is silent, or so far behind that everybody would wait for it.
- * NOT_LEADER; BUSY: the group is being handed over already. */
+ * between. UNAVAILABLE: the heir is no voter, is silent, or is so far behind that everybody would
+ * wait for it. NOT_LEADER; BUSY: the group is being handed over already. */
 enum status replica_hand_over(struct replica *replica, uint64_t heir) MUST_CHECK;
 
 /* ---- groups that come while the node runs (replica_birth.c) ---------------------------------- */
@@ -126,12 +129,41 @@ void replica_note_offspring(struct replica *replica, uint64_t index);
 /* The keys that belong to the group from now on; copied. Snapshots under way begin anew. */
 void replica_set_data(struct replica *replica, const struct data_span *spans, size_t count);
 
-/* A leader brings a snapshot of a group that is not here. OK: it is open now. BUSY: not now, try
- * again; NOT_FOUND: it has no place here. */
-typedef enum status (*replica_stranger)(void *arg, uint64_t group, struct slice purpose,
+/* A member brings a snapshot of a group that is not here, or needs its vote. The owner passes
+ * `state` to log_store_create_group as it is, and calls replica_open. `state` is borrowed for the
+ * call; its purpose is the sender's, and may be empty. OK: the group is open now. BUSY: not now,
+ * try again; NOT_FOUND: it has no place here. */
+typedef enum status (*replica_stranger)(void *arg, const struct group_state *state,
                                         struct error *error);
 /* Without it such groups are ignored. */
 void replica_set_on_stranger(struct replica_set *set, replica_stranger on_stranger, void *arg);
+
+/* ---- members that come and go (replica_members.c) -------------------------------------------- */
+
+/* A proposal with `members` names the nodes that are wanted, each as RAFT_VOTER or RAFT_LEARNER.
+ * Its replica ids are ignored: who is a member keeps its id, and new members get next_replica and
+ * those after it, in the order of the list. It becomes one entry, whose payload, if there is one,
+ * the state machine applies like any other. Where voters change, that entry is joint, and the
+ * leader follows it with one that leaves; `done` does not wait for that one.
+ *
+ * A node joins as a learner, and gets its replica with a snapshot once that entry is applied. A
+ * later change may let it vote. INVALID: a node that is no member is wanted as a voter, a voter as
+ * a learner, or the list makes no sense. BUSY: replica_changes_members. */
+
+/* The newest in the log, which may not be committed. Valid until the replica's next step. */
+const struct raft_configuration *replica_configuration(const struct replica *replica);
+/* As of the last entry applied, or the last snapshot. Valid likewise. */
+const struct raft_configuration *replica_applied_configuration(const struct replica *replica);
+/* True while a change is not applied yet, or joint. */
+bool replica_changes_members(const struct replica *replica);
+uint64_t replica_id(const struct replica *replica);
+
+/* Told in a step of its own, once for each open replica of which it is certain that it is no member
+ * any more: it has applied that, a member has said so, or a leader has addressed a later replica
+ * here. The owner then calls replica_destroy, at once or later. After a restart it is told again,
+ * as soon as there is proof again. */
+void replica_set_on_removed(struct replica_set *set, void (*on_removed)(void *arg, uint64_t group),
+                            void *arg);
 
 /* ---- groups that go (replica_destroy.c) ------------------------------------------------------ */
 
@@ -139,13 +171,15 @@ void replica_set_on_stranger(struct replica_set *set, replica_stranger on_strang
  * more messages, and the caller must not use it again; what is under way is still answered. `done`
  * comes once, in a later step, unless the set is freed first. From then on the state machine is not
  * called, and another group may take the keys. After a crash the group is whole or gone. A
- * tombstone stays in the log store, so that no message brings it back. */
+ * tombstone stays in the log store, so that no message brings it back; only a replica with a higher
+ * id can take its place. By `done` the engine has flushed everything that the group has applied. */
 void replica_destroy(struct replica *replica, void (*done)(void *arg), void *arg);
 
 /* ---- looking --------------------------------------------------------------------------------- */
 
 struct raft_status replica_raft_status(const struct replica *replica);
-/* A follower of a group that sleeps is active as long as its node is heard of. */
+/* Learners too, marked as such. A follower of a group that sleeps is active as long as its node is
+ * heard of. */
 size_t replica_progress(const struct replica *replica, struct raft_progress_view *out,
                         size_t capacity);
 const struct raft *replica_raft(const struct replica *replica);

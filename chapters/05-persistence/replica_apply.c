@@ -100,7 +100,8 @@ static void apply_entry(struct replica *replica, uint64_t index, struct buf *scr
     struct replica_set *set = replica->set;
     struct raft_entry entry;
     if (!raft_entry_at(replica->raft, index, &entry)) assert(false);
-    if (entry.type == RAFT_ENTRY_NORMAL) {
+    if (entry.type == RAFT_ENTRY_NORMAL ||
+        (entry.type == RAFT_ENTRY_CONFIGURATION && entry.size_bytes > 0)) {
         bool own = replica->proposals != NULL && replica->proposals->index <= index &&
                    entry.term == replica->leads_term && replica->leads;
         struct applied_entry applied = {.index = index,
@@ -281,14 +282,14 @@ void replica_turn_apply(void *arg) {
 /* A node that was away for a moment shall not need a snapshot for the entries that it missed. */
 static uint64_t keep_newest(const struct replica *replica, uint64_t index) {
     struct log_store *log = replica->set->options.log;
-    if (log_store_group(log, replica->group)->voter_count == 1) return index;
+    if (raft_configuration(replica->raft)->count == 1) return index;
     uint64_t end = log_store_end(log), kept = replica->set->options.flush_log_bytes / 16;
     uint64_t before = log_store_last_before(log, replica->group, end > kept ? end - kept : 0);
     return before < index ? before : index;
 }
 
 /* A follower that answers should not need one only because we are tidy; one that is far behind
- * shall. */
+ * shall. Nor should one that is getting a snapshot need another one when it has it. */
 static uint64_t keep_for_followers(const struct replica *replica, uint64_t index) {
     struct raft_progress_view peers[RAFT_MAX_VOTERS];
     size_t count = replica_progress(replica, peers, RAFT_MAX_VOTERS);
@@ -296,7 +297,8 @@ static uint64_t keep_for_followers(const struct replica *replica, uint64_t index
     index = keep_newest(replica, index);
     if (log_store_size_bytes(set->options.log) > set->options.keep_log_bytes) return index;
     for (size_t i = 0; i < count; i++) {
-        if (peers[i].active && !peers[i].snapshot && peers[i].match < index) index = peers[i].match;
+        uint64_t has = peers[i].snapshot ? replica->sent_index : peers[i].match;
+        if (peers[i].active && has < index) index = has;
     }
     return index;
 }
@@ -339,6 +341,7 @@ static void flushed(void *arg, enum status status, const struct error *error) {
         log_warn(env_log(set->env), "replica", "cannot flush the engine error=\"%s\"",
                  error->message);
     }
+    if (status == STATUS_OK) replica_set_settle_erasures(set);
     while (set->flushing != NULL) {
         struct replica *replica = set->flushing;
         set->flushing = replica->next_written;
@@ -376,8 +379,15 @@ void replica_set_maybe_flush(void *arg) {
     set->flush_wanted = false;
     set->flushing = set->written;
     set->written = NULL;
+    set->erased_flushing = set->erased_count;
     set->flush = MEM_NEW(struct engine_flush_op);
     set->flush->done = flushed;
     set->flush->arg = set;
     engine_flush_start(set->options.engine, set->flush);
+}
+
+void replica_set_ask_for_flush(struct replica_set *set) {
+    if (set->flush != NULL) return;
+    set->flush_wanted = true;
+    replica_set_maybe_flush(set);
 }

@@ -9,7 +9,13 @@
  * Whoever was away while the parent's log was cut behind that entry never sees it. Then the new
  * group's leader gets no answer from there, until a heartbeat tells it why. If the group has no
  * leader, it may need that node's vote to get one. So a candidate introduces the group there, as a
- * snapshot's first chunk would, and the empty replica votes. */
+ * snapshot's first chunk would, and the empty replica votes.
+ *
+ * A node that joins a group as a learner is such a stranger, too, and may even be given a vote
+ * before it has anything. Either way its replica id is committed before the node hears of it, and a
+ * tombstone admits only a higher one. So an empty replica has never promised anything under its id,
+ * and may vote. It must not lead, and it must not take the log from its first entry on: only a
+ * snapshot fits the group as it is now. */
 #include <assert.h>
 #include <inttypes.h>
 
@@ -62,73 +68,119 @@ void replica_set_on_stranger(struct replica_set *set, replica_stranger on_strang
     set->on_stranger_arg = arg;
 }
 
-/* A group that the log knows waits for its parent. */
-static bool may_come(const struct replica_set *set, uint64_t group) {
-    return set->on_stranger != NULL && log_store_group(set->options.log, group) == NULL;
+/* A live group that is not open waits for its parent, or is being destroyed. */
+static bool may_come(const struct replica_set *set, uint64_t group, uint64_t replica) {
+    const struct group_state *state = log_store_group(set->options.log, group);
+    return set->on_stranger &&
+           (!state || (state->standing != GROUP_LIVE && state->replica < replica));
 }
 
 /* Entries may merely come too early: the entry that makes the group is on its way to us. Heartbeats
- * come later. One is answered, in its own term, as a member with an empty log would; but we keep
+ * come later. One is refused, in its own term, as by a replica that awaits a snapshot; but we keep
  * nothing of it, and promise nothing. A candidate is refused in term 0, which no member with data
  * is in. */
 void replica_meet_stranger(struct replica_set *set, const struct raft_wire_message *wire) {
     const struct raft_message *message = &wire->message;
     bool heartbeat = message->type == RAFT_MESSAGE_APPEND && message->entry_count == 0;
     bool candidate = message->type == RAFT_MESSAGE_PRE_VOTE;
-    if (!(heartbeat || candidate) || message->to != set->options.node_id ||
-        !may_come(set, wire->group))
-        return;
-    struct raft_message reply = {.type = RAFT_MESSAGE_APPEND_REPLY,
+    if (!(heartbeat || candidate) || !may_come(set, wire->group, message->to_replica)) return;
+    struct raft_message reply = {.type = RAFT_MESSAGE_PRE_VOTE_REPLY,
                                  .from = message->to,
                                  .to = message->from,
-                                 .term = message->term,
-                                 .log_index = message->log_index,
-                                 .reject = message->log_index > 0};
-    if (candidate)
-        reply = (struct raft_message){.type = RAFT_MESSAGE_PRE_VOTE_REPLY,
-                                      .from = message->to,
-                                      .to = message->from,
-                                      .reject = true};
-    buf_clear(&set->scratch);
-    raft_wire_encode(wire->group, &reply, NULL, NULL, &set->scratch);
-    bool sent = set->options.transport->send(set->options.transport_arg, reply.to,
-                                             buf_slice(&set->scratch));
-    counter_add(sent ? set->messages_out : set->messages_dropped, 1);
+                                 .from_replica = message->to_replica,
+                                 .to_replica = message->from_replica,
+                                 .reject = true};
+    if (heartbeat) {
+        reply.type = RAFT_MESSAGE_APPEND_REPLY;
+        reply.term = message->term;
+        reply.log_index = message->log_index;
+    }
+    replica_set_send(set, wire->group, &reply);
 }
+
+enum status replica_admit_stranger(struct replica_set *set, const struct group_state *state,
+                                   struct error *error) {
+    uint64_t group = state->group;
+    const struct group_state *known = log_store_group(set->options.log, group);
+    if (known && known->standing == GROUP_LIVE)
+        return error_set(error, STATUS_BUSY, "group %" PRIu64 " is not open", group);
+    const struct raft_member *own =
+        raft_configuration_find(&state->configuration, set->options.node_id);
+    if (!own || own->replica != state->replica || !may_come(set, group, state->replica))
+        return error_set(error, STATUS_NOT_FOUND, "no group %" PRIu64 " here", group);
+    if (!log_store_may_create(set->options.log, group, state->replica)) {
+        replica_set_ask_for_flush(set);
+        return error_set(error, STATUS_BUSY, "group %" PRIu64 " is still being erased", group);
+    }
+    return set->on_stranger(set->on_stranger_arg, state, error);
+}
+
+/* ---- while it is empty ---------------------------------------------------------------------- */
+
+bool replica_empty_may_hear(const struct raft_message *message) {
+    bool from_the_start = message->log_index == 0 && message->entry_count > 0;
+    return !from_the_start && message->type != RAFT_MESSAGE_TIMEOUT_NOW;
+}
+
+/* It never stands: a birth entry counts as committed though a majority may lack it, and two empty
+ * replicas could elect one of themselves. And it refuses what no other follower does: to go on
+ * from index 0. */
+struct raft_message replica_empty_says(const struct raft_message *message) {
+    struct raft_message said = *message;
+    if (said.type == RAFT_MESSAGE_APPEND_REPLY && said.log_index == 0) said.reject = true;
+    if (said.type != RAFT_MESSAGE_PRE_VOTE) return said;
+    return (struct raft_message){.type = RAFT_MESSAGE_INQUIRY,
+                                 .from = said.from,
+                                 .to = said.to,
+                                 .from_replica = said.from_replica,
+                                 .to_replica = said.to_replica,
+                                 .reject = true};
+}
+
+/* ---- as the others see it ------------------------------------------------------------------- */
 
 /* The next election tries again. */
 static void ignore_answer(void *arg, enum status status) { (void)arg, (void)status; }
 
-static void introduce(struct replica *replica, uint64_t to, struct slice purpose) {
+static void introduce(struct replica *replica, const struct raft_message *refusal) {
     struct replica_set *set = replica->set;
+    struct buf members = BUF_INIT;
+    raft_configuration_encode(replica_committed_configuration(replica), &members);
     SnapshotChunk chunk = SNAPSHOT_CHUNK__INIT;
     chunk.group = replica->group;
     chunk.from = set->options.node_id;
-    chunk.purpose = rpc_bytes(purpose);
+    chunk.from_replica = replica->id;
+    chunk.to_replica = refusal->from_replica;
+    chunk.purpose = rpc_bytes(log_store_group(set->options.log, replica->group)->purpose);
+    chunk.configuration = rpc_bytes(buf_slice(&members));
     buf_clear(&set->scratch);
     rpc_pack(&set->scratch, &chunk.base);
-    set->options.transport->send_chunk(set->options.transport_arg, to, buf_slice(&set->scratch),
-                                       ignore_answer, NULL);
+    set->options.transport->send_chunk(set->options.transport_arg, refusal->from,
+                                       buf_slice(&set->scratch), ignore_answer, NULL);
+    buf_deinit(&members);
 }
 
-/* The birth entry counts as committed though a majority may lack it. Two empty replicas must
- * therefore never elect one of themselves. */
-bool replica_hear_empty_member(struct replica *replica, const struct raft_message *message) {
-    bool stands = (message->type == RAFT_MESSAGE_PRE_VOTE || message->type == RAFT_MESSAGE_VOTE) &&
-                  message->log_index == 0;
-    bool is_stranger = message->type == RAFT_MESSAGE_PRE_VOTE_REPLY && message->term == 0;
-    if (!stands && !is_stranger) return false;
-    struct slice purpose = log_store_group(replica->set->options.log, replica->group)->purpose;
-    if (purpose.len == 0) return false; /* a group whose members all began empty */
-    if (is_stranger && replica->applied > 0) introduce(replica, message->from, purpose);
+/* The core sends a snapshot only where its log does not reach. So it forgets the first entry; the
+ * log store may keep it. False: there is nothing to make a snapshot of yet. */
+static bool give_up_first_entry(struct replica *replica) {
+    struct raft_status status = raft_status(replica->raft);
+    if (status.first_index > 1) return true;
+    if (status.applied == 0 || replica->installing) return false;
+    struct raft_event event = {.type = RAFT_EVENT_COMPACT, .index = 1};
+    if (replica_step(replica, &event, NULL) != STATUS_OK) assert(false);
     return true;
 }
 
-enum status replica_admit_stranger(struct replica_set *set, uint64_t group, struct slice purpose,
-                                   struct error *error) {
-    if (log_store_group(set->options.log, group) != NULL)
-        return error_set(error, STATUS_BUSY, "group %" PRIu64 " is not open yet", group);
-    if (set->on_stranger == NULL || purpose.len == 0)
-        return error_set(error, STATUS_NOT_FOUND, "no group %" PRIu64 " here", group);
-    return set->on_stranger(set->on_stranger_arg, group, purpose, error);
+bool replica_hear_empty_member(struct replica *replica, struct raft_message *message) {
+    if (message->type == RAFT_MESSAGE_PRE_VOTE_REPLY && message->term == 0) {
+        if (replica->applied > 0) introduce(replica, message);
+        return true;
+    }
+    struct raft_status status = raft_status(replica->raft);
+    bool wants_snapshot = message->type == RAFT_MESSAGE_APPEND_REPLY && message->reject &&
+                          message->log_index == 0 && message->term == status.term &&
+                          status.role == RAFT_LEADER;
+    if (!wants_snapshot) return false;
+    message->reject = false; /* to the core: there, and has nothing */
+    return !give_up_first_entry(replica);
 }

@@ -6,6 +6,9 @@
  * batch, and is given it again. One that does not have it is left alone: the keys may belong to
  * another group by now.
  *
+ * A later replica of the same group would bring that index back. So it may come only when the
+ * engine has flushed the erasure, and the tombstone has given it up for good (GROUP_ERASED).
+ *
  *   DRAINING --- nothing is under way, all is flushed: bury ---> BURIED
  *   BURIED ----- the tombstone is synced: erase ---------------> done */
 #include <inttypes.h>
@@ -29,13 +32,15 @@ struct demolition {
 
 /* ---- draining ------------------------------------------------------------------------------- */
 
-/* Nothing of the set points at the replica, but for the lists that `unlink_replica` knows. */
+/* Nothing of the set points at the replica, but for the lists that `unlink_replica` knows. Nothing
+ * new reaches it, so this comes about however busy the other groups are. */
 static bool is_quiet(const struct replica *replica) {
     const struct replica_set *set = replica->set;
     for (const struct persist_ticket *ticket = set->tickets; ticket; ticket = ticket->next)
         if (ticket->replica == replica) return false;
-    return !replica->touched && !replica->due && !replica->installing && !replica->senders &&
-           !replica->ready_barriers && !set->applying && !set->flush && !set->answers;
+    for (const struct replica *each = set->applying; each; each = each->next_applying)
+        if (each == replica) return false;
+    return !replica->touched && !replica->due && !replica->installing && !replica->ready_barriers;
 }
 
 /* After that no start needs the group's log: not for its own data, nor for a group that has grown
@@ -49,9 +54,14 @@ static bool flush_applied(struct replica *replica) {
         return false;
     }
     if (index >= replica->applied) return true;
-    set->flush_wanted = true;
-    replica_set_maybe_flush(set);
+    replica_set_ask_for_flush(set);
     return false;
+}
+
+static void unlink_written(struct replica **at, const struct replica *replica) {
+    while (*at && *at != replica)
+        at = &(*at)->next_written;
+    if (*at) *at = replica->next_written;
 }
 
 static void unlink_replica(struct replica *replica) {
@@ -59,14 +69,9 @@ static void unlink_replica(struct replica *replica) {
     while (*at != replica)
         at = &(*at)->next;
     *at = replica->next;
-    at = &replica->set->written;
-    while (*at && *at != replica)
-        at = &(*at)->next_written;
-    if (*at) *at = replica->next_written;
+    unlink_written(&replica->set->written, replica);
+    unlink_written(&replica->set->flushing, replica);
     replica_leave_caches(replica);
-    replica_watch_forget(replica);
-    replica->asleep = replica->held_back = false;
-    env_timer_stop(&replica->timer);
 }
 
 static void bury(struct demolition *demolition) {
@@ -81,6 +86,7 @@ static void bury(struct demolition *demolition) {
     replica_snapshot_forget(replica, UINT64_MAX);
     unlink_replica(replica);
     demolition->position = log_store_destroy_group(replica->set->options.log, replica->group,
+                                                   replica_committed_configuration(replica),
                                                    write_batch_encoded(&erasure));
     demolition->state = DEMOLITION_BURIED;
     write_batch_deinit(&erasure);
@@ -98,6 +104,21 @@ static enum status erase(struct replica_set *set, uint64_t group, struct error *
     return status;
 }
 
+static void await_flush(struct replica_set *set, uint64_t group) {
+    MEM_GROW(set->erased, set->erased_count, set->erased_capacity);
+    set->erased[set->erased_count++] = group;
+}
+
+void replica_set_settle_erasures(struct replica_set *set) {
+    size_t count = set->erased_flushing;
+    if (count == 0) return;
+    for (size_t i = 0; i < count; i++)
+        log_store_note_erased(set->options.log, set->erased[i]);
+    set->erased_count -= count;
+    set->erased_flushing = 0;
+    memmove(set->erased, set->erased + count, set->erased_count * sizeof(*set->erased));
+}
+
 static bool try_to_erase(const struct demolition *demolition) {
     struct replica_set *set = demolition->replica->set;
     struct error error;
@@ -105,6 +126,7 @@ static bool try_to_erase(const struct demolition *demolition) {
     enum status status = erase(set, demolition->replica->group, &error);
     if (status != STATUS_OK && status != STATUS_BUSY && status != STATUS_NO_SPACE)
         env_fatal(set->env, "the engine failed: %s", error.message);
+    if (status == STATUS_OK) await_flush(set, demolition->replica->group);
     return status == STATUS_OK;
 }
 
@@ -124,8 +146,10 @@ void replica_set_redo_erasures(struct replica_set *set) {
     struct error error;
     for (size_t i = 0; i < log_store_group_count(log); i++) {
         uint64_t group = log_store_group_at(log, i);
-        if (log_store_group(log, group)->erasure.len > 0 &&
-            erase_again(set, group, &error) != STATUS_OK)
+        if (log_store_group(log, group)->standing != GROUP_ERASING) continue;
+        if (erase_again(set, group, &error) == STATUS_OK)
+            await_flush(set, group);
+        else
             env_fatal(set->env, "cannot erase group %" PRIu64 ": %s", group, error.message);
     }
 }
@@ -163,6 +187,11 @@ void replica_destroy(struct replica *replica, void (*done)(void *arg), void *arg
         (struct demolition){.next = set->demolitions, .replica = replica, .done = done, .arg = arg};
     set->demolitions = demolition;
     group_map_remove(&set->by_group, replica->group);
+    replica->fate = REPLICA_DOOMED;
+    replica_watch_forget(replica);
+    env_timer_stop(&replica->timer);
+    replica_snapshot_abandon_sends(replica);
+    replica_staging_abandon(replica);
     env_timer_init(&demolition->timer, take_step, demolition);
     env_timer_start(set->env, &demolition->timer, env_now_ns(set->env));
 }

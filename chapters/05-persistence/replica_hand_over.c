@@ -13,10 +13,20 @@ enum { MAX_LAG_ENTRIES = 256 };
 /* Doubled after each try, up to a minute: perhaps all disks are full. */
 #define GIVE_WAY_PAUSE_NS NS_PER_S
 
+/* The followers that may lead, and will still be members then. */
+static size_t list_heirs(const struct replica *replica,
+                         struct raft_progress_view peers[RAFT_MAX_VOTERS]) {
+    size_t count = replica_progress(replica, peers, RAFT_MAX_VOTERS), kept = 0;
+    for (size_t i = 0; i < count; i++)
+        if (peers[i].suffrage == RAFT_VOTER || peers[i].suffrage == RAFT_INCOMING)
+            peers[kept++] = peers[i];
+    return kept;
+}
+
 /* Who is heard of and has most of the log; 0: nobody. */
 static uint64_t choose_heir(const struct replica *replica) {
     struct raft_progress_view peers[RAFT_MAX_VOTERS];
-    size_t count = replica_progress(replica, peers, ARRAY_LEN(peers));
+    size_t count = list_heirs(replica, peers);
     const struct raft_progress_view *best = NULL;
     for (size_t i = 0; i < count; i++) {
         if (!peers[i].active || peers[i].snapshot) continue;
@@ -50,7 +60,7 @@ void replica_note_handed_over(struct replica_set *set) {
 /* Proposals are refused until the heir has caught up. */
 static bool can_take_over(const struct replica *replica, uint64_t heir) {
     struct raft_progress_view peers[RAFT_MAX_VOTERS];
-    size_t count = replica_progress(replica, peers, ARRAY_LEN(peers));
+    size_t count = list_heirs(replica, peers);
     uint64_t last = raft_status(replica->raft).last_index;
     for (size_t i = 0; i < count; i++)
         if (peers[i].node == heir)
@@ -77,7 +87,7 @@ bool replica_set_can_lead(const struct replica_set *set) {
  * declines by its silence. */
 static uint64_t next_heir(const struct replica *replica, uint64_t tries) {
     struct raft_progress_view peers[RAFT_MAX_VOTERS];
-    size_t count = replica_progress(replica, peers, ARRAY_LEN(peers));
+    size_t count = list_heirs(replica, peers);
     for (size_t i = 0; i < count; i++) {
         uint64_t node = peers[(i + tries) % count].node;
         if (can_take_over(replica, node)) return node;

@@ -9,6 +9,8 @@
 #include "replica.h"
 #include "write_batch.h"
 
+enum { STAGED_PATH_MAX = 600 };
+
 /* Messages, and entries to be reported as PERSISTED, that wait until the log is synced up to
  * `position`. */
 struct persist_ticket {
@@ -30,24 +32,28 @@ struct kept_span {
 struct snapshot_sender {
     struct replica *replica;
     struct snapshot_sender *next;
-    uint64_t to;
+    uint64_t to, to_replica;
+    uint64_t transfer; /* tells its chunks from those of another try */
     uint64_t term, index, index_term;
     struct engine_snapshot *snapshot;
     const struct kept_span *span; /* of the group's data, the one being sent */
     struct buf resume_key;        /* in it: the next chunk starts here */
     uint64_t sequence;
     bool last_sent;
-    bool abandoned;         /* no longer leader: freed at the next answer */
+    struct chunk_delivery *delivery; /* of the chunk under way; NULL: none */
     struct env_timer pause; /* the follower has no room: it is told to the core a little later */
 };
 
-/* A snapshot arriving here. */
+/* A snapshot arriving here, or the last one that has arrived. */
 struct snapshot_receiver {
-    struct file *file;                /* NULL: none under way */
-    struct raft_message announcement; /* for the core, when everything is here */
-    uint64_t next_sequence;
-    uint64_t offset;
-    char path[512];
+    struct file *file;                  /* NULL: none under way */
+    struct raft_message announcement;   /* for the core, when everything is here */
+    struct raft_configuration *members; /* as of its last entry; owned */
+    uint64_t transfer;
+    uint64_t next_sequence; /* 0: it has nothing */
+    uint64_t offset, synced_offset;
+    struct staging_sync *sync; /* under way; NULL: none */
+    char path[STAGED_PATH_MAX];
 };
 
 /* A staged snapshot on its way into the engine, one record a turn. */
@@ -66,6 +72,8 @@ struct watched_node {
     enum watch_state state;
     uint64_t life; /* 0: never heard of */
     uint64_t heard_ns;
+    size_t groups;            /* that we share with it */
+    bool echoed;              /* it has answered our last heartbeat, and knows of no such group */
     uint64_t missed;          /* our own heartbeats since then */
     struct replica *trusting; /* followers that sleep as long as it vouches for their leader */
     struct replica *without;  /* leaders that sleep as long as it is silent */
@@ -79,11 +87,20 @@ struct node_watch {
     struct env_timer beat_timer, wake_timer;
 };
 
+enum replica_fate {
+    REPLICA_MEMBER,
+    REPLICA_REMOVED,  /* the owner is yet to be told */
+    REPLICA_DISOWNED, /* it has been told */
+    REPLICA_DOOMED    /* replica_destroy was called */
+};
+
 struct replica {
     struct replicator base;
     struct replica_set *set;
     struct replica *next;
-    uint64_t group;
+    uint64_t group, id;
+    enum replica_fate fate;
+    bool awaits_snapshot; /* as in its group_state */
     const struct state_machine_ops *machine;
     void *machine_arg;
     struct kept_span *data; /* its keys in the engine, in one or more spans */
@@ -102,6 +119,7 @@ struct replica {
     bool asleep, held_back;       /* held back: not yet its turn to have a timer, after the start */
     struct watched_node *watched; /* in one of its two lists; NULL: in none */
     struct replica **list, *next_listed, **listed_at;
+    struct raft_configuration followed; /* the members whose nodes are watched for its sake */
 
     uint64_t applied, applied_term;     /* what the engine holds */
     uint64_t collected, collected_term; /* and the turn's batch, which may wait for the engine */
@@ -118,7 +136,8 @@ struct replica {
     struct snapshot_sender *senders;
     struct snapshot_receiver receiver;
     struct snapshot_installer installer;
-    bool has_staged; /* there may be files of its snapshots; true after a start */
+    uint64_t sent_index; /* of the oldest snapshot that a follower may still be waiting for */
+    bool has_staged;     /* there may be files of its snapshots; true after a start */
     /* The log says that a snapshot is the state, and the engine does not hold it yet. */
     bool installing;
     uint64_t offspring_index; /* of the last entry that a group has grown out of; 0: none */
@@ -158,6 +177,9 @@ struct replica_set {
     bool batch_pending;        /* some of it is not in yet: that comes before anything else */
     struct env_timer install_timer;
     size_t snapshots_out; /* senders, of all groups */
+    uint64_t transfers;   /* senders there have been */
+    struct chunk_delivery *deliveries;
+    uint64_t next_chunk_ns; /* no chunk leaves earlier */
 
     struct engine_flush_op *flush; /* under way */
     bool flush_wanted;             /* whatever the size of the log */
@@ -170,6 +192,13 @@ struct replica_set {
 
     struct node_watch watch;
     struct demolition *demolitions; /* of groups that are being destroyed */
+    /* Groups whose erasure is in the engine's memory; the flush under way covers the first ones. */
+    uint64_t *erased;
+    size_t erased_count, erased_capacity, erased_flushing;
+
+    void (*on_removed)(void *arg, uint64_t group); /* NULL: nobody */
+    void *on_removed_arg;
+    struct env_task removal_task;
 
     replica_stranger on_stranger; /* NULL: nobody */
     void *on_stranger_arg;
@@ -202,6 +231,24 @@ void replica_set_note_refusal(struct replica_set *set, const struct raft_message
 /* The payload of an entry: from the cache, else read into `scratch` (replaced). Fatal if the log
  * lost it. */
 struct slice replica_payload(struct replica *replica, uint64_t index, struct buf *scratch);
+/* A message without entries, in the name of a group that need not be here. */
+void replica_set_send(struct replica_set *set, uint64_t group, const struct raft_message *message);
+
+/* replica_members.c */
+/* Into the cache, in the form that the log store takes. */
+void replica_keep_payload(struct replica *replica, uint64_t index, struct slice payload);
+/* Of that form, the state machine's part. */
+struct slice replica_own_payload(const struct replica *replica, uint64_t index, struct slice kept);
+/* Those of the group's log, for raft_options. The caller frees *out, whatever the status. */
+enum status replica_read_changes(const struct replica *replica, struct raft_change **out,
+                                 size_t *count, struct error *error) MUST_CHECK;
+/* The newest that is committed for certain. Valid until the next step. */
+const struct raft_configuration *replica_committed_configuration(const struct replica *replica);
+/* End of a group's turn: does what follows from its configuration. */
+void replica_follow_members(struct replica *replica);
+void replica_set_tell_removed(void *set);
+/* A message to a group that was here once. */
+void replica_answer_for_tombstone(struct replica_set *set, const struct raft_wire_message *wire);
 
 /* replica_turn.c */
 void replica_turn_raft(void *set);
@@ -221,8 +268,8 @@ void replica_set_give_way(struct replica_set *set);
 /* replica_sleep.c */
 void replica_watch_init(struct replica_set *set);
 void replica_watch_deinit(struct replica_set *set);
-/* A group with these members is opened. */
-void replica_watch_voters(struct replica_set *set, const uint64_t *voters, size_t count);
+/* The group has these members now. */
+void replica_watch_members(struct replica *replica, const struct raft_configuration *members);
 /* A replica comes: its timer starts when it is its turn. */
 void replica_watch_open(struct replica *replica);
 /* It goes. */
@@ -239,8 +286,13 @@ bool replica_set_hears(const struct replica_set *set, uint64_t node_id);
 /* A message to a group that is not here. */
 void replica_meet_stranger(struct replica_set *set, const struct raft_wire_message *wire);
 /* True: the message comes from a member that lacks the group's data, and has been dealt with. */
-bool replica_hear_empty_member(struct replica *replica, const struct raft_message *message);
-enum status replica_admit_stranger(struct replica_set *set, uint64_t group, struct slice purpose,
+bool replica_hear_empty_member(struct replica *replica, struct raft_message *message);
+/* Of a replica that awaits its first snapshot: what it may hear, and what it says in place of the
+ * core's message. */
+bool replica_empty_may_hear(const struct raft_message *message);
+struct raft_message replica_empty_says(const struct raft_message *message);
+/* OK: a replica as in `state` is open now. */
+enum status replica_admit_stranger(struct replica_set *set, const struct group_state *state,
                                    struct error *error) MUST_CHECK;
 /* Whether a snapshot must not replace the log yet; then sees to it that it soon may. */
 bool replica_needs_log(struct replica *replica);
@@ -248,6 +300,8 @@ bool replica_needs_log(struct replica *replica);
 /* replica_destroy.c */
 /* At the start, before any group is opened. */
 void replica_set_redo_erasures(struct replica_set *set);
+/* A flush has succeeded. */
+void replica_set_settle_erasures(struct replica_set *set);
 void replica_set_drop_demolitions(struct replica_set *set);
 
 /* replica_apply.c */
@@ -261,12 +315,16 @@ enum status replica_read_applied(const struct replica *replica, bool flushed, ui
                                  uint64_t *term, struct error *error) MUST_CHECK;
 void replica_release_barriers(struct replica *replica);
 void replica_set_maybe_flush(void *set);
+/* Starts a flush, unless one is under way: who waits for it looks again afterwards. */
+void replica_set_ask_for_flush(struct replica_set *set);
 /* Once a second. */
 void replica_set_look_for_garbage(struct replica_set *set);
 
 /* replica_snapshot.c */
 void replica_snapshot_send(struct replica *replica, uint64_t to);
 void replica_snapshot_abandon_sends(struct replica *replica);
+/* Only those to replicas that are no members any more. */
+void replica_snapshot_abandon_removed(struct replica *replica);
 /* Those under way have other borders than the group's data: the core asks for new ones. */
 void replica_snapshot_begin_anew(struct replica *replica);
 /* Whether a snapshot up to `index` waits in its file. */
@@ -276,7 +334,30 @@ void replica_snapshot_install_step(void *set);
 /* At open: blocks until the staged snapshot is in the engine. */
 enum status replica_snapshot_reinstall(struct replica *replica, uint64_t index, uint64_t term,
                                        struct error *error) MUST_CHECK;
-void replica_snapshot_forget(struct replica *replica, uint64_t up_to_index);
 void replica_snapshot_deinit(struct replica *replica);
+
+/* replica_chunks.c */
+enum chunk_effort { CHUNK_ONCE, CHUNK_INSIST };
+/* Takes the bytes out of `chunk`. `done` comes once, in a later step, unless it is cancelled. */
+struct chunk_delivery *replica_deliver_chunk(struct replica_set *set, uint64_t to,
+                                             struct buf *chunk, enum chunk_effort effort,
+                                             void (*done)(void *arg, enum status status),
+                                             void *arg);
+void replica_cancel_chunk(struct chunk_delivery *delivery);
+void replica_set_drop_deliveries(struct replica_set *set);
+
+/* replica_staging.c */
+/* suffix: "part" while it is written, then "snapshot". */
+void replica_staged_path(const struct replica *replica, uint64_t index, const char *suffix,
+                         char out[STAGED_PATH_MAX]);
+/* True: a sync of the receiver's file is short now. Else it sees to that, off the loop. */
+bool replica_staging_is_settled(struct replica *replica);
+/* Closes the receiver's file, if it has one. */
+void replica_staging_close(struct replica *replica);
+/* The same, and removes it: what cannot be completed gives its space back. */
+void replica_staging_abandon(struct replica *replica);
+void replica_snapshot_forget(struct replica *replica, uint64_t up_to_index);
+/* At the start: removes the files of replicas that are not here. */
+void replica_set_sweep_staged(struct replica_set *set);
 
 #endif

@@ -17,6 +17,10 @@
  *
  * Silence is counted in our own heartbeats: a process that was stopped for a while has missed none.
  *
+ * Only nodes that share a group are watched, by the newest configurations. A node may not know that
+ * it shares one: its replica is yet to come. It echoes the heartbeats that it has no use for. An
+ * echo vouches for nothing, but wakes the leaders that sleep without that node.
+ *
  * The heartbeat is a Raft message to group 0, which does not exist. */
 #include <assert.h>
 
@@ -37,10 +41,23 @@ static struct watched_node *find_node(const struct replica_set *set, uint64_t no
     return node;
 }
 
+static struct watched_node *watch_node(struct replica_set *set, uint64_t node_id) {
+    struct watched_node *node = find_node(set, node_id);
+    if (node != NULL) return node;
+    node = MEM_NEW(struct watched_node);
+    node->node_id = node_id;
+    node->next = set->watch.nodes;
+    set->watch.nodes = node;
+    if (!env_timer_started(&set->watch.beat_timer))
+        env_timer_start(set->env, &set->watch.beat_timer, env_now_ns(set->env));
+    return node;
+}
+
 /* The list from which the next one must wake; NULL: everybody may sleep on. */
 static struct replica **due_list(struct watched_node *node) {
     if (node->state != WATCH_VOUCHES && node->trusting != NULL) return &node->trusting;
-    if (node->state != WATCH_SILENT && node->without != NULL) return &node->without;
+    bool is_there = node->state != WATCH_SILENT || node->echoed;
+    if (is_there && node->without != NULL) return &node->without;
     return NULL;
 }
 
@@ -71,8 +88,7 @@ static void enter_list(struct replica *replica, struct watched_node *node, struc
 static void note_sleep(struct replica *replica, const struct raft_status *status) {
     bool trusts = status->asleep && status->role != RAFT_LEADER;
     uint64_t node_id = trusts ? status->leader : status->sleeps_without;
-    struct watched_node *node = node_id != 0 ? find_node(replica->set, node_id) : NULL;
-    assert(node_id == 0 || node != NULL); /* all voters are watched */
+    struct watched_node *node = node_id != 0 ? watch_node(replica->set, node_id) : NULL;
     struct replica **list = node == NULL ? NULL : trusts ? &node->trusting : &node->without;
     if (replica->list == list) return;
     leave_list(replica);
@@ -86,6 +102,7 @@ static void note_sleep(struct replica *replica, const struct raft_status *status
 
 void replica_set_timer(struct replica *replica, uint64_t deadline_ns) {
     struct raft_status status = raft_status(replica->raft);
+    if (replica->fate == REPLICA_DOOMED) return;
     if (replica->held_back && status.role == RAFT_FOLLOWER && status.leader == 0) return;
     bool rested = replica->asleep || replica->held_back;
     replica->held_back = false;
@@ -134,35 +151,43 @@ static void wake_some(void *arg) {
 
 /* ---- heartbeats ----------------------------------------------------------------------------- */
 
-static void send_heartbeat(struct replica_set *set, const struct watched_node *node) {
+static void send_heartbeat(struct replica_set *set, uint64_t to, bool is_echo) {
     struct raft_message heartbeat = {.type = RAFT_MESSAGE_APPEND,
                                      .from = set->options.node_id,
-                                     .to = node->node_id,
-                                     .read_round = set->watch.life};
-    buf_clear(&set->scratch);
-    raft_wire_encode(NODE_GROUP, &heartbeat, NULL, NULL, &set->scratch);
-    bool sent = set->options.transport->send(set->options.transport_arg, node->node_id,
-                                             buf_slice(&set->scratch));
-    counter_add(sent ? set->messages_out : set->messages_dropped, 1);
+                                     .to = to,
+                                     .read_round = set->watch.life,
+                                     .reject = is_echo};
+    replica_set_send(set, NODE_GROUP, &heartbeat);
+}
+
+static void forget_unshared(struct replica_set *set) {
+    for (struct watched_node **at = &set->watch.nodes; *at != NULL;) {
+        struct watched_node *node = *at;
+        if (node->groups > 0 || node->trusting != NULL || node->without != NULL) {
+            at = &node->next;
+        } else {
+            *at = node->next;
+            mem_free(node);
+        }
+    }
 }
 
 static void beat(void *arg) {
     struct replica_set *set = arg;
     uint64_t interval_ns = set->options.heartbeat_interval_ns;
     uint64_t patience = (set->options.election_timeout_ns + interval_ns - 1) / interval_ns;
+    forget_unshared(set);
+    if (set->watch.nodes == NULL) return;
     for (struct watched_node *node = set->watch.nodes; node != NULL; node = node->next) {
-        send_heartbeat(set, node);
+        send_heartbeat(set, node->node_id, false);
+        node->echoed = false;
         if (++node->missed > patience && node->state == WATCH_VOUCHES) node->state = WATCH_SILENT;
         if (due_list(node) != NULL) begin_to_wake(set);
     }
     env_timer_start(set->env, &set->watch.beat_timer, env_now_ns(set->env) + interval_ns);
 }
 
-bool replica_set_hear_node(struct replica_set *set, const struct raft_wire_message *wire) {
-    if (wire->group != NODE_GROUP) return false;
-    struct watched_node *node = find_node(set, wire->message.from);
-    if (node == NULL) return true;
-    uint64_t life = wire->message.read_round;
+static void note_life(struct replica_set *set, struct watched_node *node, uint64_t life) {
     if (node->life != 0 && node->life != life)
         node->state = node->trusting != NULL ? WATCH_RESTARTED : WATCH_VOUCHES;
     else if (node->state == WATCH_SILENT)
@@ -170,6 +195,16 @@ bool replica_set_hear_node(struct replica_set *set, const struct raft_wire_messa
     node->life = life;
     node->heard_ns = env_now_ns(set->env);
     node->missed = 0;
+}
+
+bool replica_set_hear_node(struct replica_set *set, const struct raft_wire_message *wire) {
+    if (wire->group != NODE_GROUP) return false;
+    struct watched_node *node = find_node(set, wire->message.from);
+    bool is_echo = wire->message.reject;
+    if (node == NULL && !is_echo) send_heartbeat(set, wire->message.from, true);
+    if (node == NULL) return true;
+    node->echoed = is_echo;
+    if (!is_echo) note_life(set, node, wire->message.read_round);
     if (due_list(node) != NULL) begin_to_wake(set);
     return true;
 }
@@ -189,17 +224,17 @@ void replica_watch_init(struct replica_set *set) {
     if (set->watch.life == 0) set->watch.life = 1;
 }
 
-void replica_watch_voters(struct replica_set *set, const uint64_t *voters, size_t count) {
+void replica_watch_members(struct replica *replica, const struct raft_configuration *members) {
+    struct replica_set *set = replica->set;
+    struct raft_configuration before = replica->followed;
+    replica->followed = *members;
     if (set->options.sleep_after_ns == 0) return;
-    for (size_t i = 0; i < count; i++) {
-        if (voters[i] == set->options.node_id || find_node(set, voters[i]) != NULL) continue;
-        struct watched_node *node = MEM_NEW(struct watched_node);
-        node->node_id = voters[i];
-        node->next = set->watch.nodes;
-        set->watch.nodes = node;
-        if (!env_timer_started(&set->watch.beat_timer))
-            env_timer_start(set->env, &set->watch.beat_timer, env_now_ns(set->env));
-    }
+    for (size_t i = 0; i < members->count; i++)
+        if (members->members[i].node != set->options.node_id)
+            watch_node(set, members->members[i].node)->groups++;
+    for (size_t i = 0; i < before.count; i++)
+        if (before.members[i].node != set->options.node_id)
+            find_node(set, before.members[i].node)->groups--;
 }
 
 void replica_watch_open(struct replica *replica) {
@@ -213,7 +248,9 @@ void replica_watch_open(struct replica *replica) {
 
 void replica_watch_forget(struct replica *replica) {
     if (replica->asleep || replica->held_back) replica->set->watch.resting--;
+    replica->asleep = replica->held_back = false;
     leave_list(replica);
+    replica_watch_members(replica, &(struct raft_configuration){0});
 }
 
 void replica_watch_deinit(struct replica_set *set) {

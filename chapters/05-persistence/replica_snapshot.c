@@ -1,15 +1,14 @@
 /* replica_snapshot.c - a group's whole data to a follower that the log no longer reaches.
  *
- * Sender: walks an engine snapshot, one chunk under way per follower. Receiver: appends chunks to a
- * staging file; when the last one is synced, the core is told. Installer: once the log says that
- * the staged snapshot is the state, its records go into the engine, one a turn; a crash in between
- * repeats it from the file.
+ * Sender: walks an engine snapshot, one chunk under way per follower (replica_chunks.c). Receiver:
+ * appends chunks to a staging file (replica_staging.c), each once, however often it comes; when the
+ * last one is synced, the core is told. Installer: once the log says that the staged snapshot is
+ * the state, its records go into the engine, one a turn; a crash in between repeats it from the
+ * file.
  *
  * Staging file: records {length u32, checksum u64, write batch}, closed by a record of length 0. */
 #include <assert.h>
 #include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
 
 #include "codec.h"
 #include "mem.h"
@@ -28,12 +27,6 @@ enum {
 
 #define FULL_PAUSE_NS (2 * NS_PER_S)
 
-static void staged_path(const struct replica *replica, uint64_t index, const char *suffix,
-                        char *out, size_t size) {
-    snprintf(out, size, "%s/group-%" PRIu64 "-%" PRIu64 ".%s", replica->set->options.snapshot_dir,
-             replica->group, index, suffix);
-}
-
 /* ---- sending --------------------------------------------------------------------------------- */
 
 static void sender_free(struct snapshot_sender *sender) {
@@ -44,6 +37,7 @@ static void sender_free(struct snapshot_sender *sender) {
     }
     sender->replica->set->snapshots_out--;
     env_timer_stop(&sender->pause);
+    if (sender->delivery != NULL) replica_cancel_chunk(sender->delivery);
     engine_snapshot_release(sender->replica->set->options.engine, sender->snapshot);
     buf_deinit(&sender->resume_key);
     mem_free(sender);
@@ -94,26 +88,33 @@ static void chunk_done(void *arg, enum status status);
 static void send_next_chunk(struct snapshot_sender *sender) {
     struct replica *replica = sender->replica;
     struct write_batch batch;
+    struct buf members = BUF_INIT, bytes = BUF_INIT;
     SnapshotChunk wire = SNAPSHOT_CHUNK__INIT;
     write_batch_init(&batch);
-    if (sender->sequence > 0)
+    if (sender->sequence > 0) {
         sender->last_sent = fill_from_all_spans(sender, &batch);
-    else
+    } else {
+        raft_configuration_encode(raft_configuration_at(replica->raft, sender->index), &members);
+        wire.configuration = rpc_bytes(buf_slice(&members));
         wire.purpose =
             rpc_bytes(log_store_group(replica->set->options.log, replica->group)->purpose);
+    }
     wire.group = replica->group;
     wire.term = sender->term;
     wire.from = replica->set->options.node_id;
+    wire.from_replica = replica->id;
+    wire.to_replica = sender->to_replica;
+    wire.transfer = sender->transfer;
     wire.index = sender->index;
     wire.index_term = sender->index_term;
     wire.sequence = sender->sequence++;
     wire.pairs = rpc_bytes(write_batch_encoded(&batch));
     wire.last = sender->last_sent;
-    struct buf bytes = BUF_INIT;
     rpc_pack(&bytes, &wire.base);
-    replica->set->options.transport->send_chunk(replica->set->options.transport_arg, sender->to,
-                                                buf_slice(&bytes), chunk_done, sender);
-    buf_deinit(&bytes);
+    sender->delivery =
+        replica_deliver_chunk(replica->set, sender->to, &bytes,
+                              wire.sequence > 0 ? CHUNK_INSIST : CHUNK_ONCE, chunk_done, sender);
+    buf_deinit(&members);
     write_batch_deinit(&batch);
 }
 
@@ -121,12 +122,11 @@ static void end_sending(struct snapshot_sender *sender, bool ok) {
     struct replica *replica = sender->replica;
     struct raft_event event = {.type = RAFT_EVENT_SNAPSHOT_SENT,
                                .node = sender->to,
+                               .replica = sender->to_replica,
                                .index = sender->index,
                                .term = sender->index_term,
                                .ok = ok};
-    bool report = !sender->abandoned;
     sender_free(sender);
-    if (!report) return;
     if (ok) counter_add(replica->set->snapshots_sent, 1);
     if (replica_step(replica, &event, NULL) != STATUS_OK) assert(false);
 }
@@ -138,7 +138,8 @@ static void chunk_done(void *arg, enum status status) {
     struct snapshot_sender *sender = arg;
     const struct replica *replica = sender->replica;
     struct env *env = replica->set->env;
-    if (!sender->abandoned && status == STATUS_OK && !sender->last_sent) {
+    sender->delivery = NULL;
+    if (status == STATUS_OK && !sender->last_sent) {
         if (sender->sequence == 1)
             log_info(env_log(env), "replica",
                      "sending snapshot group=%" PRIu64 " to=%" PRIu64 " index=%" PRIu64,
@@ -159,20 +160,33 @@ static void chunk_done(void *arg, enum status status) {
         end_sending(sender, status == STATUS_OK);
 }
 
+/* The replica on that node, if a snapshot of what is applied would name it as a member; else 0. */
+static uint64_t recipient_on(const struct replica *replica, uint64_t node) {
+    const struct raft_member *now = raft_configuration_find(replica_configuration(replica), node);
+    const struct raft_member *then =
+        raft_configuration_find(replica_applied_configuration(replica), node);
+    return now && then && now->replica == then->replica ? now->replica : 0;
+}
+
 void replica_snapshot_send(struct replica *replica, uint64_t to) {
     for (struct snapshot_sender *each = replica->senders; each != NULL; each = each->next) {
-        if (each->to == to && !each->abandoned) return;
+        if (each->to == to) return;
     }
-    if (replica->set->snapshots_out == SENDERS_MAX) { /* the core asks again after a heartbeat */
+    uint64_t recipient = recipient_on(replica, to);
+    if (recipient == 0 || replica->fate == REPLICA_DOOMED ||
+        replica->set->snapshots_out == SENDERS_MAX) { /* the core asks again after a heartbeat */
         struct raft_event event = {.type = RAFT_EVENT_SNAPSHOT_SENT, .node = to};
         if (replica_step(replica, &event, NULL) != STATUS_OK) assert(false);
         return;
     }
     replica->set->snapshots_out++;
+    if (replica->senders == NULL) replica->sent_index = replica->applied;
     struct snapshot_sender *sender = MEM_NEW(struct snapshot_sender);
     env_timer_init(&sender->pause, pause_is_over, sender);
     sender->replica = replica;
     sender->to = to;
+    sender->to_replica = recipient;
+    sender->transfer = ++replica->set->transfers;
     sender->term = raft_status(replica->raft).term;
     sender->index = replica->applied;
     sender->index_term = replica->applied_term;
@@ -183,35 +197,24 @@ void replica_snapshot_send(struct replica *replica, uint64_t to) {
     send_next_chunk(sender);
 }
 
-/* A sender is freed when its chunk under way is answered. */
 void replica_snapshot_abandon_sends(struct replica *replica) {
-    for (struct snapshot_sender *each = replica->senders; each != NULL; each = each->next)
-        each->abandoned = true;
+    while (replica->senders != NULL)
+        sender_free(replica->senders);
 }
 
-void replica_snapshot_begin_anew(struct replica *replica) {
-    for (struct snapshot_sender *each = replica->senders; each != NULL; each = each->next) {
-        struct raft_event event = {.type = RAFT_EVENT_SNAPSHOT_SENT, .node = each->to};
-        if (!each->abandoned && replica_step(replica, &event, NULL) != STATUS_OK) assert(false);
-        each->abandoned = true;
+void replica_snapshot_abandon_removed(struct replica *replica) {
+    for (struct snapshot_sender *each = replica->senders, *next; each != NULL; each = next) {
+        next = each->next;
+        if (recipient_on(replica, each->to) != each->to_replica) end_sending(each, false);
     }
 }
 
+void replica_snapshot_begin_anew(struct replica *replica) {
+    while (replica->senders != NULL)
+        end_sending(replica->senders, false);
+}
+
 /* ---- receiving ------------------------------------------------------------------------------- */
-
-static void receiver_reset(struct replica *replica) {
-    struct snapshot_receiver *receiver = &replica->receiver;
-    if (receiver->file != NULL) file_close(receiver->file);
-    receiver->file = NULL;
-}
-
-/* What cannot be completed gives its space back. */
-static void receiver_abandon(struct replica *replica) {
-    struct error error;
-    receiver_reset(replica);
-    if (env_file_remove(replica->set->env, replica->receiver.path, &error) != STATUS_OK)
-        log_warn(env_log(replica->set->env), "replica", "%s", error.message);
-}
 
 /* What the core will be told when all chunks are here, with the last one's sender and term. */
 static struct raft_message announcement_of(const struct replica *replica,
@@ -219,30 +222,34 @@ static struct raft_message announcement_of(const struct replica *replica,
     return (struct raft_message){.type = RAFT_MESSAGE_SNAPSHOT,
                                  .from = chunk->from,
                                  .to = replica->set->options.node_id,
+                                 .from_replica = chunk->from_replica,
+                                 .to_replica = replica->id,
                                  .term = chunk->term,
                                  .log_index = chunk->index,
                                  .log_term = chunk->index_term};
 }
 
 static enum status receiver_start(struct replica *replica, const SnapshotChunk *chunk,
-                                  struct error *error) {
+                                  const struct raft_configuration *members, struct error *error) {
     struct snapshot_receiver *receiver = &replica->receiver;
     struct env *env = replica->set->env;
-    receiver_reset(replica);
+    replica_staging_abandon(replica);
     if (engine_reserve_writable(replica->set->options.engine) != STATUS_OK)
         return error_set(error, STATUS_NO_SPACE, "no room on the disk for a snapshot");
     replica->has_staged = true;
     TRY(env_dir_create(env, replica->set->options.snapshot_dir, error));
-    staged_path(replica, chunk->index, "part", receiver->path, sizeof receiver->path);
+    replica_staged_path(replica, chunk->index, "part", receiver->path);
     TRY(env_file_open(env, receiver->path, FILE_READ_WRITE, &receiver->file, error));
     enum status status = file_truncate(receiver->file, 0, error);
     if (status != STATUS_OK) {
-        receiver_reset(replica);
+        replica_staging_close(replica);
         return status;
     }
+    mem_free(receiver->members);
+    receiver->members = mem_dup(members, sizeof(*members));
     receiver->announcement = announcement_of(replica, chunk);
-    receiver->next_sequence = 0;
-    receiver->offset = 0;
+    receiver->transfer = chunk->transfer;
+    receiver->offset = receiver->synced_offset = 0;
     return STATUS_OK;
 }
 
@@ -263,20 +270,26 @@ static enum status write_record(struct snapshot_receiver *receiver, struct slice
 static enum status receiver_finish(struct replica *replica, struct error *error) {
     struct snapshot_receiver *receiver = &replica->receiver;
     struct env *env = replica->set->env;
-    char path[512];
+    char path[STAGED_PATH_MAX];
     TRY(write_record(receiver, SLICE_EMPTY, error));
     TRY(file_sync(receiver->file, error));
-    receiver_reset(replica);
-    staged_path(replica, receiver->announcement.log_index, "snapshot", path, sizeof path);
+    replica_staging_close(replica);
+    replica_staged_path(replica, receiver->announcement.log_index, "snapshot", path);
     TRY(env_file_rename(env, receiver->path, path, error));
     TRY(env_dir_sync(env, replica->set->options.snapshot_dir, error));
     struct raft_event event = {.type = RAFT_EVENT_MESSAGE, .message = &receiver->announcement};
     return replica_step(replica, &event, NULL);
 }
 
-static enum status receive(struct replica *replica, const SnapshotChunk *chunk,
-                           struct error *error) {
-    struct snapshot_receiver *receiver = &replica->receiver;
+static bool is_of_transfer(const struct snapshot_receiver *receiver, const SnapshotChunk *chunk) {
+    return chunk->transfer == receiver->transfer &&
+           chunk->index == receiver->announcement.log_index &&
+           chunk->from == receiver->announcement.from && chunk->term == receiver->announcement.term;
+}
+
+/* OK, or why the replica has no use for this snapshot now. */
+static enum status check_offer(struct replica *replica, const SnapshotChunk *chunk,
+                               struct error *error) {
     const struct raft_message announcement = announcement_of(replica, chunk);
     if (!raft_credible(replica->raft, &announcement)) {
         replica_set_note_refusal(replica->set, &announcement);
@@ -294,42 +307,68 @@ static enum status receive(struct replica *replica, const SnapshotChunk *chunk,
     if (replica_needs_log(replica)) {
         return error_set(error, STATUS_BUSY, "the log is needed until the engine is flushed");
     }
-    if (chunk->sequence == 0) TRY(receiver_start(replica, chunk, error));
-    bool expected = receiver->file != NULL && chunk->sequence == receiver->next_sequence &&
-                    chunk->index == receiver->announcement.log_index &&
-                    chunk->from == receiver->announcement.from &&
-                    chunk->term == receiver->announcement.term;
-    if (!expected)
+    return STATUS_OK;
+}
+
+static enum status receive(struct replica *replica, const SnapshotChunk *chunk,
+                           const struct raft_configuration *members, struct error *error) {
+    struct snapshot_receiver *receiver = &replica->receiver;
+    if (is_of_transfer(receiver, chunk) && chunk->sequence < receiver->next_sequence)
+        return STATUS_OK; /* our answer was lost */
+    TRY(check_offer(replica, chunk, error));
+    if (chunk->sequence == 0) TRY(receiver_start(replica, chunk, members, error));
+    if (receiver->file == NULL || !is_of_transfer(receiver, chunk) ||
+        chunk->sequence != receiver->next_sequence)
         return error_set(error, STATUS_INVALID, "snapshot chunk %" PRIu64 " out of order",
                          chunk->sequence);
+    if (chunk->last && !replica_staging_is_settled(replica))
+        return error_set(error, STATUS_BUSY, "the snapshot's file is being synced");
     struct slice pairs = rpc_slice(chunk->pairs);
     TRY(write_batch_validate(pairs, NULL, error));
     enum status status = pairs.len > 0 ? write_record(receiver, pairs, error) : STATUS_OK;
-    if (status != STATUS_OK) {
-        receiver_abandon(replica);
-        return status;
-    }
-    receiver->next_sequence++;
-    if (!chunk->last) return STATUS_OK;
-    status = receiver_finish(replica, error);
-    if (receiver->file != NULL) receiver_abandon(replica);
+    if (status == STATUS_OK && chunk->last) status = receiver_finish(replica, error);
+    if (status == STATUS_OK)
+        receiver->next_sequence++;
+    else
+        replica_staging_abandon(replica);
     return status;
+}
+
+/* The replica that the chunk is for; a first chunk may make it. */
+static enum status find_recipient(struct replica_set *set, const SnapshotChunk *chunk,
+                                  const struct raft_configuration *members, struct replica **out,
+                                  struct error *error) {
+    struct group_state state = {.group = chunk->group,
+                                .replica = chunk->to_replica,
+                                .configuration = *members,
+                                .awaits_snapshot = true,
+                                .purpose = rpc_slice(chunk->purpose)};
+    if (replica_set_find(set, chunk->group) == NULL)
+        TRY(replica_admit_stranger(set, &state, error));
+    *out = replica_set_find(set, chunk->group);
+    if ((*out)->id == chunk->to_replica && (*out)->fate == REPLICA_MEMBER) return STATUS_OK;
+    return error_set(error, (*out)->id < chunk->to_replica ? STATUS_BUSY : STATUS_NOT_FOUND,
+                     "replica %" PRIu64 " of group %" PRIu64 " is no member here",
+                     chunk->to_replica, chunk->group);
 }
 
 enum status replica_set_receive_chunk(struct replica_set *set, uint64_t from, struct slice bytes,
                                       uint64_t *next_sequence, struct error *error) {
+    struct raft_configuration members;
+    struct replica *replica;
     arena_reset(&set->arena);
     const SnapshotChunk *chunk =
         (const SnapshotChunk *)rpc_unpack(&snapshot_chunk__descriptor, bytes, &set->arena);
-    if (chunk == NULL) return error_set(error, STATUS_INVALID, "malformed snapshot chunk");
+    if (chunk == NULL ||
+        raft_configuration_decode(rpc_slice(chunk->configuration), &members) != STATUS_OK ||
+        (chunk->sequence == 0) != (members.count > 0))
+        return error_set(error, STATUS_INVALID, "malformed snapshot chunk");
     if (chunk->from != from || from == 0)
         return error_set(error, STATUS_INVALID, "a snapshot comes from its leader alone");
     *next_sequence = 0;
-    if (replica_set_find(set, chunk->group) == NULL)
-        TRY(replica_admit_stranger(set, chunk->group, rpc_slice(chunk->purpose), error));
-    if (chunk->index == 0 && chunk->purpose.len > 0) return STATUS_OK; /* only an introduction */
-    struct replica *replica = replica_set_find(set, chunk->group);
-    enum status status = receive(replica, chunk, error);
+    TRY(find_recipient(set, chunk, &members, &replica, error));
+    if (chunk->index == 0) return STATUS_OK; /* only an introduction */
+    enum status status = receive(replica, chunk, &members, error);
     *next_sequence = replica->receiver.next_sequence;
     return status;
 }
@@ -360,16 +399,17 @@ static enum status read_record(struct snapshot_installer *installer, struct buf 
     return STATUS_OK;
 }
 
+/* Only the last one to arrive counts: of no other do we know the members. */
 bool replica_snapshot_is_staged(const struct replica *replica, uint64_t index) {
-    char path[512];
-    staged_path(replica, index, "snapshot", path, sizeof path);
-    return env_file_exists(replica->set->env, path);
+    const struct snapshot_receiver *receiver = &replica->receiver;
+    return receiver->file == NULL && receiver->next_sequence > 0 &&
+           receiver->announcement.log_index == index;
 }
 
 static enum status installer_open(struct replica *replica, uint64_t index, uint64_t term,
                                   struct error *error) {
-    char path[512];
-    staged_path(replica, index, "snapshot", path, sizeof path);
+    char path[STAGED_PATH_MAX];
+    replica_staged_path(replica, index, "snapshot", path);
     replica->installer = (struct snapshot_installer){.index = index, .term = term};
     replica->installing = true;
     return env_file_open(replica->set->env, path, FILE_READ, &replica->installer.file, error);
@@ -433,7 +473,8 @@ static void installed(struct replica *replica) {
     if (replica->commit < replica->applied) replica->commit = replica->applied;
     struct raft_event event = {.type = RAFT_EVENT_SNAPSHOT_INSTALLED,
                                .index = replica->installer.index,
-                               .term = replica->installer.term};
+                               .term = replica->installer.term,
+                               .configuration = replica->receiver.members};
     if (replica_step(replica, &event, NULL) != STATUS_OK) assert(false);
     replica->machine->restored(replica->machine_arg, replica->applied);
     log_info(env_log(replica->set->env), "replica",
@@ -483,53 +524,10 @@ enum status replica_snapshot_reinstall(struct replica *replica, uint64_t index, 
     return STATUS_OK;
 }
 
-/* ---- tidying --------------------------------------------------------------------------------- */
-
-struct forget {
-    struct replica *replica;
-    uint64_t up_to;
-};
-
-static void forget_entry(void *arg, const char *name) {
-    struct forget *forget = arg;
-    uint64_t group, index;
-    char suffix[16];
-    if (sscanf(name, "group-%" SCNu64 "-%" SCNu64 ".%15s", &group, &index, suffix) != 3) return;
-    if (group != forget->replica->group) return;
-    if (index > forget->up_to) {
-        forget->replica->has_staged = true;
-        return;
-    }
-    char path[512];
-    struct error error;
-    staged_path(forget->replica, index, suffix, path, sizeof path);
-    const struct snapshot_receiver *receiver = &forget->replica->receiver;
-    if (receiver->file != NULL && strcmp(receiver->path, path) == 0) {
-        forget->replica->has_staged = true;
-        return;
-    }
-    if (env_file_remove(forget->replica->set->env, path, &error) != STATUS_OK) {
-        log_warn(env_log(forget->replica->set->env), "replica", "%s", error.message);
-    }
-}
-
-/* Staged files that the engine's own files have caught up with. */
-void replica_snapshot_forget(struct replica *replica, uint64_t up_to_index) {
-    struct forget forget = {.replica = replica, .up_to = up_to_index};
-    const char *dir = replica->set->options.snapshot_dir;
-    struct error error;
-    if (!replica->has_staged) return;
-    replica->has_staged = false; /* unless one stays */
-    if (!env_file_exists(replica->set->env, dir)) return;
-    if (env_dir_list(replica->set->env, dir, forget_entry, &forget, &error) != STATUS_OK) {
-        log_warn(env_log(replica->set->env), "replica", "%s", error.message);
-    }
-}
-
 void replica_snapshot_deinit(struct replica *replica) {
-    while (replica->senders != NULL)
-        sender_free(replica->senders);
-    receiver_reset(replica);
+    replica_snapshot_abandon_sends(replica);
+    replica_staging_close(replica);
+    mem_free(replica->receiver.members);
     if (replica->installer.file != NULL) file_close(replica->installer.file);
     replica->installer.file = NULL;
 }

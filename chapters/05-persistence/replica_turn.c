@@ -17,7 +17,8 @@ enum { PAYLOADS_ON_STACK = 256 };
 /* Entries that have left the cache are read back into the arena of the set. */
 static struct slice payload_for_send(struct replica *replica, uint64_t index) {
     struct slice payload;
-    if (payload_cache_get(&replica->cache, index, &payload)) return payload;
+    if (payload_cache_get(&replica->cache, index, &payload))
+        return replica_own_payload(replica, index, payload);
     struct buf scratch = BUF_INIT;
     payload = arena_dup_slice(&replica->set->arena, replica_payload(replica, index, &scratch));
     buf_deinit(&scratch);
@@ -26,6 +27,11 @@ static struct slice payload_for_send(struct replica *replica, uint64_t index) {
 
 void replica_send(struct replica *replica, const struct raft_message *message) {
     struct replica_set *set = replica->set;
+    if (replica->awaits_snapshot) {
+        struct raft_message said = replica_empty_says(message);
+        replica_set_send(set, replica->group, &said);
+        return;
+    }
     uint32_t count = message->type == RAFT_MESSAGE_APPEND ? message->entry_count : 0;
     struct slice stack_payloads[PAYLOADS_ON_STACK];
     struct raft_entry stack_entries[PAYLOADS_ON_STACK];
@@ -221,8 +227,10 @@ static void take_update(struct replica *replica) {
     raft_update_init(&replica->update); /* sending may step the core again */
     uint64_t position = persist(replica, &update);
     if (update.install.index != 0) {
-        position = log_store_install_snapshot(set->options.log, replica->group,
-                                              update.install.index, update.install.term);
+        position =
+            log_store_install_snapshot(set->options.log, replica->group, update.install.index,
+                                       update.install.term, replica->receiver.members);
+        replica->awaits_snapshot = false;
         payload_cache_clear(&replica->cache);
     }
     if (update.role_changed) log_role(replica);
@@ -239,6 +247,7 @@ static void take_update(struct replica *replica) {
     for (size_t i = 0; i < update.snapshot_to_count; i++)
         replica_snapshot_send(replica, update.snapshot_to[i]);
     if (update.commit > replica->commit) replica->commit = update.commit;
+    replica_follow_members(replica);
     replica_check_leadership(replica);
     replica_note_due(replica);
     replica_set_timer(replica, update.deadline_ns);

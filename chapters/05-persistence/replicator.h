@@ -8,8 +8,8 @@
  *  1. apply is called once for each committed entry, in order of index, on every node. What it puts
  *     into the batch and the applied index become durable together or not at all.
  *  2. A proposal ends exactly once: OK (committed and applied here), NOT_LEADER (surely never
- *     committed by this proposal), BUSY (quota) and NO_SPACE (both: nothing was proposed), or
- *     UNKNOWN_OUTCOME (may be committed later by another leader).
+ *     committed by this proposal), BUSY (quota), NO_SPACE and INVALID (of `members`; all three:
+ *     nothing was proposed), or UNKNOWN_OUTCOME (may be committed later by another leader).
  *  3. on_leader(true) comes after every entry of earlier terms is applied; only between it and
  *     on_leader(false) may the state machine evaluate commands.
  *
@@ -22,10 +22,14 @@
 #include "status.h"
 #include "write_batch.h"
 
+struct raft_configuration;
+
 /* Embedded in its owner, which must live until `done`. */
 struct proposal {
     struct slice payload; /* copied by the replicator before propose returns */
     bool makes_room;      /* it deletes: welcome also when the disk is short of room */
+    /* Not NULL: the entry changes the group's members to these; see replica.h. Copied likewise. */
+    const struct raft_configuration *members;
     /* status as in invariant 2. index: where it was applied (OK only). */
     void (*done)(struct proposal *proposal, enum status status, uint64_t index);
     void *arg;

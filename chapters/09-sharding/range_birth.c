@@ -39,9 +39,14 @@ void range_create_group(struct log_store *log, const struct range_descriptor *ra
     range_descriptor_encode(range, &purpose);
     group.group = range->id;
     group.purpose = buf_slice(&purpose);
-    group.voter_count = range->replica_count;
+    uint64_t nodes[RAFT_MAX_VOTERS] = {0};
     for (size_t i = 0; i < range->replica_count; i++)
-        group.voters[i] = range->replicas[i].node_id;
+        nodes[i] = range->replicas[i].node_id;
+    /* A node without a cluster has no state of its own in the log. */
+    uint64_t self = range->replica_count == 1 ? nodes[0] : log_store_node(log)->node_id;
+    struct group_state born = group_state_at_birth(range->id, self, nodes, range->replica_count);
+    group.replica = born.replica;
+    group.configuration = born.configuration;
     log_store_create_group(log, &group);
     buf_deinit(&purpose);
 }

@@ -199,18 +199,21 @@ static enum status check_place(const struct ranges *ranges,
     return STATUS_OK;
 }
 
-enum status ranges_admit(void *arg, uint64_t group, struct slice purpose, struct error *error) {
+enum status ranges_admit(void *arg, const struct group_state *state, struct error *error) {
     struct ranges *ranges = arg;
+    uint64_t group = state->group;
+    if (state->purpose.len == 0)
+        return error_set(error, STATUS_NOT_FOUND, "group %" PRIu64 " is no range", group);
     struct range_descriptor descriptor;
     struct held_range *range;
     struct arena arena;
     arena_init(&arena, 0);
-    enum status status = range_descriptor_decode(purpose, &arena, &descriptor, error);
+    enum status status = range_descriptor_decode(state->purpose, &arena, &descriptor, error);
     if (status == STATUS_OK && descriptor.id != group)
         status = error_set(error, STATUS_INVALID, "group %" PRIu64 " is another range", group);
     if (status == STATUS_OK) status = check_place(ranges, &descriptor, error);
     if (status == STATUS_OK) {
-        range_create_group(ranges->options.log, &descriptor, &(struct group_state){0});
+        log_store_create_group(ranges->options.log, state);
         status = range_open(ranges, &descriptor, &range, error);
         if (status != STATUS_OK)
             env_fatal(ranges->options.env, "cannot open range %" PRIu64 ": %s", group,

@@ -89,6 +89,6 @@ void range_take_descriptor(struct held_range *range, const struct range_descript
 /* After a start: ranges in the engine whose group the log has lost. */
 enum status ranges_find_lost(struct ranges *ranges, struct error *error) MUST_CHECK;
 /* For replica_set_on_stranger. */
-enum status ranges_admit(void *ranges, uint64_t group, struct slice purpose, struct error *error);
+enum status ranges_admit(void *ranges, const struct group_state *state, struct error *error);
 
 #endif

@@ -114,7 +114,7 @@ static enum status open_replica(struct node *node, struct error *error) {
     char snapshot_dir[PATH_BYTES];
     (void)snprintf(snapshot_dir, sizeof snapshot_dir, "%.4000s/snapshots", node->options.data);
     if (!log_store_group(node->log, GROUP)) {
-        struct group_state group = {.group = GROUP, .voters = {NODE_ID}, .voter_count = 1};
+        struct group_state group = group_state_at_birth(GROUP, NODE_ID, (uint64_t[]){NODE_ID}, 1);
         log_store_create_group(node->log, &group);
         TRY(log_store_sync_blocking(node->log, error));
     }

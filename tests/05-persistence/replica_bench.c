@@ -37,9 +37,7 @@ void bench_close(struct replica_bench *bench) {
 
 struct replica *bench_group(struct replica_bench *bench, uint64_t group, size_t voters,
                             const struct state_machine_ops *machine, void *machine_arg) {
-    struct group_state state = {.group = group, .voter_count = voters};
-    for (size_t i = 0; i < voters; i++)
-        state.voters[i] = i + 1;
+    struct group_state state = group_state_at_birth(group, 1, (uint64_t[]){1, 2, 3, 4, 5}, voters);
     struct replica_options options = {.group = group,
                                       .data_start = REPLICA_LOCAL_KEYS_END,
                                       .data_end = SLICE_LITERAL("\xff"),

@@ -109,9 +109,8 @@ void cluster_node_up(struct replica_cluster *cluster, uint64_t id) {
     struct engine_options engine = {.dir = node->folders.engine};
     assert_ok(engine_open(node->env, "mem", &engine, &node->engine, &error), &error);
     if (log_store_group(node->log, GROUP) == NULL) {
-        struct group_state state = {.group = GROUP, .voter_count = cluster->count};
-        for (uint64_t i = 0; i < cluster->count; i++)
-            state.voters[i] = i + 1;
+        struct group_state state =
+            group_state_at_birth(GROUP, id, (uint64_t[]){1, 2, 3, 4, 5}, cluster->count);
         log_store_create_group(node->log, &state);
     }
     struct replica_set_options options = {.env = node->env,
@@ -133,7 +132,7 @@ void cluster_node_up(struct replica_cluster *cluster, uint64_t id) {
                                       .data_end = SLICE_LITERAL("\xff"),
                                       .machine = &machine_ops,
                                       .machine_arg = node};
-    if (log_store_group(node->log, GROUP)->erasure.len == 0)
+    if (log_store_group(node->log, GROUP)->standing == GROUP_LIVE)
         assert_ok(replica_open(node->set, &replica, &node->replica, &error), &error);
     node->up = true;
 }

@@ -52,7 +52,7 @@ static void reopen(struct fixture *f) {
 }
 
 static void create_group(struct fixture *f, uint64_t group) {
-    struct group_state state = {.group = group, .voter_count = 3, .voters = {1, 2, 3}};
+    struct group_state state = group_state_at_birth(group, 1, (uint64_t[]){1, 2, 3}, 3);
     log_store_create_group(f->store, &state);
 }
 
@@ -91,7 +91,7 @@ TEST("1", 4, synced_entries_and_promises_survive_a_power_loss) {
     assert_non_null(state);
     assert_int_equal(3, state->hard_state.term);
     assert_int_equal(2, state->hard_state.vote);
-    assert_int_equal(3, state->voter_count);
+    assert_int_equal(3, state->configuration.count);
     assert_entry(&f, 7, 1, 2, "one");
     assert_entry(&f, 7, 2, 3, "two");
     teardown(&f);
@@ -188,8 +188,8 @@ static void run_until_synced(struct fixture *f) {
 TEST("1", 1, a_groups_purpose_is_known_after_its_first_records_are_gone) {
     struct fixture f;
     setup(&f);
-    struct group_state state = {
-        .group = 7, .voter_count = 1, .voters = {1}, .purpose = SLICE_LITERAL("to hold stones")};
+    struct group_state state = group_state_at_birth(7, 1, (uint64_t[]){1}, 1);
+    state.purpose = SLICE_LITERAL("to hold stones");
     log_store_create_group(f.store, &state);
     char payload[1024] = "";
     memset(payload, 'x', sizeof(payload) - 1);
@@ -373,7 +373,7 @@ TEST("1", 2, a_snapshot_below_replaced_entries_is_the_log_start_after_a_restart)
         setup(&f);
         create_group(&f, 1);
         append_large(&f, 1, last, 1);
-        log_store_install_snapshot(f.store, 1, 25, 2);
+        log_store_install_snapshot(f.store, 1, 25, 2, &log_store_group(f.store, 1)->configuration);
         append_large(&f, 26, 28, 2);
         log_store_compact(f.store, 1, 25, 2);
         run_until_synced(&f);
@@ -391,7 +391,7 @@ TEST("1", 0, an_installed_snapshot_empties_the_log_and_is_remembered) {
     setup(&f);
     create_group(&f, 1);
     append_many(&f, 1, 1, 100);
-    log_store_install_snapshot(f.store, 1, 50, 8);
+    log_store_install_snapshot(f.store, 1, 50, 8, &log_store_group(f.store, 1)->configuration);
     size_t count;
     log_store_entries(f.store, 1, &count);
     assert_int_equal(0, count);

@@ -327,7 +327,7 @@ static void say_to_all(struct replica_cluster *cluster, struct raft_message mess
     for (uint64_t to = 1; to <= cluster->count; to++) {
         struct buf bytes = BUF_INIT;
         message.to = to;
-        message.from = to % cluster->count + 1;
+        message.from = message.from_replica = to % cluster->count + 1;
         raft_wire_encode(1, &message, NULL, NULL, &bytes);
         replica_set_receive(cluster->nodes[to].set, message.from, buf_slice(&bytes));
         buf_deinit(&bytes);

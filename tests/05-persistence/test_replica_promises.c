@@ -56,7 +56,7 @@ static void witness_open(struct witness *witness, size_t groups) {
 static void receive(struct witness *witness, uint64_t group, struct raft_message message,
                     struct slice payload) {
     struct buf bytes = BUF_INIT;
-    message.from = 2;
+    message.from = message.from_replica = 2;
     message.to = 1;
     raft_wire_encode(group, &message, message.entries, message.entry_count > 0 ? &payload : NULL,
                      &bytes);

@@ -28,7 +28,7 @@ static void behind_open(struct behind *behind) {
 
 /* A snapshot up to entry 10 that holds one pair, in one piece. */
 static void receive_snapshot(struct behind *behind) {
-    struct buf bytes = BUF_INIT;
+    struct buf bytes = BUF_INIT, members = BUF_INIT;
     struct error error;
     struct write_batch pairs;
     uint64_t next;
@@ -36,7 +36,10 @@ static void receive_snapshot(struct behind *behind) {
     write_batch_put(&pairs, SLICE_LITERAL("stone"), SLICE_LITERAL("granite"));
     SnapshotChunk chunk = SNAPSHOT_CHUNK__INIT;
     chunk.group = chunk.term = chunk.index_term = 1;
-    chunk.from = 2;
+    raft_configuration_encode(&log_store_group(behind->bench.log, 1)->configuration, &members);
+    chunk.configuration = rpc_bytes(buf_slice(&members));
+    chunk.from = chunk.from_replica = 2;
+    chunk.to_replica = 1;
     chunk.index = 10;
     chunk.pairs = rpc_bytes(write_batch_encoded(&pairs));
     chunk.last = true;
@@ -44,6 +47,7 @@ static void receive_snapshot(struct behind *behind) {
     assert_ok(replica_set_receive_chunk(behind->bench.set, 2, buf_slice(&bytes), &next, &error),
               &error);
     buf_deinit(&bytes);
+    buf_deinit(&members);
     write_batch_deinit(&pairs);
 }
 
@@ -92,7 +96,7 @@ TEST("4", 0, a_snapshot_takes_the_place_of_what_the_engine_held) {
 TEST("4", 0, a_snapshot_takes_nothing_away_between_the_spans_of_its_group) {
     struct behind behind = {0};
     struct buf value = BUF_INIT;
-    struct group_state state = {.group = 1, .voters = {1, 2, 3}, .voter_count = 3};
+    struct group_state state = group_state_at_birth(1, 1, (uint64_t[]){1, 2, 3}, 3);
     struct data_span more = {SLICE_LITERAL("m"), SLICE_LITERAL("z")};
     struct replica_options options = {.group = 1,
                                       .data_start = SLICE_LITERAL("a"),

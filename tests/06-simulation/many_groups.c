@@ -58,9 +58,7 @@ static const struct state_machine_ops machine_ops = {
 static enum status open_group(struct many_node *node, const struct node_state *members,
                               uint64_t group, struct error *error) {
     if (log_store_group(node->log, group) == NULL) {
-        struct group_state state = {.group = group, .voter_count = members->member_count};
-        for (size_t i = 0; i < members->member_count; i++)
-            state.voters[i] = members->members[i].node_id;
+        struct group_state state = group_state_of_members(group, members);
         log_store_create_group(node->log, &state);
     }
     uint8_t start[9], end[9];
