@@ -318,6 +318,9 @@ void raft_finish(struct raft *raft, struct raft_update *update);
  * sent nothing until the entry that adds it is committed, so no node ever hears of a replica id
  * that may be rolled back. A leader that is removed hands over, and then stops leading.
  *
+ * Whoever promotes a learner first makes sure that it answers and has caught up (raft_progress):
+ * from then on the group may be unable to do anything without it.
+ *
  * What the shell does:
  *  - It stores raft_configuration_at(index) with each CONFIGURATION entry that it persists, with
  *    the start of the log when it compacts, and with each snapshot that it sends.

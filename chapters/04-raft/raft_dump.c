@@ -35,8 +35,8 @@ static void dump_progress(const struct progress *progress, struct buf *out) {
 }
 
 static void dump_members(const struct raft *raft, struct buf *out) {
-    buf_printf(out, "replica %" PRIu64 " %s members: ", raft->members.replica_id,
-               raft->members.standing == RAFT_GONE ? "removed; last known" : "of");
+    buf_printf(out, "replica %" PRIu64 "%s, members ", raft->members.replica_id,
+               raft->members.standing == RAFT_GONE ? " (removed)" : "");
     raft_configuration_dump(raft_configuration(raft), out);
     buf_append_byte(out, '\n');
 }

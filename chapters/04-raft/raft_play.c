@@ -24,6 +24,8 @@ struct disk {
     uint64_t start, start_term, applied;
     struct raft_entry entries[MAX_ENTRIES];
     size_t count;
+    uint64_t replica;                        /* 0: none yet, or the members are fixed */
+    struct raft_configuration configuration; /* at `start` */
 };
 
 struct node {
@@ -35,6 +37,13 @@ struct node {
     struct raft_message waiting[MAX_FLIGHT]; /* for the sync */
     size_t waiting_count;
     bool dirty;
+    struct raft_configuration staged; /* came with the last snapshot */
+};
+
+/* An index and a term name one entry everywhere, so all disks and messages share this copy. */
+struct known_change {
+    uint64_t term;
+    struct raft_change change;
 };
 
 struct flight {
@@ -50,6 +59,9 @@ struct raft_play {
     struct flight flight[MAX_FLIGHT];
     size_t flight_count;
     bool started, plain, leases, sleepy, brief, hasty, trusting;
+    size_t founders; /* 0: the members are fixed */
+    struct known_change *changes;
+    size_t change_count, change_capacity;
     struct buf *out; /* of the command that runs */
 };
 
@@ -104,6 +116,53 @@ static void say_update(struct raft_play *play, uint64_t id) {
         buf_printf(play->out, "  %d: read %d failed\n", (int)id, (int)update->failed_reads[i]);
 }
 
+/* ---- configurations ------------------------------------------------------------------------- */
+
+static const struct raft_change *find_change(const struct raft_play *play, uint64_t index,
+                                             uint64_t term) {
+    for (size_t i = 0; i < play->change_count; i++)
+        if (play->changes[i].term == term && play->changes[i].change.index == index)
+            return &play->changes[i].change;
+    return NULL;
+}
+
+static void keep_changes(struct raft_play *play, const struct node *node) {
+    struct raft_entry entry;
+    for (uint64_t i = node->update.persist_first; i <= node->update.persist_last; i++) {
+        if (!raft_entry_at(node->raft, i, &entry) || entry.type != RAFT_ENTRY_CONFIGURATION ||
+            find_change(play, i, entry.term))
+            continue;
+        MEM_GROW(play->changes, play->change_count, play->change_capacity);
+        play->changes[play->change_count++] =
+            (struct known_change){entry.term, {i, *raft_configuration_at(node->raft, i)}};
+    }
+}
+
+/* Those of the entries from `first` on, in memory that the caller frees. */
+static struct raft_change *changes_of(const struct raft_play *play, uint64_t first,
+                                      const struct raft_entry *entries, size_t entry_count,
+                                      size_t *count) {
+    struct raft_change *changes = mem_alloc(entry_count * sizeof(*changes));
+    *count = 0;
+    for (size_t i = 0; i < entry_count; i++) {
+        const struct raft_change *change = find_change(play, first + i, entries[i].term);
+        if (change) changes[(*count)++] = *change;
+    }
+    return changes;
+}
+
+/* "1,2,3,4l" */
+static struct raft_configuration parse_members(const char *text) {
+    struct raft_configuration wanted = {0};
+    for (char *end; wanted.count < RAFT_MAX_VOTERS; text = end + 1) {
+        struct raft_member *member = &wanted.members[wanted.count++];
+        member->node = strtoul(text, &end, 10);
+        if (*end == 'l') member->suffrage = RAFT_LEARNER, end++;
+        if (*end != ',') break;
+    }
+    return wanted;
+}
+
 /* ---- carrying out --------------------------------------------------------------------------- */
 
 static void copy_entry(const struct node *node, uint64_t index, struct raft_entry *out) {
@@ -117,6 +176,7 @@ static void fly(struct raft_play *play, struct node *node, const struct raft_mes
     if (play->flight_count == MAX_FLIGHT) return;
     struct flight *flight = &play->flight[play->flight_count++];
     flight->message = *message;
+    flight->message.changes = NULL; /* the core's own; they are looked up again on arrival */
     for (uint32_t i = 0; message->type == RAFT_MESSAGE_APPEND && i < message->entry_count; i++)
         copy_entry(node, message->first_index + i, &flight->entries[i]);
 }
@@ -143,6 +203,7 @@ static void finish(struct raft_play *play, uint64_t id) {
     raft_finish(node->raft, &node->update);
     raft_check_invariants(node->raft);
     say_update(play, id);
+    keep_changes(play, node);
     write_unsynced(node);
     for (size_t i = 0; i < node->update.message_count; i++) {
         const struct raft_outgoing *outgoing = &node->update.messages[i];
@@ -188,8 +249,18 @@ static void start(struct raft_play *play, uint64_t id) {
                                    .sleep_after_ns = play->sleepy ? SLEEP_AFTER_MS * MS : 0,
                                    .listener = say_decision,
                                    .listener_arg = play};
+    struct raft_change *changes = changes_of(play, node->disk.start + 1, node->disk.entries,
+                                             node->disk.count, &options.change_count);
+    if (play->founders > 0) {
+        options.voter_count = 0;
+        options.configuration = &node->disk.configuration;
+        options.replica_id = node->disk.replica;
+        options.changes = changes;
+    }
     struct error error;
-    if (raft_new(&options, &node->raft, &error) != STATUS_OK) {
+    enum status status = raft_new(&options, &node->raft, &error);
+    mem_free(changes);
+    if (status != STATUS_OK) {
         buf_printf(play->out, "  %d: does not start: %s\n", (int)id, error.message);
         return;
     }
@@ -224,6 +295,29 @@ static void make_fit(const struct node *node, struct raft_message *message) {
     message->first_index = status.last_index + 1;
 }
 
+/* A node that holds no replica makes the one that a leader's append is for. */
+static void join(struct raft_play *play, const struct raft_message *message) {
+    struct node *node = &play->nodes[message->to];
+    if (message->type != RAFT_MESSAGE_APPEND || message->to_replica == 0 || node->disk.replica != 0)
+        return;
+    node->disk.replica = message->to_replica;
+    buf_printf(play->out, "  %d: joins as replica %d\n", (int)message->to,
+               (int)message->to_replica);
+    start(play, message->to);
+}
+
+static void receive(struct raft_play *play, struct raft_message *message) {
+    size_t count;
+    struct raft_change *changes =
+        changes_of(play, message->first_index, message->entries, message->entry_count, &count);
+    message->changes = changes;
+    message->change_count = (uint32_t)count;
+    say_message(play, message->to, "receive", message);
+    step_and_finish(play, message->to,
+                    (struct raft_event){.type = RAFT_EVENT_MESSAGE, .message = message});
+    mem_free(changes);
+}
+
 /* Takes the messages that are in flight now; those sent in answer wait for the next command. */
 static size_t take_flight(struct raft_play *play, const char *argument, bool deliver) {
     size_t count = play->flight_count, taken = 0;
@@ -236,14 +330,13 @@ static size_t take_flight(struct raft_play *play, const char *argument, bool del
         struct raft_message *message = &flight[i].message;
         if (!direction_matches(message, argument)) continue;
         taken++;
-        if (!deliver || !play->nodes[message->to].raft) continue;
-        if (play->cut[message->from][message->to]) continue;
+        if (!deliver || play->cut[message->from][message->to]) continue;
+        join(play, message);
+        if (!play->nodes[message->to].raft) continue;
         message->entries = flight[i].entries;
         if (play->trusting && message->type == RAFT_MESSAGE_APPEND && message->entry_count > 0)
             make_fit(&play->nodes[message->to], message);
-        say_message(play, message->to, "receive", message);
-        step_and_finish(play, message->to,
-                        (struct raft_event){.type = RAFT_EVENT_MESSAGE, .message = message});
+        receive(play, message);
     }
     mem_free(flight);
     return taken;
@@ -257,6 +350,7 @@ static bool sync_node(struct raft_play *play, uint64_t id) {
         node->unsynced.start = node->unsynced.applied = node->install_index;
         node->unsynced.start_term = node->install_term;
         node->unsynced.count = 0;
+        node->unsynced.configuration = node->staged;
     }
     node->disk = node->unsynced;
     if (!play->brief) buf_printf(play->out, "  %d: synced\n", (int)id);
@@ -276,7 +370,8 @@ static bool sync_node(struct raft_play *play, uint64_t id) {
         step(play, id,
              (struct raft_event){.type = RAFT_EVENT_SNAPSHOT_INSTALLED,
                                  .index = node->install_index,
-                                 .term = node->install_term});
+                                 .term = node->install_term,
+                                 .configuration = &node->disk.configuration});
         node->install_index = 0;
     }
     finish(play, id);
@@ -343,8 +438,22 @@ static void propose(struct raft_play *play, uint64_t id, uint32_t count) {
                     (struct raft_event){.type = RAFT_EVENT_PROPOSE, .propose = {entries, count}});
 }
 
+/* The argument is "1 1,2,3,4l". */
+static void change_members(struct raft_play *play, uint64_t id, const char *argument) {
+    struct raft_configuration wanted = parse_members(argument + strcspn(argument, " "));
+    for (size_t i = 0; i < wanted.count; i++) {
+        if (wanted.members[i].node <= play->node_count) continue;
+        buf_printf(play->out, "  there is no such node\n");
+        return;
+    }
+    step_and_finish(play, id,
+                    (struct raft_event){.type = RAFT_EVENT_CHANGE, .change.wanted = &wanted});
+}
+
 static void staged(struct raft_play *play, uint64_t id, uint64_t to, bool ok) {
     struct node *node = &play->nodes[id];
+    if (ok && to <= play->node_count)
+        play->nodes[to].staged = *raft_configuration_at(node->raft, node->applied);
     uint64_t term = node->disk.start_term;
     if (node->applied > node->disk.start)
         term = node->disk.entries[node->applied - node->disk.start - 1].term;
@@ -364,6 +473,7 @@ static void compact(struct raft_play *play, uint64_t id, uint64_t index) {
     memmove(disk->entries, disk->entries + dropped, disk->count * sizeof(disk->entries[0]));
     disk->start = index;
     disk->applied = index;
+    disk->configuration = *raft_configuration_at(play->nodes[id].raft, index);
     play->nodes[id].unsynced = *disk;
     step_and_finish(play, id, (struct raft_event){.type = RAFT_EVENT_COMPACT, .index = index});
 }
@@ -414,6 +524,10 @@ static void look_at(struct raft_play *play, uint64_t id) {
         copy_entry(node, i, &entry);
         buf_printf(play->out, " %d", (int)entry.term);
     }
+    if (play->founders > 0) {
+        buf_append_string(play->out, status.removed ? "  removed" : "  members ");
+        if (!status.removed) raft_configuration_dump(raft_configuration(node->raft), play->out);
+    }
     buf_append_byte(play->out, '\n');
 }
 
@@ -429,7 +543,17 @@ static void peek(struct raft_play *play, uint64_t id) {
 static void clear(struct raft_play *play) {
     for (size_t id = 1; id <= MAX_NODES; id++)
         if (play->nodes[id].raft) stop(&play->nodes[id]);
+    mem_free(play->changes);
     *play = (struct raft_play){.now_ns = 1000 * MS, .out = play->out};
+}
+
+static void found_group(struct raft_play *play, size_t founders) {
+    static const uint64_t ids[MAX_NODES] = {1, 2, 3, 4, 5};
+    play->founders = founders < play->node_count ? founders : play->node_count;
+    for (uint64_t id = 1; id <= play->founders; id++) {
+        play->nodes[id].disk.replica = id;
+        play->nodes[id].disk.configuration = raft_configuration_of(ids, play->founders);
+    }
 }
 
 static void form_cluster(struct raft_play *play, uint64_t count, const char *words) {
@@ -445,6 +569,8 @@ static void form_cluster(struct raft_play *play, uint64_t count, const char *wor
     play->brief = strstr(words, "brief") != NULL;
     play->hasty = strstr(words, "hasty") != NULL;
     play->trusting = strstr(words, "trusting") != NULL;
+    const char *founders = strstr(words, "founders=");
+    if (founders) found_group(play, strtoul(founders + strlen("founders="), NULL, 10));
 }
 
 /* The nodes start with the first command that is about more than their disks. */
@@ -452,7 +578,7 @@ static void start_all(struct raft_play *play) {
     if (play->started) return;
     play->started = true;
     for (uint64_t id = 1; id <= play->node_count; id++)
-        start(play, id);
+        if (play->founders == 0 || id <= play->founders) start(play, id);
 }
 
 static void wipe(struct node *node) {
@@ -478,7 +604,7 @@ static const char *objection(const struct raft_play *play, const char *verb, uin
     if (strcmp(verb, "timeout") == 0 && node->deadline_ns == UINT64_MAX)
         return "it waits for nothing";
     if (strcmp(verb, "propose") == 0 && number > PROPOSED_MAX) return "that is too much at once";
-    if (strcmp(verb, "propose") == 0 &&
+    if ((strcmp(verb, "propose") == 0 || strcmp(verb, "members") == 0) &&
         raft_status(node->raft).last_index - node->disk.start + number >= MAX_ENTRIES / 2)
         return "its log is full";
     if (strcmp(verb, "compact") == 0 && (number <= node->disk.start || number > node->applied))
@@ -563,6 +689,8 @@ void raft_play_run(struct raft_play *play, const char *command, struct buf *out)
     const char *why = objection(play, verb, first, second);
     if (why)
         buf_printf(out, "  %s: %s\n", command, why);
+    else if (strcmp(verb, "members") == 0)
+        change_members(play, first, argument);
     else if (!run_on_node(play, verb, first, second))
         buf_printf(out, "  no such command: %s\n", command);
 }

@@ -7,6 +7,7 @@
  *                          `trusting`: followers append whatever comes;
  *                          `leases`: a leader may read without asking;
  *                          `sleepy`: after half a second in which nobody wants anything all sleep
+ *   cluster 5 founders=3   the members may change; nodes 4 and 5 are down until a leader adds them
  *   node 2 term=3 vote=1 log=1,1,3 applied=1      before anything else: what node 2 had on its disk
  *   timeout 1              time passes until node 1's deadline; it alone notices
  *   pass 50                so many milliseconds pass; every node that is due notices
@@ -17,6 +18,7 @@
  *   read 1 7               and a read with id 7
  *   peek 1                 and a read that it answers without asking anybody
  *   transfer 1 2           node 1 is to let node 2 lead
+ *   members 1 1,2,3,4l     node 1 is asked for these members; `l` marks a learner
  *   wake 1                 node 1 hears that its leader may be gone
  *   apply 1 / compact 1 3  applies what may be applied; drops the log up to entry 3
  *   stage 1 2 / lose 1 2   the snapshot that node 1 owes node 2 arrives, or fails

@@ -103,7 +103,12 @@ static void send(struct world *world, struct node *node, const struct raft_messa
         struct happening happening = {.kind = DELIVER, .node = message->to, .message = *message};
         happening.at_ns =
             world->now_ns + MS / 10 + prng_below(&world->prng, world->options.max_delay_ns);
+        if (world->options.stragglers > 0 && chance(world, world->options.stragglers))
+            happening.at_ns += prng_below(&world->prng, 2000 * MS);
         if (entries) happening.entries = mem_dup(entries, message->entry_count * sizeof(*entries));
+        if (message->change_count > 0)
+            happening.changes =
+                mem_dup(message->changes, message->change_count * sizeof(*message->changes));
         schedule(world, happening);
     }
     mem_free(entries);
@@ -141,6 +146,7 @@ static void queue_write(struct world *world, struct node *node) {
         CHECK(world, raft_entry_at(node->raft, i, &write->entries[i - write->first]));
     write->install_index = update->install.index;
     write->install_term = update->install.term;
+    if (write->install_index > 0) write->install_configuration = node->installing_configuration;
     write->messages = mem_alloc(update->message_count * sizeof(*write->messages));
     for (size_t i = 0; i < update->message_count; i++)
         if (update->messages[i].after_persist)
@@ -165,6 +171,7 @@ static void make_durable(struct node *node, const struct write *write) {
         node->log.start = write->install_index;
         node->log.start_term = write->install_term;
         node->log.count = 0;
+        node->log_configuration = write->install_configuration;
         node->flushed = write->install_index;
     }
 }
@@ -194,6 +201,13 @@ static void settle_reads(struct world *world, struct node *node) {
     }
 }
 
+static uint64_t replica_of_peer(const struct node *node, uint64_t peer) {
+    struct raft_progress_view views[MAX_NODES];
+    for (size_t i = raft_progress(node->raft, views, MAX_NODES); i-- > 0;)
+        if (views[i].node == peer) return views[i].replica;
+    return 0;
+}
+
 static void stage_snapshots(struct world *world, struct node *node) {
     for (size_t i = 0; i < node->update.snapshot_to_count; i++) {
         struct happening happening = {.kind = STAGED,
@@ -202,6 +216,7 @@ static void stage_snapshots(struct world *world, struct node *node) {
                                       .term = raft_status(node->raft).term};
         happening.at_ns = world->now_ns + 1 + prng_below(&world->prng, 20 * MS);
         happening.message.to = node->update.snapshot_to[i];
+        happening.message.to_replica = replica_of_peer(node, happening.message.to);
         schedule(world, happening);
     }
 }
@@ -223,6 +238,7 @@ static void maybe_compact(struct world *world, struct node *node) {
     if (limit <= node->log.start) return;
     uint64_t index = prng_between(&world->prng, node->log.start + 1, limit);
     if (raft_status(node->raft).applied < index) return;
+    node->log_configuration = *raft_configuration_at(node->raft, index);
     terms_compact(&node->log, index);
     CHECK(world,
           step(world, node, (struct raft_event){.type = RAFT_EVENT_COMPACT, .index = index}) ==
@@ -273,12 +289,16 @@ static void end_turn(struct world *world, struct node *node) {
 static void on_deliver(struct world *world, struct node *node, const struct happening *happening) {
     struct raft_message message = happening->message;
     message.entries = happening->entries;
+    message.changes = happening->changes;
     struct raft_event event = {.type = RAFT_EVENT_MESSAGE, .message = &message};
     /* A node that lost a staged file drops the message. */
     if (message.type == RAFT_MESSAGE_SNAPSHOT &&
         (node->staged_index != message.log_index || node->staged_term != message.log_term))
         return;
+    uint64_t installing = node->update.install.index;
     CHECK(world, step(world, node, event) == STATUS_OK);
+    if (node->update.install.index != installing)
+        node->installing_configuration = node->staged_configuration;
     end_turn(world, node);
 }
 
@@ -303,7 +323,8 @@ static void on_synced(struct world *world, struct node *node) {
             world->counts.snapshots++;
             struct raft_event event = {.type = RAFT_EVENT_SNAPSHOT_INSTALLED,
                                        .index = write->install_index,
-                                       .term = write->install_term};
+                                       .term = write->install_term,
+                                       .configuration = &write->install_configuration};
             CHECK(world, step(world, node, event) == STATUS_OK);
         }
         write_free(write);
@@ -322,12 +343,14 @@ static void on_staged(struct world *world, struct node *node, const struct happe
     struct node *to = &world->nodes[happening->message.to];
     struct raft_status status = raft_status(node->raft);
     if (status.term != happening->term || status.role != RAFT_LEADER) return;
-    struct raft_event event = {.type = RAFT_EVENT_SNAPSHOT_SENT, .node = to->id};
-    event.ok = to->up && !chance(world, 100) &&
+    struct raft_event event = {
+        .type = RAFT_EVENT_SNAPSHOT_SENT, .node = to->id, .replica = happening->message.to_replica};
+    event.ok = to->up && to->replica == event.replica && !chance(world, 100) &&
                ((world->side_mask >> node->id) & 1) == ((world->side_mask >> to->id) & 1);
     if (event.ok) {
         event.index = to->staged_index = node->applied;
         event.term = to->staged_term = world->committed[node->applied - 1].entry.term;
+        to->staged_configuration = *raft_configuration_at(node->raft, node->applied);
     }
     CHECK(world, step(world, node, event) == STATUS_OK);
     end_turn(world, node);
@@ -350,6 +373,10 @@ static void on_propose(struct world *world) {
     if (node->up) {
         world_propose(world, id, (uint32_t)prng_between(&world->prng, 1, 4));
         if (!world->options.no_reads && chance(world, 500)) ask_to_read(world, node);
+        if (world->options.change > 0 && chance(world, world->options.change)) {
+            struct raft_configuration wanted = world_wish(world, node);
+            world_change(world, id, &wanted);
+        }
         end_turn(world, node);
     }
     schedule(world,
@@ -357,6 +384,40 @@ static void on_propose(struct world *world) {
                  .kind = PROPOSE,
                  .at_ns = world->now_ns + 1 +
                           prng_below(&world->prng, 2 * world->options.proposal_interval_ns)});
+}
+
+/* ---- replicas come and go ------------------------------------------------------------------- */
+
+static bool is_vacant(const struct world *world, const struct node *node) {
+    return world->options.founders > 0 && node->replica == 0;
+}
+
+/* A leader's append makes the replica that it is for. That is told of the members either nothing,
+ * or what is committed by now, which is later than most of the log that it is going to get. */
+static void make_replica(struct world *world, struct node *node,
+                         const struct raft_message *message) {
+    if (message->type != RAFT_MESSAGE_APPEND || message->to_replica <= node->tombstone) return;
+    CHECK(world, message->to_replica < world->configuration.next_replica);
+    node->replica = message->to_replica;
+    node->log_configuration =
+        chance(world, 500) ? world->configuration : (struct raft_configuration){.count = 0};
+    world->counts.returns += node->tombstone > 0;
+    world_start(world, node->id);
+}
+
+/* Not at once: meanwhile it gets messages, and may crash and forget that it was removed. */
+static void destroy_removed(struct world *world) {
+    for (uint64_t id = 1; id <= world->options.nodes; id++) {
+        struct node *node = &world->nodes[id];
+        if (!node->up || !raft_status(node->raft).removed || chance(world, 500)) continue;
+        world_crash(world, id);
+        mem_free(node->log.entries);
+        *node = (struct node){.id = id,
+                              .incarnation = node->incarnation,
+                              .clock_rate = node->clock_rate,
+                              .tombstone = node->replica};
+        world->counts.removals++;
+    }
 }
 
 /* ---- the watch over the nodes --------------------------------------------------------------- */
@@ -368,7 +429,7 @@ static bool watch_one(struct world *world, struct node *node, const struct node 
     uint64_t now_ns = clock_of(world, node);
     bool cut = ((world->side_mask >> node->id) & 1) != ((world->side_mask >> other->id) & 1);
     bool same_life = node->heard_life[other->id] == other->incarnation;
-    if (other->up && !cut && !chance(world, world->options.drop)) {
+    if ((other->up || is_vacant(world, other)) && !cut && !chance(world, world->options.drop)) {
         node->heard_ns[other->id] = now_ns;
         node->heard_life[other->id] = other->incarnation;
         return same_life;
@@ -414,15 +475,20 @@ static void on_faults(struct world *world) {
         else
             world_start(world, id);
     }
+    if (world->options.recover > 0 && chance(world, world->options.recover))
+        world_start(world, prng_between(&world->prng, 1, world->options.nodes));
     if (chance(world, world->options.partition))
         world->side_mask = chance(world, 500) ? 0 : (unsigned)prng_below(&world->prng, 256);
     if (world->options.transfer > 0 && chance(world, world->options.transfer)) hand_over(world);
+    if (world->options.founders > 0) destroy_removed(world);
     if (world->options.sleep_after_ns > 0) watch(world);
     schedule(world, (struct happening){.kind = FAULTS, .at_ns = world->now_ns + 50 * MS});
 }
 
 static void happen(struct world *world, struct happening *happening) {
     struct node *node = &world->nodes[happening->node];
+    if (happening->kind == DELIVER && is_vacant(world, node))
+        make_replica(world, node, &happening->message);
     bool stale =
         happening->node > 0 &&
         (!node->up || (happening->kind != DELIVER && happening->incarnation != node->incarnation));
@@ -450,13 +516,14 @@ static void happen(struct world *world, struct happening *happening) {
         }
     }
     mem_free(happening->entries);
+    mem_free(happening->changes);
 }
 
 /* ---- the world ------------------------------------------------------------------------------ */
 
 void world_start(struct world *world, uint64_t id) {
     struct node *node = &world->nodes[id];
-    if (node->up) return;
+    if (node->up || is_vacant(world, node)) return;
     struct raft_options options = {.node_id = id,
                                    .voters = world->voters,
                                    .voter_count = world->options.nodes,
@@ -473,8 +540,19 @@ void world_start(struct world *world, uint64_t id) {
                                    .leases = world->options.leases,
                                    .sleep_after_ns = world->options.sleep_after_ns,
                                    .applied_index = node->flushed};
+    struct raft_change *changes = world_changes_of(world, node->log.entries, node->log.count,
+                                                   node->log.start + 1, &options.change_count);
+    if (world->options.founders > 0) {
+        options.voter_count = 0;
+        options.configuration = &node->log_configuration;
+        options.replica_id = node->replica;
+        options.changes = changes;
+    }
     struct error error = {0};
     assert_ok(raft_new(&options, &node->raft, &error), &error);
+    mem_free(changes);
+    node->seen_configuration = *raft_configuration(node->raft);
+    node->newest_index = 0;
     node->up = true;
     node->incarnation++;
     node->applied = node->told_commit = node->flushed;
@@ -515,8 +593,11 @@ struct world *world_new(const struct world_options *options) {
     prng_seed(&world->prng, options->seed);
     for (size_t i = 0; i < options->nodes; i++)
         world->voters[i] = i + 1;
+    world->configuration = raft_configuration_of(world->voters, options->founders);
     for (uint64_t id = 1; id <= options->nodes; id++) {
         world->nodes[id].id = id;
+        world->nodes[id].replica = id <= options->founders ? id : 0;
+        world->nodes[id].log_configuration = world->configuration;
         world->nodes[id].clock_rate =
             options->drift > 0
                 ? prng_between(&world->prng, 1000 - options->drift, 1000 + options->drift)
@@ -534,8 +615,11 @@ void world_free(struct world *world) {
         world_crash(world, id);
         mem_free(world->nodes[id].log.entries);
     }
-    for (size_t i = 0; i < world->heap_count; i++)
+    for (size_t i = 0; i < world->heap_count; i++) {
         mem_free(world->heap[i].entries);
+        mem_free(world->heap[i].changes);
+    }
+    mem_free(world->changes);
     mem_free(world->heap);
     mem_free(world->leaders);
     mem_free(world->committed);
@@ -554,8 +638,9 @@ void world_run(struct world *world, uint64_t duration_ns) {
 }
 
 void world_heal(struct world *world) {
-    world->options.drop = world->options.duplicate = 0;
+    world->options.drop = world->options.duplicate = world->options.stragglers = 0;
     world->options.crash = world->options.partition = world->options.transfer = 0;
+    world->options.change = world->options.ambush = 0;
     world->side_mask = 0;
     for (uint64_t id = 1; id <= world->options.nodes; id++)
         world_start(world, id);
@@ -576,7 +661,7 @@ void world_check_progress(struct world *world) {
         world_run(world, 250 * MS);
         bool everywhere = true;
         for (uint64_t id = 1; id <= world->options.nodes; id++)
-            everywhere = everywhere && world->nodes[id].applied >= index;
+            everywhere = everywhere && world_has_caught_up(world, &world->nodes[id], index);
         if (everywhere) return;
     }
     world_violation(world, "all nodes apply what was proposed after the faults ended", __FILE__,
@@ -593,6 +678,15 @@ bool world_propose(struct world *world, uint64_t id, uint32_t count) {
     if (!world->nodes[id].up) return false;
     return step(world, &world->nodes[id], event) == STATUS_OK;
 }
+
+enum status world_change(struct world *world, uint64_t id,
+                         const struct raft_configuration *wanted) {
+    struct raft_event event = {.type = RAFT_EVENT_CHANGE,
+                               .change = {wanted, (uint32_t)++world->next_payload}};
+    return step(world, &world->nodes[id], event);
+}
+
+uint64_t world_replica(const struct world *world, uint64_t id) { return world->nodes[id].replica; }
 
 void world_cut(struct world *world, unsigned side_mask) { world->side_mask = side_mask; }
 

@@ -19,8 +19,10 @@ struct world_options {
     /* In thousandths. */
     unsigned drop, duplicate;
     uint64_t max_delay_ns; /* of a message; at least 0.1 ms */
+    unsigned stragglers;   /* messages that take up to two seconds more */
     uint64_t max_sync_ns;
     unsigned crash;     /* a chance each 50 ms that some node stops, or a stopped one starts */
+    unsigned recover;   /* a further chance each 50 ms that a stopped one starts */
     unsigned partition; /* a chance each 50 ms that the network is cut anew, or healed */
     unsigned compact;   /* a chance at each apply that the log is compacted */
     uint32_t max_append_bytes;
@@ -34,6 +36,10 @@ struct world_options {
     uint64_t sleep_after_ns;
     bool plain;    /* cores with no more than Figure 2 has */
     bool no_reads; /* only proposals */
+    /* The group begins on so many of the nodes, and its members may change. 0: all, for ever. */
+    size_t founders;
+    unsigned change; /* a chance at each proposal that the node is asked for other members */
+    unsigned ambush; /* a chance that the network is cut anew when a configuration is appended */
 };
 
 struct world *world_new(const struct world_options *options);
@@ -43,12 +49,15 @@ void world_free(struct world *world);
 void world_run(struct world *world, uint64_t duration_ns);
 /* All faults end and all nodes start. */
 void world_heal(struct world *world);
-/* After healing: fails unless there is one leader, a new entry commits, and all nodes apply it. */
+/* After healing: fails unless there is one leader, a new entry commits, and all members apply it;
+ * no configuration stays joint, and those who were removed have gone. */
 void world_check_progress(struct world *world);
 
 struct world_counts {
     uint64_t steps, elections, committed, reads, crashes, snapshots, messages, lost_entries,
-        transfers, sleeps; /* leaders that fell asleep */
+        transfers, sleeps;                 /* leaders that fell asleep */
+    uint64_t changes, joint_changes;       /* configurations that were committed */
+    uint64_t rollbacks, removals, returns; /* returns: a node held a replica before */
 };
 struct world_counts world_counts(const struct world *world);
 
@@ -60,6 +69,11 @@ void world_start(struct world *world, uint64_t node);
 /* Messages between nodes of different sides are lost; side_mask has bit 1 << node. */
 void world_cut(struct world *world, unsigned side_mask);
 bool world_propose(struct world *world, uint64_t node, uint32_t count);
+/* Asks the node for these members; returns what its core says. */
+enum status world_change(struct world *world, uint64_t node,
+                         const struct raft_configuration *wanted);
+struct raft_configuration world_configuration(const struct world *world); /* the last committed */
+uint64_t world_replica(const struct world *world, uint64_t node); /* its id; 0: the node has none */
 uint64_t world_committed(const struct world *world);
 uint64_t world_now(const struct world *world);
 

@@ -92,6 +92,7 @@ void world_check_step(struct world *world, struct node *node) {
                 check_log_matching(world, node, &world->nodes[i]);
     }
     record_commit(world, node);
+    if (world->options.founders > 0) world_check_members(world, node);
     node->seen = status;
     world->counts.steps++;
 }

@@ -22,8 +22,9 @@ struct happening {
     enum happening_kind kind;
     uint64_t node, incarnation;
     struct raft_message message;
-    struct raft_entry *entries; /* owned */
-    uint64_t term;              /* STAGED: of the leader that asked */
+    struct raft_entry *entries;  /* owned */
+    struct raft_change *changes; /* owned */
+    uint64_t term;               /* STAGED: of the leader that asked */
 };
 
 /* An update that waits for the disk. */
@@ -33,6 +34,7 @@ struct write {
     uint64_t first, last;
     struct raft_entry *entries;
     uint64_t install_index, install_term;
+    struct raft_configuration install_configuration;
     struct raft_outgoing *messages;
     size_t message_count;
     struct write *next;
@@ -65,11 +67,21 @@ struct node {
     /* What was seen before the step, for the checks. */
     struct raft_status seen;
     uint64_t told_commit;
+    /* If the members change. A node without a replica is not `up`, and waits for a leader. */
+    uint64_t replica, tombstone;
+    struct raft_configuration log_configuration; /* at the start of the log on the disk */
+    struct raft_configuration staged_configuration, installing_configuration, seen_configuration;
+    uint64_t newest_index; /* of the last configuration in its log before the step; 0: none */
 };
 
 struct committed_entry {
     struct raft_entry entry;
     uint64_t by_term; /* the term in which it was first seen committed */
+};
+
+struct recorded_change {
+    uint64_t term;
+    struct raft_change change;
 };
 
 struct pending_read {
@@ -92,6 +104,10 @@ struct world {
     size_t read_count, read_capacity;
     uint64_t next_read, next_payload;
     struct world_counts counts;
+    struct recorded_change *changes; /* all that any leader has appended */
+    size_t change_count, change_capacity;
+    struct raft_configuration configuration; /* as of entry members_checked, which is committed */
+    uint64_t members_checked;
 };
 
 /* Names the seed and what every node holds, and ends the test. */
@@ -99,5 +115,15 @@ void world_violation(const struct world *world, const char *condition, const cha
 /* After a step of the node: invariants 1 to 4 and 6, and what is committed is put on record. */
 void world_check_step(struct world *world, struct node *node);
 bool world_same_entry(const struct raft_entry *a, const struct raft_entry *b);
+
+/* raft_world_members.c. The first is the part of world_check_step that is about members. */
+void world_check_members(struct world *world, struct node *node);
+/* The configurations of these entries, in memory that the caller frees. */
+struct raft_change *world_changes_of(const struct world *world, const struct raft_entry *entries,
+                                     size_t entry_count, uint64_t first_index, size_t *count);
+/* Any members that may follow those that the node knows, and some that may not. */
+struct raft_configuration world_wish(struct world *world, const struct node *node);
+/* A member has applied that entry; any other node holds no replica. */
+bool world_has_caught_up(const struct world *world, const struct node *node, uint64_t index);
 
 #endif

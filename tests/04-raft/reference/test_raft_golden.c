@@ -85,6 +85,10 @@ GOLDEN(snapshot)
 GOLDEN(crash)
 GOLDEN(plain_disturbance)
 GOLDEN(sleep)
+GOLDEN(replace_a_member)
+GOLDEN(remove_the_leader)
+GOLDEN(change_rolled_back)
+GOLDEN(removed_member_returns)
 
 TEST("7", 0, every_transcript_is_replayed) {
     DIR *dir = opendir("tests/04-raft/golden");
@@ -93,7 +97,7 @@ TEST("7", 0, every_transcript_is_replayed) {
     for (struct dirent *entry; (entry = readdir(dir));)
         count += entry->d_name[0] != '.';
     closedir(dir);
-    assert_int_equal(12, count);
+    assert_int_equal(16, count);
 }
 
 /* What a command answers. */

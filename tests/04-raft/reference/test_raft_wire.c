@@ -72,3 +72,36 @@ TEST("7", 0, message_that_is_cut_short_or_goes_on_is_refused) {
     arena_deinit(&arena);
     buf_deinit(&bytes);
 }
+
+TEST("8", 0, an_append_arrives_with_its_configurations_and_names_both_replicas) {
+    const uint64_t nodes[] = {7, 8, 9};
+    const struct raft_entry entries[] = {{.term = 4, .type = RAFT_ENTRY_CONFIGURATION},
+                                         {.term = 4, .type = RAFT_ENTRY_CONFIGURATION}};
+    const struct slice payloads[] = {SLICE_LITERAL("granite"), SLICE_EMPTY};
+    const struct raft_change changes[] = {{9, raft_configuration_of(nodes, 3)},
+                                          {10, raft_configuration_of(nodes, 2)}};
+    struct raft_message message = {.type = RAFT_MESSAGE_APPEND,
+                                   .from_replica = 11,
+                                   .to_replica = 12,
+                                   .first_index = 9,
+                                   .entry_count = 2,
+                                   .changes = changes,
+                                   .change_count = 2};
+    struct buf bytes = BUF_INIT;
+    struct arena arena;
+    struct raft_wire_message wire;
+    arena_init(&arena, 0);
+    raft_wire_encode(5, &message, entries, payloads, &bytes);
+    assert_status(STATUS_OK, raft_wire_decode(buf_slice(&bytes), &arena, &wire));
+    assert_int_equal(11, wire.message.from_replica);
+    assert_int_equal(12, wire.message.to_replica);
+    assert_int_equal(2, wire.message.change_count);
+    for (size_t i = 0; i < 2; i++) {
+        assert_int_equal(changes[i].index, wire.message.changes[i].index);
+        assert_true(raft_configuration_equal(&changes[i].configuration,
+                                             &wire.message.changes[i].configuration));
+    }
+    assert_slice_equal(SLICE_LITERAL("granite"), wire.payloads[0]);
+    arena_deinit(&arena);
+    buf_deinit(&bytes);
+}

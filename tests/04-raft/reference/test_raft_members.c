@@ -1,0 +1,837 @@
+/* The members of a group change (raft_membership.c, raft_removal.c), as one node sees it. It is
+ * node 1, and unless a test says otherwise node n holds replica n. */
+#include "raft_fixture.h"
+
+#define TIMEOUT (250 * MS)
+#define SLEEP_AFTER (100 * MS)
+
+/* A digit is a voter; behind it `l` makes it a learner, `+` incoming and `-` outgoing. */
+static struct raft_configuration members(const char *text) {
+    struct raft_configuration result = {.next_replica = 1};
+    for (; *text; text++) {
+        if (*text >= '1' && *text <= '9') {
+            uint64_t node = (uint64_t)(*text - '0');
+            result.members[result.count++] = (struct raft_member){node, node, RAFT_VOTER};
+            if (node >= result.next_replica) result.next_replica = node + 1;
+        } else if (*text != ' ') {
+            result.members[result.count - 1].suffrage = *text == 'l'   ? RAFT_LEARNER
+                                                        : *text == '+' ? RAFT_INCOMING
+                                                                       : RAFT_OUTGOING;
+        }
+    }
+    return result;
+}
+
+static void assert_members(const struct raft_configuration *configuration, const char *expected) {
+    struct buf text = BUF_INIT;
+    raft_configuration_dump(configuration, &text);
+    assert_slice_equal(slice_of_string(expected), buf_slice(&text));
+    buf_deinit(&text);
+}
+
+/* In term 1, with a log that starts behind entry 1. */
+static struct raft_options options_for(const struct raft_configuration *configuration) {
+    return (struct raft_options){.node_id = 1,
+                                 .replica_id = 1,
+                                 .configuration = configuration,
+                                 .seed = 1,
+                                 .now_ns = 1000 * MS,
+                                 .hard_state = {1, 0},
+                                 .log_start_index = 1,
+                                 .log_start_term = 1,
+                                 .applied_index = 1,
+                                 .leases = true};
+}
+
+/* It started long enough ago to be free to vote. */
+static struct fixture started(const struct raft_options *options) {
+    struct fixture f = fixture_from(options);
+    f.now_ns += TIMEOUT;
+    return f;
+}
+
+static struct fixture member_of(const char *text) {
+    struct raft_configuration configuration = members(text);
+    struct raft_options options = options_for(&configuration);
+    return started(&options);
+}
+
+static struct raft_status status_of(const struct fixture *f) { return raft_status(f->raft); }
+
+/* What is 0 is filled in: the sender's usual replica, and our term. */
+static void hear(struct fixture *f, struct raft_message message) {
+    if (message.from_replica == 0) message.from_replica = message.from;
+    if (message.term == 0) message.term = status_of(f).term;
+    assert_status(STATUS_OK, fixture_receive(f, message));
+}
+
+static void next_turn(struct fixture *f) {
+    fixture_clear(f);
+    fixture_finish(f);
+}
+
+/* ---- as a follower -------------------------------------------------------------------------- */
+
+/* Node 2, leading in `term`, sends one entry that follows entry `after` of term 1: a configuration,
+ * or with NULL a no-op. */
+static void get_entry(struct fixture *f, uint64_t term, uint64_t after, const char *text,
+                      uint64_t commit) {
+    struct raft_entry entry = {.term = term,
+                               .type = text ? RAFT_ENTRY_CONFIGURATION : RAFT_ENTRY_NOOP};
+    struct raft_change change = {after + 1, members(text ? text : "")};
+    hear(f, (struct raft_message){.type = RAFT_MESSAGE_APPEND,
+                                  .from = 2,
+                                  .term = term,
+                                  .log_index = after,
+                                  .log_term = 1,
+                                  .first_index = after + 1,
+                                  .entries = &entry,
+                                  .entry_count = 1,
+                                  .changes = &change,
+                                  .change_count = text != NULL,
+                                  .commit = commit});
+    fixture_finish(f);
+    fixture_clear(f);
+    fixture_persisted(f);
+}
+
+static struct raft_message asking(enum raft_message_type type, uint64_t from, uint64_t term) {
+    return (struct raft_message){
+        .type = type, .from = from, .term = term, .log_index = 99, .log_term = term - 1};
+}
+
+static void grant(struct fixture *f, uint64_t from) {
+    bool pre = status_of(f).role == RAFT_PRE_CANDIDATE;
+    hear(f,
+         (struct raft_message){.type = pre ? RAFT_MESSAGE_PRE_VOTE_REPLY : RAFT_MESSAGE_VOTE_REPLY,
+                               .from = from,
+                               .term = status_of(f).term + pre});
+}
+
+static void lose_patience(struct fixture *f) {
+    fixture_clear(f);
+    fixture_pass(f, 2 * TIMEOUT);
+    fixture_finish(f);
+}
+
+/* ---- as a leader ---------------------------------------------------------------------------- */
+
+/* These nodes have our whole log, and echo this round. */
+static void echo(struct fixture *f, const char *nodes, uint64_t round) {
+    uint64_t last = status_of(f).last_index;
+    for (; *nodes; nodes++)
+        hear(f, (struct raft_message){.type = RAFT_MESSAGE_APPEND_REPLY,
+                                      .from = (uint64_t)(*nodes - '0'),
+                                      .log_index = last,
+                                      .match_index = last,
+                                      .read_round = round});
+}
+
+/* A turn ends, our own disk is done, and these nodes answer. */
+static void copy_to(struct fixture *f, const char *nodes) {
+    fixture_finish(f);
+    fixture_clear(f);
+    fixture_persisted(f);
+    echo(f, nodes, 0);
+}
+
+static void apply(struct fixture *f) { fixture_applied(f, status_of(f).commit); }
+
+static void win(struct fixture *f) {
+    lose_patience(f);
+    for (uint64_t i = 0; i < 16 && status_of(f).role != RAFT_LEADER; i++)
+        grant(f, 2 + i % 8);
+    assert_int_equal(RAFT_LEADER, status_of(f).role);
+}
+
+/* Its no-op, entry 2, is on all nodes and applied. */
+static struct fixture ready(struct fixture f) {
+    win(&f);
+    copy_to(&f, "23456");
+    apply(&f);
+    return f;
+}
+
+static struct fixture leader_of(const char *text) { return ready(member_of(text)); }
+
+static enum status change(struct fixture *f, const char *text) {
+    struct raft_configuration wanted = members(text);
+    return fixture_event(f,
+                         (struct raft_event){.type = RAFT_EVENT_CHANGE, .change.wanted = &wanted});
+}
+
+/* The change, and the leave if there is one, are copied to these nodes and applied. */
+static void complete(struct fixture *f, const char *text, const char *nodes) {
+    assert_status(STATUS_OK, change(f, text));
+    copy_to(f, nodes);
+    if (status_of(f).commit < status_of(f).last_index) copy_to(f, nodes);
+    assert_commit(f, status_of(f).last_index);
+    apply(f);
+}
+
+static enum status transfer(struct fixture *f, uint64_t node) {
+    return fixture_event(f, (struct raft_event){.type = RAFT_EVENT_TRANSFER, .node = node});
+}
+
+/* A heartbeat interval passes; returns the round that the heartbeats carry. */
+static uint64_t beat(struct fixture *f) {
+    fixture_clear(f);
+    fixture_pass(f, 50 * MS);
+    fixture_finish(f);
+    assert_true(f->update.message_count > 0);
+    return f->update.messages[0].message.read_round;
+}
+
+/* ---- learners ------------------------------------------------------------------------------- */
+
+TEST("8", 0, a_learner_gets_entries_but_its_copy_commits_nothing) {
+    struct fixture f = leader_of("1 2 3 4l 5l");
+    assert_status(STATUS_OK, fixture_propose(&f, 1));
+    next_turn(&f);
+    assert_int_equal(1, fixture_sent(&f, RAFT_MESSAGE_APPEND, 4)->entry_count);
+    copy_to(&f, "45");
+    assert_commit(&f, 2);
+    copy_to(&f, "3");
+    assert_commit(&f, 3);
+    fixture_free(&f);
+}
+
+TEST("8", 0, the_vote_of_a_learner_elects_nobody) {
+    struct fixture f = member_of("1 2 3 4l 5l");
+    lose_patience(&f);
+    grant(&f, 4);
+    grant(&f, 5);
+    assert_role(&f, RAFT_PRE_CANDIDATE, 1);
+    grant(&f, 2);
+    assert_role(&f, RAFT_CANDIDATE, 2);
+    fixture_free(&f);
+}
+
+TEST("8", 0, answers_of_learners_give_no_lease_confirm_no_read_and_keep_no_leader_in_place) {
+    struct fixture f = leader_of("1 2 3 4l 5l");
+    assert_status(STATUS_OK, fixture_read(&f, 7));
+    for (int i = 0; i < 4; i++) {
+        echo(&f, "45", beat(&f));
+        assert_int_equal(0, raft_lease_end(f.raft));
+        assert_int_equal(0, f.update.read_count);
+    }
+    fixture_pass(&f, 50 * MS);
+    assert_role(&f, RAFT_FOLLOWER, 2);
+    fixture_free(&f);
+}
+
+TEST("8", 0, a_learner_never_stands_but_asks_whether_it_is_still_a_member) {
+    struct fixture f = member_of("1l 2 3");
+    get_entry(&f, 1, 1, NULL, 2);
+    hear(&f, (struct raft_message){.type = RAFT_MESSAGE_TIMEOUT_NOW, .from = 2});
+    assert_role(&f, RAFT_FOLLOWER, 1);
+    lose_patience(&f);
+    assert_role(&f, RAFT_FOLLOWER, 1);
+    assert_int_equal(2, f.update.message_count);
+    assert_int_equal(2, fixture_count(&f, RAFT_MESSAGE_INQUIRY));
+    fixture_free(&f);
+}
+
+TEST("8", 0, a_promoted_learner_that_does_not_know_it_may_vote_votes) {
+    struct fixture f = member_of("1l 2 3");
+    hear(&f, asking(RAFT_MESSAGE_PRE_VOTE, 3, 2));
+    hear(&f, asking(RAFT_MESSAGE_VOTE, 3, 2));
+    assert_false(fixture_sent(&f, RAFT_MESSAGE_PRE_VOTE_REPLY, 3)->reject);
+    assert_false(fixture_sent(&f, RAFT_MESSAGE_VOTE_REPLY, 3)->reject);
+    fixture_free(&f);
+}
+
+TEST("8", 0, a_node_that_joined_without_our_knowledge_gets_our_vote_and_is_followed) {
+    struct fixture f = member_of("1 2 3");
+    hear(&f, asking(RAFT_MESSAGE_VOTE, 4, 2));
+    assert_false(fixture_sent(&f, RAFT_MESSAGE_VOTE_REPLY, 4)->reject);
+    assert_int_equal(4, fixture_sent(&f, RAFT_MESSAGE_VOTE_REPLY, 4)->to_replica);
+    hear(&f, (struct raft_message){.type = RAFT_MESSAGE_APPEND, .from = 4, .first_index = 1});
+    assert_int_equal(4, status_of(&f).leader);
+    assert_false(fixture_sent(&f, RAFT_MESSAGE_APPEND_REPLY, 4)->reject);
+    fixture_free(&f);
+}
+
+TEST("8", 0, a_new_learner_hears_nothing_until_the_entry_that_adds_it_is_committed) {
+    struct fixture f = leader_of("1 2 3");
+    assert_status(STATUS_OK, change(&f, "1 2 3 4l"));
+    next_turn(&f);
+    assert_null(fixture_find(&f, RAFT_MESSAGE_APPEND, 4));
+    assert_members(&fixture_sent(&f, RAFT_MESSAGE_APPEND, 2)->changes[0].configuration,
+                   "1 2 3 4(learner)");
+    copy_to(&f, "2");
+    fixture_finish(&f);
+    assert_int_equal(4, fixture_sent(&f, RAFT_MESSAGE_APPEND, 4)->to_replica);
+    fixture_free(&f);
+}
+
+TEST("8", 0, leadership_is_not_handed_to_a_learner_or_to_a_voter_that_is_going) {
+    struct fixture f = leader_of("1 2 3 4l");
+    assert_status(STATUS_INVALID, transfer(&f, 4));
+    assert_status(STATUS_OK, change(&f, "1 2 4"));
+    assert_status(STATUS_INVALID, transfer(&f, 3));
+    assert_status(STATUS_OK, transfer(&f, 4));
+    fixture_free(&f);
+}
+
+/* ---- one change at a time ------------------------------------------------------------------- */
+
+TEST("8", 1, a_change_is_refused_until_the_last_one_is_applied) {
+    struct fixture f = leader_of("1 2 3");
+    assert_status(STATUS_OK, change(&f, "1 2 3 4l"));
+    assert_status(STATUS_BUSY, change(&f, "1 2 3 5l"));
+    copy_to(&f, "23");
+    assert_commit(&f, 3);
+    assert_status(STATUS_BUSY, change(&f, "1 2 3 5l"));
+    apply(&f);
+    assert_status(STATUS_OK, change(&f, "1 2 3 5l"));
+    fixture_free(&f);
+}
+
+/* An earlier leader may have begun another change, which this one knows nothing of. */
+TEST("8", 1, a_new_leader_refuses_a_change_until_its_no_op_is_committed) {
+    struct fixture f = member_of("1 2 3");
+    assert_status(STATUS_NOT_LEADER, change(&f, "1 2"));
+    win(&f);
+    assert_status(STATUS_BUSY, change(&f, "1 2"));
+    copy_to(&f, "2");
+    assert_status(STATUS_OK, change(&f, "1 2"));
+    fixture_free(&f);
+}
+
+TEST("8", 0, a_leader_that_hands_over_takes_no_change) {
+    struct fixture f = leader_of("1 2 3");
+    assert_status(STATUS_OK, transfer(&f, 2));
+    assert_status(STATUS_NOT_LEADER, change(&f, "1 3"));
+    fixture_free(&f);
+}
+
+TEST("8", 0, a_group_that_was_given_plain_voters_takes_no_change) {
+    struct fixture f = fixture_new(3, 0, 0, "", 0);
+    fixture_become_ready(&f);
+    assert_status(STATUS_INVALID, change(&f, "1 2"));
+    assert_members(raft_configuration(f.raft), "1 2 3");
+    fixture_free(&f);
+}
+
+/* ---- joint consensus ------------------------------------------------------------------------ */
+
+TEST("8", 2, a_joint_configuration_commits_nothing_with_one_of_its_two_majorities) {
+    const char *halves[] = {"23", "45"};
+    for (size_t i = 0; i < 2; i++) {
+        struct fixture f = leader_of("1 2 3 4l 5l");
+        assert_status(STATUS_OK, change(&f, "1 4 5"));
+        copy_to(&f, halves[i]);
+        assert_commit(&f, 2);
+        copy_to(&f, halves[1 - i] + 1);
+        assert_commit(&f, 3);
+        fixture_free(&f);
+    }
+}
+
+TEST("8", 2, a_joint_configuration_elects_nobody_with_one_of_its_two_majorities) {
+    for (uint64_t first = 2; first <= 4; first += 2) {
+        struct fixture f = member_of("1 2- 3- 4+ 5+");
+        lose_patience(&f);
+        grant(&f, first);
+        grant(&f, first + 1);
+        assert_role(&f, RAFT_PRE_CANDIDATE, 1);
+        grant(&f, 6 - first);
+        assert_role(&f, RAFT_CANDIDATE, 2);
+        fixture_free(&f);
+    }
+}
+
+TEST("8", 0, the_leader_leaves_a_joint_configuration_as_soon_as_it_is_committed) {
+    struct fixture f = leader_of("1 2 3 4l");
+    assert_status(STATUS_OK, change(&f, "1 2 4"));
+    copy_to(&f, "");
+    assert_int_equal(3, status_of(&f).last_index);
+    echo(&f, "2", 0);
+    assert_int_equal(4, raft_stored(f.raft).first);
+    assert_members(raft_configuration_at(f.raft, 3), "1 2 3(outgoing) 4(incoming)");
+    assert_members(raft_configuration_at(f.raft, 4), "1 2 4");
+    apply(&f);
+    assert_true(raft_changes_members(f.raft));
+    fixture_free(&f);
+}
+
+TEST("8", 0, a_new_leader_leaves_the_joint_configuration_that_it_finds) {
+    struct fixture f = leader_of("1 2 3- 4+");
+    assert_members(raft_configuration(f.raft), "1 2 4");
+    fixture_free(&f);
+}
+
+TEST("8", 2, a_lease_of_the_old_voters_alone_ends_when_the_joint_configuration_begins) {
+    struct fixture f = leader_of("1 2 3 4l 5l");
+    uint64_t round = beat(&f);
+    echo(&f, "2", round);
+    assert_true(raft_lease_end(f.raft) > f.now_ns);
+    assert_status(STATUS_OK, change(&f, "1 4 5"));
+    assert_int_equal(0, raft_lease_end(f.raft));
+    echo(&f, "4", round);
+    assert_true(raft_lease_end(f.raft) > f.now_ns);
+    fixture_free(&f);
+}
+
+TEST("8", 2, a_lease_goes_on_through_a_change_if_the_new_voters_have_promised_as_learners) {
+    struct fixture f = leader_of("1 2 3 4l 5l");
+    echo(&f, "24", beat(&f));
+    uint64_t end_ns = raft_lease_end(f.raft);
+    assert_true(end_ns > f.now_ns);
+    complete(&f, "1 4 5", "24");
+    assert_int_equal(end_ns, raft_lease_end(f.raft));
+    fixture_free(&f);
+}
+
+TEST("8", 0, one_voter_grows_to_three_and_shrinks_to_one_again) {
+    struct fixture f = leader_of("1");
+    complete(&f, "1 2l 3l", "");
+    complete(&f, "1 2 3", "3");
+    assert_status(STATUS_OK, fixture_propose(&f, 1));
+    copy_to(&f, "");
+    assert_commit(&f, status_of(&f).last_index - 1);
+    complete(&f, "1", "2");
+    assert_status(STATUS_OK, fixture_propose(&f, 1));
+    copy_to(&f, "");
+    assert_commit(&f, status_of(&f).last_index);
+    assert_int_equal(0, raft_progress(f.raft, NULL, 0));
+    fixture_free(&f);
+}
+
+TEST("8", 0, what_waits_for_a_voter_goes_on_when_that_voter_is_no_longer_needed) {
+    struct fixture f = leader_of("1 2");
+    assert_status(STATUS_OK, change(&f, "1"));
+    assert_status(STATUS_OK, fixture_propose(&f, 1));
+    assert_status(STATUS_OK, fixture_read(&f, 7));
+    copy_to(&f, "");
+    hear(&f, (struct raft_message){
+                 .type = RAFT_MESSAGE_APPEND_REPLY, .from = 2, .log_index = 3, .match_index = 3});
+    fixture_finish(&f);
+    assert_commit(&f, 4);
+    assert_int_equal(1, f.update.read_count);
+    fixture_free(&f);
+}
+
+/* ---- the log -------------------------------------------------------------------------------- */
+
+TEST("8", 3, a_configuration_counts_at_once_and_is_rolled_back_with_the_log) {
+    struct fixture f = member_of("1l 2 3");
+    get_entry(&f, 1, 1, "1+ 2 3", 1);
+    lose_patience(&f);
+    assert_role(&f, RAFT_PRE_CANDIDATE, 1);
+    get_entry(&f, 2, 1, NULL, 1);
+    assert_members(raft_configuration(f.raft), "1(learner) 2 3");
+    lose_patience(&f);
+    assert_role(&f, RAFT_FOLLOWER, 2);
+    fixture_free(&f);
+}
+
+TEST("8", 3, an_append_that_comes_twice_does_not_bring_an_old_configuration_back) {
+    struct fixture f = member_of("1 2 3");
+    get_entry(&f, 1, 1, "1 2 3 4l", 1);
+    get_entry(&f, 1, 2, "1 2 3 4l 5l", 2);
+    get_entry(&f, 1, 1, "1 2 3 4l", 1);
+    assert_members(raft_configuration(f.raft), "1 2 3 4(learner) 5(learner)");
+    fixture_free(&f);
+}
+
+TEST("8", 3, compaction_keeps_the_configuration_that_held_where_the_log_now_starts) {
+    struct fixture f = member_of("1 2 3");
+    get_entry(&f, 1, 1, "1 2 3 4l", 2);
+    get_entry(&f, 1, 2, NULL, 3);
+    get_entry(&f, 1, 3, "1 2 3 4+", 3);
+    apply(&f);
+    assert_status(STATUS_OK,
+                  fixture_event(&f, (struct raft_event){.type = RAFT_EVENT_COMPACT, .index = 3}));
+    assert_members(raft_configuration(f.raft), "1 2 3 4(incoming)");
+    get_entry(&f, 2, 3, NULL, 3);
+    assert_members(raft_configuration(f.raft), "1 2 3 4(learner)");
+    fixture_free(&f);
+}
+
+TEST("8", 3, a_restart_finds_the_newest_configuration_in_the_entries) {
+    struct raft_configuration start = members("1l 2 3");
+    struct raft_options options = options_for(&start);
+    options.entries = &(struct raft_entry){.term = 1, .type = RAFT_ENTRY_CONFIGURATION};
+    options.entry_count = 1;
+    struct raft *refused;
+    assert_status(STATUS_INVALID, raft_new(&options, &refused, NULL));
+    options.changes = &(struct raft_change){2, members("1+ 2 3")};
+    options.change_count = 1;
+    struct fixture f = started(&options);
+    lose_patience(&f);
+    assert_role(&f, RAFT_PRE_CANDIDATE, 1);
+    fixture_free(&f);
+}
+
+TEST("8", 3, a_configuration_entry_that_comes_without_its_configuration_is_refused) {
+    struct fixture f = member_of("1 2 3");
+    struct raft_entry entry = {.term = 1, .type = RAFT_ENTRY_CONFIGURATION};
+    struct raft_message append = {.type = RAFT_MESSAGE_APPEND,
+                                  .from = 2,
+                                  .from_replica = 2,
+                                  .term = 1,
+                                  .log_index = 1,
+                                  .log_term = 1,
+                                  .first_index = 2,
+                                  .entries = &entry,
+                                  .entry_count = 1};
+    assert_status(STATUS_INVALID, fixture_receive(&f, append));
+    append.changes = &(struct raft_change){2, members("1l")};
+    append.change_count = 1;
+    assert_status(STATUS_INVALID, fixture_receive(&f, append));
+    assert_int_equal(1, status_of(&f).last_index);
+    fixture_free(&f);
+}
+
+static void offer_snapshot(struct fixture *f, uint64_t index) {
+    hear(f, (struct raft_message){
+                .type = RAFT_MESSAGE_SNAPSHOT, .from = 2, .log_index = index, .log_term = 1});
+}
+
+static void install(struct fixture *f, uint64_t index, const char *text) {
+    struct raft_configuration configuration = members(text);
+    offer_snapshot(f, index);
+    assert_int_equal(index, f->update.install.index);
+    fixture_clear(f);
+    assert_status(STATUS_OK,
+                  fixture_event(f, (struct raft_event){.type = RAFT_EVENT_SNAPSHOT_INSTALLED,
+                                                       .index = index,
+                                                       .term = 1,
+                                                       .configuration = &configuration}));
+}
+
+TEST("8", 3, a_snapshot_replaces_all_configurations_of_the_log_with_its_own) {
+    struct fixture f = member_of("1 2 3");
+    get_entry(&f, 1, 1, "1 2 3 4l", 1);
+    install(&f, 9, "1 2 5");
+    lose_patience(&f);
+    assert_int_equal(2, f.update.message_count);
+    assert_non_null(fixture_find(&f, RAFT_MESSAGE_PRE_VOTE, 5));
+    fixture_free(&f);
+}
+
+TEST("8", 3, an_old_snapshot_is_not_installed_and_brings_no_old_members_back) {
+    struct fixture f = member_of("1 2 3");
+    get_entry(&f, 1, 1, NULL, 1);
+    get_entry(&f, 1, 2, "1 2 3-", 1);
+    for (uint64_t index = 1; index <= 2; index++) {
+        offer_snapshot(&f, index);
+        assert_int_equal(0, f.update.install.index);
+        assert_members(raft_configuration(f.raft), "1 2 3(outgoing)");
+    }
+    fixture_free(&f);
+}
+
+TEST("8", 4, a_snapshot_from_before_a_replica_joined_does_not_remove_it) {
+    struct raft_options options = {
+        .node_id = 1, .replica_id = 4, .configuration = &(struct raft_configuration){.count = 0}};
+    struct fixture f = started(&options);
+    hear(&f, (struct raft_message){
+                 .type = RAFT_MESSAGE_APPEND, .from = 2, .term = 1, .first_index = 1});
+    install(&f, 9, "1 2 3"); /* node 1 voted then, but as replica 1 */
+    lose_patience(&f);
+    assert_false(f.update.removed);
+    assert_role(&f, RAFT_FOLLOWER, 1);
+    fixture_free(&f);
+}
+
+/* ---- removal -------------------------------------------------------------------------------- */
+
+TEST("8", 4, a_member_gets_the_log_until_its_removal_is_committed_and_is_then_told) {
+    struct fixture f = leader_of("1 2 3");
+    assert_status(STATUS_OK, change(&f, "1 2"));
+    copy_to(&f, "2");
+    fixture_finish(&f);
+    assert_int_equal(4, fixture_sent(&f, RAFT_MESSAGE_APPEND, 3)->changes[0].index);
+    assert_int_equal(0, fixture_count(&f, RAFT_MESSAGE_REMOVED));
+    copy_to(&f, "2");
+    assert_int_equal(3, fixture_sent(&f, RAFT_MESSAGE_REMOVED, 3)->to_replica);
+    beat(&f);
+    assert_null(fixture_find(&f, RAFT_MESSAGE_APPEND, 3));
+    fixture_free(&f);
+}
+
+TEST("8", 4, a_removed_node_disrupts_nobody_whatever_its_term_and_is_told_why) {
+    struct fixture f = leader_of("1 2 3");
+    complete(&f, "1 2", "2");
+    struct raft_message attempts[] = {
+        asking(RAFT_MESSAGE_PRE_VOTE, 3, 9), asking(RAFT_MESSAGE_VOTE, 3, 9),
+        asking(RAFT_MESSAGE_APPEND_REPLY, 3, 9), asking(RAFT_MESSAGE_INQUIRY, 3, 9)};
+    for (size_t i = 0; i < 4; i++) {
+        fixture_clear(&f);
+        attempts[i].transfer = true;
+        hear(&f, attempts[i]);
+        assert_role(&f, RAFT_LEADER, 2);
+        assert_int_equal(1, f.update.message_count);
+        assert_int_equal(3, fixture_sent(&f, RAFT_MESSAGE_REMOVED, 3)->to_replica);
+    }
+    fixture_free(&f);
+}
+
+TEST("8", 4, nobody_is_told_of_a_removal_that_may_still_be_rolled_back) {
+    struct fixture f = member_of("1 2 3- 4");
+    get_entry(&f, 1, 1, "1 2 4", 1);
+    hear(&f, asking(RAFT_MESSAGE_PRE_VOTE, 3, 2));
+    assert_int_equal(0, fixture_count(&f, RAFT_MESSAGE_REMOVED));
+    get_entry(&f, 1, 2, NULL, 2);
+    hear(&f, asking(RAFT_MESSAGE_PRE_VOTE, 3, 2));
+    assert_int_equal(1, fixture_count(&f, RAFT_MESSAGE_REMOVED));
+    fixture_free(&f);
+}
+
+static void assert_gone(struct fixture *f) {
+    lose_patience(f);
+    hear(f, asking(RAFT_MESSAGE_VOTE, 2, 9));
+    assert_true(f->update.removed && status_of(f).removed);
+    assert_int_equal(0, f->update.message_count);
+    assert_int_equal(UINT64_MAX, f->update.deadline_ns);
+}
+
+TEST("8", 4, a_replica_is_gone_once_its_removal_is_committed_in_its_log) {
+    struct fixture f = member_of("1- 2 3");
+    get_entry(&f, 1, 1, "2 3", 1);
+    assert_false(status_of(&f).removed);
+    get_entry(&f, 1, 2, NULL, 2);
+    assert_gone(&f);
+    fixture_free(&f);
+}
+
+TEST("8", 4, a_replica_that_restarts_after_its_removal_is_gone_at_once) {
+    struct fixture f = member_of("2 3");
+    assert_gone(&f);
+    fixture_free(&f);
+}
+
+TEST("8", 4, a_leader_of_yesterday_that_is_told_of_its_removal_fails_its_reads) {
+    struct fixture f = leader_of("1 2 3");
+    assert_status(STATUS_OK, fixture_read(&f, 7));
+    hear(&f, (struct raft_message){
+                 .type = RAFT_MESSAGE_REMOVED, .from = 5, .term = 7, .to_replica = 1});
+    assert_int_equal(1, f.update.failed_read_count);
+    assert_gone(&f);
+    fixture_free(&f);
+}
+
+/* Node 2 needs our vote, and cannot get it: our log is longer (Thesis 4.2.2). */
+TEST("8", 0, a_voter_whose_removal_is_not_committed_stands_without_counting_itself) {
+    struct fixture f = member_of("1- 2 3");
+    get_entry(&f, 1, 1, "2 3", 1);
+    lose_patience(&f);
+    grant(&f, 2);
+    assert_role(&f, RAFT_PRE_CANDIDATE, 1);
+    grant(&f, 3);
+    assert_role(&f, RAFT_CANDIDATE, 2);
+    fixture_free(&f);
+}
+
+TEST("8", 0, a_leader_that_removes_itself_does_not_count_itself_and_then_hands_over) {
+    struct fixture f = leader_of("1 2 3");
+    assert_status(STATUS_OK, change(&f, "2 3"));
+    copy_to(&f, "23");
+    copy_to(&f, "3");
+    assert_commit(&f, 3);
+    assert_status(STATUS_OK, fixture_propose(&f, 1));
+    copy_to(&f, "32");
+    assert_status(STATUS_NOT_LEADER, fixture_propose(&f, 1));
+    next_turn(&f);
+    assert_false(f.update.removed); /* its clients wait for their answers */
+    apply(&f);
+    next_turn(&f);
+    assert_int_equal(1, fixture_count(&f, RAFT_MESSAGE_TIMEOUT_NOW));
+    assert_true(f.update.role_changed);
+    assert_gone(&f);
+    fixture_free(&f);
+}
+
+TEST("8", 0, a_removed_leader_whose_heir_never_catches_up_stops_leading_all_the_same) {
+    struct fixture f = leader_of("1 2");
+    assert_status(STATUS_OK, change(&f, "2"));
+    copy_to(&f, "2");
+    assert_status(STATUS_OK, fixture_propose(&f, 1));
+    for (int i = 0; i <= 5; i++) {
+        assert_false(status_of(&f).removed);
+        fixture_pass(&f, 50 * MS);
+        hear(&f,
+             (struct raft_message){.type = RAFT_MESSAGE_APPEND_REPLY, .from = 2, .match_index = 4});
+        next_turn(&f);
+    }
+    assert_gone(&f);
+    fixture_free(&f);
+}
+
+TEST("8", 0, a_leader_that_is_removed_is_followed_until_it_has_handed_over) {
+    struct fixture f = member_of("1 2- 3");
+    get_entry(&f, 1, 1, "1 3", 2);
+    get_entry(&f, 1, 2, NULL, 3);
+    hear(&f, (struct raft_message){.type = RAFT_MESSAGE_TIMEOUT_NOW, .from = 2});
+    assert_role(&f, RAFT_CANDIDATE, 2);
+    fixture_free(&f);
+}
+
+/* ---- a node that comes back ----------------------------------------------------------------- */
+
+/* Node 3 held replica 3 and our whole log; now it is to hold replica 4. */
+static struct fixture leader_with_node_3_anew(void) {
+    struct fixture f = leader_of("1 2 3");
+    complete(&f, "1 2", "32");
+    complete(&f, "1 2 3l", "2");
+    return f;
+}
+
+static struct raft_progress_view progress_of_node_3(const struct fixture *f) {
+    struct raft_progress_view views[2];
+    assert_int_equal(2, raft_progress(f->raft, views, 2));
+    assert_int_equal(3, views[1].node);
+    return views[1];
+}
+
+TEST("8", 5, a_node_that_is_added_again_starts_afresh_and_its_old_answers_do_not_count) {
+    struct fixture f = leader_with_node_3_anew();
+    assert_int_equal(4, progress_of_node_3(&f).replica);
+    echo(&f, "3", 0);
+    assert_int_equal(0, progress_of_node_3(&f).match);
+    hear(&f,
+         (struct raft_message){
+             .type = RAFT_MESSAGE_APPEND_REPLY, .from = 3, .from_replica = 4, .match_index = 2});
+    assert_int_equal(2, progress_of_node_3(&f).match);
+    fixture_free(&f);
+}
+
+TEST("8", 5, a_snapshot_that_went_to_the_old_replica_is_not_announced_to_the_new_one) {
+    struct fixture f = leader_with_node_3_anew();
+    assert_status(STATUS_OK,
+                  fixture_event(&f, (struct raft_event){.type = RAFT_EVENT_COMPACT, .index = 5}));
+    hear(&f, (struct raft_message){.type = RAFT_MESSAGE_APPEND_REPLY,
+                                   .from = 3,
+                                   .from_replica = 4,
+                                   .reject = true,
+                                   .log_index = 5});
+    next_turn(&f);
+    assert_true(progress_of_node_3(&f).snapshot);
+    struct raft_event sent = {
+        .type = RAFT_EVENT_SNAPSHOT_SENT, .node = 3, .index = 5, .term = 2, .ok = true};
+    for (sent.replica = 3; sent.replica <= 4; sent.replica++) {
+        assert_status(STATUS_OK, fixture_event(&f, sent));
+        assert_int_equal(sent.replica == 4, fixture_count(&f, RAFT_MESSAGE_SNAPSHOT));
+    }
+    fixture_free(&f);
+}
+
+TEST("8", 5, a_new_replica_ignores_what_was_sent_to_the_old_one) {
+    struct raft_options options = {
+        .node_id = 1, .replica_id = 4, .configuration = &(struct raft_configuration){.count = 0}};
+    struct fixture f = started(&options);
+    struct raft_message message = asking(RAFT_MESSAGE_VOTE, 2, 2);
+    message.to_replica = 1;
+    hear(&f, message);
+    message.type = RAFT_MESSAGE_REMOVED;
+    hear(&f, message);
+    assert_int_equal(0, f.update.message_count);
+    assert_false(status_of(&f).removed);
+    fixture_free(&f);
+}
+
+TEST("8", 5, an_old_replica_that_gets_a_message_for_a_later_one_is_gone_and_does_not_answer) {
+    struct fixture f = member_of("1 2 3");
+    hear(&f, (struct raft_message){
+                 .type = RAFT_MESSAGE_APPEND, .from = 2, .to_replica = 4, .first_index = 1});
+    assert_int_equal(0, f.update.message_count);
+    assert_gone(&f);
+    fixture_free(&f);
+}
+
+/* ---- birth and sleep ------------------------------------------------------------------------ */
+
+TEST("8", 0, a_group_may_be_born_with_a_learner_and_changes_like_any_other) {
+    struct fixture f = member_of("1 2 3l");
+    assert_status(STATUS_OK,
+                  fixture_event(&f, (struct raft_event){.type = RAFT_EVENT_BORN, .ok = true}));
+    copy_to(&f, "3");
+    assert_commit(&f, 1);
+    copy_to(&f, "2");
+    complete(&f, "1 3", "23");
+    assert_members(raft_configuration(f.raft), "1 3");
+    fixture_free(&f);
+}
+
+static struct fixture sleepy_leader_of(const char *text) {
+    struct raft_configuration configuration = members(text);
+    struct raft_options options = options_for(&configuration);
+    options.sleep_after_ns = SLEEP_AFTER;
+    return ready(started(&options));
+}
+
+/* A second passes in which these nodes answer all that they are asked. */
+static void idle_with(struct fixture *f, const char *nodes) {
+    for (int i = 0; i < 20 && !status_of(f).asleep; i++) {
+        fixture_clear(f);
+        fixture_pass(f, 50 * MS);
+        echo(f, nodes, 0);
+        fixture_finish(f);
+        const struct raft_outgoing *question = fixture_find(f, RAFT_MESSAGE_SLEEP, 2);
+        if (!question) continue;
+        struct raft_message answer = {.type = RAFT_MESSAGE_SLEEP_REPLY,
+                                      .read_round = question->message.read_round};
+        for (const char *node = nodes; *node; node++) {
+            answer.from = (uint64_t)(*node - '0');
+            hear(f, answer);
+        }
+        fixture_finish(f);
+    }
+}
+
+TEST("8", 0, a_dead_learner_does_not_keep_the_group_awake_but_one_that_asks_wakes_it) {
+    struct fixture f = sleepy_leader_of("1 2 3l");
+    idle_with(&f, "2");
+    assert_true(status_of(&f).asleep);
+    assert_int_equal(3, status_of(&f).sleeps_without);
+    hear(&f, asking(RAFT_MESSAGE_INQUIRY, 3, 2));
+    assert_false(status_of(&f).asleep);
+    fixture_free(&f);
+}
+
+TEST("8", 0, a_change_wakes_the_group_and_it_sleeps_again_when_the_change_is_complete) {
+    struct fixture f = sleepy_leader_of("1 2 3");
+    idle_with(&f, "23");
+    assert_true(status_of(&f).asleep);
+    assert_status(STATUS_OK, change(&f, "1 2"));
+    assert_false(status_of(&f).asleep);
+    copy_to(&f, "23");
+    copy_to(&f, "2");
+    apply(&f);
+    idle_with(&f, "2");
+    assert_true(status_of(&f).asleep);
+    fixture_free(&f);
+}
+
+/* The leave is put off while the leader hands over, so all may be applied in a joint group. */
+TEST("8", 0, a_group_does_not_sleep_while_it_is_joint) {
+    struct fixture f = sleepy_leader_of("1 2 3");
+    assert_status(STATUS_OK, change(&f, "1 2"));
+    assert_status(STATUS_OK, transfer(&f, 2));
+    copy_to(&f, "23");
+    apply(&f);
+    for (int i = 0; i < 5; i++) {
+        echo(&f, "23", 0);
+        beat(&f);
+    }
+    assert_int_equal(0, status_of(&f).heir);
+    assert_true(raft_configuration_is_joint(raft_configuration(f.raft)));
+    next_turn(&f);
+    assert_int_equal(0, fixture_count(&f, RAFT_MESSAGE_SLEEP));
+    beat(&f);
+    assert_members(raft_configuration(f.raft), "1 2");
+    fixture_free(&f);
+}
+
+TEST("8", 0, a_removed_node_does_not_wake_the_group) {
+    struct fixture f = sleepy_leader_of("1 2 3");
+    complete(&f, "1 2", "2");
+    idle_with(&f, "2");
+    hear(&f, asking(RAFT_MESSAGE_PRE_VOTE, 3, 9));
+    assert_true(status_of(&f).asleep);
+    assert_int_equal(1, fixture_count(&f, RAFT_MESSAGE_REMOVED));
+    fixture_free(&f);
+}
