@@ -51,7 +51,8 @@ static bool knows_better(const Cairn__RangeReport *report, const struct census_r
 
 static struct census_replica read_replica(const Cairn__RangeReport *report,
                                           const struct range_replica *member) {
-    struct census_replica replica = {.node_id = member->node_id, .replica_id = member->replica_id};
+    struct census_replica replica = {
+        .node_id = member->node_id, .replica_id = member->replica_id, .learner = member->learner};
     if (!report->leads) return replica;
     replica.active = member->node_id == report->leader;
     for (size_t i = 0; i < report->n_followers; i++) {
@@ -77,6 +78,7 @@ static void believe(struct arena *arena, struct census_range *range,
     range->term = report->term;
     range->leader = report->leader;
     range->led = report->leads;
+    range->changing = report->changing;
     range->size_bytes = report->size_bytes;
     range->commands_per_s = report->leads ? report->commands_per_s : 0;
     if (descriptor->replica_count > range->replica_count)

@@ -28,6 +28,7 @@ static Cairn__RangeReport *report_group(const struct range_descriptor *descripto
     report->range = range_descriptor_to_wire(descriptor, arena);
     report->leader = status.leader;
     report->term = status.term;
+    report->changing = replica_changes_members(replica);
     report->leads = status.leader_ready;
     add_followers(report, replica, status.last_index, arena);
     return report;
@@ -41,17 +42,16 @@ static Cairn__RangeReport *report_range(const struct local_range *range, struct 
     return report;
 }
 
-/* The clock's group has no descriptor, so its leader makes one up from its members. */
+/* The clock's group has no descriptor, so one is made up from its members. */
 static Cairn__RangeReport *report_clock(const struct replica *clock, struct arena *arena) {
-    struct raft_progress_view views[RAFT_MAX_VOTERS - 1];
-    struct raft_status status = replica_raft_status(clock);
-    if (status.role != RAFT_LEADER) return NULL;
-    struct range_descriptor group = {.id = RANGE_ID_CLOCK, .replica_count = 1};
-    group.replicas[0].node_id = status.leader;
-    size_t count = replica_progress(clock, views, ARRAY_LEN(views));
-    for (size_t i = 0; i < count; i++)
-        group.replicas[group.replica_count++].node_id = views[i].node;
-    return report_group(&group, clock, arena);
+    const struct raft_configuration *members = replica_configuration(clock);
+    struct range_descriptor group = {.id = RANGE_ID_CLOCK, .replica_count = members->count};
+    for (size_t i = 0; i < members->count; i++)
+        group.replicas[i] =
+            (struct range_replica){.node_id = members->members[i].node,
+                                   .replica_id = members->members[i].replica,
+                                   .learner = members->members[i].suffrage == RAFT_LEARNER};
+    return members->count > 0 ? report_group(&group, clock, arena) : NULL;
 }
 
 static size_t first_after(const struct ranges *ranges, uint64_t id) {
