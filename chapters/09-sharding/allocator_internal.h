@@ -1,0 +1,99 @@
+/* allocator_internal.h - the allocator's working copy of the cluster, on which each step that it
+ * plans is carried out at once, so that the next one sees its effect. */
+#ifndef CAIRN_ALLOCATOR_INTERNAL_H
+#define CAIRN_ALLOCATOR_INTERNAL_H
+
+#include "allocator.h"
+#include "arena.h"
+
+/* Loads, in commands a second. */
+enum {
+    BUSY_PER_S = 200,      /* a range with less is not moved because of its load */
+    OVERLOAD_PER_S = 20000 /* a node that leads less has time to spare */
+};
+
+struct draft_range;
+
+struct draft_node {
+    const struct allocator_node *given;
+    uint64_t id;
+    size_t index; /* among the draft's nodes */
+    bool dead;    /* silent for too long, or removed */
+    bool stays;   /* allocator_node_stays */
+    bool takes;   /* invariant 3 */
+    /* The first node with the same name at each tier: cheaper to compare than the names. */
+    const struct draft_node *region, *zone, *host;
+
+    uint64_t free_bytes;
+    uint64_t weight;       /* of its replicas (draft_weight) */
+    uint64_t replica_load; /* of the ranges that it holds (draft_busy_load) */
+    uint64_t leader_load;  /* of all that it leads */
+    size_t leaders;        /* without the clock */
+
+    struct draft_range **ranges; /* in which it voted before this plan */
+    size_t range_count;
+};
+
+struct draft_range {
+    const struct allocator_range *given;
+    struct draft_node **voters;
+    size_t voter_count;
+    uint32_t ready;             /* a bit for each voter that is alive and ready */
+    struct draft_node *learner; /* one of them; NULL: none */
+    struct draft_node *leader;  /* NULL: none */
+    bool open;                  /* may get a step, and has none yet */
+};
+
+struct draft {
+    struct arena arena;
+    struct draft_node *nodes;
+    size_t node_count, staying_count;
+    struct draft_node **takers; /* the nodes that take */
+    size_t taker_count;
+    struct draft_range *ranges;
+    size_t range_count;
+    bool settling, leaders_stay; /* as in the input */
+    struct plan *plan;
+    size_t moves, transfers; /* in the plan */
+};
+
+/* ---- allocator.c ---------------------------------------------------------------------------- */
+
+/* What a replica counts for: its size, and something for being there at all. */
+uint64_t draft_weight(const struct draft_range *range);
+/* Its load if it is busy, else 0. */
+uint64_t draft_busy_load(const struct draft_range *range);
+bool draft_votes(const struct draft_range *range, const struct draft_node *node);
+bool draft_is_ready(const struct draft_range *range, size_t voter);
+/* Nothing is wrong with it, and it is free for steps that only improve things. */
+bool draft_is_sound(const struct draft_range *range);
+/* The first range or the clock. */
+bool draft_is_system(const struct draft_range *range);
+/* Whether its disk keeps a reserve with a replica of the range on it. */
+bool draft_has_room(const struct draft_node *node, const struct draft_range *range);
+bool draft_is_full(const struct draft_node *node);
+/* How much `node` has in common with the range's voters other than itself and `without`, which may
+ * be NULL. One shared host weighs more than any number of shared zones, and so on. */
+unsigned draft_closeness(const struct draft_range *range, const struct draft_node *node,
+                         const struct draft_node *without);
+
+/* Whether two nodes would be so much closer in load that it is not the error of a measurement. */
+bool load_is_worth_moving(uint64_t load, uint64_t from_load, uint64_t to_load);
+
+/* Above it a node has too much load; `floor` at least. */
+uint64_t load_limit(uint64_t mean, uint64_t floor, bool settling);
+
+/* These add a step. The range is open, and the plan has room for the kind. */
+void draft_move(struct draft *draft, struct draft_range *range, struct draft_node *from,
+                struct draft_node *to, const char *reason, ...) PRINTF_LIKE(5, 6);
+void draft_transfer(struct draft *draft, struct draft_range *range, struct draft_node *to,
+                    const char *reason, ...) PRINTF_LIKE(4, 5);
+void draft_trouble(struct draft *draft, const struct draft_range *range, enum trouble trouble);
+
+/* ---- the three kinds of steps, in the order in which they are planned ------------------------ */
+
+void allocator_repair(struct draft *draft);
+void allocator_balance(struct draft *draft);
+void allocator_place_leaders(struct draft *draft);
+
+#endif
