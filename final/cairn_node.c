@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "clock_group.h"
 #include "cluster.h"
 #include "cluster_clock.h"
 #include "co.h"
@@ -19,6 +20,7 @@
 #include "peers.h"
 #include "pg_server.h"
 #include "port.h"
+#include "range_janitor.h"
 #include "range_publisher.h"
 #include "range_service.h"
 #include "range_splitter.h"
@@ -60,7 +62,7 @@ struct cairn_node {
     struct peers *peers;
     struct replica_set *replicas;
     struct cluster_clock *clock;
-    struct replica *clock_replica; /* NULL also while this node is not in the clock's group */
+    struct clock_group clock_group;
     struct colocation *colocation; /* NULL also when leaders stay apart */
     struct data_range_parts parts; /* of each range */
     struct ranges *ranges;
@@ -72,6 +74,7 @@ struct cairn_node {
     struct range_service range_service;
     struct range_splitter *splitter;
     struct range_publisher *publisher;
+    struct range_janitor *janitor;
     struct txn_manager *txns;
     struct sql_server *sql;
     struct pg_server *pg;
@@ -149,9 +152,9 @@ static void look_at_groups(const struct cairn_node *node, NodeStatus *status, st
     status->groups = ARENA_ARRAY(arena, GroupStatus *, count + 1);
     size_t before_clock = ranges_find(node->ranges, CAIRN_SYSTEM_RANGE) ? 1 : 0; /* by ids */
     for (size_t i = 0; i <= count; i++) {
-        if (i == before_clock && node->clock_replica != NULL)
+        if (i == before_clock && node->clock_group.replica != NULL)
             status->groups[status->n_groups++] =
-                group_status_new(node->clock_replica, CAIRN_CLOCK_GROUP, arena);
+                group_status_new(node->clock_group.replica, CAIRN_CLOCK_GROUP, arena);
         if (i == count) break;
         const struct local_range *range = ranges_at(node->ranges, i);
         status->groups[status->n_groups++] = group_status_new(range->replica, range->id, arena);
@@ -229,46 +232,33 @@ static uint64_t other_node(void *arg, size_t turn) {
     return peers_in_turn(node->peers, turn);
 }
 
-/* Its data lies behind that of all tables. */
-#define CLOCK_KEY SLICE_LITERAL("\xff-clock")
-
-static enum status open_clock_replica(struct cairn_node *node, struct error *error) {
-    struct replica_options replica = {.group = CAIRN_CLOCK_GROUP,
-                                      .data_start = SLICE_LITERAL("\xff"),
-                                      .data_end = SLICE_LITERAL("\xff\xff"),
-                                      .machine = &cluster_clock_machine,
-                                      .machine_arg = node->clock,
-                                      .stays_awake = true};
-    TRY(replica_open(node->replicas, &replica, &node->clock_replica, error));
-    struct replicator *replicator = replica_replicator(node->clock_replica);
-    TRY(cluster_clock_attach(node->clock, replicator, error));
-    if (!node->options.leaders_apart)
-        node->colocation = colocation_new(node->env, replicator, node->options.node_id);
-    return STATUS_OK;
-}
-
 static enum status open_clock(struct cairn_node *node, struct error *error) {
     struct cluster_clock_options options = {.env = node->env,
                                             .engine = node->engine,
                                             .metrics = node->metrics,
                                             .node_id = node->options.node_id,
-                                            .key = CLOCK_KEY,
+                                            .key = CLOCK_GROUP_KEY,
                                             .client = client_of,
                                             .other_node = other_node,
                                             .client_arg = node};
     node->clock = cluster_clock_new(&options);
     cluster_clock_tell_frames(node->clock, &node->rpc);
     TRY(cluster_clock_serve(node->clock, NULL, node->rpc_server, error));
-    const struct group_state *group = log_store_group(node->log, CAIRN_CLOCK_GROUP);
-    bool is_here = group != NULL && group->erasure.len == 0;
-    return is_here ? open_clock_replica(node, error) : STATUS_OK;
+    node->clock_group = (struct clock_group){
+        .env = node->env, .log = node->log, .replicas = node->replicas, .clock = node->clock};
+    return clock_group_open(&node->clock_group, error);
 }
 
-/* After a split, or with a snapshot of a range that was split while this node was away. */
+/* After a split, or with a snapshot. */
 static void on_range_born(void *arg, const struct local_range *range) {
     const struct cairn_node *node = arg;
     if (node->colocation != NULL) colocation_add(node->colocation, range);
     data_range_serve(range->machine, node->router);
+}
+
+static void on_range_gone(void *arg, const struct local_range *range) {
+    const struct cairn_node *node = arg;
+    if (node->colocation != NULL) colocation_remove(node->colocation, range);
 }
 
 static enum status create_ranges(struct cairn_node *node, const struct node_state *state,
@@ -322,8 +312,12 @@ static enum status open_ranges(struct cairn_node *node, struct error *error) {
                                     .machine = &data_range_machine,
                                     .machine_arg = &node->parts,
                                     .on_born = on_range_born,
-                                    .on_born_arg = node};
+                                    .on_gone = on_range_gone,
+                                    .watcher = node,
+                                    .clock = &node->clock_group};
     TRY(ranges_open(&ranges, &node->ranges, error));
+    if (!node->options.leaders_apart)
+        node->colocation = colocation_new(node->env, node->ranges, node->options.node_id);
     for (size_t i = 0; node->colocation != NULL && i < ranges_count(node->ranges); i++)
         colocation_add(node->colocation, ranges_at(node->ranges, i));
     peers_attach(node->peers, node->replicas, node->rpc_server);
@@ -358,8 +352,8 @@ static void open_splits(struct cairn_node *node) {
                                               .range_size_bytes = node->options.range_size_bytes};
     node->splitter = range_splitter_new(&splitter);
     node->publisher = range_publisher_new(node->ranges, node->router);
-    node->range_service = (struct range_service){
-        .ranges = node->ranges, .kv = node->router, .clock = node->clock_replica};
+    node->janitor = range_janitor_new(node->ranges, node->router);
+    node->range_service = (struct range_service){.ranges = node->ranges, .kv = node->router};
     range_service_register(&node->range_service, node->rpc_server);
 }
 
@@ -620,6 +614,7 @@ void cairn_node_stop(struct cairn_node *node) {
     node_roster_free(node->roster);
     range_splitter_free(node->splitter);
     range_publisher_free(node->publisher);
+    range_janitor_free(node->janitor);
     if (node->rpc_server != NULL) rpc_server_free(node->rpc_server);
     node_vitals_stop(&node->vitals);
     gossip_free(node->gossip);
@@ -681,7 +676,7 @@ struct store *cairn_node_store(struct cairn_node *node) {
 }
 
 struct replica *cairn_node_clock(struct cairn_node *node) {
-    return node->clock_replica;
+    return node->clock_group.replica;
 }
 
 struct ticket_clock *cairn_node_tickets(struct cairn_node *node) {

@@ -380,6 +380,12 @@ void replica_set_data(struct replica *replica, const struct data_span *spans, si
         keep_span(&replica->data[i], spans[i].start, spans[i].end);
 }
 
+void replica_delete_data(const struct replica *replica, struct write_batch *batch) {
+    for (size_t i = 0; i < replica->data_count; i++)
+        write_batch_delete_range(batch, buf_slice(&replica->data[i].start),
+                                 buf_slice(&replica->data[i].end));
+}
+
 void replica_free(struct replica *replica) {
     replica_snapshot_deinit(replica);
     replica_watch_forget(replica);

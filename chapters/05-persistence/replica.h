@@ -174,6 +174,12 @@ void replica_set_on_removed(struct replica_set *set, void (*on_removed)(void *ar
  * tombstone stays in the log store, so that no message brings it back; only a replica with a higher
  * id can take its place. By `done` the engine has flushed everything that the group has applied. */
 void replica_destroy(struct replica *replica, void (*done)(void *arg), void *arg);
+/* An entry has brought the data of a new group (replica_put_birth) of which this node is no member
+ * any more. Deletes it, and waits until the engine has flushed that: the entry must not be applied
+ * again when the keys belong to someone else. IO, NO_SPACE. */
+enum status replica_set_erase_unborn(struct replica_set *set, uint64_t group,
+                                     const struct data_span *spans, size_t count,
+                                     struct error *error) MUST_CHECK;
 
 /* ---- looking --------------------------------------------------------------------------------- */
 

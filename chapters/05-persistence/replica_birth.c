@@ -117,6 +117,29 @@ enum status replica_admit_stranger(struct replica_set *set, const struct group_s
 
 /* ---- while it is empty ---------------------------------------------------------------------- */
 
+static bool holds_span(const struct replica *replica, struct slice start, struct slice end) {
+    for (size_t i = 0; i < replica->data_count; i++) {
+        struct slice own_end = buf_slice(&replica->data[i].end);
+        if (slice_compare(buf_slice(&replica->data[i].start), start) <= 0 &&
+            (own_end.len == 0 || (end.len > 0 && slice_compare(end, own_end) <= 0)))
+            return true;
+    }
+    return false;
+}
+
+/* It may have been made on the word of a member that is further ahead than the sender. Then the
+ * snapshot has keys that belong to the group's offspring here. */
+enum status replica_check_spans(const struct replica *replica, struct slice spans,
+                                struct error *error) {
+    struct write_op span;
+    TRY(write_batch_validate(spans, NULL, error));
+    while (write_batch_next(&spans, &span))
+        if (!holds_span(replica, span.key, span.value))
+            return error_set(error, STATUS_BUSY, "group %" PRIu64 " has fewer keys by now",
+                             replica->group);
+    return STATUS_OK;
+}
+
 bool replica_empty_may_hear(const struct raft_message *message) {
     bool from_the_start = message->log_index == 0 && message->entry_count > 0;
     return !from_the_start && message->type != RAFT_MESSAGE_TIMEOUT_NOW;

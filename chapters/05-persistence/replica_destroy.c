@@ -78,9 +78,7 @@ static void bury(struct demolition *demolition) {
     struct replica *replica = demolition->replica;
     struct write_batch erasure;
     write_batch_init(&erasure);
-    for (size_t i = 0; i < replica->data_count; i++)
-        write_batch_delete_range(&erasure, buf_slice(&replica->data[i].start),
-                                 buf_slice(&replica->data[i].end));
+    replica_delete_data(replica, &erasure);
     replica_delete_applied(replica->group, &erasure);
     replica_step_down(replica);
     replica_snapshot_forget(replica, UINT64_MAX);
@@ -152,6 +150,22 @@ void replica_set_redo_erasures(struct replica_set *set) {
         else
             env_fatal(set->env, "cannot erase group %" PRIu64 ": %s", group, error.message);
     }
+}
+
+enum status replica_set_erase_unborn(struct replica_set *set, uint64_t group,
+                                     const struct data_span *spans, size_t count,
+                                     struct error *error) {
+    struct engine *engine = set->options.engine;
+    struct write_batch erasure;
+    write_batch_init(&erasure);
+    for (size_t i = 0; i < count; i++)
+        write_batch_delete_range(&erasure, spans[i].start, spans[i].end);
+    replica_delete_applied(group, &erasure);
+    enum status status = engine_write(engine, &erasure, error);
+    while (status == STATUS_BUSY && (status = engine_flush(engine, error)) == STATUS_OK)
+        status = engine_write(engine, &erasure, error);
+    write_batch_deinit(&erasure);
+    return status == STATUS_OK ? engine_flush(engine, error) : status;
 }
 
 /* ---- step by step --------------------------------------------------------------------------- */

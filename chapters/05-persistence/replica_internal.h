@@ -212,6 +212,8 @@ struct replica_set {
 /* replica.c */
 void replica_free(struct replica *replica);
 void replica_touch(struct replica *replica);
+/* Adds the deletion of all keys that belong to the group. */
+void replica_delete_data(const struct replica *replica, struct write_batch *batch);
 /* After a step: puts the replica on the list for TURN_APPLY if there is anything to do for it. */
 void replica_note_due(struct replica *replica);
 /* Its log holds entries that a flush of the engine may make dispensable. */
@@ -283,6 +285,9 @@ bool replica_set_hear_node(struct replica_set *set, const struct raft_wire_messa
 bool replica_set_hears(const struct replica_set *set, uint64_t node_id);
 
 /* replica_birth.c */
+/* `spans` as in a snapshot's first chunk. BUSY: they are not all the replica's; INVALID. */
+enum status replica_check_spans(const struct replica *replica, struct slice spans,
+                                struct error *error) MUST_CHECK;
 /* A message to a group that is not here. */
 void replica_meet_stranger(struct replica_set *set, const struct raft_wire_message *wire);
 /* True: the message comes from a member that lacks the group's data, and has been dealt with. */

@@ -87,15 +87,18 @@ static void chunk_done(void *arg, enum status status);
 /* The first one is small: the follower may have no use for the snapshot yet. */
 static void send_next_chunk(struct snapshot_sender *sender) {
     struct replica *replica = sender->replica;
-    struct write_batch batch;
+    struct write_batch batch, spans;
     struct buf members = BUF_INIT, bytes = BUF_INIT;
     SnapshotChunk wire = SNAPSHOT_CHUNK__INIT;
     write_batch_init(&batch);
+    write_batch_init(&spans);
     if (sender->sequence > 0) {
         sender->last_sent = fill_from_all_spans(sender, &batch);
     } else {
         raft_configuration_encode(raft_configuration_at(replica->raft, sender->index), &members);
         wire.configuration = rpc_bytes(buf_slice(&members));
+        replica_delete_data(replica, &spans);
+        wire.spans = rpc_bytes(write_batch_encoded(&spans));
         wire.purpose =
             rpc_bytes(log_store_group(replica->set->options.log, replica->group)->purpose);
     }
@@ -115,6 +118,7 @@ static void send_next_chunk(struct snapshot_sender *sender) {
         replica_deliver_chunk(replica->set, sender->to, &bytes,
                               wire.sequence > 0 ? CHUNK_INSIST : CHUNK_ONCE, chunk_done, sender);
     buf_deinit(&members);
+    write_batch_deinit(&spans);
     write_batch_deinit(&batch);
 }
 
@@ -368,6 +372,7 @@ enum status replica_set_receive_chunk(struct replica_set *set, uint64_t from, st
     *next_sequence = 0;
     TRY(find_recipient(set, chunk, &members, &replica, error));
     if (chunk->index == 0) return STATUS_OK; /* only an introduction */
+    TRY(replica_check_spans(replica, rpc_slice(chunk->spans), error));
     enum status status = receive(replica, chunk, &members, error);
     *next_sequence = replica->receiver.next_sequence;
     return status;
@@ -418,9 +423,7 @@ static enum status installer_open(struct replica *replica, uint64_t index, uint6
 /* While records go in, the applied index is 0: a crash finds the engine older than the snapshot. */
 static void begin_replacing(struct replica *replica, struct write_batch *batch) {
     replica_write_applied(replica, 0, 0, batch);
-    for (size_t i = 0; i < replica->data_count; i++)
-        write_batch_delete_range(batch, buf_slice(&replica->data[i].start),
-                                 buf_slice(&replica->data[i].end));
+    replica_delete_data(replica, batch);
 }
 
 /* One record of the file into the engine. `done` is set after the last. BUSY: call again later. */

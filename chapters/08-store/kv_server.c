@@ -118,8 +118,9 @@ static void execute_ranged(struct kv_ranges *ranges, struct store *store, struct
     ranged->range = execute->range;
     ranged->key_len = execute->key.len;
     if (ranged->key_len > 0) memcpy(ranged->key, execute->key.data, ranged->key_len);
-    store_execute(store, execute->command, payload, rpc_call_request(call), on_ranged_result,
-                  ranged);
+    struct request request = *rpc_call_request(call);
+    if (rpc_call_peer(call)->node_id != 0) request.principal = PRINCIPAL_NODE;
+    store_execute(store, execute->command, payload, &request, on_ranged_result, ranged);
 }
 
 static void on_ranged_call(void *arg, struct rpc_call *call, struct slice payload) {

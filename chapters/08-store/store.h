@@ -147,6 +147,10 @@ struct evaluation {
     struct operation *operation; /* the store's */
 };
 
+/* The principal of a request that comes from a node of the cluster, and not from a client. */
+#define PRINCIPAL_NODE "cairnd"
+bool evaluation_is_for_node(const struct evaluation *evaluation);
+
 /* declare: latches a span. The slices must live in the arena. */
 void declaration_add(struct evaluation *evaluation, struct span span, enum span_access access);
 
@@ -170,6 +174,10 @@ void evaluation_hold(struct evaluation *evaluation, struct txn_id txn, size_t ow
 void evaluation_let_go(struct evaluation *evaluation, struct txn_id txn);
 /* evaluate, WRITE: what the entry does beside its batch; for store_owner. Lives in the arena. */
 void evaluation_set_effect(struct evaluation *evaluation, struct slice effect);
+/* evaluate, WRITE: the entry also changes the group's members (replicator.h). Borrowed until the
+ * command is answered. */
+void evaluation_set_members(struct evaluation *evaluation,
+                            const struct raft_configuration *members);
 
 /* evaluate, LOCK: asks for the exclusive lock on a key. True: held by txn now. False: the key is
  * noted, and after this evaluation (whose reply is dropped) the store queues for it and evaluates

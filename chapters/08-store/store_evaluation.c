@@ -46,6 +46,16 @@ void evaluation_set_effect(struct evaluation *evaluation, struct slice effect) {
     evaluation->operation->effect = effect;
 }
 
+void evaluation_set_members(struct evaluation *evaluation,
+                            const struct raft_configuration *members) {
+    evaluation->operation->proposal.members = members;
+}
+
+bool evaluation_is_for_node(const struct evaluation *evaluation) {
+    const char *principal = evaluation->operation->request.principal;
+    return principal && strcmp(principal, PRINCIPAL_NODE) == 0;
+}
+
 bool evaluation_lock(struct evaluation *evaluation, struct txn_id txn, struct slice key) {
     if (evaluation->rehearsal) return true;
     struct operation *operation = evaluation->operation;

@@ -426,6 +426,7 @@ static enum status evaluate(struct operation *operation) {
     operation->effects = NULL;
     operation->holder = operation->decided = (struct txn_id){0};
     operation->effect = SLICE_EMPTY;
+    operation->proposal.members = NULL;
     operation->stamp = 0;
     evaluation->makes_room = evaluation->can_wait = false;
     evaluation->refused = NULL;

@@ -28,7 +28,7 @@ struct colocated {
 
 struct colocation {
     struct env *env;
-    struct replicator *clock;
+    const struct ranges *ranges;
     uint64_t node_id;
     uint64_t home, home_since_ns; /* who leads the clock; 0: nobody, as far as we know */
     struct colocated *groups;
@@ -38,8 +38,8 @@ struct colocation {
 };
 
 static void look_for_home(struct colocation *colocation, uint64_t now_ns) {
-    uint64_t leader = 0;
-    (void)colocation->clock->ops->leads(colocation->clock, &leader);
+    const struct replica *clock = ranges_find_replica(colocation->ranges, RANGE_ID_CLOCK);
+    uint64_t leader = clock ? replica_raft_status(clock).leader : 0;
     if (leader == colocation->home) return;
     colocation->home = leader;
     colocation->home_since_ns = now_ns;
@@ -101,10 +101,10 @@ void colocation_remove(struct colocation *colocation, const struct local_range *
     }
 }
 
-struct colocation *colocation_new(struct env *env, struct replicator *clock, uint64_t node_id) {
+struct colocation *colocation_new(struct env *env, const struct ranges *ranges, uint64_t node_id) {
     struct colocation *colocation = MEM_NEW(struct colocation);
     colocation->env = env;
-    colocation->clock = clock;
+    colocation->ranges = ranges;
     colocation->node_id = node_id;
     env_timer_init(&colocation->timer, look, colocation);
     env_timer_start(env, &colocation->timer, env_deadline_ns(env, LOOK_INTERVAL_NS));

@@ -22,8 +22,8 @@
 
 struct colocation;
 
-/* clock: of the clock's group. Both must outlive it, but for the end: it is freed before them. */
-struct colocation *colocation_new(struct env *env, struct replicator *clock, uint64_t node_id);
+/* It is freed before the ranges. On a node that is not in the clock's group it does nothing. */
+struct colocation *colocation_new(struct env *env, const struct ranges *ranges, uint64_t node_id);
 void colocation_free(struct colocation *colocation); /* NULL is fine */
 
 /* A range whose leader shall be where the clock's is; until colocation_remove. */

@@ -1,5 +1,5 @@
-/* range_changes.c - what a node does when one of its ranges has become another one: by a split, or
- * by a snapshot from after a split that this node has not seen.
+/* range_changes.c - what a node does when one of its ranges has become another one: by a split, by
+ * a change of its members, or by a snapshot from after one of these that this node has not seen.
  *
  * A split reaches every replica as an entry of the range's log. When that is applied, the engine
  * has both descriptors and both halves' own state. What is left to do is done here, in one step:
@@ -16,6 +16,7 @@
  * keys of the second, which is told to wait. */
 #include <inttypes.h>
 
+#include "clock_group.h"
 #include "codec.h"
 #include "mem.h"
 #include "ranges_internal.h"
@@ -41,20 +42,24 @@ static void tell_log(const struct ranges *ranges, const struct range_descriptor 
     arena_deinit(&arena);
 }
 
+static void take_borders(struct held_range *held) {
+    struct range_spans spans;
+    range_spans_init(&spans, held->seen.descriptor, held->ranges->options.layout);
+    replica_set_data(held->seen.replica, spans.spans, spans.count);
+    range_spans_deinit(&spans);
+    held->size = (struct range_size){.churn = store_churn(held->seen.store)};
+}
+
 void range_take_descriptor(struct held_range *held, const struct range_descriptor *descriptor) {
     const struct ranges *ranges = held->ranges;
     struct local_range *range = &held->seen;
     const struct range_descriptor *old = range->descriptor;
-    struct range_spans spans;
     tell_log(ranges, descriptor);
     if (descriptor->epoch <= old->epoch) return;
     range->descriptor = range_descriptor_copy(descriptor);
     store_set_span(range->store, range->descriptor->start, range->descriptor->end);
-    range_spans_init(&spans, range->descriptor, ranges->options.layout);
-    replica_set_data(range->replica, spans.spans, spans.count);
-    range_spans_deinit(&spans);
+    if (!slice_equal(descriptor->end, old->end)) take_borders(held);
     range_directory_put(ranges->routes.directory, range->descriptor);
-    held->size = (struct range_size){.churn = store_churn(range->store)};
     mem_free((void *)(uintptr_t)old);
 }
 
@@ -83,12 +88,31 @@ static struct group_state birth_of(uint64_t parent, uint64_t parent_index) {
                                 .parent_index = parent_index};
 }
 
+/* A replica may apply a split after it was removed, or long after its offspring came by a snapshot
+ * and went again. */
+static bool is_unwanted(const struct ranges *ranges, const struct range_descriptor *descriptor) {
+    const struct group_state *group = log_store_group(ranges->options.log, descriptor->id);
+    return group ? group->standing != GROUP_LIVE
+                 : !range_own_replica(ranges->options.log, descriptor);
+}
+
+static enum status erase_unwanted(const struct ranges *ranges,
+                                  const struct range_descriptor *descriptor, struct error *error) {
+    struct range_spans spans;
+    range_spans_init(&spans, descriptor, ranges->options.layout);
+    enum status status = replica_set_erase_unborn(ranges->options.replicas, descriptor->id,
+                                                  spans.spans, spans.count, error);
+    range_spans_deinit(&spans);
+    return status;
+}
+
 /* If the log knows the group, the split is applied again after a crash: then it is its turn. */
 static enum status bear(const struct held_range *parent, const struct range_descriptor *descriptor,
                         const struct store_effect *split, struct error *error) {
     struct ranges *ranges = parent->ranges;
     struct held_range *range;
     if (ranges_find(ranges, descriptor->id)) return STATUS_OK;
+    if (is_unwanted(ranges, descriptor)) return erase_unwanted(ranges, descriptor, error);
     if (log_store_group(ranges->options.log, descriptor->id))
         return ranges_open_groups(ranges, error);
     struct group_state birth = birth_of(parent->seen.id, split->index);
@@ -99,22 +123,33 @@ static enum status bear(const struct held_range *parent, const struct range_desc
     return STATUS_OK;
 }
 
-static enum status carry_out(struct held_range *range, const struct store_effect *split,
-                             struct arena *arena, struct error *error) {
-    struct range_descriptor left, right;
-    const Cairn__RangeDescription *halves = (Cairn__RangeDescription *)rpc_unpack(
-        &cairn__range_description__descriptor, split->bytes, arena);
-    if (!halves || halves->n_ranges != 2)
-        return error_set(error, STATUS_CORRUPT, "a malformed split");
-    TRY(range_descriptor_from_wire(halves->ranges[0], &left, error));
-    TRY(range_descriptor_from_wire(halves->ranges[1], &right, error));
+static enum status split_here(struct held_range *range, const struct store_effect *split,
+                              const struct range_descriptor *left,
+                              const struct range_descriptor *right, struct error *error) {
     log_info(env_log(range->ranges->options.env), "ranges",
-             "split range=%" PRIu64 " new=%" PRIu64 " leads=%d", left.id, right.id, split->own);
-    range_take_descriptor(range, &left);
-    TRY(bear(range, &right, split, error));
-    struct held_range *child = group_map_find(&range->ranges->by_id, right.id);
+             "split range=%" PRIu64 " new=%" PRIu64 " leads=%d", left->id, right->id, split->own);
+    range_take_descriptor(range, left);
+    TRY(bear(range, right, split, error));
+    struct held_range *child = group_map_find(&range->ranges->by_id, right->id);
     store_pass_locks(range->seen.store, child ? child->seen.store : NULL);
     if (split->own && child) range->size.state = child->size.state = SIZE_WANTED;
+    return STATUS_OK;
+}
+
+/* ---- effects -------------------------------------------------------------------------------- */
+
+/* The effect is what has become of the range: one descriptor, or two. */
+static enum status carry_out(struct held_range *range, const struct store_effect *effect,
+                             struct arena *arena, struct error *error) {
+    struct range_descriptor now[2];
+    const Cairn__RangeDescription *wire = (Cairn__RangeDescription *)rpc_unpack(
+        &cairn__range_description__descriptor, effect->bytes, arena);
+    if (!wire || wire->n_ranges == 0 || wire->n_ranges > ARRAY_LEN(now))
+        return error_set(error, STATUS_CORRUPT, "a malformed change of the range");
+    for (size_t i = 0; i < wire->n_ranges; i++)
+        TRY(range_descriptor_from_wire(wire->ranges[i], &now[i], error));
+    if (wire->n_ranges == 2) return split_here(range, effect, &now[0], &now[1], error);
+    range_take_descriptor(range, &now[0]);
     return STATUS_OK;
 }
 
@@ -133,8 +168,8 @@ const struct store_owner range_owner = {.on_effect = on_effect, .on_restored = o
 
 /* ---- after a start -------------------------------------------------------------------------- */
 
-/* The next range, at or after `id`, whose own state the engine has, and the log no group; 0:
- * none. */
+/* The next range, at or after `id`, whose own state the engine has, and the log no live
+ * group; 0: none. */
 static enum status find_lost(const struct ranges *ranges, uint64_t id, uint64_t *out,
                              struct error *error) {
     uint8_t key[STORE_LOCAL_KEY_BYTES], end = STORE_SPACE_LOCAL + 1;
@@ -145,7 +180,8 @@ static enum status find_lost(const struct ranges *ranges, uint64_t id, uint64_t 
     *out = 0;
     while (more) {
         uint64_t found = load_u64be(engine_iterator_key(it).data + 1);
-        if (!log_store_group(ranges->options.log, found)) {
+        const struct group_state *group = log_store_group(ranges->options.log, found);
+        if (!group || group->standing != GROUP_LIVE) {
             *out = found;
             break;
         }
@@ -157,18 +193,23 @@ static enum status find_lost(const struct ranges *ranges, uint64_t id, uint64_t 
 }
 
 /* The crash came between the split and the group's record: nothing was ever said in its name. */
-static enum status bear_again(struct ranges *ranges, uint64_t id, struct error *error) {
-    struct range_descriptor descriptor;
+static enum status bear_again(struct ranges *ranges, const struct range_descriptor *descriptor,
+                              struct error *error) {
     struct held_range *range;
+    struct group_state birth = birth_of(0, 0);
+    if (is_unwanted(ranges, descriptor)) return erase_unwanted(ranges, descriptor, error);
+    range_create_group(ranges->options.log, descriptor, &birth);
+    TRY(range_open(ranges, descriptor, &range, error));
+    replica_begin(range->seen.replica, false);
+    return STATUS_OK;
+}
+
+static enum status recover_lost(struct ranges *ranges, uint64_t id, struct error *error) {
+    struct range_descriptor descriptor;
     struct arena arena;
     arena_init(&arena, 0);
     enum status status = range_read_descriptor(ranges, id, &arena, &descriptor, error);
-    if (status == STATUS_OK) {
-        struct group_state birth = birth_of(0, 0);
-        range_create_group(ranges->options.log, &descriptor, &birth);
-        status = range_open(ranges, &descriptor, &range, error);
-    }
-    if (status == STATUS_OK) replica_begin(range->seen.replica, false);
+    if (status == STATUS_OK) status = bear_again(ranges, &descriptor, error);
     arena_deinit(&arena);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
@@ -177,7 +218,7 @@ enum status ranges_find_lost(struct ranges *ranges, struct error *error) {
     for (uint64_t id = 1;; id++) {
         TRY(find_lost(ranges, id, &id, error));
         if (id == 0) return STATUS_OK;
-        TRY(bear_again(ranges, id, error));
+        TRY(recover_lost(ranges, id, error));
     }
 }
 
@@ -196,12 +237,18 @@ static enum status check_place(const struct ranges *ranges,
         if (overlaps(ranges->all[i]->seen.descriptor, descriptor))
             return error_set(error, STATUS_BUSY, "range %" PRIu64 " still holds these keys here",
                              ranges->all[i]->seen.id);
+    for (const struct held_range *range = ranges->erasing; range; range = range->next_erasing)
+        if (overlaps(range->seen.descriptor, descriptor))
+            return error_set(error, STATUS_BUSY, "range %" PRIu64 " is still being erased here",
+                             range->seen.id);
     return STATUS_OK;
 }
 
 enum status ranges_admit(void *arg, const struct group_state *state, struct error *error) {
     struct ranges *ranges = arg;
     uint64_t group = state->group;
+    if (group == RANGE_ID_CLOCK && ranges->options.clock)
+        return clock_group_admit(ranges->options.clock, state, error);
     if (state->purpose.len == 0)
         return error_set(error, STATUS_NOT_FOUND, "group %" PRIu64 " is no range", group);
     struct range_descriptor descriptor;

@@ -1,6 +1,7 @@
 /* range_commands.c - see the header. */
 #include "range_commands.h"
 
+#include <assert.h>
 #include <inttypes.h>
 
 #include "codec.h"
@@ -15,9 +16,6 @@ enum {
 #define PATIENCE_NS (50 * NS_PER_MS)
 /* A transaction that is undecided for so long may stay so: its gateway is gone, perhaps. */
 #define STUCK_NS (100 * NS_PER_MS)
-
-/* What this chapter keeps in a range's own state; no other range inherits it. */
-#define NEXT_ID_NAME "next id"
 
 static const struct local_range *range_of(const struct evaluation *evaluation) {
     return &((const struct held_range *)evaluation->command->context)->seen;
@@ -83,6 +81,14 @@ static enum status check_border(const struct evaluation *evaluation, struct slic
                      range->id);
 }
 
+/* Invariant 3. */
+static enum status check_not_moving(const struct local_range *range, struct error *error) {
+    for (size_t i = 0; i < range->descriptor->replica_count; i++)
+        if (range->descriptor->replicas[i].learner)
+            return error_set(error, STATUS_BUSY, "range %" PRIu64 " is being moved", range->id);
+    return range_check_settled(range, error);
+}
+
 /* Small ids belong to other groups, such as the clock. A huge one would use up all that are
  * left. */
 static enum status check_plausible(const struct evaluation *evaluation, uint64_t id,
@@ -103,6 +109,7 @@ static enum status split_declare(struct evaluation *evaluation, struct error *er
     evaluation->latch_patience_ns = PATIENCE_NS;
     evaluation->stamps_nothing = true;
     TRY(check_border(evaluation, request->key, error));
+    TRY(check_not_moving(range_of(evaluation), error));
     if (store_undecided_ns(range_of(evaluation)->store) > STUCK_NS)
         return say_undecided(evaluation, error);
     latch_everything(evaluation);
@@ -111,7 +118,7 @@ static enum status split_declare(struct evaluation *evaluation, struct error *er
 
 /* ---- RANGE_SPLIT: evaluating ---------------------------------------------------------------- */
 
-static void put_descriptor(struct evaluation *evaluation, const struct range_descriptor *range) {
+void range_put_descriptor(struct evaluation *evaluation, const struct range_descriptor *range) {
     struct buf value = BUF_INIT;
     range_descriptor_encode(range, &value);
     write_batch_put(evaluation->batch, local_key(evaluation, range->id, RANGE_DESCRIPTOR_NAME),
@@ -128,7 +135,7 @@ static enum status copy_own_state(struct evaluation *evaluation, uint64_t from, 
                                              .snapshot = evaluation->reader.snapshot,
                                              .flags = read_flags(evaluation)};
     const struct slice not_inherited[] = {local_key(evaluation, from, RANGE_DESCRIPTOR_NAME),
-                                          local_key(evaluation, from, NEXT_ID_NAME)};
+                                          local_key(evaluation, from, RANGE_NEXT_ID_NAME)};
     struct engine_iterator *it = engine_iterator_new(evaluation->reader.engine, &bounds);
     struct buf key = BUF_INIT;
     bool more = engine_iterator_seek_first(it);
@@ -181,7 +188,7 @@ static enum status split_in_two(struct evaluation *evaluation, const struct spli
     halves[0].epoch = ++halves[1].epoch;
     halves[1].id = request->new_id;
     for (int i = 0; i < 2; i++)
-        put_descriptor(evaluation, &halves[i]);
+        range_put_descriptor(evaluation, &halves[i]);
     TRY(copy_own_state(evaluation, halves[0].id, halves[1].id, error));
     replica_put_birth(halves[1].id, evaluation->batch);
     describe(halves, 2, evaluation->arena, evaluation->reply);
@@ -196,6 +203,7 @@ static enum status split_evaluate(struct evaluation *evaluation, struct error *e
     if (!evaluation->rehearsal) {
         const struct range_descriptor *range = range_of(evaluation)->descriptor;
         TRY(check_border(evaluation, request->key, error));
+        TRY(check_not_moving(range_of(evaluation), error));
         if (store_status(range_of(evaluation)->store).undecided > 0)
             return say_undecided(evaluation, error);
         request->range = *range;
@@ -216,13 +224,13 @@ static enum status new_id_declare(struct evaluation *evaluation, struct error *e
     if (range != RANGE_ID_FIRST)
         return error_set(error, STATUS_INVALID, "range %" PRIu64 " gives out no ids", range);
     declaration_add(evaluation,
-                    span_point(STORE_SPACE_LOCAL, local_key(evaluation, range, NEXT_ID_NAME)),
+                    span_point(STORE_SPACE_LOCAL, local_key(evaluation, range, RANGE_NEXT_ID_NAME)),
                     SPAN_WRITE);
     return STATUS_OK;
 }
 
 static enum status new_id_evaluate(struct evaluation *evaluation, struct error *error) {
-    struct slice key = local_key(evaluation, RANGE_ID_FIRST, NEXT_ID_NAME);
+    struct slice key = local_key(evaluation, RANGE_ID_FIRST, RANGE_NEXT_ID_NAME);
     struct buf value = BUF_INIT;
     Cairn__RangeNewIdReply reply = CAIRN__RANGE_NEW_ID_REPLY__INIT;
     enum status status = engine_get(evaluation->reader.engine, evaluation->reader.snapshot, key,
@@ -243,17 +251,22 @@ static enum status new_id_evaluate(struct evaluation *evaluation, struct error *
 
 /* ---- the table ------------------------------------------------------------------------------ */
 
+static const struct command commands[] = {
+    {RANGE_SPLIT, COMMAND_WRITE, "range_split", NULL, split_declare, split_evaluate},
+    {RANGE_NEW_ID, COMMAND_WRITE, "range_new_id", NULL, new_id_declare, new_id_evaluate},
+    {RANGE_PUBLISH, COMMAND_WRITE, "range_publish", NULL, range_publish_declare,
+     range_publish_evaluate},
+    {RANGE_LOOKUP, COMMAND_READ, "range_lookup", NULL, range_lookup_declare, range_lookup_evaluate},
+    {RANGE_SET_MEMBERS, COMMAND_WRITE, "range_set_members", NULL, range_members_declare,
+     range_members_evaluate},
+    {RANGE_DESCRIBE, COMMAND_READ, "range_describe", NULL, range_describe_declare,
+     range_describe_evaluate}};
+
 void range_commands_register(struct held_range *range) {
-    range->commands[0] = (struct command){RANGE_SPLIT, COMMAND_WRITE, "range_split",
-                                          range,       split_declare, split_evaluate};
-    range->commands[1] = (struct command){RANGE_NEW_ID, COMMAND_WRITE,  "range_new_id",
-                                          range,        new_id_declare, new_id_evaluate};
-    range->commands[2] =
-        (struct command){RANGE_PUBLISH, COMMAND_WRITE,         "range_publish",
-                         range,         range_publish_declare, range_publish_evaluate};
-    range->commands[3] =
-        (struct command){RANGE_LOOKUP, COMMAND_READ,         "range_lookup",
-                         range,        range_lookup_declare, range_lookup_evaluate};
-    for (size_t i = 0; i < ARRAY_LEN(range->commands); i++)
+    static_assert(sizeof(commands) == sizeof(range->commands), "a place for each");
+    for (size_t i = 0; i < ARRAY_LEN(commands); i++) {
+        range->commands[i] = commands[i];
+        range->commands[i].context = range;
         store_register(range->seen.store, &range->commands[i]);
+    }
 }

@@ -1,6 +1,8 @@
 /* range_commands.h - what a range's leader can be asked about the range itself.
  *
- *   RANGE_SPLIT    RangeSplit -> RangeDescription    cut the range in two at a key
+ *   RANGE_SPLIT        RangeSplit -> RangeDescription   cut the range in two at a key
+ *   RANGE_DESCRIBE     nothing -> RangeDescriptor       its own; BUSY while its members change
+ *   RANGE_SET_MEMBERS  nothing -> RangeDescription      a step of a move; for range_move.c alone
  *
  * and, of the first range:
  *
@@ -21,12 +23,20 @@
  * Invariants
  *  1. When a split is evaluated, all that was evaluated before it is applied, and no transaction is
  *     undecided.
- *  2. Repeating it is harmless: where a range begins already, it is told. */
+ *  2. Repeating it is harmless: where a range begins already, it is told.
+ *  3. No range is split in the middle of a move: all members of the new range are voters. */
 #ifndef CAIRN_RANGE_COMMANDS_H
 #define CAIRN_RANGE_COMMANDS_H
 
 /* Never reused. */
-enum { RANGE_SPLIT = 0x901, RANGE_NEW_ID = 0x902, RANGE_PUBLISH = 0x903, RANGE_LOOKUP = 0x904 };
+enum {
+    RANGE_SPLIT = 0x901,
+    RANGE_NEW_ID = 0x902,
+    RANGE_PUBLISH = 0x903,
+    RANGE_LOOKUP = 0x904,
+    RANGE_SET_MEMBERS = 0x905,
+    RANGE_DESCRIBE = 0x906
+};
 
 enum { RANGE_BORDER_BYTES_MAX = 16 * 1024 };
 

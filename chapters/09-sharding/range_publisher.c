@@ -29,6 +29,7 @@ static void send_errand(struct range_publisher *publisher, struct errand *errand
     errand->call.payload = buf_slice(&errand->payload);
     errand->call.idempotent = true;
     errand->call.request = request_init(env_deadline_ns(publisher->env, CALL_LIMIT_NS));
+    errand->call.request.principal = PRINCIPAL_NODE;
     errand->call.arg = publisher;
     kv_start(publisher->kv, &errand->call);
 }
@@ -46,7 +47,7 @@ static void on_published(struct kv_call *call, enum status status, struct slice 
     (void)reply, (void)error;
     for (size_t i = 0; status == STATUS_OK && i < page->count; i++) {
         struct held_range *range = group_map_find(&publisher->ranges->by_id, page->rows[i]->id);
-        range->published_epoch = page->rows[i]->epoch;
+        if (range) range->published_epoch = page->rows[i]->epoch;
     }
     bool more = status == STATUS_OK && range_page_is_full(page);
     schedule(publisher, &publisher->publish, more ? NS_PER_MS : LOOK_INTERVAL_NS);

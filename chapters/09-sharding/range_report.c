@@ -80,6 +80,7 @@ Cairn__RangeReports *range_reports_make(const struct range_service *service,
         ARENA_GROW(arena, page->reports, page->n_reports);
         page->reports[page->n_reports++] = report_range(range, arena);
     }
-    if (wish->after == 0 && service->clock) page->clock = report_clock(service->clock, arena);
+    const struct replica *clock = ranges_find_replica(service->ranges, RANGE_ID_CLOCK);
+    if (wish->after == 0 && clock) page->clock = report_clock(clock, arena);
     return page;
 }

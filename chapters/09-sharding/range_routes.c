@@ -63,7 +63,9 @@ static void learn(struct kv_ranges *ranges, struct slice description) {
     for (size_t i = 0; wire && i < wire->n_ranges; i++) {
         struct range_descriptor range;
         if (range_descriptor_from_wire(wire->ranges[i], &range, NULL) != STATUS_OK) continue;
-        if (range_directory_put(routes->directory, &range)) note_miss(routes, range.start);
+        if (!range_directory_put(routes->directory, &range)) continue;
+        note_miss(routes, range.start);
+        if (routes->on_news) routes->on_news(routes->on_news_arg, &range);
     }
     arena_deinit(&arena);
 }

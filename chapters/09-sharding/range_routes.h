@@ -20,6 +20,9 @@ struct range_routes {
     /* The directory knew nothing of this key, or something old. May be NULL. */
     void (*on_miss)(void *arg, struct slice key);
     void *on_miss_arg;
+    /* An answer has told of a newer descriptor. May be NULL. */
+    void (*on_news)(void *arg, const struct range_descriptor *range);
+    void *on_news_arg;
 };
 
 /* store_of NULL: there are no stores here. `guess`: the first entry; NULL: the owner puts some into

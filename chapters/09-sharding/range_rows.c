@@ -55,23 +55,18 @@ static enum status unpack_request(struct evaluation *evaluation,
 
 /* ---- RANGE_PUBLISH -------------------------------------------------------------------------- */
 
-/* An invented descriptor with a high epoch would misdirect every gateway for good. So a row is
- * written from this node's own replica, once that has reached the epoch that the sender names. */
+/* An invented descriptor with a high epoch would misdirect every gateway for good. So only nodes
+ * publish. */
 enum status range_publish_declare(struct evaluation *evaluation, struct error *error) {
-    const struct held_range *first = evaluation->command->context;
+    if (!evaluation_is_for_node(evaluation))
+        return error_set(error, STATUS_INVALID, "only the nodes of the cluster publish ranges");
     TRY(unpack_request(evaluation, &cairn__range_description__descriptor, error));
-    Cairn__RangeDescription *news = evaluation->decoded;
+    const Cairn__RangeDescription *news = evaluation->decoded;
     if (news->n_ranges > RANGE_PAGE_ROWS)
         return error_set(error, STATUS_INVALID, "more than %d descriptors", RANGE_PAGE_ROWS);
     for (size_t i = 0; i < news->n_ranges; i++) {
-        const struct local_range *here = ranges_find(first->ranges, news->ranges[i]->id);
-        if (!here || here->descriptor->epoch < news->ranges[i]->epoch)
-            return error_set(error, STATUS_BUSY, "range %" PRIu64 " is not that far on this node",
-                             news->ranges[i]->id);
-        struct range_descriptor range = *here->descriptor;
-        range.start = arena_dup_slice(evaluation->arena, range.start);
-        range.end = arena_dup_slice(evaluation->arena, range.end);
-        news->ranges[i] = range_descriptor_to_wire(&range, evaluation->arena);
+        struct range_descriptor range;
+        TRY(range_descriptor_from_wire(news->ranges[i], &range, error));
     }
     evaluation->stamps_nothing = true;
     declaration_add(evaluation, all_rows(evaluation->arena), SPAN_WRITE);

@@ -5,6 +5,7 @@
 
 #include "mem.h"
 #include "range_cut.h"
+#include "range_move.h"
 #include "range_report.h"
 #include "rpc.h"
 
@@ -65,36 +66,39 @@ static void on_cut(void *arg, struct rpc_call *call, struct slice payload) {
 
 /* ---- transferring ---------------------------------------------------------------------------- */
 
-static bool has_replica_on(const struct range_descriptor *range, uint64_t node_id) {
-    for (size_t i = 0; i < range->replica_count; i++)
-        if (range->replicas[i].node_id == node_id) return true;
-    return false;
+static enum status check_heir(const struct ranges *ranges, const Cairn__RangeTransfer *message,
+                              struct error *error) {
+    const struct local_range *range = ranges_find(ranges, message->range); /* NULL: the clock */
+    const struct replica *replica = ranges_find_replica(ranges, message->range);
+    if (!raft_configuration_find(replica_configuration(replica), message->node_id))
+        return error_set(error, STATUS_INVALID,
+                         "there is no node %" PRIu64 " among the replicas of range %" PRIu64,
+                         message->node_id, message->range);
+    if (range && !message->force && store_status(range->store).locks > 0)
+        return error_set(error, STATUS_BUSY,
+                         "transactions hold row locks in range %" PRIu64
+                         " and would lose them: try again, or use --force",
+                         range->id);
+    return STATUS_OK;
 }
 
 static enum status transfer(const struct range_service *service,
                             const Cairn__RangeTransfer *message, struct error *error) {
     if (!message) return error_set(error, STATUS_INVALID, "malformed transfer");
-    const struct local_range *range = ranges_find(service->ranges, message->range);
+    struct replica *replica = ranges_find_replica(service->ranges, message->range);
     uint64_t leader;
-    if (!range)
+    if (!replica)
         return error_set(error, STATUS_NOT_FOUND, "there is no range %" PRIu64, message->range);
-    if (!store_leads(range->store, &leader))
+    struct replicator *replicator = replica_replicator(replica);
+    if (!replicator->ops->leads(replicator, &leader))
         return error_set(error, STATUS_NOT_LEADER, "range %" PRIu64 " has no leader at the moment",
-                         range->id);
+                         message->range);
     if (leader == message->node_id) return STATUS_OK;
-    if (!has_replica_on(range->descriptor, message->node_id))
-        return error_set(error, STATUS_INVALID,
-                         "there is no node %" PRIu64 " among the replicas of range %" PRIu64,
-                         message->node_id, range->id);
-    if (!message->force && store_status(range->store).locks > 0)
-        return error_set(error, STATUS_BUSY,
-                         "transactions hold row locks in range %" PRIu64
-                         " and would lose them: try again, or use --force",
-                         range->id);
-    enum status status = replica_hand_over(range->replica, message->node_id);
+    TRY(check_heir(service->ranges, message, error));
+    enum status status = replica_hand_over(replica, message->node_id);
     if (status == STATUS_OK) return STATUS_OK;
     return error_set(error, STATUS_BUSY, "node %" PRIu64 " cannot take range %" PRIu64 " now: %s",
-                     message->node_id, range->id,
+                     message->node_id, message->range,
                      status == STATUS_UNAVAILABLE ? "it is down or lags behind"
                                                   : "another transfer is under way");
 }
@@ -112,6 +116,31 @@ static void on_transfer(void *arg, struct rpc_call *call, struct slice payload) 
     arena_deinit(&arena);
 }
 
+/* ---- moving --------------------------------------------------------------------------------- */
+
+static void on_moved(void *call, enum status status, const struct error *error) {
+    if (status == STATUS_OK)
+        rpc_reply(call, SLICE_EMPTY);
+    else
+        rpc_reply_error(call, error);
+}
+
+static void on_move(void *arg, struct rpc_call *call, struct slice payload) {
+    const struct range_service *service = arg;
+    struct arena arena;
+    struct error error;
+    arena_init(&arena, KEY_MEMORY_BYTES);
+    const Cairn__RangeMove *message =
+        (Cairn__RangeMove *)rpc_unpack(&cairn__range_move__descriptor, payload, &arena);
+    if (message) {
+        struct range_move move = {message->range, message->add_node, message->remove_node};
+        range_move_start(service->ranges, move, rpc_call_request(call), on_moved, call);
+    } else {
+        on_moved(call, error_set(&error, STATUS_INVALID, "malformed move"), &error);
+    }
+    arena_deinit(&arena);
+}
+
 void range_service_register(struct range_service *service, struct rpc_server *server) {
     const struct rpc_method methods[] = {
         {.id = METHOD_RANGE_LIST, .name = "range list", .on_call = on_list, .arg = service},
@@ -119,7 +148,8 @@ void range_service_register(struct range_service *service, struct rpc_server *se
         {.id = METHOD_RANGE_TRANSFER,
          .name = "range transfer",
          .on_call = on_transfer,
-         .arg = service}};
+         .arg = service},
+        {.id = METHOD_RANGE_MOVE, .name = "range move", .on_call = on_move, .arg = service}};
     for (size_t i = 0; i < ARRAY_LEN(methods); i++)
         rpc_server_register(server, &methods[i]);
 }

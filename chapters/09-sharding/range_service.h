@@ -1,10 +1,12 @@
-/* range_service.h - what people ask a node about ranges, over RPC: to list, cut or transfer them.
+/* range_service.h - what people ask a node about ranges, over RPC: to list, cut, transfer or move
+ * them.
  *
  *   METHOD_RANGE_LIST       RangeList     -> RangeReports       the ranges that this node holds
  *   METHOD_RANGE_CUT        RangeSplit    -> RangeDescription   as range_cut.h; new_id is 0
  *   METHOD_RANGE_TRANSFER   RangeTransfer -> nothing            as replica_hand_over
+ *   METHOD_RANGE_MOVE       RangeMove     -> nothing            as range_move.h
  *
- * On the loop. */
+ * The last two are for the leader, and work for the clock's group, too. On the loop. */
 #ifndef CAIRN_RANGE_SERVICE_H
 #define CAIRN_RANGE_SERVICE_H
 
@@ -13,13 +15,17 @@
 #include "rpc_server.h"
 
 /* Numbers of the methods of the node's RPC server; never reused. */
-enum { METHOD_RANGE_LIST = 0x0903, METHOD_RANGE_CUT = 0x0904, METHOD_RANGE_TRANSFER = 0x0905 };
+enum {
+    METHOD_RANGE_LIST = 0x0903,
+    METHOD_RANGE_CUT = 0x0904,
+    METHOD_RANGE_TRANSFER = 0x0905,
+    METHOD_RANGE_MOVE = 0x0906
+};
 
 /* Embedded in its owner, as long as the server. */
 struct range_service {
     struct ranges *ranges;
-    struct kv *kv;         /* ends before the server */
-    struct replica *clock; /* of the clock's group; NULL: this node has none */
+    struct kv *kv; /* ends before the server */
 };
 void range_service_register(struct range_service *service, struct rpc_server *server);
 

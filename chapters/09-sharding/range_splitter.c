@@ -22,9 +22,9 @@ struct range_splitter {
     struct range_splitter_options options;
     struct env_timer timer;
     uint64_t pause_ns;
-    size_t next;              /* the index at which the next look begins */
-    struct held_range *range; /* that is being surveyed or cut */
-    uint64_t epoch;           /* its epoch and churn when the survey began */
+    size_t next;    /* the index at which the next look begins */
+    uint64_t range; /* that is being surveyed or cut; it may leave the node meanwhile */
+    uint64_t epoch; /* its epoch and churn when the survey began */
     struct store_churn churn;
     struct range_survey survey;
     struct range_cut cut;
@@ -82,12 +82,20 @@ static void look_again(struct range_splitter *splitter, uint64_t pause_ns) {
     env_timer_start(env, &splitter->timer, env_deadline_ns(env, splitter->pause_ns));
 }
 
+/* NULL: it has gone. */
+static struct held_range *range_at_work(const struct range_splitter *splitter) {
+    return group_map_find(&splitter->options.ranges->by_id, splitter->range);
+}
+
 static void give_up(struct range_splitter *splitter, const struct error *error) {
     struct env *env = splitter->options.env;
     log_info(env_log(env), "ranges", "a large range was not split range=%" PRIu64 " reason=\"%s\"",
-             splitter->range->seen.id, error->message);
-    splitter->range->size.state = SIZE_WANTED;
-    splitter->range->size.due_ns = env_deadline_ns(env, RETRY_AFTER_NS);
+             splitter->range, error->message);
+    struct held_range *range = range_at_work(splitter);
+    if (range) {
+        range->size.state = SIZE_WANTED;
+        range->size.due_ns = env_deadline_ns(env, RETRY_AFTER_NS);
+    }
     look_again(splitter, PAUSE_MIN_NS);
 }
 
@@ -116,12 +124,12 @@ static void on_cut(struct range_cut *cut, enum status status, struct slice descr
 static void on_surveyed(void *arg) {
     struct range_splitter *splitter = arg;
     const struct range_survey *survey = &splitter->survey;
-    struct held_range *range = splitter->range;
+    struct held_range *range = range_at_work(splitter);
     if (survey->error.status != STATUS_OK) {
         give_up(splitter, &survey->error);
         return;
     }
-    if (range->seen.descriptor->epoch != splitter->epoch) { /* someone has split it meanwhile */
+    if (!range || range->seen.descriptor->epoch != splitter->epoch) { /* split or moved since */
         look_again(splitter, PAUSE_MIN_NS);
         return;
     }
@@ -142,7 +150,7 @@ static void look(void *arg) {
         struct held_range *range = ranges->all[splitter->next++ % ranges->count];
         bool is_ours = range->size.state == SIZE_WANTED || store_leads(range->seen.store, NULL);
         if (!is_ours || !needs_survey(range, splitter->options.range_size_bytes, now_ns)) continue;
-        splitter->range = range;
+        splitter->range = range->seen.id;
         splitter->epoch = range->seen.descriptor->epoch;
         splitter->churn = store_churn(range->seen.store);
         range_survey_start(&splitter->survey, range->seen.descriptor);

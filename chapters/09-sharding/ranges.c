@@ -1,7 +1,8 @@
 /* ranges.c - see the header. How they are born is in range_birth.c, what becomes of them in
- * range_changes.c. */
+ * range_changes.c, how they go in range_removal.c. */
 #include <inttypes.h>
 
+#include "clock_group.h"
 #include "mem.h"
 #include "ranges_internal.h"
 
@@ -97,7 +98,7 @@ enum status range_open(struct ranges *ranges, const struct range_descriptor *des
     TRY(store_attach(range->store, replica_replicator(range->replica), error));
     group_map_add(&ranges->by_id, range->id, held);
     if (ranges->is_open && ranges->options.on_born)
-        ranges->options.on_born(ranges->options.on_born_arg, range);
+        ranges->options.on_born(ranges->options.watcher, range);
     return STATUS_OK;
 }
 
@@ -113,11 +114,13 @@ static enum status open_group(struct ranges *ranges, const struct group_state *g
     return status;
 }
 
-/* Its data is not in the engine before its parent has come to the entry that it grew out of. */
+/* Its data is not in the engine before its parent has come to the entry that it grew out of. Only
+ * the replica that it grew out of counts, whose id it has inherited: if that one has gone, all that
+ * it had applied was flushed. */
 static bool waits_for_parent(const struct ranges *ranges, const struct group_state *group) {
     if (group->parent == 0) return false;
     const struct local_range *parent = ranges_find(ranges, group->parent);
-    if (!parent) return true;
+    if (!parent || replica_id(parent->replica) != group->replica) return false;
     if (replica_raft_status(parent->replica).applied >= group->parent_index) return false;
     replica_note_offspring(parent->replica, group->parent_index);
     return true;
@@ -159,6 +162,8 @@ enum status ranges_open(const struct ranges_options *options, struct ranges **ou
     ranges->options = *options;
     range_routes_init(&ranges->routes, store_of, ranges, NULL);
     replica_set_on_stranger(options->replicas, ranges_admit, ranges);
+    env_timer_init(&ranges->removal, ranges_look_for_removed, ranges);
+    replica_set_on_removed(options->replicas, ranges_remove, ranges);
     TRY(ranges_open_groups(ranges, error));
     TRY(ranges_find_lost(ranges, error));
     ranges->is_open = true;
@@ -176,13 +181,22 @@ void ranges_close(struct ranges *ranges) {
         machine->stop(ranges->all[i]->seen.machine);
 }
 
+void range_free(struct held_range *range) {
+    range->ranges->options.machine->free(range->seen.machine);
+    mem_free((void *)(uintptr_t)range->seen.descriptor);
+    mem_free(range);
+}
+
 void ranges_free(struct ranges *ranges) {
     if (!ranges) return;
-    for (size_t i = 0; i < ranges->count; i++) {
-        ranges->options.machine->free(ranges->all[i]->seen.machine);
-        mem_free((void *)(uintptr_t)ranges->all[i]->seen.descriptor);
-        mem_free(ranges->all[i]);
+    for (size_t i = 0; i < ranges->count; i++)
+        range_free(ranges->all[i]);
+    for (struct held_range *range = ranges->erasing, *next; range; range = next) {
+        next = range->next_erasing;
+        range_free(range);
     }
+    ranges_end_moves(ranges);
+    env_timer_stop(&ranges->removal);
     range_routes_deinit(&ranges->routes);
     group_map_deinit(&ranges->by_id);
     mem_free(ranges->all);
@@ -209,4 +223,10 @@ const struct local_range *ranges_find(const struct ranges *ranges, uint64_t id) 
 const struct local_range *ranges_find_key(const struct ranges *ranges, struct slice key) {
     const struct range_entry *entry = range_directory_find(ranges->routes.directory, key, false);
     return entry ? ranges_find(ranges, entry->range->id) : NULL;
+}
+
+struct replica *ranges_find_replica(const struct ranges *ranges, uint64_t group) {
+    if (group == RANGE_ID_CLOCK && ranges->options.clock) return ranges->options.clock->replica;
+    const struct local_range *range = ranges_find(ranges, group);
+    return range ? range->replica : NULL;
 }

@@ -10,7 +10,8 @@
  * know what the group's data is while there is none.
  *
  * Ranges come while the node runs: by a split, on all its replicas at the same entry, or by a
- * snapshot, to a node that was away at that time. None goes.
+ * snapshot, to a node that was away at that time or that they are moved to (range_move.h). They go
+ * when their replica here is no member any more.
  *
  * On the loop; nothing suspends. */
 #ifndef CAIRN_RANGES_H
@@ -22,6 +23,7 @@
 #include "replica.h"
 #include "store.h"
 
+struct clock_group;
 struct ranges;
 struct local_range;
 
@@ -61,7 +63,11 @@ struct ranges_options {
     /* Another one is open, because one was split or a snapshot came; not called by ranges_open. May
      * be NULL. */
     void (*on_born)(void *arg, const struct local_range *range);
-    void *on_born_arg;
+    /* One is about to go: its local_range must be forgotten. May be NULL. */
+    void (*on_gone)(void *arg, const struct local_range *range);
+    void *watcher; /* the argument of both */
+    /* Is told what the replica_set says about RANGE_ID_CLOCK. NULL: that group never moves. */
+    struct clock_group *clock;
 };
 
 /* Opens a replica of every range that the log store knows. CORRUPT, IO: as replica_open, or a
@@ -79,7 +85,7 @@ struct kv_ranges *ranges_routes(struct ranges *ranges);
 
 /* ---- looking -------------------------------------------------------------------------------- */
 
-/* A range of this node; valid as long as `ranges`. */
+/* A range of this node; valid until on_gone, which does not come inside a call of this header. */
 struct local_range {
     uint64_t id;
     const struct range_descriptor *descriptor; /* valid until the loop's next event */
@@ -94,5 +100,7 @@ const struct local_range *ranges_at(const struct ranges *ranges, size_t i);
 /* NULL: this node has no replica of it. */
 const struct local_range *ranges_find(const struct ranges *ranges, uint64_t id);
 const struct local_range *ranges_find_key(const struct ranges *ranges, struct slice key);
+/* Of a range, or of the clock's group. NULL: this node has none. */
+struct replica *ranges_find_replica(const struct ranges *ranges, uint64_t group);
 
 #endif

@@ -19,13 +19,18 @@ struct range_size {
     uint64_t due_ns;          /* only growth brings the next survey sooner */
 };
 
+/* Whether this node's replica belongs to its range. The transitions are in range_removal.c. */
+enum held_standing { HELD_MEMBER, HELD_DOUBTED, HELD_REMOVED, HELD_ERASING };
+
 struct held_range {
     struct local_range seen; /* by everybody else; the first member */
     struct ranges *ranges;
-    struct command commands[4];
+    enum held_standing standing;
+    struct command commands[6], node_commands[3];
     struct range_size size;
-    struct command node_commands[3];
-    uint64_t published_epoch; /* the directory has a row of at least this one */
+    uint64_t published_epoch;          /* the directory has a row of at least this one */
+    struct raft_configuration *wanted; /* while RANGE_SET_MEMBERS is declared; else NULL */
+    struct held_range *next_erasing;
 };
 
 struct ranges {
@@ -34,6 +39,9 @@ struct ranges {
     struct held_range **all; /* ascending by id */
     size_t count, capacity;
     struct group_map by_id;
+    struct held_range *erasing; /* in neither of these any more */
+    struct env_timer removal;
+    struct move *moves;
     bool is_open;   /* ranges_open is done */
     bool some_wait; /* there are groups in the log that are not open yet */
 };
@@ -43,6 +51,8 @@ struct ranges {
 /* The group is in the log store. Its data is in the engine, or comes by a snapshot. */
 enum status range_open(struct ranges *ranges, const struct range_descriptor *descriptor,
                        struct held_range **out, struct error *error) MUST_CHECK;
+/* Its replica is gone, and nothing points at it. */
+void range_free(struct held_range *range);
 /* Those in the log store that are not open, as far as possible: some wait until their parent has
  * applied again what they grew out of (range_changes.c).
  *
@@ -57,13 +67,52 @@ enum status range_read_descriptor(const struct ranges *ranges, uint64_t id, stru
 
 /* ---- range_birth.c -------------------------------------------------------------------------- */
 
+/* This node's; NULL: the descriptor names none. */
+const struct range_replica *range_own_replica(const struct log_store *log,
+                                              const struct range_descriptor *range);
 /* A group for the range in the log store; of `state` the caller sets where its log begins. */
 void range_create_group(struct log_store *log, const struct range_descriptor *range,
                         const struct group_state *state);
 
 /* ---- range_commands.c ----------------------------------------------------------------------- */
 
+/* What this chapter keeps in the first range's own state; no other range inherits it. */
+#define RANGE_NEXT_ID_NAME "next id"
+
 void range_commands_register(struct held_range *range);
+void range_put_descriptor(struct evaluation *evaluation, const struct range_descriptor *range);
+
+/* ---- range_members.c ------------------------------------------------------------------------ */
+
+/* Embedded in its owner, which must live until `done`, or until the ranges are freed. */
+struct members_change {
+    struct raft_configuration wanted; /* as in struct proposal */
+    /* Once, possibly at once. OK: the change is applied, but may still be joint. */
+    void (*done)(struct members_change *change, enum status status);
+    struct proposal proposal;
+};
+
+/* The group has a replica here. */
+void ranges_change_members(struct ranges *ranges, uint64_t group, struct members_change *change);
+/* BUSY: a change of members is under way, and the descriptor is ahead of Raft or behind it. */
+enum status range_check_settled(const struct local_range *range, struct error *error) MUST_CHECK;
+
+enum status range_members_declare(struct evaluation *evaluation, struct error *error) MUST_CHECK;
+enum status range_members_evaluate(struct evaluation *evaluation, struct error *error) MUST_CHECK;
+enum status range_describe_declare(struct evaluation *evaluation, struct error *error) MUST_CHECK;
+enum status range_describe_evaluate(struct evaluation *evaluation, struct error *error) MUST_CHECK;
+
+/* ---- range_move.c --------------------------------------------------------------------------- */
+
+/* When no store and no replica answers any more. */
+void ranges_end_moves(struct ranges *ranges);
+
+/* ---- range_removal.c ------------------------------------------------------------------------ */
+
+/* For replica_set_on_removed. */
+void ranges_remove(void *ranges, uint64_t group);
+/* For the timer `removal`. */
+void ranges_look_for_removed(void *ranges);
 
 /* ---- range_rows.c ---------------------------------------------------------------------------- */
 

@@ -52,7 +52,7 @@ static enum status open_ranges(struct solo_ranges *node, struct error *error) {
                                     .machine = &data_range_machine,
                                     .machine_arg = &node->parts,
                                     .on_born = serve,
-                                    .on_born_arg = node};
+                                    .watcher = node};
     return ranges_open(&ranges, &node->ranges, error);
 }
 

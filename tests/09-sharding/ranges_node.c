@@ -8,6 +8,7 @@
 #include "plain_commands.h"
 #include "plain_kv.pb-c.h"
 #include "port.h"
+#include "range_janitor.h"
 #include "range_publisher.h"
 #include "range_splitter.h"
 #include "rpc.h"
@@ -31,6 +32,7 @@ struct ranges_node {
     struct ranges *ranges;
     struct kv *kv;
     struct range_publisher *publisher;
+    struct range_janitor *janitor;
     struct range_splitter *splitter; /* NULL unless a test asks for it */
 };
 
@@ -100,19 +102,27 @@ static void open_replicas(struct ranges_node *node) {
                                           .node_id = node->options->node_id,
                                           .transport = &peers_transport_ops,
                                           .transport_arg = node->peers,
+                                          .sleep_after_ns =
+                                              node->options->sleeps ? 500 * NS_PER_MS : 0,
                                           .flush_log_bytes = node->options->flush_log_bytes,
                                           .keep_log_bytes = node->options->keep_log_bytes};
     node->replicas = replica_set_new(&options);
+}
+
+static bool is_spare(const struct ranges_node_options *options, uint64_t node_id) {
+    return options->holder_count > 0 && node_id > options->holder_count;
 }
 
 static enum status open_ranges(struct ranges_node *node, const struct node_state *members,
                                struct error *error) {
     const struct ranges_node_options *options = node->options;
     uint64_t nodes[RAFT_MAX_VOTERS];
+    size_t count = 0;
     for (size_t i = 0; i < members->member_count; i++)
-        nodes[i] = members->members[i].node_id;
-    TRY(ranges_create(node->log, options->borders, options->border_count, nodes,
-                      members->member_count, error));
+        if (!is_spare(options, members->members[i].node_id))
+            nodes[count++] = members->members[i].node_id;
+    if (!is_spare(options, options->node_id))
+        TRY(ranges_create(node->log, options->borders, options->border_count, nodes, count, error));
     struct ranges_options ranges = {.env = node->env,
                                     .log = node->log,
                                     .engine = node->engine,
@@ -125,6 +135,10 @@ static enum status open_ranges(struct ranges_node *node, const struct node_state
 
 static struct rpc_client *client_of(void *arg, uint64_t node_id) {
     return peers_client(((struct ranges_node *)arg)->peers, node_id);
+}
+
+static uint64_t other_node(void *arg, size_t turn) {
+    return peers_in_turn(((struct ranges_node *)arg)->peers, turn);
 }
 
 static void on_member(void *arg, const struct node_state *members) {
@@ -143,9 +157,11 @@ static void on_member(void *arg, const struct node_state *members) {
                                        .node_id = node->options->node_id,
                                        .ranges = ranges_routes(node->ranges),
                                        .client = client_of,
+                                       .other_node = other_node,
                                        .client_arg = node};
     node->kv = kv_router_new(&router);
     node->publisher = range_publisher_new(node->ranges, node->kv);
+    node->janitor = range_janitor_new(node->ranges, node->kv);
 }
 
 /* ---- start and stop -------------------------------------------------------------------------- */
@@ -193,6 +209,7 @@ static void stop(void *arg) {
     if (node->kv) kv_router_free(node->kv);
     range_splitter_free(node->splitter);
     range_publisher_free(node->publisher);
+    range_janitor_free(node->janitor);
     if (node->server) rpc_server_free(node->server);
     peers_free(node->peers);
     replica_set_free(node->replicas);

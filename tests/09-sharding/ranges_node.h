@@ -19,6 +19,8 @@ struct ranges_node_options {
     const struct slice *borders;
     size_t border_count;
     uint64_t flush_log_bytes, keep_log_bytes; /* replica.h */
+    uint64_t holder_count; /* nodes with higher ids are born without ranges; 0: none is */
+    bool sleeps;           /* idle groups do */
 };
 
 /* Commands beside those for plain keys: a transaction keeps its latch on the key of a PlainRequest,

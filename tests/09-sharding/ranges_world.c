@@ -26,7 +26,7 @@ struct ranges_node *node_of(const struct world *world, uint64_t node) {
 
 bool is_formed(void *arg) {
     const struct world *world = arg;
-    for (uint64_t node = 1; node <= NODES; node++)
+    for (uint64_t node = 1; node <= world->node_count; node++)
         if (!sim_is_up(world->sim, node) || !ranges_node_kv(node_of(world, node))) return false;
     return true;
 }
@@ -39,17 +39,22 @@ static void begin_call(void *arg);
 static void begin_cut(void *arg);
 
 void world_open(struct world *world, uint64_t seed, size_t ranges) {
+    world_open_with_spares(world, seed, ranges, 0);
+}
+
+void world_open_with_spares(struct world *world, uint64_t seed, size_t ranges, uint64_t spares) {
     TEST_LIMIT(120000);
     struct sim_options options = {.seed = seed};
     const char *log = getenv("CAIRN_SIM_LOG");
     if (log) log_init_stderr(&options.log, LOG_INFO);
     world->sim = sim_new(&options);
     world->prng = sim_prng(world->sim);
+    world->node_count = NODES + spares;
     for (int i = 1; i < RANGES_MAX; i++) {
         name_key(world->border_names[i], 2 * i);
         world->borders[i - 1] = slice_of_string(world->border_names[i]);
     }
-    for (uint64_t node = 1; node <= NODES; node++) {
+    for (uint64_t node = 1; node <= world->node_count; node++) {
         assert_int_equal(node, sim_add(world->sim, &ranges_node_ops, &world->options[node]));
         char *address = world->addresses[node - 1];
         snprintf(address, 32, "%s:%d", sim_address(world->sim, node), PORT);
@@ -57,7 +62,9 @@ void world_open(struct world *world, uint64_t seed, size_t ranges) {
         world->options[node] = (struct ranges_node_options){.node_id = node,
                                                             .address = address,
                                                             .join = world->join,
-                                                            .join_count = NODES,
+                                                            .join_count = world->node_count,
+                                                            .holder_count = NODES,
+                                                            .sleeps = spares > 0 && seed % 2 == 1,
                                                             .borders = world->borders,
                                                             .border_count = ranges - 1,
                                                             .flush_log_bytes = 32 * 1024,
@@ -70,7 +77,7 @@ void world_open(struct world *world, uint64_t seed, size_t ranges) {
     }
     world->surveyor.world = world;
     world->surveyor.task = (struct env_task){.callback = begin_cut, .arg = &world->surveyor};
-    for (uint64_t node = 1; node <= NODES; node++)
+    for (uint64_t node = 1; node <= world->node_count; node++)
         start_node(world, node);
     assert_true(sim_run_until(world->sim, is_formed, world, 30 * NS_PER_S));
 }
@@ -225,20 +232,122 @@ enum status split_and_wait(struct world *world, uint64_t node, int key) {
     return world->surveyor.status;
 }
 
+/* ---- moves ----------------------------------------------------------------------------------- */
+
+static const struct local_range *range_on(const struct world *world, uint64_t node, uint64_t id) {
+    return ranges_of(world, node) ? ranges_find(ranges_of(world, node), id) : NULL;
+}
+
+uint64_t leader_of(const struct world *world, uint64_t id) {
+    uint64_t leader = 0, term = 0;
+    for (uint64_t node = 1; node <= world->node_count; node++) {
+        const struct local_range *range = range_on(world, node, id);
+        if (!range || !store_leads(range->store, NULL) || store_status(range->store).term < term)
+            continue;
+        leader = node;
+        term = store_status(range->store).term;
+    }
+    return leader;
+}
+
+const struct range_descriptor *descriptor_of(const struct world *world, uint64_t id) {
+    assert_true(leader_of(world, id) != 0);
+    return range_on(world, leader_of(world, id), id)->descriptor;
+}
+
+static void on_moved(void *arg, enum status status, const struct error *error) {
+    struct mover *mover = arg;
+    (void)error;
+    mover->busy = false;
+    mover->status = status;
+    mover->completed += status == STATUS_OK;
+}
+
+static void start_move(void *arg) {
+    struct world *world = arg;
+    struct mover *mover = &world->mover;
+    struct env *env = sim_env(world->sim, mover->node);
+    struct request request = request_init(env_deadline_ns(env, 15 * NS_PER_S));
+    range_move_start(ranges_node_ranges(node_of(world, mover->node)), mover->move, &request,
+                     on_moved, mover);
+}
+
+void begin_move(struct world *world, struct range_move move) {
+    struct mover *mover = &world->mover;
+    mover->move = move;
+    mover->node = leader_of(world, move.group);
+    mover->status = STATUS_NOT_LEADER;
+    mover->busy = mover->node != 0;
+    mover->task = (struct env_task){.callback = start_move, .arg = world};
+    if (mover->busy) env_post(sim_env(world->sim, mover->node), &mover->task);
+}
+
+static bool is_moved(void *arg) { return !((struct world *)arg)->mover.busy; }
+
+enum status move_and_wait(struct world *world, uint64_t range, uint64_t add, uint64_t remove) {
+    for (int tries = 0; tries < 100; tries++) {
+        begin_move(world, (struct range_move){range, add, remove});
+        assert_true(sim_run_until(world->sim, is_moved, world, 20 * NS_PER_S));
+        if (world->mover.status != STATUS_NOT_LEADER) break;
+        sim_run(world->sim, 50 * NS_PER_MS);
+    }
+    return world->mover.status;
+}
+
 /* ---- what the engines hold ------------------------------------------------------------------- */
 
-/* What the node's engine holds of all ranges. */
-static uint64_t content_hash(const struct world *world, uint64_t node) {
-    static const uint8_t lower[] = {STORE_SPACE_LOCAL}, upper[] = {STORE_SPACE_DATA + 1};
-    struct engine_iterator_options bounds = {.lower = slice_of(lower, 1),
-                                             .upper = slice_of(upper, 1)};
+/* A sum over the pairs: that of several spans is the sum of theirs. */
+static uint64_t span_hash(const struct world *world, uint64_t node, struct data_span span) {
+    struct engine_iterator_options bounds = {.lower = span.start, .upper = span.end};
     struct engine_iterator *it =
         engine_iterator_new(ranges_node_engine(node_of(world, node)), &bounds);
     uint64_t hash = 0;
     for (bool more = engine_iterator_seek_first(it); more; more = engine_iterator_next(it))
-        hash = checksum64(engine_iterator_value(it), checksum64(engine_iterator_key(it), hash));
+        hash += checksum64(engine_iterator_value(it), checksum64(engine_iterator_key(it), 0));
     engine_iterator_free(it);
     return hash;
+}
+
+/* What the node's engine holds of all ranges. */
+static uint64_t content_hash(const struct world *world, uint64_t node) {
+    static const uint8_t lower[] = {STORE_SPACE_LOCAL}, upper[] = {STORE_SPACE_DATA + 1};
+    return span_hash(world, node, (struct data_span){slice_of(lower, 1), slice_of(upper, 1)});
+}
+
+static uint64_t range_hash(const struct world *world, uint64_t node,
+                           const struct range_descriptor *range) {
+    struct range_spans spans;
+    uint64_t hash = 0;
+    range_spans_init(&spans, range, &plain_layout);
+    for (size_t i = 0; i < spans.count; i++)
+        hash += span_hash(world, node, spans.spans[i]);
+    range_spans_deinit(&spans);
+    return hash;
+}
+
+static void check_replica(const struct world *world, uint64_t node,
+                          const struct local_range *range) {
+    const struct range_descriptor *truth = descriptor_of(world, range->id);
+    if (!range_replica_on(truth, node))
+        fail_msg("node %d keeps range %d, of which it is no member", (int)node, (int)range->id);
+    if (range_hash(world, node, truth) != range_hash(world, leader_of(world, range->id), truth))
+        fail_msg("range %d on node %d differs from its leader's", (int)range->id, (int)node);
+    for (size_t i = 0; i < truth->replica_count; i++)
+        if (!range_on(world, truth->replicas[i].node_id, range->id))
+            fail_msg("node %d lacks range %d", (int)truth->replicas[i].node_id, (int)range->id);
+}
+
+void check_placement(const struct world *world) {
+    for (uint64_t node = 1; node <= world->node_count; node++) {
+        const struct ranges *ranges = ranges_of(world, node);
+        uint64_t hash = 0;
+        for (size_t i = 0; i < ranges_count(ranges); i++) {
+            check_replica(world, node, ranges_at(ranges, i));
+            hash += range_hash(world, node, ranges_at(ranges, i)->descriptor);
+        }
+        if (hash != content_hash(world, node))
+            fail_msg("node %d keeps keys that belong to none of its ranges", (int)node);
+    }
 }
 
 bool are_equal(void *arg) {
@@ -255,10 +364,12 @@ void crash(struct world *world, uint64_t node) {
     for (int i = 0; i < CLIENTS; i++) /* their calls never began: the others were answered */
         if (world->clients[i].node == node) world->clients[i].busy = false;
     if (world->surveyor.node == node) world->surveyor.busy = false;
+    if (world->mover.node == node) world->mover.busy = false;
 }
 
 void disturb(struct world *world) {
-    uint64_t node = prng_between(world->prng, 1, NODES), other = node % NODES + 1;
+    uint64_t node = prng_between(world->prng, 1, world->node_count);
+    uint64_t other = node % world->node_count + 1;
     switch (prng_below(world->prng, 60)) {
     case 0:
         if (sim_is_up(world->sim, node)) crash(world, node);
@@ -283,17 +394,18 @@ void disturb(struct world *world) {
 void keep_busy(struct world *world) {
     for (int i = 0; i < CLIENTS; i++) {
         struct client *client = &world->clients[i];
-        uint64_t node = prng_between(world->prng, 1, NODES);
+        uint64_t node = prng_between(world->prng, 1, world->node_count);
         int key = (int)prng_below(world->prng, KEYS);
         bool ready = sim_is_up(world->sim, node) && ranges_node_kv(node_of(world, node));
-        size_t soon = world->history_len[key] + CLIENTS + NODES; /* reads that are under way, too */
+        /* reads that are under way, too */
+        size_t soon = world->history_len[key] + CLIENTS + world->node_count;
         if (client->busy || !ready || soon >= KEY_OPS_MAX) continue;
         ask(client, node, key, prng_below(world->prng, 2) == 0, 5 * NS_PER_S);
     }
 }
 
 void check_invariants(const struct world *world) {
-    for (uint64_t node = 1; node <= NODES; node++) {
+    for (uint64_t node = 1; node <= world->node_count; node++) {
         if (!sim_is_up(world->sim, node) || !ranges_node_kv(node_of(world, node))) continue;
         const struct ranges *ranges = ranges_node_ranges(node_of(world, node));
         for (size_t i = 0; i < ranges_count(ranges); i++) {
@@ -305,7 +417,7 @@ void check_invariants(const struct world *world) {
 
 void recover(struct world *world) {
     sim_heal(world->sim);
-    for (uint64_t node = 1; node <= NODES; node++)
+    for (uint64_t node = 1; node <= world->node_count; node++)
         if (!sim_is_up(world->sim, node)) start_node(world, node);
     for (int i = 0; i < CLIENTS; i++)
         assert_true(sim_run_until(world->sim, is_done, &world->clients[i], 60 * NS_PER_S));
@@ -314,7 +426,7 @@ void recover(struct world *world) {
 
 static void read_all_through_every_node(struct world *world) {
     for (int key = 0; key < KEYS; key++)
-        for (uint64_t node = 1; node <= NODES; node++)
+        for (uint64_t node = 1; node <= world->node_count; node++)
             assert_status(STATUS_OK, ask_and_wait(&world->clients[0], node, key, false));
 }
 

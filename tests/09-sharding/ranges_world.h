@@ -1,13 +1,15 @@
-/* ranges_world.h - three simulated nodes with ranges of plain keys, clients that write and read
- * them, and what may happen to all of them. */
+/* ranges_world.h - three simulated nodes or more with ranges of plain keys, clients that write and
+ * read them, and what may happen to all of them. */
 #ifndef CAIRN_RANGES_WORLD_H
 #define CAIRN_RANGES_WORLD_H
 
 #include "linearizable.h"
 #include "range_cut.h"
+#include "range_move.h"
 #include "ranges_node.h"
 
-enum { NODES = 3, RANGES_MAX = 30, KEYS = 60, CLIENTS = 10, VALUE_MAX = 4000, PORT = 9901 };
+enum { NODES = 3, NODES_MAX = 5 }; /* that hold the first ranges; with those that begin empty */
+enum { RANGES_MAX = 30, KEYS = 60, CLIENTS = 10, VALUE_MAX = 4000, PORT = 9901 };
 
 /* Keys "00" to "59". Where a cluster has 30 ranges, every second one is a border. */
 void name_key(char name[8], int key);
@@ -41,15 +43,27 @@ struct surveyor {
     uint64_t new_range;
 };
 
+/* Somebody who moves replicas, one at a time. */
+struct mover {
+    struct env_task task;
+    struct range_move move;
+    uint64_t node;
+    bool busy;
+    enum status status; /* of the last move */
+    uint64_t completed;
+};
+
 struct world {
     struct sim *sim;
     struct prng *prng;
-    struct ranges_node_options options[NODES + 1];
-    char addresses[NODES][32], border_names[RANGES_MAX][8];
-    const char *join[NODES];
+    uint64_t node_count;
+    struct ranges_node_options options[NODES_MAX + 1];
+    char addresses[NODES_MAX][32], border_names[RANGES_MAX][8];
+    const char *join[NODES_MAX];
     struct slice borders[RANGES_MAX];
     struct client clients[CLIENTS];
     struct surveyor surveyor;
+    struct mover mover;
     uint64_t moment; /* one clock for all clients */
     struct key_op history[KEYS][KEY_OPS_MAX];
     size_t history_len[KEYS];
@@ -59,6 +73,8 @@ struct world {
 
 /* With 1 or 30 ranges; returns when all nodes serve. */
 void world_open(struct world *world, uint64_t seed, size_t ranges);
+/* The same with so many more nodes, which hold nothing at first. With an odd seed groups sleep. */
+void world_open_with_spares(struct world *world, uint64_t seed, size_t ranges, uint64_t spares);
 /* Frees it. */
 void world_close(struct world *world);
 
@@ -84,6 +100,20 @@ void begin_split(struct world *world, uint64_t node, int key, uint64_t timeout_n
 void begin_split_at(struct world *world, uint64_t node, const char *key, uint64_t timeout_ns);
 bool is_split(void *world); /* or has failed */
 enum status split_and_wait(struct world *world, uint64_t node, int key);
+
+/* ---- moves ----------------------------------------------------------------------------------- */
+
+/* Of those that are up; 0: none. */
+uint64_t leader_of(const struct world *world, uint64_t range);
+/* Its leader's. */
+const struct range_descriptor *descriptor_of(const struct world *world, uint64_t range);
+/* Asks the range's leader once. */
+void begin_move(struct world *world, struct range_move move);
+/* Asks one leader after the other. */
+enum status move_and_wait(struct world *world, uint64_t range, uint64_t add, uint64_t remove);
+/* Fails the test unless every range is on exactly the nodes that its descriptor names, the same on
+ * all of them, and no engine holds anything else. All nodes are up and at rest. */
+void check_placement(const struct world *world);
 
 /* ---- bad days -------------------------------------------------------------------------------- */
 

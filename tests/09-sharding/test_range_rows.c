@@ -4,6 +4,7 @@
 #include "range_commands.h"
 #include "ranges_world.h"
 #include "rpc.h"
+#include "store.pb-c.h"
 
 struct answer {
     bool is_in;
@@ -108,19 +109,52 @@ TEST("5", 0, a_publication_that_has_failed_is_repeated) {
     world_close(world);
 }
 
+static void on_called(void *arg, enum status status, struct slice reply,
+                      const struct error *error) {
+    (void)reply, (void)error;
+    *(struct answer *)arg = (struct answer){.is_in = true, .status = status};
+}
+
+/* As anybody who reaches the leader's port can. */
+static enum status publish_from_outside(struct world *world, const Cairn__RangeDescription *news) {
+    struct env *env = sim_env(world->sim, sim_add(world->sim, NULL, NULL));
+    struct metrics *metrics = metrics_new();
+    struct rpc_context rpc;
+    struct answer answer = {0};
+    struct buf payload = BUF_INIT;
+    struct request request = request_init(env_deadline_ns(env, 3 * NS_PER_S));
+    Cairn__StoreExecute head = CAIRN__STORE_EXECUTE__INIT;
+    head.command = RANGE_PUBLISH;
+    head.range = RANGE_ID_FIRST;
+    rpc_pack_head(&payload, &head.base);
+    rpc_pack(&payload, &news->base);
+    rpc_context_init(&rpc, env, metrics);
+    const char *host = sim_address(world->sim, leader_of(world, RANGE_ID_FIRST));
+    struct rpc_client *client = rpc_client_new(&rpc, host, PORT, NULL);
+    (void)rpc_call(client, METHOD_STORE_EXECUTE, buf_slice(&payload), &request, on_called, &answer);
+    assert_true(sim_run_until(world->sim, is_in, &answer, 10 * NS_PER_S));
+    rpc_client_free(client);
+    metrics_free(metrics);
+    buf_deinit(&payload);
+    return answer.status;
+}
+
 TEST("5", 0, an_invented_descriptor_does_not_get_into_the_directory) {
     struct world *world = MEM_NEW(struct world);
-    Cairn__RangeDescriptor forged = CAIRN__RANGE_DESCRIPTOR__INIT, *list = &forged;
+    struct range_descriptor invented = range_guess(&(uint64_t){1}, 1);
+    struct arena arena;
+    arena_init(&arena, 0);
+    invented.start = SLICE_LITERAL("m");
+    invented.epoch = UINT64_MAX;
+    Cairn__RangeDescriptor *forged = range_descriptor_to_wire(&invented, &arena);
     Cairn__RangeDescription news = CAIRN__RANGE_DESCRIPTION__INIT;
-    world_open(world, 3, 1);
-    news.ranges = &list;
+    news.ranges = &forged;
     news.n_ranges = 1;
-    forged.id = RANGE_ID_FIRST;
-    forged.start = rpc_bytes(SLICE_LITERAL("m"));
-    assert_status(STATUS_OK, ask_first_range(world, 1, RANGE_PUBLISH, &news.base).status);
-    forged.epoch = UINT64_MAX;
-    assert_status(STATUS_DEADLINE, ask_first_range(world, 1, RANGE_PUBLISH, &news.base).status);
+    world_open(world, 3, 1);
     expect_rows(world, 1, "", 1);
+    assert_status(STATUS_INVALID, publish_from_outside(world, &news));
+    expect_rows(world, 1, "", 1);
+    arena_deinit(&arena);
     world_close(world);
 }
 

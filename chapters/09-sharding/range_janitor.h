@@ -1,0 +1,26 @@
+/* range_janitor.h - finds replicas on this node that have been removed without hearing of it.
+ *
+ * Usually Raft tells them: one that misses its leader asks the members that it knows. But it may
+ * sleep and miss nobody, or all whom it knows may have left the cluster. Then it would keep its
+ * data for ever, and keep other ranges from its keys.
+ *
+ * So when news says that a range has no replica here, the replica is *doubted*: commands go past
+ * it, and the range's leader is asked. And so that such news arrives, a page of the directory is
+ * read now and then. (CockroachDB's replica GC queue.)
+ *
+ * Invariant: only the word of a range's leader removes a replica. The directory may be wrong.
+ *
+ * On the loop; nothing suspends. */
+#ifndef CAIRN_RANGE_JANITOR_H
+#define CAIRN_RANGE_JANITOR_H
+
+#include "kv.h"
+#include "ranges.h"
+
+struct range_janitor;
+
+struct range_janitor *range_janitor_new(struct ranges *ranges, struct kv *kv);
+/* After the kv, which answers what is under way, and before the ranges. NULL is fine. */
+void range_janitor_free(struct range_janitor *janitor);
+
+#endif

@@ -1,0 +1,266 @@
+/* test_range_moves.c - replicas move between five nodes while clients write, ranges are split and
+ * nodes crash: every key is what its writers were told, and nothing stays behind. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "harness.h"
+#include "mem.h"
+#include "range_commands.h"
+#include "ranges_world.h"
+
+static struct world *open_five(uint64_t seed, size_t ranges) {
+    struct world *world = MEM_NEW(struct world);
+    world_open_with_spares(world, seed, ranges, 2);
+    return world;
+}
+
+static void write_all_keys(struct world *world) {
+    for (int key = 0; key < KEYS; key++)
+        assert_status(STATUS_OK, ask_and_wait(&world->clients[0], 1, key, true));
+}
+
+/* As a number: 1345 for the nodes 1, 3, 4 and 5. */
+static int holders_of(const struct world *world, uint64_t range) {
+    int holders = 0;
+    for (uint64_t node = 1; node <= world->node_count; node++)
+        if (ranges_of(world, node) && ranges_find(ranges_of(world, node), range))
+            holders = 10 * holders + (int)node;
+    return holders;
+}
+
+static void expect_holders(struct world *world, uint64_t range, int holders) {
+    sim_run(world->sim, 5 * NS_PER_S);
+    assert_int_equal(holders, holders_of(world, range));
+    check_placement(world);
+}
+
+static uint64_t a_follower_of(const struct world *world, uint64_t range) {
+    return leader_of(world, range) % NODES + 1;
+}
+
+/* ---- on a healthy cluster -------------------------------------------------------------------- */
+
+TEST("5", 0, a_moved_replica_has_all_keys_and_the_old_node_keeps_none) {
+    struct world *world = open_five(1, 1);
+    write_all_keys(world);
+    assert_status(STATUS_OK, move_and_wait(world, RANGE_ID_FIRST, 4, 2));
+    expect_holders(world, RANGE_ID_FIRST, 134);
+    check_histories(world, 1);
+    world_close(world);
+}
+
+TEST("5", 0, a_range_is_found_when_it_has_left_the_leader_and_all_that_anybody_knew) {
+    struct world *world = open_five(2, 1);
+    write_all_keys(world);
+    assert_status(STATUS_OK, move_and_wait(world, RANGE_ID_FIRST, 4, 1));
+    assert_status(STATUS_OK, move_and_wait(world, RANGE_ID_FIRST, 5, 2));
+    assert_status(STATUS_OK, move_and_wait(world, RANGE_ID_FIRST, 0, 3));
+    expect_holders(world, RANGE_ID_FIRST, 45);
+    check_histories(world, 2);
+    world_close(world);
+}
+
+TEST("5", 0, a_sole_replica_moves_but_is_not_removed) {
+    struct world *world = open_five(3, 1);
+    write_all_keys(world);
+    assert_status(STATUS_OK, move_and_wait(world, RANGE_ID_FIRST, 0, 2));
+    assert_status(STATUS_OK, move_and_wait(world, RANGE_ID_FIRST, 0, 3));
+    assert_status(STATUS_INVALID, move_and_wait(world, RANGE_ID_FIRST, 0, 1));
+    assert_status(STATUS_OK, move_and_wait(world, RANGE_ID_FIRST, 5, 1));
+    expect_holders(world, RANGE_ID_FIRST, 5);
+    check_histories(world, 3);
+    world_close(world);
+}
+
+TEST("5", 0, a_range_comes_back_to_a_node_as_another_replica) {
+    struct world *world = open_five(4, 1);
+    write_all_keys(world);
+    assert_status(STATUS_OK, move_and_wait(world, RANGE_ID_FIRST, 4, 2));
+    write_all_keys(world);
+    assert_status(STATUS_OK, move_and_wait(world, RANGE_ID_FIRST, 2, 4));
+    expect_holders(world, RANGE_ID_FIRST, 123);
+    assert_int_equal(5, replica_id(ranges_find(ranges_of(world, 2), RANGE_ID_FIRST)->replica));
+    check_histories(world, 4);
+    world_close(world);
+}
+
+TEST("5", 0, a_move_that_is_asked_for_again_changes_nothing) {
+    struct world *world = open_five(5, 1);
+    assert_status(STATUS_OK, move_and_wait(world, RANGE_ID_FIRST, 4, 2));
+    uint64_t epoch = descriptor_of(world, RANGE_ID_FIRST)->epoch;
+    assert_status(STATUS_OK, move_and_wait(world, RANGE_ID_FIRST, 4, 2));
+    assert_int_equal(epoch, descriptor_of(world, RANGE_ID_FIRST)->epoch);
+    world_close(world);
+}
+
+TEST("5", 0, both_halves_of_a_split_are_where_the_range_has_moved) {
+    struct world *world = open_five(6, 1);
+    write_all_keys(world);
+    assert_status(STATUS_OK, move_and_wait(world, RANGE_ID_FIRST, 4, 2));
+    assert_status(STATUS_OK, split_and_wait(world, 2, 30));
+    expect_holders(world, world->surveyor.new_range, 134);
+    check_histories(world, 6);
+    world_close(world);
+}
+
+TEST("5", 0, no_id_is_given_twice_when_the_first_range_has_left_all_others) {
+    struct world *world = open_five(7, RANGES_MAX);
+    assert_status(STATUS_OK, move_and_wait(world, RANGE_ID_FIRST, 4, 1));
+    assert_status(STATUS_OK, move_and_wait(world, RANGE_ID_FIRST, 0, 2));
+    assert_status(STATUS_OK, move_and_wait(world, RANGE_ID_FIRST, 0, 3));
+    assert_status(STATUS_OK, split_and_wait(world, 4, 1));
+    assert_true(world->surveyor.new_range >= RANGE_ID_NEXT + RANGES_MAX - 1);
+    world_close(world);
+}
+
+TEST("5", 0, the_half_of_a_split_opens_after_a_restart_though_the_other_has_gone) {
+    struct world *world = open_five(8, 1);
+    write_all_keys(world);
+    assert_status(STATUS_OK, split_and_wait(world, 1, 30));
+    assert_status(STATUS_OK, move_and_wait(world, RANGE_ID_FIRST, 4, 2));
+    expect_holders(world, RANGE_ID_FIRST, 134);
+    crash(world, 2);
+    recover(world);
+    expect_holders(world, world->surveyor.new_range, 123);
+    world_close(world);
+}
+
+TEST("5", 0, no_client_changes_the_members_by_a_command) {
+    struct world *world = open_five(9, 1);
+    assert_status(STATUS_INVALID, command_and_wait(&world->clients[0], 4, 0, RANGE_SET_MEMBERS));
+    world_close(world);
+}
+
+/* ---- with nodes that are down ---------------------------------------------------------------- */
+
+TEST("5", 0, a_move_to_a_silent_node_fails_and_leaves_no_learner) {
+    struct world *world = open_five(10, 1);
+    crash(world, 4);
+    assert_status(STATUS_UNAVAILABLE, move_and_wait(world, RANGE_ID_FIRST, 4, 2));
+    assert_int_equal(3, descriptor_of(world, RANGE_ID_FIRST)->replica_count);
+    recover(world);
+    expect_holders(world, RANGE_ID_FIRST, 123);
+    world_close(world);
+}
+
+TEST("5", 0, a_replica_is_not_removed_if_the_rest_has_no_majority) {
+    struct world *world = open_five(11, 1);
+    write_all_keys(world);
+    uint64_t leader = leader_of(world, RANGE_ID_FIRST), dead = a_follower_of(world, RANGE_ID_FIRST);
+    crash(world, dead);
+    sim_run(world->sim, NS_PER_S);
+    assert_status(STATUS_UNAVAILABLE, move_and_wait(world, RANGE_ID_FIRST, 0, 6 - leader - dead));
+    assert_status(STATUS_OK, ask_and_wait(&world->clients[0], leader, 1, true));
+    world_close(world);
+}
+
+TEST("5", 0, a_dead_replica_is_replaced_and_goes_when_its_node_comes_back) {
+    struct world *world = open_five(12, 1);
+    write_all_keys(world);
+    crash(world, 3);
+    assert_status(STATUS_OK, move_and_wait(world, RANGE_ID_FIRST, 5, 3));
+    recover(world);
+    expect_holders(world, RANGE_ID_FIRST, 125);
+    check_histories(world, 12);
+    world_close(world);
+}
+
+TEST("5", 0, a_removed_replica_goes_though_none_that_it_knew_is_left_to_tell_it) {
+    struct world *world = open_five(13, 1);
+    write_all_keys(world);
+    crash(world, 3);
+    assert_status(STATUS_OK, move_and_wait(world, RANGE_ID_FIRST, 4, 3));
+    assert_status(STATUS_OK, move_and_wait(world, RANGE_ID_FIRST, 5, 2));
+    assert_status(STATUS_OK, move_and_wait(world, RANGE_ID_FIRST, 0, 1));
+    crash(world, 1);
+    crash(world, 2);
+    start_node(world, 3);
+    sim_run(world->sim, 60 * NS_PER_S);
+    assert_int_equal(45, holders_of(world, RANGE_ID_FIRST));
+    world_close(world);
+}
+
+TEST("5", 0, a_range_with_a_learner_is_not_split_until_the_move_is_over) {
+    struct world *world = open_five(14, 1);
+    write_all_keys(world);
+    crash(world, 4);
+    begin_move(world, (struct range_move){.group = RANGE_ID_FIRST, .add_node = 4});
+    sim_run(world->sim, NS_PER_S);
+    begin_split(world, 1, 30, 60 * NS_PER_S);
+    sim_run(world->sim, NS_PER_S);
+    assert_false(is_split(world));
+    start_node(world, 4);
+    assert_true(sim_run_until(world->sim, is_split, world, 20 * NS_PER_S));
+    expect_holders(world, world->surveyor.new_range, 1234);
+    world_close(world);
+}
+
+TEST("5", 0, the_next_leader_completes_a_move_whenever_the_last_one_dies) {
+    for (uint64_t after_ms = 0; after_ms <= 120; after_ms += 8) {
+        struct world *world = open_five(15, 1);
+        assert_status(STATUS_OK, ask_and_wait(&world->clients[0], 1, 7, true));
+        uint64_t leader = leader_of(world, RANGE_ID_FIRST), leaver = leader % NODES + 1;
+        begin_move(world, (struct range_move){RANGE_ID_FIRST, 4, leaver});
+        sim_run(world->sim, after_ms * NS_PER_MS);
+        crash(world, leader);
+        assert_status(STATUS_OK, move_and_wait(world, RANGE_ID_FIRST, 4, leaver));
+        recover(world);
+        expect_holders(world, RANGE_ID_FIRST, leaver == 1 ? 234 : leaver == 2 ? 134 : 124);
+        world_close(world);
+    }
+}
+
+/* ---- on bad days ----------------------------------------------------------------------------- */
+
+/* Between two and four voters; mostly one node for another. */
+static void move_at_random(struct world *world) {
+    uint64_t node = prng_between(world->prng, 1, world->node_count);
+    const struct ranges *ranges = ranges_of(world, node);
+    if (world->mover.busy || !ranges || ranges_count(ranges) == 0) return;
+    const struct range_descriptor *range =
+        ranges_at(ranges, prng_below(world->prng, ranges_count(ranges)))->descriptor;
+    struct range_move move = {
+        .group = range->id,
+        .add_node = prng_between(world->prng, 1, world->node_count),
+        .remove_node = range->replicas[prng_below(world->prng, range->replica_count)].node_id};
+    if (range->replica_count < 3) move.remove_node = 0;
+    if (range->replica_count > 3) move.add_node = 0;
+    begin_move(world, move);
+}
+
+static void split_at_random(struct world *world) {
+    uint64_t node = prng_between(world->prng, 1, world->node_count);
+    if (world->surveyor.busy || !ranges_of(world, node) || prng_below(world->prng, 25) > 0) return;
+    begin_split(world, node, (int)prng_between(world->prng, 1, KEYS - 1), NS_PER_S);
+}
+
+static uint64_t live_through_bad_days(uint64_t seed) {
+    struct world *world = open_five(seed, 1);
+    for (int step = 0; step < 600; step++) {
+        disturb(world);
+        keep_busy(world);
+        move_at_random(world);
+        split_at_random(world);
+        sim_run(world->sim, prng_between(world->prng, NS_PER_MS, 60 * NS_PER_MS));
+        check_invariants(world);
+    }
+    recover(world);
+    sim_run(world->sim, 30 * NS_PER_S);
+    check_histories(world, seed);
+    check_placement(world);
+    uint64_t moves = world->mover.completed;
+    world_close(world);
+    return moves;
+}
+
+TEST("5", 0, moves_splits_crashes_and_cuts_lose_nothing_and_leave_nothing_behind) {
+    const char *only = getenv("CAIRN_SEED"), *many = getenv("CAIRN_SEEDS");
+    uint64_t first = only ? strtoull(only, NULL, 10) : 1;
+    uint64_t count = many ? strtoull(many, NULL, 10) : only ? 1 : 6, moves = 0;
+    for (uint64_t seed = first; seed < first + count; seed++) {
+        printf("seed %llu\n", (unsigned long long)seed);
+        fflush(stdout);
+        moves += live_through_bad_days(seed);
+    }
+    assert_true(moves >= count);
+}
