@@ -196,6 +196,7 @@ void http_answer_write(const struct http_answer *answer, bool head_only, bool ke
     buf_printf(out, "HTTP/1.1 %u %s\r\nDate: %s\r\n", answer->code, reason_of(answer->code), date);
     buf_printf(out, "Content-Type: %s\r\nContent-Length: %zu\r\n", answer->type, answer->body.len);
     if (answer->allow) buf_printf(out, "Allow: %s\r\n", answer->allow);
+    if (answer->headers) buf_append_string(out, answer->headers);
     if (!keep_alive) buf_append_string(out, "Connection: close\r\n");
     buf_append_string(out, "\r\n");
     if (!head_only) buf_append_slice(out, answer->body);

@@ -41,6 +41,7 @@ struct http_answer {
     const char *allow; /* of a 405: "GET, HEAD"; else NULL */
     uint64_t wall_ns;  /* now, as env_wall_ns has it */
     struct slice body;
+    const char *headers; /* more lines, each with its "\r\n"; or NULL */
 };
 
 /* 400, 431 or 505, for what http_request_read refused. */

@@ -1,11 +1,12 @@
 /* http_server.c - connections that ask for pages (http_server.h). What their bytes mean is http.c's
  * to know, what a page says its owner's.
  *
- * A connection is in one of three phases; `look_at_input` moves it to that which its input and
+ * A connection is in one of four phases; `look_at_input` moves it to that which its input and
  * output call for, and starts the time that it has there.
  *
  *   IDLE     nothing is asked          -> ASKING by the first byte of a request
- *   ASKING   a request is incomplete   -> IDLE by its end, or TAKING
+ *   ASKING   a request is incomplete   -> IDLE by its end, or WAITING, or TAKING
+ *   WAITING  its page has said "later" -> any, after http_server_resume
  *   TAKING   answers wait for a reader -> IDLE, ASKING when they are on their way */
 #include "http_server.h"
 
@@ -15,14 +16,17 @@
 #include "mem.h"
 #include "places.h"
 
-enum phase { IDLE, ASKING, TAKING };
+enum phase { IDLE, ASKING, WAITING, TAKING };
+
+enum progress { GOES_ON, PUT_OFF, HAS_TO_END };
 
 struct connection {
     struct http_server *server;
     struct stream *stream;
     enum phase phase;
     struct env_timer timer; /* ends the phase, and the connection with it */
-    struct place place;     /* taken anew by each request */
+    struct env_task resume;
+    struct place place; /* taken anew by each request */
 };
 
 struct http_server {
@@ -80,7 +84,8 @@ static struct http_answer write_page(const struct http_server *server,
         buf_append_string(body, "a page can only be read\n");
         return (struct http_answer){.code = 405, .type = "text/plain", .allow = "GET, HEAD"};
     }
-    return (struct http_answer){.code = page->write(page->arg, body), .type = page->type};
+    return (struct http_answer){
+        .code = page->write(page->arg, body), .type = page->type, .headers = page->headers};
 }
 
 static void send_answer(struct connection *connection, struct http_answer *answer,
@@ -88,8 +93,9 @@ static void send_answer(struct connection *connection, struct http_answer *answe
     struct buf out = BUF_INIT;
     answer->wall_ns = env_wall_ns(connection->server->env);
     answer->body = buf_slice(body);
-    http_answer_write(answer, head_only, keep_alive, &out);
+    http_answer_write(answer, true, keep_alive, &out); /* a large body is spared a copy */
     stream_write(connection->stream, buf_slice(&out));
+    if (!head_only) stream_write(connection->stream, answer->body);
     buf_deinit(&out);
 }
 
@@ -100,6 +106,7 @@ static struct stream *forget(struct connection *connection) {
     struct http_server *server = connection->server;
     struct stream *stream = connection->stream;
     env_timer_stop(&connection->timer);
+    env_unpost(server->env, &connection->resume);
     place_leave(&connection->place);
     server->open->value = server->connections.count;
     mem_free(connection);
@@ -130,43 +137,62 @@ static void refuse(struct connection *connection, const struct error *error) {
     buf_deinit(&body);
 }
 
-/* Whether the connection goes on. */
-static bool answer_request(struct connection *connection, const struct http_request *request) {
+static enum progress answer_request(struct connection *connection,
+                                    const struct http_request *request) {
     struct buf body = BUF_INIT;
     struct http_answer answer = write_page(connection->server, request, &body);
     bool keep_alive = request->keep_alive && !request->has_body;
-    send_answer(connection, &answer, &body, request->method == HTTP_HEAD, keep_alive);
+    if (answer.code != HTTP_LATER)
+        send_answer(connection, &answer, &body, request->method == HTTP_HEAD, keep_alive);
     buf_deinit(&body);
+    if (answer.code == HTTP_LATER) return PUT_OFF;
     counter_add(connection->server->requests, 1);
-    return keep_alive;
+    return keep_alive ? GOES_ON : HAS_TO_END;
 }
 
-/* Answers what is asked; false: the connection has to end. */
-static bool answer_all(struct connection *connection) {
+/* A request that is put off stays in the input, and is read anew. */
+static enum progress answer_all(struct connection *connection) {
     while (stream_writable(connection->stream)) {
         struct http_request request;
         struct error error;
         size_t size;
         enum status status =
             http_request_read(stream_input(connection->stream), &request, &size, &error);
-        if (status == STATUS_WOULD_BLOCK) return true;
+        if (status == STATUS_WOULD_BLOCK) return GOES_ON;
         if (status != STATUS_OK) refuse(connection, &error);
-        if (status != STATUS_OK || !answer_request(connection, &request)) return false;
+        enum progress progress =
+            status == STATUS_OK ? answer_request(connection, &request) : HAS_TO_END;
+        if (progress != GOES_ON) return progress;
         stream_consume(connection->stream, size);
         env_timer_stop(&connection->timer); /* what follows has its own time */
         take_place(connection);
     }
-    return true;
+    return GOES_ON;
 }
 
 static void look_at_input(void *arg, struct stream *stream) {
     struct connection *connection = arg;
-    if (!answer_all(connection))
+    enum progress progress = answer_all(connection);
+    if (progress == HAS_TO_END)
         stream_close(forget(connection));
+    else if (progress == PUT_OFF)
+        set_phase(connection, WAITING);
     else if (!stream_writable(stream))
         set_phase(connection, TAKING);
     else
         set_phase(connection, stream_input(stream).len > 0 ? ASKING : IDLE);
+}
+
+static void on_resume(void *arg) {
+    struct connection *connection = arg;
+    look_at_input(connection, connection->stream);
+}
+
+void http_server_resume(struct http_server *server) {
+    for (struct place *place = server->connections.oldest; place; place = place->newer) {
+        struct connection *connection = CONTAINER_OF(place, struct connection, place);
+        if (connection->phase == WAITING) env_post(server->env, &connection->resume);
+    }
 }
 
 static void on_close(void *arg, struct stream *stream, enum status reason) {
@@ -184,6 +210,7 @@ void http_server_accept(struct http_server *server, struct stream *stream) {
     connection->server = server;
     connection->stream = stream;
     env_timer_init(&connection->timer, on_timeout, connection);
+    connection->resume = (struct env_task){.callback = on_resume, .arg = connection};
     stream_set_read_limit(stream, 2 * HTTP_HEAD_MAX);
     stream_set_handler(stream, &handler, connection);
     set_phase(connection, ASKING);

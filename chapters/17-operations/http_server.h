@@ -1,12 +1,13 @@
 /* http_server.h - the node's pages: who may ask for them, and for how long.
  *
  * A page is a function that writes what it has to say at this moment. Whoever reaches the port may
- * ask; so a page costs little, and shows nothing that is in the database.
+ * ask; so a page costs little, and shows no rows of the database.
  *
  * Invariants
  *  1. Answers come in the order of the requests, each before the next request is read.
  *  2. A connection that has not asked anything for idle_timeout_ns, or has left a request or the
- *     taking of its answers unfinished for request_timeout_ns, ends.
+ *     taking of its answers unfinished for request_timeout_ns, ends. So does one whose page keeps
+ *     it waiting for so long.
  *  3. At most max_connections are open. The one that has been silent for the longest time makes
  *     room for the next. */
 #ifndef CAIRN_HTTP_SERVER_H
@@ -17,15 +18,17 @@
 
 struct http_server;
 
-enum { HTTP_MAX_PAGES = 16 };
+enum { HTTP_MAX_PAGES = 16, HTTP_LATER = 0 };
 
 /* A page: GET and HEAD of its path. All strings are static. */
 struct http_page {
     const char *path; /* "/health" */
     const char *type; /* "application/json" */
-    /* Appends the body, and returns the code: 200, or 503. Nothing that takes time. */
+    /* Appends the body, and returns the code: 200, or 503. Nothing that takes time: a page that
+     * has to wait returns HTTP_LATER, and is called again after http_server_resume. */
     unsigned (*write)(void *arg, struct buf *body);
     void *arg;
+    const char *headers; /* as in struct http_answer */
 };
 
 struct http_server_options {
@@ -41,6 +44,8 @@ struct http_server *http_server_new(const struct http_server_options *options);
 void http_server_free(struct http_server *server);
 /* Copied. More than HTTP_MAX_PAGES is an assert. */
 void http_server_add(struct http_server *server, const struct http_page *page);
+/* The requests that were put off are tried again, in later steps. */
+void http_server_resume(struct http_server *server);
 /* Takes over a stream; input may be unread. */
 void http_server_accept(struct http_server *server, struct stream *stream);
 /* The row for port_add. */

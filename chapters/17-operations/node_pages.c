@@ -164,7 +164,7 @@ static unsigned write_metrics(void *arg, struct buf *body) {
 
 void node_pages_add(struct http_server *server, struct node_pages *pages) {
     http_server_add(server,
-                    &(struct http_page){"/health", "application/json", write_health, pages});
-    http_server_add(
-        server, &(struct http_page){"/metrics", "text/plain; version=0.0.4", write_metrics, pages});
+                    &(struct http_page){"/health", "application/json", write_health, pages, NULL});
+    http_server_add(server, &(struct http_page){"/metrics", "text/plain; version=0.0.4",
+                                                write_metrics, pages, NULL});
 }

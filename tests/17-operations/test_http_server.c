@@ -14,6 +14,7 @@ struct node {
     struct port *port;
     struct http_server *server;
     unsigned written; /* pages */
+    bool slow_is_ready;
 };
 
 static unsigned write_small(void *arg, struct buf *body) {
@@ -27,6 +28,11 @@ static unsigned write_big(void *arg, struct buf *body) {
     node->written++;
     buf_append_zeros(body, BIG_BYTES);
     return 503;
+}
+
+static unsigned write_slow(void *arg, struct buf *body) {
+    const struct node *node = arg;
+    return node->slow_is_ready ? write_small(arg, body) : HTTP_LATER;
 }
 
 static void *node_start(struct env *env, const void *unused, struct error *error) {
@@ -43,8 +49,11 @@ static void *node_start(struct env *env, const void *unused, struct error *error
                                        .request_timeout_ns = NS_PER_S,
                                        .idle_timeout_ns = 10 * NS_PER_S};
     node->server = http_server_new(&http);
-    http_server_add(node->server, &(struct http_page){"/small", "text/plain", write_small, node});
-    http_server_add(node->server, &(struct http_page){"/big", "text/plain", write_big, node});
+    http_server_add(node->server,
+                    &(struct http_page){"/small", "text/plain", write_small, node, NULL});
+    http_server_add(node->server, &(struct http_page){"/big", "text/plain", write_big, node, NULL});
+    http_server_add(node->server, &(struct http_page){"/slow", "text/plain", write_slow, node,
+                                                      "Stone: slate\r\n"});
     struct port_protocol protocol = http_server_protocol(node->server);
     port_add(node->port, &protocol);
     return node;
@@ -128,6 +137,7 @@ static size_t times_received(struct client *client, const char *text) {
 }
 
 #define GET_SMALL "GET /small HTTP/1.1\r\nHost: a\r\n\r\n"
+#define GET_SLOW "GET /slow HTTP/1.1\r\nHost: a\r\n\r\n"
 #define GET_BIG "GET /big HTTP/1.1\r\nHost: a\r\n\r\n"
 
 /* ---- what is asked, and answered ------------------------------------------------------------ */
@@ -143,6 +153,32 @@ TEST("2", 1, requests_on_one_connection_are_answered_in_their_order) {
     assert_true(strstr((char *)client->received.data, "page 1\n") <
                 strstr((char *)client->received.data, "page 2\n"));
     assert_non_null(client->stream);
+    scene_deinit(&scene);
+}
+
+TEST("2", 0, a_page_that_is_put_off_holds_up_its_own_connection_only) {
+    struct scene scene;
+    scene_init(&scene);
+    struct client *patient = &scene.clients[0], *other = &scene.clients[1];
+    say(&scene, patient, GET_SLOW GET_SMALL);
+    say(&scene, other, GET_SMALL);
+    assert_int_equal(0, patient->received.len);
+    assert_int_equal(1, times_received(other, "page 1\n"));
+    node_of(&scene)->slow_is_ready = true;
+    http_server_resume(node_of(&scene)->server);
+    sim_run(scene.sim, 100 * NS_PER_MS);
+    assert_int_equal(1, times_received(patient, "Stone: slate\r\n\r\npage 2\nHTTP/1.1 200 OK"));
+    assert_int_equal(1, times_received(patient, "page 3\n"));
+    scene_deinit(&scene);
+}
+
+TEST("2", 0, nobody_waits_for_a_page_for_ever) {
+    struct scene scene;
+    scene_init(&scene);
+    say(&scene, &scene.clients[0], GET_SLOW);
+    assert_non_null(scene.clients[0].stream);
+    sim_run(scene.sim, 2 * NS_PER_S);
+    assert_null(scene.clients[0].stream);
     scene_deinit(&scene);
 }
 
