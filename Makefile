@@ -1,7 +1,8 @@
 # The only build file. `make help` lists what it does.
 #
 # Nothing is listed by hand: a chapter is a directory chapters/NN-name, its sources are the *.c and
-# *.proto in it, its libraries stand in its file `deps`. Two rules keep the layers apart:
+# *.proto in it and the texts in its embed/, its libraries stand in its file `deps`. Two rules keep
+# the layers apart:
 #   - a source of chapter N is compiled with an include path of lib/ and chapters 1..N only;
 #   - every program is linked from an explicit list of objects (never an archive), and chapter N's
 #     programs list the objects of lib/ and chapters 1..N only.
@@ -124,7 +125,8 @@ generated = $(patsubst %.proto,build/gen/$(1)/%.pb-c.$(3),$(notdir $(2)))
 # $(call layer,name,directory,sources,layers below)
 define layer
 PROTO.$(1)   := $$(wildcard $(2)/*.proto)
-OBJ.$(1)     := $$(call object,$(3) $$(patsubst build/%,%,$$(call generated,$(1),$$(PROTO.$(1)),c)))
+EMBED.$(1)   := $$(patsubst $(2)/embed/%,build/gen/$(1)/%.c,$$(sort $$(wildcard $(2)/embed/*)))
+OBJ.$(1)     := $$(call object,$(3) $$(patsubst build/%,%,$$(call generated,$(1),$$(PROTO.$(1)),c) $$(EMBED.$(1))))
 GEN_H.$(1)   := $$(call generated,$(1),$$(PROTO.$(1)),h)
 UPTO.$(1)    := $(4) $(1)
 QUOTE.$(1)   := -iquote $(2) $$(if $$(PROTO.$(1)),-iquote build/gen/$(1))
@@ -156,13 +158,16 @@ COMPILED += $$(wildcard $(1)/*.c)
 endef
 
 # $(call generate_dir,layer,directory of its protos): protoc-c, and its output compiled without
-# our warnings.
+# our warnings. Likewise embed/page.css, which becomes the string page_css.
 define generate_dir
 COMPILE.gen/$(1) := $(CC) $(BASE) -w $(call upto,QUOTE,$(1)) $(call upto,PKG_CFLAGS,$(1))
 $$(call remember,$(B)/obj/gen/$(1)/.flags,$$(COMPILE.gen/$(1)))
 build/gen/$(1)/%.pb-c.c build/gen/$(1)/%.pb-c.h: $(2)/%.proto
 	$$(call say,PROTO $$<)
 	$(Q)mkdir -p build/gen/$(1) && protoc-c $(addprefix --proto_path=,$(call upto,PROTO_PATH,$(1))) --c_out=build/gen/$(1) $$<
+build/gen/$(1)/%.c: $(2)/embed/%
+	$$(call say,EMBED $$<)
+	$(Q)mkdir -p $$(@D) && { echo 'const unsigned char $$(subst .,_,$$*)[] = {'; od -An -v -tu1 $$< | sed 's/[0-9][0-9]*/&,/g'; echo '0};'; } >$$@
 $(B)/obj/gen/$(1)/%.o: build/gen/$(1)/%.c $(B)/obj/gen/$(1)/.flags | $(call upto,GEN_H,$(1))
 	$$(call say,CC    $$<)
 	$(Q)$$(COMPILE.gen/$(1)) -MMD -MP -c -o $$@ $$<
@@ -174,10 +179,10 @@ $(foreach d,$(patsubst %/,%,$(sort $(dir $(wildcard final/*.c final/*/*.c)))),\
   $(eval $(call compile_dir,$(d),$(TOP),-iquote final $(PKG_CFLAGS.final))))
 $(foreach d,$(sort harness $(SUITE_DIRS)),\
   $(eval $(call compile_dir,tests/$(d),$(TOP),-iquote tests/harness -iquote tests/$(d:/reference=) -iquote final $(PKG_CFLAGS.tests) $(PKG_CFLAGS.final))))
-$(foreach l,$(LAYERS),$(if $(PROTO.$(l)),$(eval $(call generate_dir,$(l),$(PROTO_PATH.$(l))))))
+$(foreach l,$(LAYERS),$(if $(PROTO.$(l))$(EMBED.$(l)),$(eval $(call generate_dir,$(l),$(PROTO_PATH.$(l))))))
 
 # What a deleted proto left behind must not be found by an include.
-STALE := $(filter-out $(foreach l,$(LAYERS),$(GEN_H.$(l)) $(GEN_H.$(l):.h=.c)),$(wildcard build/gen/*/*))
+STALE := $(filter-out $(foreach l,$(LAYERS),$(GEN_H.$(l)) $(GEN_H.$(l):.h=.c) $(EMBED.$(l))),$(wildcard build/gen/*/*))
 $(if $(STALE),$(shell rm -f $(STALE)))
 
 # ---- linking -------------------------------------------------------------------------------------
@@ -228,7 +233,7 @@ $(foreach t,$(if $(NO_SUITES),,$(SUITE_DIRS)),$(foreach s,$(wildcard tests/$(t)/
 LIVE_ABSENT := lib/env_uv% lib/co_switch.c lib/co_stack.c %/engine_rocksdb.c %/engine_rocksdb_room.c %/group_process.c \
                %/sql_regex.c %/sql_functions_digest.c \
                %/prompt.c %/kv_prompt.c %/plain_prompt.c %/sharding_prompt.c %/line_input.c
-LIVE_FINAL  := cairn_node sim_cluster live cli_answer cli_table sql_client
+LIVE_FINAL  := cairn_node sim_cluster live cli_answer cli_key cli_table sql_client
 LIVE_SRC    := $(filter-out $(LIVE_ABSENT),$(patsubst $(B)/obj/%.o,%.c,$(call upto,OBJ,$(TOP)))) \
                $(LIVE_FINAL:%=final/%.c) $(wildcard final/live/*.c)
 LIVE_OBJ    := $(patsubst %.c,build/live/%.o,$(LIVE_SRC))
@@ -299,6 +304,7 @@ BIN = $(B)
 run: $(FINAL_BINS)
 	@$(if $(FINAL_BINS),,echo "make run: there is no final/cairnd.c yet" >&2; exit 1;) \
 	$(BIN)/cairn cluster start --nodes=$(NODES) --dir=$(DIR) --port=$(PORT) $(if $(ENGINE),--engine=$(ENGINE)) || exit 1; \
+	echo "watch the cluster at http://127.0.0.1:$(PORT)/"; \
 	trap : INT; \
 	$(BIN)/cairn sql --dir=$(DIR); status=$$?; \
 	$(if $(KEEP),,$(BIN)/cairn cluster stop --dir=$(DIR);) exit $$status

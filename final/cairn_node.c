@@ -4,11 +4,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli_key.h"
 #include "clock_group.h"
 #include "cluster.h"
 #include "cluster_clock.h"
 #include "co.h"
 #include "colocation.h"
+#include "dashboard.h"
 #include "data_range.h"
 #include "kv_router.h"
 #include "mem.h"
@@ -55,6 +57,7 @@ struct cairn_node {
     struct port *port;
     struct http_server *http;
     struct node_pages pages;
+    struct dashboard *dashboard;
     struct cluster *cluster;
     struct node_join *join; /* NULL: it did not have to, since it was started */
 
@@ -434,6 +437,16 @@ static void open_sql(struct cairn_node *node) {
     pg_server_attach(node->pg, node->sql);
 }
 
+static void attach_dashboard(struct cairn_node *node) {
+    struct dashboard_sources sources = {.node_id = node->options.node_id,
+                                        .directory = gossip_directory(node->gossip),
+                                        .roster = node->roster,
+                                        .local = &node->range_service,
+                                        .peers = node->peers,
+                                        .print_key = cli_key_print};
+    dashboard_attach(node->dashboard, &sources);
+}
+
 static void on_ready(void *arg, const struct node_state *state) {
     struct cairn_node *node = arg;
     struct error error;
@@ -449,6 +462,7 @@ static void on_ready(void *arg, const struct node_state *state) {
     open_roster(node);
     open_splits(node);
     open_sql(node);
+    attach_dashboard(node);
 }
 
 /* ---- start and stop -------------------------------------------------------------------------- */
@@ -473,6 +487,7 @@ static void open_pages(struct cairn_node *node) {
     node->http = http_server_new(&http);
     node->pages = (struct node_pages){.metrics = node->metrics, .look = look, .arg = node};
     node_pages_add(node->http, &node->pages);
+    node->dashboard = dashboard_new(node->env, node->metrics, node->http);
     struct port_protocol protocol = http_server_protocol(node->http);
     port_add(node->port, &protocol);
 }
@@ -606,6 +621,7 @@ void cairn_node_stop(struct cairn_node *node) {
     if (node->phase == NODE_SENDS_CLIENTS_AWAY) env_timer_stop(&node->farewell);
     ranges_close(node->ranges); /* first: what ends below asks for nothing new */
     http_server_free(node->http);
+    dashboard_free(node->dashboard);
     if (node->pg != NULL)
         pg_server_free(node->pg); /* ends the sessions: their coroutines are done when it returns */
     sql_server_free(node->sql);

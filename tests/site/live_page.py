@@ -97,13 +97,13 @@ class Browser:
         if expected not in answer:
             raise AssertionError(f"{sql}\nexpected {expected!r} in\n{answer}")
 
-    def complaints(self):
-        """What the page wrote to its console as an error, and what it asked other machines for."""
+    def complaints(self, home=None):
+        """What the page wrote to its console as an error, and what it asked for over the network, unless at `home`."""
         said = [entry["message"] for entry in self.call("/se/log", {"type": "browser"}) if entry["level"] == "SEVERE"]
         for entry in self.call("/se/log", {"type": "performance"}):
             message = json.loads(entry["message"])["message"]
             address = message["params"].get("request", {}).get("url", "") if message["method"] == "Network.requestWillBeSent" else ""
-            if re.match(r"(https?|wss?):", address):
+            if re.match(r"(https?|wss?):", address) and not (home and address.startswith(home)):
                 said.append("the page asks for " + address)
         return said
 

@@ -1,0 +1,54 @@
+/* cluster_json.h - a picture of the cluster and its feed as one JSON document, /cluster.json. Pure.
+ *
+ *   node                  id of the node that has looked
+ *   time_ms               when, since 1970 by its clock
+ *   refresh_ms            asking again sooner gives the same document
+ *   nodes[]               ascending by id; removed ones are left out
+ *     id, address, locality, version
+ *     answered            it has told of its ranges for this document
+ *     health              what gossip thinks: "alive", "suspect", "dead"
+ *     standing            what the operator wants: "active", "draining", "leaving"
+ *     uptime_ms           null unless it has answered and its start is known
+ *     cpu_percent         of one core; this and the next two come by gossip, some seconds late
+ *     used_bytes, capacity_bytes   of its disk; a capacity of 0 is not known
+ *   ranges[]              the clock's group, then the ranges in the order of their keys
+ *     id
+ *     clock               true for the clock's group; else absent
+ *     from, to            keys as `cairn range list` prints them; `to` is exclusive, "" is no
+ *                         bound, and a long one ends in an ellipsis
+ *     state               "settled", "moving", "under_replicated", "leaderless"
+ *     leader              id of a node; 0: none
+ *     wanted              with fewer voters up it is under-replicated
+ *     size_bytes, commands_per_s
+ *     replicas[]
+ *       node, up
+ *       learner           true for a learner; else absent
+ *       lag               entries of the leader's log that it lacks; null if no leader has said
+ *   gaps                  how many stretches of keys are in no range that anybody has reported
+ *   events[]              the newest first; cluster_feed.h says what the fields mean for each kind
+ *     id, range, clock, node, other, text, more
+ *     kind                "election", "leaderless", "split", "learner", "move", "join", "silence",
+ *                         "return", "standing"
+ *     after_ms, at_ms     it happened between these times
+ *
+ * The document is valid JSON in valid UTF-8 whatever the keys are. It is not safe as HTML. */
+#ifndef CAIRN_CLUSTER_JSON_H
+#define CAIRN_CLUSTER_JSON_H
+
+#include "cluster_feed.h"
+
+/* A document in the making. Its owner sets the first four fields and zeroes the rest. */
+struct cluster_json {
+    const struct cluster_picture *picture;
+    const struct cluster_picture *before; /* NULL: there is none to compare it with */
+    struct cluster_feed *feed;            /* gets what has changed since then */
+    uint64_t refresh_ms;
+
+    struct feed_comparison comparison;
+    size_t ranges_written, gaps;
+};
+
+/* Appends the next part, which takes about a millisecond. True: that was the last. */
+bool cluster_json_continue(struct cluster_json *json, struct buf *out);
+
+#endif

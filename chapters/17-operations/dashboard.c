@@ -1,0 +1,188 @@
+/* dashboard.c - serves the page's files, and makes its document when it is asked for.
+ *
+ *   DETACHED   the node is in no cluster yet   -> RESTING    dashboard_attach
+ *   RESTING    the document is as it is        -> COUNTING   write_document, if it is old
+ *   COUNTING   the nodes are being asked       -> WRITING    on_census
+ *   WRITING    a part in each turn             -> RESTING    write_part */
+#include "dashboard.h"
+
+#include "cluster_json.h"
+#include "mem.h"
+
+/* The more ranges there are to count, the longer the pause between two counts. */
+enum { REFRESH_MS = 1000, RANGES_PER_REFRESH = 2500 };
+
+/* Invariant 3. With trusted types a script of ours could not turn a key into HTML if it tried. */
+#define HEADERS                                                                                    \
+    "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; "           \
+    "img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; "                    \
+    "frame-ancestors 'none'; require-trusted-types-for 'script'\r\n"                               \
+    "X-Content-Type-Options: nosniff\r\n"                                                          \
+    "Cache-Control: no-store\r\n"
+
+enum dashboard_phase { DETACHED, RESTING, COUNTING, WRITING };
+
+/* A picture, and what owns its parts. Zero-filled is none. */
+struct look {
+    struct cluster_picture picture;
+    struct picture_node *nodes;
+    struct range_census *census;
+};
+
+struct dashboard {
+    struct env *env;
+    struct http_server *server;
+    struct dashboard_sources sources;
+    enum dashboard_phase phase;
+    struct look last, next;
+    struct cluster_feed feed;
+    struct cluster_json json;
+    struct env_timer next_part;
+    struct buf document; /* complete only while RESTING */
+    uint64_t fresh_until_ns;
+    struct counter *looks;
+};
+
+/* ---- making the document -------------------------------------------------------------------- */
+
+static void look_deinit(struct look *look) {
+    range_census_free(look->census);
+    mem_free(look->nodes);
+    *look = (struct look){0};
+}
+
+static void write_part(void *arg) {
+    struct dashboard *dashboard = arg;
+    if (!cluster_json_continue(&dashboard->json, &dashboard->document)) {
+        env_timer_start(dashboard->env, &dashboard->next_part, env_deadline_ns(dashboard->env, 1));
+        return;
+    }
+    look_deinit(&dashboard->last);
+    dashboard->last = dashboard->next;
+    dashboard->next = (struct look){0};
+    dashboard->fresh_until_ns =
+        env_deadline_ns(dashboard->env, dashboard->json.refresh_ms * NS_PER_MS);
+    dashboard->phase = RESTING;
+    http_server_resume(dashboard->server);
+}
+
+static void on_census(void *arg, const struct census *census) {
+    struct dashboard *dashboard = arg;
+    struct look *look = &dashboard->next;
+    for (size_t i = 0; i < census->node_count; i++)
+        look->nodes[i].answered = census->nodes[i].status == STATUS_OK;
+    look->picture = (struct cluster_picture){.node_id = dashboard->sources.node_id,
+                                             .wall_ns = env_wall_ns(dashboard->env),
+                                             .nodes = look->nodes,
+                                             .node_count = census->node_count,
+                                             .census = census,
+                                             .print_key = dashboard->sources.print_key};
+    dashboard->json = (struct cluster_json){
+        .picture = &look->picture,
+        .before = dashboard->last.census ? &dashboard->last.picture : NULL,
+        .feed = &dashboard->feed,
+        .refresh_ms = REFRESH_MS * (1 + census->range_count / RANGES_PER_REFRESH)};
+    buf_clear(&dashboard->document);
+    dashboard->phase = WRITING;
+    write_part(dashboard);
+}
+
+static struct rpc_client *client_of_peer(void *peers, uint64_t node_id) {
+    return peers_client(peers, node_id);
+}
+
+/* Gossip names the nodes, not the registry: it needs no majority, and the page is wanted most when
+ * there is none. */
+static void begin_look(struct dashboard *dashboard) {
+    const struct dashboard_sources *sources = &dashboard->sources;
+    size_t count = sources->directory->count;
+    struct picture_node *nodes = dashboard->next.nodes = mem_alloc(count * sizeof(*nodes));
+    uint64_t ids[NODE_DIRECTORY_MAX];
+    for (size_t i = 0; i < count; i++) {
+        const struct node_entry *entry = sources->directory->entries[i];
+        const struct node_row *row = node_roster_find(sources->roster, entry->record.id);
+        ids[i] = entry->record.id;
+        nodes[i] = (struct picture_node){.record = entry->record,
+                                         .health = entry->health,
+                                         .standing = row ? row->standing : NODE_ACTIVE};
+    }
+    struct range_census_options census = {.env = dashboard->env,
+                                          .node_id = sources->node_id,
+                                          .local = sources->local,
+                                          .client = client_of_peer,
+                                          .client_arg = sources->peers,
+                                          .done = on_census,
+                                          .arg = dashboard};
+    dashboard->next.census = range_census_take(&census, ids, count);
+    dashboard->phase = COUNTING;
+    counter_add(dashboard->looks, 1);
+}
+
+/* ---- pages ---------------------------------------------------------------------------------- */
+
+static unsigned write_document(void *arg, struct buf *body) {
+    struct dashboard *dashboard = arg;
+    if (dashboard->phase == DETACHED) {
+        buf_append_string(body, "{\"trouble\":\"it does not belong to a cluster yet\"}\n");
+        return 503;
+    }
+    if (dashboard->phase == RESTING && env_now_ns(dashboard->env) >= dashboard->fresh_until_ns)
+        begin_look(dashboard);
+    if (dashboard->phase != RESTING) return HTTP_LATER;
+    buf_append_slice(body, buf_slice(&dashboard->document));
+    return 200;
+}
+
+static unsigned write_file(void *text, struct buf *body) {
+    buf_append_string(body, text);
+    return 200;
+}
+
+/* The Makefile turns each file of embed/ into such a string. */
+extern const unsigned char dashboard_html[], dashboard_css[], dashboard_icon_svg[],
+    dashboard_words_js[], dashboard_view_js[], dashboard_tiles_js[], dashboard_watch_js[];
+
+static void add_files(struct http_server *server) {
+    static const char script[] = "text/javascript; charset=utf-8";
+    static const struct {
+        const char *path, *type;
+        const unsigned char *text;
+    } files[] = {{"/", "text/html; charset=utf-8", dashboard_html},
+                 {"/dashboard.css", "text/css; charset=utf-8", dashboard_css},
+                 {"/dashboard_icon.svg", "image/svg+xml", dashboard_icon_svg},
+                 {"/dashboard_words.js", script, dashboard_words_js},
+                 {"/dashboard_view.js", script, dashboard_view_js},
+                 {"/dashboard_tiles.js", script, dashboard_tiles_js},
+                 {"/dashboard_watch.js", script, dashboard_watch_js}};
+    for (size_t i = 0; i < ARRAY_LEN(files); i++)
+        http_server_add(server, &(struct http_page){files[i].path, files[i].type, write_file,
+                                                    (void *)(uintptr_t)files[i].text, HEADERS});
+}
+
+struct dashboard *dashboard_new(struct env *env, struct metrics *metrics,
+                                struct http_server *server) {
+    struct dashboard *dashboard = MEM_NEW(struct dashboard);
+    dashboard->env = env;
+    dashboard->server = server;
+    dashboard->looks = metrics_counter(metrics, "cairn_dashboard_looks_total",
+                                       "Times that all nodes were asked, for /cluster.json.");
+    env_timer_init(&dashboard->next_part, write_part, dashboard);
+    http_server_add(server, &(struct http_page){"/cluster.json", "application/json", write_document,
+                                                dashboard, HEADERS});
+    add_files(server);
+    return dashboard;
+}
+
+void dashboard_attach(struct dashboard *dashboard, const struct dashboard_sources *sources) {
+    dashboard->sources = *sources;
+    dashboard->phase = RESTING;
+}
+
+void dashboard_free(struct dashboard *dashboard) {
+    if (!dashboard) return;
+    env_timer_stop(&dashboard->next_part);
+    look_deinit(&dashboard->last);
+    look_deinit(&dashboard->next);
+    buf_deinit(&dashboard->document);
+    mem_free(dashboard);
+}

@@ -1,0 +1,42 @@
+/* dashboard.h - a page to watch the cluster, on any of its nodes.
+ *
+ *   GET /               the page; it and its files (embed/) are part of the program
+ *   GET /cluster.json   what it shows (cluster_json.h); 503 and {"trouble": why} before this node
+ *                       belongs to a cluster
+ *
+ * Invariants
+ *  1. While nobody asks, nothing is done.
+ *  2. All who ask this node share one document. The next is made when it is older than its
+ *     refresh_ms and somebody asks, who waits for it. So a hundred pages cost the other nodes what
+ *     one costs.
+ *  3. The browser is told to load nothing from anywhere else, and to run no script but ours.
+ *
+ * On the loop; nothing suspends. */
+#ifndef CAIRN_DASHBOARD_H
+#define CAIRN_DASHBOARD_H
+
+#include "http_server.h"
+#include "node_roster.h"
+#include "range_service.h"
+
+struct dashboard;
+
+/* Adds its pages to the server. */
+struct dashboard *dashboard_new(struct env *env, struct metrics *metrics,
+                                struct http_server *server);
+/* After the server, and before any of its sources. NULL is fine. */
+void dashboard_free(struct dashboard *dashboard);
+
+struct dashboard_sources {
+    uint64_t node_id;
+    const struct node_directory *directory;
+    const struct node_roster *roster;
+    const struct range_service *local;
+    struct peers *peers;
+    void (*print_key)(struct slice key, struct buf *out); /* cluster_picture.h */
+};
+
+/* Once, when the node belongs to a cluster. The struct is copied. */
+void dashboard_attach(struct dashboard *dashboard, const struct dashboard_sources *sources);
+
+#endif

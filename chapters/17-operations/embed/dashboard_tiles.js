@@ -1,0 +1,170 @@
+// dashboard_tiles.js - every range as a tile, in the order of keys; picking among them; and the
+// details of one. A tile is redrawn only when what it shows has changed, so thousands cost little.
+"use strict";
+
+const tiles = (() => {
+  const CARDS_MAX = 300;  // with more than that, tiles are always compact
+  const FLASHES_MAX = 60; // when more tiles change at once, none stands out by flashing
+  const grid = byId("tiles"), dialog = byId("details");
+  const drawn = new WeakMap(); // tile -> {looks, placement} when it was last drawn
+  const choice = { node: 0, text: "", unsettled: false, compact: false, opened: 0 };
+  let cluster = { nodes: [], ranges: [] };
+
+  // ---- a tile ----
+
+  function pebble(range, replica) {
+    const shape = `b.pebble.${words.role(range, replica)}${replica.up ? "" : ".down"}`;
+    return tinted(el(shape, String(replica.node)), replica.node);
+  }
+
+  function card(range) {
+    const state = words.state(range), lag = words.lag(range);
+    const load = range.commands_per_s > 0 ? words.rate(range.commands_per_s) : "";
+    return [
+      el("span.top", el("strong", words.name(range)), el(state ? "span.state" : "span.load", state || load)),
+      el("span.keys", el("bdi", words.from(range)), el("bdi", words.to(range))),
+      el("span.bottom", el("span.pebbles", ...range.replicas.map((replica) => pebble(range, replica))),
+         el("span.figures", el("span", words.bytes(range.size_bytes)),
+            el(lag > 0 ? "span.lags" : "span", range.leader ? `lag ${words.number(lag)}` : "lag ?"))),
+    ];
+  }
+
+  // Who holds and who leads which keys: a change of that is worth a flash.
+  const placementOf = (range) =>
+    [range.to, range.leader, ...range.replicas.map((replica) => [replica.node, replica.learner])].join();
+
+  // Returns whether the placement is new.
+  function draw(tile, range, compact) {
+    const label = words.range(range), before = drawn.get(tile);
+    const now = { looks: compact ? label : label + range.commands_per_s, placement: placementOf(range) };
+    if (now.looks === before?.looks) return false;
+    drawn.set(tile, now);
+    tile.setAttribute("aria-label", label);
+    tile.title = compact ? label : "";
+    if (tile.dataset.state !== range.state) tile.dataset.state = range.state;
+    if (now.placement !== before?.placement) tinted(tile, range.leader);
+    if (compact) setText(tile, String(range.leader || "!"));
+    else tile.replaceChildren(...card(range));
+    return now.placement !== before?.placement;
+  }
+
+  function flash(tile) {
+    if (matchMedia("(prefers-reduced-motion: reduce)").matches) return;
+    const glow = getComputedStyle(tile).getPropertyValue("--solid");
+    tile.animate([{ boxShadow: `0 0 0 4px ${glow}`, scale: 1.04 }, { boxShadow: "0 0 0 0 transparent" }],
+                 { duration: 1600, easing: "ease-out" });
+  }
+
+  // ---- all tiles ----
+
+  function isChosen(range) {
+    if (choice.unsettled && range.state === "settled") return false;
+    if (choice.node && !range.replicas.some((replica) => replica.node === choice.node)) return false;
+    return String(range.id) === choice.text || words.span(range).includes(choice.text);
+  }
+
+  function createTile() {
+    const tile = el("button.tile");
+    tile.tabIndex = -1;
+    return tile;
+  }
+
+  // Returns the tiles whose placement is new.
+  function drawAll() {
+    const chosen = cluster.ranges.filter(isChosen), changed = [];
+    const compact = choice.compact || chosen.length > CARDS_MAX;
+    grid.classList.toggle("compact", compact);
+    reconcile(grid, chosen, createTile, (tile, range) => {
+      if (draw(tile, range, compact)) changed.push(tile);
+    });
+    if (chosen.length > 0 && !grid.querySelector("[tabindex='0']")) grid.firstChild.tabIndex = 0;
+    showChoice(chosen.length, compact);
+    return changed;
+  }
+
+  function showChoice(count, compact) {
+    const which = count === cluster.ranges.length ? "In key order"
+                : `${count > 0 ? words.number(count) : "None"} of them`;
+    setText(byId("shown"), `${which}${choice.node ? `, on node ${choice.node}` : ""}.` +
+                           (compact ? " Each tile names its leader; open one for the rest." : ""));
+    document.body.classList.toggle("compact-tiles", compact);
+    byId("compact").disabled = count > CARDS_MAX;
+    byId("compact").setAttribute("aria-pressed", compact);
+    byId("only-unsettled").setAttribute("aria-pressed", choice.unsettled);
+    for (const node of byId("nodes").children)
+      node.querySelector("button").setAttribute("aria-pressed", node.dataset.id === String(choice.node));
+  }
+
+  // ---- details ----
+
+  function replicaRow(range, replica) {
+    const node = cluster.nodes.find(({ id }) => id === replica.node);
+    return el("tr", el("td", pebble(range, replica)),
+              el("td", words.role(range, replica), !replica.up && ", not answering"),
+              el("td", replica.lag === null ? "unknown" : words.number(replica.lag)),
+              el("td", el("bdi", node ? node.locality || node.address : "")));
+  }
+
+  function showDetails() {
+    const range = cluster.ranges.find(({ id }) => id === choice.opened), body = byId("details-body");
+    if (!range) return body.replaceChildren(el("p", "No node reports this range any more."));
+    const keys = range.clock ? [] : [["from", el("bdi", words.from(range))],
+                                     ["up to", el("bdi", words.to(range))]];
+    const head = ["node", "role", "entries behind", "place"].map((name) => el("th", name));
+    setText(byId("details-title"), words.name(range));
+    body.replaceChildren(
+      el("dl.span", ...facts(keys)),
+      el("dl", ...facts([["state", range.state.replace("_", "-")], ["size", words.bytes(range.size_bytes)],
+                         ["load", words.rate(range.commands_per_s)], ["replicas wanted", String(range.wanted)]])),
+      el("table", el("thead", el("tr", ...head)),
+         el("tbody", ...range.replicas.map((replica) => replicaRow(range, replica)))));
+  }
+
+  // ---- hands and keys ----
+
+  function choose(change) {
+    Object.assign(choice, change);
+    drawAll();
+  }
+
+  // The grid is one stop of the Tab key, however many tiles it has; arrows move within it.
+  function onKey(event) {
+    const all = [...grid.children], at = all.indexOf(event.target);
+    const columns = getComputedStyle(grid).gridTemplateColumns.split(" ").length;
+    const to = { ArrowLeft: at - 1, ArrowRight: at + 1, ArrowUp: at - columns, ArrowDown: at + columns,
+                 Home: 0, End: all.length - 1 }[event.key];
+    if (to === undefined || event.altKey) return;
+    event.preventDefault();
+    all[to]?.focus();
+  }
+
+  grid.addEventListener("keydown", onKey);
+  grid.addEventListener("focusin", ({ target }) => {
+    grid.querySelector("[tabindex='0']").tabIndex = -1;
+    target.tabIndex = 0;
+  });
+  grid.addEventListener("click", ({ target }) => {
+    const tile = target.closest(".tile");
+    if (!tile) return;
+    choice.opened = Number(tile.dataset.id);
+    showDetails();
+    dialog.showModal();
+  });
+  dialog.addEventListener("click", ({ target }) => target === dialog && dialog.close());
+  byId("search").addEventListener("input", ({ target }) => choose({ text: target.value.trim() }));
+  byId("compact").addEventListener("click", () => choose({ compact: !choice.compact }));
+  byId("only-unsettled").addEventListener("click", () => choose({ unsettled: !choice.unsettled }));
+
+  return {
+    pickNode: (id) => choose({ node: choice.node === id ? 0 : id }),
+
+    show(next) {
+      const isFirst = cluster.ranges.length === 0;
+      cluster = next;
+      if (!cluster.nodes.some(({ id }) => id === choice.node)) choice.node = 0;
+      const changed = drawAll();
+      if (!isFirst && changed.length <= FLASHES_MAX) changed.forEach(flash);
+      if (dialog.open) showDetails();
+    },
+  };
+})();

@@ -1,0 +1,206 @@
+// dashboard_view.js - draws the cluster's document (cluster_json.h): `view.show(cluster)`. It does
+// not know where documents come from. The ranges' tiles are in dashboard_tiles.js.
+//
+// Keys, addresses and localities are written by strangers. They reach the page as text nodes only:
+// nothing here parses HTML, and the page's policy would not let it.
+"use strict";
+
+// ---- elements ----
+
+const byId = (id) => document.getElementById(id);
+
+// el("p.note", "text", child): children that are false or "" are left out.
+function el(name, ...children) {
+  const [tag, ...classes] = name.split(".");
+  const element = document.createElement(tag);
+  element.classList.add(...classes);
+  element.append(...children.filter((child) => child !== false && child !== ""));
+  return element;
+}
+
+function svg(tag, attributes, ...children) {
+  const element = document.createElementNS("http://www.w3.org/2000/svg", tag);
+  for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, value);
+  element.append(...children);
+  return element;
+}
+
+// A screen reader repeats a live region whenever it is written to, even with the same words.
+function setText(element, text) {
+  if (element.textContent !== text) element.textContent = text;
+}
+
+// Gives `parent` one child for each item, in order. An item keeps its element from one document to
+// the next, and with it the focus and any animation under way.
+function reconcile(parent, items, create, update = () => {}) {
+  const wanted = new Set(items.map((item) => String(item.id))), known = new Map();
+  for (const child of [...parent.children]) {
+    if (wanted.has(child.dataset.id)) known.set(child.dataset.id, child);
+    else child.remove();
+  }
+  let next = parent.firstElementChild;
+  for (const item of items) {
+    let element = known.get(String(item.id));
+    if (!element) (element = create(item)).dataset.id = item.id;
+    if (element === next) next = next.nextElementSibling;
+    else parent.insertBefore(element, next);
+    update(element, item);
+  }
+}
+
+// Neighbours in this list are far apart in hue. Red and amber are kept for trouble.
+const HUES = [255, 158, 310, 208, 352, 122, 282, 183, 332, 232];
+
+function tinted(element, nodeId) {
+  element.style.setProperty("--hue", HUES[(nodeId + HUES.length - 1) % HUES.length]);
+  return element;
+}
+
+const facts = (pairs) => pairs.map(([name, value]) => el("div", el("dt", name), el("dd", value)));
+const sum = (items, of) => items.reduce((total, item) => total + of(item), 0);
+
+// ---- the view ----
+
+const view = (() => {
+  const STONES = 7, MANY_NODES = 12, MAP_ROW = 30;
+
+  function showSummary(cluster) {
+    const { mood, headline, remarks } = words.verdict(cluster);
+    const up = cluster.nodes.filter((node) => node.answered).length;
+    document.body.dataset.mood = mood;
+    document.title = mood === "well" ? "Cairn" : `${headline} · Cairn`;
+    setText(byId("verdict"), headline);
+    setText(byId("remarks"), remarks);
+    byId("totals").replaceChildren(...facts([
+      ["nodes up", `${up} of ${cluster.nodes.length}`],
+      ["ranges", words.number(cluster.ranges.filter((range) => !range.clock).length)],
+      ["of data", words.bytes(sum(cluster.ranges, (range) => range.size_bytes))],
+      ["commands", words.rate(sum(cluster.ranges, (range) => range.commands_per_s))],
+    ]));
+  }
+
+  // Each node with what the ranges say of it. `columns` are places in the order of keys.
+  function withHoldings(cluster) {
+    const nodes = new Map(cluster.nodes.map((node) => [node.id, {
+      ...node, replicas: 0, load: 0, columns: { follower: [], learner: [], leader: [] },
+    }]));
+    cluster.ranges.forEach((range, column) => {
+      for (const replica of range.replicas) {
+        const node = nodes.get(replica.node);
+        if (!node) continue;
+        node.columns[words.role(range, replica)].push(column);
+        node.replicas++;
+        if (node.id === range.leader) node.load += range.commands_per_s;
+      }
+    });
+    return [...nodes.values()];
+  }
+
+  // Every pile is crooked in its own way, and always in the same.
+  function pile(nodeId) {
+    const stones = [];
+    for (let level = 0, ground = 108; level < STONES; level++) {
+      const wobble = (salt) => Math.sin(nodeId * 12.9 + level * 7.7 + salt);
+      const w = 35 - level * 4.1 + wobble(1) * 2.2, h = 9.2 - level * 0.55 + wobble(2) * 0.7;
+      const x = 40 + wobble(3) * 2.6, y = ground - h, peak = x + wobble(4) * w * 0.3;
+      stones.push(svg("path", { class: "stone", d:
+        `M${x - w} ${y + 1}C${x - w} ${y - h * 0.6} ${peak - w / 2} ${y - h} ${peak} ${y - h}` +
+        `S${x + w} ${y - h * 0.7} ${x + w} ${y + wobble(5) * 2}S${x + w * 0.6} ${y + h} ${x} ${y + h}` +
+        `S${x - w} ${y + h * 0.9} ${x - w} ${y + 1}z` }));
+      ground -= h * 2 - 1;
+    }
+    return svg("svg", { viewBox: "0 0 80 112", "aria-hidden": true },
+               svg("ellipse", { class: "ground", cx: 40, cy: 107, rx: 39, ry: 4 }), ...stones);
+  }
+
+  function createNode(node) {
+    const pick = el("button", `Node ${node.id}`);
+    pick.addEventListener("click", () => tiles.pickNode(node.id));
+    pick.setAttribute("aria-pressed", false);
+    return tinted(el("li.node", pile(node.id), el("h3", pick), el("p.badges"), el("p.where"), el("dl")),
+                  node.id);
+  }
+
+  function updateNode(card, node, mostReplicas) {
+    const height = Math.ceil(node.replicas / mostReplicas * Math.min(STONES, mostReplicas));
+    card.querySelectorAll(".stone").forEach((stone, level) =>
+      stone.classList.toggle("laid", level < height));
+    card.classList.toggle("down", !node.answered);
+    card.querySelector(".badges").replaceChildren(
+      el("span.badge.health", words.health(node),
+         node.uptime_ms !== null && ` ${words.duration(node.uptime_ms)}`),
+      ...(node.standing === "active" ? [] : [el("span.badge.standing", node.standing)]));
+    card.querySelector(".where").replaceChildren(
+      el("bdi.address", node.address),
+      ...node.locality.split(",").filter(Boolean).map((tier) => el("bdi.tier", tier)));
+    card.querySelector("dl").replaceChildren(...facts([
+      ["replicas", words.number(node.replicas)],
+      ["leads", words.number(node.columns.leader.length)],
+      ["load", node.answered ? words.rate(node.load) : "–"],
+      ["CPU", node.answered ? `${node.cpu_percent}%` : "–"],
+      ["disk", words.bytes(node.used_bytes)],
+    ]));
+  }
+
+  function showNodes(nodes) {
+    const most = Math.max(1, ...nodes.map((node) => node.replicas));
+    document.body.classList.toggle("many-nodes", nodes.length > MANY_NODES);
+    reconcile(byId("nodes"), nodes, createNode, (card, node) => updateNode(card, node, most));
+  }
+
+  // A replica on the map, as a piece of a path: `pitch` pixels are its range's.
+  function mapMark(column, pitch, height) {
+    const gap = pitch < 4 ? 0 : Math.min(4, pitch / 5), width = Math.max(0.6, pitch - gap);
+    const x = (column * pitch + gap / 2).toFixed(1), top = (MAP_ROW - height) / 2;
+    if (gap === 0) return `M${x} ${top}h${width}v${height}h${-width}z`;
+    const r = Math.min(6, width / 2, height / 2), across = width - 2 * r, down = height - 2 * r;
+    const corner = (dx, dy) => `a${r} ${r} 0 0 1 ${dx} ${dy}`;
+    return `M${x} ${top + r}${corner(r, -r)}h${across}${corner(r, r)}v${down}` +
+           `${corner(-r, r)}h${-across}${corner(-r, -r)}z`;
+  }
+
+  // A row is three paths, however many ranges there are.
+  function showMap(nodes, columnCount, width) {
+    const create = (node) => tinted(el("div.row", el("b", String(node.id)), svg("svg",
+      { preserveAspectRatio: "none" },
+      ...Object.keys(node.columns).map((role) => svg("path", { class: role })))), node.id);
+    reconcile(byId("map"), nodes, create, (row, node) => {
+      row.classList.toggle("down", !node.answered);
+      row.lastChild.setAttribute("viewBox", `0 0 ${width} ${MAP_ROW}`);
+      for (const [role, columns] of Object.entries(node.columns)) {
+        const mark = (column) => mapMark(column, width / columnCount, role === "follower" ? 8 : 22);
+        row.querySelector(`.${role}`).setAttribute("d", columns.map(mark).join(""));
+      }
+    });
+  }
+
+  function createEvent(event) {
+    const [sign, sentence] = words.event(event), aside = words.aside(event);
+    const mark = el("span.sign", sign);
+    mark.setAttribute("aria-hidden", true);
+    const item = el("li", mark, el("p", el("bdi", sentence), aside && el("small", aside)),
+                    el("time", words.clock(event.at_ms)));
+    item.dataset.kind = event.kind;
+    return event.node ? tinted(item, event.node) : item;
+  }
+
+  function showEvents(events) {
+    // A node that was restarted counts from 1 again.
+    const keyed = events.map((event) => ({ ...event, id: `${event.at_ms}-${event.id}` }));
+    byId("no-events").hidden = events.length > 0;
+    reconcile(byId("events"), keyed, createEvent);
+  }
+
+  function show(cluster) {
+    const nodes = withHoldings(cluster);
+    document.querySelector("main").hidden = false;
+    const mapWidth = byId("map").clientWidth; // now, while that needs no new layout
+    showSummary(cluster);
+    showNodes(nodes);
+    showMap(nodes, cluster.ranges.length, mapWidth);
+    showEvents(cluster.events);
+    tiles.show(cluster);
+  }
+
+  return { show };
+})();

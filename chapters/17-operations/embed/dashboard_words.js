@@ -1,0 +1,125 @@
+// dashboard_words.js - the cluster's document (cluster_json.h) in English. Pure: nothing here knows
+// of a page.
+"use strict";
+
+const words = {
+  number: (n) => n.toLocaleString("en-US"),
+  count: (n, noun) => `${words.number(n)} ${noun}${n === 1 ? "" : "s"}`,
+  list: (items) => new Intl.ListFormat("en-GB").format(items.map(String)),
+  clock: (ms) => new Date(ms).toTimeString().slice(0, 8),
+  rate: (perSecond) => `${words.number(perSecond)}/s`,
+
+  bytes(n) {
+    const units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
+    let unit = 0;
+    for (; n >= 1000 && unit < units.length - 1; unit++) n /= 1024;
+    return `${n.toFixed(unit > 0 && n < 10 ? 1 : 0)} ${units[unit]}`;
+  },
+
+  duration(ms) {
+    const seconds = Math.floor(ms / 1000), minutes = Math.floor(seconds / 60);
+    const hours = Math.floor(minutes / 60), days = Math.floor(hours / 24);
+    if (days > 0) return `${days} d ${hours % 24} h`;
+    if (hours > 0) return `${hours} h ${minutes % 60} min`;
+    return minutes > 0 ? `${minutes} min` : `${seconds} s`;
+  },
+
+  // ---- nodes ----
+
+  health(node) {
+    if (node.answered) return "up";
+    return { dead: "down", suspect: "suspected" }[node.health] ?? "silent";
+  },
+
+  // ---- ranges ----
+
+  name: (range) => (range.clock ? "The clock" : `Range ${range.id}`),
+  from: (range) => (range.clock ? "issues timestamps," : range.from || "first key"),
+  to: (range) => (range.clock ? "holds no keys" : range.to || "last key"),
+  span: (range) => `${words.from(range)} ${range.clock ? "" : "to "}${words.to(range)}`,
+  lag: (range) => Math.max(0, ...range.replicas.map((replica) => replica.lag ?? 0)),
+
+  role(range, replica) {
+    if (replica.node === range.leader) return "leader";
+    return replica.learner ? "learner" : "follower";
+  },
+
+  // Short enough for the corner of a tile; "" if all is well.
+  state(range) {
+    const up = range.replicas.filter((replica) => replica.up && !replica.learner).length;
+    return { leaderless: "no leader", under_replicated: `${up} of ${range.wanted}`,
+             moving: "moving" }[range.state] ?? "";
+  },
+
+  // All that a tile shows, for those who hear it.
+  range(range) {
+    const replicas = range.replicas.map((replica) =>
+      `${words.role(range, replica)} on node ${replica.node}${replica.up ? "" : " not answering"}`);
+    const state = words.state(range) + (range.state === "under_replicated" ? " replicas" : "");
+    return [words.name(range), state, words.span(range), ...replicas, words.bytes(range.size_bytes),
+            `lag ${words.lag(range)}`].filter(Boolean).join(", ");
+  },
+
+  // ---- the whole ----
+
+  // The worst that is true, and then the rest: {mood, headline, remarks}.
+  verdict(cluster) {
+    const said = [];
+    const ranges = (mood, state, one, many) => {
+      const found = cluster.ranges.filter((range) => range.state === state);
+      const subject = found.length === 1 && found[0].clock ? "The clock"
+                                                           : words.count(found.length, "range");
+      if (found.length > 0) said.push([mood, `${subject} ${found.length === 1 ? one : many}.`]);
+    };
+    const nodes = (mood, applies, what) => {
+      const ids = cluster.nodes.filter(applies).map((node) => node.id);
+      const subject = ids.length > 4 ? `${ids.length} nodes are`
+                    : ids.length > 1 ? `Nodes ${words.list(ids)} are` : `Node ${ids[0]} is`;
+      if (ids.length > 0) said.push([mood, `${subject} ${what}.`]);
+    };
+    if (cluster.gaps > 0) said.push(["bad", "Some keys are on no node that answers."]);
+    ranges("bad", "leaderless", "has no leader", "have no leader");
+    ranges("poor", "under_replicated", "is short of replicas", "are short of replicas");
+    nodes("poor", (node) => !node.answered, "not answering");
+    ranges("busy", "moving", "is on the move", "are on the move");
+    nodes("busy", (node) => node.standing === "draining", "draining");
+    nodes("busy", (node) => node.standing === "leaving", "leaving");
+    if (said.length === 0)
+      said.push(["well", "Every stone is in place."],
+                ["well", "All nodes answer, and every range has a leader and all its replicas."]);
+    const [[mood, headline], ...rest] = said;
+    return { mood, headline, remarks: rest.map(([, sentence]) => sentence).join(" ") };
+  },
+
+  // ---- events ----
+
+  // [the sign in the margin, the sentence]
+  event({ kind, range: id, clock, node, other, text }) {
+    const range = clock ? "the clock" : `range ${id}`, Range = words.name({ id, clock });
+    switch (kind) {
+      case "election":
+        return ["★", `Node ${node} now leads ${range}` +
+                     (other && other !== node ? `, after node ${other}` : "")];
+      case "leaderless": return ["!", `${Range} has lost its leader, node ${other}`];
+      case "split": return ["÷", `${Range} split off from range ${other} at ${text}`];
+      case "learner": return ["◌", `Node ${node} is getting a copy of ${range}`];
+      case "move":
+        if (!other) return ["→", `${Range} has a new replica on node ${node}`];
+        if (!node) return ["→", `${Range} has left node ${other}`];
+        return ["→", `${Range} moved from node ${other} to node ${node}`];
+      case "join": return ["+", `Node ${node} joined`];
+      case "silence": return ["×", `Node ${node} stopped answering`];
+      case "return": return ["✓", `Node ${node} is answering`];
+      case "standing": return ["§", `Node ${node} is now ${text}`];
+      default: return ["·", kind];
+    }
+  },
+
+  // What an event stands for beside itself; "" if nothing.
+  aside({ more, at_ms, after_ms }) {
+    const unwatched = at_ms - after_ms > 15000;
+    return [more > 0 && `and ${words.number(more)} more like it`,
+            unwatched && `at some time in the ${words.duration(at_ms - after_ms)} before`]
+      .filter(Boolean).join(", ");
+  },
+};

@@ -1,0 +1,96 @@
+"""The dashboard's files and /cluster.json, as real nodes serve them. test_browser.py has what a browser makes of them."""
+import json
+import os
+import re
+import time
+import urllib.error
+import urllib.request
+from concurrent.futures import ThreadPoolExecutor
+
+from check import equal, say, test, within
+from processes import READY_S, ROOT, Cluster, until
+
+HOSTILE_KEY = "/101/1/'\"\\</script><img src=//example.org/x onerror=alert(1)>\u202e'"
+
+
+def get(node, path):
+    """(code, headers, body); (0, {}, b"") if the node does not listen."""
+    try:
+        with urllib.request.urlopen(f"http://127.0.0.1:{node.port}{path}", timeout=READY_S) as answer:
+            return answer.status, answer.headers, answer.read()
+    except urllib.error.HTTPError as answer:
+        return answer.code, answer.headers, answer.read()
+    except urllib.error.URLError:
+        return 0, {}, b""
+
+
+def await_document(node, what, holds):
+    def look():
+        document = json.loads(get(node, "/cluster.json")[2].decode())
+        return document if holds(document) else None
+    return until(what, look, every_s=0.1)
+
+
+def is_settled(document):
+    return document["ranges"] and all(one["state"] == "settled" for one in document["ranges"])
+
+
+def events(document, kind):
+    return [event for event in document["events"] if event["kind"] == kind]
+
+
+def looks(node):
+    return int(re.search(r"(?m)^cairn_dashboard_looks_total (\d+)", get(node, "/metrics")[2].decode()).group(1))
+
+
+@test
+def a_node_serves_the_page_before_it_has_a_cluster_and_says_so():
+    cluster = Cluster()
+    node = cluster[1].start()
+    until("the node listens", lambda: get(node, "/")[0] == 200)
+    names = re.findall(r'(?:src|href)="(dashboard[^"]*)"', get(node, "/")[2].decode())
+    folder = os.path.join(ROOT, "chapters", "17-operations", "embed")
+    equal(sorted(os.listdir(folder)), sorted({*names, "dashboard.html"}))
+    for path, name in [("/", "dashboard.html"), *(("/" + name, name) for name in names)]:
+        code, headers, body = get(node, path)
+        with open(os.path.join(folder, name), "rb") as file:
+            equal((200, file.read()), (code, body), path)
+        within(headers["Content-Security-Policy"], "default-src 'none'", "script-src 'self';", "connect-src 'self';")
+    code, _, body = get(node, "/cluster.json")
+    equal((503, {"trouble": "it does not belong to a cluster yet"}), (code, json.loads(body)))
+    cluster.kill_all()
+
+
+@test
+def the_document_tells_of_a_split_and_a_death_and_is_shared_by_all_who_ask():
+    with Cluster(flags=["--locality=region=eu,zone=a"]) as cluster:
+        watcher = cluster[cluster.leader().number % 3 + 1]
+        equal(0, looks(watcher), "looks while nobody has asked")
+        first = await_document(watcher, "all is well", lambda d: is_settled(d) and all(n["locality"] for n in d["nodes"]))
+        equal([(k, f"127.0.0.1:{cluster[k].port}", True, "active") for k in (1, 2, 3)],
+              [(n["id"], n["address"], n["answered"], n["standing"]) for n in first["nodes"]])
+        within(first["nodes"][0]["locality"], "region=eu,zone=a")
+
+        equal(0, cluster.cairn("range", "split", HOSTILE_KEY)[0])
+        cut = await_document(watcher, "the split", lambda d: events(d, "split") and is_settled(d))
+        equal([HOSTILE_KEY], [event["text"] for event in events(cut, "split")])
+        equal([(row["range"], row["from"], row["to"]) for row in cluster.ranges()],
+              [(str(one["id"]), one["from"], one["to"]) for one in cut["ranges"] if not one.get("clock")])
+
+        dying = cluster[cut["ranges"][-1]["leader"]]
+        if dying is watcher:  # leaders may have moved since
+            watcher = cluster[dying.number % 3 + 1]
+            cut = await_document(watcher, "another node's first look", is_settled)
+        dying.kill()
+        began, before = time.monotonic(), looks(watcher)
+        with ThreadPoolExecutor(40) as pages:
+            equal({200}, set(pages.map(lambda _: get(watcher, "/cluster.json")[0], range(200))))
+        taken, passed_s = looks(watcher) - before, time.monotonic() - began
+        say(f"200 requests in {passed_s:.1f} s took {taken} looks")
+        assert taken <= 1 + passed_s
+
+        last = await_document(watcher, "new leaders", lambda d: all(
+            one["leader"] not in (0, dying.number) and one["state"] == "under_replicated" for one in d["ranges"]))
+        equal([dying.number], [n["id"] for n in last["nodes"] if not n["answered"]])
+        assert dying.number in [event["node"] for event in events(last, "silence")]
+        assert any(event["at_ms"] > cut["time_ms"] for event in events(last, "election"))
