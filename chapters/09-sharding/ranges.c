@@ -148,7 +148,7 @@ static struct store *store_of(void *arg, uint64_t id) {
  * any: when it fails, the router asks around. */
 static enum status begin_without_ranges(struct ranges *ranges, struct error *error) {
     const struct group_state *first = log_store_group(ranges->options.log, RANGE_ID_FIRST);
-    if (first && first->purpose.len == 0 && first->erasure.len == 0)
+    if (first && first->standing == GROUP_LIVE && first->purpose.len == 0)
         return error_set(error, STATUS_UNSUPPORTED,
                          "the log knows of no range: this data is of an older version");
     struct range_descriptor guess = range_guess(&log_store_node(ranges->options.log)->node_id, 1);
