@@ -422,7 +422,7 @@ static uint64_t catalog_progress(void *arg) {
 static void open_sql(struct cairn_node *node) {
     struct sql_server_options sql = {.env = node->env,
                                      .txns = node->txns,
-                                     .engine = node->engine,
+                                     .kv = node->router,
                                      .tickets = cluster_clock_tickets(node->clock),
                                      .metrics = node->metrics,
                                      .node_id = node->options.node_id,

@@ -91,6 +91,7 @@ enum status range_open(struct ranges *ranges, const struct range_descriptor *des
     range->store = machine->store(range->machine);
     range_commands_register(held);
     node_commands_register(held);
+    range_measure_register(held);
     store_set_owner(range->store, &range_owner, held);
     TRY(open_replica(ranges, range, error));
     range_directory_put(ranges->routes.directory, range->descriptor);

@@ -26,7 +26,7 @@ struct held_range {
     struct local_range seen; /* by everybody else; the first member */
     struct ranges *ranges;
     enum held_standing standing;
-    struct command commands[6], node_commands[3];
+    struct command commands[6], node_commands[3], measure;
     struct range_size size;
     uint64_t published_epoch;          /* the directory has a row of at least this one */
     struct raft_configuration *wanted; /* while RANGE_SET_MEMBERS is declared; else NULL */
@@ -125,9 +125,10 @@ enum status range_publish_evaluate(struct evaluation *evaluation, struct error *
 enum status range_lookup_declare(struct evaluation *evaluation, struct error *error) MUST_CHECK;
 enum status range_lookup_evaluate(struct evaluation *evaluation, struct error *error) MUST_CHECK;
 
-/* ---- node_registry.c ------------------------------------------------------------------------ */
+/* ---- node_registry.c, range_measure.c ------------------------------------------------------- */
 
 void node_commands_register(struct held_range *range);
+void range_measure_register(struct held_range *range);
 
 /* ---- range_changes.c ------------------------------------------------------------------------ */
 

@@ -35,7 +35,10 @@ struct sql_server_options {
     struct env *env;
     struct txn_manager *txns;
     struct ticket_clock *tickets; /* the manager's */
-    struct engine *engine;        /* only asked for the sizes of tables */
+    /* Only asked for the sizes of tables: the ranges behind `kv`, or if that is NULL the engine,
+     * which then has all data. */
+    struct kv *kv;
+    struct engine *engine;
     struct metrics *metrics;
     uint64_t node_id;
     /* for deleting the rows of dropped tables; NULL: left to other nodes */

@@ -2,6 +2,7 @@
  * SQL as pg_dump wants them. */
 #include "mem.h"
 #include "mvcc.h"
+#include "range_measure.h"
 #include "row_codec.h"
 #include "sql_advisory.h"
 #include "sql_array.h"
@@ -279,45 +280,62 @@ static enum status name_sequence(const struct question *question, struct arena *
 
 /* ---- sizes ----------------------------------------------------------------------------------- */
 
-/* Every node has a replica of every range, so its own engine knows. */
-static uint64_t index_bytes(struct engine *engine, const struct sql_table *table, uint32_t id) {
-    struct buf key = BUF_INIT;
-    struct buf bounds[2] = {BUF_INIT, BUF_INIT};
-    for (uint32_t i = 0; i < 2; i++) {
-        buf_clear(&key);
-        row_key_prefix(&key, sql_table_storage(table), id + i);
-        mvcc_encode_prefix(&bounds[i], buf_slice(&key));
-    }
-    uint64_t bytes = engine_size_estimate(engine, buf_slice(&bounds[0]), buf_slice(&bounds[1]));
-    buf_deinit(&key);
-    buf_deinit(&bounds[0]);
-    buf_deinit(&bounds[1]);
+static uint64_t engine_bytes(struct engine *engine, struct slice start, struct slice end) {
+    struct buf from = BUF_INIT, to = BUF_INIT;
+    mvcc_encode_prefix(&from, start);
+    mvcc_encode_prefix(&to, end);
+    uint64_t bytes = engine_size_estimate(engine, buf_slice(&from), buf_slice(&to));
+    buf_deinit(&from);
+    buf_deinit(&to);
     return bytes;
 }
 
-/* The rows are the entries of the primary key; they count for the table. */
-static int64_t relation_bytes(const struct sql_system *system,
-                              const struct system_relation *relation, enum sql_question asked) {
-    const struct sql_table *table = relation->table;
+static enum status add_index_bytes(const struct sql_session *session, const struct sql_table *table,
+                                   uint32_t id, int64_t *sum, struct sql_error *error) {
+    const struct sql_server_options *options = &session->server->options;
+    struct buf start = BUF_INIT, end = BUF_INIT;
+    struct error lower;
+    enum status status = STATUS_OK;
     uint64_t bytes = 0;
+    row_key_prefix(&start, sql_table_storage(table), id);
+    row_key_prefix(&end, sql_table_storage(table), id + 1);
+    if (options->kv)
+        status = range_measure(options->kv, &session->request, buf_slice(&start), buf_slice(&end),
+                               &bytes, &lower);
+    else
+        bytes = engine_bytes(options->engine, buf_slice(&start), buf_slice(&end));
+    *sum += (int64_t)bytes;
+    buf_deinit(&start);
+    buf_deinit(&end);
+    return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
+}
+
+/* The rows are the entries of the primary key; they count for the table. */
+static enum status add_relation_bytes(const struct sql_system *system,
+                                      const struct system_relation *relation,
+                                      enum sql_question asked, int64_t *sum,
+                                      struct sql_error *error) {
+    const struct sql_table *table = relation->table;
     for (uint32_t i = 0; i < table->index_count && !sql_system_is(table); i++) {
         bool own = i == 0 ? relation->index == NULL : relation->index == &table->indexes[i];
         bool attached = i > 0 && relation->index == NULL;
         if ((own && asked != SQL_ASK_INDEXES_SIZE) || (attached && asked != SQL_ASK_OWN_SIZE))
-            bytes +=
-                index_bytes(system->session->server->options.engine, table, table->indexes[i].id);
+            TRY(add_index_bytes(system->session, table, table->indexes[i].id, sum, error));
     }
-    return (int64_t)bytes;
+    return STATUS_OK;
 }
 
 static enum status measure(const struct question *question, enum sql_question asked,
-                           struct sql_datum *out) {
+                           struct sql_datum *out, struct sql_error *error) {
     const struct sql_system *system = question->system;
     bool all = asked == SQL_ASK_DATABASE_SIZE;
     out->is_null = !all && question->relation == NULL;
-    out->integer = all || out->is_null ? 0 : relation_bytes(system, question->relation, asked);
+    out->integer = 0;
+    if (!all && !out->is_null)
+        return add_relation_bytes(system, question->relation, asked, &out->integer, error);
     for (size_t i = 0; all && i < system->relation_count; i++)
-        out->integer += relation_bytes(system, &system->relations[i], SQL_ASK_OWN_SIZE);
+        TRY(add_relation_bytes(system, &system->relations[i], SQL_ASK_OWN_SIZE, &out->integer,
+                               error));
     return STATUS_OK;
 }
 
@@ -348,7 +366,7 @@ static enum status answer(void *context, enum sql_question asked, const struct s
     TRY(system_of(context, &question.system, error));
     if (asked == SQL_ASK_SEQUENCE) return name_sequence(&question, arena, out, error);
     question.relation = system_find_relation(question.system, (uint32_t)args[0].integer);
-    if (asked >= SQL_ASK_OWN_SIZE) return measure(&question, asked, out);
+    if (asked >= SQL_ASK_OWN_SIZE) return measure(&question, asked, out, error);
     if (asked == SQL_ASK_VISIBLE) {
         out->is_null = question.relation == NULL;
         out->boolean = question.relation != NULL &&

@@ -238,6 +238,19 @@ TEST("1", 0, a_node_without_a_replica_reads_and_writes_in_all_ranges) {
     finish(&scene);
 }
 
+TEST("1", 0, a_node_without_a_replica_knows_the_size_of_a_table_in_several_ranges) {
+    struct scene scene;
+    begin(&scene, 11);
+    expect(&scene, 1, "", "INSERT INTO t SELECT n, n FROM generate_series(1000, 2999) n");
+    expect(&scene, 1, "", "CREATE TABLE before_split AS SELECT pg_table_size('t') AS size");
+    split(&scene, "/101/1/1200");
+    split(&scene, "/101/1/2000");
+    expect(
+        &scene, join(&scene), "t\n",
+        "SELECT size > 0 AND pg_table_size('t') BETWEEN size / 2 AND size * 2 FROM before_split");
+    finish(&scene);
+}
+
 static void cut_off(struct scene *scene, uint64_t machine) {
     for (uint64_t other = 1; other <= scene->cluster.last_machine; other++)
         if (other != machine) sim_cut(scene->sim, machine, other, true);
