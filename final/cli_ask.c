@@ -1,6 +1,8 @@
 /* cli_ask.c - see the header. */
 #include "cli_ask.h"
 
+#include "cairn_node.h"
+
 static void on_answer(void *arg, enum status status, struct slice reply,
                       const struct error *error) {
     struct cli_ask *ask = arg;
@@ -42,4 +44,51 @@ void cli_asks_deinit(struct cli_ask *asks, size_t count) {
         if (asks[i].client != NULL) rpc_client_free(asks[i].client);
         buf_deinit(&asks[i].reply);
     }
+}
+
+/* ---- the nodes of a cluster ------------------------------------------------------------------ */
+
+/* That of the first node to answer that is in a cluster, or else of any. NULL: none answers. */
+static const NodeStatus *await_status(struct cli_ask *asks, size_t count, struct arena *arena) {
+    for (;; env_run(asks[0].env)) {
+        const NodeStatus *found = NULL;
+        size_t answered = 0;
+        for (size_t i = 0; i < count; i++) {
+            answered += asks[i].answered;
+            if (!asks[i].answered || asks[i].status != STATUS_OK) continue;
+            found = (NodeStatus *)rpc_unpack(&node_status__descriptor, buf_slice(&asks[i].reply),
+                                             arena);
+            if (found && found->cluster_id != 0) return found;
+        }
+        if (answered == count) return found;
+    }
+}
+
+static void list_nodes(const NodeStatus *status, struct arena *arena, struct cli_nodes *out) {
+    size_t at = 0;
+    out->cluster_id = status->cluster_id;
+    out->count = status->n_peers + 1;
+    out->items = ARENA_ARRAY(arena, struct cli_node, out->count);
+    while (at < status->n_peers && status->peers[at]->node_id < status->node_id)
+        at++;
+    out->items[at] = (struct cli_node){status->node_id, status->address};
+    for (size_t i = 0; i < status->n_peers; i++)
+        out->items[i < at ? i : i + 1] =
+            (struct cli_node){status->peers[i]->node_id, status->peers[i]->address};
+}
+
+enum status cli_find_nodes(struct rpc_context *rpc, const struct cli_options *options,
+                           struct arena *arena, struct cli_nodes *out, struct error *error) {
+    struct cli_ask asks[CLI_NODES_MAX] = {0};
+    for (unsigned k = 0; k < options->nodes; k++)
+        cli_ask_node(rpc, options->host, (uint16_t)(options->port + k), METHOD_NODE_STATUS,
+                     &asks[k]);
+    const NodeStatus *answer = await_status(asks, options->nodes, arena);
+    enum status status = answer ? STATUS_OK : cli_ask_await(&asks[0], error);
+    if (answer)
+        list_nodes(answer, arena, out);
+    else if (status == STATUS_OK)
+        status = error_set(error, STATUS_INVALID, "the node's answer is malformed");
+    cli_asks_deinit(asks, options->nodes);
+    return status;
 }

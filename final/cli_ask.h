@@ -3,6 +3,7 @@
 #ifndef CAIRN_CLI_ASK_H
 #define CAIRN_CLI_ASK_H
 
+#include "cli.h"
 #include "rpc_client.h"
 
 #define CLI_ANSWER_TIMEOUT_NS (2 * NS_PER_S)
@@ -27,5 +28,22 @@ void cli_tell_node(struct rpc_context *rpc, const char *host, uint16_t port, uin
 enum status cli_ask_await(struct cli_ask *ask, struct error *error) MUST_CHECK;
 /* Ends the calls that are still under way. */
 void cli_asks_deinit(struct cli_ask *asks, size_t count);
+
+struct cli_node {
+    uint64_t id;
+    const char *address;
+};
+
+struct cli_nodes {
+    uint64_t cluster_id;    /* 0: no node that answers is in a cluster yet */
+    struct cli_node *items; /* ascending by id */
+    size_t count;
+};
+
+/* Asks the nodes that the flags name for all nodes of their cluster; the first that knows will do.
+ * The result lies in the arena. UNAVAILABLE: nobody answers. */
+enum status cli_find_nodes(struct rpc_context *rpc, const struct cli_options *options,
+                           struct arena *arena, struct cli_nodes *out,
+                           struct error *error) MUST_CHECK;
 
 #endif

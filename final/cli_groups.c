@@ -6,7 +6,6 @@
 #include "cairn_node.h"
 #include "cli.h"
 #include "mem.h"
-#include "raft.h"
 
 /* A group, put together from what its members say. */
 struct group_seen {
@@ -59,7 +58,7 @@ static void add_row(struct cli_table *table, const struct group_seen *seen) {
 
 void cli_print_groups(const NodeStatus *const *nodes, size_t count) {
     static const char *const header[] = {"range", "leader", "replicas up", "term", "commit", "lag"};
-    size_t next[RAFT_MAX_VOTERS] = {0};
+    size_t *next = mem_zalloc(count * sizeof(*next));
     struct group_seen seen;
     struct cli_table table;
     struct buf out = BUF_INIT;
@@ -75,4 +74,5 @@ void cli_print_groups(const NodeStatus *const *nodes, size_t count) {
     if (groups > 3) printf("\n%.*s", (int)out.len, (const char *)out.data);
     buf_deinit(&out);
     cli_table_deinit(&table);
+    mem_free(next);
 }

@@ -7,6 +7,7 @@
 #include "cli.h"
 #include "cli_ask.h"
 #include "cli_key.h"
+#include "cluster.h"
 #include "env_uv.h"
 #include "mem.h"
 #include "range_service.h"
@@ -63,14 +64,20 @@ static enum status ask_nodes(struct rpc_context *rpc, const struct cli_options *
                              const struct question *question, struct buf *reply,
                              struct error *best) {
     struct buf payload = BUF_INIT;
+    struct cli_nodes nodes = {0};
+    struct arena arena;
+    arena_init(&arena, 0);
+    best->status = cli_find_nodes(rpc, options, &arena, &nodes, best); /* no node holds all */
     if (question->message) rpc_pack(&payload, question->message);
-    for (unsigned k = 0; k < options->nodes; k++) {
+    for (size_t k = 0; k < nodes.count; k++) {
         struct cli_ask ask;
         struct error error;
-        uint16_t port = (uint16_t)(options->port + k);
-        cli_tell_node(rpc, options->host, port, question->method, buf_slice(&payload),
-                      question->timeout_ns, &ask);
-        error.status = await_while_healthy(&ask, options->host, port, &error);
+        char host[MEMBER_ADDRESS_MAX];
+        uint16_t port;
+        if (address_parse(nodes.items[k].address, host, &port, &error) != STATUS_OK) continue;
+        cli_tell_node(rpc, host, port, question->method, buf_slice(&payload), question->timeout_ns,
+                      &ask);
+        error.status = await_while_healthy(&ask, host, port, &error);
         if (k == 0 || weight_of(error.status) > weight_of(best->status)) *best = error;
         buf_append_slice(reply, buf_slice(&ask.reply));
         cli_asks_deinit(&ask, 1);
@@ -78,6 +85,7 @@ static enum status ask_nodes(struct rpc_context *rpc, const struct cli_options *
         if (is_final && question->audience == FIRST_THAT_CAN) break;
     }
     buf_deinit(&payload);
+    arena_deinit(&arena);
     return best->status;
 }
 

@@ -22,10 +22,10 @@ struct seen {
     size_t up;
     uint64_t leader, term, leader_commit; /* of the latest term; leader 0: nobody leads */
     struct arena arena;                   /* of the answers */
-    const NodeStatus *status[RAFT_MAX_VOTERS];
+    const NodeStatus **status;            /* in the order of the nodes */
 };
 
-/* That of the tables stands for all. NULL: the node is opening its data. */
+/* That of the tables stands for all. NULL: the node has no replica of it. */
 static const GroupStatus *main_group(const NodeStatus *status) {
     for (size_t i = 0; i < status->n_groups; i++)
         if (status->groups[i]->group == CAIRN_TABLES_RANGE) return status->groups[i];
@@ -42,19 +42,58 @@ static void note_status(struct seen *seen, const NodeStatus *status) {
     seen->term = group->term;
 }
 
+/* A group's voters, against the nodes that are up. */
+struct quorum {
+    uint64_t group;
+    size_t voters, up;
+};
+
+static long spare_voters(struct quorum quorum) {
+    return (long)quorum.up - (long)(quorum.voters / 2 + 1);
+}
+
+static struct quorum count_voters(const struct cli_nodes *cluster, const struct seen *seen,
+                                  const GroupStatus *group) {
+    struct quorum quorum = {.group = group->group, .voters = group->n_voters};
+    for (size_t v = 0; v < group->n_voters; v++)
+        for (size_t i = 0; i < cluster->count; i++)
+            quorum.up += cluster->items[i].id == group->voters[v] && seen->status[i] != NULL;
+    return quorum;
+}
+
+/* The group that can lose the fewest nodes. Voters 0: no node that is up holds any. */
+static struct quorum weakest_group(const struct cli_nodes *cluster, const struct seen *seen) {
+    struct quorum weakest = {0};
+    for (size_t i = 0; i < cluster->count; i++) {
+        for (size_t g = 0; seen->status[i] != NULL && g < seen->status[i]->n_groups; g++) {
+            struct quorum quorum = count_voters(cluster, seen, seen->status[i]->groups[g]);
+            if (quorum.voters == 0) continue; /* it waits for its first snapshot */
+            if (weakest.voters == 0 || spare_voters(quorum) < spare_voters(weakest))
+                weakest = quorum;
+        }
+    }
+    return weakest;
+}
+
 /* What to know before the table is read: who leads, and how much more may fail. */
-static void print_summary(const struct node_state *cluster, const struct seen *seen) {
-    size_t needed = cluster->member_count / 2 + 1;
+static void print_summary(const struct cli_nodes *cluster, const struct seen *seen) {
+    struct quorum weakest = weakest_group(cluster, seen);
+    long spare = spare_voters(weakest);
     printf("cluster %016" PRIx64 ": %zu of %zu nodes up, ", cluster->cluster_id, seen->up,
-           cluster->member_count);
-    if (seen->up < needed)
-        printf("%zu are needed to read and write\n", needed);
+           cluster->count);
+    if (weakest.voters == 0)
+        printf("and none of them holds data\n");
+    else if (spare < 0 && weakest.voters == cluster->count)
+        printf("%zu are needed to read and write\n", weakest.voters / 2 + 1);
+    else if (spare < 0)
+        printf("but only %zu of the %zu that hold group %" PRIu64 "\n", weakest.up, weakest.voters,
+               weakest.group);
     else if (seen->leader == 0)
         printf("no leader yet\n");
-    else if (seen->up == needed)
+    else if (spare == 0)
         printf("node %" PRIu64 " leads, no other may fail\n", seen->leader);
     else
-        printf("node %" PRIu64 " leads, %zu more may fail\n", seen->leader, seen->up - needed);
+        printf("node %" PRIu64 " leads, %ld more may fail\n", seen->leader, spare);
 }
 
 /* "3 d", "5 h", "12 min", "40 s" */
@@ -73,28 +112,36 @@ static void add_duration(struct cli_table *table, uint64_t duration_ms) {
 static const char *const header[] = {"node", "address", "role",    "uptime", "clients",
                                      "lag",  "term",    "applied", "log"};
 
-static void add_row(struct cli_table *table, const struct member *member, const NodeStatus *status,
+static void add_blanks(struct cli_table *table, size_t count) {
+    while (count-- > 0)
+        cli_table_printf(table, "-");
+}
+
+static void add_row(struct cli_table *table, const struct cli_node *node, const NodeStatus *status,
                     uint64_t leader_commit) {
-    cli_table_printf(table, "%" PRIu64, member->node_id);
-    cli_table_printf(table, "%s", member->address);
-    const GroupStatus *group = status != NULL ? main_group(status) : NULL;
-    if (group == NULL) {
+    cli_table_printf(table, "%" PRIu64, node->id);
+    cli_table_printf(table, "%s", node->address);
+    if (status == NULL || status->cluster_id == 0) {
         cli_table_printf(table, status == NULL ? "down" : "starting");
-        for (size_t i = 3; i < ARRAY_LEN(header); i++)
-            cli_table_printf(table, "-");
+        add_blanks(table, ARRAY_LEN(header) - 3);
         return;
     }
-    uint64_t lag = leader_commit > group->applied_index ? leader_commit - group->applied_index : 0;
-    cli_table_printf(table, "%s", group->role);
+    const GroupStatus *group = main_group(status);
+    cli_table_printf(table, "%s", group ? group->role : status->n_groups == 0 ? "gateway" : "-");
     add_duration(table, status->uptime_ms);
     cli_table_printf(table, "%" PRIu64, status->sql_clients);
-    cli_table_printf(table, "%" PRIu64, lag);
-    cli_table_printf(table, "%" PRIu64, group->term);
-    cli_table_printf(table, "%" PRIu64, group->applied_index);
+    if (group != NULL) {
+        uint64_t applied = group->applied_index;
+        cli_table_printf(table, "%" PRIu64, leader_commit > applied ? leader_commit - applied : 0);
+        cli_table_printf(table, "%" PRIu64, group->term);
+        cli_table_printf(table, "%" PRIu64, applied);
+    } else {
+        add_blanks(table, 3);
+    }
     cli_table_printf(table, "%.1f MiB", (double)status->log_bytes / (1024.0 * 1024.0));
 }
 
-static void print_table(const struct node_state *cluster, const struct seen *seen) {
+static void print_table(const struct cli_nodes *cluster, const struct seen *seen) {
     struct cli_table table;
     struct buf out = BUF_INIT;
     cli_table_init(&table, ARRAY_LEN(header));
@@ -102,8 +149,8 @@ static void print_table(const struct node_state *cluster, const struct seen *see
         cli_table_printf(&table, "%s", header[c]);
         table.right_aligned[c] = c == 0 || c >= 3;
     }
-    for (size_t i = 0; i < cluster->member_count; i++) {
-        add_row(&table, &cluster->members[i], seen->status[i], seen->leader_commit);
+    for (size_t i = 0; i < cluster->count; i++) {
+        add_row(&table, &cluster->items[i], seen->status[i], seen->leader_commit);
     }
     cli_table_render(&table, false, &out);
     printf("%.*s", (int)out.len, (const char *)out.data);
@@ -111,50 +158,27 @@ static void print_table(const struct node_state *cluster, const struct seen *see
     cli_table_deinit(&table);
 }
 
-static void ask_members(struct rpc_context *rpc, const struct node_state *cluster,
+/* Another node may answer at the address of one that is lost. */
+static void ask_members(struct rpc_context *rpc, const struct cli_nodes *cluster,
                         struct seen *seen) {
-    struct cli_ask asks[RAFT_MAX_VOTERS] = {0};
+    struct cli_ask *asks = ARENA_ARRAY(&seen->arena, struct cli_ask, cluster->count);
     char host[MEMBER_ADDRESS_MAX];
     uint16_t port;
     struct error error;
-    for (size_t i = 0; i < cluster->member_count; i++) {
-        if (address_parse(cluster->members[i].address, host, &port, &error) == STATUS_OK)
+    seen->status = ARENA_ARRAY(&seen->arena, const NodeStatus *, cluster->count);
+    for (size_t i = 0; i < cluster->count; i++) {
+        if (address_parse(cluster->items[i].address, host, &port, &error) == STATUS_OK)
             cli_ask_node(rpc, host, port, METHOD_NODE_STATUS, &asks[i]);
     }
-    for (size_t i = 0; i < cluster->member_count; i++) {
+    for (size_t i = 0; i < cluster->count; i++) {
         if (asks[i].client == NULL || cli_ask_await(&asks[i], &error) != STATUS_OK) continue;
         const NodeStatus *status = (const NodeStatus *)rpc_unpack(
             &node_status__descriptor, buf_slice(&asks[i].reply), &seen->arena);
+        if (status == NULL || status->node_id != cluster->items[i].id) continue;
         seen->status[i] = status;
-        if (status != NULL) note_status(seen, status);
+        note_status(seen, status);
     }
-    cli_asks_deinit(asks, cluster->member_count);
-}
-
-/* The first answer of any node will do. NULL: there is none. */
-static struct cli_ask *first_answer(struct cli_ask *asks, size_t count) {
-    for (;;) {
-        size_t failed = 0;
-        for (size_t i = 0; i < count; i++) {
-            if (asks[i].answered && asks[i].status == STATUS_OK) return &asks[i];
-            if (asks[i].answered) failed++;
-        }
-        if (failed == count) return NULL;
-        env_run(asks[0].env);
-    }
-}
-
-static enum status find_cluster(struct rpc_context *rpc, const struct cli_options *options,
-                                struct node_state *cluster, struct error *error) {
-    struct cli_ask asks[CLI_NODES_MAX] = {0};
-    for (unsigned k = 0; k < options->nodes; k++)
-        cli_ask_node(rpc, options->host, (uint16_t)(options->port + k), METHOD_CLUSTER_STATE,
-                     &asks[k]);
-    struct cli_ask *answer = first_answer(asks, options->nodes);
-    enum status status = answer != NULL ? node_state_decode(buf_slice(&answer->reply), cluster)
-                                        : cli_ask_await(&asks[0], error);
-    cli_asks_deinit(asks, options->nodes);
-    return status;
+    cli_asks_deinit(asks, cluster->count);
 }
 
 enum status cli_ask_health(struct env *env, const char *host, uint16_t port, struct error *error) {
@@ -182,14 +206,14 @@ int cli_status(const struct cli_options *options) {
     struct log log;
     struct error error = {.message = ""};
     struct rpc_context rpc;
-    struct node_state cluster = {0};
+    struct cli_nodes cluster = {0};
     struct seen seen = {0};
     log_init_null(&log);
     arena_init(&seen.arena, 0);
     struct env *env = env_uv_new(&log);
     struct metrics *metrics = metrics_new();
     rpc_context_init(&rpc, env, metrics);
-    enum status status = find_cluster(&rpc, options, &cluster, &error);
+    enum status status = cli_find_nodes(&rpc, options, &seen.arena, &cluster, &error);
     if (status != STATUS_OK) {
         fprintf(stderr, "cairn: %s\n", error.message);
     } else if (cluster.cluster_id == 0) {
@@ -198,7 +222,7 @@ int cli_status(const struct cli_options *options) {
         ask_members(&rpc, &cluster, &seen);
         print_summary(&cluster, &seen);
         print_table(&cluster, &seen);
-        cli_print_groups(seen.status, cluster.member_count);
+        cli_print_groups(seen.status, cluster.count);
     }
     arena_deinit(&seen.arena);
     metrics_free(metrics);

@@ -7,6 +7,18 @@
 
 /* ---- looking -------------------------------------------------------------------------------- */
 
+/* While the members change, those that it is going to have. */
+static void look_at_voters(const struct replica *replica, GroupStatus *status,
+                           struct arena *arena) {
+    const struct raft_configuration *members = raft_configuration(replica_raft(replica));
+    status->voters = ARENA_ARRAY(arena, uint64_t, members->count);
+    for (size_t i = 0; i < members->count; i++) {
+        enum raft_suffrage suffrage = members->members[i].suffrage;
+        if (suffrage == RAFT_VOTER || suffrage == RAFT_INCOMING)
+            status->voters[status->n_voters++] = members->members[i].node;
+    }
+}
+
 GroupStatus *group_status_new(const struct replica *replica, uint64_t group, struct arena *arena) {
     struct raft_status raft = replica_raft_status(replica);
     struct raft_progress_view progress[RAFT_MAX_VOTERS];
@@ -20,6 +32,7 @@ GroupStatus *group_status_new(const struct replica *replica, uint64_t group, str
     status->applied_index = raft.applied;
     status->last_index = raft.last_index;
     status->first_index = raft.first_index;
+    look_at_voters(replica, status, arena);
     status->n_followers = replica_progress(replica, progress, RAFT_MAX_VOTERS);
     status->followers = ARENA_ARRAY(arena, FollowerStatus *, status->n_followers);
     for (size_t i = 0; i < status->n_followers; i++) {
