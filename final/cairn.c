@@ -11,6 +11,7 @@ static const char usage_text[] =
     "usage: cairn COMMAND [flags]\n"
     "\n"
     "  cluster start    start the nodes of a cluster on this machine\n"
+    "  cluster add      start one more, which joins it\n"
     "  cluster stop     stop them\n"
     "  cluster status   which of them run, and what they say\n"
     "  sql              a SQL prompt; -c SQL runs it and ends\n"
@@ -26,8 +27,8 @@ static const char usage_text[] =
     "  --nodes=N        how many nodes (3)\n"
     "  --dir=DIR        data, logs and pid files of the cluster (data); it remembers nodes and "
     "port\n"
-    "  --engine=KIND    of the nodes that are started\n"
-    "  --range-size=SIZE, --leaders-apart\n"
+    "  --engine=KIND, --range-size=SIZE, --dead-after=TIME, --retention=TIME, --cache=SIZE,\n"
+    "  --sql-memory=SIZE, --log-level=L, --leaders-apart\n"
     "                   passed on to the nodes that are started: see cairnd --help\n"
     "  --force          transfer a range though transactions would lose their row locks\n"
     "  --wait=S         seconds that the nodes have to begin serving (60)\n";
@@ -39,6 +40,14 @@ static int usage_error(const char *format, const char *what) {
     return 2;
 }
 
+enum { PASSED_ON = 256 }; /* what getopt says of a flag that is for cairnd */
+
+static void pass_on(const struct option *flag, const char *value, struct cli_options *options) {
+    char text[sizeof(options->node_flags.items[0])];
+    snprintf(text, sizeof(text), "--%s%s%s", flag->name, value ? "=" : "", value ? value : "");
+    cli_set_node_flag(&options->node_flags, text);
+}
+
 /* 0, or the exit status. */
 static int parse_flags(int argc, char **argv, struct cli_options *options) {
     static const struct option flags[] = {
@@ -46,18 +55,23 @@ static int parse_flags(int argc, char **argv, struct cli_options *options) {
         {"host", required_argument, NULL, 'h'},
         {"nodes", required_argument, NULL, 'n'},
         {"dir", required_argument, NULL, 'd'},
-        {"engine", required_argument, NULL, 'e'},
         {"command", required_argument, NULL, 'c'},
         {"wait", required_argument, NULL, 'w'},
         {"force", no_argument, NULL, 'f'},
-        {"range-size", required_argument, NULL, 'R'},
-        {"leaders-apart", no_argument, NULL, 'A'},
+        {"engine", required_argument, NULL, PASSED_ON},
+        {"range-size", required_argument, NULL, PASSED_ON},
+        {"dead-after", required_argument, NULL, PASSED_ON},
+        {"retention", required_argument, NULL, PASSED_ON},
+        {"cache", required_argument, NULL, PASSED_ON},
+        {"sql-memory", required_argument, NULL, PASSED_ON},
+        {"log-level", required_argument, NULL, PASSED_ON},
+        {"leaders-apart", no_argument, NULL, PASSED_ON},
         {"help", no_argument, NULL, 'H'},
         {NULL, 0, NULL, 0},
     };
     unsigned long value;
-    int flag;
-    while ((flag = getopt_long(argc, argv, "c:p:h:", flags, NULL)) != -1) {
+    int flag, index = 0;
+    while ((flag = getopt_long(argc, argv, "c:p:h:", flags, &index)) != -1) {
         switch (flag) {
         case 'p':
             if (!cli_parse_number(optarg, UINT16_MAX, &value))
@@ -80,14 +94,8 @@ static int parse_flags(int argc, char **argv, struct cli_options *options) {
         case 'd':
             options->dir = optarg;
             break;
-        case 'e':
-            options->engine = optarg;
-            break;
-        case 'R':
-            options->range_size = optarg;
-            break;
-        case 'A':
-            options->leaders_apart = true;
+        case PASSED_ON:
+            pass_on(&flags[index], optarg, options);
             break;
         case 'c':
             options->sql = optarg;
@@ -113,6 +121,7 @@ struct command {
 
 static const struct command commands[] = {
     {"cluster", "start", cli_cluster_start},
+    {"cluster", "add", cli_cluster_add},
     {"cluster", "stop", cli_cluster_stop},
     {"cluster", "status", cli_cluster_status},
     {"sql", NULL, cli_sql},

@@ -13,15 +13,23 @@
 
 enum { CLI_NODES_MAX = 15, CLI_CELL_MAX = 64 * 1024 };
 
+/* Those that are passed on to cairnd, as they are written there. */
+enum { CLI_NODE_FLAGS_MAX = 16 };
+struct cli_node_flags {
+    char items[CLI_NODE_FLAGS_MAX][128];
+    size_t count;
+};
+
+/* "--name=value" or "--name", in place of any other of that name. */
+void cli_set_node_flag(struct cli_node_flags *flags, const char *flag);
+
 /* What the flags said; commands use what concerns them. */
 struct cli_options {
-    const char *host;         /* --host, 127.0.0.1 */
-    uint16_t port;            /* --port; what the directory remembers; 9001 */
-    unsigned nodes;           /* --nodes; what the directory remembers; 3 */
-    const char *dir;          /* --dir, data */
-    const char *engine;       /* --engine, NULL: the node's default */
-    const char *range_size;   /* --range-size, NULL: the node's default */
-    bool leaders_apart;       /* --leaders-apart */
+    const char *host; /* --host, 127.0.0.1 */
+    uint16_t port;    /* --port; what the directory remembers; 9001 */
+    unsigned nodes;   /* --nodes; what the directory remembers; 3 */
+    const char *dir;  /* --dir, data */
+    struct cli_node_flags node_flags;
     const char *sql;          /* -c, NULL: a prompt */
     unsigned wait_s;          /* --wait, 60 */
     bool force;               /* --force */
@@ -40,6 +48,7 @@ void cli_recall_cluster(struct cli_options *options);
 
 /* Each returns the exit status of the process: 0, or 1 after a line on stderr that says why. */
 int cli_cluster_start(const struct cli_options *options);
+int cli_cluster_add(const struct cli_options *options);
 int cli_cluster_stop(const struct cli_options *options);
 int cli_cluster_status(const struct cli_options *options);
 int cli_status(const struct cli_options *options);
@@ -51,7 +60,7 @@ int cli_range_split(const struct cli_options *options);
 int cli_range_transfer(const struct cli_options *options);
 int cli_sql(const struct cli_options *options);
 
-/* Of nodes that answered (others: NULL), at most RAFT_MAX_VOTERS. Nothing if all tables lie in one
+/* Of nodes that answered (others: NULL). Nothing if all tables lie in one
  * range: what the table of the nodes tells is enough. */
 void cli_print_groups(const NodeStatus *const *nodes, size_t count);
 

@@ -1,367 +1,214 @@
-/* cli_cluster.c - a cluster of processes on this machine: start, stop, status.
+/* cli_cluster.c - a cluster of processes on this machine (cli_process.h): start, add, stop, status.
  *
- * Node k keeps its data in DIR/nk, its output in DIR/nk.log, its process id in DIR/nk.pid. A pid
- * file counts only while that process is a cairnd of ours. DIR/cluster says how many nodes there
- * are and where: the members of a cluster and their addresses stay what they were at its start. */
+ * DIR/cluster says how many nodes there are and where, how many of them are founders, whether they
+ * have founded the cluster, and which flags they were given. */
 #include <errno.h>
-#include <fcntl.h>
-#include <libgen.h>
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
-#include <sys/stat.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
-#include "cli.h"
+#include "cli_process.h"
 #include "env_uv.h"
-#include "sql_client.h"
 
-enum { PATH_BYTES = 512, STOP_POLLS = 100, FIRST_PORT = 9001, NODES = 3 };
-#define POLL_NS (100 * NS_PER_MS)
-
-static void node_path(const struct cli_options *options, unsigned node, const char *suffix,
-                      char *out) {
-    snprintf(out, PATH_BYTES, "%.400s/n%u%s", options->dir, node, suffix);
-}
+enum { FIRST_PORT = 9001, NODES = 3 };
 
 /* ---- what the directory remembers ------------------------------------------------------------ */
 
-static void cluster_path(const struct cli_options *options, char *out) {
-    snprintf(out, PATH_BYTES, "%.400s/cluster", options->dir);
+struct shape {
+    unsigned nodes, port, founders;
+    unsigned founded; /* 0 or 1 */
+    struct cli_node_flags flags;
+};
+
+static FILE *open_shape(const struct cli_options *options, const char *mode) {
+    char path[CLI_PATH_BYTES];
+    snprintf(path, sizeof(path), "%.400s/cluster", options->dir);
+    return fopen(path, mode);
 }
 
 /* False: no cluster was started there. */
-static bool recall(const struct cli_options *options, unsigned *nodes, unsigned *port) {
-    char path[PATH_BYTES];
-    cluster_path(options, path);
-    FILE *file = fopen(path, "re");
+static bool recall(const struct cli_options *options, struct shape *out) {
+    FILE *file = open_shape(options, "re");
     if (file == NULL) return false;
-    bool whole = fscanf(file, "nodes=%u port=%u", nodes, port) == 2 && *nodes > 0 &&
-                 *nodes <= CLI_NODES_MAX && *port > 0 && *port <= UINT16_MAX;
+    *out = (struct shape){0};
+    int fields = fscanf(file, "nodes=%u port=%u founders=%u founded=%u", &out->nodes, &out->port,
+                        &out->founders, &out->founded);
+    if (fields == 2) out->founders = out->nodes;
+    while (out->flags.count < CLI_NODE_FLAGS_MAX &&
+           fscanf(file, "%127s", out->flags.items[out->flags.count]) == 1)
+        out->flags.count++;
     fclose(file);
-    return whole;
+    return fields >= 2 && out->nodes > 0 && out->nodes <= CLI_NODES_MAX && out->port > 0 &&
+           out->port <= UINT16_MAX && out->founders <= out->nodes;
 }
 
-void cli_recall_cluster(struct cli_options *options) {
-    unsigned nodes, port;
-    if (!recall(options, &nodes, &port)) {
-        nodes = NODES;
-        port = FIRST_PORT;
-    }
-    if (options->nodes == 0) options->nodes = nodes;
-    if (options->port == 0) options->port = (uint16_t)port;
-}
-
-/* False: the directory has a cluster of another shape; a line on stderr says which. */
-static bool remember(const struct cli_options *options) {
-    unsigned nodes, port;
-    char path[PATH_BYTES];
-    cluster_path(options, path);
-    if (recall(options, &nodes, &port)) {
-        if (nodes == options->nodes && port == options->port) return true;
-        fprintf(stderr,
-                "cairn: the cluster in %s has %u nodes, from port %u on, and keeps them: leave out "
-                "--nodes and --port, or give another --dir\n",
-                options->dir, nodes, port);
-        return false;
-    }
-    FILE *file = fopen(path, "we");
-    bool written = file != NULL &&
-                   fprintf(file, "nodes=%u port=%u\n", options->nodes, (unsigned)options->port) > 0;
+static bool remember(const struct cli_options *options, const struct shape *shape) {
+    FILE *file = open_shape(options, "we");
+    bool written =
+        file != NULL && fprintf(file, "nodes=%u port=%u founders=%u founded=%u\n", shape->nodes,
+                                shape->port, shape->founders, shape->founded) > 0;
+    for (size_t i = 0; written && i < shape->flags.count; i++)
+        written = fprintf(file, "%s\n", shape->flags.items[i]) > 0;
     if (file != NULL && fclose(file) != 0) written = false;
-    if (!written) fprintf(stderr, "cairn: cannot write %s: %s\n", path, strerror(errno));
+    if (!written)
+        fprintf(stderr, "cairn: cannot write %s/cluster: %s\n", options->dir, strerror(errno));
     return written;
 }
 
-/* ---- processes ------------------------------------------------------------------------------- */
-
-/* The pid of a running node; 0: it does not run. The node holds a lock on its data directory; its
- * file names it. */
-static pid_t running(const struct cli_options *options, unsigned node) {
-    char path[PATH_BYTES];
-    long pid = 0;
-    node_path(options, node, ".pid", path);
-    FILE *file = fopen(path, "re");
-    if (file == NULL) return 0;
-    if (fscanf(file, "%ld", &pid) != 1) pid = 0;
-    fclose(file);
-    if (pid <= 0 || kill((pid_t)pid, 0) != 0) return 0;
-    node_path(options, node, "", path);
-    if (access(path, F_OK) != 0) return 0; /* deleted: the file tells of an earlier process */
-    node_path(options, node, "/LOCK", path);
-    int lock = open(path, O_RDONLY | O_CLOEXEC);
-    if (lock < 0) return (pid_t)pid; /* just started */
-    bool held = flock(lock, LOCK_EX | LOCK_NB) != 0;
-    close(lock);
-    return held ? (pid_t)pid : 0;
+void cli_recall_cluster(struct cli_options *options) {
+    struct shape shape;
+    if (!recall(options, &shape)) shape = (struct shape){.nodes = NODES, .port = FIRST_PORT};
+    if (options->nodes == 0) options->nodes = shape.nodes;
+    if (options->port == 0) options->port = (uint16_t)shape.port;
 }
 
-static void write_pid(const struct cli_options *options, unsigned node, pid_t pid) {
-    char path[PATH_BYTES];
-    node_path(options, node, ".pid", path);
-    FILE *file = fopen(path, "we");
-    if (file == NULL) return;
-    fprintf(file, "%ld\n", (long)pid);
-    fclose(file);
-}
-
-/* cairnd stands beside this program. */
-static void cairnd_path(const struct cli_options *options, char *out) {
-    char self[PATH_BYTES];
-    ssize_t len = readlink("/proc/self/exe", self, sizeof self - 1);
-    if (len > 0) {
-        self[len] = '\0';
-    } else {
-        snprintf(self, sizeof self, "%s", options->program);
-    }
-    snprintf(out, PATH_BYTES, "%.480s/cairnd", dirname(self));
-}
-
-static void join_list(const struct cli_options *options, char *out, size_t size) {
-    size_t len = 0;
-    for (unsigned k = 1; k <= options->nodes && len < size; k++) {
-        len += (size_t)snprintf(out + len, size - len, "%s127.0.0.1:%u", k > 1 ? "," : "",
-                                options->port + k - 1);
-    }
-}
-
-/* In the child: becomes the node. */
-static void exec_node(const struct cli_options *options, unsigned node) {
-    char program[PATH_BYTES], log[PATH_BYTES], data[PATH_BYTES + 16], id[64], port[64], join[1024],
-        engine[128], range_size[128];
-    cairnd_path(options, program);
-    node_path(options, node, ".log", log);
-    snprintf(id, sizeof id, "--node-id=%u", node);
-    snprintf(port, sizeof port, "--port=%u", options->port + node - 1);
-    snprintf(data, sizeof data, "--data=%.400s/n%u", options->dir, node);
-    snprintf(join, sizeof join, "--found=");
-    join_list(options, join + strlen(join), sizeof join - strlen(join));
-    char *argv[9] = {program, id, port, data, join}, **more = &argv[5];
-    if (options->engine) {
-        snprintf(engine, sizeof(engine), "--engine=%.100s", options->engine);
-        *more++ = engine;
-    }
-    if (options->range_size) {
-        snprintf(range_size, sizeof(range_size), "--range-size=%.100s", options->range_size);
-        *more++ = range_size;
-    }
-    if (options->leaders_apart) *more = (char *)"--leaders-apart";
-    int output = open(log, O_WRONLY | O_CREAT | O_APPEND, 0644);
-    int input = open("/dev/null", O_RDONLY);
-    if (output < 0 || input < 0) _exit(1);
-    dup2(input, 0);
-    dup2(output, 1);
-    dup2(output, 2);
-    setsid();
-    execv(program, argv);
-    fprintf(stderr, "cairn: cannot run %s: %s\n", program, strerror(errno));
-    _exit(127);
-}
-
-/* With the directories above it. */
-static bool make_dir(const char *path) {
-    char above[PATH_BYTES];
-    for (const char *slash = strchr(path, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
-        snprintf(above, sizeof(above), "%.*s", (int)(slash - path), path);
-        mkdir(above, 0755); /* "" and what is there fail; the last one says what matters */
-    }
-    if (mkdir(path, 0755) == 0 || errno == EEXIST) return true;
-    fprintf(stderr, "cairn: cannot create %s: %s\n", path, strerror(errno));
+/* False, after a line on stderr: the flags speak of another cluster than the directory. */
+static bool agrees(const struct cli_options *options, const struct shape *shape) {
+    if (shape->nodes == options->nodes && shape->port == options->port) return true;
+    fprintf(stderr,
+            "cairn: the cluster in %s has %u nodes, from port %u on: leave out --nodes and --port "
+            "(cairn cluster add makes it larger), or give another --dir\n",
+            options->dir, shape->nodes, shape->port);
     return false;
 }
 
-/* ---- waiting --------------------------------------------------------------------------------- */
-
-static void wake(void *arg) { env_stop(arg); }
-
-void cli_pause(struct env *env, uint64_t duration_ns) {
-    struct env_timer timer = {0};
-    env_timer_init(&timer, wake, env);
-    env_timer_start(env, &timer, env_now_ns(env) + duration_ns);
-    env_run(env);
-    env_timer_stop(&timer);
+void cli_set_node_flag(struct cli_node_flags *flags, const char *flag) {
+    size_t name_len = strcspn(flag, "="), at = 0;
+    while (at < flags->count && (strcspn(flags->items[at], "=") != name_len ||
+                                 memcmp(flags->items[at], flag, name_len) != 0))
+        at++;
+    if (at == CLI_NODE_FLAGS_MAX) return;
+    if (at == flags->count) flags->count++;
+    snprintf(flags->items[at], sizeof(flags->items[at]), "%s", flag);
 }
 
-/* The last lines of a node's log, for a person who wants to know why it does not run. */
-static void show_log_tail(const struct cli_options *options, unsigned node) {
-    char path[PATH_BYTES];
-    node_path(options, node, ".log", path);
-    FILE *file = fopen(path, "re");
-    if (file == NULL) return;
-    char lines[5][256] = {{0}};
-    unsigned count = 0;
-    while (fgets(lines[count % 5], sizeof lines[0], file) != NULL)
-        count++;
-    fclose(file);
-    fprintf(stderr, "cairn: the end of %s:\n", path);
-    for (unsigned i = count < 5 ? 0 : count - 5; i < count; i++)
-        fprintf(stderr, "  %s", lines[i % 5]);
-}
-
-/* Whether it answers a query now, and knows who leads. */
-static bool serves(const struct cli_options *options, struct env *env, unsigned node,
-                   struct error *error) {
-    struct sql_client *client;
-    uint16_t port = (uint16_t)(options->port + node - 1);
-    if (sql_client_connect(env, "127.0.0.1", port, "cairn", "cairn", NS_PER_S, &client, error) !=
-        STATUS_OK)
+/* For a command that works on a cluster that runs: its nodes get the flags that they were started
+ * with, but for those that are given anew. False, after a line on stderr: there is none. */
+static bool recall_running(const struct cli_options *given, struct shape *shape,
+                           struct cli_options *out) {
+    unsigned up = 0;
+    bool known = recall(given, shape);
+    if (known && !agrees(given, shape)) return false;
+    for (unsigned node = 1; known && node <= shape->nodes; node++)
+        up += cli_process_pid(given, node) > 0;
+    if (up == 0) {
+        fprintf(stderr, "cairn: no cluster runs in %s: see cairn cluster start\n", given->dir);
         return false;
-    bool failed = true;
-    enum status status = sql_client_query(client, SLICE_LITERAL("SELECT 1"), NULL, NULL,
-                                          5 * NS_PER_S, &failed, error);
-    sql_client_close(client);
-    if (status == STATUS_OK && failed)
-        status = error_set(error, STATUS_UNAVAILABLE, "it is there, but runs no queries yet");
-    if (status == STATUS_OK) status = cli_ask_health(env, "127.0.0.1", port, error);
-    return status == STATUS_OK;
-}
-
-/* A node that was started here has ended: waiting for it, or for the others, is in vain. */
-static bool one_has_ended(const struct cli_options *options, const pid_t *started) {
-    for (unsigned node = 1; node <= options->nodes; node++) {
-        int exit_status;
-        if (started[node] == 0 || waitpid(started[node], &exit_status, WNOHANG) != started[node])
-            continue;
-        fprintf(stderr, "cairn: node %u has ended\n", node);
-        show_log_tail(options, node);
-        return true;
     }
-    return false;
-}
-
-/* True when every node, in order, has answered a query before the time is up. */
-static bool await_serving(const struct cli_options *options, struct env *env,
-                          const pid_t *started) {
-    struct error error = {.message = ""};
-    uint64_t deadline_ns = env_deadline_ns(env, options->wait_s * NS_PER_S);
-    unsigned node = 1;
-    while (node <= options->nodes && env_now_ns(env) < deadline_ns) {
-        if (one_has_ended(options, started)) return false;
-        if (serves(options, env, node, &error)) {
-            printf("node %u serves on 127.0.0.1:%u\n", node, options->port + node - 1);
-            node++;
-        } else {
-            cli_pause(env, POLL_NS);
-        }
-    }
-    bool all = node > options->nodes;
-    for (; node <= options->nodes; node++) {
-        if (serves(options, env, node, &error)) continue;
-        fprintf(stderr, "cairn: node %u has not answered within %u s: %s\n", node, options->wait_s,
-                error.message);
-        show_log_tail(options, node);
-    }
-    return all;
-}
-
-/* Whoever listens on a node's port would be taken for that node. */
-static bool ports_are_free(const struct cli_options *options, struct env *env) {
-    for (unsigned node = 1; node <= options->nodes; node++) {
-        struct listener *listener;
-        struct error error;
-        if (running(options, node) > 0) continue;
-        if (env_listen(env, "127.0.0.1", (uint16_t)(options->port + node - 1), NULL, NULL,
-                       &listener, &error) != STATUS_OK) {
-            fprintf(stderr, "cairn: node %u cannot start: %s\n", node, error.message);
-            return false;
-        }
-        listener_close(listener);
-    }
+    *out = *given;
+    out->node_flags = shape->flags;
+    for (size_t i = 0; i < given->node_flags.count; i++)
+        cli_set_node_flag(&out->node_flags, given->node_flags.items[i]);
     return true;
 }
 
 /* ---- commands -------------------------------------------------------------------------------- */
 
-/* 0: it could not be started; a line on stderr says why. */
-static pid_t start_node(const struct cli_options *options, unsigned node) {
-    char path[PATH_BYTES];
-    node_path(options, node, "", path);
-    if (!make_dir(path)) return 0;
-    fflush(stdout);
-    pid_t pid = fork();
-    if (pid == 0) exec_node(options, node);
-    if (pid < 0) {
-        fprintf(stderr, "cairn: cannot start node %u: %s\n", node, strerror(errno));
-        return 0;
-    }
-    write_pid(options, node, pid);
-    return pid;
-}
-
-int cli_cluster_start(const struct cli_options *options) {
-    pid_t started[CLI_NODES_MAX + 1] = {0};
-    if (options->port + options->nodes - 1 > UINT16_MAX) {
-        fprintf(stderr, "cairn: there are no %u ports from %u on\n", options->nodes, options->port);
-        return 1;
-    }
-    if (!make_dir(options->dir)) return 1;
+static int with_env(const struct cli_options *options,
+                    bool (*command)(const struct cli_options *options, struct env *env)) {
     struct log log;
     log_init_null(&log);
     struct env *env = env_uv_new(&log);
-    bool serving = ports_are_free(options, env) && remember(options);
-    for (unsigned node = 1; node <= options->nodes && serving; node++) {
-        pid_t pid = running(options, node);
-        if (pid > 0) {
-            printf("node %u runs already (pid %ld)\n", node, (long)pid);
-            if (options->engine || options->range_size || options->leaders_apart)
-                fprintf(stderr,
-                        "cairn: node %u keeps its old flags; stop the cluster to change them\n",
-                        node);
-        } else {
-            started[node] = start_node(options, node);
-            serving = started[node] > 0;
-        }
-    }
-    if (serving) serving = await_serving(options, env, started);
+    bool done = command(options, env);
     env_uv_free(env);
-    return serving ? 0 : 1;
+    return done ? 0 : 1;
 }
 
-/* True once the process is gone. */
-static bool await_end(const struct cli_options *options, struct env *env, unsigned node,
-                      pid_t pid) {
-    for (unsigned i = 0; i < STOP_POLLS; i++) {
-        if (kill(pid, 0) != 0 || running(options, node) == 0) return true;
-        cli_pause(env, POLL_NS);
-    }
+static bool has_ports(const struct cli_options *options, struct env *env) {
+    if (options->port + options->nodes - 1 <= UINT16_MAX) return cli_ports_are_free(options, env);
+    fprintf(stderr, "cairn: there are no %u ports from %u on\n", options->nodes, options->port);
     return false;
 }
 
-int cli_cluster_stop(const struct cli_options *options) {
-    pid_t pids[CLI_NODES_MAX + 1];
-    char path[PATH_BYTES];
-    struct log log;
-    log_init_null(&log);
-    struct env *env = env_uv_new(&log);
+/* Once it is founded all nodes join, so that one whose directory was deleted becomes a new node.
+ * But if all were deleted, there is nothing to join. */
+static bool is_founded(const struct cli_options *options, const struct shape *shape) {
+    for (unsigned node = 1; shape->founded && node <= shape->nodes; node++)
+        if (cli_process_has_data(options, node)) return true;
+    return false;
+}
+
+static bool start_all(const struct cli_options *options, struct env *env) {
+    pid_t started[CLI_NODES_MAX + 1] = {0};
+    struct shape shape;
+    if (!cli_make_dir(options->dir)) return false;
+    if (!recall(options, &shape))
+        shape = (struct shape){
+            .nodes = options->nodes, .port = options->port, .founders = options->nodes};
+    if (!agrees(options, &shape) || !has_ports(options, env)) return false;
+    shape.founded = is_founded(options, &shape);
     for (unsigned node = 1; node <= options->nodes; node++) {
-        pids[node] = running(options, node);
+        pid_t pid = cli_process_pid(options, node);
+        if (pid > 0) {
+            printf("node %u runs already (pid %ld)\n", node, (long)pid);
+            if (options->node_flags.count > 0)
+                fprintf(stderr,
+                        "cairn: node %u keeps its old flags; stop the cluster to change them\n",
+                        node);
+        } else if (!cli_process_is_removed(options, node)) {
+            bool founds = !shape.founded && node <= shape.founders;
+            shape.flags = options->node_flags;
+            if (!remember(options, &shape)) return false;
+            started[node] = cli_process_start(options, node, founds ? shape.founders : 0);
+            if (started[node] == 0) return false;
+        }
+    }
+    if (!cli_await_serving(options, env, 1, options->nodes, started)) return false;
+    shape.founded = true;
+    return remember(options, &shape);
+}
+
+int cli_cluster_start(const struct cli_options *options) { return with_env(options, start_all); }
+
+/* It is remembered first: a node that is slow to join must not be left out by `cluster stop`. */
+static bool add_one(const struct cli_options *given, struct env *env) {
+    pid_t started[CLI_NODES_MAX + 1] = {0};
+    struct cli_options options;
+    struct shape shape;
+    if (!recall_running(given, &shape, &options)) return false;
+    if (shape.nodes == CLI_NODES_MAX) {
+        fprintf(stderr, "cairn: a directory holds %d nodes; start more by cairnd --join\n",
+                CLI_NODES_MAX);
+        return false;
+    }
+    unsigned node = options.nodes = ++shape.nodes;
+    if (!has_ports(&options, env) || !remember(&options, &shape)) return false;
+    started[node] = cli_process_start(&options, node, 0);
+    return started[node] > 0 && cli_await_serving(&options, env, node, node, started);
+}
+
+int cli_cluster_add(const struct cli_options *options) { return with_env(options, add_one); }
+
+static bool stop_all(const struct cli_options *options, struct env *env) {
+    pid_t pids[CLI_NODES_MAX + 1];
+    for (unsigned node = 1; node <= options->nodes; node++) {
+        pids[node] = cli_process_pid(options, node);
         if (pids[node] > 0) kill(pids[node], SIGTERM);
     }
     for (unsigned node = 1; node <= options->nodes; node++) {
         if (pids[node] == 0) continue;
-        if (!await_end(options, env, node, pids[node])) kill(pids[node], SIGKILL);
-        node_path(options, node, ".pid", path);
-        unlink(path);
+        cli_process_await_end(options, env, node, pids[node]);
         printf("node %u stopped\n", node);
     }
-    env_uv_free(env);
-    return 0;
+    return true;
 }
 
+int cli_cluster_stop(const struct cli_options *options) { return with_env(options, stop_all); }
+
 int cli_cluster_status(const struct cli_options *options) {
-    unsigned up = 0;
+    unsigned up = 0, down = 0;
     for (unsigned node = 1; node <= options->nodes; node++) {
-        pid_t pid = running(options, node);
+        pid_t pid = cli_process_pid(options, node);
         if (pid > 0) {
             up++;
             printf("node %u runs, pid %ld, port %u\n", node, (long)pid, options->port + node - 1);
+        } else if (cli_process_is_removed(options, node)) {
+            printf("node %u was removed from the cluster\n", node);
         } else {
+            down++;
             printf("node %u does not run\n", node);
         }
     }
     if (up == 0) return 1;
-    return cli_status(options) == 0 && up == options->nodes ? 0 : 1;
+    return cli_status(options) == 0 && down == 0 ? 0 : 1;
 }

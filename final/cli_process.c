@@ -1,0 +1,274 @@
+/* cli_process.c - see the header. */
+#include "cli_process.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "sql_client.h"
+
+enum { STOP_POLLS = 100, TAIL_LINES = 5, LINE_BYTES = 512 };
+#define POLL_NS (100 * NS_PER_MS)
+
+static void node_path(const struct cli_options *options, unsigned node, const char *suffix,
+                      char *out) {
+    snprintf(out, CLI_PATH_BYTES, "%.400s/n%u%s", options->dir, node, suffix);
+}
+
+/* ---- processes ------------------------------------------------------------------------------- */
+
+/* A node that runs holds a lock on its data directory. */
+pid_t cli_process_pid(const struct cli_options *options, unsigned node) {
+    char path[CLI_PATH_BYTES];
+    long pid = 0;
+    node_path(options, node, ".pid", path);
+    FILE *file = fopen(path, "re");
+    if (file == NULL) return 0;
+    if (fscanf(file, "%ld", &pid) != 1) pid = 0;
+    fclose(file);
+    if (pid <= 0 || kill((pid_t)pid, 0) != 0) return 0;
+    node_path(options, node, "", path);
+    if (access(path, F_OK) != 0) return 0; /* deleted: the file tells of an earlier process */
+    node_path(options, node, "/LOCK", path);
+    int lock = open(path, O_RDONLY | O_CLOEXEC);
+    if (lock < 0) return (pid_t)pid; /* just started */
+    bool held = flock(lock, LOCK_EX | LOCK_NB) != 0;
+    close(lock);
+    return held ? (pid_t)pid : 0;
+}
+
+bool cli_process_has_data(const struct cli_options *options, unsigned node) {
+    char path[CLI_PATH_BYTES];
+    node_path(options, node, "/log", path);
+    return access(path, F_OK) == 0;
+}
+
+static void write_pid(const struct cli_options *options, unsigned node, pid_t pid) {
+    char path[CLI_PATH_BYTES];
+    node_path(options, node, ".pid", path);
+    FILE *file = fopen(path, "we");
+    if (file == NULL) return;
+    fprintf(file, "%ld\n", (long)pid);
+    fclose(file);
+}
+
+/* cairnd stands beside this program. */
+static void cairnd_path(const struct cli_options *options, char *out) {
+    char self[CLI_PATH_BYTES];
+    ssize_t len = readlink("/proc/self/exe", self, sizeof self - 1);
+    if (len > 0) {
+        self[len] = '\0';
+    } else {
+        snprintf(self, sizeof self, "%s", options->program);
+    }
+    snprintf(out, CLI_PATH_BYTES, "%.480s/cairnd", dirname(self));
+}
+
+static void list_addresses(const struct cli_options *options, unsigned founders, struct buf *out) {
+    buf_append_string(out, founders > 0 ? "--found=" : "--join=");
+    for (unsigned k = 1; k <= (founders > 0 ? founders : options->nodes); k++)
+        buf_printf(out, "%s127.0.0.1:%u", k > 1 ? "," : "", options->port + k - 1);
+    buf_append_byte(out, 0);
+}
+
+/* In the child: becomes the node. */
+static void exec_node(const struct cli_options *options, unsigned node, unsigned founders) {
+    char program[CLI_PATH_BYTES], log[CLI_PATH_BYTES], data[CLI_PATH_BYTES], id[64], port[64];
+    struct buf others = BUF_INIT;
+    cairnd_path(options, program);
+    node_path(options, node, ".log", log);
+    snprintf(id, sizeof id, "--node-id=%u", node);
+    snprintf(port, sizeof port, "--port=%u", options->port + node - 1);
+    snprintf(data, sizeof data, "--data=%.400s/n%u", options->dir, node);
+    list_addresses(options, founders, &others);
+    char *argv[6 + CLI_NODE_FLAGS_MAX] = {program, id, port, data, (char *)others.data};
+    struct cli_node_flags flags = options->node_flags;
+    for (size_t i = 0; i < flags.count; i++)
+        argv[5 + i] = flags.items[i];
+    int output = open(log, O_WRONLY | O_CREAT | O_APPEND, 0644);
+    int input = open("/dev/null", O_RDONLY);
+    if (output < 0 || input < 0) _exit(1);
+    dup2(input, 0);
+    dup2(output, 1);
+    dup2(output, 2);
+    setsid();
+    execv(program, argv);
+    fprintf(stderr, "cairn: cannot run %s: %s\n", program, strerror(errno));
+    _exit(127);
+}
+
+bool cli_make_dir(const char *path) {
+    char above[CLI_PATH_BYTES];
+    for (const char *slash = strchr(path, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
+        snprintf(above, sizeof(above), "%.*s", (int)(slash - path), path);
+        mkdir(above, 0755); /* "" and what is there fail; the last one says what matters */
+    }
+    if (mkdir(path, 0755) == 0 || errno == EEXIST) return true;
+    fprintf(stderr, "cairn: cannot create %s: %s\n", path, strerror(errno));
+    return false;
+}
+
+/* ---- waiting --------------------------------------------------------------------------------- */
+
+static void wake(void *arg) { env_stop(arg); }
+
+void cli_pause(struct env *env, uint64_t duration_ns) {
+    struct env_timer timer = {0};
+    env_timer_init(&timer, wake, env);
+    env_timer_start(env, &timer, env_now_ns(env) + duration_ns);
+    env_run(env);
+    env_timer_stop(&timer);
+}
+
+struct log_tail {
+    char path[CLI_PATH_BYTES];
+    char lines[TAIL_LINES][LINE_BYTES]; /* a ring */
+    unsigned count;                     /* of all lines */
+};
+
+static void read_log_tail(const struct cli_options *options, unsigned node, struct log_tail *out) {
+    node_path(options, node, ".log", out->path);
+    out->count = 0;
+    FILE *file = fopen(out->path, "re");
+    if (file == NULL) return;
+    while (fgets(out->lines[out->count % TAIL_LINES], LINE_BYTES, file) != NULL)
+        out->count++;
+    fclose(file);
+}
+
+/* For a person who wants to know why the node does not run. */
+static void show_log_tail(const struct cli_options *options, unsigned node) {
+    struct log_tail tail;
+    read_log_tail(options, node, &tail);
+    if (tail.count > 0) fprintf(stderr, "cairn: the end of %s:\n", tail.path);
+    for (unsigned i = tail.count < TAIL_LINES ? 0 : tail.count - TAIL_LINES; i < tail.count; i++)
+        fprintf(stderr, "  %s", tail.lines[i % TAIL_LINES]);
+}
+
+/* Its last words tell (node_row_check_standing). */
+bool cli_process_is_removed(const struct cli_options *options, unsigned node) {
+    struct log_tail tail;
+    if (cli_process_pid(options, node) > 0 || !cli_process_has_data(options, node)) return false;
+    read_log_tail(options, node, &tail);
+    const char *last = tail.count > 0 ? tail.lines[(tail.count - 1) % TAIL_LINES] : "";
+    return strstr(last, "fatal") && strstr(last, "was removed from the cluster");
+}
+
+/* Whether it answers a query now, and knows who leads. */
+static bool serves(const struct cli_options *options, struct env *env, unsigned node,
+                   struct error *error) {
+    struct sql_client *client;
+    uint16_t port = (uint16_t)(options->port + node - 1);
+    if (sql_client_connect(env, "127.0.0.1", port, "cairn", "cairn", NS_PER_S, &client, error) !=
+        STATUS_OK)
+        return false;
+    bool failed = true;
+    enum status status = sql_client_query(client, SLICE_LITERAL("SELECT 1"), NULL, NULL,
+                                          5 * NS_PER_S, &failed, error);
+    sql_client_close(client);
+    if (status == STATUS_OK && failed)
+        status = error_set(error, STATUS_UNAVAILABLE, "it is there, but runs no queries yet");
+    if (status == STATUS_OK) status = cli_ask_health(env, "127.0.0.1", port, error);
+    return status == STATUS_OK;
+}
+
+/* A node that was started here has ended: waiting for it, or for the others, is in vain. */
+static bool one_has_ended(const struct cli_options *options, const pid_t *started) {
+    for (unsigned node = 1; node <= options->nodes; node++) {
+        int exit_status;
+        if (started[node] == 0 || waitpid(started[node], &exit_status, WNOHANG) != started[node])
+            continue;
+        if (cli_process_is_removed(options, node)) continue;
+        fprintf(stderr, "cairn: node %u has ended\n", node);
+        show_log_tail(options, node);
+        return true;
+    }
+    return false;
+}
+
+bool cli_await_serving(const struct cli_options *options, struct env *env, unsigned first,
+                       unsigned last, const pid_t *started) {
+    struct error error = {.message = ""};
+    uint64_t deadline_ns = env_deadline_ns(env, options->wait_s * NS_PER_S);
+    unsigned node = first;
+    while (node <= last && env_now_ns(env) < deadline_ns) {
+        if (one_has_ended(options, started)) return false;
+        if (cli_process_is_removed(options, node)) {
+            printf("node %u was removed from the cluster\n", node++);
+        } else if (serves(options, env, node, &error)) {
+            printf("node %u serves on 127.0.0.1:%u\n", node, options->port + node - 1);
+            node++;
+        } else {
+            cli_pause(env, POLL_NS);
+        }
+    }
+    bool all = node > last;
+    for (; node <= last; node++) {
+        if (cli_process_is_removed(options, node) || serves(options, env, node, &error)) continue;
+        fprintf(stderr, "cairn: node %u has not answered within %u s: %s\n", node, options->wait_s,
+                error.message);
+        show_log_tail(options, node);
+    }
+    return all;
+}
+
+bool cli_ports_are_free(const struct cli_options *options, struct env *env) {
+    for (unsigned node = 1; node <= options->nodes; node++) {
+        struct listener *listener;
+        struct error error;
+        if (cli_process_pid(options, node) > 0 || cli_process_is_removed(options, node)) continue;
+        if (env_listen(env, "127.0.0.1", (uint16_t)(options->port + node - 1), NULL, NULL,
+                       &listener, &error) != STATUS_OK) {
+            fprintf(stderr, "cairn: node %u cannot start: %s\n", node, error.message);
+            return false;
+        }
+        listener_close(listener);
+    }
+    return true;
+}
+
+/* ---- starting and stopping ------------------------------------------------------------------- */
+
+pid_t cli_process_start(const struct cli_options *options, unsigned node, unsigned founders) {
+    char path[CLI_PATH_BYTES];
+    node_path(options, node, "", path);
+    if (!cli_make_dir(path)) return 0;
+    fflush(stdout);
+    pid_t pid = fork();
+    if (pid == 0) exec_node(options, node, founders);
+    if (pid < 0) {
+        fprintf(stderr, "cairn: cannot start node %u: %s\n", node, strerror(errno));
+        return 0;
+    }
+    write_pid(options, node, pid);
+    return pid;
+}
+
+/* True once the process is gone. */
+static bool await_end(const struct cli_options *options, struct env *env, unsigned node,
+                      pid_t pid) {
+    for (unsigned i = 0; i < STOP_POLLS; i++) {
+        if (kill(pid, 0) != 0 || cli_process_pid(options, node) == 0) return true;
+        cli_pause(env, POLL_NS);
+    }
+    return false;
+}
+
+void cli_process_await_end(const struct cli_options *options, struct env *env, unsigned node,
+                           pid_t pid) {
+    char path[CLI_PATH_BYTES];
+    if (!await_end(options, env, node, pid)) {
+        kill(pid, SIGKILL);
+        (void)await_end(options, env, node, pid); /* until its port and its lock are free */
+    }
+    node_path(options, node, ".pid", path);
+    unlink(path);
+}
