@@ -280,6 +280,7 @@ static void flush_timer_fired(void *arg) {
     replica_set_look_for_garbage(set);
     replica_set_maybe_flush(set);
     replica_set_give_way(set);
+    replica_set_repeat_farewells(set);
     env_timer_start(set->env, &set->flush_timer, env_now_ns(set->env) + NS_PER_S);
 }
 
@@ -422,6 +423,7 @@ void replica_set_free(struct replica_set *set) {
         mem_free(answer);
     }
     replica_set_drop_deliveries(set);
+    replica_set_drop_farewells(set);
     replica_watch_deinit(set);
     mem_free(set->flush);
     mem_free(set->erased);

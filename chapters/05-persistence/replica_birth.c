@@ -196,7 +196,8 @@ static bool give_up_first_entry(struct replica *replica) {
 
 bool replica_hear_empty_member(struct replica *replica, struct raft_message *message) {
     if (message->type == RAFT_MESSAGE_PRE_VOTE_REPLY && message->term == 0) {
-        if (replica->applied > 0) introduce(replica, message);
+        replica_recall_commit(replica);
+        if (raft_status(replica->raft).commit > 0) introduce(replica, message);
         return true;
     }
     struct raft_status status = raft_status(replica->raft);
@@ -204,6 +205,7 @@ bool replica_hear_empty_member(struct replica *replica, struct raft_message *mes
                           message->log_index == 0 && message->term == status.term &&
                           status.role == RAFT_LEADER;
     if (!wants_snapshot) return false;
+    replica_recall_commit(replica);
     message->reject = false; /* to the core: there, and has nothing */
     return !give_up_first_entry(replica);
 }

@@ -199,6 +199,8 @@ struct replica_set {
     void (*on_removed)(void *arg, uint64_t group); /* NULL: nobody */
     void *on_removed_arg;
     struct env_task removal_task;
+    struct farewell *farewells;
+    size_t farewell_count;
 
     replica_stranger on_stranger; /* NULL: nobody */
     void *on_stranger_arg;
@@ -246,9 +248,15 @@ enum status replica_read_changes(const struct replica *replica, struct raft_chan
                                  size_t *count, struct error *error) MUST_CHECK;
 /* The newest that is committed for certain. Valid until the next step. */
 const struct raft_configuration *replica_committed_configuration(const struct replica *replica);
+/* Tells the core that the entry with that configuration is committed. */
+void replica_recall_commit(struct replica *replica);
 /* End of a group's turn: does what follows from its configuration. */
 void replica_follow_members(struct replica *replica);
 void replica_set_tell_removed(void *set);
+/* A REMOVED message that is being sent: it is repeated, once a second. */
+void replica_keep_farewell(struct replica *replica, const struct raft_message *message);
+void replica_set_repeat_farewells(struct replica_set *set);
+void replica_set_drop_farewells(struct replica_set *set);
 /* A message to a group that was here once. */
 void replica_answer_for_tombstone(struct replica_set *set, const struct raft_wire_message *wire);
 

@@ -58,13 +58,28 @@ enum status replica_read_changes(const struct replica *replica, struct raft_chan
     return STATUS_OK;
 }
 
+/* The newest change at or below `index` that is not known to be committed; 0: none. */
+static uint64_t find_open_change(const struct replica *replica, uint64_t index) {
+    for (uint64_t commit = raft_status(replica->raft).commit; index > commit; index--)
+        if (is_change(replica, index)) return index;
+    return 0;
+}
+
 /* The commit index is not kept over a restart. But no change enters a log before the one ahead of
  * it is committed. */
 const struct raft_configuration *replica_committed_configuration(const struct replica *replica) {
-    struct raft_status status = raft_status(replica->raft);
-    for (uint64_t index = status.last_index; index > status.commit; index--)
-        if (is_change(replica, index)) return raft_configuration_at(replica->raft, index - 1);
-    return raft_configuration(replica->raft);
+    uint64_t newest = find_open_change(replica, raft_status(replica->raft).last_index);
+    return newest > 0 ? raft_configuration_at(replica->raft, newest - 1)
+                      : raft_configuration(replica->raft);
+}
+
+/* Else a leader that has restarted may never commit again: it needs a new voter for that, and the
+ * voter needs a snapshot that names it. */
+void replica_recall_commit(struct replica *replica) {
+    uint64_t newest = find_open_change(replica, raft_status(replica->raft).last_index);
+    struct raft_event event = {.type = RAFT_EVENT_COMMITTED,
+                               .index = newest > 0 ? find_open_change(replica, newest - 1) : 0};
+    if (event.index > 0 && replica_step(replica, &event, NULL) != STATUS_OK) assert(false);
 }
 
 /* ---- what follows from them ----------------------------------------------------------------- */
@@ -98,6 +113,51 @@ void replica_set_on_removed(struct replica_set *set, void (*on_removed)(void *ar
     set->on_removed = on_removed;
     set->on_removed_arg = arg;
     env_post(set->env, &set->removal_task);
+}
+
+/* ---- farewells ------------------------------------------------------------------------------ */
+
+/* A replica that misses the news of its removal asks when it hears no leader. But one that sleeps
+ * hears our node's heartbeats, for other groups' sake, and would sleep for ever. It cannot go on
+ * hearing those and miss the news every time. */
+enum { FAREWELL_REPEATS = 5, FAREWELLS_MAX = 1024 /* further ones are said only once */ };
+
+struct farewell {
+    struct farewell *next;
+    uint64_t group;
+    struct raft_message message;
+    int repeats;
+};
+
+void replica_keep_farewell(struct replica *replica, const struct raft_message *message) {
+    struct replica_set *set = replica->set;
+    if (set->options.sleep_after_ns == 0 || set->farewell_count == FAREWELLS_MAX) return;
+    struct farewell *farewell = MEM_NEW(struct farewell);
+    *farewell = (struct farewell){set->farewells, replica->group, *message, FAREWELL_REPEATS};
+    set->farewells = farewell;
+    set->farewell_count++;
+}
+
+static void drop_farewell(struct replica_set *set, struct farewell **at) {
+    struct farewell *farewell = *at;
+    *at = farewell->next;
+    set->farewell_count--;
+    mem_free(farewell);
+}
+
+void replica_set_repeat_farewells(struct replica_set *set) {
+    for (struct farewell **at = &set->farewells; *at;) {
+        replica_set_send(set, (*at)->group, &(*at)->message);
+        if (--(*at)->repeats == 0)
+            drop_farewell(set, at);
+        else
+            at = &(*at)->next;
+    }
+}
+
+void replica_set_drop_farewells(struct replica_set *set) {
+    while (set->farewells)
+        drop_farewell(set, &set->farewells);
 }
 
 void replica_answer_for_tombstone(struct replica_set *set, const struct raft_wire_message *wire) {

@@ -27,6 +27,7 @@ static struct slice payload_for_send(struct replica *replica, uint64_t index) {
 
 void replica_send(struct replica *replica, const struct raft_message *message) {
     struct replica_set *set = replica->set;
+    if (message->type == RAFT_MESSAGE_REMOVED) replica_keep_farewell(replica, message);
     if (replica->awaits_snapshot) {
         struct raft_message said = replica_empty_says(message);
         replica_set_send(set, replica->group, &said);
