@@ -49,6 +49,17 @@ static void assert_trouble(struct situation *s, const char *expected) {
     assert_string_equal(expected, trouble ? trouble : "none");
 }
 
+TEST("3", 0, a_node_without_replicas_is_healthy_while_the_first_range_answers_it) {
+    struct situation s;
+    situation_init(&s);
+    s.status.n_groups = 0;
+    s.status.first_range = NODE_STATUS__REACH__REACHED;
+    assert_trouble(&s, "none");
+    s.status.first_range = NODE_STATUS__REACH__UNREACHED;
+    assert_trouble(&s, "the nodes that hold the first range do not answer");
+    arena_deinit(&s.arena);
+}
+
 TEST("3", 0, a_node_is_healthy_while_every_group_has_a_leader) {
     struct situation s;
     situation_init(&s);

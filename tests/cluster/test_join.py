@@ -36,7 +36,7 @@ def an_empty_directory_must_be_told_whether_to_found_or_to_join():
 
 
 @test
-def a_node_that_has_joined_serves_is_seen_and_says_when_it_is_cut_off():
+def a_node_that_has_joined_serves_and_tells_of_the_whole_cluster():
     with Cluster(nodes=2) as cluster:
         make_table(cluster[1])
         newcomer = cluster.add()
@@ -46,9 +46,6 @@ def a_node_that_has_joined_serves_is_seen_and_says_when_it_is_cut_off():
         within(run_program([CAIRN, "status", *only_it])[1], "3 of 3 nodes up")
         code, text = run_program([CAIRN, "range", "list", *only_it])
         equal((0, 2), (code, text.count("MiB")), text)
-        cluster[1].kill()
-        cluster[2].kill()
-        until("it is not", lambda: page(newcomer, "/health")[0] == 503)
 
 
 @test

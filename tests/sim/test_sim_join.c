@@ -5,6 +5,7 @@
 #include "harness.h"
 #include "mem.h"
 #include "node_roster.h"
+#include "range_move.h"
 #include "sim_client.h"
 
 enum { FOUNDERS = 3 };
@@ -279,21 +280,119 @@ TEST("1", 0, a_silent_leader_of_the_clock_does_not_hold_a_node_outside_its_group
     expect_quick_answer_despite_silent_leader(8, "", "UPDATE t SET v = v + 1");
 }
 
-TEST("1", 0, a_whole_cluster_starts_again_without_being_told_any_address) {
+TEST("1", 0, a_node_without_a_replica_notices_when_the_first_range_does_not_answer) {
     struct scene scene;
     begin(&scene, 9);
-    uint64_t first = join(&scene), second = join(&scene);
-    const uint64_t machines[] = {second, first, 3, 2, 1};
+    uint64_t gateway = join(&scene);
+    const struct node_roster *roster = cairn_node_roster(sim_node(scene.sim, gateway));
     sim_run(scene.sim, NS_PER_S);
-    for (size_t i = 0; i < ARRAY_LEN(machines); i++)
-        sim_crash(scene.sim, machines[i], LOSE_ALL_UNSYNCED);
-    for (size_t i = 0; i < ARRAY_LEN(machines); i++) {
-        struct cairn_node_options *options = &scene.cluster.options[machines[i]];
-        options->found = false;
-        options->node_id = options->founder_count = options->join_count = 0;
-        assert_int_equal(machines[i], start_and_get_id(&scene, machines[i]));
+    assert_true(node_roster_is_current(roster));
+    cut_off(&scene, gateway);
+    sim_run(scene.sim, 7 * NS_PER_S);
+    assert_false(node_roster_is_current(roster));
+    finish(&scene);
+}
+
+/* ---- when the founders are gone ------------------------------------------------------------- */
+
+static void on_moved(void *arg, enum status status, const struct error *error) {
+    struct answer *answer = arg;
+    (void)error;
+    answer->has_come = true;
+    answer->status = status;
+}
+
+static void move(struct scene *scene, struct range_move wish) {
+    for (uint64_t try = 0; try < 100 * scene->cluster.last_machine; try++) {
+        uint64_t machine = try % scene->cluster.last_machine + 1;
+        if (!sim_cluster_ranges(&scene->cluster, machine)) continue;
+        struct answer answer = {0};
+        struct request request =
+            request_init(env_deadline_ns(sim_env(scene->sim, machine), 10 * NS_PER_S));
+        range_move_start(cairn_node_ranges(sim_node(scene->sim, machine)), wish, &request, on_moved,
+                         &answer);
+        assert_true(sim_run_until(scene->sim, has_come, &answer, 20 * NS_PER_S));
+        if (answer.status == STATUS_OK) return;
+        sim_run(scene->sim, 10 * NS_PER_MS);
     }
-    expect(&scene, second, "4\n", "SELECT sum(v) FROM t");
+    fail_msg("group %u does not move", (unsigned)wish.group);
+}
+
+/* The clock and all ranges go to the three nodes from `first` on. */
+static void leave_founders(struct scene *scene, uint64_t first) {
+    const struct ranges *ranges = sim_cluster_ranges(&scene->cluster, 1);
+    uint64_t groups[8] = {CAIRN_CLOCK_GROUP};
+    size_t count = 1 + ranges_count(ranges);
+    assert_true(count <= ARRAY_LEN(groups));
+    for (size_t i = 1; i < count; i++)
+        groups[i] = ranges_at(ranges, i - 1)->id;
+    for (size_t i = 0; i < count; i++)
+        for (uint64_t k = 0; k < FOUNDERS; k++)
+            move(scene, (struct range_move){groups[i], first + k, 1 + k});
+}
+
+static void forget_flags(struct scene *scene, uint64_t machine) {
+    struct cairn_node_options *options = &scene->cluster.options[machine];
+    options->found = false;
+    options->node_id = options->founder_count = options->join_count = 0;
+}
+
+TEST("1", 0, a_gateway_finds_ranges_of_which_it_knows_only_nodes_that_are_dead) {
+    struct scene scene;
+    begin(&scene, 12);
+    uint64_t gateway = join(&scene), first = join(&scene);
+    join(&scene);
+    join(&scene);
+    expect(&scene, gateway, "", "UPDATE t SET v = v + 1");
+    cut_off(&scene, gateway);
+    split(&scene, "/101/1/150");
+    leave_founders(&scene, first);
+    for (uint64_t node = 1; node <= FOUNDERS; node++)
+        sim_crash(scene.sim, node, LOSE_ALL_UNSYNCED);
+    sim_heal(scene.sim);
+    expect(&scene, gateway, "8\n", "SELECT sum(v) FROM t");
+    expect(&scene, gateway, "", "CREATE TABLE u AS SELECT * FROM t");
+    finish(&scene);
+}
+
+TEST("1", 0, a_founder_that_has_given_up_its_ranges_does_not_make_them_anew_when_it_starts) {
+    struct scene scene;
+    begin(&scene, 13);
+    uint64_t first = join(&scene);
+    join(&scene);
+    join(&scene);
+    leave_founders(&scene, first);
+    sim_run(scene.sim, 30 * NS_PER_S);
+    expect(&scene, first, "4\n", "SELECT sum(v) FROM t");
+    for (uint64_t node = 1; node <= FOUNDERS; node++) {
+        sim_crash(scene.sim, node, LOSE_ALL_UNSYNCED);
+        assert_int_equal(node, start_and_get_id(&scene, node));
+        assert_int_equal(0, ranges_count(sim_cluster_ranges(&scene.cluster, node)));
+        assert_null(cairn_node_clock(sim_node(scene.sim, node)));
+        expect(&scene, node, "4\n", "SELECT sum(v) FROM t");
+    }
+    finish(&scene);
+}
+
+/* More than a node can keep addresses of, or ask in one round. */
+TEST("1", 0, twenty_nodes_start_again_without_any_flags_and_without_their_founders) {
+    struct scene scene;
+    begin(&scene, 14);
+    uint64_t first = join(&scene), last = first;
+    while (last < first + 19)
+        last = join(&scene);
+    leave_founders(&scene, first + 8);
+    sim_run(scene.sim, 5 * NS_PER_S);
+    for (uint64_t machine = 1; machine <= last; machine++)
+        if (machine != scene.cluster.client_machine) sim_crash(scene.sim, machine, LOSE_SOME);
+    for (uint64_t machine = first; machine <= last; machine++) {
+        forget_flags(&scene, machine);
+        start(&scene, machine);
+    }
+    sim_run(scene.sim, NS_PER_S);
+    for (uint64_t machine = first; machine <= last; machine++)
+        expect(&scene, machine, "", "UPDATE t SET v = v + 1 WHERE id = 1");
+    expect(&scene, first, "21\n", "SELECT v FROM t WHERE id = 1");
     finish(&scene);
 }
 
