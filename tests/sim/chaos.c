@@ -7,8 +7,21 @@
 
 #include "harness.h"
 #include "mem.h"
+#include "range_move.h"
 
 static struct prng *dice(struct chaos *chaos) { return sim_prng(chaos->cluster.sim); }
+
+/* That of the clients comes after the founders'. */
+uint64_t chaos_machine(struct chaos *chaos) {
+    uint64_t place = prng_between(dice(chaos), 1, NODES + chaos->joiners);
+    return place > NODES ? place + 1 : place;
+}
+
+/* For loops over them; 0: that was the last. */
+static uint64_t next_machine(const struct chaos *chaos, uint64_t machine) {
+    uint64_t next = machine == NODES ? NODES + 2 : machine + 1;
+    return next <= chaos->cluster.last_machine ? next : 0;
+}
 
 static void crash(struct chaos *chaos, uint64_t node) {
     static const enum crash_loss losses[] = {LOSE_ALL_UNSYNCED, LOSE_SOME, LOSE_NONE};
@@ -18,7 +31,7 @@ static void crash(struct chaos *chaos, uint64_t node) {
 }
 
 void chaos_restart_all(struct chaos *chaos) {
-    for (uint64_t node = 1; node <= NODES; node++) {
+    for (uint64_t node = 1; node != 0; node = next_machine(chaos, node)) {
         if (!chaos->down[node]) continue;
         sim_cluster_restart(&chaos->cluster, node);
         chaos->down[node] = false;
@@ -26,19 +39,20 @@ void chaos_restart_all(struct chaos *chaos) {
 }
 
 static void isolate(struct chaos *chaos, uint64_t node, bool cut) {
-    for (uint64_t other = 1; other <= NODES; other++)
+    for (uint64_t other = 1; other != 0; other = next_machine(chaos, other))
         if (other != node) sim_cut(chaos->cluster.sim, node, other, cut);
 }
 
 static uint64_t any_node(struct chaos *chaos) {
     uint64_t leader = sim_cluster_leader(&chaos->cluster);
     if (leader != 0 && prng_below(dice(chaos), 2) == 0) return leader;
-    return prng_between(dice(chaos), 1, NODES);
+    return chaos_machine(chaos);
 }
 
 void chaos_fault(struct chaos *chaos) {
     struct sim *sim = chaos->cluster.sim;
-    uint64_t node = any_node(chaos), other = 1 + node % NODES;
+    uint64_t node = any_node(chaos), other = next_machine(chaos, node);
+    if (other == 0) other = 1;
     switch (prng_below(dice(chaos), 16)) {
     case 0:
     case 1:
@@ -46,7 +60,7 @@ void chaos_fault(struct chaos *chaos) {
         if (!chaos->down[node]) crash(chaos, node);
         break;
     case 3:
-        for (uint64_t each = 1; each <= NODES; each++)
+        for (uint64_t each = 1; each != 0; each = next_machine(chaos, each))
             if (!chaos->down[each]) crash(chaos, each);
         break;
     case 4:
@@ -75,23 +89,75 @@ void chaos_fault(struct chaos *chaos) {
 }
 
 void chaos_check_alive(struct chaos *chaos) {
-    for (uint64_t node = 1; node <= NODES; node++)
+    for (uint64_t node = 1; node != 0; node = next_machine(chaos, node))
         if (!chaos->down[node] && !sim_is_up(chaos->cluster.sim, node))
             fail_msg("node %" PRIu64 " ended by itself", node);
     sim_cluster_check(&chaos->cluster);
 }
 
-void chaos_transfer(struct chaos *chaos) {
-    uint64_t node = prng_between(dice(chaos), 1, NODES);
-    uint64_t heir = (node + prng_below(dice(chaos), NODES - 1)) % NODES + 1;
-    const struct ranges *ranges = sim_cluster_ranges(&chaos->cluster, node);
-    if (!ranges) return;
+/* Of those that the node has; NULL: none. */
+static struct replica *any_group(struct chaos *chaos, uint64_t machine, uint64_t *id) {
+    const struct ranges *ranges = sim_cluster_ranges(&chaos->cluster, machine);
+    if (!ranges) return NULL;
     size_t i = prng_below(dice(chaos), ranges_count(ranges) + 1);
-    struct replica *group = i < ranges_count(ranges)
-                                ? ranges_at(ranges, i)->replica
-                                : cairn_node_clock(sim_node(chaos->cluster.sim, node));
+    *id = i < ranges_count(ranges) ? ranges_at(ranges, i)->id : RANGE_ID_CLOCK;
+    return ranges_find_replica(ranges, *id);
+}
+
+static uint64_t any_member(struct chaos *chaos, const struct replica *group) {
+    const struct raft_configuration *members = replica_configuration(group);
+    return members->members[prng_below(dice(chaos), members->count)].node;
+}
+
+void chaos_transfer(struct chaos *chaos) {
+    uint64_t machine = chaos_machine(chaos), id;
+    struct replica *group = any_group(chaos, machine, &id);
+    if (!group || replica_raft_status(group).role != RAFT_LEADER) return;
+    uint64_t heir;
+    do
+        heir = any_member(chaos, group);
+    while (heir == replica_raft_status(group).leader);
     chaos->transfers += replica_hand_over(group, heir) == STATUS_OK;
 }
+
+/* ---- nodes that come and go ----------------------------------------------------------------- */
+
+void chaos_join(struct chaos *chaos) {
+    if (chaos->joiners == JOINERS_MAX) return;
+    chaos->joiners++;
+    sim_cluster_restart(&chaos->cluster, sim_cluster_add(&chaos->cluster));
+}
+
+static void count_move(void *arg, enum status status, const struct error *error) {
+    struct chaos *chaos = arg;
+    (void)error;
+    chaos->moves += status == STATUS_OK;
+}
+
+void chaos_move(struct chaos *chaos) {
+    struct sim *sim = chaos->cluster.sim;
+    uint64_t machine = chaos_machine(chaos), target = chaos_machine(chaos);
+    struct range_move move = {0};
+    struct replica *group = any_group(chaos, machine, &move.group);
+    if (!group || replica_raft_status(group).role != RAFT_LEADER || !sim_is_up(sim, target)) return;
+    move.add_node = cairn_node_id(sim_node(sim, target));
+    move.remove_node = any_member(chaos, group);
+    const struct raft_member *known =
+        raft_configuration_find(replica_configuration(group), move.add_node);
+    if (move.add_node == 0 || (known && known->suffrage != RAFT_LEARNER)) return;
+    struct request request = request_init(env_deadline_ns(sim_env(sim, machine), 2 * NS_PER_S));
+    range_move_start(cairn_node_ranges(sim_node(sim, machine)), move, &request, count_move, chaos);
+}
+
+void chaos_lose_disk(struct chaos *chaos) {
+    uint64_t machine = chaos_machine(chaos);
+    if (chaos->lost_disks > 0) return;
+    if (!chaos->down[machine]) crash(chaos, machine);
+    sim_cluster_lose_data(&chaos->cluster, machine);
+    chaos->lost_disks++;
+}
+
+/* ---- seeds ---------------------------------------------------------------------------------- */
 
 /* Small logs, so that they are compacted and followers need snapshots; old versions that go at
  * once, soon or never; a machine of one kind or another. With an odd seed ranges are split all the

@@ -1,24 +1,34 @@
-/* chaos.h - a simulated cluster of three, and the random faults that campaigns inflict on it. */
+/* chaos.h - a simulated cluster of three or more, and the random faults that campaigns inflict on
+ * it. */
 #ifndef CAIRN_CHAOS_H
 #define CAIRN_CHAOS_H
 
 #include "sim_client.h"
 
-enum { NODES = 3 };
+enum { NODES = 3, JOINERS_MAX = 3 }; /* that found it; that may come later */
 
 struct chaos {
     struct sim_cluster cluster;
-    bool born_cut;        /* the seed wants borders from the beginning */
-    bool down[NODES + 1]; /* by us */
-    int crashes, cuts, jumps, transfers;
+    bool born_cut;                      /* the seed wants borders from the beginning */
+    bool down[NODES + JOINERS_MAX + 2]; /* by us; by machine, and one is the clients' */
+    uint64_t joiners;
+    int crashes, cuts, jumps, transfers, moves, lost_disks;
 };
 
 /* Machines and options that differ from seed to seed; sim_cluster_form comes next. */
 void chaos_prepare(struct chaos *chaos, uint64_t seed);
+/* One that has a node, whether that is up or not. */
+uint64_t chaos_machine(struct chaos *chaos);
 /* A crash, a cut, a jump of a clock, or the end of some of them. */
 void chaos_fault(struct chaos *chaos);
 /* Asks some node to give away some group, which may be the clock's. */
 void chaos_transfer(struct chaos *chaos);
+/* One more machine joins, unless there are enough. */
+void chaos_join(struct chaos *chaos);
+/* Asks some leader to move a replica of its group, which may be the clock's, to some other node. */
+void chaos_move(struct chaos *chaos);
+/* A machine crashes, and has an empty disk from then on. Once only: no more can a range bear. */
+void chaos_lose_disk(struct chaos *chaos);
 void chaos_restart_all(struct chaos *chaos);
 /* No node has ended by itself, and the invariants hold. */
 void chaos_check_alive(struct chaos *chaos);

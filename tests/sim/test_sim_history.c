@@ -1,7 +1,8 @@
 /* test_sim_history.c - is a whole cluster strictly serializable, as SQL clients see it?
  *
  * Each row is a list. Transactions read some lists and append their own number to others, while
- * the table is split, leaders change, and all faults of chaos.h happen. serializable.h judges. */
+ * the table is split, leaders change, machines join, replicas move, and all faults of chaos.h
+ * happen. serializable.h judges. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -10,7 +11,7 @@
 #include "mem.h"
 #include "serializable.h"
 
-enum { SEEDS = 20, CLIENTS = 5, TXNS = 250, STEPS_MAX = 6 };
+enum { SEEDS = 20, GROWING_SEEDS = 8, CLIENTS = 5, TXNS = 250, STEPS_MAX = 6 };
 #define TIMEOUT_NS (2 * NS_PER_S)
 
 struct actor {
@@ -29,6 +30,7 @@ struct world {
     struct history history;
     uint64_t moment;
     int committed;
+    bool grows;
 };
 
 static int pick(struct world *world, int below) {
@@ -65,7 +67,7 @@ static void add_transaction(struct world *world, struct actor *actor) {
 }
 
 static void begin(struct world *world, struct actor *actor) {
-    actor->node = prng_between(world->prng, 1, NODES);
+    actor->node = chaos_machine(&world->chaos);
     if (world->chaos.down[actor->node]) return;
     actor->txn = &world->txns[world->history.count++];
     actor->txn->began = ++world->moment;
@@ -133,12 +135,19 @@ static void advance(struct world *world, struct actor *actor) {
 
 /* ---- the run -------------------------------------------------------------------------------- */
 
+static void change_members(struct world *world) {
+    if (pick(world, 100) == 0) chaos_join(&world->chaos);
+    if (pick(world, 3) == 0) chaos_move(&world->chaos);
+    if (pick(world, 3000) == 0) chaos_lose_disk(&world->chaos);
+}
+
 static void disturb(struct world *world) {
+    if (world->grows) change_members(world);
     if (pick(world, 10) == 0) chaos_transfer(&world->chaos);
     if (pick(world, 100) == 0) {
         char key[32];
         snprintf(key, sizeof(key), "/101/1/%d", pick(world, HISTORY_KEYS));
-        sim_cluster_split(&world->chaos.cluster, prng_between(world->prng, 1, NODES), key);
+        sim_cluster_split(&world->chaos.cluster, chaos_machine(&world->chaos), key);
     }
     if (pick(world, 300) == 0) {
         chaos_check_alive(&world->chaos);
@@ -174,8 +183,11 @@ static void judge(struct world *world, struct sim_client *client) {
     assert_true(world->committed > TXNS / 10);
 }
 
-static void run(uint64_t seed) {
+static int moves_in_all;
+
+static void run_world(uint64_t seed, bool grows) {
     struct world *world = MEM_NEW(struct world);
+    world->grows = grows;
     struct sim_cluster *cluster = &world->chaos.cluster;
     struct sim_client *client = &world->actors[0].client;
     chaos_prepare(&world->chaos, seed);
@@ -191,18 +203,28 @@ static void run(uint64_t seed) {
     chaos_restart_all(&world->chaos);
     judge(world, client);
     chaos_check_alive(&world->chaos);
-    printf("%d committed, %d crashes, %d transfers, %zu ranges\n", world->committed,
-           world->chaos.crashes, world->chaos.transfers,
-           ranges_count(sim_cluster_ranges(cluster, 1)));
+    printf("%d committed, %d crashes, %d transfers, %d moves, %d lost disks\n", world->committed,
+           world->chaos.crashes, world->chaos.transfers, world->chaos.moves,
+           world->chaos.lost_disks);
+    moves_in_all += world->chaos.moves;
     for (int i = 0; i < CLIENTS; i++)
         sim_client_deinit(&world->actors[i].client);
     sim_cluster_stop(cluster);
     mem_free(world);
 }
 
+static void run(uint64_t seed) { run_world(seed, false); }
+static void run_growing(uint64_t seed) { run_world(seed, true); }
+
 TEST("1", 0, sql_is_strictly_serializable_among_splits_transfers_and_faults) {
     TEST_LIMIT(600000);
     for_each_seed(SEEDS, run);
+}
+
+TEST("1", 0, sql_is_strictly_serializable_while_nodes_join_replicas_move_and_a_disk_is_lost) {
+    TEST_LIMIT(600000);
+    for_each_seed(GROWING_SEEDS, run_growing);
+    assert_true(moves_in_all > 0);
 }
 
 /* A gateway dies in a commit of many pieces, and then no leader stays for half a second. */
