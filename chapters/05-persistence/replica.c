@@ -249,10 +249,9 @@ void replica_set_receive(struct replica_set *set, uint64_t from, struct slice by
     if (wire.message.from == from && replica_set_hear_node(set, &wire)) return;
     struct replica *replica = replica_set_find(set, wire.group);
     bool in_order = wire.message.from == from && wire.message.to == set->options.node_id;
-    if (replica == NULL && in_order) {
+    if (in_order && (replica == NULL || wire.message.to_replica < replica->id))
         replica_answer_for_tombstone(set, &wire);
-        replica_meet_stranger(set, &wire);
-    }
+    if (in_order && replica == NULL) replica_meet_stranger(set, &wire);
     if (replica == NULL || !in_order || !can_take(replica, &wire.message)) {
         counter_add(set->messages_dropped, 1);
         return;

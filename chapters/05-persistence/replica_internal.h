@@ -257,7 +257,7 @@ void replica_set_tell_removed(void *set);
 void replica_keep_farewell(struct replica *replica, const struct raft_message *message);
 void replica_set_repeat_farewells(struct replica_set *set);
 void replica_set_drop_farewells(struct replica_set *set);
-/* A message to a group that was here once. */
+/* A message to a replica that was here once. */
 void replica_answer_for_tombstone(struct replica_set *set, const struct raft_wire_message *wire);
 
 /* replica_turn.c */

@@ -164,9 +164,12 @@ void replica_answer_for_tombstone(struct replica_set *set, const struct raft_wir
     const struct raft_message *message = &wire->message;
     const struct group_state *state = log_store_group(set->options.log, wire->group);
     bool asks = message->type == RAFT_MESSAGE_PRE_VOTE || message->type == RAFT_MESSAGE_INQUIRY;
-    if (!asks || !state || state->standing == GROUP_LIVE || message->from_replica == 0 ||
-        !raft_configuration_has_removed(&state->configuration, message->from,
-                                        message->from_replica))
+    if (!asks || !state || message->from_replica == 0) return;
+    /* A later replica that has taken the tombstone's place answers in its stead. */
+    bool is_gone = state->standing != GROUP_LIVE ||
+                   (message->to_replica != 0 && message->to_replica < state->replica);
+    if (!is_gone || !raft_configuration_has_removed(&state->configuration, message->from,
+                                                    message->from_replica))
         return;
     struct raft_message reply = {.type = RAFT_MESSAGE_REMOVED,
                                  .from = message->to,

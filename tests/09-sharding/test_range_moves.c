@@ -180,6 +180,20 @@ TEST("5", 0, a_removed_replica_goes_though_none_that_it_knew_is_left_to_tell_it)
     world_close(world);
 }
 
+TEST("5", 0, a_removed_replica_goes_though_all_that_it_knew_have_left_and_come_back) {
+    struct world *world = open_five(16, 1);
+    write_all_keys(world);
+    crash(world, 3);
+    assert_status(STATUS_OK, move_and_wait(world, RANGE_ID_FIRST, 4, 3));
+    for (uint64_t node = 1; node <= 2; node++) {
+        assert_status(STATUS_OK, move_and_wait(world, RANGE_ID_FIRST, 5, node));
+        assert_status(STATUS_OK, move_and_wait(world, RANGE_ID_FIRST, node, 5));
+    }
+    start_node(world, 3);
+    expect_holders(world, RANGE_ID_FIRST, 124);
+    world_close(world);
+}
+
 TEST("5", 0, a_range_with_a_learner_is_not_split_until_the_move_is_over) {
     struct world *world = open_five(14, 1);
     write_all_keys(world);
