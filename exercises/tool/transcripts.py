@@ -151,11 +151,11 @@ class Run:
         terminal.read_up_to = len(terminal.screen.rows) - 1
 
     def wait(self, terminal, step, following, vary, limit):
+        # The row that was typed stays at the prompt until its echo has come.
+        terminal.await_rows(lambda rows: len(rows) > 1 or terminal.screen.rows[-1] != step.prompt, None, limit)
         if following is not None and following.is_key and not following.prompt:
             self.wait_for_output(terminal, step, vary, limit)
             return
-        # The row that was typed stays at the prompt until its echo has come.
-        terminal.await_rows(lambda rows: len(rows) > 1 or terminal.screen.rows[-1] != step.prompt, None, limit)
         prompts = {SHELL, step.prompt} | ({following.prompt} if following else set()) - {""}
         if step.typed.endswith("\\") or MORE in (step.prompt, following and following.prompt):
             prompts.add(MORE)
