@@ -200,12 +200,13 @@ void swim_check_invariants(const struct swim *swim) {
     assert(directory->count <= NODE_DIRECTORY_MAX);
     assert(node_directory_find(directory, swim->self.record.id) == &swim->self);
     assert(swim->self.health == NODE_ALIVE && swim->self.incarnation > 0);
+    for (size_t i = 0; i < swim->forgotten_count; i++)
+        assert(!node_directory_find(directory, swim->forgotten[i]));
     for (size_t i = 0; i < directory->count; i++) {
         const struct node_entry *entry = directory->entries[i];
         const struct swim_member *member = swim_member_at(swim, i);
         assert(i == 0 || directory->entries[i - 1]->record.id < entry->record.id);
         if (!member) continue;
-        assert(!swim_is_forgotten(swim, entry->record.id));
         assert(entry->incarnation > 0 || (member->seeded && entry->health != NODE_ALIVE));
         assert(entry->incarnation > 0 || member->tellings_left == 0);
         bool is_probed = member->retry_ns != SWIM_NEVER, is_due = member->due_ns != SWIM_NEVER;

@@ -75,9 +75,19 @@ void swim_report(struct swim *swim, const struct swim_member *member, enum node_
 
 /* ---- swim_members.c ------------------------------------------------------------------------- */
 
-/* The member at a position of the directory, or with an id. NULL: that is we, or nobody. */
-struct swim_member *swim_member_at(const struct swim *swim, size_t position);
-struct swim_member *swim_member_find(const struct swim *swim, uint64_t id);
+/* The member with an entry, at a position of the directory, with an id. NULL: ourselves, or
+ * nobody. */
+static inline struct swim_member *swim_member_of(const struct swim *swim,
+                                                 struct node_entry *entry) {
+    return entry && entry != &swim->self ? CONTAINER_OF(entry, struct swim_member, entry) : NULL;
+}
+static inline struct swim_member *swim_member_at(const struct swim *swim, size_t position) {
+    return swim_member_of(swim, swim->directory.entries[position]);
+}
+static inline struct swim_member *swim_member_find(const struct swim *swim, uint64_t id) {
+    return swim_member_of(swim, node_directory_find(&swim->directory, id));
+}
+
 /* Enters it as alive, in incarnation 0. NULL: it was forgotten, or there is no room. */
 struct swim_member *swim_member_add(struct swim *swim, const struct node_record *record,
                                     bool may_displace);

@@ -3,18 +3,6 @@
 
 #include "swim_internal.h"
 
-static struct swim_member *member_of(const struct swim *swim, struct node_entry *entry) {
-    return entry && entry != &swim->self ? CONTAINER_OF(entry, struct swim_member, entry) : NULL;
-}
-
-struct swim_member *swim_member_at(const struct swim *swim, size_t position) {
-    return member_of(swim, swim->directory.entries[position]);
-}
-
-struct swim_member *swim_member_find(const struct swim *swim, uint64_t id) {
-    return member_of(swim, node_directory_find(&swim->directory, id));
-}
-
 void swim_member_drop(struct swim *swim, struct swim_member *member) {
     swim_report(swim, member, NODE_FORGOTTEN);
     node_directory_remove(&swim->directory, member->entry.record.id);

@@ -14,7 +14,7 @@
     /* Pings and suspicion. */                                                                     \
     X(ASKS_FOR_HELP, "asks others to ping node {peer}: no answer for {number} ms")                 \
     X(SUSPECTS, "suspects node {peer}: no answer for {number} ms")                                 \
-    X(DECLARES_DEAD, "declares node {peer} dead: it has not objected for {number} ms")             \
+    X(DECLARES_DEAD, "declares node {peer} dead: silent for {number} ms, and no objection")        \
     X(WAS_STALLED, "was held up for {number} ms, and blames nobody for that silence")              \
     X(IS_NOT_MEANT, "ignores a message of node {peer}: it is meant for node {number}")             \
     /* Rumours and refutation. */                                                                  \

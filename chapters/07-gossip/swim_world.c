@@ -29,6 +29,7 @@ struct flight {
 
 struct swim_world {
     struct world_node nodes[SWIM_WORLD_NODES_MAX + 1];
+    uint64_t deadlines_ns[SWIM_WORLD_NODES_MAX + 1]; /* side by side: every step looks at all */
     uint64_t highest_id;
     struct flight *flights; /* in the order of their arrival */
     uint64_t now_ns;
@@ -41,6 +42,8 @@ struct swim_world {
 struct swim_world *swim_world_new(uint64_t seed, const struct swim_watcher *watcher) {
     struct swim_world *world = MEM_NEW(struct swim_world);
     prng_seed(&world->prng, seed);
+    for (size_t id = 0; id < ARRAY_LEN(world->deadlines_ns); id++)
+        world->deadlines_ns[id] = UINT64_MAX;
     if (watcher) world->watcher = *watcher;
     return world;
 }
@@ -161,6 +164,7 @@ void swim_world_start(struct swim_world *world, uint64_t id, uint64_t contact) {
     address_of(world, id, options.self.address);
     snprintf(options.self.locality.host, LOCALITY_NAME_MAX, "host%" PRIu64, id);
     world->nodes[id].swim = swim_new(&options);
+    world->deadlines_ns[id] = swim_deadline_ns(world->nodes[id].swim);
     if (id > world->highest_id) world->highest_id = id;
     if (contact == 0) return;
     char address[NODE_ADDRESS_MAX];
@@ -178,6 +182,7 @@ void swim_world_stop(struct swim_world *world, uint64_t id) {
     assert(swim_world_node(world, id));
     swim_free(world->nodes[id].swim);
     world->nodes[id].swim = NULL;
+    world->deadlines_ns[id] = UINT64_MAX;
 }
 
 void swim_world_move(struct swim_world *world, uint64_t id) {
@@ -192,6 +197,7 @@ void swim_world_step(struct swim_world *world, uint64_t id, struct swim_event ev
     event.wall_ns = WALL_AT_FIRST_NS + world->now_ns;
     swim_step(world->nodes[id].swim, &event, &update);
     swim_check_invariants(world->nodes[id].swim);
+    world->deadlines_ns[id] = swim_deadline_ns(world->nodes[id].swim);
     for (size_t i = 0; world->watcher.on_change && i < update.change_count; i++)
         world->watcher.on_change(world->watcher.arg, id, &update.changes[i]);
     for (size_t i = 0; i < update.letter_count; i++)
@@ -206,9 +212,8 @@ void swim_world_run(struct swim_world *world, uint64_t duration_ns) {
     for (;;) {
         uint64_t next_ns = world->flights ? world->flights->arrives_ns : UINT64_MAX, due = 0;
         for (uint64_t id = 1; id <= world->highest_id; id++) {
-            const struct swim *swim = world->nodes[id].swim;
-            if (!swim || swim_deadline_ns(swim) >= next_ns) continue;
-            next_ns = swim_deadline_ns(swim);
+            if (world->deadlines_ns[id] >= next_ns) continue;
+            next_ns = world->deadlines_ns[id];
             due = id;
         }
         if (next_ns > end_ns) break;
