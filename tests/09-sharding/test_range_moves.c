@@ -125,6 +125,33 @@ TEST("5", 0, the_half_of_a_split_opens_after_a_restart_though_the_other_has_gone
     world_close(world);
 }
 
+/* What a removed replica leaves if it applies a later split, and crashes. */
+TEST("5", 0, the_half_of_a_split_that_names_only_other_nodes_is_erased_at_the_start) {
+    struct world *world = open_five(17, 1);
+    struct engine *engine = ranges_node_engine(node_of(world, 4));
+    struct range_descriptor half = range_guess((uint64_t[]){1, 2, 3}, 3);
+    struct buf key = BUF_INIT, value = BUF_INIT;
+    struct write_batch batch;
+    struct error error;
+    half.id = RANGE_ID_NEXT;
+    half.start = SLICE_LITERAL("m");
+    range_local_key(&key, half.id, RANGE_DESCRIPTOR_NAME);
+    range_descriptor_encode(&half, &value);
+    write_batch_init(&batch);
+    write_batch_put(&batch, buf_slice(&key), buf_slice(&value));
+    write_batch_put(&batch, slice_of((uint8_t[]){STORE_SPACE_DATA, 'p'}, 2), SLICE_LITERAL("1"));
+    replica_put_birth(half.id, &batch);
+    assert_ok(engine_write(engine, &batch, &error), &error);
+    assert_ok(engine_flush(engine, &error), &error);
+    crash(world, 4);
+    recover(world);
+    expect_holders(world, half.id, 0);
+    write_batch_deinit(&batch);
+    buf_deinit(&key);
+    buf_deinit(&value);
+    world_close(world);
+}
+
 TEST("5", 0, no_client_changes_the_members_by_a_command) {
     struct world *world = open_five(9, 1);
     assert_status(STATUS_INVALID, command_and_wait(&world->clients[0], 4, 0, RANGE_SET_MEMBERS));

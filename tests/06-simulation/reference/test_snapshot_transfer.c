@@ -66,6 +66,27 @@ TEST("4", 0, a_snapshot_goes_on_where_it_stopped_when_the_link_was_down_for_seco
     assert_resumed((struct tap){.trouble_at = 3, .trouble = CHUNK_IS_LOST, .troubles = 15});
 }
 
+static bool has_second_replica(void *arg) {
+    return ((struct troupe *)arg)->nodes[2].replica != NULL;
+}
+
+/* As when the sender has not applied a split yet, and the other keys are another group's here. */
+TEST("4", 0, a_snapshot_with_keys_that_the_replica_does_not_hold_is_refused) {
+    struct tap tap = {.trouble_at = 0, .trouble = ANSWER_IS_LOST, .troubles = 1};
+    struct troupe *troupe = start_filling((struct troupe){.seed = 1}, &tap);
+    troupe_until(troupe, has_second_replica, "node 2 has a replica");
+    struct replica *replica = troupe->nodes[2].replica;
+    replica_set_data(replica, &(struct data_span){REPLICA_LOCAL_KEYS_END, SLICE_LITERAL("\x02")},
+                     1);
+    sim_run(troupe->sim, 5 * NS_PER_S);
+    assert_true(tap.beginnings > 1);
+    assert_int_equal(0, replica_raft_status(replica).applied);
+    replica_set_data(replica, &(struct data_span){REPLICA_LOCAL_KEYS_END, SLICE_LITERAL("\xff")},
+                     1);
+    troupe_settle(troupe, NODE(1));
+    finish(troupe);
+}
+
 TEST("4", 0, a_snapshot_goes_on_when_an_answer_is_lost) {
     assert_resumed((struct tap){.trouble_at = 3, .trouble = ANSWER_IS_LOST, .troubles = 2});
 }
