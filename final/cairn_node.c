@@ -32,12 +32,19 @@
 #include "sql_session.h"
 #include "txn.h"
 
-#define FAREWELL_NS (5 * NS_PER_S)
+#define GRACE_NS (3 * NS_PER_S)          /* for transactions to end by themselves */
+#define FAREWELL_NS (2 * NS_PER_S)       /* for those that are cancelled then */
 #define SLEEP_AFTER_NS (500 * NS_PER_MS) /* an idle group; its first read then takes a round */
 enum { MAX_COROUTINES = 4096 };
 
 /* In this order; cairn_node_shutdown begins it. */
-enum node_phase { NODE_SERVES, NODE_SENDS_CLIENTS_AWAY, NODE_HANDS_OVER, NODE_READY_TO_STOP };
+enum node_phase {
+    NODE_SERVES,
+    NODE_WAITS_FOR_CLIENTS,
+    NODE_SENDS_CLIENTS_AWAY,
+    NODE_HANDS_OVER,
+    NODE_READY_TO_STOP
+};
 
 struct cairn_node {
     struct env *env;
@@ -598,7 +605,7 @@ static void end_shutdown(void *arg) {
 static void on_clients_gone(void *arg) {
     struct cairn_node *node = arg;
     env_timer_stop(&node->farewell);
-    if (node->phase != NODE_SENDS_CLIENTS_AWAY) return;
+    if (node->phase > NODE_SENDS_CLIENTS_AWAY) return;
     node->phase = NODE_HANDS_OVER;
     if (node->replicas != NULL)
         replica_set_hand_over(node->replicas, end_shutdown, node);
@@ -606,19 +613,27 @@ static void on_clients_gone(void *arg) {
         end_shutdown(node);
 }
 
-void cairn_node_shutdown(struct cairn_node *node, void (*done)(void *arg), void *arg) {
-    if (node->phase != NODE_SERVES) return;
+static void send_clients_away(void *arg) {
+    struct cairn_node *node = arg;
     node->phase = NODE_SENDS_CLIENTS_AWAY;
-    node->shutdown_done = done;
-    node->shutdown_arg = arg;
     env_timer_init(&node->farewell, on_clients_gone, node);
     env_timer_start(node->env, &node->farewell, env_deadline_ns(node->env, FAREWELL_NS));
     pg_server_shutdown(node->pg, on_clients_gone, node);
 }
 
+void cairn_node_shutdown(struct cairn_node *node, void (*done)(void *arg), void *arg) {
+    if (node->phase != NODE_SERVES) return;
+    node->phase = NODE_WAITS_FOR_CLIENTS;
+    node->shutdown_done = done;
+    node->shutdown_arg = arg;
+    env_timer_init(&node->farewell, send_clients_away, node);
+    env_timer_start(node->env, &node->farewell, env_deadline_ns(node->env, GRACE_NS));
+    pg_server_wind_down(node->pg, on_clients_gone, node);
+}
+
 void cairn_node_stop(struct cairn_node *node) {
     if (node == NULL) return;
-    if (node->phase == NODE_SENDS_CLIENTS_AWAY) env_timer_stop(&node->farewell);
+    env_timer_stop(&node->farewell);
     ranges_close(node->ranges); /* first: what ends below asks for nothing new */
     http_server_free(node->http);
     dashboard_free(node->dashboard);

@@ -70,8 +70,9 @@ struct cairn_node_options {
  * offset. */
 enum status cairn_node_start(struct env *env, const struct cairn_node_options *options,
                              struct cairn_node **out, struct error *error) MUST_CHECK;
-/* Ends the clients' sessions with a farewell (57P01), lets other nodes lead what this one leads,
- * then calls `done` once; after 6 s at the latest. */
+/* Ends the clients' sessions with a farewell (57P01), between two transactions if that takes less
+ * than 3 s, lets other nodes lead what this one leads, then calls `done` once; after 6 s at the
+ * latest. */
 void cairn_node_shutdown(struct cairn_node *node, void (*done)(void *arg), void *arg);
 /* Closes connections and files without waiting: what is not synced is as after a crash. No work of
  * the node may be under way on the lanes (env_uv_settle). NULL is fine. */

@@ -13,6 +13,7 @@ void pg_report_fatal(struct pg_connection *connection, const struct sql_error *e
 }
 
 static void ready(struct pg_connection *connection) {
+    connection->at_work = sql_session_transaction_status(connection->session) != 'I';
     pg_put_ready(&connection->out, sql_session_transaction_status(connection->session));
     pg_flush(connection);
     pg_trim(connection);
@@ -129,6 +130,7 @@ static void converse(struct pg_connection *connection) {
         struct pg_message message;
         enum status status = pg_read_message(connection, &message, &error);
         if (status == STATUS_CLOSED) return;
+        connection->at_work = true;
         if (status == STATUS_OK) {
             if (!on_message(connection, &message)) return;
         } else if (status != STATUS_TOO_LARGE || !on_dropped(connection, message.type, &error)) {
@@ -136,6 +138,7 @@ static void converse(struct pg_connection *connection) {
             return;
         }
         if (pg_write_some(connection) == STATUS_CLOSED) return;
+        if (!connection->at_work && connection->farewell.sqlstate[0]) return;
         /* CANCELLED: a cancel request that came too late. */
         if (count % MESSAGES_PER_SLICE == 0 && co_yield() != STATUS_OK) continue;
     }

@@ -26,7 +26,8 @@ struct pg_connection {
     struct stream *stream; /* NULL: the client is gone */
     struct co *co;
     enum pg_awaiting awaiting;
-    bool ending; /* read no more messages: shutdown, or too late with the first ones */
+    bool ending;  /* read no more messages: shutdown, or too late with the first ones */
+    bool at_work; /* from a message until the client is told that no transaction is open */
     struct sql_error farewell; /* why, if it is we who end it; sent as FATAL */
     bool cancelled;            /* a cancel request came while output waited for the client */
     size_t read_limit;

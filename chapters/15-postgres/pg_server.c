@@ -166,15 +166,22 @@ void pg_server_free(struct pg_server *server) {
 
 size_t pg_server_connections(const struct pg_server *server) { return server->connection_count; }
 
-void pg_server_shutdown(struct pg_server *server, void (*done)(void *arg), void *arg) {
+void pg_server_wind_down(struct pg_server *server, void (*done)(void *arg), void *arg) {
+    env_unpost(server->env, &server->shut_down);
     server->shutting_down = true;
     server->shut_down = (struct env_task){.callback = done, .arg = arg};
     for (struct pg_connection *c = server->connections; c; c = c->next) {
         (void)sql_error_set(&c->farewell, SQLSTATE_ADMIN_SHUTDOWN,
                             "terminating connection due to administrator command");
-        end_connection(c);
+        if (!c->at_work) end_connection(c);
     }
     maybe_shut_down(server);
+}
+
+void pg_server_shutdown(struct pg_server *server, void (*done)(void *arg), void *arg) {
+    pg_server_wind_down(server, done, arg);
+    for (struct pg_connection *c = server->connections; c; c = c->next)
+        if (c->at_work) end_connection(c);
 }
 
 /* ---- as a protocol of a port ---------------------------------------------------------------- */

@@ -53,5 +53,9 @@ size_t pg_server_connections(const struct pg_server *server);
 /* Refuses new connections and ends the others: 57P01, running statements are cancelled. `done` runs
  * when the last one is gone, never inside the call; NULL: nobody waits. */
 void pg_server_shutdown(struct pg_server *server, void (*done)(void *arg), void *arg);
+/* The same, but a connection ends only between two transactions: what its client has sent after the
+ * last answer has not been looked at, and can be sent to another node. That may take for ever, so
+ * pg_server_shutdown may follow; its `done` then takes the place of this one. */
+void pg_server_wind_down(struct pg_server *server, void (*done)(void *arg), void *arg);
 
 #endif

@@ -462,6 +462,18 @@ TEST("1", 0, shutdown_tells_the_clients) {
     end(&c);
 }
 
+TEST("1", 0, a_server_that_winds_down_lets_an_open_transaction_end) {
+    struct conversation c;
+    begin(&c);
+    pg_peer_query(&c.peer, "BEGIN", "C BEGIN\nZ T\n");
+    pg_server_wind_down(c.fixture.server, NULL, NULL);
+    pg_peer_query(
+        &c.peer, "COMMIT",
+        "C COMMIT\nZ I\nE FATAL 57P01 terminating connection due to administrator command\n"
+        "closed\n");
+    end(&c);
+}
+
 static bool nobody_is_connected(void *server) { return pg_server_connections(server) == 0; }
 
 TEST("4", 3, client_that_leaves_takes_its_transaction_with_it) {
