@@ -8,6 +8,7 @@
 #include "engine.h"
 #include "env_uv.h"
 #include "mem.h"
+#include "node_registry.h"
 
 /* Of the machine's memory, for the engines' caches of all nodes on it. The files that they read lie
  * in the system's cache, too, compressed. */
@@ -38,7 +39,7 @@ static void usage(FILE *out) {
             "  --found=A,B,...    the same, together with the nodes at these addresses\n"
             "  --join=A,B,...     join the cluster of any of these nodes; never founds one, so it\n"
             "                     is the flag to keep for restarts, which need none\n"
-            "  --node-id=N        a wish, granted if no node has ever had that id\n"
+            "  --node-id=N        1 to 4095: a wish, granted if no node has ever had that id\n"
             "  --host=H           the address to listen on (127.0.0.1)\n"
             "  --insecure         allow any --host: whoever reaches it reads and writes "
             "everything\n"
@@ -130,7 +131,7 @@ static bool parse_flag(struct flags *flags, int flag, char *value) {
     uint64_t number;
     switch (flag) {
     case 'n':
-        return parse_number(value, UINT32_MAX, &flags->node.node_id) && flags->node.node_id > 0;
+        return parse_number(value, NODE_ID_MAX, &flags->node.node_id) && flags->node.node_id > 0;
     case 'p':
         if (!parse_number(value, UINT16_MAX, &number)) return false;
         flags->node.port = (uint16_t)number;

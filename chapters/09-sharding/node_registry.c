@@ -187,9 +187,13 @@ static enum status register_declare(struct evaluation *evaluation, struct error 
     return address_parse(asked->address, host, &port, error);
 }
 
+/* The next after the highest, unless a wish has taken the last one. Some id is free. */
 static uint64_t choose_id(const struct node_rows *rows, uint64_t wish) {
-    if (wish > 0 && wish <= NODE_ID_WISH_MAX && !row_with_id(rows, wish)) return wish;
-    return rows->items[rows->count - 1].node_id + 1;
+    if (wish > 0 && wish <= NODE_ID_MAX && !row_with_id(rows, wish)) return wish;
+    uint64_t highest = rows->items[rows->count - 1].node_id, lowest_free = 1;
+    for (size_t i = 0; i < rows->count && rows->items[i].node_id == lowest_free; i++)
+        lowest_free++;
+    return highest < NODE_ID_MAX ? highest + 1 : lowest_free;
 }
 
 static enum status register_evaluate(struct evaluation *evaluation, struct error *error) {

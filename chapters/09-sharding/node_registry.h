@@ -29,8 +29,8 @@
 enum { NODE_REGISTER = 0x921, NODE_LIST = 0x922, NODE_SET_STANDING = 0x923 };
 
 enum {
-    NODE_ROWS_MAX = 4096,    /* in the life of a cluster; then NODE_REGISTER says TOO_LARGE */
-    NODE_ID_WISH_MAX = 65535 /* a larger wish is not granted */
+    NODE_ID_MAX = 4095,         /* the hidden keys of rows have twelve bits for their node */
+    NODE_ROWS_MAX = NODE_ID_MAX /* in the life of a cluster; then NODE_REGISTER says TOO_LARGE */
 };
 
 /* The numbers are stored. */

@@ -2,7 +2,10 @@
  * rows come from is not known here. */
 #include "sql_row_writer.h"
 
+#include <assert.h>
+
 #include "mem.h"
+#include "node_registry.h"
 #include "sql_planner.h"
 #include "sql_transaction.h"
 
@@ -260,6 +263,7 @@ enum status sql_duplicate_key_error(const struct sql_clock *clock, const struct 
  * clock. Were two nodes' ids to agree in their low bits and both to draw the same number, the later
  * commit would find the key taken and be repeated with another. */
 enum { ROWID_COUNTER_BITS = 4, ROWID_NODE_BITS = 12, HLC_LOGICAL_BITS = 16 };
+static_assert(NODE_ID_MAX < 1 << ROWID_NODE_BITS, "two nodes could make the same key");
 #define ROWID_EPOCH_SECONDS UINT64_C(1577836800)
 
 int64_t sql_rowid_next(struct sql_server *server) {

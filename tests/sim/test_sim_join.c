@@ -141,7 +141,8 @@ static void expect_registered(struct scene *scene, const char *ids) {
 /* ---- ids ------------------------------------------------------------------------------------ */
 
 TEST("1", 0, a_wish_for_an_id_is_granted_only_if_nobody_has_had_it) {
-    static const uint64_t wishes[] = {2, 40, 0, 40}, granted[] = {4, 40, 41, 42};
+    static const uint64_t wishes[] = {2, 40, 40, NODE_ID_MAX, 0},
+                          granted[] = {4, 40, 41, NODE_ID_MAX, 5};
     struct scene scene;
     begin(&scene, 1);
     for (size_t i = 0; i < ARRAY_LEN(wishes); i++) {
@@ -151,7 +152,7 @@ TEST("1", 0, a_wish_for_an_id_is_granted_only_if_nobody_has_had_it) {
         sim_crash(scene.sim, machine, LOSE_ALL_UNSYNCED);
         assert_int_equal(granted[i], start_and_get_id(&scene, machine));
     }
-    expect_registered(&scene, "1 2 3 4 40 41 42 ");
+    expect_registered(&scene, "1 2 3 4 5 40 41 4095 ");
     finish(&scene);
 }
 
