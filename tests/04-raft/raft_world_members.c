@@ -95,37 +95,49 @@ static void check_newest(struct world *world, struct node *node) {
     node->newest_index = expected == &node->log_configuration ? 0 : index;
 }
 
-static bool disk_has(const struct world *world, const struct raft_member *member, uint64_t index) {
+/* Something that a member's disk may say of an index, or of a term. */
+typedef bool (*disk_fact)(const struct world *, const struct raft_member *, uint64_t number);
+
+static bool has_entry(const struct world *world, const struct raft_member *member, uint64_t index) {
     const struct node *node = &world->nodes[member->node];
     if (node->replica != member->replica || index > node->log.start + node->log.count) return false;
     return index <= node->log.start || node->log.entries[index - node->log.start - 1].term ==
                                            world->committed[index - 1].entry.term;
 }
 
-static bool majority_has(const struct world *world, const struct raft_configuration *configuration,
-                         enum raft_suffrage left_out, uint64_t index) {
-    size_t voters = 0, copies = 0;
+/* One that has gone on to a later term, or was destroyed, no longer tells for whom it voted. */
+static bool may_have_elected(const struct world *world, const struct raft_member *member,
+                             uint64_t term) {
+    const struct node *node = &world->nodes[member->node];
+    if (member->node == world->leaders[term] || node->tombstone >= member->replica) return true;
+    return node->hard_state.term > term ||
+           (node->hard_state.term == term && node->hard_state.vote == world->leaders[term]);
+}
+
+static bool majority_says(const struct world *world, const struct raft_configuration *configuration,
+                          enum raft_suffrage left_out, disk_fact fact, uint64_t number) {
+    size_t voters = 0, witnesses = 0;
     for (size_t i = 0; i < configuration->count; i++) {
         const struct raft_member *member = &configuration->members[i];
         if (member->suffrage == RAFT_LEARNER || member->suffrage == left_out) continue;
         voters++;
-        copies += disk_has(world, member, index);
+        witnesses += fact(world, member, number);
     }
-    return 2 * copies > voters;
+    return 2 * witnesses > voters;
 }
 
-static bool quorum_has(const struct world *world, const struct raft_configuration *configuration,
-                       uint64_t index) {
-    return majority_has(world, configuration, RAFT_INCOMING, index) &&
-           majority_has(world, configuration, RAFT_OUTGOING, index);
+static bool quorum_says(const struct world *world, const struct raft_configuration *configuration,
+                        disk_fact fact, uint64_t number) {
+    return majority_says(world, configuration, RAFT_INCOMING, fact, number) &&
+           majority_says(world, configuration, RAFT_OUTGOING, fact, number);
 }
 
 /* What is newly committed is on the disks of a quorum. The step may have changed the quorum. */
 static void check_committed(struct world *world, const struct node *node) {
     for (; world->members_checked < world->committed_count; world->members_checked++) {
         uint64_t index = world->members_checked + 1;
-        CHECK(world, quorum_has(world, &node->seen_configuration, index) ||
-                         quorum_has(world, raft_configuration(node->raft), index));
+        CHECK(world, quorum_says(world, &node->seen_configuration, has_entry, index) ||
+                         quorum_says(world, raft_configuration(node->raft), has_entry, index));
         const struct raft_entry *entry = &world->committed[index - 1].entry;
         if (entry->type != RAFT_ENTRY_CONFIGURATION) continue;
         world->configuration = recorded(world, index, entry->term)->configuration;
@@ -143,6 +155,8 @@ void world_check_members(struct world *world, struct node *node) {
     check_committed(world, node);
     check_newest(world, node);
     struct raft_status status = raft_status(node->raft);
+    if (status.role == RAFT_LEADER && node->seen.role != RAFT_LEADER)
+        CHECK(world, quorum_says(world, &node->seen_configuration, may_have_elected, status.term));
     CHECK(world, !status.removed || is_removed(world, node));
     CHECK(world, status.removed || !node->seen.removed);
     node->seen_configuration = *raft_configuration(node->raft);
