@@ -1,4 +1,4 @@
-/* test_members.c - chapter 05's replicas while the members of their group change. */
+/* test_members.c - durable replicas while the members of their group change. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-/* test_snapshot_transfer.c - chapter 05's snapshots on their way: chunks that are lost, slow or
+/* test_snapshot_transfer.c - snapshots on their way: chunks that are lost, slow or
  * late, and a replica that is destroyed meanwhile. */
 #include "harness.h"
 #include "raft_message.pb-c.h"
