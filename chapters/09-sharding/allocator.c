@@ -107,7 +107,10 @@ bool draft_is_ready(const struct draft_range *range, size_t voter) {
 }
 
 bool draft_is_sound(const struct draft_range *range) {
-    return range->open && range->given->leave == RANGE_IS_FREE && !range->learner &&
+    /* Lone replicas that were spread over two nodes would make the cluster need both. */
+    bool has_too_few =
+        range->voter_count < range->given->factor && range->voter_count < REPLICATION_FACTOR;
+    return range->open && !has_too_few && range->given->leave == RANGE_IS_FREE && !range->learner &&
            range->ready == (1u << range->voter_count) - 1;
 }
 

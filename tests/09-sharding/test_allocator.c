@@ -33,6 +33,13 @@ TEST("4", 2, a_lone_replica_gets_company_only_when_there_can_be_three) {
     mem_free(model);
 }
 
+TEST("4", 0, lone_replicas_are_not_spread_over_two_nodes) {
+    struct model *model = model_new(1, 2);
+    add_ranges(model, 10, "1");
+    assert_int_equal(0, model_plan(model));
+    mem_free(model);
+}
+
 TEST("4", 2, the_first_range_and_the_clock_have_five_replicas_on_five_nodes_and_three_on_four) {
     struct model *model = model_new(1, 4);
     model_add_system(model, "123");
