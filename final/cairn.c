@@ -16,6 +16,10 @@ static const char usage_text[] =
     "  cluster status   which of them run, and what they say\n"
     "  sql              a SQL prompt; -c SQL runs it and ends\n"
     "  status           who leads, who is down, who lags, and how much more may fail\n"
+    "  node list        every node: where it is, whether it is up, what it holds and leads\n"
+    "  node drain N     let others lead what it leads, so that it can be stopped unnoticed\n"
+    "  node remove N    move its replicas elsewhere, then take it out of the cluster for good\n"
+    "  node resume N    undo a drain, or a removal that is not complete yet\n"
     "  range list       where the data is cut, who leads each range, its size and its load\n"
     "  range split KEY  cut a range in two: /104/1/42 is the row 42 of table 104\n"
     "  range transfer RANGE NODE\n"
@@ -31,7 +35,7 @@ static const char usage_text[] =
     "  --sql-memory=SIZE, --log-level=L, --leaders-apart\n"
     "                   passed on to the nodes that are started: see cairnd --help\n"
     "  --force          transfer a range though transactions would lose their row locks\n"
-    "  --wait=S         seconds that the nodes have to begin serving (60)\n";
+    "  --wait=S         seconds that the nodes have to begin serving, to drain or to leave (60)\n";
 
 static int usage_error(const char *format, const char *what) {
     fprintf(stderr, "cairn: ");
@@ -126,6 +130,10 @@ static const struct command commands[] = {
     {"cluster", "status", cli_cluster_status},
     {"sql", NULL, cli_sql},
     {"status", NULL, cli_status},
+    {"node", "list", cli_node_list},
+    {"node", "drain", cli_node_drain},
+    {"node", "remove", cli_node_remove},
+    {"node", "resume", cli_node_resume},
     {"range", "list", cli_range_list},
     {"range", "split", cli_range_split},
     {"range", "transfer", cli_range_transfer},

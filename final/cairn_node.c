@@ -18,6 +18,7 @@
 #include "node_join.h"
 #include "node_pages.h"
 #include "node_roster.h"
+#include "node_service.h"
 #include "node_vitals.h"
 #include "peers.h"
 #include "pg_server.h"
@@ -85,6 +86,8 @@ struct cairn_node {
     struct range_splitter *splitter;
     struct range_publisher *publisher;
     struct range_janitor *janitor;
+    struct node_service *node_service;
+    struct placer *placer; /* NULL also when replicas are placed by hand */
     struct txn_manager *txns;
     struct sql_server *sql;
     struct pg_server *pg;
@@ -412,6 +415,25 @@ static void open_roster(struct cairn_node *node) {
     node_join_service_register(&node->join_service, node->rpc_server);
 }
 
+static void open_placement(struct cairn_node *node) {
+    uint64_t dead_after_ns = node->options.dead_after_ns;
+    struct placer_options options = {.env = node->env,
+                                     .metrics = node->metrics,
+                                     .node_id = node->options.node_id,
+                                     .local = &node->range_service,
+                                     .peers = node->peers,
+                                     .roster = node->roster,
+                                     .directory = gossip_directory(node->gossip),
+                                     .dead_after_ns =
+                                         dead_after_ns != 0 ? dead_after_ns : DEAD_AFTER_DEFAULT_NS,
+                                     .leaders_stay = node->options.leaders_apart};
+    node->node_service = node_service_new(&options, node->rpc_server);
+    if (node->options.placed_by_hand) return;
+    node->placer = placer_new(&options);
+    if (node->colocation != NULL)
+        colocation_set_gate(node->colocation, placer_lets_leaders_gather, node->placer);
+}
+
 /* Where a part of the catalog has no replica, it may have changed at any time. */
 static uint64_t catalog_progress(void *arg) {
     const struct cairn_node *node = arg;
@@ -468,6 +490,7 @@ static void on_ready(void *arg, const struct node_state *state) {
     open_transactions(node);
     open_roster(node);
     open_splits(node);
+    open_placement(node);
     open_sql(node);
     attach_dashboard(node);
 }
@@ -642,6 +665,7 @@ void cairn_node_stop(struct cairn_node *node) {
     sql_server_free(node->sql);
     txn_manager_free(node->txns);
     if (node->router != NULL) kv_router_free(node->router);
+    node_service_free(node->node_service);
     node_roster_free(node->roster);
     range_splitter_free(node->splitter);
     range_publisher_free(node->publisher);
@@ -653,6 +677,7 @@ void cairn_node_stop(struct cairn_node *node) {
     peers_free(node->peers); /* ends the calls that carry snapshots: the replicas hear of it */
     replica_set_free(node->replicas);
     ranges_free(node->ranges);
+    placer_free(node->placer); /* the router, the peers and the ranges have answered it */
     row_cache_free(node->parts.row_cache);
     cluster_clock_free(node->clock);
     node_join_free(node->join);
@@ -684,6 +709,10 @@ const struct node_directory *cairn_node_directory(const struct cairn_node *node)
 
 struct ranges *cairn_node_ranges(struct cairn_node *node) {
     return node->ranges;
+}
+
+struct metrics *cairn_node_metrics(struct cairn_node *node) {
+    return node->metrics;
 }
 
 struct kv *cairn_node_kv(struct cairn_node *node) {

@@ -59,7 +59,9 @@ struct cairn_node_options {
     uint64_t retention_ns;                               /* mvcc_collect.h; 0: the default */
     size_t range_size_bytes;     /* above it a range is split (range_splitter.h); 0: the default */
     uint64_t commit_piece_bytes; /* txn.h; 0: the default */
-    bool leaders_apart; /* leaderships stay where elections put them, not with the clock's */
+    bool leaders_apart;     /* leaderships stay where elections put them, not with the clock's */
+    bool placed_by_hand;    /* no placer runs here (placer.h); the same on all nodes */
+    uint64_t dead_after_ns; /* allocator.h; 0: five minutes */
     /* engine.h: how often the in-memory engine plays a slow disk in simulation. */
     unsigned engine_would_block_percent, engine_busy_percent;
 };
@@ -91,5 +93,6 @@ struct store *cairn_node_store(struct cairn_node *node);
 struct replica *cairn_node_clock(struct cairn_node *node);
 struct ticket_clock *cairn_node_tickets(struct cairn_node *node);
 struct engine *cairn_node_engine(struct cairn_node *node);
+struct metrics *cairn_node_metrics(struct cairn_node *node);
 
 #endif

@@ -59,7 +59,9 @@ static void usage(FILE *out) {
             "  --range-size=SIZE  a range of more data is split in two (64M)\n"
             "  --leaders-apart    leaderships stay where elections put them; else they move to the "
             "node\n"
-            "                     that leads the cluster's clock\n"
+            "                     that leads the cluster's clock; on more than 3 nodes, spread\n"
+            "  --dead-after=TIME  the replicas of a node silent for so long are replaced (5m)\n"
+            "  --placed-by-hand   no replica moves unless somebody says cairn range move\n"
             "  --log-level=L      debug, info, warn, error (info)\n",
             engine_kinds());
 }
@@ -171,6 +173,11 @@ static bool parse_flag(struct flags *flags, int flag, char *value) {
         return parse_duration(value, &flags->node.retention_ns);
     case 'R':
         return parse_size(value, &flags->node.range_size_bytes);
+    case 'D':
+        return parse_duration(value, &flags->node.dead_after_ns);
+    case 'B':
+        flags->node.placed_by_hand = true;
+        return true;
     case 'A':
         flags->node.leaders_apart = true;
         return true;
@@ -218,6 +225,8 @@ static void parse_flags(int argc, char **argv, struct flags *flags) {
         {"retention", required_argument, NULL, 'r'},
         {"range-size", required_argument, NULL, 'R'},
         {"leaders-apart", no_argument, NULL, 'A'},
+        {"dead-after", required_argument, NULL, 'D'},
+        {"placed-by-hand", no_argument, NULL, 'B'},
         {"help", no_argument, NULL, 'h'},
         {NULL, 0, NULL, 0},
     };

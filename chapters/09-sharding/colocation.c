@@ -35,6 +35,8 @@ struct colocation {
     size_t count, capacity;
     size_t next; /* where the next look begins */
     struct env_timer timer;
+    bool (*allows)(void *arg, uint64_t node_id); /* NULL: always */
+    void *allows_arg;
 };
 
 static void look_for_home(struct colocation *colocation, uint64_t now_ns) {
@@ -80,12 +82,20 @@ static void look(void *arg) {
     look_for_home(colocation, now_ns);
     bool elsewhere = colocation->home != 0 && colocation->home != colocation->node_id;
     bool settled = now_ns - colocation->home_since_ns >= SETTLED_NS;
-    size_t moves = elsewhere && settled ? give_some_away(colocation, now_ns) : 0;
+    bool allowed =
+        !colocation->allows || colocation->allows(colocation->allows_arg, colocation->home);
+    size_t moves = elsewhere && settled && allowed ? give_some_away(colocation, now_ns) : 0;
     if (moves > 0)
         log_info(env_log(colocation->env), "colocation",
                  "gives leaderships to the clock's leader heir=%" PRIu64 " groups=%zu",
                  colocation->home, moves);
     env_timer_start(colocation->env, &colocation->timer, now_ns + LOOK_INTERVAL_NS);
+}
+
+void colocation_set_gate(struct colocation *colocation, bool (*allows)(void *arg, uint64_t node_id),
+                         void *arg) {
+    colocation->allows = allows;
+    colocation->allows_arg = arg;
 }
 
 void colocation_add(struct colocation *colocation, const struct local_range *range) {

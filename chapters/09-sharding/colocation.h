@@ -2,7 +2,8 @@
  * that leads the clock.
  *
  * There a ticket costs nothing, while any other leader waits for an answer before each commit. The
- * price is that one node does the work of all leaders; placement will weigh that.
+ * price is that one node does the work of all leaders. So it is for small clusters; in larger ones
+ * the allocator spreads the leaders (allocator.h).
  *
  * Nobody takes a leadership: its owner gives it, for it alone knows how far each follower is.
  *
@@ -25,6 +26,10 @@ struct colocation;
 /* It is freed before the ranges. On a node that is not in the clock's group it does nothing. */
 struct colocation *colocation_new(struct env *env, const struct ranges *ranges, uint64_t node_id);
 void colocation_free(struct colocation *colocation); /* NULL is fine */
+
+/* From now on leaderships go to the clock's node only while `allows` says so of it. */
+void colocation_set_gate(struct colocation *colocation, bool (*allows)(void *arg, uint64_t node_id),
+                         void *arg);
 
 /* A range whose leader shall be where the clock's is; until colocation_remove. */
 void colocation_add(struct colocation *colocation, const struct local_range *range);

@@ -75,8 +75,8 @@ struct range_census_options {
 /* Begins to ask `nodes`; they and the options are copied. */
 struct range_census *range_census_take(const struct range_census_options *options,
                                        const uint64_t *nodes, size_t node_count);
-/* At any time, but before `local` and the ranges end: if `done` has not come, it never will. NULL
- * is fine. */
+/* At any time, at the latest in the step in which the ranges end: if `done` has not come, it never
+ * will. NULL is fine. */
 void range_census_free(struct range_census *census);
 
 #endif

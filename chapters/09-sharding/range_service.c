@@ -82,8 +82,8 @@ static enum status check_heir(const struct ranges *ranges, const Cairn__RangeTra
     return STATUS_OK;
 }
 
-static enum status transfer(const struct range_service *service,
-                            const Cairn__RangeTransfer *message, struct error *error) {
+enum status range_service_transfer(const struct range_service *service,
+                                   const Cairn__RangeTransfer *message, struct error *error) {
     if (!message) return error_set(error, STATUS_INVALID, "malformed transfer");
     struct replica *replica = ranges_find_replica(service->ranges, message->range);
     uint64_t leader;
@@ -109,7 +109,7 @@ static void on_transfer(void *arg, struct rpc_call *call, struct slice payload) 
     arena_init(&arena, KEY_MEMORY_BYTES);
     const Cairn__RangeTransfer *message =
         (Cairn__RangeTransfer *)rpc_unpack(&cairn__range_transfer__descriptor, payload, &arena);
-    if (transfer(arg, message, &error) == STATUS_OK)
+    if (range_service_transfer(arg, message, &error) == STATUS_OK)
         rpc_reply(call, SLICE_EMPTY);
     else
         rpc_reply_error(call, &error);

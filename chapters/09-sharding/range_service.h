@@ -28,5 +28,9 @@ struct range_service {
     struct kv *kv; /* ends before the server */
 };
 void range_service_register(struct range_service *service, struct rpc_server *server);
+/* METHOD_RANGE_TRANSFER, for a caller on this node. */
+enum status range_service_transfer(const struct range_service *service,
+                                   const Cairn__RangeTransfer *message,
+                                   struct error *error) MUST_CHECK;
 
 #endif

@@ -237,8 +237,8 @@ void sim_client_surely(struct sim_client *client, const char *sql) {
     struct sim *sim = client->cluster->sim;
     uint64_t give_up_ns = sim_now_ns(sim) + 60 * NS_PER_S;
     for (uint64_t try = 0; sim_now_ns(sim) < give_up_ns; try++) {
-        uint64_t node = 1 + try % client->cluster->node_count;
-        if (!sim_is_up(sim, node)) continue;
+        uint64_t node = 1 + try % client->cluster->last_machine;
+        if (!sim_node(sim, node)) continue;
         if (sim_client_run(client, node, sql, 5 * NS_PER_S) == SIM_OK) return;
         sim_run(sim, 100 * NS_PER_MS);
     }

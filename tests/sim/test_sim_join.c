@@ -19,7 +19,10 @@ struct scene {
 
 static void begin(struct scene *scene, uint64_t seed) {
     TEST_LIMIT(60000);
-    sim_cluster_start(&scene->cluster, &(struct sim_options){.seed = seed}, FOUNDERS);
+    sim_cluster_prepare(&scene->cluster, &(struct sim_options){.seed = seed}, FOUNDERS);
+    for (uint64_t node = 1; node <= FOUNDERS; node++)
+        scene->cluster.options[node].placed_by_hand = true; /* who joins stays without replicas */
+    sim_cluster_form(&scene->cluster);
     scene->sim = scene->cluster.sim;
     sim_client_init(&scene->client, &scene->cluster);
     sim_client_surely(&scene->client, "CREATE TABLE t (id INT PRIMARY KEY, v INT)");

@@ -1,0 +1,59 @@
+/* placer.h - keeps the replicas and leaders of a cluster where the allocator wants them.
+ *
+ * Every node has one, and the one on the leader of the first range works. A round is a census
+ * (range_census.h), a plan (allocator.h, on the background lane), and its steps, a few at a time
+ * (placer_steps.h). Two placers at once do no harm beyond some moves too many: each range's leader
+ * checks what it is asked for.
+ *
+ * Invariants
+ *  1. A cluster at rest is counted seldom: a round begins when a node's health or standing has
+ *     changed, when the last one has left something to do, or after a long pause.
+ *  2. No step begins on a plan that is more than a few seconds old, or older than such a change.
+ *  3. A node that is leaving is marked as removed only when the leaders of all ranges and of the
+ *     clock have said that they do without it.
+ *
+ * On the loop; nothing suspends. */
+#ifndef CAIRN_PLACER_H
+#define CAIRN_PLACER_H
+
+#include "allocator.h"
+#include "node_directory.h"
+#include "node_roster.h"
+#include "range_census.h"
+
+#define DEAD_AFTER_DEFAULT_NS (300 * NS_PER_S)
+
+/* What a node knows of its cluster, and how it reaches it. All of it lasts until the node stops. */
+struct placer_options {
+    struct env *env;
+    struct metrics *metrics;
+    uint64_t node_id;
+    const struct range_service *local;
+    struct peers *peers;
+    const struct node_roster *roster;
+    const struct node_directory *directory;
+    uint64_t dead_after_ns; /* allocator_input; not 0 */
+    bool leaders_stay;      /* likewise */
+};
+
+struct placer;
+
+struct placer *placer_new(const struct placer_options *options);
+/* In the same step as the kv, the peers and the ranges, and after them: they answer what is under
+ * way. No work of it may be on a lane (env.h: env_work). NULL is fine. */
+void placer_free(struct placer *placer);
+
+/* For colocation_set_gate, with the placer as its argument: the cluster is small, and that node is
+ * active. Any node's placer can tell. */
+bool placer_lets_leaders_gather(void *placer, uint64_t node_id);
+
+/* A row of the registry, together with what gossip says of that node. */
+struct allocator_node placer_see_node(const struct placer_options *options,
+                                      const struct node_row *row);
+/* A census of the nodes in `rows` that are not removed; as range_census_take. */
+struct range_census *placer_take_census(const struct placer_options *options,
+                                        const struct node_row *rows, size_t count,
+                                        void (*done)(void *arg, const struct census *census),
+                                        void *arg);
+
+#endif

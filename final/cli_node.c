@@ -1,0 +1,211 @@
+/* cli_node.c - `cairn node list`, `drain N`, `remove N` and `resume N`. */
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+
+#include "cli.h"
+#include "cli_ask.h"
+#include "env_uv.h"
+#include "mem.h"
+#include "node_service.h"
+
+#define ANSWER_TIMEOUT_NS (10 * NS_PER_S)
+#define POLL_INTERVAL_NS (500 * NS_PER_MS)
+
+struct talk {
+    const struct cli_options *options;
+    struct log log;
+    struct metrics *metrics;
+    struct rpc_context rpc;
+    struct arena arena; /* of the last answer */
+    struct error error;
+};
+
+static void begin_talk(struct talk *talk, const struct cli_options *options) {
+    *talk = (struct talk){.options = options, .metrics = metrics_new()};
+    log_init_null(&talk->log);
+    rpc_context_init(&talk->rpc, env_uv_new(&talk->log), talk->metrics);
+    arena_init(&talk->arena, 0);
+}
+
+/* Returns the exit status. */
+static int end_talk(struct talk *talk, enum status status) {
+    fflush(stdout);
+    if (status != STATUS_OK) fprintf(stderr, "cairn: %s\n", talk->error.message);
+    arena_deinit(&talk->arena);
+    metrics_free(talk->metrics);
+    env_uv_free(talk->rpc.env);
+    return status == STATUS_OK ? 0 : 1;
+}
+
+/* Any node can answer, so the first that is up and has a majority behind it does. */
+static enum status ask_any(struct talk *talk, uint32_t method, struct slice payload,
+                           struct slice *reply) {
+    const struct cli_options *options = talk->options;
+    arena_reset(&talk->arena);
+    for (unsigned k = 0; k < options->nodes; k++) {
+        struct cli_ask ask;
+        struct error error;
+        cli_tell_node(&talk->rpc, options->host, (uint16_t)(options->port + k), method, payload,
+                      ANSWER_TIMEOUT_NS, &ask);
+        enum status status = error.status = cli_ask_await(&ask, &error);
+        *reply = arena_dup_slice(&talk->arena, buf_slice(&ask.reply));
+        cli_asks_deinit(&ask, 1);
+        if (k == 0 || status != STATUS_UNAVAILABLE) talk->error = error;
+        if (status == STATUS_OK || status == STATUS_INVALID || status == STATUS_NOT_FOUND) break;
+    }
+    return talk->error.status;
+}
+
+static enum status fetch_nodes(struct talk *talk, const Cairn__NodeSummaries **out) {
+    struct slice reply = SLICE_EMPTY;
+    TRY(ask_any(talk, METHOD_NODE_LIST, SLICE_EMPTY, &reply));
+    *out =
+        (Cairn__NodeSummaries *)rpc_unpack(&cairn__node_summaries__descriptor, reply, &talk->arena);
+    return *out ? STATUS_OK : error_set(&talk->error, STATUS_INVALID, "malformed list of nodes");
+}
+
+static const char *plural(uint64_t count) { return count == 1 ? "" : "s"; }
+
+/* ---- list ----------------------------------------------------------------------------------- */
+
+static void add_node(struct cli_table *table, const Cairn__NodeSummary *node) {
+    cli_table_printf(table, "%" PRIu64, node->node_id);
+    cli_table_printf(table, "%s", node->address);
+    cli_table_printf(table, "%s", node->locality);
+    if (node->alive)
+        cli_table_printf(table, "up");
+    else
+        cli_table_printf(table, "silent for %" PRIu64 " s", node->silent_s);
+    cli_table_printf(table, "%s", node_standing_name((enum node_standing)node->standing));
+    cli_table_printf(table, "%" PRIu64, node->replicas);
+    cli_table_printf(table, "%" PRIu64, node->leaders);
+    cli_table_printf(table, "%.1f MiB", (double)node->size_bytes / (1024.0 * 1024.0));
+    table->rows++;
+}
+
+static void print_table(const Cairn__NodeSummaries *all) {
+    static const char *const header[] = {"node",     "address",  "locality", "health",
+                                         "standing", "replicas", "leads",    "data"};
+    struct cli_table table;
+    struct buf out = BUF_INIT;
+    cli_table_init(&table, ARRAY_LEN(header));
+    for (size_t i = 0; i < ARRAY_LEN(header); i++) {
+        cli_table_printf(&table, "%s", header[i]);
+        table.right_aligned[i] = i == 0 || i >= 5;
+    }
+    for (size_t i = 0; i < all->n_nodes; i++)
+        if (all->nodes[i]->standing < NODE_REMOVED) add_node(&table, all->nodes[i]);
+    cli_table_render(&table, false, &out);
+    printf("%.*s", (int)out.len, (const char *)out.data);
+    buf_deinit(&out);
+    cli_table_deinit(&table);
+}
+
+static void print_verdict(const Cairn__NodeSummaries *all) {
+    printf("%" PRIu64 " range%s", all->ranges, plural(all->ranges));
+    if (all->ranges_with_silent_replica > 0)
+        printf(", %" PRIu64 " with a replica on a silent node", all->ranges_with_silent_replica);
+    if (all->ranges_without_leader > 0)
+        printf(", %" PRIu64 " without a leader", all->ranges_without_leader);
+    puts(all->may_be_old ? "; the first range does not answer, so this may be out of date" : "");
+}
+
+int cli_node_list(const struct cli_options *options) {
+    struct talk talk;
+    const Cairn__NodeSummaries *all = NULL;
+    begin_talk(&talk, options);
+    enum status status = fetch_nodes(&talk, &all);
+    if (status == STATUS_OK) {
+        print_table(all);
+        print_verdict(all);
+    }
+    return end_talk(&talk, status);
+}
+
+/* ---- drain, remove, resume ------------------------------------------------------------------ */
+
+static enum status tell_wish(struct talk *talk, uint64_t node_id, enum node_standing standing) {
+    Cairn__NodeWish wish = CAIRN__NODE_WISH__INIT;
+    struct buf payload = BUF_INIT;
+    struct slice reply;
+    wish.node_id = node_id;
+    wish.standing = standing;
+    rpc_pack(&payload, &wish.base);
+    enum status status = ask_any(talk, METHOD_NODE_SET_STANDING, buf_slice(&payload), &reply);
+    buf_deinit(&payload);
+    return status;
+}
+
+/* OK: it has come about. BUSY, and what is missing: not yet. INVALID: it never will. */
+static enum status check_progress(struct talk *talk, uint64_t node_id, enum node_standing wish) {
+    const Cairn__NodeSummaries *all = NULL;
+    const Cairn__NodeSummary *node = NULL;
+    TRY(fetch_nodes(talk, &all));
+    for (size_t i = 0; i < all->n_nodes; i++)
+        if (all->nodes[i]->node_id == node_id) node = all->nodes[i];
+    if (!node || all->may_be_old)
+        return error_set(&talk->error, STATUS_BUSY, "the first range does not answer");
+    if (node->standing == NODE_REMOVED) return STATUS_OK;
+    if (node->standing != wish)
+        return error_set(&talk->error, STATUS_INVALID,
+                         "somebody else has changed the standing of node %" PRIu64, node_id);
+    if (wish == NODE_DRAINING && (node->leaders > 0 || node->leads_clock))
+        return error_set(&talk->error, STATUS_BUSY, "it still leads %" PRIu64 " range%s%s",
+                         node->leaders, plural(node->leaders),
+                         node->leads_clock ? " and the clock" : "");
+    if (all->ranges_without_leader > 0)
+        return error_set(&talk->error, STATUS_BUSY, "%" PRIu64 " range%s without a leader",
+                         all->ranges_without_leader,
+                         all->ranges_without_leader == 1 ? " is" : "s are");
+    if (wish == NODE_DRAINING) return STATUS_OK;
+    return error_set(&talk->error, STATUS_BUSY, "it still holds %" PRIu64 " range%s%s",
+                     node->replicas, plural(node->replicas),
+                     node->holds_clock ? " and the clock" : "");
+}
+
+static enum status await_wish(struct talk *talk, uint64_t node_id, enum node_standing wish) {
+    struct env *env = talk->rpc.env;
+    uint64_t deadline_ns = env_deadline_ns(env, talk->options->wait_s * NS_PER_S);
+    for (;;) {
+        enum status status = check_progress(talk, node_id, wish);
+        if (status == STATUS_OK || status == STATUS_INVALID) return status;
+        if (env_now_ns(env) >= deadline_ns) break;
+        cli_pause(env, POLL_INTERVAL_NS);
+    }
+    struct error missing = talk->error;
+    return error_set(&talk->error, STATUS_DEADLINE,
+                     "node %" PRIu64 " is not done after %u s: %.120s. It goes on %s; watch it "
+                     "with cairn node list",
+                     node_id, talk->options->wait_s, missing.message, node_standing_name(wish));
+}
+
+static int change_standing(const struct cli_options *options, const char *action,
+                           enum node_standing wish, const char *outcome) {
+    unsigned long node_id;
+    struct talk talk;
+    if (!cli_parse_number(options->arguments[0], ULONG_MAX, &node_id)) {
+        fprintf(stderr, "cairn: node %s takes the number of a node: see cairn node list\n", action);
+        return 1;
+    }
+    begin_talk(&talk, options);
+    enum status status = tell_wish(&talk, node_id, wish);
+    if (status == STATUS_OK && wish != NODE_ACTIVE) status = await_wish(&talk, node_id, wish);
+    if (status == STATUS_OK) printf("node %lu %s\n", node_id, outcome);
+    return end_talk(&talk, status);
+}
+
+int cli_node_drain(const struct cli_options *options) {
+    return change_standing(
+        options, "drain", NODE_DRAINING,
+        "leads nothing and can be stopped; cairn node resume puts it back to work");
+}
+
+int cli_node_remove(const struct cli_options *options) {
+    return change_standing(options, "remove", NODE_LEAVING,
+                           "is removed: it stops by itself, and its data directory can be deleted");
+}
+
+int cli_node_resume(const struct cli_options *options) {
+    return change_standing(options, "resume", NODE_ACTIVE, "is active");
+}
