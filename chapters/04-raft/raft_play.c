@@ -9,6 +9,7 @@
 
 #include "mem.h"
 #include "raft.h"
+#include "raft_play_changes.h"
 
 #define MS UINT64_C(1000000)
 enum {
@@ -40,12 +41,6 @@ struct node {
     struct raft_configuration staged; /* came with the last snapshot */
 };
 
-/* An index and a term name one entry everywhere, so all disks and messages share this copy. */
-struct known_change {
-    uint64_t term;
-    struct raft_change change;
-};
-
 struct flight {
     struct raft_message message;
     struct raft_entry entries[MAX_ENTRIES];
@@ -60,8 +55,7 @@ struct raft_play {
     size_t flight_count;
     bool started, plain, leases, sleepy, brief, hasty, trusting;
     size_t founders; /* 0: the members are fixed */
-    struct known_change *changes;
-    size_t change_count, change_capacity;
+    struct play_changes changes;
     struct buf *out; /* of the command that runs */
 };
 
@@ -116,53 +110,6 @@ static void say_update(struct raft_play *play, uint64_t id) {
         buf_printf(play->out, "  %d: read %d failed\n", (int)id, (int)update->failed_reads[i]);
 }
 
-/* ---- configurations ------------------------------------------------------------------------- */
-
-static const struct raft_change *find_change(const struct raft_play *play, uint64_t index,
-                                             uint64_t term) {
-    for (size_t i = 0; i < play->change_count; i++)
-        if (play->changes[i].term == term && play->changes[i].change.index == index)
-            return &play->changes[i].change;
-    return NULL;
-}
-
-static void keep_changes(struct raft_play *play, const struct node *node) {
-    struct raft_entry entry;
-    for (uint64_t i = node->update.persist_first; i <= node->update.persist_last; i++) {
-        if (!raft_entry_at(node->raft, i, &entry) || entry.type != RAFT_ENTRY_CONFIGURATION ||
-            find_change(play, i, entry.term))
-            continue;
-        MEM_GROW(play->changes, play->change_count, play->change_capacity);
-        play->changes[play->change_count++] =
-            (struct known_change){entry.term, {i, *raft_configuration_at(node->raft, i)}};
-    }
-}
-
-/* Those of the entries from `first` on, in memory that the caller frees. */
-static struct raft_change *changes_of(const struct raft_play *play, uint64_t first,
-                                      const struct raft_entry *entries, size_t entry_count,
-                                      size_t *count) {
-    struct raft_change *changes = mem_alloc(entry_count * sizeof(*changes));
-    *count = 0;
-    for (size_t i = 0; i < entry_count; i++) {
-        const struct raft_change *change = find_change(play, first + i, entries[i].term);
-        if (change) changes[(*count)++] = *change;
-    }
-    return changes;
-}
-
-/* "1,2,3,4l" */
-static struct raft_configuration parse_members(const char *text) {
-    struct raft_configuration wanted = {0};
-    for (char *end; wanted.count < RAFT_MAX_VOTERS; text = end + 1) {
-        struct raft_member *member = &wanted.members[wanted.count++];
-        member->node = strtoul(text, &end, 10);
-        if (*end == 'l') member->suffrage = RAFT_LEARNER, end++;
-        if (*end != ',') break;
-    }
-    return wanted;
-}
-
 /* ---- carrying out --------------------------------------------------------------------------- */
 
 static void copy_entry(const struct node *node, uint64_t index, struct raft_entry *out) {
@@ -203,7 +150,7 @@ static void finish(struct raft_play *play, uint64_t id) {
     raft_finish(node->raft, &node->update);
     raft_check_invariants(node->raft);
     say_update(play, id);
-    keep_changes(play, node);
+    play_changes_keep(&play->changes, node->raft, &node->update);
     write_unsynced(node);
     for (size_t i = 0; i < node->update.message_count; i++) {
         const struct raft_outgoing *outgoing = &node->update.messages[i];
@@ -249,8 +196,9 @@ static void start(struct raft_play *play, uint64_t id) {
                                    .sleep_after_ns = play->sleepy ? SLEEP_AFTER_MS * MS : 0,
                                    .listener = say_decision,
                                    .listener_arg = play};
-    struct raft_change *changes = changes_of(play, node->disk.start + 1, node->disk.entries,
-                                             node->disk.count, &options.change_count);
+    struct raft_change *changes =
+        play_changes_of(&play->changes, node->disk.start + 1, node->disk.entries, node->disk.count,
+                        &options.change_count);
     if (play->founders > 0) {
         options.voter_count = 0;
         options.configuration = &node->disk.configuration;
@@ -308,8 +256,8 @@ static void join(struct raft_play *play, const struct raft_message *message) {
 
 static void receive(struct raft_play *play, struct raft_message *message) {
     size_t count;
-    struct raft_change *changes =
-        changes_of(play, message->first_index, message->entries, message->entry_count, &count);
+    struct raft_change *changes = play_changes_of(&play->changes, message->first_index,
+                                                  message->entries, message->entry_count, &count);
     message->changes = changes;
     message->change_count = (uint32_t)count;
     say_message(play, message->to, "receive", message);
@@ -440,7 +388,7 @@ static void propose(struct raft_play *play, uint64_t id, uint32_t count) {
 
 /* The argument is "1 1,2,3,4l". */
 static void change_members(struct raft_play *play, uint64_t id, const char *argument) {
-    struct raft_configuration wanted = parse_members(argument + strcspn(argument, " "));
+    struct raft_configuration wanted = play_parse_members(argument + strcspn(argument, " "));
     for (size_t i = 0; i < wanted.count; i++) {
         if (wanted.members[i].node <= play->node_count) continue;
         buf_printf(play->out, "  there is no such node\n");
@@ -543,7 +491,7 @@ static void peek(struct raft_play *play, uint64_t id) {
 static void clear(struct raft_play *play) {
     for (size_t id = 1; id <= MAX_NODES; id++)
         if (play->nodes[id].raft) stop(&play->nodes[id]);
-    mem_free(play->changes);
+    play_changes_deinit(&play->changes);
     *play = (struct raft_play){.now_ns = 1000 * MS, .out = play->out};
 }
 

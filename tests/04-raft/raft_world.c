@@ -386,40 +386,6 @@ static void on_propose(struct world *world) {
                           prng_below(&world->prng, 2 * world->options.proposal_interval_ns)});
 }
 
-/* ---- replicas come and go ------------------------------------------------------------------- */
-
-static bool is_vacant(const struct world *world, const struct node *node) {
-    return world->options.founders > 0 && node->replica == 0;
-}
-
-/* A leader's append makes the replica that it is for. That is told of the members either nothing,
- * or what is committed by now, which is later than most of the log that it is going to get. */
-static void make_replica(struct world *world, struct node *node,
-                         const struct raft_message *message) {
-    if (message->type != RAFT_MESSAGE_APPEND || message->to_replica <= node->tombstone) return;
-    CHECK(world, message->to_replica < world->configuration.next_replica);
-    node->replica = message->to_replica;
-    node->log_configuration =
-        chance(world, 500) ? world->configuration : (struct raft_configuration){.count = 0};
-    world->counts.returns += node->tombstone > 0;
-    world_start(world, node->id);
-}
-
-/* Not at once: meanwhile it gets messages, and may crash and forget that it was removed. */
-static void destroy_removed(struct world *world) {
-    for (uint64_t id = 1; id <= world->options.nodes; id++) {
-        struct node *node = &world->nodes[id];
-        if (!node->up || !raft_status(node->raft).removed || chance(world, 500)) continue;
-        world_crash(world, id);
-        mem_free(node->log.entries);
-        *node = (struct node){.id = id,
-                              .incarnation = node->incarnation,
-                              .clock_rate = node->clock_rate,
-                              .tombstone = node->replica};
-        world->counts.removals++;
-    }
-}
-
 /* ---- the watch over the nodes --------------------------------------------------------------- */
 
 #define SILENCE (250 * MS)
@@ -429,7 +395,8 @@ static bool watch_one(struct world *world, struct node *node, const struct node 
     uint64_t now_ns = clock_of(world, node);
     bool cut = ((world->side_mask >> node->id) & 1) != ((world->side_mask >> other->id) & 1);
     bool same_life = node->heard_life[other->id] == other->incarnation;
-    if ((other->up || is_vacant(world, other)) && !cut && !chance(world, world->options.drop)) {
+    if ((other->up || world_is_vacant(world, other)) && !cut &&
+        !chance(world, world->options.drop)) {
         node->heard_ns[other->id] = now_ns;
         node->heard_life[other->id] = other->incarnation;
         return same_life;
@@ -480,15 +447,15 @@ static void on_faults(struct world *world) {
     if (chance(world, world->options.partition))
         world->side_mask = chance(world, 500) ? 0 : (unsigned)prng_below(&world->prng, 256);
     if (world->options.transfer > 0 && chance(world, world->options.transfer)) hand_over(world);
-    if (world->options.founders > 0) destroy_removed(world);
+    if (world->options.founders > 0) world_destroy_removed(world);
     if (world->options.sleep_after_ns > 0) watch(world);
     schedule(world, (struct happening){.kind = FAULTS, .at_ns = world->now_ns + 50 * MS});
 }
 
 static void happen(struct world *world, struct happening *happening) {
     struct node *node = &world->nodes[happening->node];
-    if (happening->kind == DELIVER && is_vacant(world, node))
-        make_replica(world, node, &happening->message);
+    if (happening->kind == DELIVER && world_is_vacant(world, node))
+        world_make_replica(world, node, &happening->message);
     bool stale =
         happening->node > 0 &&
         (!node->up || (happening->kind != DELIVER && happening->incarnation != node->incarnation));
@@ -523,7 +490,7 @@ static void happen(struct world *world, struct happening *happening) {
 
 void world_start(struct world *world, uint64_t id) {
     struct node *node = &world->nodes[id];
-    if (node->up || is_vacant(world, node)) return;
+    if (node->up || world_is_vacant(world, node)) return;
     struct raft_options options = {.node_id = id,
                                    .voters = world->voters,
                                    .voter_count = world->options.nodes,

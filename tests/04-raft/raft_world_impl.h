@@ -123,6 +123,10 @@ struct raft_change *world_changes_of(const struct world *world, const struct raf
                                      size_t entry_count, uint64_t first_index, size_t *count);
 /* Any members that may follow those that the node knows, and some that may not. */
 struct raft_configuration world_wish(struct world *world, const struct node *node);
+/* The node holds no replica; a leader's append makes one; those that were removed go. */
+bool world_is_vacant(const struct world *world, const struct node *node);
+void world_make_replica(struct world *world, struct node *node, const struct raft_message *message);
+void world_destroy_removed(struct world *world);
 /* A member has applied that entry; any other node holds no replica. */
 bool world_has_caught_up(const struct world *world, const struct node *node, uint64_t index);
 

@@ -33,6 +33,42 @@ struct raft_configuration world_configuration(const struct world *world) {
     return world->configuration;
 }
 
+/* ---- replicas come and go ------------------------------------------------------------------- */
+
+bool world_is_vacant(const struct world *world, const struct node *node) {
+    return world->options.founders > 0 && node->replica == 0;
+}
+
+/* A leader's append makes the replica that it is for. That is told of the members either nothing,
+ * or what is committed by now, which is later than most of the log that it is going to get. */
+void world_make_replica(struct world *world, struct node *node,
+                        const struct raft_message *message) {
+    if (message->type != RAFT_MESSAGE_APPEND || message->to_replica <= node->tombstone) return;
+    CHECK(world, message->to_replica < world->configuration.next_replica);
+    node->replica = message->to_replica;
+    node->log_configuration = prng_below(&world->prng, 1000) < 500
+                                  ? world->configuration
+                                  : (struct raft_configuration){.count = 0};
+    world->counts.returns += node->tombstone > 0;
+    world_start(world, node->id);
+}
+
+/* Not at once: meanwhile it gets messages, and may crash and forget that it was removed. */
+void world_destroy_removed(struct world *world) {
+    for (uint64_t id = 1; id <= world->options.nodes; id++) {
+        struct node *node = &world->nodes[id];
+        if (!node->up || !raft_status(node->raft).removed || prng_below(&world->prng, 1000) < 500)
+            continue;
+        world_crash(world, id);
+        mem_free(node->log.entries);
+        *node = (struct node){.id = id,
+                              .incarnation = node->incarnation,
+                              .clock_rate = node->clock_rate,
+                              .tombstone = node->replica};
+        world->counts.removals++;
+    }
+}
+
 /* ---- wishes --------------------------------------------------------------------------------- */
 
 /* What is to become of one node. A learner is promoted only if it exists, though it need not be up
