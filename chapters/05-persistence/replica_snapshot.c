@@ -423,7 +423,9 @@ static enum status installer_open(struct replica *replica, uint64_t index, uint6
 /* While records go in, the applied index is 0: a crash finds the engine older than the snapshot. */
 static void begin_replacing(struct replica *replica, struct write_batch *batch) {
     replica_write_applied(replica, 0, 0, batch);
-    replica_delete_data(replica, batch);
+    for (size_t i = 0; i < replica->data_count; i++)
+        write_batch_delete_range(batch, buf_slice(&replica->data[i].start),
+                                 buf_slice(&replica->data[i].end));
 }
 
 /* One record of the file into the engine. `done` is set after the last. BUSY: call again later. */
