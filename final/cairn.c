@@ -12,6 +12,7 @@ static const char usage_text[] =
     "\n"
     "  cluster start    start the nodes of a cluster on this machine\n"
     "  cluster add      start one more, which joins it\n"
+    "  cluster restart  drain, stop and start them, one at a time, while clients go on\n"
     "  cluster stop     stop them\n"
     "  cluster status   which of them run, and what they say\n"
     "  sql              a SQL prompt; -c SQL runs it and ends\n"
@@ -34,7 +35,8 @@ static const char usage_text[] =
     "  --engine=KIND, --range-size=SIZE, --dead-after=TIME, --retention=TIME, --cache=SIZE,\n"
     "  --sql-memory=SIZE, --log-level=L, --leaders-apart\n"
     "                   passed on to the nodes that are started: see cairnd --help\n"
-    "  --force          transfer a range though transactions would lose their row locks\n"
+    "  --force          transfer a range though transactions would lose their row locks;\n"
+    "                   restart nodes though another one is down\n"
     "  --wait=S         seconds that the nodes have to begin serving, to drain or to leave (60)\n";
 
 static int usage_error(const char *format, const char *what) {
@@ -126,6 +128,7 @@ struct command {
 static const struct command commands[] = {
     {"cluster", "start", cli_cluster_start},
     {"cluster", "add", cli_cluster_add},
+    {"cluster", "restart", cli_cluster_restart},
     {"cluster", "stop", cli_cluster_stop},
     {"cluster", "status", cli_cluster_status},
     {"sql", NULL, cli_sql},

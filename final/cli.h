@@ -49,6 +49,7 @@ void cli_recall_cluster(struct cli_options *options);
 /* Each returns the exit status of the process: 0, or 1 after a line on stderr that says why. */
 int cli_cluster_start(const struct cli_options *options);
 int cli_cluster_add(const struct cli_options *options);
+int cli_cluster_restart(const struct cli_options *options);
 int cli_cluster_stop(const struct cli_options *options);
 int cli_cluster_status(const struct cli_options *options);
 int cli_status(const struct cli_options *options);
@@ -59,6 +60,10 @@ int cli_node_list(const struct cli_options *options);
 int cli_node_drain(const struct cli_options *options);
 int cli_node_remove(const struct cli_options *options);
 int cli_node_resume(const struct cli_options *options);
+/* Calls `interrupt` at a moment when the cluster can do without the node at that port: all other
+ * replicas are up, and it is drained. Afterwards it has the standing that it had before. */
+int cli_node_interrupt(const struct cli_options *options, uint16_t port,
+                       bool (*interrupt)(void *arg), void *arg);
 int cli_range_list(const struct cli_options *options);
 int cli_range_split(const struct cli_options *options);
 int cli_range_transfer(const struct cli_options *options);

@@ -1,4 +1,5 @@
-/* cli_cluster.c - a cluster of processes on this machine (cli_process.h): start, add, stop, status.
+/* cli_cluster.c - a cluster of processes on this machine (cli_process.h): start, add, restart,
+ * stop, status.
  *
  * DIR/cluster says how many nodes there are and where, how many of them are founders, whether they
  * have founded the cluster, and which flags they were given. */
@@ -143,7 +144,7 @@ static bool start_all(const struct cli_options *options, struct env *env) {
             printf("node %u runs already (pid %ld)\n", node, (long)pid);
             if (options->node_flags.count > 0)
                 fprintf(stderr,
-                        "cairn: node %u keeps its old flags; stop the cluster to change them\n",
+                        "cairn: node %u keeps its old flags; cairn cluster restart changes them\n",
                         node);
         } else if (!cli_process_is_removed(options, node)) {
             bool founds = !shape.founded && node <= shape.founders;
@@ -178,6 +179,47 @@ static bool add_one(const struct cli_options *given, struct env *env) {
 }
 
 int cli_cluster_add(const struct cli_options *options) { return with_env(options, add_one); }
+
+struct restart {
+    const struct cli_options *options;
+    struct env *env;
+    unsigned node;
+};
+
+static bool restart_one(void *arg) {
+    const struct restart *restart = arg;
+    const struct cli_options *options = restart->options;
+    pid_t started[CLI_NODES_MAX + 1] = {0}, pid = cli_process_pid(options, restart->node);
+    if (pid > 0) {
+        kill(pid, SIGTERM);
+        cli_process_await_end(options, restart->env, restart->node, pid);
+        printf("node %u stopped\n", restart->node);
+    }
+    started[restart->node] = cli_process_start(options, restart->node, 0);
+    return started[restart->node] > 0 &&
+           cli_await_serving(options, restart->env, restart->node, restart->node, started);
+}
+
+/* It ends with the first node that does not come back: a bad flag or a bad build costs one. */
+static bool restart_all(const struct cli_options *given, struct env *env) {
+    struct cli_options options;
+    struct shape shape;
+    if (!recall_running(given, &shape, &options)) return false;
+    for (unsigned node = 1; node <= options.nodes; node++) {
+        struct restart restart = {.options = &options, .env = env, .node = node};
+        uint16_t port = (uint16_t)(options.port + node - 1);
+        if (cli_process_pid(&options, node) == 0)
+            printf("node %u does not run, and stays off\n", node);
+        else if (cli_node_interrupt(&options, port, restart_one, &restart) != 0)
+            return false;
+    }
+    shape.flags = options.node_flags;
+    return remember(&options, &shape);
+}
+
+int cli_cluster_restart(const struct cli_options *options) {
+    return with_env(options, restart_all);
+}
 
 static bool stop_all(const struct cli_options *options, struct env *env) {
     pid_t pids[CLI_NODES_MAX + 1];

@@ -3,6 +3,7 @@
 #include <limits.h>
 #include <stdio.h>
 
+#include "cairn_node.h"
 #include "cli.h"
 #include "cli_ask.h"
 #include "env_uv.h"
@@ -208,4 +209,74 @@ int cli_node_remove(const struct cli_options *options) {
 
 int cli_node_resume(const struct cli_options *options) {
     return change_standing(options, "resume", NODE_ACTIVE, "is active");
+}
+
+/* ---- doing without a node for a moment ------------------------------------------------------ */
+
+static enum status ask_id(struct talk *talk, uint16_t port, uint64_t *node_id) {
+    struct cli_ask ask;
+    cli_ask_node(&talk->rpc, talk->options->host, port, METHOD_NODE_STATUS, &ask);
+    enum status status = cli_ask_await(&ask, &talk->error);
+    const NodeStatus *node =
+        (NodeStatus *)rpc_unpack(&node_status__descriptor, buf_slice(&ask.reply), &talk->arena);
+    *node_id = node ? node->node_id : 0;
+    cli_asks_deinit(&ask, 1);
+    return status;
+}
+
+/* BUSY: some range could lose its majority with one more node. Whether the node has to be drained:
+ * not if it has been, and not if nobody could take over. */
+static enum status check_all_up(struct talk *talk, uint64_t node_id, bool *needs_drain) {
+    const Cairn__NodeSummaries *all = NULL;
+    bool is_active = false, has_heir = false;
+    TRY(fetch_nodes(talk, &all));
+    for (size_t i = 0; i < all->n_nodes; i++) {
+        const Cairn__NodeSummary *node = all->nodes[i];
+        bool holds_any = node->replicas > 0 || node->holds_clock;
+        if (node->node_id == node_id)
+            is_active = node->standing == NODE_ACTIVE;
+        else if (holds_any && node->alive)
+            has_heir = has_heir || node->standing == NODE_ACTIVE;
+        else if (holds_any && !talk->options->force)
+            return error_set(&talk->error, STATUS_BUSY,
+                             "node %" PRIu64 " has replicas and is silent: bring it back or remove "
+                             "it before another one is stopped, or use --force",
+                             node->node_id);
+    }
+    *needs_drain = is_active && has_heir;
+    if (!all->may_be_old && all->ranges_without_leader == 0) return STATUS_OK;
+    return error_set(&talk->error, STATUS_BUSY, "some range has no leader: see cairn node list");
+}
+
+static enum status await_all_up(struct talk *talk, uint64_t node_id, bool *needs_drain) {
+    struct env *env = talk->rpc.env;
+    uint64_t deadline_ns = env_deadline_ns(env, talk->options->wait_s * NS_PER_S);
+    for (;;) {
+        enum status status = check_all_up(talk, node_id, needs_drain);
+        if (status == STATUS_OK || env_now_ns(env) >= deadline_ns) return status;
+        cli_pause(env, POLL_INTERVAL_NS);
+    }
+}
+
+static enum status interrupt_node(struct talk *talk, uint16_t port, bool (*interrupt)(void *arg),
+                                  void *arg) {
+    uint64_t node_id;
+    bool needs_drain = false;
+    TRY(ask_id(talk, port, &node_id));
+    TRY(await_all_up(talk, node_id, &needs_drain));
+    if (needs_drain) {
+        TRY(tell_wish(talk, node_id, NODE_DRAINING));
+        TRY(await_wish(talk, node_id, NODE_DRAINING));
+    }
+    if (!interrupt(arg))
+        return error_set(&talk->error, STATUS_UNAVAILABLE, "node %" PRIu64 " is not back%s",
+                         node_id, needs_drain ? "; when it is, it needs a cairn node resume" : "");
+    return needs_drain ? tell_wish(talk, node_id, NODE_ACTIVE) : STATUS_OK;
+}
+
+int cli_node_interrupt(const struct cli_options *options, uint16_t port,
+                       bool (*interrupt)(void *arg), void *arg) {
+    struct talk talk;
+    begin_talk(&talk, options);
+    return end_talk(&talk, interrupt_node(&talk, port, interrupt, arg));
 }

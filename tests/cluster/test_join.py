@@ -1,8 +1,12 @@
 """Nodes that come to a cluster that runs: the flags that say so, and the commands that do it."""
+import os
 import shutil
+import threading
+import time
 
-from check import equal, test, within
-from processes import CAIRN, CAIRND, Cluster, run_program, until
+import pgwire
+from check import equal, say, test, within
+from processes import CAIRN, CAIRND, SLOW, Cluster, run_program, until
 from test_basic import page
 
 
@@ -75,3 +79,87 @@ def the_command_line_adds_a_node_and_replaces_one_whose_directory_is_gone():
     equal(("down", rows[1]["address"]), (rows[1]["role"], rows[5]["address"]))
     cairn("stop")
     equal([], cluster.pids(), "processes left over")
+
+
+class Teller(threading.Thread):
+    """Moves money, and numbers its transfers. It goes to the next node when it is told that its own one stops."""
+
+    def __init__(self, ports, number, stopping):
+        super().__init__(daemon=True)
+        self.ports, self.number, self.stopping = ports, number, stopping
+        self.done, self.moves, self.longest_s, self.problem = 0, 0, 0.0, None
+        self.connection = None
+
+    def connect(self):
+        while self.connection is None:
+            self.moves += 1
+            try:
+                self.connection = pgwire.Connection(self.ports[(self.number + self.moves) % len(self.ports)], timeout_s=60 * SLOW)
+            except (OSError, pgwire.Lost, pgwire.PgError):
+                self.stopping.wait(0.01)
+
+    def begin(self, sql):
+        """The first statement of a transaction: nothing else may meet a farewell."""
+        while True:
+            self.connect()
+            try:
+                return self.connection.query(sql)
+            except pgwire.Lost as lost:
+                if lost.error is None or lost.error.sqlstate != "57P01":
+                    raise
+                self.connection = None
+
+    def step(self):
+        note = f"INSERT INTO transfer VALUES ({self.number}, {self.done})"
+        if self.done % 2 == 0:
+            self.begin(note)
+            return
+        self.begin("BEGIN")
+        self.connection.query(f"UPDATE account SET balance = balance + 1 WHERE id = {self.number}")
+        self.connection.query(note)
+        self.connection.query("COMMIT")
+
+    def run(self):
+        try:
+            while not self.stopping.is_set():
+                began = time.monotonic()
+                self.step()
+                self.done += 1
+                self.longest_s = max(self.longest_s, time.monotonic() - began)
+        except Exception as problem:  # a client that dies silently would make the test pass
+            self.problem = f"{type(problem).__name__}: {problem}"
+
+
+@test
+def a_rolling_restart_fails_no_statement_of_clients_that_reconnect():
+    count = int(os.environ.get("CLUSTER_RESTART_NODES", "1"))  # `make soak` has five: each drain takes seconds
+    cluster = Cluster(nodes=count)
+    flags = [f"--dir={cluster.directory}", f"--port={cluster.port}", f"--nodes={count}"]
+    code, text = run_program([CAIRN, "cluster", "start", *flags])
+    equal(0, code, text)
+    with cluster[1].connect() as connection:
+        connection.query("CREATE TABLE account (id int4 PRIMARY KEY, balance int4)")
+        connection.query("CREATE TABLE transfer (teller int4, number int4, PRIMARY KEY (teller, number))")
+        connection.query(f"INSERT INTO account SELECT n, 0 FROM generate_series(1, {count}) n")
+    equal(0, cluster.cairn("range", "split", "/102")[0])  # so that a transfer commits in two ranges
+    before, stopping = set(cluster.pids()), threading.Event()
+    tellers = [Teller([node.port for node in cluster.nodes], k, stopping) for k in range(1, count + 1)]
+    for teller in tellers:
+        teller.start()
+    until("all are at work", lambda: all(teller.done > 10 or teller.problem for teller in tellers))
+    began = time.monotonic()
+    code, text = run_program([CAIRN, "cluster", "restart", *flags], 120)
+    took_s, done = time.monotonic() - began, [teller.done for teller in tellers]
+    until("all go on", lambda: all(teller.done > then or teller.problem for teller, then in zip(tellers, done)))
+    stopping.set()
+    for teller in tellers:
+        teller.join(90 * SLOW)
+    equal(0, code, text)
+    equal([None] * count, [teller.problem for teller in tellers])
+    equal((count, set()), (len(cluster.pids()), before & set(cluster.pids())), "all are new processes")
+    equal(str(sum(teller.done for teller in tellers)), value(cluster[1], "SELECT count(*) FROM transfer"))
+    equal(str(sum(teller.done // 2 for teller in tellers)), value(cluster[count], "SELECT sum(balance) FROM account"))
+    assert "draining" not in cluster.cairn("node", "list")[1]
+    say(f"{count} nodes in {took_s:.1f} s, {sum(teller.done for teller in tellers)} transactions, "
+        f"the longest {max(teller.longest_s for teller in tellers) * 1000:.0f} ms")
+    run_program([CAIRN, "cluster", "stop", *flags])
