@@ -276,6 +276,7 @@ void replica_set_peer_connected(struct replica_set *set, uint64_t node_id, bool 
 
 static void flush_timer_fired(void *arg) {
     struct replica_set *set = arg;
+    replica_set_write_unborn(set);
     replica_set_look_for_garbage(set);
     replica_set_maybe_flush(set);
     replica_set_give_way(set);
@@ -324,6 +325,7 @@ struct replica_set *replica_set_new(const struct replica_set_options *options) {
     arena_init(&set->arena, RAFT_WIRE_MEMORY_BYTES);
     set->batch = MEM_NEW(struct write_batch);
     write_batch_init(set->batch);
+    write_batch_init(&set->unborn);
     register_metrics(set, options->metrics);
     set->answer_task = (struct env_task){.callback = give_answers, .arg = set};
     set->again_task = (struct env_task){.callback = next_turn, .arg = set};
@@ -426,6 +428,7 @@ void replica_set_free(struct replica_set *set) {
     replica_watch_deinit(set);
     mem_free(set->flush);
     mem_free(set->erased);
+    write_batch_deinit(&set->unborn);
     write_batch_deinit(set->batch);
     mem_free(set->batch);
     arena_deinit(&set->arena);

@@ -175,11 +175,10 @@ void replica_set_on_removed(struct replica_set *set, void (*on_removed)(void *ar
  * id can take its place. By `done` the engine has flushed everything that the group has applied. */
 void replica_destroy(struct replica *replica, void (*done)(void *arg), void *arg);
 /* An entry has brought the data of a new group (replica_put_birth) of which this node is no member
- * any more. Deletes it, and waits until the engine has flushed that: the entry must not be applied
- * again when the keys belong to someone else. IO, NO_SPACE. */
-enum status replica_set_erase_unborn(struct replica_set *set, uint64_t group,
-                                     const struct data_span *spans, size_t count,
-                                     struct error *error) MUST_CHECK;
+ * any more. It is deleted soon. Until the engine has flushed that, no stranger is admitted: the
+ * entry must not be applied again when the keys belong to someone else. */
+void replica_set_erase_unborn(struct replica_set *set, uint64_t group,
+                              const struct data_span *spans, size_t count);
 
 /* ---- looking --------------------------------------------------------------------------------- */
 

@@ -108,9 +108,10 @@ enum status replica_admit_stranger(struct replica_set *set, const struct group_s
         raft_configuration_find(&state->configuration, set->options.node_id);
     if (!own || own->replica != state->replica || !may_come(set, group, state->replica))
         return error_set(error, STATUS_NOT_FOUND, "no group %" PRIu64 " here", group);
-    if (!log_store_may_create(set->options.log, group, state->replica)) {
+    if (!log_store_may_create(set->options.log, group, state->replica) ||
+        replica_set_erases_unborn(set)) {
         replica_set_ask_for_flush(set);
-        return error_set(error, STATUS_BUSY, "group %" PRIu64 " is still being erased", group);
+        return error_set(error, STATUS_BUSY, "group %" PRIu64 " waits for an erasure", group);
     }
     return set->on_stranger(set->on_stranger_arg, state, error);
 }

@@ -18,6 +18,8 @@
 
 #define STEP_INTERVAL_NS (10 * NS_PER_MS)
 
+enum { NO_GROUP = 0 }; /* among the erased: one without a tombstone */
+
 enum demolition_state { DEMOLITION_DRAINING, DEMOLITION_BURIED };
 
 struct demolition {
@@ -111,7 +113,7 @@ void replica_set_settle_erasures(struct replica_set *set) {
     size_t count = set->erased_flushing;
     if (count == 0) return;
     for (size_t i = 0; i < count; i++)
-        log_store_note_erased(set->options.log, set->erased[i]);
+        if (set->erased[i] != NO_GROUP) log_store_note_erased(set->options.log, set->erased[i]);
     set->erased_count -= count;
     set->erased_flushing = 0;
     memmove(set->erased, set->erased + count, set->erased_count * sizeof(*set->erased));
@@ -152,20 +154,32 @@ void replica_set_redo_erasures(struct replica_set *set) {
     }
 }
 
-enum status replica_set_erase_unborn(struct replica_set *set, uint64_t group,
-                                     const struct data_span *spans, size_t count,
-                                     struct error *error) {
-    struct engine *engine = set->options.engine;
-    struct write_batch erasure;
-    write_batch_init(&erasure);
+/* ---- groups that were never open here ------------------------------------------------------- */
+
+void replica_set_erase_unborn(struct replica_set *set, uint64_t group,
+                              const struct data_span *spans, size_t count) {
     for (size_t i = 0; i < count; i++)
-        write_batch_delete_range(&erasure, spans[i].start, spans[i].end);
-    replica_delete_applied(group, &erasure);
-    enum status status = engine_write(engine, &erasure, error);
-    while (status == STATUS_BUSY && (status = engine_flush(engine, error)) == STATUS_OK)
-        status = engine_write(engine, &erasure, error);
-    write_batch_deinit(&erasure);
-    return status == STATUS_OK ? engine_flush(engine, error) : status;
+        write_batch_delete_range(&set->unborn, spans[i].start, spans[i].end);
+    replica_delete_applied(group, &set->unborn);
+    replica_set_write_unborn(set);
+}
+
+void replica_set_write_unborn(struct replica_set *set) {
+    struct error error;
+    if (set->unborn.count == 0) return;
+    enum status status = engine_write(set->options.engine, &set->unborn, &error);
+    if (status == STATUS_OK) {
+        write_batch_clear(&set->unborn);
+        await_flush(set, NO_GROUP);
+    } else if (status != STATUS_BUSY && status != STATUS_NO_SPACE) {
+        env_fatal(set->env, "the engine failed: %s", error.message);
+    }
+}
+
+bool replica_set_erases_unborn(const struct replica_set *set) {
+    for (size_t i = 0; i < set->erased_count; i++)
+        if (set->erased[i] == NO_GROUP) return true;
+    return set->unborn.count > 0;
 }
 
 /* ---- step by step --------------------------------------------------------------------------- */

@@ -192,6 +192,7 @@ struct replica_set {
 
     struct node_watch watch;
     struct demolition *demolitions; /* of groups that are being destroyed */
+    struct write_batch unborn;      /* see replica_set_erase_unborn; not in the engine yet */
     /* Groups whose erasure is in the engine's memory; the flush under way covers the first ones. */
     uint64_t *erased;
     size_t erased_count, erased_capacity, erased_flushing;
@@ -315,6 +316,9 @@ bool replica_needs_log(struct replica *replica);
 void replica_set_redo_erasures(struct replica_set *set);
 /* A flush has succeeded. */
 void replica_set_settle_erasures(struct replica_set *set);
+/* Once a second: the engine may have been busy. */
+void replica_set_write_unborn(struct replica_set *set);
+bool replica_set_erases_unborn(const struct replica_set *set);
 void replica_set_drop_demolitions(struct replica_set *set);
 
 /* replica_apply.c */

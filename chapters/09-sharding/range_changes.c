@@ -96,14 +96,15 @@ static bool is_unwanted(const struct ranges *ranges, const struct range_descript
                  : !range_own_replica(ranges->options.log, descriptor);
 }
 
-static enum status erase_unwanted(const struct ranges *ranges,
-                                  const struct range_descriptor *descriptor, struct error *error) {
+/* True if it is unwanted, and will be erased. */
+static bool erase_if_unwanted(const struct ranges *ranges,
+                              const struct range_descriptor *descriptor) {
     struct range_spans spans;
+    if (!is_unwanted(ranges, descriptor)) return false;
     range_spans_init(&spans, descriptor, ranges->options.layout);
-    enum status status = replica_set_erase_unborn(ranges->options.replicas, descriptor->id,
-                                                  spans.spans, spans.count, error);
+    replica_set_erase_unborn(ranges->options.replicas, descriptor->id, spans.spans, spans.count);
     range_spans_deinit(&spans);
-    return status;
+    return true;
 }
 
 /* If the log knows the group, the split is applied again after a crash: then it is its turn. */
@@ -112,7 +113,7 @@ static enum status bear(const struct held_range *parent, const struct range_desc
     struct ranges *ranges = parent->ranges;
     struct held_range *range;
     if (ranges_find(ranges, descriptor->id)) return STATUS_OK;
-    if (is_unwanted(ranges, descriptor)) return erase_unwanted(ranges, descriptor, error);
+    if (erase_if_unwanted(ranges, descriptor)) return STATUS_OK;
     if (log_store_group(ranges->options.log, descriptor->id))
         return ranges_open_groups(ranges, error);
     struct group_state birth = birth_of(parent->seen.id, split->index);
@@ -197,7 +198,7 @@ static enum status bear_again(struct ranges *ranges, const struct range_descript
                               struct error *error) {
     struct held_range *range;
     struct group_state birth = birth_of(0, 0);
-    if (is_unwanted(ranges, descriptor)) return erase_unwanted(ranges, descriptor, error);
+    if (erase_if_unwanted(ranges, descriptor)) return STATUS_OK;
     range_create_group(ranges->options.log, descriptor, &birth);
     TRY(range_open(ranges, descriptor, &range, error));
     replica_begin(range->seen.replica, false);

@@ -146,6 +146,8 @@ TEST("5", 0, the_half_of_a_split_that_names_only_other_nodes_is_erased_at_the_st
     crash(world, 4);
     recover(world);
     expect_holders(world, half.id, 0);
+    assert_status(STATUS_OK, move_and_wait(world, RANGE_ID_FIRST, 4, 2));
+    expect_holders(world, RANGE_ID_FIRST, 134);
     write_batch_deinit(&batch);
     buf_deinit(&key);
     buf_deinit(&value);
