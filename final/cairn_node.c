@@ -1,102 +1,19 @@
 /* cairn_node.c - opens the layers from the disk up and hands each to the next. */
-#include "cairn_node.h"
-
 #include <stdio.h>
 #include <string.h>
 
+#include "cairn_node_internal.h"
 #include "cli_key.h"
-#include "clock_group.h"
-#include "cluster.h"
-#include "cluster_clock.h"
-#include "co.h"
-#include "colocation.h"
-#include "dashboard.h"
-#include "data_range.h"
-#include "kv_router.h"
 #include "mem.h"
 #include "mvcc.h"
-#include "node_join.h"
-#include "node_pages.h"
-#include "node_roster.h"
-#include "node_service.h"
-#include "node_vitals.h"
-#include "peers.h"
-#include "pg_server.h"
-#include "port.h"
-#include "range_janitor.h"
-#include "range_publisher.h"
-#include "range_service.h"
-#include "range_splitter.h"
 #include "row_cache.h"
 #include "sql_catalog_store.h"
 #include "sql_digest.h"
-#include "sql_session.h"
-#include "txn.h"
 
 #define GRACE_NS (3 * NS_PER_S)          /* for transactions to end by themselves */
 #define FAREWELL_NS (2 * NS_PER_S)       /* for those that are cancelled then */
 #define SLEEP_AFTER_NS (500 * NS_PER_MS) /* an idle group; its first read then takes a round */
 enum { MAX_COROUTINES = 4096 };
-
-/* In this order; cairn_node_shutdown begins it. */
-enum node_phase {
-    NODE_SERVES,
-    NODE_WAITS_FOR_CLIENTS,
-    NODE_SENDS_CLIENTS_AWAY,
-    NODE_HANDS_OVER,
-    NODE_READY_TO_STOP
-};
-
-struct cairn_node {
-    struct env *env;
-    struct cairn_node_options options;
-    char *strings[4 + 2 * RAFT_MAX_VOTERS]; /* the options' */
-    char address[MEMBER_ADDRESS_MAX];
-    struct node_folders folders;
-    uint64_t started_ns;
-
-    struct metrics *metrics;
-    struct dir_lock *lock;
-    struct log_store *log;
-    struct engine *engine;
-    struct co_pool *coroutines;
-    struct rpc_context rpc;
-    struct rpc_server *rpc_server;
-    struct port *port;
-    struct http_server *http;
-    struct node_pages pages;
-    struct dashboard *dashboard;
-    struct cluster *cluster;
-    struct node_join *join; /* NULL: it did not have to, since it was started */
-
-    /* From here on: NULL until the cluster is formed. */
-    struct peers *peers;
-    struct replica_set *replicas;
-    struct cluster_clock *clock;
-    struct clock_group clock_group;
-    struct colocation *colocation; /* NULL also when leaders stay apart */
-    struct data_range_parts parts; /* of each range */
-    struct ranges *ranges;
-    struct kv *router;
-    struct gossip *gossip;
-    struct node_vitals vitals;
-    struct node_roster *roster;
-    struct node_join_service join_service;
-    struct range_service range_service;
-    struct range_splitter *splitter;
-    struct range_publisher *publisher;
-    struct range_janitor *janitor;
-    struct node_service *node_service;
-    struct placer *placer; /* NULL also when replicas are placed by hand */
-    struct txn_manager *txns;
-    struct sql_server *sql;
-    struct pg_server *pg;
-
-    enum node_phase phase;
-    struct env_timer farewell; /* how long a shutdown waits for clients */
-    void (*shutdown_done)(void *arg);
-    void *shutdown_arg;
-};
 
 /* ---- options --------------------------------------------------------------------------------- */
 
@@ -147,73 +64,6 @@ static void set_address(struct cairn_node *node) {
     bool all = strcmp(node->options.host, "") == 0 || strcmp(node->options.host, "0.0.0.0") == 0;
     snprintf(node->address, sizeof node->address, "%.100s:%u",
              all ? "127.0.0.1" : node->options.host, (unsigned)port_number(node->port));
-}
-
-/* ---- status ---------------------------------------------------------------------------------- */
-
-static void look_at_sql(const struct cairn_node *node, NodeStatus *status) {
-    status->sql_clients = pg_server_connections(node->pg);
-    if (node->sql == NULL) return;
-    const struct budget *memory = sql_server_memory(node->sql);
-    status->sql_memory_bytes = memory->used_bytes;
-    status->sql_memory_limit_bytes = memory->limit_bytes;
-}
-
-static void look_at_groups(const struct cairn_node *node, NodeStatus *status, struct arena *arena) {
-    if (node->ranges == NULL) return;
-    size_t count = ranges_count(node->ranges);
-    status->groups = ARENA_ARRAY(arena, GroupStatus *, count + 1);
-    size_t before_clock = ranges_find(node->ranges, CAIRN_SYSTEM_RANGE) ? 1 : 0; /* by ids */
-    for (size_t i = 0; i <= count; i++) {
-        if (i == before_clock && node->clock_group.replica != NULL)
-            status->groups[status->n_groups++] =
-                group_status_new(node->clock_group.replica, CAIRN_CLOCK_GROUP, arena);
-        if (i == count) break;
-        const struct local_range *range = ranges_at(node->ranges, i);
-        status->groups[status->n_groups++] = group_status_new(range->replica, range->id, arena);
-    }
-}
-
-static void look_at_others(const struct cairn_node *node, NodeStatus *status, struct arena *arena) {
-    if (node->roster == NULL) return;
-    if (ranges_find(node->ranges, CAIRN_SYSTEM_RANGE) == NULL)
-        status->first_range = node_roster_is_current(node->roster) ? NODE_STATUS__REACH__REACHED
-                                                                   : NODE_STATUS__REACH__UNREACHED;
-    status->n_peers = peers_count(node->peers);
-    status->peers = ARENA_ARRAY(arena, PeerStatus *, status->n_peers);
-    for (size_t i = 0; i < status->n_peers; i++) {
-        PeerStatus *peer = status->peers[i] = ARENA_NEW(arena, PeerStatus);
-        peer_status__init(peer);
-        peer->node_id = peers_at(node->peers, i);
-        peer->address =
-            arena_strdup(arena, rpc_client_address(peers_client(node->peers, peer->node_id)));
-    }
-}
-
-static const NodeStatus *look(void *arg, struct arena *arena) {
-    const struct cairn_node *node = arg;
-    NodeStatus *status = ARENA_NEW(arena, NodeStatus);
-    node_status__init(status);
-    status->node_id = node->rpc.self.node_id;
-    status->cluster_id = cluster_state(node->cluster)->cluster_id;
-    status->address = arena_strdup(arena, node->address);
-    status->engine = arena_strdup(arena, node->options.engine);
-    status->uptime_ms = (env_now_ns(node->env) - node->started_ns) / NS_PER_MS;
-    status->log_bytes = log_store_size_bytes(node->log);
-    status->stopping = node->phase != NODE_SERVES;
-    status->connections = rpc_server_connections(node->rpc_server);
-    look_at_sql(node, status);
-    look_at_groups(node, status, arena);
-    look_at_others(node, status, arena);
-    return status;
-}
-
-static void on_status_asked(void *arg, struct rpc_call *call, struct slice payload) {
-    struct arena arena;
-    (void)payload;
-    arena_init(&arena, 0);
-    rpc_reply_message(call, &look(arg, &arena)->base);
-    arena_deinit(&arena);
 }
 
 /* ---- when the cluster is formed -------------------------------------------------------------- */
@@ -515,7 +365,8 @@ static enum status open_files(struct cairn_node *node, struct error *error) {
 static void open_pages(struct cairn_node *node) {
     struct http_server_options http = {.env = node->env, .metrics = node->metrics};
     node->http = http_server_new(&http);
-    node->pages = (struct node_pages){.metrics = node->metrics, .look = look, .arg = node};
+    node->pages =
+        (struct node_pages){.metrics = node->metrics, .look = cairn_node_look, .arg = node};
     node_pages_add(node->http, &node->pages);
     node->dashboard = dashboard_new(node->env, node->metrics, node->http);
     struct port_protocol protocol = http_server_protocol(node->http);
@@ -532,8 +383,10 @@ static enum status open_network(struct cairn_node *node, struct error *error) {
     node->rpc_server = rpc_server_new(&node->rpc);
     struct port_protocol rpc = rpc_server_protocol(node->rpc_server);
     port_add(node->port, &rpc);
-    struct rpc_method status = {
-        .id = METHOD_NODE_STATUS, .name = "node status", .on_call = on_status_asked, .arg = node};
+    struct rpc_method status = {.id = METHOD_NODE_STATUS,
+                                .name = "node status",
+                                .on_call = cairn_node_tell_status,
+                                .arg = node};
     rpc_server_register(node->rpc_server, &status);
     struct pg_server_options pg = {
         .env = node->env, .coroutines = node->coroutines, .metrics = node->metrics};
@@ -691,54 +544,4 @@ void cairn_node_stop(struct cairn_node *node) {
     for (size_t i = 0; i < ARRAY_LEN(node->strings); i++)
         mem_free(node->strings[i]);
     mem_free(node);
-}
-
-/* ---- looking --------------------------------------------------------------------------------- */
-
-uint64_t cairn_node_id(const struct cairn_node *node) {
-    return node->peers != NULL ? node->options.node_id : 0;
-}
-
-struct node_roster *cairn_node_roster(struct cairn_node *node) {
-    return node->roster;
-}
-
-const struct node_directory *cairn_node_directory(const struct cairn_node *node) {
-    return node->gossip != NULL ? gossip_directory(node->gossip) : NULL;
-}
-
-struct ranges *cairn_node_ranges(struct cairn_node *node) {
-    return node->ranges;
-}
-
-struct metrics *cairn_node_metrics(struct cairn_node *node) {
-    return node->metrics;
-}
-
-struct kv *cairn_node_kv(struct cairn_node *node) {
-    return node->router;
-}
-
-static const struct local_range *tables_range(const struct cairn_node *node) {
-    return node->ranges != NULL ? ranges_find(node->ranges, CAIRN_TABLES_RANGE) : NULL;
-}
-
-struct replica *cairn_node_replica(struct cairn_node *node) {
-    return tables_range(node) != NULL ? tables_range(node)->replica : NULL;
-}
-
-struct engine *cairn_node_engine(struct cairn_node *node) {
-    return node->engine;
-}
-
-struct store *cairn_node_store(struct cairn_node *node) {
-    return tables_range(node) != NULL ? tables_range(node)->store : NULL;
-}
-
-struct replica *cairn_node_clock(struct cairn_node *node) {
-    return node->clock_group.replica;
-}
-
-struct ticket_clock *cairn_node_tickets(struct cairn_node *node) {
-    return node->clock != NULL ? cluster_clock_tickets(node->clock) : NULL;
 }

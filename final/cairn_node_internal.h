@@ -1,0 +1,94 @@
+/* cairn_node_internal.h - the parts of a node: for the file that wires them, and the one that looks
+ * at them. For no one else. */
+#ifndef CAIRN_CAIRN_NODE_INTERNAL_H
+#define CAIRN_CAIRN_NODE_INTERNAL_H
+
+#include "cairn_node.h"
+#include "clock_group.h"
+#include "cluster.h"
+#include "cluster_clock.h"
+#include "co.h"
+#include "colocation.h"
+#include "dashboard.h"
+#include "data_range.h"
+#include "kv_router.h"
+#include "node_join.h"
+#include "node_pages.h"
+#include "node_roster.h"
+#include "node_service.h"
+#include "node_vitals.h"
+#include "peers.h"
+#include "pg_server.h"
+#include "port.h"
+#include "range_janitor.h"
+#include "range_publisher.h"
+#include "range_service.h"
+#include "range_splitter.h"
+#include "sql_session.h"
+#include "txn.h"
+
+/* In this order; cairn_node_shutdown begins it. */
+enum node_phase {
+    NODE_SERVES,
+    NODE_WAITS_FOR_CLIENTS,
+    NODE_SENDS_CLIENTS_AWAY,
+    NODE_HANDS_OVER,
+    NODE_READY_TO_STOP
+};
+
+struct cairn_node {
+    struct env *env;
+    struct cairn_node_options options;
+    char *strings[4 + 2 * RAFT_MAX_VOTERS]; /* the options' */
+    char address[MEMBER_ADDRESS_MAX];
+    struct node_folders folders;
+    uint64_t started_ns;
+
+    struct metrics *metrics;
+    struct dir_lock *lock;
+    struct log_store *log;
+    struct engine *engine;
+    struct co_pool *coroutines;
+    struct rpc_context rpc;
+    struct rpc_server *rpc_server;
+    struct port *port;
+    struct http_server *http;
+    struct node_pages pages;
+    struct dashboard *dashboard;
+    struct cluster *cluster;
+    struct node_join *join; /* NULL: it did not have to, since it was started */
+
+    /* From here on: NULL until the cluster is formed. */
+    struct peers *peers;
+    struct replica_set *replicas;
+    struct cluster_clock *clock;
+    struct clock_group clock_group;
+    struct colocation *colocation; /* NULL also when leaders stay apart */
+    struct data_range_parts parts; /* of each range */
+    struct ranges *ranges;
+    struct kv *router;
+    struct gossip *gossip;
+    struct node_vitals vitals;
+    struct node_roster *roster;
+    struct node_join_service join_service;
+    struct range_service range_service;
+    struct range_splitter *splitter;
+    struct range_publisher *publisher;
+    struct range_janitor *janitor;
+    struct node_service *node_service;
+    struct placer *placer; /* NULL also when replicas are placed by hand */
+    struct txn_manager *txns;
+    struct sql_server *sql;
+    struct pg_server *pg;
+
+    enum node_phase phase;
+    struct env_timer farewell; /* how long a shutdown waits for clients */
+    void (*shutdown_done)(void *arg);
+    void *shutdown_arg;
+};
+
+/* cairn_node_look.c; the argument is the node. For node_pages, and for METHOD_NODE_STATUS. */
+const NodeStatus *cairn_node_look(void *arg, struct arena *arena);
+void cairn_node_tell_status(void *arg, struct rpc_call *call, struct slice payload);
+
+#endif
