@@ -169,6 +169,7 @@ static void on_timer(void *arg) {
     if (draws->asked == NULL || env_now_ns(clock->options.env) >= draws->give_up_ns) {
         if (draws->call != NULL) rpc_cancel(draws->call);
         draws->call = NULL;
+        draws->claimant = 0;
         end_draws(clock, STATUS_UNAVAILABLE, 0);
     } else if (draws->state == DRAW_FROM_LEADER) {
         watch_leader(clock);

@@ -261,27 +261,50 @@ static void cut_off(struct scene *scene, uint64_t machine) {
         if (other != machine) sim_cut(scene->sim, machine, other, true);
 }
 
-/* Its connections take five seconds to find out that they are dead. */
-static void expect_quick_answer_despite_silent_leader(uint64_t seed, const char *rows,
-                                                      const char *sql) {
+static void on_ticket(struct ticket_wait *wait, enum status status, hlc_timestamp ticket) {
+    struct answer *answer = wait->arg;
+    (void)ticket;
+    answer->has_come = true;
+    answer->status = status;
+}
+
+static enum status draw(struct scene *scene, uint64_t gateway) {
+    struct answer answer = {0};
+    struct ticket_wait wait = {.done = on_ticket, .arg = &answer};
+    struct ticket_clock *tickets = cairn_node_tickets(sim_node(scene->sim, gateway));
+    hlc_timestamp ticket;
+    assert_int_equal(STATUS_WOULD_BLOCK, ticket_draw(tickets, &wait, &ticket));
+    assert_true(sim_run_until(scene->sim, has_come, &answer, 10 * NS_PER_S));
+    return answer.status;
+}
+
+/* Returns the gateway, which knows who has led. Its connections take five seconds to find out that
+ * they are dead. */
+static uint64_t silence_the_leader(struct scene *scene) {
+    uint64_t gateway = join(scene);
+    sim_run(scene->sim, 5 * NS_PER_S); /* the leaders come together at the clock's */
+    expect(scene, gateway, "4\n", "SELECT sum(v) FROM t");
+    assert_int_equal(STATUS_OK, draw(scene, gateway));
+    cut_off(scene, sim_cluster_leader(&scene->cluster));
+    return gateway;
+}
+
+TEST("1", 0, a_leader_that_falls_silent_does_not_hold_a_statement_of_a_node_without_a_replica) {
     struct scene scene;
-    begin(&scene, seed);
-    uint64_t gateway = join(&scene);
-    sim_run(scene.sim, 5 * NS_PER_S); /* the leaders come together at the clock's */
-    expect(&scene, gateway, "4\n", "SELECT sum(v) FROM t");
-    cut_off(&scene, sim_cluster_leader(&scene.cluster));
-    uint64_t began_ns = sim_now_ns(scene.sim);
-    expect(&scene, gateway, rows, sql);
-    assert_in_range(sim_now_ns(scene.sim) - began_ns, 0, 3 * NS_PER_S);
+    begin(&scene, 7);
+    uint64_t gateway = silence_the_leader(&scene), began_ns = sim_now_ns(scene.sim);
+    expect(&scene, gateway, "", "UPDATE t SET v = v + 1");
+    assert_in_range(sim_now_ns(scene.sim) - began_ns, 0, 2 * NS_PER_S);
     finish(&scene);
 }
 
-TEST("1", 0, a_leader_that_falls_silent_does_not_hold_a_read_of_a_node_without_a_replica) {
-    expect_quick_answer_despite_silent_leader(7, "1\n", "SELECT v FROM t WHERE id = 1");
-}
-
 TEST("1", 0, a_silent_leader_of_the_clock_does_not_hold_a_node_outside_its_group) {
-    expect_quick_answer_despite_silent_leader(8, "", "UPDATE t SET v = v + 1");
+    struct scene scene;
+    begin(&scene, 8);
+    uint64_t gateway = silence_the_leader(&scene), began_ns = sim_now_ns(scene.sim);
+    assert_int_equal(STATUS_OK, draw(&scene, gateway));
+    assert_in_range(sim_now_ns(scene.sim) - began_ns, 100 * NS_PER_MS, 2 * NS_PER_S);
+    finish(&scene);
 }
 
 TEST("1", 0, a_node_without_a_replica_notices_when_the_first_range_does_not_answer) {
