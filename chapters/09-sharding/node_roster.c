@@ -35,6 +35,11 @@ const struct node_row *node_roster_find(const struct node_roster *roster, uint64
     return NULL;
 }
 
+void node_roster_refresh(struct node_roster *roster) {
+    if (env_timer_started(&roster->fetch))
+        env_timer_start(roster->env, &roster->fetch, env_now_ns(roster->env));
+}
+
 bool node_roster_is_current(const struct node_roster *roster) { return roster->is_current; }
 
 /* ---- who connects --------------------------------------------------------------------------- */

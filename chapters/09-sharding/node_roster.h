@@ -41,6 +41,8 @@ void node_roster_free(struct node_roster *roster);
 const struct node_row *node_roster_rows(const struct node_roster *roster, size_t *count);
 /* NULL: not in the copy. */
 const struct node_row *node_roster_find(const struct node_roster *roster, uint64_t node_id);
+/* The registry may have changed: fetches it now, unless that is under way. */
+void node_roster_refresh(struct node_roster *roster);
 /* Whether the first range answered when it was last asked. */
 bool node_roster_is_current(const struct node_roster *roster);
 

@@ -28,6 +28,7 @@ struct placer {
     struct placer_steps *steps;
     struct env_timer look;
     enum placer_state state;
+    uint64_t applied;      /* of the first range, at the last look */
     uint64_t nodes_digest; /* of what the last round knew of the nodes */
     uint64_t round_ns;     /* when it began */
     uint64_t next_round_ns, pause_ns;
@@ -327,6 +328,16 @@ static void begin_round_if_due(struct placer *placer) {
     if (env_now_ns(placer->options.env) >= placer->next_round_ns) begin_round(placer);
 }
 
+/* The registry is part of the first range, so its leader need not wait for the roster's next
+ * fetch. */
+static void watch_registry(struct placer *placer) {
+    const struct local_range *first = ranges_find(placer->options.local->ranges, RANGE_ID_FIRST);
+    if (!first || !store_leads(first->store, NULL)) return;
+    uint64_t applied = replica_raft_status(first->replica).applied;
+    if (applied != placer->applied) node_roster_refresh(placer->options.roster);
+    placer->applied = applied;
+}
+
 static void look(void *arg) {
     struct placer *placer = arg;
     uint64_t now_ns = env_now_ns(placer->options.env);
@@ -336,6 +347,7 @@ static void look(void *arg) {
          !plan_is_good(placer)))
         end_round(placer, placer_steps_drop_plan(placer->steps));
     if (placer->state == PLACER_WAITS) begin_round_if_due(placer);
+    watch_registry(placer);
     env_timer_start(placer->options.env, &placer->look, now_ns + LOOK_INTERVAL_NS);
 }
 

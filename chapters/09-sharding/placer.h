@@ -30,7 +30,7 @@ struct placer_options {
     uint64_t node_id;
     const struct range_service *local;
     struct peers *peers;
-    const struct node_roster *roster;
+    struct node_roster *roster;
     const struct node_directory *directory;
     uint64_t dead_after_ns; /* allocator_input; not 0 */
     bool leaders_stay;      /* likewise */
