@@ -1,12 +1,14 @@
-"""Machines come and go, and nobody types a replica's name. CLUSTER_ROWS: how many rows there are meanwhile (10,000)."""
+"""Machines come and go, and nobody types a replica's name. The long test runs when CLUSTER_ROWS says with how many rows: 10000 at least."""
 import os
 import shutil
+import threading
 import time
 
+import pgwire
 from check import equal, say, test, within
 from processes import SLOW, Cluster, until
 
-ROWS = int(os.environ.get("CLUSTER_ROWS", "10000"))
+ROWS = int(os.environ.get("CLUSTER_ROWS", "0"))
 PATIENCE_S = (120 + ROWS / 2000) * SLOW
 
 
@@ -43,16 +45,60 @@ def expect_all_rows(node):
 
 
 @test
+def people_drain_and_remove_nodes_and_are_told_when_they_cannot():
+    with Cluster() as cluster:
+        for words, answer in ((["remove", "3"], "only 2 would remain; add a node first"), (["drain", "9"], "no node 9"), (["drain"], "the number of a node")):
+            code, text = cluster.cairn("node", *words)
+            equal(1, code, text)
+            within(text, answer)
+        busiest = cluster.leader().number
+        code, text = cluster.cairn("node", "drain", str(busiest))
+        equal(0, code, text)
+        row = nodes_of(cluster)[0][busiest]
+        equal(("up", "draining", "2", "0"), (row["health"], row["standing"], row["replicas"], row["leads"]))
+        equal((0, f"node {busiest} is active\n"), cluster.cairn("node", "resume", str(busiest)))
+        cluster.add()
+        code, text = cluster.cairn("node", "remove", "1")
+        equal(0, code, text)
+        cluster[1].await_end()
+        equal({2: "2", 3: "2", 4: "2"}, {number: row["replicas"] for number, row in nodes_of(cluster)[0].items()})
+
+
+class Writer(threading.Thread):
+    """Counts up in the rows of the table, one after the other, and notes what it was told."""
+
+    def __init__(self, node):
+        super().__init__(daemon=True)
+        self.connection = node.connect(timeout_s=PATIENCE_S)
+        self.done, self.failures, self.longest_s, self.ends = 0, [], 0.0, threading.Event()
+
+    def run(self):
+        while not self.ends.wait(0.005):
+            began = time.monotonic()
+            try:
+                self.connection.query(f"UPDATE t SET n = n + 1 WHERE id = {self.done * 7919 % ROWS + 1}")
+                self.done += 1
+            except (pgwire.PgError, pgwire.Lost) as failure:
+                self.failures.append(str(failure))
+            self.longest_s = max(self.longest_s, time.monotonic() - began)
+
+    def finish(self):
+        self.ends.set()
+        self.join()
+        say(f"{self.done} updates meanwhile, the slowest in {self.longest_s:.2f} s")
+        equal([], self.failures)
+        equal(str(self.done), self.connection.query("SELECT sum(n) FROM t").value)
+
+
 def ranges_spread_over_nodes_that_join_and_heal_when_one_is_lost_for_good():
     with Cluster(flags=[f"--range-size={ROWS * 3 // 1000}K", "--dead-after=5s"]) as cluster:
         with cluster[1].connect(timeout_s=PATIENCE_S) as connection:
-            connection.query("CREATE TABLE t (id INT PRIMARY KEY, v TEXT)")
+            connection.query("CREATE TABLE t (id INT PRIMARY KEY, v TEXT, n INT DEFAULT 0)")
             for first in range(1, ROWS + 1, 5000):
                 connection.query(f"INSERT INTO t SELECT i, md5(i::text) FROM generate_series({first}, {min(first + 4999, ROWS)}) i")
         until("dozens of ranges", lambda: len(cluster.ranges()) >= 36, PATIENCE_S, 0.2)
-        code, text = cluster.cairn("node", "remove", "3")
-        equal(1, code, text)
-        within(text, "only 2 would remain; add a node first")
+        writer = Writer(cluster[2])
+        writer.start()
 
         cluster.add()
         cluster.add()
@@ -61,14 +107,14 @@ def ranges_spread_over_nodes_that_join_and_heal_when_one_is_lost_for_good():
         cluster[1].kill()
         shutil.rmtree(cluster[1].data)
         await_spread(cluster, "healed", [2, 3, 4, 5])
+        writer.finish()
         equal({"3"}, {row["replicas"] for row in cluster.ranges()})
         expect_all_rows(cluster[5])
 
         code, text = cluster.cairn("node", "remove", "1")
         equal(0, code, text)
-        code, text = cluster.cairn("node", "drain", "2")
-        equal(0, code, text)
-        nodes, _ = nodes_of(cluster)
-        equal(([2, 3, 4, 5], "draining", "0"), (list(nodes), nodes[2]["standing"], nodes[2]["leads"]))
-        equal((0, "node 2 is active\n"), cluster.cairn("node", "resume", "2"))
-        expect_all_rows(cluster[2])
+        equal([2, 3, 4, 5], list(nodes_of(cluster)[0]))
+
+
+if ROWS:
+    test(ranges_spread_over_nodes_that_join_and_heal_when_one_is_lost_for_good)

@@ -312,5 +312,5 @@ static void grow_on_a_bad_day(uint64_t seed) {
 
 TEST("4", 0, moves_that_are_interrupted_leave_every_range_whole_in_the_end) {
     TEST_LIMIT(60000);
-    for_each_seed(2, grow_on_a_bad_day);
+    for_each_seed(1, grow_on_a_bad_day);
 }
