@@ -379,7 +379,8 @@ static enum status check_who_answers(void *arg, const struct rpc_identity *peer,
     const struct rpc_client *client = arg;
     uint64_t wanted = client->options.node_id;
     if (wanted == 0 || peer->node_id == wanted) return STATUS_OK;
-    return error_set(error, STATUS_UNAVAILABLE, "node %" PRIu64 " is no longer at %s", wanted,
+    /* CLOSED: who is there now has done nothing wrong, and need not log it every second. */
+    return error_set(error, STATUS_CLOSED, "node %" PRIu64 " is no longer at %s", wanted,
                      client->address);
 }
 
