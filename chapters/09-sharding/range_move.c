@@ -172,11 +172,24 @@ static enum status conclude(const struct move *move, struct error *error) {
                      move->silent_node, move->wish.group);
 }
 
+/* One change lets the new node vote and the old one go. So if both vote, the wish was made with an
+ * old picture of the group, and would leave it with a copy less. Only a sole voter goes that
+ * way. */
+static bool both_vote(const struct raft_configuration *members, uint64_t add, uint64_t remove) {
+    return raft_configuration_find(members, add) && !is_learner(members, add) &&
+           raft_configuration_find(members, remove) && !is_learner(members, remove) &&
+           count_voters(members) > 2;
+}
+
 /* A sole voter that is to go needs an heir first: it lets the new node vote beside it. */
 static enum status choose_step(struct move *move, const struct sight *sight, struct error *error) {
     const struct raft_configuration *members = &sight->members;
     uint64_t add = move->wish.add_node, remove = move->wish.remove_node;
     bool leader_goes = remove == sight->status.leader;
+    if (both_vote(members, add, remove))
+        return error_set(error, STATUS_INVALID,
+                         "node %" PRIu64 " has a replica of range %" PRIu64 " already", add,
+                         move->wish.group);
     if (leader_goes && count_voters(members) > 1) return hand_over(move, sight, error);
     if (add != 0 && !raft_configuration_find(members, add)) return add_learner(move, sight, error);
     if (is_learner(members, add) && !has_caught_up(sight, add)) return await_learner(move, sight);

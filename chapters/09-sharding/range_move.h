@@ -27,7 +27,7 @@ struct range_move {
  *   OK                   add_node votes and remove_node is no member, also if it was so before
  *   NOT_FOUND            this node has no replica of the group
  *   NOT_LEADER           ask the leader; it may be another one than a moment ago
- *   INVALID              the move makes no sense, or would leave no voter
+ *   INVALID              the move makes no sense, would leave no voter, or both nodes vote
  *   NO_SPACE             the leader's disk is full
  *   BUSY                 another move of the group is under way, or too many of others
  *   UNAVAILABLE          add_node stays silent and is no member any more; or invariant 1

@@ -60,6 +60,13 @@ TEST("5", 0, a_range_is_found_when_it_has_left_the_leader_and_all_that_anybody_k
     world_close(world);
 }
 
+TEST("5", 0, a_move_to_a_node_that_votes_already_does_not_cost_the_range_a_replica) {
+    struct world *world = open_five(3, 1);
+    assert_status(STATUS_INVALID, move_and_wait(world, RANGE_ID_FIRST, 3, 2));
+    expect_holders(world, RANGE_ID_FIRST, 123);
+    world_close(world);
+}
+
 TEST("5", 0, a_sole_replica_moves_but_is_not_removed) {
     struct world *world = open_five(3, 1);
     write_all_keys(world);
