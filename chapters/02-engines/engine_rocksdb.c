@@ -35,6 +35,8 @@ struct rocksdb_iterator {
     struct engine_iterator base;
     rocksdb_iterator_t *handle;
     rocksdb_readoptions_t *options;
+    rocksdb_perfcontext_t *counters; /* of one that must not wait; likewise: */
+    bool in_doubt;
 };
 
 static const char *text_of(struct slice slice) {
@@ -296,6 +298,88 @@ static struct engine_iterator *db_iterator_new(struct engine *base,
     return &it->base;
 }
 
+/* ---- iterators that must not wait ----------------------------------------------------------- */
+
+/* Before 8.5.2, RocksDB forgets that a block was not in the cache when it goes on to jump over a
+ * deleted range of keys (its pull request 11785). The iterator then says that all is well, and the
+ * keys of that block are missing. All that shows from outside is a count of such jumps. So after a
+ * jump we say WOULD_BLOCK, and the caller reads again where it may wait. */
+
+static struct rocksdb_iterator *wary_of(struct engine_iterator *base) {
+    return CONTAINER_OF(base, struct rocksdb_iterator, base);
+}
+
+static uint64_t count_jumps(struct engine_iterator *base) {
+    return rocksdb_perfcontext_metric(wary_of(base)->counters,
+                                      rocksdb_internal_range_del_reseek_count);
+}
+
+static void move_warily(struct engine_iterator *base, void (*move)(struct engine_iterator *base)) {
+    uint64_t jumps = count_jumps(base);
+    move(base);
+    wary_of(base)->in_doubt = count_jumps(base) != jumps;
+}
+
+static void seek_warily(struct engine_iterator *base, struct slice key,
+                        void (*seek)(struct engine_iterator *base, struct slice key)) {
+    uint64_t jumps = count_jumps(base);
+    seek(base, key);
+    wary_of(base)->in_doubt = count_jumps(base) != jumps;
+}
+
+static void wary_seek_first(struct engine_iterator *base) { move_warily(base, it_seek_first); }
+static void wary_seek_last(struct engine_iterator *base) { move_warily(base, it_seek_last); }
+static void wary_next(struct engine_iterator *base) { move_warily(base, it_next); }
+static void wary_prev(struct engine_iterator *base) { move_warily(base, it_prev); }
+
+static void wary_seek(struct engine_iterator *base, struct slice key) {
+    seek_warily(base, key, it_seek);
+}
+
+static void wary_seek_for_prev(struct engine_iterator *base, struct slice key) {
+    seek_warily(base, key, it_seek_for_prev);
+}
+
+static bool is_in_doubt(const struct engine_iterator *base) {
+    return ((const struct rocksdb_iterator *)(const void *)base)->in_doubt;
+}
+
+static bool wary_valid(const struct engine_iterator *base) {
+    return !is_in_doubt(base) && it_valid(base);
+}
+
+static enum status wary_status(const struct engine_iterator *base, struct error *error) {
+    return is_in_doubt(base) ? STATUS_WOULD_BLOCK : it_status(base, error);
+}
+
+static void wary_free(struct engine_iterator *base) {
+    rocksdb_perfcontext_destroy(wary_of(base)->counters);
+    it_free(base);
+}
+
+static const struct engine_iterator_ops wary_ops = {
+    .free = wary_free,
+    .seek_first = wary_seek_first,
+    .seek_last = wary_seek_last,
+    .seek = wary_seek,
+    .seek_for_prev = wary_seek_for_prev,
+    .next = wary_next,
+    .prev = wary_prev,
+    .valid = wary_valid,
+    .key = it_key,
+    .value = it_value,
+    .status = wary_status,
+};
+
+static struct engine_iterator *db_iterator_new_wary(struct engine *engine,
+                                                    const struct engine_iterator_options *options) {
+    struct engine_iterator *base = db_iterator_new(engine, options);
+    if ((options->flags & ENGINE_NO_WAIT) == 0) return base;
+    base->ops = &wary_ops;
+    wary_of(base)->counters = rocksdb_perfcontext_create(); /* of this thread: the loop */
+    return base;
+}
+
 /* ---- upkeep --------------------------------------------------------------------------------- */
 
 static enum status db_checkpoint(struct engine *base, const char *dir, struct error *error) {
@@ -463,7 +547,7 @@ const struct engine_ops engine_rocksdb_ops = {
     .persisted_get = db_persisted_get,
     .snapshot_new = db_snapshot_new,
     .snapshot_release = db_snapshot_release,
-    .iterator_new = db_iterator_new,
+    .iterator_new = db_iterator_new_wary,
     .checkpoint = db_checkpoint,
     .size_estimate = db_size_estimate,
 };

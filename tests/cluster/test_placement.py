@@ -76,7 +76,9 @@ class Writer(threading.Thread):
         while not self.ends.wait(0.005):
             began = time.monotonic()
             try:
-                self.connection.query(f"UPDATE t SET n = n + 1 WHERE id = {self.done * 7919 % ROWS + 1}")
+                key = self.done * 7919 % ROWS + 1
+                if self.connection.query(f"UPDATE t SET n = n + 1 WHERE id = {key}").tag != "UPDATE 1":
+                    self.failures.append(f"row {key} was not found")
                 self.done += 1
             except (pgwire.PgError, pgwire.Lost) as failure:
                 self.failures.append(str(failure))

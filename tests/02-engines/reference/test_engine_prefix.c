@@ -51,6 +51,21 @@ TEST("8", 4, an_iterator_that_would_have_blocked_finds_what_another_has_read_sin
     teardown(&f);
 }
 
+TEST("8", 4, a_key_that_is_not_in_the_cache_does_not_vanish_before_a_deleted_range) {
+    struct fixture f;
+    setup(&f, "rocksdb");
+    put(&f, "p1", "to be deleted");
+    assert_ok(engine_flush(f.engine, &f.error), &f.error);
+    put(&f, "m1", "v");
+    assert_ok(engine_flush(f.engine, &f.error), &f.error);
+    reopen(&f);
+    assert_ok(engine_get(f.engine, NULL, text("p1"), 0, &f.value, &f.error), &f.error);
+    write_batch_delete_range(&f.batch, text("p"), text("q"));
+    commit(&f);
+    assert_status(STATUS_WOULD_BLOCK, seek_without_waiting(&f, 0, "m1"));
+    teardown(&f);
+}
+
 /* ---- the versions of many keys -------------------------------------------------------------- */
 
 /* Like a version: a name of four letters and two digits that count down. */
