@@ -30,6 +30,7 @@ struct errand {
     struct placer_steps *steps;
     struct plan_step step;
     uint64_t commands_per_s; /* of the range, before it */
+    unsigned voters_after;   /* of a move, if the range is still as the census saw it */
     unsigned failures;       /* in a row; 0: it has succeeded, or is the first */
     uint64_t ended_ns;       /* UINT64_MAX: it is under way */
 
@@ -173,8 +174,10 @@ static void ask_to_move(struct errand *errand, uint64_t node, const struct reque
     const struct placer_options *options = errand->steps->options;
     const struct plan_step *step = &errand->step;
     if (node == options->node_id) {
-        struct range_move wish = {
-            .group = step->range, .add_node = step->to, .remove_node = step->from};
+        struct range_move wish = {.group = step->range,
+                                  .add_node = step->to,
+                                  .remove_node = step->from,
+                                  .voters_min = errand->voters_after};
         range_move_start(options->local->ranges, wish, request, on_answer, errand);
         return;
     }
@@ -182,6 +185,7 @@ static void ask_to_move(struct errand *errand, uint64_t node, const struct reque
     message.range = step->range;
     message.add_node = step->to;
     message.remove_node = step->from;
+    message.voters_min = errand->voters_after;
     call(errand, node, METHOD_RANGE_MOVE, &message.base, request);
 }
 
@@ -224,6 +228,14 @@ static void list_who_may_lead(struct errand *errand, const struct allocator_rang
     if (errand->step.to != 0) errand->nodes[errand->node_count++] = errand->step.to;
 }
 
+static unsigned count_voters_after(const struct allocator_range *range,
+                                   const struct plan_step *step) {
+    unsigned voters = step->to != 0;
+    for (size_t i = 0; i < range->replica_count; i++)
+        voters += !range->replicas[i].learner && range->replicas[i].node_id != step->from;
+    return voters;
+}
+
 static void begin_errand(struct placer_steps *steps, const struct plan_step *step) {
     const struct allocator_range *range = steps->input->ranges;
     while (range->id != step->range)
@@ -240,6 +252,7 @@ static void begin_errand(struct placer_steps *steps, const struct plan_step *ste
     errand->commands_per_s = range->commands_per_s;
     errand->ended_ns = UINT64_MAX;
     errand->tries = 0;
+    errand->voters_after = count_voters_after(range, step);
     list_who_may_lead(errand, range);
     steps->under_way[step->kind]++;
     log_step(errand);

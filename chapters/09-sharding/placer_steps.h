@@ -6,6 +6,8 @@
  * Invariants
  *  1. A few moves and a few transfers are under way at a time, and at most one step of a range.
  *  2. After a step has failed, its range gets none for a while: twice as long each time.
+ *  3. No move leaves a range with fewer voters than the plan meant it to have, whatever has
+ *     happened to the range since the census.
  *
  * On the loop; nothing suspends. */
 #ifndef CAIRN_PLACER_STEPS_H

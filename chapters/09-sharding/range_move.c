@@ -61,6 +61,10 @@ static bool is_learner(const struct raft_configuration *members, uint64_t node) 
     return member && member->suffrage == RAFT_LEARNER;
 }
 
+static bool is_voter(const struct raft_configuration *members, uint64_t node) {
+    return raft_configuration_find(members, node) && !is_learner(members, node);
+}
+
 static size_t count_voters(const struct raft_configuration *members) {
     size_t voters = 0;
     for (size_t i = 0; i < members->count; i++)
@@ -176,9 +180,13 @@ static enum status conclude(const struct move *move, struct error *error) {
  * old picture of the group, and would leave it with a copy less. Only a sole voter goes that
  * way. */
 static bool both_vote(const struct raft_configuration *members, uint64_t add, uint64_t remove) {
-    return raft_configuration_find(members, add) && !is_learner(members, add) &&
-           raft_configuration_find(members, remove) && !is_learner(members, remove) &&
-           count_voters(members) > 2;
+    return is_voter(members, add) && is_voter(members, remove) && count_voters(members) > 2;
+}
+
+static bool leaves_too_few(const struct raft_configuration *members, struct range_move wish) {
+    bool one_comes = wish.add_node != 0 && !is_voter(members, wish.add_node);
+    return is_voter(members, wish.remove_node) &&
+           count_voters(members) + one_comes <= wish.voters_min;
 }
 
 /* A sole voter that is to go needs an heir first: it lets the new node vote beside it. */
@@ -190,6 +198,10 @@ static enum status choose_step(struct move *move, const struct sight *sight, str
         return error_set(error, STATUS_INVALID,
                          "node %" PRIu64 " has a replica of range %" PRIu64 " already", add,
                          move->wish.group);
+    if (leaves_too_few(members, move->wish))
+        return error_set(error, STATUS_INVALID,
+                         "range %" PRIu64 " needs its replica on node %" PRIu64, move->wish.group,
+                         remove);
     if (leader_goes && count_voters(members) > 1) return hand_over(move, sight, error);
     if (add != 0 && !raft_configuration_find(members, add)) return add_learner(move, sight, error);
     if (is_learner(members, add) && !has_caught_up(sight, add)) return await_learner(move, sight);

@@ -20,6 +20,9 @@
 struct range_move {
     uint64_t group;                 /* a range's id, or that of the clock's group */
     uint64_t add_node, remove_node; /* either may be 0 */
+    /* The move is refused if it would leave fewer. The learner that somebody saw may be a voter by
+     * the time he asks to remove it. */
+    size_t voters_min;
 };
 
 /* `done` comes once, possibly before this returns; request->cancel must live until then.
@@ -27,7 +30,7 @@ struct range_move {
  *   OK                   add_node votes and remove_node is no member, also if it was so before
  *   NOT_FOUND            this node has no replica of the group
  *   NOT_LEADER           ask the leader; it may be another one than a moment ago
- *   INVALID              the move makes no sense, would leave no voter, or both nodes vote
+ *   INVALID              the move makes no sense, would leave too few voters, or both nodes vote
  *   NO_SPACE             the leader's disk is full
  *   BUSY                 another move of the group is under way, or too many of others
  *   UNAVAILABLE          add_node stays silent and is no member any more; or invariant 1

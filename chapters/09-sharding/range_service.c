@@ -133,7 +133,8 @@ static void on_move(void *arg, struct rpc_call *call, struct slice payload) {
     const Cairn__RangeMove *message =
         (Cairn__RangeMove *)rpc_unpack(&cairn__range_move__descriptor, payload, &arena);
     if (message) {
-        struct range_move move = {message->range, message->add_node, message->remove_node};
+        struct range_move move = {message->range, message->add_node, message->remove_node,
+                                  message->voters_min};
         range_move_start(service->ranges, move, rpc_call_request(call), on_moved, call);
     } else {
         on_moved(call, error_set(&error, STATUS_INVALID, "malformed move"), &error);

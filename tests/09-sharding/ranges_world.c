@@ -286,7 +286,8 @@ static bool is_moved(void *arg) { return !((struct world *)arg)->mover.busy; }
 
 enum status move_and_wait(struct world *world, uint64_t range, uint64_t add, uint64_t remove) {
     for (int tries = 0; tries < 100; tries++) {
-        begin_move(world, (struct range_move){range, add, remove});
+        begin_move(world,
+                   (struct range_move){.group = range, .add_node = add, .remove_node = remove});
         assert_true(sim_run_until(world->sim, is_moved, world, 20 * NS_PER_S));
         if (world->mover.status != STATUS_NOT_LEADER) break;
         sim_run(world->sim, 50 * NS_PER_MS);

@@ -67,6 +67,16 @@ TEST("5", 0, a_move_to_a_node_that_votes_already_does_not_cost_the_range_a_repli
     world_close(world);
 }
 
+TEST("5", 0, a_learner_that_has_become_a_voter_is_not_removed_by_who_has_missed_that) {
+    struct world *world = open_five(3, 1);
+    assert_status(STATUS_OK, move_and_wait(world, RANGE_ID_FIRST, 4, 2));
+    begin_move(world,
+               (struct range_move){.group = RANGE_ID_FIRST, .remove_node = 4, .voters_min = 3});
+    expect_holders(world, RANGE_ID_FIRST, 134);
+    assert_status(STATUS_INVALID, world->mover.status);
+    world_close(world);
+}
+
 TEST("5", 0, a_sole_replica_moves_but_is_not_removed) {
     struct world *world = open_five(3, 1);
     write_all_keys(world);
@@ -250,7 +260,8 @@ TEST("5", 0, the_next_leader_completes_a_move_whenever_the_last_one_dies) {
         struct world *world = open_five(15, 1);
         assert_status(STATUS_OK, ask_and_wait(&world->clients[0], 1, 7, true));
         uint64_t leader = leader_of(world, RANGE_ID_FIRST), leaver = leader % NODES + 1;
-        begin_move(world, (struct range_move){RANGE_ID_FIRST, 4, leaver});
+        begin_move(world, (struct range_move){
+                              .group = RANGE_ID_FIRST, .add_node = 4, .remove_node = leaver});
         sim_run(world->sim, after_ms * NS_PER_MS);
         crash(world, leader);
         assert_status(STATUS_OK, move_and_wait(world, RANGE_ID_FIRST, 4, leaver));

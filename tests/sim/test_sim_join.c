@@ -355,7 +355,8 @@ static void leave_founders(struct scene *scene, uint64_t first) {
         groups[i] = ranges_at(ranges, i - 1)->id;
     for (size_t i = 0; i < count; i++)
         for (uint64_t k = 0; k < FOUNDERS; k++)
-            move(scene, (struct range_move){groups[i], first + k, 1 + k});
+            move(scene, (struct range_move){
+                            .group = groups[i], .add_node = first + k, .remove_node = 1 + k});
 }
 
 static void forget_flags(struct scene *scene, uint64_t machine) {
