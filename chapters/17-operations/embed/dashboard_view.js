@@ -169,7 +169,8 @@ const view = (() => {
       row.lastChild.setAttribute("viewBox", `0 0 ${width} ${MAP_ROW}`);
       for (const [role, columns] of Object.entries(node.columns)) {
         const mark = (column) => mapMark(column, width / columnCount, role === "follower" ? 8 : 22);
-        row.querySelector(`.${role}`).setAttribute("d", columns.map(mark).join(""));
+        const path = row.querySelector(`.${role}`), outline = columns.map(mark).join("");
+        if (path.getAttribute("d") !== outline) path.setAttribute("d", outline);
       }
     });
   }

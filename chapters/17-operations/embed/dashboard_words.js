@@ -3,7 +3,7 @@
 "use strict";
 
 const words = {
-  number: (n) => n.toLocaleString("en-US"),
+  number: new Intl.NumberFormat("en-US").format,
   count: (n, noun) => `${words.number(n)} ${noun}${n === 1 ? "" : "s"}`,
   list: (items) => new Intl.ListFormat("en-GB").format(items.map(String)),
   clock: (ms) => new Date(ms).toTimeString().slice(0, 8),
