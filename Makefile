@@ -233,11 +233,11 @@ $(foreach t,$(if $(NO_SUITES),,$(SUITE_DIRS)),$(foreach s,$(wildcard tests/$(t)/
 LIVE_ABSENT := lib/env_uv% lib/co_switch.c lib/co_stack.c %/engine_rocksdb.c %/engine_rocksdb_room.c %/group_process.c \
                %/sql_regex.c %/sql_functions_digest.c \
                %/prompt.c %/kv_prompt.c %/plain_prompt.c %/sharding_prompt.c %/line_input.c
-LIVE_FINAL  := cairn_node cairn_node_look sim_cluster live cli_answer cli_key cli_table sql_client
+LIVE_FINAL  := cairn_node cairn_node_look sim_cluster live live_browser cli_answer cli_key cli_table sql_client
 LIVE_SRC    := $(filter-out $(LIVE_ABSENT),$(patsubst $(B)/obj/%.o,%.c,$(call upto,OBJ,$(TOP)))) \
                $(LIVE_FINAL:%=final/%.c) $(wildcard final/live/*.c)
 LIVE_OBJ    := $(patsubst %.c,build/live/%.o,$(LIVE_SRC))
-LIVE_CALLS  := $(patsubst %,_page_%,line line_bytes open do run refusal answer log state)
+LIVE_CALLS  := $(patsubst %,_page_%,line line_bytes open do run refusal answer log document state)
 COMPILE_LIVE = emcc -std=c17 -D_GNU_SOURCE -DXXH_INLINE_ALL -O2 -w $(call upto,QUOTE,$(TOP)) -iquote final -Ibuild/live/include
 LINK_LIVE    = NODE_PATH=/usr/share/nodejs emcc -O2 -s ASYNCIFY=1 -s SINGLE_FILE=1 -s ALLOW_MEMORY_GROWTH=1 \
                -s MODULARIZE=1 -s EXPORT_NAME=CairnCluster -s ENVIRONMENT=web,node -s INITIAL_MEMORY=33554432 -s TOTAL_STACK=1048576 \

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cli_answer.h"
+#include "live_browser.h"
 #include "mem.h"
 #include "sim_cluster.h"
 
@@ -24,6 +25,7 @@ struct live {
     uint64_t it; /* the node that the last fault named; 0: none */
     bool cut[LIVE_NODES + 1][LIVE_NODES + 1];
     struct buf log;
+    struct live_browser browser;
 
     struct sql_client *client;
     uint64_t client_node; /* where it is connected to */
@@ -147,6 +149,7 @@ struct live *live_new(uint64_t seed) {
 void live_free(struct live *live) {
     if (!live) return;
     hang_up(live);
+    live_browser_deinit(&live->browser);
     sim_cluster_stop(&live->cluster);
     cli_answer_deinit(&live->answer);
     buf_deinit(&live->sql);
@@ -162,6 +165,10 @@ struct buf *live_answer(struct live *live) {
 
 struct buf *live_log(struct live *live) {
     return &live->log;
+}
+
+struct buf *live_document(struct live *live) {
+    return &live->browser.document;
 }
 
 /* ---- commands -------------------------------------------------------------------------------- */
@@ -280,6 +287,16 @@ static enum status do_heal(struct live *live, const char *rest, struct error *er
     return STATUS_OK;
 }
 
+static enum status do_watch(struct live *live, const char *rest, struct error *error) {
+    struct sim *sim = live->cluster.sim;
+    uint64_t node;
+    TRY(parse_node(live, take_word(&rest), &node, error));
+    TRY(need_power(live, node, true, error));
+    live_browser_ask(&live->browser, sim_env(sim, live->cluster.client_machine),
+                     sim_address(sim, node), SIM_CLUSTER_PORT);
+    return STATUS_OK;
+}
+
 static enum status do_run(struct live *live, const char *rest, struct error *error) {
     char *end;
     unsigned long duration_ms = strtoul(rest, &end, 10);
@@ -294,13 +311,13 @@ enum status live_do(struct live *live, const char *line, struct error *error) {
         const char *name;
         enum status (*run)(struct live *live, const char *rest, struct error *error);
     } commands[] = {{"sql", do_sql}, {"stop", do_stop}, {"crash", do_crash}, {"start", do_start},
-                    {"cut", do_cut}, {"heal", do_heal}, {"run", do_run}};
+                    {"cut", do_cut}, {"heal", do_heal}, {"run", do_run},     {"watch", do_watch}};
     struct slice name = take_word(&line);
     for (size_t i = 0; i < ARRAY_LEN(commands); i++)
         if (slice_equal(slice_of_string(commands[i].name), name))
             return commands[i].run(live, line, error);
     return error_set(error, STATUS_INVALID,
-                     "there is no command \"%.*s\"; sql, crash, start, cut, heal, run, stop",
+                     "there is no command \"%.*s\"; sql, crash, start, cut, heal, watch, run, stop",
                      (int)name.len, (const char *)name.data);
 }
 

@@ -15,6 +15,7 @@
  *   start NODE
  *   cut NODE [NODE]       they no longer hear each other; one NODE: it is alone
  *   heal [NODE NODE]      that link again, or all of them
+ *   watch NODE            asks for its /cluster.json, which comes while time passes
  *   run MILLISECONDS      lets time pass at once
  *
  * The same seed and the same calls give the same history. */
@@ -42,6 +43,8 @@ bool live_is_asking(const struct live *live);
 /* What the terminal and the nodes' logs said since they were last taken: the caller clears them. */
 struct buf *live_answer(struct live *live);
 struct buf *live_log(struct live *live);
+/* The answer to the last `watch`, once it is there: the caller clears it. */
+struct buf *live_document(struct live *live);
 /* Appends a JSON object: time, leader, nodes with their roles and the ends of their logs, cut
  * links, messages on their way. */
 void live_state(const struct live *live, struct buf *out);

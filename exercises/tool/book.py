@@ -22,6 +22,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 BUILD = os.path.join(ROOT, "build")
 THEME = os.path.join(ROOT, "exercises", "tool", "site")
 LIVE = os.path.join(ROOT, "final", "live")
+DASHBOARD = os.path.join(ROOT, "chapters", "17-operations", "embed")
 CLUSTER = os.path.join(BUILD, "live", "cluster.js")  # of `make site LIVE=1`
 # The book's typeface and its licence, where Debian has them; without it the reader's own serifs do.
 FONTS = ["/usr/share/fonts/truetype/crosextra/Caladea-*.ttf", "/usr/share/doc/fonts-crosextra-caladea/copyright"]
@@ -241,6 +242,15 @@ class Book:
         for path in files:
             name = os.path.basename(path)
             shutil.copy(path, os.path.join(self.docs, "assets", "Caladea-licence.txt" if name == "copyright" else name))
+        if self.live:
+            self.dashboard()
+
+    def dashboard(self):
+        """The page that nodes serve, fed by the simulated cluster, and without its links to a node's other pages."""
+        folder = shutil.copytree(DASHBOARD, os.path.join(self.docs, "assets", "dashboard"), dirs_exist_ok=True)
+        shutil.copy(os.path.join(LIVE, "live_dashboard.js"), os.path.join(folder, "dashboard_watch.js"))
+        page = read(os.path.join(DASHBOARD, "dashboard.html"))
+        self.write("assets/dashboard/dashboard.html", re.sub(r"(?s)<(footer|noscript)>.*?</\1>", "", page))
 
 
 def mkdocs():

@@ -14,6 +14,7 @@
   const PACE = 1 / 3, SLOW_PACE = 1 / 25; // virtual time for each moment that passes here
   const PATIENCE_MS = 1200; // for an answer; then time runs as on a real machine
   const REST_AFTER_MS = 60000; // without a touch: then the cluster's time stands still
+  const WATCH_MS = 1000, WATCH_PATIENCE_MS = 3000; // of virtual time: between two documents for the dashboard, and for one
 
   let cluster = null; // the script's module, one for all elements
   let slots = 0;
@@ -104,7 +105,7 @@
       this.log = make("pre", { class: "log", tabindex: "0" });
       const details = make("details", { class: "said", open: !this.root.closest(".cover") }, make("summary", { class: "what" }, "What the nodes write into their logs"), this.log);
       const board = make("div", { class: "board" }, this.stage, make("div", { class: "desk" }, this.hint, this.terminal));
-      this.root.replaceChildren(board, details);
+      this.root.replaceChildren(board, details, this.drawDashboard());
       this.root.classList.add("drawn");
       this.offer();
       this.print("Type SQL here, or press the line above.", "note");
@@ -133,6 +134,31 @@
       this.svg.append(wire.path, wire.dots);
       this.wires[`${a}${b}`] = wire;
       return wire.button;
+    }
+
+    /* The page that a real node serves, in a frame that is loaded when it is first opened. */
+    drawDashboard() {
+      const frame = make("iframe", { title: "The cluster's dashboard", onload: () => { if (frame.src) this.dashboard = frame.contentWindow; } });
+      const ontoggle = () => { frame.src ||= here + "dashboard/dashboard.html"; };
+      addEventListener("message", ({ source, data }) => {
+        if (source === frame.contentWindow) frame.style.height = `${data.height}px`;
+      });
+      this.watchAt = 0;
+      return this.watching = make("details", { class: "said watch", ontoggle }, make("summary", { class: "what" }, "What the chosen node shows on its dashboard"), frame);
+    }
+
+    /* Only while it is open: a node that is watched sends messages of its own. */
+    feedDashboard() {
+      if (!this.dashboard || !this.watching.open) return;
+      const answer = this.text("_page_document");
+      if (answer) {
+        this.dashboard.postMessage(JSON.parse(answer), "*");
+        this.watchAt = this.state.ms + WATCH_MS;
+      } else if (this.state.ms >= this.watchAt) {
+        const trouble = this.command(`watch ${this.node}`);
+        if (trouble) this.dashboard.postMessage({ trouble }, "*");
+        this.watchAt = this.state.ms + (trouble ? WATCH_MS : WATCH_PATIENCE_MS);
+      }
     }
 
     /* Links are curves from one node's column to another's, in pixels. */
@@ -235,6 +261,7 @@
       this.asking = state.asking;
       this.stop.hidden = !state.asking || now - this.askedAt < 2500;
       this.terminal.classList.toggle("waiting", state.asking);
+      this.feedDashboard();
       this.tellNews();
       this.nameStep();
     }

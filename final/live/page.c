@@ -43,6 +43,7 @@ static const char *give(struct buf *from) {
 const char *page_refusal(void) { return refusal.message; }
 const char *page_answer(int slot) { return give(live_answer(slots[slot])); }
 const char *page_log(int slot) { return give(live_log(slots[slot])); }
+const char *page_document(int slot) { return give(live_document(slots[slot])); }
 
 const char *page_state(int slot) {
     buf_clear(&text);

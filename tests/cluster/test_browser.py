@@ -21,7 +21,7 @@ def watch(browser, node):
     """Returns the page's address."""
     home = f"http://127.0.0.1:{node.port}/"
     browser.call("/url", {"url": home})
-    browser.wait("document.querySelector('.tile')", "tiles")
+    browser.wait("document.querySelector('#tiles .tile')", "tiles")
     return home
 
 
@@ -58,14 +58,14 @@ def splits_and_elections_appear_and_the_page_says_when_its_node_is_gone():
             equal(0, cluster.cairn("range", "split", f"/101/1/{row}")[0])
             await_text(browser, "#events", f"at /101/1/{row}")
         equal(["first key", "/1", "/101/1/20", "/101/1/100", "/101/1/900"], each(browser, ".keys bdi:first-child")[1:])
-        equal([row["range"] for row in cluster.ranges()], each(browser, ".tile", "one.dataset.id")[1:])
+        equal([row["range"] for row in cluster.ranges()], each(browser, "#tiles .tile", "one.dataset.id")[1:])
 
         dying = next(cluster[int(row["leader"])] for row in cluster.ranges() if row["leader"] not in ("-", str(watcher.number)))
         browser.script("window.earlier = new Set(document.querySelectorAll('#events li'))")
         dying.kill()
         browser.wait("[...document.querySelectorAll('[data-kind=election]')].some((one) => !earlier.has(one))", "an election")
         await_text(browser, "#verdict", "6 ranges are short of replicas.")
-        equal(["2 of 3"] * 6, each(browser, ".tile .state"))
+        equal(["2 of 3"] * 6, each(browser, "#tiles .tile .state"))
         equal([f"Node {dying.number}"], each(browser, ".node.down h3"))
         equal([], browser.complaints(home))
 
@@ -84,7 +84,7 @@ def hostile_text_stays_text_and_fits_a_phone():
             await_text(browser, "#events", key[:60])
         assert HOSTILE_KEY in each(browser, ".keys bdi")
         assert_fits(browser, 360)
-        browser.click(".tile:last-child")
+        browser.click("#tiles .tile:last-child")
         within(each(browser, "dialog[open]")[0], "W" * 60)
         equal([True], each(browser, "dialog", "one.scrollWidth <= one.clientWidth"))
         browser.click("dialog button")
@@ -109,8 +109,8 @@ def five_thousand_ranges_on_thirty_nodes_are_found_by_keyboard():
         home = watch(browser, cluster[1])
         document = made_up.cluster(30, 5000)
         first_ms = show(browser, document)
-        equal([str(one["id"]) for one in document["ranges"]], each(browser, ".tile", "one.dataset.id"))
-        browser.type(".tile[tabindex='0']", END + LEFT)
+        equal([str(one["id"]) for one in document["ranges"]], each(browser, "#tiles .tile", "one.dataset.id"))
+        browser.type("#tiles .tile[tabindex='0']", END + LEFT)
 
         orphan = document["ranges"][-2]
         orphan.update(leader=0, state="leaderless")
@@ -123,5 +123,5 @@ def five_thousand_ranges_on_thirty_nodes_are_found_by_keyboard():
         within(each(browser, "dialog[open]")[0], f"Range {orphan['id']}", "leaderless")
         browser.type(":focus", ESCAPE)
         browser.type("#only-unsettled", ENTER)
-        equal(["no leader"], each(browser, ".tile", "one.querySelector('.state').textContent"))
+        equal(["no leader"], each(browser, "#tiles .tile", "one.querySelector('.state').textContent"))
         equal([], browser.complaints(home))

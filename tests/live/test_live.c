@@ -64,6 +64,34 @@ TEST("1", 0, answer_looks_as_psql_shows_it_on_any_node) {
     live_free(live);
 }
 
+static const char *document(struct live *live, const char *line) {
+    buf_clear(live_document(live));
+    say(live, line);
+    for (int ms = 0; live_document(live)->len == 0 && ms < ANSWER_LIMIT_MS; ms += 16)
+        live_run(live, 16 * NS_PER_MS);
+    return text_of(live_document(live));
+}
+
+TEST("1", 0, dashboard_of_a_node_tells_of_a_crash_and_the_election) {
+    struct live *live = with_stones();
+    say(live, "run 3000");
+    assert_non_null(strstr(document(live, "watch 1"), "\"state\":\"settled\""));
+    (void)document(live, "watch 2");
+    say(live, "watch 3"); /* given up for the next */
+    (void)document(live, "watch 3");
+    say(live, "crash leader");
+    say(live, "run 5000");
+    const char *after = document(live, "watch other");
+    assert_true(after[0] == '{' && !strstr(after, "\"settled\""));
+    assert_non_null(strstr(after, "\"kind\":\"silence\""));
+    assert_non_null(strstr(after, "\"kind\":\"election\""));
+    assert_non_null(strstr(refusal(live, "watch it"), "is off"));
+    say(live, "run 2000");
+    say(live, "watch other");
+    say(live, "run 40"); /* the nodes end in the middle of a census */
+    live_free(live);
+}
+
 TEST("1", 0, error_shows_the_place_that_it_names) {
     struct live *live = live_new(SEED);
     assert_string_equal("ERROR:  relation \"nowhere\" does not exist\n"

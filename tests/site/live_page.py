@@ -171,6 +171,19 @@ def lesson_opens_the_cluster_on_its_scenario(site):
         return browser.complaints()
 
 
+def dashboard_shows_the_simulated_cluster(site):
+    with Browser() as browser:
+        ready(browser, site)
+        browser.click(".watch summary")
+        browser.call("/frame", {"id": 0})
+        browser.wait("document.querySelectorAll('.node').length === 3", "three nodes on the dashboard")
+        browser.call("/frame/parent", {})
+        browser.type(".cairn-live input", "crash 3" + ENTER)
+        browser.call("/frame", {"id": 0})
+        browser.wait("document.querySelector('#events').textContent.includes('Node 3 stopped answering')", "the crash in the feed")
+        return browser.complaints()
+
+
 def search_finds_from_a_file(site):
     with Browser() as browser:
         browser.open(os.path.join(site, "index.html"))
@@ -185,4 +198,5 @@ def missing():
 
 
 TESTS = [leader_dies_and_the_next_statement_is_answered, link_is_cut_and_mended_by_keyboard,
-         every_suggestion_of_the_cover_leads_to_the_next, lesson_opens_the_cluster_on_its_scenario, search_finds_from_a_file]
+         every_suggestion_of_the_cover_leads_to_the_next, lesson_opens_the_cluster_on_its_scenario,
+         dashboard_shows_the_simulated_cluster, search_finds_from_a_file]

@@ -86,7 +86,7 @@ const tiles = (() => {
     const which = count === cluster.ranges.length ? "In key order"
                 : `${count > 0 ? words.number(count) : "None"} of them`;
     setText(byId("shown"), `${which}${choice.node ? `, on node ${choice.node}` : ""}.` +
-                           (compact ? " Each tile names its leader; open one for the rest." : ""));
+                           (compact ? " Open a tile for its details." : ""));
     document.body.classList.toggle("compact-tiles", compact);
     byId("compact").disabled = count > CARDS_MAX;
     byId("compact").setAttribute("aria-pressed", compact);

@@ -49,7 +49,7 @@ function reconcile(parent, items, create, update = () => {}) {
 }
 
 // Neighbours in this list are far apart in hue. Red and amber are kept for trouble.
-const HUES = [255, 158, 310, 208, 352, 122, 282, 183, 332, 232];
+const HUES = [255, 158, 315, 208, 118, 285, 345, 183, 138, 232];
 
 function tinted(element, nodeId) {
   element.style.setProperty("--hue", HUES[(nodeId + HUES.length - 1) % HUES.length]);
@@ -203,5 +203,12 @@ const view = (() => {
     tiles.show(cluster);
   }
 
-  return { show };
+  // How fresh the picture is: "waiting", "live", "paused" or "lost".
+  function showLink(link, text, alarm = "") {
+    document.body.dataset.link = link;
+    setText(byId("link"), text);
+    setText(byId("silence"), alarm);
+  }
+
+  return { show, showLink };
 })();

@@ -8,17 +8,11 @@
   let paused = false;
   let shownAt = null; // by this machine's clock
 
-  function showLink(link, text, alarm = "") {
-    document.body.dataset.link = link;
-    setText(byId("link"), text);
-    setText(byId("silence"), alarm);
-  }
-
   // What is on the page stays, but must not pass for the present.
   function showSilence(reason) {
     const age = shownAt ? ` This is how things stood at ${words.clock(shownAt)}.` : "";
     document.title = "No answer · Cairn";
-    showLink("lost", "Trying again…", reason + age);
+    view.showLink("lost", "Trying again…", reason + age);
   }
 
   // {cluster} or {trouble}.
@@ -42,7 +36,7 @@
     }
     view.show(cluster);
     shownAt = Date.now();
-    showLink("live", `Live from node ${cluster.node}`);
+    view.showLink("live", `Live from node ${cluster.node}`);
     return cluster.refresh_ms;
   }
 
@@ -58,8 +52,8 @@
   byId("pause").addEventListener("click", () => {
     paused = !paused;
     byId("pause").setAttribute("aria-pressed", paused);
-    if (paused) showLink("paused", shownAt ? `As of ${words.clock(shownAt)}` : "Paused");
-    else showLink("waiting", "Asking the node…");
+    if (paused) view.showLink("paused", shownAt ? `As of ${words.clock(shownAt)}` : "Paused");
+    else view.showLink("waiting", "Asking the node…");
   });
   watch();
 })();
