@@ -14,7 +14,7 @@
 
 #include "cluster_picture.h"
 
-enum { FEED_EVENTS_MAX = 100, FEED_ALIKE_MAX = 6 };
+enum { FEED_EVENTS_MAX = 100, FEED_ALIKE_MAX = 10 };
 
 enum feed_kind {
     FEED_ELECTION,   /* `node` leads `range`, after `other` (0: after nobody) */

@@ -19,7 +19,9 @@
  *     state               "settled", "moving", "under_replicated", "leaderless"
  *     leader              id of a node; 0: none
  *     wanted              with fewer voters up it is under-replicated
- *     size_bytes, commands_per_s
+ *     size_bytes          about; far too little, if its leader has not measured the range and the
+ *                         engine holds it compressed or still in memory
+ *     commands_per_s
  *     replicas[]
  *       node, up
  *       learner           true for a learner; else absent

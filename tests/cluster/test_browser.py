@@ -64,7 +64,7 @@ def splits_and_elections_appear_and_the_page_says_when_its_node_is_gone():
         browser.script("window.earlier = new Set(document.querySelectorAll('#events li'))")
         dying.kill()
         browser.wait("[...document.querySelectorAll('[data-kind=election]')].some((one) => !earlier.has(one))", "an election")
-        await_text(browser, "#verdict", "6 ranges are short of replicas.")
+        await_text(browser, "#verdict", "5 ranges and the clock are short of replicas.")
         equal(["2 of 3"] * 6, each(browser, "#tiles .tile .state"))
         equal([f"Node {dying.number}"], each(browser, ".node.down h3"))
         equal([], browser.complaints(home))

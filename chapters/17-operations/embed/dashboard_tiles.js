@@ -5,6 +5,7 @@
 const tiles = (() => {
   const CARDS_MAX = 300;  // with more than that, tiles are always compact
   const FLASHES_MAX = 60; // when more tiles change at once, none stands out by flashing
+  const KEY_END = 7;      // characters of a key that are always shown
   const grid = byId("tiles"), dialog = byId("details");
   const drawn = new WeakMap(); // tile -> {looks, placement} when it was last drawn
   const choice = { node: 0, text: "", unsettled: false, compact: false, opened: 0 };
@@ -17,13 +18,21 @@ const tiles = (() => {
     return tinted(el(shape, String(replica.node)), replica.node);
   }
 
+  const byNode = (range) => [...range.replicas].sort((a, b) => a.node - b.node);
+
+  // Neighbouring keys differ at their ends, so one that does not fit gives way in the middle.
+  function key(text) {
+    const characters = [...text], end = characters.splice(-KEY_END);
+    return el("bdi", el("span", characters.join("")), el("span", end.join("")));
+  }
+
   function card(range) {
     const state = words.state(range), lag = words.lag(range);
     const load = range.commands_per_s > 0 ? words.rate(range.commands_per_s) : "";
     return [
       el("span.top", el("strong", words.name(range)), el(state ? "span.state" : "span.load", state || load)),
-      el("span.keys", el("bdi", words.from(range)), el("bdi", words.to(range))),
-      el("span.bottom", el("span.pebbles", ...range.replicas.map((replica) => pebble(range, replica))),
+      el("span.keys", key(words.from(range)), key(words.to(range))),
+      el("span.bottom", el("span.pebbles", ...byNode(range).map((replica) => pebble(range, replica))),
          el("span.figures", el("span", words.bytes(range.size_bytes)),
             el(lag > 0 ? "span.lags" : "span", range.leader ? `lag ${words.number(lag)}` : "lag ?"))),
     ];
@@ -117,7 +126,7 @@ const tiles = (() => {
       el("dl", ...facts([["state", range.state.replace("_", "-")], ["size", words.bytes(range.size_bytes)],
                          ["load", words.rate(range.commands_per_s)], ["replicas wanted", String(range.wanted)]])),
       el("table", el("thead", el("tr", ...head)),
-         el("tbody", ...range.replicas.map((replica) => replicaRow(range, replica)))));
+         el("tbody", ...byNode(range).map((replica) => replicaRow(range, replica)))));
   }
 
   // ---- hands and keys ----

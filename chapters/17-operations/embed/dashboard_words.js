@@ -67,8 +67,9 @@ const words = {
     const said = [];
     const ranges = (mood, state, one, many) => {
       const found = cluster.ranges.filter((range) => range.state === state);
-      const subject = found.length === 1 && found[0].clock ? "The clock"
-                                                           : words.count(found.length, "range");
+      const others = found.filter((range) => !range.clock).length;
+      const subject = others === 0 ? "The clock"
+                    : words.count(others, "range") + (others < found.length ? " and the clock" : "");
       if (found.length > 0) said.push([mood, `${subject} ${found.length === 1 ? one : many}.`]);
     };
     const nodes = (mood, applies, what) => {
@@ -84,9 +85,10 @@ const words = {
     ranges("busy", "moving", "is on the move", "are on the move");
     nodes("busy", (node) => node.standing === "draining", "draining");
     nodes("busy", (node) => node.standing === "leaving", "leaving");
-    if (said.length === 0)
-      said.push(["well", "Every stone is in place."],
-                ["well", "All nodes answer, and every range has a leader and all its replicas."]);
+    const isSafe = cluster.gaps === 0 &&
+                   cluster.ranges.every(({ state }) => state === "settled" || state === "moving");
+    if (said.length === 0) said.push(["well", "Every stone is in place."]);
+    if (isSafe) said.push(["well", "Every range has a leader and all its replicas."]);
     const [[mood, headline], ...rest] = said;
     return { mood, headline, remarks: rest.map(([, sentence]) => sentence).join(" ") };
   },
