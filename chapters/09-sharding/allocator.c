@@ -181,6 +181,13 @@ static void add_voter(struct draft *draft, struct draft_range *range, struct dra
     if (node->id == range->given->leader) set_leader(range, node);
 }
 
+/* A node that is in no registry, such as a mistyped one that a move has made a learner. */
+static struct draft_node *make_stranger(struct draft *draft, uint64_t id) {
+    struct draft_node *node = ARENA_NEW(&draft->arena, struct draft_node);
+    *node = (struct draft_node){.id = id, .dead = true};
+    return node;
+}
+
 static void add_range(struct draft *draft, const struct allocator_range *given) {
     struct draft_range *range = &draft->ranges[draft->range_count++];
     bool all_known = true;
@@ -188,10 +195,10 @@ static void add_range(struct draft *draft, const struct allocator_range *given) 
     range->voters = ARENA_ARRAY(&draft->arena, struct draft_node *, given->replica_count);
     for (size_t i = 0; i < given->replica_count; i++) {
         struct draft_node *node = find_node(draft, given->replicas[i].node_id);
-        if (!node)
+        if (given->replicas[i].learner)
+            range->learner = node ? node : make_stranger(draft, given->replicas[i].node_id);
+        else if (!node)
             all_known = false;
-        else if (given->replicas[i].learner)
-            range->learner = node;
         else
             add_voter(draft, range, node, given->replicas[i].ready);
     }

@@ -126,6 +126,18 @@ TEST("4", 0, a_learner_that_was_left_behind_is_put_to_use_or_removed) {
     mem_free(model);
 }
 
+TEST("4", 0, a_learner_on_a_node_that_nobody_knows_is_removed_and_holds_up_no_repair) {
+    struct model *model = model_new(1, 4);
+    struct allocator_range *range = model_add_range(model, "123");
+    model_add_replica(model, range, 9, true);
+    assert_int_equal(1, model_plan(model));
+    assert_int_equal(9, model->plan.steps[0].from);
+    model_silence(model, 3, MODEL_DEAD_AFTER_NS);
+    assert_int_equal(1, model_plan(model));
+    assert_int_equal(3, model->plan.steps[0].from);
+    mem_free(model);
+}
+
 TEST("4", 4, a_move_that_is_under_way_is_not_made_up_for_a_second_time) {
     struct model *model = model_new(1, 4);
     add_ranges(model, 4, "123");
