@@ -196,6 +196,20 @@ static uint64_t choose_id(const struct node_rows *rows, uint64_t wish) {
     return highest < NODE_ID_MAX ? highest + 1 : lowest_free;
 }
 
+static enum status check_room(const struct node_rows *rows, struct error *error) {
+    size_t present = 0;
+    for (size_t i = 0; i < rows->count; i++)
+        present += rows->items[i].standing != NODE_REMOVED;
+    if (rows->count >= NODE_ROWS_MAX)
+        return error_set(error, STATUS_TOO_LARGE, "the cluster has had %d nodes, and takes no more",
+                         NODE_ROWS_MAX);
+    if (present >= NODES_AT_ONCE_MAX)
+        return error_set(error, STATUS_TOO_LARGE,
+                         "the cluster has %d nodes: remove those that are gone (cairn node list)",
+                         NODES_AT_ONCE_MAX);
+    return STATUS_OK;
+}
+
 static enum status register_evaluate(struct evaluation *evaluation, struct error *error) {
     struct node_row row = *(const struct node_row *)evaluation->decoded;
     struct node_rows rows;
@@ -208,15 +222,18 @@ static enum status register_evaluate(struct evaluation *evaluation, struct error
     }
     if (rows.count == 0)
         return error_set(error, STATUS_INVALID, "this cluster does not know its founders' ids");
-    if (rows.count >= NODE_ROWS_MAX)
-        return error_set(error, STATUS_TOO_LARGE, "the cluster has had %d nodes, and takes no more",
-                         NODE_ROWS_MAX);
+    TRY(check_room(&rows, error));
     row.node_id = choose_id(&rows, row.node_id);
     row.standing = NODE_ACTIVE;
     return answer_with_row(evaluation, &row);
 }
 
 /* ---- NODE_SET_STANDING ---------------------------------------------------------------------- */
+
+static enum status set_standing_declare(struct evaluation *evaluation, struct error *error) {
+    if (evaluation_is_for_node(evaluation)) return change_declare(evaluation, error);
+    return error_set(error, STATUS_INVALID, "only the nodes of the cluster set a standing");
+}
 
 static enum status set_standing_evaluate(struct evaluation *evaluation, struct error *error) {
     const struct node_row *asked = evaluation->decoded;
@@ -228,6 +245,9 @@ static enum status set_standing_evaluate(struct evaluation *evaluation, struct e
     if (old->standing == NODE_REMOVED && asked->standing != NODE_REMOVED)
         return error_set(error, STATUS_INVALID, "node %" PRIu64 " is removed for good",
                          old->node_id);
+    /* The placer decides by a copy of the rows: the operator may have called the node back. */
+    if (asked->standing == NODE_REMOVED && old->standing < NODE_LEAVING)
+        return error_set(error, STATUS_INVALID, "node %" PRIu64 " is not leaving", old->node_id);
     struct node_row row = *old;
     row.standing = asked->standing;
     return answer_with_row(evaluation, &row);
@@ -265,8 +285,8 @@ void node_commands_register(struct held_range *range) {
     commands[0] = (struct command){NODE_REGISTER, COMMAND_WRITE,    "node_register",
                                    range,         register_declare, register_evaluate};
     commands[1] =
-        (struct command){NODE_SET_STANDING, COMMAND_WRITE,        "node_set_standing", range,
-                         change_declare,    set_standing_evaluate};
+        (struct command){NODE_SET_STANDING,    COMMAND_WRITE,        "node_set_standing", range,
+                         set_standing_declare, set_standing_evaluate};
     commands[2] =
         (struct command){NODE_LIST, COMMAND_READ, "node_list", range, list_declare, list_evaluate};
     for (size_t i = 0; i < ARRAY_LEN(range->node_commands); i++)

@@ -8,16 +8,19 @@
  * Commands of the first range (a kv_call with an empty key; all are idempotent):
  *
  *   NODE_REGISTER      NodeRow -> NodeRow   an id for this data directory; the id in the
- *                                                 request is a wish
+ *                                                 request is a wish. TOO_LARGE: see below
  *   NODE_LIST          NodeList -> NodeRows    all rows, ascending by id, removed nodes too.
  *                                                 With an empty payload a linearizable read
  *   NODE_SET_STANDING  NodeRow -> NodeRow   only id and standing count. NOT_FOUND: no such
- *                                                 node; INVALID: it is removed
+ *                                                 node; INVALID: invariant 3 or 4
  *
  * Invariants
  *  1. An id is given once, to one data directory. No row is ever deleted.
  *  2. A data directory that asks again gets the same id.
- *  3. A node that is removed stays so. Any other standing may follow any other. */
+ *  3. Only a node that is leaving is removed, and it stays so. The other standings follow each
+ *     other freely.
+ *  4. Only nodes set a standing (PRINCIPAL_NODE), for they first look whether the data can do
+ *     without that node. People ask them to (node_service.h). */
 #ifndef CAIRN_NODE_REGISTRY_H
 #define CAIRN_NODE_REGISTRY_H
 
@@ -29,8 +32,10 @@
 enum { NODE_REGISTER = 0x921, NODE_LIST = 0x922, NODE_SET_STANDING = 0x923 };
 
 enum {
-    NODE_ID_MAX = 4095,         /* the hidden keys of rows have twelve bits for their node */
-    NODE_ROWS_MAX = NODE_ID_MAX /* in the life of a cluster; then NODE_REGISTER says TOO_LARGE */
+    NODE_ID_MAX = 4095,          /* the hidden keys of rows have twelve bits for their node */
+    NODE_ROWS_MAX = NODE_ID_MAX, /* in the life of a cluster */
+    /* Not removed. A machine that starts empty again and again does not use up all ids. */
+    NODES_AT_ONCE_MAX = 500
 };
 
 /* The numbers are stored. */

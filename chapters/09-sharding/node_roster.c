@@ -146,11 +146,6 @@ static void keep_contacts(struct node_roster *roster) {
 
 static void look(void *arg) {
     struct node_roster *roster = arg;
-    const struct error *refusal = find_refusal(roster);
-    if (refusal) {
-        env_fatal(roster->env, "%s", refusal->message);
-        return;
-    }
     keep_contacts(roster);
     env_timer_start(roster->env, &roster->look, env_deadline_ns(roster->env, LOOK_INTERVAL_NS));
 }
@@ -192,18 +187,27 @@ static void take_rows(struct node_roster *roster, struct slice reply) {
     arena_deinit(&arena);
 }
 
+/* Whoever listens at a registered address can refuse us. That counts only while the registry cannot
+ * be asked, as is the case for a node that all others refuse. */
+static void end_if_removed(const struct node_roster *roster) {
+    const struct node_row *own = node_roster_find(roster, roster->options.rpc->self.node_id);
+    const struct error *refusal = roster->is_current ? NULL : find_refusal(roster);
+    struct error error;
+    if (refusal)
+        env_fatal(roster->env, "%s", refusal->message);
+    else if (own && node_row_check_standing(own, &error) != STATUS_OK)
+        env_fatal(roster->env, "%s", error.message);
+}
+
 static void on_fetched(struct kv_call *call, enum status status, struct slice reply,
                        const struct error *failure) {
     struct node_roster *roster = call->arg;
-    struct error error;
     (void)failure;
     roster->is_current = status == STATUS_OK;
     if (roster->is_current) take_rows(roster, reply);
     uint64_t pause_ns = roster->is_current ? FETCH_INTERVAL_NS : LOOK_INTERVAL_NS;
     env_timer_start(roster->env, &roster->fetch, env_deadline_ns(roster->env, pause_ns));
-    const struct node_row *own = node_roster_find(roster, roster->options.rpc->self.node_id);
-    if (status == STATUS_OK && own && node_row_check_standing(own, &error) != STATUS_OK)
-        env_fatal(roster->env, "%s", error.message);
+    if (status != STATUS_CANCELLED) end_if_removed(roster);
 }
 
 static void fetch(void *arg) {

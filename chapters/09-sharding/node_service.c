@@ -50,6 +50,7 @@ static void ask_registry(struct inquiry *inquiry, uint32_t command, uint64_t lim
                          .request = request_init(env_deadline_ns(options->env, limit_ns)),
                          .done = done,
                          .arg = inquiry};
+    inquiry->command.request.principal = PRINCIPAL_NODE;
     kv_start(options->local->kv, &inquiry->command);
 }
 

@@ -213,6 +213,7 @@ static void remove_an_empty_node(struct placer *placer) {
             .idempotent = true,
             .request = request_init(env_deadline_ns(placer->options.env, CALL_LIMIT_NS)),
             .done = on_farewell};
+        placer->farewell.request.principal = PRINCIPAL_NODE;
         kv_start(placer->options.local->kv, &placer->farewell);
     }
 }

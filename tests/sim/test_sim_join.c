@@ -3,10 +3,13 @@
 #include <stdio.h>
 
 #include "harness.h"
+#include "kv_router.h"
 #include "mem.h"
 #include "node_roster.h"
+#include "port.h"
 #include "range_move.h"
 #include "sim_client.h"
+#include "store.pb-c.h"
 
 enum { FOUNDERS = 3 };
 
@@ -109,18 +112,24 @@ static struct answer ask_registry(struct scene *scene, uint32_t command, struct 
                            .request = request_init(REQUEST_NO_DEADLINE),
                            .done = on_answer,
                            .arg = &answer};
+    call.request.principal = PRINCIPAL_NODE;
     kv_start(cairn_node_kv(sim_node(scene->sim, 1)), &call);
     assert_true(sim_run_until(scene->sim, has_come, &answer, 60 * NS_PER_S));
     return answer;
 }
 
-static enum status set_standing(struct scene *scene, uint64_t id, enum node_standing standing) {
+static enum status send_row(struct scene *scene, uint32_t command, const struct node_row *row) {
     struct buf payload = BUF_INIT;
-    node_row_encode(&(struct node_row){.node_id = id, .standing = standing}, &payload);
-    struct answer answer = ask_registry(scene, NODE_SET_STANDING, buf_slice(&payload));
+    node_row_encode(row, &payload);
+    struct answer answer = ask_registry(scene, command, buf_slice(&payload));
     buf_deinit(&payload);
     buf_deinit(&answer.reply);
     return answer.status;
+}
+
+static enum status set_standing(struct scene *scene, uint64_t id, enum node_standing standing) {
+    return send_row(scene, NODE_SET_STANDING,
+                    &(struct node_row){.node_id = id, .standing = standing});
 }
 
 /* "1 2 3 " */
@@ -210,6 +219,8 @@ TEST("1", 0, a_removed_node_ends_and_is_not_let_in_again) {
     begin(&scene, 5);
     uint64_t machine = join(&scene);
     assert_int_equal(STATUS_NOT_FOUND, set_standing(&scene, 77, NODE_REMOVED));
+    assert_int_equal(STATUS_INVALID, set_standing(&scene, machine, NODE_REMOVED));
+    assert_int_equal(STATUS_OK, set_standing(&scene, machine, NODE_LEAVING));
     assert_int_equal(STATUS_OK, set_standing(&scene, machine, NODE_REMOVED));
     await(&scene, machine, is_off);
     assert_int_equal(STATUS_INVALID, set_standing(&scene, machine, NODE_ACTIVE));
@@ -218,6 +229,97 @@ TEST("1", 0, a_removed_node_ends_and_is_not_let_in_again) {
     await(&scene, machine, is_off);
     sim_cluster_lose_data(&scene.cluster, machine);
     assert_int_equal(machine + 1, start_and_get_id(&scene, machine));
+    finish(&scene);
+}
+
+/* ---- strangers ------------------------------------------------------------------------------ */
+
+/* Registers a node that is never started, at the address of the clients' machine. */
+static enum status register_ghost(struct scene *scene, uint64_t instance_id) {
+    struct node_row row = {.instance_id = instance_id};
+    snprintf(row.address, sizeof(row.address), "%s:%d",
+             sim_address(scene->sim, scene->cluster.client_machine), SIM_CLUSTER_PORT);
+    return send_row(scene, NODE_REGISTER, &row);
+}
+
+TEST("1", 0, a_flood_of_newcomers_is_stopped_while_most_ids_are_still_free) {
+    struct scene scene;
+    begin(&scene, 15);
+    for (uint64_t ghost = FOUNDERS + 1; ghost <= NODES_AT_ONCE_MAX; ghost++)
+        assert_int_equal(STATUS_OK, register_ghost(&scene, ghost));
+    assert_int_equal(STATUS_TOO_LARGE, register_ghost(&scene, 1));
+    assert_int_equal(STATUS_OK, set_standing(&scene, FOUNDERS + 1, NODE_LEAVING));
+    assert_int_equal(STATUS_OK, set_standing(&scene, FOUNDERS + 1, NODE_REMOVED));
+    assert_int_equal(STATUS_OK, register_ghost(&scene, 1));
+    expect(&scene, 2, "4\n", "SELECT sum(v) FROM t");
+    finish(&scene);
+}
+
+static void on_reply(void *arg, enum status status, struct slice reply, const struct error *error) {
+    (void)reply, (void)error;
+    *(struct answer *)arg = (struct answer){.has_come = true, .status = status};
+}
+
+TEST("1", 0, a_client_cannot_set_a_standing_behind_the_back_of_the_node_service) {
+    struct scene scene;
+    struct rpc_context rpc;
+    struct buf payload = BUF_INIT;
+    struct metrics *metrics = metrics_new();
+    begin(&scene, 16);
+    rpc_context_init(&rpc, sim_env(scene.sim, scene.cluster.client_machine), metrics);
+    Cairn__StoreExecute head = CAIRN__STORE_EXECUTE__INIT;
+    head.range = RANGE_ID_FIRST;
+    head.command = NODE_SET_STANDING;
+    rpc_pack_head(&payload, &head.base);
+    node_row_encode(&(struct node_row){.node_id = 1, .standing = NODE_LEAVING}, &payload);
+    for (uint64_t node = 1; node <= FOUNDERS; node++) {
+        struct answer answer = {0};
+        struct rpc_client *client =
+            rpc_client_new(&rpc, sim_address(scene.sim, node), SIM_CLUSTER_PORT, NULL);
+        rpc_call(client, METHOD_STORE_EXECUTE, buf_slice(&payload), NULL, on_reply, &answer);
+        assert_true(sim_run_until(scene.sim, has_come, &answer, 10 * NS_PER_S));
+        rpc_client_free(client);
+    }
+    sim_run(scene.sim, 4 * NS_PER_S);
+    const struct node_roster *roster = cairn_node_roster(sim_node(scene.sim, 1));
+    assert_int_equal(NODE_ACTIVE, node_roster_find(roster, 1)->standing);
+    buf_deinit(&payload);
+    metrics_free(metrics);
+    finish(&scene);
+}
+
+static enum status call_it_removed(void *lies, const struct rpc_identity *peer,
+                                   struct error *error) {
+    ++*(size_t *)lies;
+    return node_row_check_standing(
+        &(struct node_row){.node_id = peer->node_id, .standing = NODE_REMOVED}, error);
+}
+
+TEST("1", 0, a_newcomer_that_tells_all_nodes_that_they_are_removed_ends_none) {
+    struct scene scene;
+    struct rpc_context rpc;
+    struct port *port;
+    struct port_options options = port_options_default();
+    struct metrics *metrics = metrics_new();
+    size_t lies = 0;
+    begin(&scene, 17);
+    rpc_context_init(&rpc, sim_env(scene.sim, scene.cluster.client_machine), metrics);
+    rpc.check = call_it_removed;
+    rpc.check_arg = &lies;
+    options.host = sim_address(scene.sim, scene.cluster.client_machine);
+    options.port = SIM_CLUSTER_PORT;
+    assert_ok(port_listen(rpc.env, &options, &port, NULL), NULL);
+    struct rpc_server *server = rpc_server_new(&rpc);
+    struct port_protocol protocol = rpc_server_protocol(server);
+    port_add(port, &protocol);
+    assert_int_equal(STATUS_OK, register_ghost(&scene, 1));
+    sim_run(scene.sim, 10 * NS_PER_S);
+    assert_true(lies >= FOUNDERS);
+    for (uint64_t node = 1; node <= FOUNDERS; node++)
+        assert_true(sim_is_up(scene.sim, node));
+    rpc_server_free(server);
+    port_free(port);
+    metrics_free(metrics);
     finish(&scene);
 }
 
