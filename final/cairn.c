@@ -13,6 +13,7 @@ static const char usage_text[] =
     "  cluster start    start the nodes of a cluster on this machine\n"
     "  cluster add      start one more, which joins it\n"
     "  cluster restart  drain, stop and start them, one at a time, while clients go on\n"
+    "  cluster wait     until replicas and leaders are where they should be\n"
     "  cluster stop     stop them\n"
     "  cluster status   which of them run, and what they say\n"
     "  sql              a SQL prompt; -c SQL runs it and ends\n"
@@ -37,7 +38,8 @@ static const char usage_text[] =
     "                   passed on to the nodes that are started: see cairnd --help\n"
     "  --force          transfer a range though transactions would lose their row locks;\n"
     "                   restart nodes though another one is down\n"
-    "  --wait=S         seconds that the nodes have to begin serving, to drain or to leave (60)\n";
+    "  --wait=S         seconds that the nodes have to begin serving, to drain, leave or rest "
+    "(60)\n";
 
 static int usage_error(const char *format, const char *what) {
     fprintf(stderr, "cairn: ");
@@ -131,6 +133,7 @@ static const struct command commands[] = {
     {"cluster", "restart", cli_cluster_restart},
     {"cluster", "stop", cli_cluster_stop},
     {"cluster", "status", cli_cluster_status},
+    {"cluster", "wait", cli_cluster_wait},
     {"sql", NULL, cli_sql},
     {"status", NULL, cli_status},
     {"node", "list", cli_node_list},

@@ -280,6 +280,7 @@ static void open_placement(struct cairn_node *node) {
     node->node_service = node_service_new(&options, node->rpc_server);
     if (node->options.placed_by_hand) return;
     node->placer = placer_new(&options);
+    placer_register(node->placer, node->rpc_server);
     if (node->colocation != NULL)
         colocation_set_gate(node->colocation, placer_lets_leaders_gather, node->placer);
 }

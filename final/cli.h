@@ -56,6 +56,7 @@ int cli_status(const struct cli_options *options);
 /* OK: the node can serve whatever is asked of it; UNAVAILABLE, and why: not yet. */
 enum status cli_ask_health(struct env *env, const char *host, uint16_t port,
                            struct error *error) MUST_CHECK;
+int cli_cluster_wait(const struct cli_options *options);
 int cli_node_list(const struct cli_options *options);
 int cli_node_drain(const struct cli_options *options);
 int cli_node_remove(const struct cli_options *options);

@@ -1,4 +1,4 @@
-/* cli_node.c - `cairn node list`, `drain N`, `remove N` and `resume N`. */
+/* cli_node.c - `cairn node list`, `drain N`, `remove N`, `resume N`, and `cairn cluster wait`. */
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
@@ -209,6 +209,56 @@ int cli_node_remove(const struct cli_options *options) {
 
 int cli_node_resume(const struct cli_options *options) {
     return change_standing(options, "resume", NODE_ACTIVE, "is active");
+}
+
+/* ---- waiting for the placer ----------------------------------------------------------------- */
+
+/* Only the leader of the first range answers, and that may be on any host. */
+static enum status ask_placer(struct talk *talk, struct slice *news) {
+    const Cairn__NodeSummaries *all = NULL;
+    char host[MEMBER_ADDRESS_MAX];
+    uint16_t port;
+    TRY(fetch_nodes(talk, &all));
+    for (size_t i = 0; i < all->n_nodes; i++) {
+        const Cairn__NodeSummary *node = all->nodes[i];
+        struct cli_ask ask;
+        if (!node->alive || address_parse(node->address, host, &port, NULL) != STATUS_OK) continue;
+        cli_tell_node(&talk->rpc, host, port, METHOD_PLACER_RESTS, SLICE_EMPTY, ANSWER_TIMEOUT_NS,
+                      &ask);
+        enum status status = cli_ask_await(&ask, &talk->error);
+        *news = arena_dup_slice(&talk->arena, buf_slice(&ask.reply));
+        cli_asks_deinit(&ask, 1);
+        if (status == STATUS_OK || status == STATUS_BUSY) return status;
+    }
+    return error_set(&talk->error, STATUS_UNAVAILABLE, "no node places replicas at the moment");
+}
+
+/* It has to say so twice in a row: a node that has only just joined may be missing in one round. */
+static enum status await_rest(struct talk *talk) {
+    struct env *env = talk->rpc.env;
+    uint64_t deadline_ns = env_deadline_ns(env, talk->options->wait_s * NS_PER_S);
+    struct slice news = SLICE_EMPTY;
+    enum status status;
+    int quiet_rounds = 0;
+    do {
+        status = ask_placer(talk, &news);
+        quiet_rounds = status == STATUS_OK && news.len == 0 ? quiet_rounds + 1 : 0;
+        if (quiet_rounds == 2) return STATUS_OK;
+        cli_pause(env, POLL_INTERVAL_NS);
+    } while (quiet_rounds > 0 || env_now_ns(env) < deadline_ns);
+    struct error trouble = talk->error;
+    if (status != STATUS_OK) news = slice_of_string(trouble.message);
+    return error_set(&talk->error, STATUS_DEADLINE,
+                     "the cluster is not at rest after %u s: %.*s; see cairn node list",
+                     talk->options->wait_s, (int)news.len, (const char *)news.data);
+}
+
+int cli_cluster_wait(const struct cli_options *options) {
+    struct talk talk;
+    begin_talk(&talk, options);
+    enum status status = await_rest(&talk);
+    if (status == STATUS_OK) puts("at rest: every replica answers, and nothing is left to move");
+    return end_talk(&talk, status);
 }
 
 /* ---- doing without a node for a moment ------------------------------------------------------ */

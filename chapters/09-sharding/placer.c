@@ -33,6 +33,9 @@ struct placer {
     uint64_t round_ns;     /* when it began */
     uint64_t next_round_ns, pause_ns;
 
+    struct rpc_call *asker; /* of METHOD_PLACER_RESTS; NULL: nobody */
+    bool round_is_askers;   /* it has begun after the question */
+
     struct range_census *census; /* while it counts */
     struct arena arena;          /* of the input */
     struct allocator_input input;
@@ -264,10 +267,39 @@ static bool has_loose_ends(const struct placer *placer) {
     return !placer->saw_all;
 }
 
+/* A node that is neither heard of nor given up may be about to get replicas, or to lose them. */
+static bool some_node_is_in_doubt(const struct allocator_input *input) {
+    for (size_t i = 0; i < input->node_count; i++) {
+        const struct allocator_node *node = &input->nodes[i];
+        if (node->standing != NODE_REMOVED && !node->alive &&
+            node->silent_ns < input->dead_after_ns)
+            return true;
+    }
+    return false;
+}
+
+static void tell_asker(struct placer *placer, bool at_rest) {
+    if (!placer->asker || !placer->round_is_askers) return;
+    const char *news = placer->plan.step_count > 0
+                           ? "replicas or leaders are being moved"
+                           : "some node is silent, or some range has not settled down";
+    rpc_reply(placer->asker, at_rest ? SLICE_EMPTY : slice_of_string(news));
+    placer->asker = NULL;
+}
+
+static void dismiss_asker(struct placer *placer) {
+    struct error error;
+    if (!placer->asker) return;
+    error_set(&error, STATUS_NOT_LEADER, "the first range has no leader that places replicas");
+    rpc_reply_error(placer->asker, &error);
+    placer->asker = NULL;
+}
+
 /* Invariant 1: rounds that achieve nothing come at ever longer intervals. */
 static void end_round(struct placer *placer, bool has_achieved) {
     uint64_t longest_ns = longest_pause_ns(placer);
     bool at_rest = placer->plan.step_count == 0 && !has_loose_ends(placer);
+    tell_asker(placer, at_rest && !some_node_is_in_doubt(&placer->input));
     placer->pause_ns = has_achieved ? 0 : 2 * placer->pause_ns + LOOK_INTERVAL_NS;
     if (at_rest || placer->pause_ns > longest_ns) placer->pause_ns = longest_ns;
     placer->next_round_ns = env_deadline_ns(placer->options.env, placer->pause_ns);
@@ -313,6 +345,7 @@ static void begin_round(struct placer *placer) {
     size_t count;
     const struct node_row *rows = node_roster_rows(placer->options.roster, &count);
     placer->state = PLACER_COUNTS;
+    placer->round_is_askers = true;
     placer->round_ns = env_now_ns(placer->options.env);
     placer->census = placer_take_census(&placer->options, rows, count, on_counted, placer);
     counter_add(placer->rounds, 1);
@@ -321,12 +354,14 @@ static void begin_round(struct placer *placer) {
 static void begin_round_if_due(struct placer *placer) {
     if (!is_in_charge(placer)) {
         placer->nodes_digest = placer->troubled_ranges->value = 0;
+        dismiss_asker(placer);
         return;
     }
     uint64_t digest = digest_nodes(&placer->options);
     if (digest != placer->nodes_digest) placer->next_round_ns = placer->pause_ns = 0;
     placer->nodes_digest = digest;
-    if (env_now_ns(placer->options.env) >= placer->next_round_ns) begin_round(placer);
+    if (env_now_ns(placer->options.env) >= placer->next_round_ns || placer->asker)
+        begin_round(placer);
 }
 
 /* The registry is part of the first range, so its leader need not wait for the roster's next
@@ -354,6 +389,26 @@ static void look(void *arg) {
 
 /* ---- life ----------------------------------------------------------------------------------- */
 
+static void on_asked(void *arg, struct rpc_call *call, struct slice payload) {
+    struct placer *placer = arg;
+    struct error error;
+    (void)payload;
+    if (placer->asker) {
+        error_set(&error, STATUS_BUSY, "somebody else is waiting for the cluster to rest");
+        rpc_reply_error(call, &error);
+        return;
+    }
+    placer->asker = call;
+    placer->round_is_askers = false;
+    if (!is_in_charge(placer)) dismiss_asker(placer);
+}
+
+void placer_register(struct placer *placer, struct rpc_server *server) {
+    struct rpc_method method = {
+        .id = METHOD_PLACER_RESTS, .name = "placer rests", .on_call = on_asked, .arg = placer};
+    rpc_server_register(server, &method);
+}
+
 struct placer *placer_new(const struct placer_options *options) {
     struct placer *placer = MEM_NEW(struct placer);
     placer->options = *options;
@@ -372,6 +427,7 @@ struct placer *placer_new(const struct placer_options *options) {
 void placer_free(struct placer *placer) {
     if (!placer) return;
     env_timer_stop(&placer->look);
+    dismiss_asker(placer);
     range_census_free(placer->census);
     placer_steps_free(placer->steps);
     arena_deinit(&placer->arena);

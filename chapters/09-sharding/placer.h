@@ -43,6 +43,12 @@ struct placer *placer_new(const struct placer_options *options);
  * way. No work of it may be on a lane (env.h: env_work). NULL is fine. */
 void placer_free(struct placer *placer);
 
+/* METHOD_PLACER_RESTS begins a round, and is answered when that ends: with nothing if it found the
+ * cluster at rest, else with a sentence that says what is going on. NOT_LEADER: this placer is not
+ * the one that works. BUSY: somebody else is waiting for the answer. */
+enum { METHOD_PLACER_RESTS = 0x0932 };
+void placer_register(struct placer *placer, struct rpc_server *server);
+
 /* For colocation_set_gate, with the placer as its argument: the cluster is small, and that node is
  * active. Any node's placer can tell. */
 bool placer_lets_leaders_gather(void *placer, uint64_t node_id);

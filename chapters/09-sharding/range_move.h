@@ -21,7 +21,7 @@ struct range_move {
     uint64_t group;                 /* a range's id, or that of the clock's group */
     uint64_t add_node, remove_node; /* either may be 0 */
     /* The move is refused if it would leave fewer. The learner that somebody saw may be a voter by
-     * the time he asks to remove it. */
+     * the time its removal is asked for. */
     size_t voters_min;
 };
 
