@@ -26,6 +26,8 @@ static const char usage_text[] =
     "  range split KEY  cut a range in two: /104/1/42 is the row 42 of table 104\n"
     "  range transfer RANGE NODE\n"
     "                   let that node lead the range; it stays there only with --leaders-apart\n"
+    "  range move RANGE FROM TO\n"
+    "                   move a replica between nodes; it stays only with cairnd --placed-by-hand\n"
     "\n"
     "  --port=P         of the first node, or of the node to talk to (9001); node k listens on "
     "P+k-1\n"
@@ -143,6 +145,7 @@ static const struct command commands[] = {
     {"range", "list", cli_range_list},
     {"range", "split", cli_range_split},
     {"range", "transfer", cli_range_transfer},
+    {"range", "move", cli_range_move},
 };
 
 static int refuse_command(const char *name) {
@@ -165,7 +168,7 @@ int main(int argc, char **argv) {
     cli_recall_cluster(&options);
     const char *name = optind < argc ? argv[optind] : "help";
     const char *action = optind + 1 < argc ? argv[optind + 1] : NULL;
-    for (int i = 0; i < 2 && optind + 2 + i < argc; i++)
+    for (int i = 0; i < (int)ARRAY_LEN(options.arguments) && optind + 2 + i < argc; i++)
         options.arguments[i] = argv[optind + 2 + i];
     if (strcmp(name, "help") == 0) {
         fputs(usage_text, stdout);

@@ -34,7 +34,7 @@ struct cli_options {
     unsigned wait_s;          /* --wait, 60 */
     bool force;               /* --force */
     const char *program;      /* argv[0], to find cairnd beside it */
-    const char *arguments[2]; /* what follows the command; NULL: nothing */
+    const char *arguments[3]; /* what follows the command; NULL: nothing */
 };
 
 /* A decimal number from 1 to `max`. False for anything else, NULL included. */
@@ -68,6 +68,7 @@ int cli_node_interrupt(const struct cli_options *options, uint16_t port,
 int cli_range_list(const struct cli_options *options);
 int cli_range_split(const struct cli_options *options);
 int cli_range_transfer(const struct cli_options *options);
+int cli_range_move(const struct cli_options *options);
 int cli_sql(const struct cli_options *options);
 
 /* Of nodes that answered (others: NULL). Nothing if all tables lie in one

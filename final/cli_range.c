@@ -1,4 +1,4 @@
-/* cli_range.c - `cairn range list`, `split KEY` and `transfer RANGE NODE`. */
+/* cli_range.c - `cairn range list`, `split KEY`, `transfer RANGE NODE` and `move RANGE FROM TO`. */
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
@@ -14,6 +14,8 @@
 
 #define SPLIT_TIMEOUT_NS (30 * NS_PER_S)
 #define HEALTH_INTERVAL_NS (3 * NS_PER_S) /* longer than an election */
+#define HAND_OVER_NS (200 * NS_PER_MS)
+enum { MOVE_ROUNDS = 5 };
 
 bool cli_parse_number(const char *text, unsigned long max, unsigned long *out) {
     char *end;
@@ -100,6 +102,13 @@ static int ask(const struct cli_options *options, const struct question *questio
     struct metrics *metrics = metrics_new();
     rpc_context_init(&rpc, env, metrics);
     enum status status = ask_nodes(&rpc, options, question, reply, &error);
+    /* A leader whose own replica is to go hands over, perhaps to a node that we have asked. */
+    for (int round = 1; question->method == METHOD_RANGE_MOVE && status == STATUS_NOT_LEADER &&
+                        round < MOVE_ROUNDS;
+         round++) {
+        cli_pause(env, HAND_OVER_NS);
+        status = ask_nodes(&rpc, options, question, reply, &error);
+    }
     if (status != STATUS_OK) fprintf(stderr, "cairn: %s\n", error.message);
     metrics_free(metrics);
     env_uv_free(env);
@@ -230,6 +239,31 @@ int cli_range_transfer(const struct cli_options *options) {
     struct buf reply = BUF_INIT;
     int exit_status = ask(options, &question, &reply);
     if (exit_status == 0) printf("range %lu goes to node %lu\n", range, node);
+    buf_deinit(&reply);
+    return exit_status;
+}
+
+/* ---- move ------------------------------------------------------------------------------------ */
+
+int cli_range_move(const struct cli_options *options) {
+    unsigned long range, from, to;
+    if (!cli_parse_number(options->arguments[0], ULONG_MAX, &range) ||
+        !cli_parse_number(options->arguments[1], ULONG_MAX, &from) ||
+        !cli_parse_number(options->arguments[2], ULONG_MAX, &to)) {
+        fputs("cairn: range move takes three numbers: a range, its old node and its new one\n",
+              stderr);
+        return 1;
+    }
+    Cairn__RangeMove message = CAIRN__RANGE_MOVE__INIT;
+    message.range = range;
+    message.remove_node = from;
+    message.add_node = to;
+    struct question question = {METHOD_RANGE_MOVE, FIRST_THAT_CAN, &message.base,
+                                options->wait_s * NS_PER_S};
+    struct buf reply = BUF_INIT;
+    int exit_status = ask(options, &question, &reply);
+    if (exit_status == 0)
+        printf("range %lu has a replica on node %lu, and none on node %lu\n", range, to, from);
     buf_deinit(&reply);
     return exit_status;
 }

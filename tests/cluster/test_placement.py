@@ -64,6 +64,19 @@ def people_drain_and_remove_nodes_and_are_told_when_they_cannot():
         equal({2: "2", 3: "2", 4: "2"}, {number: row["replicas"] for number, row in nodes_of(cluster)[0].items()})
 
 
+@test
+def a_replica_is_moved_by_hand_even_if_it_leads():
+    with Cluster(flags=["--placed-by-hand"]) as cluster:
+        cluster.add()
+        within(cluster.cairn("range", "move", "1", "1")[1], "three numbers")
+        within(cluster.cairn("range", "move", "99", "1", "4")[1], "there is no range 99")
+        leader = cluster.leader().number
+        code, text = cluster.cairn("range", "move", cluster.ranges()[-1]["range"], str(leader), "4")
+        equal(0, code, text)
+        held = {number: row["replicas"] for number, row in nodes_of(cluster)[0].items()}
+        equal({1: "2", 2: "2", 3: "2", leader: "1", 4: "1"}, held)
+
+
 class Writer(threading.Thread):
     """Counts up in the rows of the table, one after the other, and notes what it was told."""
 
