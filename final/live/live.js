@@ -144,18 +144,21 @@
         if (source === frame.contentWindow) frame.style.height = `${data.height}px`;
       });
       this.watchAt = 0;
+      this.unwatched = [...NODES];
       return this.watching = make("details", { class: "said watch", ontoggle }, make("summary", { class: "what" }, "What the chosen node shows on its dashboard"), frame);
     }
 
-    /* Only while it is open: a node that is watched sends messages of its own. */
+    /* Only while it is open: a node that is watched sends messages of its own. A node's feed begins with its first look, so each
+     * is asked once at the start: the chosen one may be the next to crash. */
     feedDashboard() {
       if (!this.dashboard || !this.watching.open) return;
       const answer = this.text("_page_document");
       if (answer) {
         this.dashboard.postMessage(JSON.parse(answer), "*");
-        this.watchAt = this.state.ms + WATCH_MS;
+        this.watchAt = this.state.ms + (this.unwatched.length ? 0 : WATCH_MS);
       } else if (this.state.ms >= this.watchAt) {
-        const trouble = this.command(`watch ${this.node}`);
+        this.unwatched = this.unwatched.filter((id) => this.state.nodes[id - 1].up);
+        const trouble = this.command(`watch ${this.unwatched.shift() || this.node}`);
         if (trouble) this.dashboard.postMessage({ trouble }, "*");
         this.watchAt = this.state.ms + (trouble ? WATCH_MS : WATCH_PATIENCE_MS);
       }
