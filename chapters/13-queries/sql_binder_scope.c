@@ -412,7 +412,8 @@ static enum status check_reach(struct binder *binder, const struct sql_expr *val
     if (relation->reach == BOUND_REACHABLE) return STATUS_OK;
     (void)invalid_reference(
         binder, &(struct ast_expr){.table = relation->name, .position = position}, NULL);
-    strcpy(binder->error->sqlstate, SQLSTATE_INVALID_COLUMN_REFERENCE);
+    memcpy(binder->error->sqlstate, SQLSTATE_INVALID_COLUMN_REFERENCE,
+           sizeof(binder->error->sqlstate));
     if (relation->reach == BOUND_WRITTEN) return STATUS_INVALID;
     binder->error->hint[0] = '\0';
     sql_error_detail(binder->error,

@@ -22,7 +22,7 @@ struct world {
     uint64_t appended;
     uint64_t replayed;  /* the number of the last record replayed */
     uint64_t truncated; /* records below may be gone */
-    bool lane_reached; /* by let_the_sync_end */
+    bool lane_reached;  /* by let_the_sync_end */
 };
 
 static const struct wal_options small_segments = {.segment_bytes = 8192};
