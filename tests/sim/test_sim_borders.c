@@ -174,11 +174,19 @@ TEST("1", 0, a_gateway_that_has_not_heard_of_a_split_releases_the_locks_that_it_
 TEST("1", 0, a_leader_that_is_handing_over_leaves_new_locks_to_its_heir) {
     struct scene scene;
     open_scene(&scene);
+    struct sim *sim = scene.cluster.sim;
+    if (replica_hand_over(cairn_node_clock(sim_node(sim, 3)), 2) == STATUS_OK)
+        sim_run(sim, NS_PER_S);
     expect(&scene.writer, 2, "", "UPDATE t SET v = 1 WHERE id = 200");
     expect(&scene.writer, 2, "", "BEGIN");
     assert_status(STATUS_OK, replica_hand_over(range_at(&scene, 2, RIGHT)->replica, 3));
-    expect(&scene.writer, 2, "200\n", "SELECT id FROM t WHERE id = 200 FOR UPDATE");
-    sim_run(scene.cluster.sim, NS_PER_S);
+    sim_cut(sim, 2, 3, true); /* the heir hears of it only when the lock has been asked for */
+    sim_client_start(&scene.writer, 2, "SELECT id FROM t WHERE id = 200 FOR UPDATE", LIMIT_NS);
+    sim_run(sim, 50 * NS_PER_MS);
+    sim_heal(sim);
+    sim_run(sim, NS_PER_S);
+    assert_int_equal(SIM_OK, sim_client_look(&scene.writer));
+    assert_slice_equal(SLICE_LITERAL("200\n"), buf_slice(&scene.writer.rows));
     assert_true(store_leads(range_at(&scene, 3, RIGHT)->store, NULL));
     expect(&scene.reader, 1, "", try_lock);
     close_scene(&scene);

@@ -117,23 +117,34 @@ TEST("1", 0, a_leader_does_not_follow_the_clock_while_a_long_transaction_holds_l
     each_seed(2, hold_a_lock);
 }
 
+/* Two clients take turns with these, so that one of them always has a lock. */
+static const char *const locks[] = {"ROLLBACK; BEGIN; SELECT FROM t WHERE id = 1 FOR UPDATE",
+                                    "ROLLBACK; BEGIN; SELECT FROM t WHERE id = 2 FOR UPDATE"};
+
+static void prepare_to_lock(struct sim_cluster *cluster, struct sim_client clients[2]) {
+    sim_client_init(&clients[0], cluster);
+    sim_client_init(&clients[1], cluster);
+    sim_client_surely(&clients[0], "CREATE TABLE t (id INT PRIMARY KEY)");
+    sim_client_surely(&clients[0], "INSERT INTO t VALUES (1), (2)");
+    expect_together(cluster);
+}
+
 /* The clock has not moved for a long time; it is the range that strays. */
 static void stray_with_a_young_lock(struct sim_cluster *cluster) {
-    struct sim_client client;
-    sim_client_init(&client, cluster);
-    sim_client_surely(&client, "CREATE TABLE t AS SELECT 1 AS v");
-    expect_together(cluster);
+    struct sim_client clients[2];
+    prepare_to_lock(cluster, clients);
     sim_run(cluster->sim, 30 * NS_PER_S);
     uint64_t home = clock_leader(cluster), away = home % NODES + 1;
-    expect_ok(&client, "UPDATE t SET v = 2");
+    expect_ok(&clients[0], "INSERT INTO t VALUES (3)");
     assert_status(STATUS_OK,
                   replica_hand_over(cairn_node_replica(sim_node(cluster->sim, home)), away));
-    for (int turn = 0; turn < 20; turn++) {
-        expect_ok(&client, "ROLLBACK; BEGIN; UPDATE t SET v = 3");
-        sim_run(cluster->sim, 150 * NS_PER_MS);
+    for (int turn = 0; turn < 40; turn++) {
+        expect_ok(&clients[turn % 2], locks[turn % 2]);
+        sim_run(cluster->sim, 75 * NS_PER_MS);
         assert_int_equal(away, sim_cluster_leader(cluster));
     }
-    sim_client_deinit(&client);
+    sim_client_deinit(&clients[0]);
+    sim_client_deinit(&clients[1]);
 }
 
 TEST("1", 0, a_range_that_strays_later_waits_for_a_moment_without_locks_too) {
@@ -141,16 +152,9 @@ TEST("1", 0, a_range_that_strays_later_waits_for_a_moment_without_locks_too) {
     each_seed(2, stray_with_a_young_lock);
 }
 
-/* Two clients take turns, so that one of them always has a lock. */
 static void lock_all_the_time(struct sim_cluster *cluster) {
-    static const char *const locks[] = {"ROLLBACK; BEGIN; SELECT FROM t WHERE id = 1 FOR UPDATE",
-                                        "ROLLBACK; BEGIN; SELECT FROM t WHERE id = 2 FOR UPDATE"};
     struct sim_client clients[2];
-    sim_client_init(&clients[0], cluster);
-    sim_client_init(&clients[1], cluster);
-    sim_client_surely(&clients[0], "CREATE TABLE t (id INT PRIMARY KEY)");
-    sim_client_surely(&clients[0], "INSERT INTO t VALUES (1), (2)");
-    expect_together(cluster);
+    prepare_to_lock(cluster, clients);
     uint64_t node = move_the_clock(cluster), began_ns = sim_now_ns(cluster->sim);
     for (size_t turn = 0; sim_cluster_leader(cluster) == node; turn++) {
         assert_true(sim_now_ns(cluster->sim) - began_ns < 20 * NS_PER_S);
