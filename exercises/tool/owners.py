@@ -144,9 +144,10 @@ def check(chapter):
             other = definer.get(symbol)
             if name == "node.c" or other is None:
                 continue
+            if owned[other] > owned[name]:  # also where it is declared earlier: the line keeps the file in its lesson
+                needed.add((name, other))
             if min(owned[other], declared.get(symbol, owned[other])) <= owned[name]:
                 continue
-            needed.add((name, other))
             if (name, other) not in allowed:
                 path = f"chapters/{chapter}/{name}"
                 wrong.append(Complaint(path, line_of(path, symbol),
