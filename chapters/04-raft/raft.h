@@ -334,7 +334,6 @@ const struct raft_configuration *raft_configuration(const struct raft *raft);
 const struct raft_configuration *raft_configuration_at(const struct raft *raft, uint64_t index);
 /* True while the newest configuration is joint, or not applied here. */
 bool raft_changes_members(const struct raft *raft);
-uint64_t raft_replica_id(const struct raft *raft);
 
 /* ---- looking -------------------------------------------------------------------------------- */
 

@@ -57,8 +57,6 @@ bool raft_changes_members(const struct raft *raft) {
     return newest(raft)->index > raft->applied || raft->quorum.joint;
 }
 
-uint64_t raft_replica_id(const struct raft *raft) { return raft->members.replica_id; }
-
 /* The array has no spare room: most groups need one element for all their life. */
 static void resize(struct raft_members *members, size_t count) {
     members->changes = mem_realloc(members->changes, count * sizeof(*members->changes));

@@ -270,12 +270,6 @@ void gossip_update(struct gossip *gossip, const struct node_record *self) {
     step(gossip, (struct swim_event){.type = SWIM_UPDATE, .record = &record}, NULL);
 }
 
-void gossip_set_load(struct gossip *gossip, const struct node_load *load) {
-    struct node_record record = gossip_self(gossip)->record;
-    record.load = *load;
-    gossip_update(gossip, &record);
-}
-
 /* A record that has nothing but these two. */
 static enum status bare_record(uint64_t node_id, const char *address, struct node_record *out,
                                struct error *error) {

@@ -49,8 +49,6 @@ const struct node_entry *gossip_self(const struct gossip *gossip);
 
 /* Replaces this node's record; the id must stay. Cheap: it may be called many times a second. */
 void gossip_update(struct gossip *gossip, const struct node_record *self);
-/* The same for the load alone. */
-void gossip_set_load(struct gossip *gossip, const struct node_load *load);
 
 /* An address at which some node of the cluster may be found; ours does no harm. It is asked until
  * somebody has answered, and now and then while no living node has it. INVALID: it is not

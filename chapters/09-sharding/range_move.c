@@ -99,8 +99,6 @@ static bool has_live_majority(const struct sight *sight, const struct raft_confi
 
 /* ---- steps ---------------------------------------------------------------------------------- */
 
-/* Each returns WOULD_BLOCK if the move goes on, else how it has ended. */
-
 static void look_soon(struct move *move) {
     env_timer_start(move->env, &move->timer, env_deadline_ns(move->env, LOOK_INTERVAL_NS));
 }
@@ -112,6 +110,7 @@ static void on_changed(struct members_change *change, enum status status) {
     look_soon(move);
 }
 
+/* This and the steps below return WOULD_BLOCK if the move goes on, else how it has ended. */
 static enum status change_members(struct move *move, const struct raft_configuration *wanted) {
     move->changed = STATUS_WOULD_BLOCK;
     move->change = (struct members_change){.wanted = *wanted, .done = on_changed};

@@ -205,7 +205,9 @@ TEST("6", 0, a_node_that_was_cut_off_for_long_is_dead_and_then_back) {
 
 TEST("6", 3, a_load_arrives_quietly_and_a_new_version_is_a_change) {
     begin(true);
-    gossip_set_load(on(2)->gossip, &(struct node_load){.replicas = 12});
+    struct node_record loaded = gossip_self(on(2)->gossip)->record;
+    loaded.load.replicas = 12;
+    gossip_update(on(2)->gossip, &loaded);
     run_s(3);
     assert_int_equal(12, belief(1, 2)->record.load.replicas);
     assert_string_equal("", on(1)->heard);
