@@ -65,6 +65,9 @@ struct allocator_range {
     /* How many voters it should have. With fewer nodes than that, the largest odd number that
      * fits; but no voter is given up to get below three. */
     unsigned factor;
+    bool border_is_ruled; /* a rule needs a border where it starts (span_rules.h): no merge there */
+    /* not 0: it is one of the shards of a table, which all have this number */
+    uint64_t family;
     enum allocator_leave leave;
     uint64_t adding, removing; /* the nodes of a move under way, which counts as done; or 0 */
 };
