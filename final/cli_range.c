@@ -133,7 +133,10 @@ static void add_report(struct cli_table *table, const Cairn__RangeReport *report
     else
         cli_table_printf(table, "-");
     cli_table_printf(table, "%zu", report->range->n_replicas);
-    cli_table_printf(table, "%.1f MiB", (double)report->size_bytes / (1024.0 * 1024.0));
+    if (report->size_is_guess)
+        cli_table_printf(table, "unknown");
+    else
+        cli_table_printf(table, "%.1f MiB", (double)report->size_bytes / (1024.0 * 1024.0));
     cli_table_printf(table, "%" PRIu64 "/s", report->commands_per_s);
     table->rows++;
 }

@@ -41,7 +41,7 @@ bool draft_is_full(const struct draft_node *node) {
 }
 
 bool draft_has_room(const struct draft_node *node, const struct draft_range *range) {
-    return node->free_bytes >= reserve_bytes(node->given) + range->given->size_bytes;
+    return node->free_bytes >= reserve_bytes(node->given) + range->size_bytes;
 }
 
 /* The search ends at the node itself, if not before. */
@@ -89,7 +89,7 @@ static struct draft_node *find_node(const struct draft *draft, uint64_t id) {
 /* ---- ranges --------------------------------------------------------------------------------- */
 
 uint64_t draft_weight(const struct draft_range *range) {
-    return EMPTY_RANGE_WEIGHT + range->given->size_bytes;
+    return EMPTY_RANGE_WEIGHT + range->size_bytes;
 }
 
 uint64_t draft_busy_load(const struct draft_range *range) {
@@ -149,7 +149,7 @@ static void count_replica(struct draft_node *node, const struct draft_range *ran
 }
 
 static void count_arrival(struct draft_node *node, const struct draft_range *range) {
-    uint64_t size_bytes = range->given->size_bytes;
+    uint64_t size_bytes = range->size_bytes;
     count_replica(node, range);
     node->free_bytes -= size_bytes < node->free_bytes ? size_bytes : node->free_bytes;
 }
@@ -157,7 +157,7 @@ static void count_arrival(struct draft_node *node, const struct draft_range *ran
 static void count_departure(struct draft_node *node, const struct draft_range *range) {
     node->weight -= draft_weight(range);
     node->replica_load -= draft_busy_load(range);
-    node->free_bytes += range->given->size_bytes;
+    node->free_bytes += range->size_bytes;
 }
 
 static void set_leader(struct draft_range *range, struct draft_node *leader) {
@@ -188,10 +188,23 @@ static struct draft_node *make_stranger(struct draft *draft, uint64_t id) {
     return node;
 }
 
+static uint64_t usual_size_bytes(const struct allocator_input *input) {
+    uint64_t bytes = 0, count = 0;
+    for (size_t i = 0; i < input->range_count; i++) {
+        if (input->ranges[i].size_is_guess) continue;
+        bytes += input->ranges[i].size_bytes;
+        count++;
+    }
+    return count > 0 ? bytes / count : 0;
+}
+
 static void add_range(struct draft *draft, const struct allocator_range *given) {
     struct draft_range *range = &draft->ranges[draft->range_count++];
     bool all_known = true;
     range->given = given;
+    range->size_bytes = given->size_bytes;
+    if (given->size_is_guess && range->size_bytes < draft->usual_size_bytes)
+        range->size_bytes = draft->usual_size_bytes;
     range->voters = ARENA_ARRAY(&draft->arena, struct draft_node *, given->replica_count);
     for (size_t i = 0; i < given->replica_count; i++) {
         struct draft_node *node = find_node(draft, given->replicas[i].node_id);
@@ -264,6 +277,7 @@ void allocator_plan(const struct allocator_input *input, struct plan *plan) {
     struct draft draft = {
         .settling = input->settling, .leaders_stay = input->leaders_stay, .plan = plan};
     *plan = (struct plan){0};
+    draft.usual_size_bytes = usual_size_bytes(input);
     arena_init(&draft.arena, 0);
     draft.nodes = ARENA_ARRAY(&draft.arena, struct draft_node, input->node_count);
     draft.takers = ARENA_ARRAY(&draft.arena, struct draft_node *, input->node_count);

@@ -62,6 +62,7 @@ struct allocator_range {
     size_t replica_count; /* at most RAFT_MAX_VOTERS */
     uint64_t leader;      /* 0: none has spoken, and the range gets no step */
     uint64_t size_bytes, commands_per_s;
+    bool size_is_guess; /* it counts as no smaller than the mean of those that were measured */
     /* How many voters it should have. With fewer nodes than that, the largest odd number that
      * fits; but no voter is given up to get below three. */
     unsigned factor;

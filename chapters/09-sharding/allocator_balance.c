@@ -136,8 +136,7 @@ static struct draft_range *pick_range(const struct draft_node *from, const struc
     bool full = draft_is_full(from);
     for (size_t i = 0; i < from->range_count; i++) {
         struct draft_range *range = from->ranges[i];
-        bool is_of_use =
-            full ? range->given->size_bytes > 0 : evens_weight(range, from, to, limits);
+        bool is_of_use = full ? range->size_bytes > 0 : evens_weight(range, from, to, limits);
         if (is_of_use && may_go(range, from, to) && (!best || moves_sooner(range, best, from, to)))
             best = range;
     }

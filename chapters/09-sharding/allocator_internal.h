@@ -36,6 +36,7 @@ struct draft_node {
 
 struct draft_range {
     const struct allocator_range *given;
+    uint64_t size_bytes; /* as given, unless that is a guess */
     struct draft_node **voters;
     size_t voter_count;
     uint32_t ready;             /* a bit for each voter that is alive and ready */
@@ -52,6 +53,7 @@ struct draft {
     size_t taker_count;
     struct draft_range *ranges;
     size_t range_count;
+    uint64_t usual_size_bytes;   /* the mean of the sizes that are no guess */
     bool settling, leaders_stay; /* as in the input */
     struct plan *plan;
     size_t moves, transfers; /* in the plan */

@@ -38,7 +38,7 @@ static bool has_live_majority(const struct draft_range *range) {
 
 /* A repair may use up a disk's reserve: a range with too few replicas is the greater danger. */
 static bool can_take(const struct draft_node *node, const struct draft_range *range) {
-    return !draft_votes(range, node) && node->free_bytes / 2 > range->given->size_bytes;
+    return !draft_votes(range, node) && node->free_bytes / 2 > range->size_bytes;
 }
 
 static bool is_better_home(const struct draft_range *range, const struct draft_node *without,

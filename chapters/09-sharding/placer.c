@@ -156,6 +156,7 @@ static struct allocator_range see_range(struct placer *placer, const struct cens
                                     .replica_count = seen->replica_count,
                                     .leader = seen->led ? seen->leader : 0,
                                     .size_bytes = seen->size_bytes,
+                                    .size_is_guess = seen->size_is_guess,
                                     .commands_per_s = seen->commands_per_s,
                                     .factor =
                                         is_system ? REPLICATION_FACTOR_SYSTEM : REPLICATION_FACTOR,

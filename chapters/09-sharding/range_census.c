@@ -80,6 +80,7 @@ static void believe(struct arena *arena, struct census_range *range,
     range->led = report->leads;
     range->changing = report->changing;
     range->size_bytes = report->size_bytes;
+    range->size_is_guess = report->size_is_guess;
     range->commands_per_s = report->leads ? report->commands_per_s : 0;
     if (descriptor->replica_count > range->replica_count)
         range->replicas = ARENA_ARRAY(arena, struct census_replica, descriptor->replica_count);

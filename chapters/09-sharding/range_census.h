@@ -38,6 +38,7 @@ struct census_range {
     uint64_t leader; /* node id; 0: not known */
     bool led;        /* the leader itself has spoken; else `leader` is hearsay and load is 0 */
     bool changing;   /* its members: `replicas` may lack one that still votes, or votes already */
+    bool size_is_guess; /* range_splitter.h */
     uint64_t size_bytes, commands_per_s;
     struct census_replica *replicas;
     size_t replica_count;

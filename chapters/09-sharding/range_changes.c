@@ -70,6 +70,7 @@ static void on_restored(void *arg) {
     struct arena arena;
     struct error error;
     arena_init(&arena, 0);
+    range->size = (struct range_size){.churn = store_churn(range->seen.store)};
     if (range_read_descriptor(ranges, range->seen.id, &arena, &descriptor, &error) == STATUS_OK)
         range_take_descriptor(range, &descriptor);
     else

@@ -37,6 +37,7 @@ static Cairn__RangeReport *report_group(const struct range_descriptor *descripto
 static Cairn__RangeReport *report_range(const struct local_range *range, struct arena *arena) {
     Cairn__RangeReport *report = report_group(range->descriptor, range->replica, arena);
     report->size_bytes = range_size_bytes(range);
+    report->size_is_guess = range_size_is_guess(range);
     report->commands_per_s = store_status(range->store).commands_per_s;
     report->leads = store_leads(range->store, NULL);
     return report;

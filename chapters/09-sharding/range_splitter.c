@@ -16,15 +16,20 @@
 #define SPLIT_LIMIT_NS (2 * NS_PER_S)
 #define RETRY_AFTER_NS (5 * NS_PER_S)
 #define SHRUNK_AFTER_NS (60 * NS_PER_S)
-enum { GROWTH_SHARE = 8 };
+enum {
+    GROWTH_SHARE = 8,
+    SMALL_SHARE = 4,                       /* of the limit: a range with less is soon measured */
+    LEISURE_BYTES_PER_S = 16 * 1024 * 1024 /* of the surveys that can wait */
+};
 
 struct range_splitter {
     struct range_splitter_options options;
     struct env_timer timer;
     uint64_t pause_ns;
-    size_t next;    /* the index at which the next look begins */
-    uint64_t range; /* that is being surveyed or cut; it may leave the node meanwhile */
-    uint64_t epoch; /* its epoch and churn when the survey began */
+    uint64_t leisure_ns; /* from then on a deferred range may be surveyed */
+    size_t next;         /* the index at which the next look begins */
+    uint64_t range;      /* that is being surveyed or cut; it may leave the node meanwhile */
+    uint64_t epoch;      /* its epoch and churn when the survey began */
     struct store_churn churn;
     struct range_survey survey;
     struct range_cut cut;
@@ -48,23 +53,31 @@ static uint64_t engine_estimate(const struct held_range *range) {
     return bytes;
 }
 
+bool range_size_is_guess(const struct local_range *seen) {
+    return ((const struct held_range *)seen)->size.state != SIZE_MEASURED;
+}
+
 uint64_t range_size_bytes(const struct local_range *seen) {
     const struct held_range *range = (const struct held_range *)seen;
     uint64_t counted = range->size.bytes + growth_bytes(range);
-    if (range->size.state == SIZE_MEASURED) return counted;
+    if (!range_size_is_guess(seen)) return counted;
     uint64_t estimate = engine_estimate(range);
     return estimate > counted ? estimate : counted;
 }
 
 /* A survey reads the whole range, so it must have grown by a good share since the last one. */
-static bool needs_survey(const struct held_range *range, uint64_t limit, uint64_t now_ns) {
+static bool needs_survey(const struct range_splitter *splitter, const struct held_range *range,
+                         uint64_t now_ns) {
     const struct range_size *size = &range->size;
+    uint64_t limit = splitter->options.range_size_bytes;
     uint64_t growth = growth_bytes(range);
     bool has_grown = growth > (size->bytes > limit ? size->bytes : limit) / GROWTH_SHARE;
     bool has_shrunk = store_churn(range->seen.store).deletions > size->churn.deletions;
     switch (size->state) {
     case SIZE_UNKNOWN:
-        return has_grown || has_shrunk;
+        return true;
+    case SIZE_DEFERRED:
+        return has_grown || has_shrunk || now_ns >= splitter->leisure_ns;
     case SIZE_WANTED:
         return now_ns >= size->due_ns;
     case SIZE_MEASURED:
@@ -72,6 +85,12 @@ static bool needs_survey(const struct held_range *range, uint64_t limit, uint64_
                (has_shrunk && now_ns >= size->due_ns);
     }
     return false;
+}
+
+static void defer_if_large(const struct range_splitter *splitter, struct held_range *range) {
+    if (range->size.state == SIZE_UNKNOWN &&
+        engine_estimate(range) > splitter->options.range_size_bytes / SMALL_SHARE)
+        range->size.state = SIZE_DEFERRED;
 }
 
 /* ---- survey and cut ------------------------------------------------------------------------- */
@@ -129,6 +148,8 @@ static void on_surveyed(void *arg) {
         give_up(splitter, &survey->error);
         return;
     }
+    splitter->leisure_ns =
+        env_deadline_ns(survey->env, survey->size_bytes * (NS_PER_S / LEISURE_BYTES_PER_S));
     if (!range || range->seen.descriptor->epoch != splitter->epoch) { /* split or moved since */
         look_again(splitter, PAUSE_MIN_NS);
         return;
@@ -148,8 +169,9 @@ static void look(void *arg) {
     uint64_t now_ns = env_now_ns(splitter->options.env);
     for (size_t i = 0; i < ranges->count; i++) {
         struct held_range *range = ranges->all[splitter->next++ % ranges->count];
-        bool is_ours = range->size.state == SIZE_WANTED || store_leads(range->seen.store, NULL);
-        if (!is_ours || !needs_survey(range, splitter->options.range_size_bytes, now_ns)) continue;
+        if (range->size.state != SIZE_WANTED && !store_leads(range->seen.store, NULL)) continue;
+        defer_if_large(splitter, range);
+        if (!needs_survey(splitter, range, now_ns)) continue;
         splitter->range = range->seen.id;
         splitter->epoch = range->seen.descriptor->epoch;
         splitter->churn = store_churn(range->seen.store);

@@ -4,6 +4,10 @@
  * Each store counts what is written to it. When that may have brought a range over the limit, it is
  * measured (range_survey.h) and cut into pieces of half the limit. One range at a time.
  *
+ * A leader also measures what it knows nothing of, for the allocator needs sizes: small ranges at
+ * once, large ones with pauses, so that a start does not set off the reading of the whole disk.
+ * After deletions a range is measured again, once a minute at most. One that is idle is not.
+ *
  * On the loop; nothing suspends. */
 #ifndef CAIRN_RANGE_SPLITTER_H
 #define CAIRN_RANGE_SPLITTER_H
@@ -29,8 +33,11 @@ struct range_splitter *range_splitter_new(const struct range_splitter_options *o
  * lane. NULL is fine. */
 void range_splitter_free(struct range_splitter *splitter);
 
-/* About how large the range is. Until this node has had a reason to measure it, that is the
- * engine's estimate, which is too low for data that compresses well. */
+/* What the range had when it was measured, and all that was written since: so it may be smaller by
+ * now, but not larger. */
 uint64_t range_size_bytes(const struct local_range *range);
+/* This node has not measured it. Then range_size_bytes is the engine's estimate, which may be far
+ * too low: it counts compressed bytes, and may miss those in memory. */
+bool range_size_is_guess(const struct local_range *range);
 
 #endif

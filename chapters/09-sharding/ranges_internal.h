@@ -6,8 +6,9 @@
 #include "ranges.h"
 
 enum range_size_state {
-    SIZE_UNKNOWN, /* since the start, or since another node split it */
-    SIZE_WANTED,  /* this node is to measure it: it has split it, or has failed to */
+    SIZE_UNKNOWN,  /* since the start, a snapshot, or a change of its borders */
+    SIZE_DEFERRED, /* and it seems large, so that its leader measures it at leisure */
+    SIZE_WANTED,   /* this node is to measure it: it has split it, or has failed to */
     SIZE_MEASURED
 };
 

@@ -108,6 +108,7 @@ static void put_range(struct buf *out, struct cluster_json *json,
     put_number(out, "leader", range->leader);
     put_number(out, "wanted", picture_wanted_voters(picture, range));
     put_number(out, "size_bytes", range->size_bytes);
+    if (range->size_is_guess) put_truth(out, "size_is_guess", true);
     put_number(out, "commands_per_s", range->commands_per_s);
     put_replicas(out, picture, range);
     buf_append_byte(out, '}');

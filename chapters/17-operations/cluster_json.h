@@ -19,8 +19,9 @@
  *     state               "settled", "moving", "under_replicated", "leaderless"
  *     leader              id of a node; 0: none
  *     wanted              with fewer voters up it is under-replicated
- *     size_bytes          about; far too little, if its leader has not measured the range and the
- *                         engine holds it compressed or still in memory
+ *     size_bytes          of keys and values, before compression
+ *     size_is_guess       true while its leader has not measured it, and it may be far larger;
+ *                         else absent
  *     commands_per_s
  *     replicas[]
  *       node, up

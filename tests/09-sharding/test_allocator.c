@@ -211,6 +211,17 @@ TEST("4", 0, no_range_gives_up_a_zone_for_the_sake_of_even_disks) {
     mem_free(model);
 }
 
+TEST("4", 0, nodes_do_not_look_empty_because_their_ranges_were_not_measured) {
+    struct model *model = model_new(1, 6);
+    for (size_t i = 0; i < 20; i++) {
+        model_add_range(model, i % 2 ? "123" : "231")->size_bytes = 50 * MIB;
+        model_add_range(model, "456")->size_is_guess = true;
+    }
+    model_settle(model, 100);
+    assert_int_equal(0, model->moves);
+    mem_free(model);
+}
+
 TEST("4", 0, a_full_disk_is_relieved_and_gets_nothing_back) {
     struct model *model = model_new(1, 4);
     for (int i = 0; i < 40; i++)

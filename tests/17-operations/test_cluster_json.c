@@ -121,6 +121,14 @@ TEST("4", 0, a_range_is_told_with_its_keys_replicas_and_their_lag) {
     scene_free(scene);
 }
 
+TEST("4", 0, a_size_that_was_not_measured_is_marked) {
+    struct scene *scene = scene_new(1);
+    scene->ranges[0].size_is_guess = true;
+    look(scene);
+    assert_says(scene, "'size_bytes':0,'size_is_guess':true,");
+    scene_free(scene);
+}
+
 TEST("4", 0, a_learner_does_not_make_up_for_a_silent_voter) {
     struct scene *scene = scene_new(1);
     scene->nodes[2].answered = false;

@@ -33,7 +33,7 @@ const tiles = (() => {
       el("span.top", el("strong", words.name(range)), el(state ? "span.state" : "span.load", state || load)),
       el("span.keys", key(words.from(range)), key(words.to(range))),
       el("span.bottom", el("span.pebbles", ...byNode(range).map((replica) => pebble(range, replica))),
-         el("span.figures", el("span", words.bytes(range.size_bytes)),
+         el("span.figures", el("span", words.size(range)),
             el(lag > 0 ? "span.lags" : "span", range.leader ? `lag ${words.number(lag)}` : "lag ?"))),
     ];
   }
@@ -123,7 +123,7 @@ const tiles = (() => {
     setText(byId("details-title"), words.name(range));
     body.replaceChildren(
       el("dl.span", ...facts(keys)),
-      el("dl", ...facts([["state", range.state.replace("_", "-")], ["size", words.bytes(range.size_bytes)],
+      el("dl", ...facts([["state", range.state.replace("_", "-")], ["size", words.size(range)],
                          ["load", words.rate(range.commands_per_s)], ["replicas wanted", String(range.wanted)]])),
       el("table", el("thead", el("tr", ...head)),
          el("tbody", ...byNode(range).map((replica) => replicaRow(range, replica)))));

@@ -16,6 +16,8 @@ const words = {
     return `${n.toFixed(unit > 0 && n < 10 ? 1 : 0)} ${units[unit]}`;
   },
 
+  size: (range) => range.size_is_guess ? "unmeasured" : words.bytes(range.size_bytes),
+
   duration(ms) {
     const seconds = Math.floor(ms / 1000), minutes = Math.floor(seconds / 60);
     const hours = Math.floor(minutes / 60), days = Math.floor(hours / 24);
@@ -56,7 +58,7 @@ const words = {
     const replicas = range.replicas.map((replica) =>
       `${words.role(range, replica)} on node ${replica.node}${replica.up ? "" : " not answering"}`);
     const state = words.state(range) + (range.state === "under_replicated" ? " replicas" : "");
-    return [words.name(range), state, words.span(range), ...replicas, words.bytes(range.size_bytes),
+    return [words.name(range), state, words.span(range), ...replicas, words.size(range),
             `lag ${words.lag(range)}`].filter(Boolean).join(", ");
   },
 
