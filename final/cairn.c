@@ -36,7 +36,7 @@ static const char usage_text[] =
     "  --dir=DIR        data, logs and pid files of the cluster (data); it remembers nodes and "
     "port\n"
     "  --engine=KIND, --range-size=SIZE, --dead-after=TIME, --retention=TIME, --cache=SIZE,\n"
-    "  --sql-memory=SIZE, --log-level=L, --leaders-apart\n"
+    "  --range-load=N, --sql-memory=SIZE, --log-level=L, --leaders-apart\n"
     "                   passed on to the nodes that are started: see cairnd --help\n"
     "  --force          transfer a range though transactions would lose their row locks;\n"
     "                   restart nodes though another one is down\n"
@@ -70,6 +70,7 @@ static int parse_flags(int argc, char **argv, struct cli_options *options) {
         {"force", no_argument, NULL, 'f'},
         {"engine", required_argument, NULL, PASSED_ON},
         {"range-size", required_argument, NULL, PASSED_ON},
+        {"range-load", required_argument, NULL, PASSED_ON},
         {"dead-after", required_argument, NULL, PASSED_ON},
         {"retention", required_argument, NULL, PASSED_ON},
         {"cache", required_argument, NULL, PASSED_ON},

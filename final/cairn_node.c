@@ -276,10 +276,12 @@ static void open_placement(struct cairn_node *node) {
                                      .directory = gossip_directory(node->gossip),
                                      .dead_after_ns =
                                          dead_after_ns != 0 ? dead_after_ns : DEAD_AFTER_DEFAULT_NS,
+                                     .range_load_per_s = node->options.range_load_per_s,
                                      .leaders_stay = node->options.leaders_apart};
     node->node_service = node_service_new(&options, node->rpc_server);
     if (node->options.placed_by_hand) return;
     node->placer = placer_new(&options);
+    node->load_splitter = load_splitter_new(&options);
     placer_register(node->placer, node->rpc_server);
     if (node->colocation != NULL)
         colocation_set_gate(node->colocation, placer_lets_leaders_gather, node->placer);
@@ -522,6 +524,7 @@ void cairn_node_stop(struct cairn_node *node) {
     node_service_free(node->node_service);
     node_roster_free(node->roster);
     range_splitter_free(node->splitter);
+    load_splitter_free(node->load_splitter);
     range_publisher_free(node->publisher);
     range_janitor_free(node->janitor);
     if (node->rpc_server != NULL) rpc_server_free(node->rpc_server);

@@ -58,6 +58,7 @@ struct cairn_node_options {
     uint64_t analyze_after_ns;                           /* sql_analyzer.h; 0: never */
     uint64_t retention_ns;                               /* mvcc_collect.h; 0: the default */
     size_t range_size_bytes;     /* above it a range is split (range_splitter.h); 0: the default */
+    uint64_t range_load_per_s;   /* likewise for its commands (load_splitter.h); 0: never */
     uint64_t commit_piece_bytes; /* txn.h; 0: the default */
     bool leaders_apart;     /* leaderships stay where elections put them, not with the clock's */
     bool placed_by_hand;    /* no placer runs here (placer.h); the same on all nodes */

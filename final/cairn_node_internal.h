@@ -12,6 +12,7 @@
 #include "dashboard.h"
 #include "data_range.h"
 #include "kv_router.h"
+#include "load_splitter.h"
 #include "node_join.h"
 #include "node_pages.h"
 #include "node_roster.h"
@@ -73,6 +74,7 @@ struct cairn_node {
     struct node_join_service join_service;
     struct range_service range_service;
     struct range_splitter *splitter;
+    struct load_splitter *load_splitter;
     struct range_publisher *publisher;
     struct range_janitor *janitor;
     struct node_service *node_service;

@@ -9,6 +9,7 @@
 #include "env_uv.h"
 #include "mem.h"
 #include "node_registry.h"
+#include "placer.h"
 
 /* Of the machine's memory, for the engines' caches of all nodes on it. The files that they read lie
  * in the system's cache, too, compressed. */
@@ -57,6 +58,9 @@ static void usage(FILE *out) {
             "read: 30s,\n"
             "                     10m, 2h (10m)\n"
             "  --range-size=SIZE  a range of more data is split in two (64M)\n"
+            "  --range-load=N     on more than 3 nodes, so is one that keeps getting N commands a "
+            "second;\n"
+            "                     0: never (10000)\n"
             "  --leaders-apart    leaderships stay where elections put them; else they move to the "
             "node\n"
             "                     that leads the cluster's clock; on more than 3 nodes, spread\n"
@@ -173,6 +177,8 @@ static bool parse_flag(struct flags *flags, int flag, char *value) {
         return parse_duration(value, &flags->node.retention_ns);
     case 'R':
         return parse_size(value, &flags->node.range_size_bytes);
+    case 'Q':
+        return parse_number(value, UINT32_MAX, &flags->node.range_load_per_s);
     case 'D':
         return parse_duration(value, &flags->node.dead_after_ns);
     case 'B':
@@ -224,6 +230,7 @@ static void parse_flags(int argc, char **argv, struct flags *flags) {
         {"analyze-after", required_argument, NULL, 'Z'},
         {"retention", required_argument, NULL, 'r'},
         {"range-size", required_argument, NULL, 'R'},
+        {"range-load", required_argument, NULL, 'Q'},
         {"leaders-apart", no_argument, NULL, 'A'},
         {"dead-after", required_argument, NULL, 'D'},
         {"placed-by-hand", no_argument, NULL, 'B'},
@@ -281,7 +288,9 @@ static void on_terminate(void *arg) {
 }
 
 int main(int argc, char **argv) {
-    struct flags flags = {.level = LOG_INFO, .node.analyze_after_ns = 60 * NS_PER_S};
+    struct flags flags = {.level = LOG_INFO,
+                          .node.analyze_after_ns = 60 * NS_PER_S,
+                          .node.range_load_per_s = RANGE_LOAD_DEFAULT_PER_S};
     const char *range_size = getenv("CAIRN_RANGE_SIZE"); /* so that tests need not load much */
     if (range_size != NULL && !parse_size(range_size, &flags.node.range_size_bytes))
         fprintf(stderr, "cairnd: CAIRN_RANGE_SIZE=%s is ignored\n", range_size);

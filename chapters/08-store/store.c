@@ -11,6 +11,7 @@
 
 enum { DEFAULT_MAX_REQUESTS = 16 * 1024, DEFAULT_MAX_LOCKS = 100 * 1000 };
 #define DEFAULT_LOCK_TIMEOUT_NS (5 * NS_PER_S)
+#define PEAK_HALF_LIFE_NS (120 * NS_PER_S)
 
 static void start_upkeep(struct store *store) {
     store->commands_taken = 0;
@@ -25,6 +26,20 @@ void store_note_command(struct store *store) {
     counter_add(store->commands_total, 1);
 }
 
+/* Worked out when it is asked for, because an idle store has no timer. */
+static uint64_t faded_peak(const struct store *store) {
+    uint64_t halvings = (env_now_ns(store->env) - store->peak_ns) / PEAK_HALF_LIFE_NS;
+    return halvings < 64 ? store->peak_per_s >> halvings : 0;
+}
+
+static void measure_load(struct store *store, uint64_t now_ns) {
+    uint64_t elapsed_ns = now_ns - store->upkeep_ns;
+    store->commands_per_s = (store->commands_taken * NS_PER_S + elapsed_ns - 1) / elapsed_ns;
+    if (store->commands_per_s < faded_peak(store)) return;
+    store->peak_per_s = store->commands_per_s;
+    store->peak_ns = now_ns;
+}
+
 /* Drops what nobody asks for any more. An idle store keeps neither a timer nor spare memory: a node
  * has thousands of them. */
 static void keep_up(void *arg) {
@@ -36,8 +51,7 @@ static void keep_up(void *arg) {
         log_warn(env_log(store->env), "store", "took the locks of silent transactions count=%zu",
                  expired);
     }
-    uint64_t elapsed_ns = now_ns - store->upkeep_ns;
-    store->commands_per_s = (store->commands_taken * NS_PER_S + elapsed_ns - 1) / elapsed_ns;
+    measure_load(store, now_ns);
     if (store->commands_taken > 0 || store->request_count > 0 ||
         lock_table_locks(store->locks) > 0) {
         start_upkeep(store);
@@ -136,6 +150,11 @@ void store_pass_locks(struct store *store, struct store *heir) {
     if (inherits && !env_timer_started(&heir->upkeep)) start_upkeep(heir);
 }
 
+void store_set_observer(struct store *store, store_observer observe, void *arg) {
+    store->observe = observe;
+    store->observe_arg = arg;
+}
+
 /* ---- the registry --------------------------------------------------------------------------- */
 
 static const struct command **find_command(struct store *store, uint32_t id) {
@@ -210,6 +229,7 @@ struct store_status store_status(const struct store *store) {
         .requests = store->request_count,
         .request_bytes = store->request_bytes,
         .commands_per_s = store->commands_per_s,
+        .peak_per_s = faded_peak(store),
         .latches = store->latches.count,
         .locks = lock_table_locks(store->locks),
         .oldest_lock_ns = lock_table_oldest_ns(store->locks, env_now_ns(store->env)),

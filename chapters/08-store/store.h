@@ -261,6 +261,11 @@ void store_set_span(struct store *store, struct slice start, struct slice end);
  * store that has these keys now. They are dropped if it is NULL or does not lead. */
 void store_pass_locks(struct store *store, struct store *heir);
 
+/* From now on `observe` sees the spans of each command that is taken here, borrowed for the call.
+ * It must not call the store. NULL: nobody does any more. */
+typedef void (*store_observer)(void *arg, const struct latch *latches, size_t count);
+void store_set_observer(struct store *store, store_observer observe, void *arg);
+
 /* Registers a command. Two with one id: an assert. */
 void store_register(struct store *store, const struct command *command);
 /* What a new leadership does before its first command: takes back, by store_hold, the latches of
@@ -309,6 +314,7 @@ struct store_status {
     hlc_timestamp applied_timestamp;
     size_t requests, request_bytes; /* under way */
     uint64_t commands_per_s;        /* its load, over the last second or so */
+    uint64_t peak_per_s;            /* the most that it has had here, halved every two minutes */
     size_t latches, locks, lock_waiters;
     uint64_t oldest_lock_ns; /* for how long one transaction has held or awaited row locks */
     size_t undecided;        /* transactions that keep latches */

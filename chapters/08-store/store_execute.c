@@ -738,6 +738,8 @@ void store_execute(struct store *store, uint32_t command_id, struct slice payloa
     enum status status = command->declare(&operation->evaluation, &operation->error);
     operation->evaluation.payload = SLICE_EMPTY; /* the caller's */
     if (operation->evaluation.stamps_nothing) operation->guard.above = HLC_MAX;
+    if (store->observe && status == STATUS_OK && lies_here(operation))
+        store->observe(store->observe_arg, operation->guard.latches, operation->guard.count);
     if (status != STATUS_OK) {
         if (status == STATUS_INVALID) complain(store, operation);
         answer(operation, status);

@@ -156,6 +156,9 @@ struct store {
     uint64_t upkeep_ns;      /* when it was last started */
     uint64_t commands_taken; /* since then */
     uint64_t commands_per_s; /* in the interval before */
+    uint64_t peak_per_s, peak_ns;
+    store_observer observe; /* NULL: nobody */
+    void *observe_arg;
     struct store_churn churn;
     uint64_t edition;
 

@@ -22,6 +22,8 @@
 #include "range_census.h"
 
 #define DEAD_AFTER_DEFAULT_NS (300 * NS_PER_S)
+/* Half of what overloads a node: a range with less is no obstacle to an even load. */
+enum { RANGE_LOAD_DEFAULT_PER_S = 10000 };
 
 /* What a node knows of its cluster, and how it reaches it. All of it lasts until the node stops. */
 struct placer_options {
@@ -32,8 +34,9 @@ struct placer_options {
     struct peers *peers;
     struct node_roster *roster;
     const struct node_directory *directory;
-    uint64_t dead_after_ns; /* allocator_input; not 0 */
-    bool leaders_stay;      /* likewise */
+    uint64_t dead_after_ns;    /* allocator_input; not 0 */
+    bool leaders_stay;         /* likewise */
+    uint64_t range_load_per_s; /* commands at which a range is split (load_splitter.h); 0: never */
 };
 
 struct placer;
