@@ -24,6 +24,8 @@ static const char usage_text[] =
     "  node resume N    undo a drain, or a removal that is not complete yet\n"
     "  range list       where the data is cut, who leads each range, its size and its load\n"
     "  range split KEY  cut a range in two: /104/1/42 is the row 42 of table 104\n"
+    "  range merge LEFT RIGHT\n"
+    "                   make one range of two neighbours that are on the same nodes\n"
     "  range transfer RANGE NODE\n"
     "                   let that node lead the range; it stays there only with --leaders-apart\n"
     "  range move RANGE FROM TO\n"
@@ -146,6 +148,7 @@ static const struct command commands[] = {
     {"range", "list", cli_range_list},
     {"range", "split", cli_range_split},
     {"range", "transfer", cli_range_transfer},
+    {"range", "merge", cli_range_merge},
     {"range", "move", cli_range_move},
 };
 

@@ -216,6 +216,7 @@ static void open_splits(struct cairn_node *node) {
     node->splitter = range_splitter_new(&splitter);
     node->publisher = range_publisher_new(node->ranges, node->router);
     node->janitor = range_janitor_new(node->ranges, node->router);
+    node->merger = range_merger_new(node->ranges, node->router, node->peers, node->rpc_server);
     node->range_service = (struct range_service){.ranges = node->ranges, .kv = node->router};
     range_service_register(&node->range_service, node->rpc_server);
 }
@@ -527,6 +528,7 @@ void cairn_node_stop(struct cairn_node *node) {
     load_splitter_free(node->load_splitter);
     range_publisher_free(node->publisher);
     range_janitor_free(node->janitor);
+    range_merger_free(node->merger);
     if (node->rpc_server != NULL) rpc_server_free(node->rpc_server);
     node_vitals_stop(&node->vitals);
     gossip_free(node->gossip);

@@ -22,6 +22,7 @@
 #include "pg_server.h"
 #include "port.h"
 #include "range_janitor.h"
+#include "range_merge.h"
 #include "range_publisher.h"
 #include "range_service.h"
 #include "range_splitter.h"
@@ -77,6 +78,7 @@ struct cairn_node {
     struct load_splitter *load_splitter;
     struct range_publisher *publisher;
     struct range_janitor *janitor;
+    struct range_merger *merger;
     struct node_service *node_service;
     struct placer *placer; /* NULL also when replicas are placed by hand */
     struct txn_manager *txns;

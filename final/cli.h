@@ -68,6 +68,7 @@ int cli_node_interrupt(const struct cli_options *options, uint16_t port,
 int cli_range_list(const struct cli_options *options);
 int cli_range_split(const struct cli_options *options);
 int cli_range_transfer(const struct cli_options *options);
+int cli_range_merge(const struct cli_options *options);
 int cli_range_move(const struct cli_options *options);
 int cli_sql(const struct cli_options *options);
 

@@ -1,4 +1,5 @@
-/* cli_range.c - `cairn range list`, `split KEY`, `transfer RANGE NODE` and `move RANGE FROM TO`. */
+/* cli_range.c - `cairn range list`, `split KEY`, `merge LEFT RIGHT`, `transfer RANGE NODE` and
+ * `move RANGE FROM TO`. */
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
@@ -10,6 +11,7 @@
 #include "cluster.h"
 #include "env_uv.h"
 #include "mem.h"
+#include "range_merge.h"
 #include "range_service.h"
 
 #define SPLIT_TIMEOUT_NS (30 * NS_PER_S)
@@ -153,6 +155,13 @@ static int by_start(const void *a, const void *b) {
     return second->leads - first->leads;
 }
 
+/* The same range again, or one that it has absorbed. */
+static bool is_outdated_by(const Cairn__RangeDescriptor *range,
+                           const Cairn__RangeDescriptor *left) {
+    return range->epoch <= left->epoch &&
+           (left->end.len == 0 || slice_compare(rpc_slice(range->start), rpc_slice(left->end)) < 0);
+}
+
 static void print_reports(const Cairn__RangeReports *reports) {
     static const char *const header[] = {"range",    "from", "to",  "leader",
                                          "replicas", "size", "load"};
@@ -164,9 +173,12 @@ static void print_reports(const Cairn__RangeReports *reports) {
         table.right_aligned[i] = i == 0 || i >= 3;
     }
     qsort(reports->reports, reports->n_reports, sizeof(reports->reports[0]), by_start);
-    for (size_t i = 0; i < reports->n_reports && reports->reports[i]->range; i++)
-        if (i == 0 || reports->reports[i]->range->id != reports->reports[i - 1]->range->id)
-            add_report(&table, reports->reports[i]);
+    const Cairn__RangeDescriptor *shown = NULL;
+    for (size_t i = 0; i < reports->n_reports && reports->reports[i]->range; i++) {
+        if (shown && is_outdated_by(reports->reports[i]->range, shown)) continue;
+        add_report(&table, reports->reports[i]);
+        shown = reports->reports[i]->range;
+    }
     cli_table_render(&table, false, &out);
     printf("%.*s", (int)out.len, (const char *)out.data);
     buf_deinit(&out);
@@ -214,12 +226,37 @@ int cli_range_split(const struct cli_options *options) {
     } else {
         Cairn__RangeSplit message = CAIRN__RANGE_SPLIT__INIT;
         message.key = rpc_bytes(buf_slice(&key));
+        message.pin = true;
         struct question question = {METHOD_RANGE_CUT, FIRST_THAT_CAN, &message.base,
                                     SPLIT_TIMEOUT_NS};
         exit_status = ask(options, &question, &reply);
     }
     if (exit_status == 0) print_new_range(buf_slice(&reply), options->arguments[0]);
     buf_deinit(&key);
+    buf_deinit(&reply);
+    return exit_status;
+}
+
+/* ---- merge ---------------------------------------------------------------------------------- */
+
+int cli_range_merge(const struct cli_options *options) {
+    unsigned long left, right;
+    if (!cli_parse_number(options->arguments[0], ULONG_MAX, &left) ||
+        !cli_parse_number(options->arguments[1], ULONG_MAX, &right)) {
+        fputs("cairn: range merge takes two numbers: a range and the one that follows it\n",
+              stderr);
+        return 1;
+    }
+    Cairn__RangeMerge message = CAIRN__RANGE_MERGE__INIT;
+    message.range = left;
+    message.right = right;
+    message.force = true;
+    struct question question = {METHOD_RANGE_MERGE, FIRST_THAT_CAN, &message.base,
+                                SPLIT_TIMEOUT_NS};
+    struct buf reply = BUF_INIT;
+    int exit_status = ask(options, &question, &reply);
+    if (exit_status == 0)
+        printf("range %lu holds the keys of range %lu, which is gone\n", left, right);
     buf_deinit(&reply);
     return exit_status;
 }

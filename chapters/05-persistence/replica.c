@@ -499,6 +499,8 @@ enum status replica_open(struct replica_set *set, const struct replica_options *
     replica->awaits_snapshot = state->awaits_snapshot;
     replica->machine = options->machine;
     replica->machine_arg = options->machine_arg;
+    replica->takes_snapshot = options->takes_snapshot;
+    replica->takes_snapshot_arg = options->takes_snapshot_arg;
     replica->proposals_tail = &replica->proposals;
     replica->has_staged = true;
     keep_data(replica, options);

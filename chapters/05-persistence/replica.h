@@ -75,6 +75,12 @@ struct data_span {
     struct slice start, end;
 };
 
+/* Of a snapshot that a leader brings. Only its first chunk has a purpose, or other keys. */
+struct snapshot_offer {
+    struct slice purpose; /* of the sender's group */
+    bool has_other_keys;  /* than those that belong to the group here */
+};
+
 struct replica_options {
     uint64_t group;
     /* The engine keys that belong to the group: a snapshot carries them. */
@@ -85,6 +91,10 @@ struct replica_options {
     const struct state_machine_ops *machine;
     void *machine_arg;
     bool stays_awake; /* its leader always needs a lease (raft_lease_end) */
+    /* Asked at every chunk. False: not now. Other keys are replaced along with the group's own.
+     * NULL: every snapshot is taken that has none. */
+    bool (*takes_snapshot)(void *arg, const struct snapshot_offer *offer);
+    void *takes_snapshot_arg;
 };
 
 /* Brings up a group that the log store has as GROUP_LIVE. Repeats a snapshot's
@@ -128,6 +138,10 @@ void replica_begin(struct replica *replica, bool leads);
 void replica_note_offspring(struct replica *replica, uint64_t index);
 /* The keys that belong to the group from now on; copied. Snapshots under way begin anew. */
 void replica_set_data(struct replica *replica, const struct data_span *spans, size_t count);
+
+/* Whether no crash can take back what the entries up to `index` have written, and no snapshot is
+ * about to replace it. If only a flush of the engine is lacking, one is begun: ask again later. */
+bool replica_has_flushed(struct replica *replica, uint64_t index);
 
 /* A member brings a snapshot of a group that is not here, or needs its vote. The owner passes
  * `state` to log_store_create_group as it is, and calls replica_open. `state` is borrowed for the

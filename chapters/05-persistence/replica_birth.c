@@ -128,17 +128,22 @@ static bool holds_span(const struct replica *replica, struct slice start, struct
     return false;
 }
 
-/* It may have been made on the word of a member that is further ahead than the sender. Then the
- * snapshot has keys that belong to the group's offspring here. */
-enum status replica_check_spans(const struct replica *replica, struct slice spans,
-                                struct error *error) {
+/* The replica may have been made on the word of a member that is further ahead than the sender.
+ * Then the snapshot has keys that belong to the group's offspring here. Or the group has grown, and
+ * we have missed that. Only the owner can tell. */
+enum status replica_check_keys(const struct replica *replica, struct slice purpose,
+                               struct slice spans, struct error *error) {
+    struct snapshot_offer offer = {.purpose = purpose};
     struct write_op span;
     TRY(write_batch_validate(spans, NULL, error));
     while (write_batch_next(&spans, &span))
-        if (!holds_span(replica, span.key, span.value))
-            return error_set(error, STATUS_BUSY, "group %" PRIu64 " has fewer keys by now",
-                             replica->group);
-    return STATUS_OK;
+        if (!holds_span(replica, span.key, span.value)) offer.has_other_keys = true;
+    bool takes = replica->takes_snapshot
+                     ? replica->takes_snapshot(replica->takes_snapshot_arg, &offer)
+                     : !offer.has_other_keys;
+    if (takes) return STATUS_OK;
+    return error_set(error, STATUS_BUSY, "group %" PRIu64 " cannot replace these keys now",
+                     replica->group);
 }
 
 bool replica_empty_may_hear(const struct raft_message *message) {

@@ -45,21 +45,6 @@ static bool is_quiet(const struct replica *replica) {
     return !replica->touched && !replica->due && !replica->installing && !replica->ready_barriers;
 }
 
-/* After that no start needs the group's log: not for its own data, nor for a group that has grown
- * out of it. */
-static bool flush_applied(struct replica *replica) {
-    struct replica_set *set = replica->set;
-    struct error error;
-    uint64_t index, term;
-    if (replica_read_applied(replica, true, &index, &term, &error) != STATUS_OK) {
-        env_fatal(set->env, "cannot read what is flushed: %s", error.message);
-        return false;
-    }
-    if (index >= replica->applied) return true;
-    replica_set_ask_for_flush(set);
-    return false;
-}
-
 static void unlink_written(struct replica **at, const struct replica *replica) {
     while (*at && *at != replica)
         at = &(*at)->next_written;
@@ -203,7 +188,10 @@ static void take_step(void *arg) {
         demolition_free(demolition);
         return;
     }
-    if (demolition->state == DEMOLITION_DRAINING && is_quiet(replica) && flush_applied(replica))
+    /* Once all is flushed no start needs the group's log: not for its own data, nor for a group
+     * that has grown out of it. */
+    if (demolition->state == DEMOLITION_DRAINING && is_quiet(replica) &&
+        replica_has_flushed(replica, replica->applied))
         bury(demolition);
     env_timer_start(env, &demolition->timer, env_deadline_ns(env, STEP_INTERVAL_NS));
 }

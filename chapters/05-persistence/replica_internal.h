@@ -103,6 +103,8 @@ struct replica {
     bool awaits_snapshot; /* as in its group_state */
     const struct state_machine_ops *machine;
     void *machine_arg;
+    bool (*takes_snapshot)(void *arg, const struct snapshot_offer *offer);
+    void *takes_snapshot_arg;
     struct kept_span *data; /* its keys in the engine, in one or more spans */
     size_t data_count;
 
@@ -294,9 +296,9 @@ bool replica_set_hear_node(struct replica_set *set, const struct raft_wire_messa
 bool replica_set_hears(const struct replica_set *set, uint64_t node_id);
 
 /* replica_birth.c */
-/* `spans` as in a snapshot's first chunk. BUSY: they are not all the replica's; INVALID. */
-enum status replica_check_spans(const struct replica *replica, struct slice spans,
-                                struct error *error) MUST_CHECK;
+/* Both as in a snapshot's chunk. BUSY: the replica does not take it now; INVALID. */
+enum status replica_check_keys(const struct replica *replica, struct slice purpose,
+                               struct slice spans, struct error *error) MUST_CHECK;
 /* A message to a group that is not here. */
 void replica_meet_stranger(struct replica_set *set, const struct raft_wire_message *wire);
 /* True: the message comes from a member that lacks the group's data, and has been dealt with. */

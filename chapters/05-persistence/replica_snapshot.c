@@ -6,7 +6,8 @@
  * the state, its records go into the engine, one a turn; a crash in between repeats it from the
  * file.
  *
- * Staging file: records {length u32, checksum u64, write batch}, closed by a record of length 0. */
+ * Staging file: records {length u32, checksum u64, write batch}, closed by a record of length 0.
+ * The first deletes the spans that the others fill: after a crash the group may not know of all. */
 #include <assert.h>
 #include <inttypes.h>
 
@@ -327,9 +328,9 @@ static enum status receive(struct replica *replica, const SnapshotChunk *chunk,
                          chunk->sequence);
     if (chunk->last && !replica_staging_is_settled(replica))
         return error_set(error, STATUS_BUSY, "the snapshot's file is being synced");
-    struct slice pairs = rpc_slice(chunk->pairs);
-    TRY(write_batch_validate(pairs, NULL, error));
-    enum status status = pairs.len > 0 ? write_record(receiver, pairs, error) : STATUS_OK;
+    struct slice writes = rpc_slice(chunk->sequence == 0 ? chunk->spans : chunk->pairs);
+    TRY(write_batch_validate(writes, NULL, error));
+    enum status status = writes.len > 0 ? write_record(receiver, writes, error) : STATUS_OK;
     if (status == STATUS_OK && chunk->last) status = receiver_finish(replica, error);
     if (status == STATUS_OK)
         receiver->next_sequence++;
@@ -372,7 +373,7 @@ enum status replica_set_receive_chunk(struct replica_set *set, uint64_t from, st
     *next_sequence = 0;
     TRY(find_recipient(set, chunk, &members, &replica, error));
     if (chunk->index == 0) return STATUS_OK; /* only an introduction */
-    TRY(replica_check_spans(replica, rpc_slice(chunk->spans), error));
+    TRY(replica_check_keys(replica, rpc_slice(chunk->purpose), rpc_slice(chunk->spans), error));
     enum status status = receive(replica, chunk, &members, error);
     *next_sequence = replica->receiver.next_sequence;
     return status;

@@ -144,6 +144,8 @@ void store_set_span(struct store *store, struct slice start, struct slice end) {
     operations_leave(store);
 }
 
+void store_set_frozen(struct store *store, bool frozen) { store->frozen = frozen; }
+
 void store_pass_locks(struct store *store, struct store *heir) {
     bool inherits = heir != NULL && heir->leads;
     lock_table_move(store->locks, store->options.end, inherits ? heir->locks : NULL);

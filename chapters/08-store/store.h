@@ -117,6 +117,8 @@ struct evaluation {
     uint64_t latch_patience_ns;
     /* declare, WRITE: it writes no versions of keys. So no read has to wait for it. */
     bool stamps_nothing;
+    /* declare: it is evaluated in a frozen store, too. */
+    bool despite_freeze;
     /* declare, READ: it takes many milliseconds, so its lane is LANE_SCAN. */
     bool is_long;
 
@@ -257,6 +259,9 @@ void store_set_owner(struct store *store, const struct store_owner *owner, void 
 /* The range holds these keys from now on; borrowed, as in store_options. Commands that wait or are
  * evaluated later are answered WRONG_RANGE if they touch others. */
 void store_set_span(struct store *store, struct slice start, struct slice end);
+/* While it is frozen, another store may take over its keys at any moment. So it evaluates nothing:
+ * commands are answered BUSY. */
+void store_set_frozen(struct store *store, bool frozen);
 /* After a split and store_set_span: the row locks on keys beyond the range's new end move to the
  * store that has these keys now. They are dropped if it is NULL or does not lead. */
 void store_pass_locks(struct store *store, struct store *heir);
@@ -342,7 +347,10 @@ enum store_space {
 
 /* A range's own state lies together, under its id. The key for one of a kind; whoever has more of
  * it appends. Kinds: 't' bound of all tickets, 'v' threshold of old versions, 's' fences, 'f' floor
- * of commit ids, 'i' a commit id (for latches alone), 'u' undecided transactions. */
+ * of commit ids, 'i' a commit id (for latches alone), 'u' undecided transactions.
+ *
+ * Both halves of a split inherit all of it. Of what a range keeps when nothing is undecided, each
+ * value is a row of tickets, u64le, that may rise without harm: a merge keeps the larger ones. */
 enum { STORE_LOCAL_KEY_BYTES = 10 };
 struct slice store_local_key(uint64_t range, char kind, uint8_t out[STORE_LOCAL_KEY_BYTES]);
 uint64_t store_range(const struct store *store);

@@ -402,9 +402,14 @@ static void answer_wrong_range(struct operation *operation) {
                                 (unsigned long long)store->options.range));
 }
 
-/* False: it was answered, because the range was split while it waited. */
+/* False: it was answered, because the range was split while it waited, or is being merged. */
 static bool is_still_here(struct operation *operation) {
     const struct store *store = operation->store;
+    if (store->frozen && !operation->evaluation.despite_freeze) {
+        answer(operation, error_set(&operation->error, STATUS_BUSY, "range %llu is being merged",
+                                    (unsigned long long)store->options.range));
+        return false;
+    }
     if (operation->spans_seen == store->spans || lies_here(operation)) return true;
     answer_wrong_range(operation);
     return false;

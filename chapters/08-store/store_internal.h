@@ -136,6 +136,7 @@ struct store {
 
     bool leads;
     bool closed; /* store_close */
+    bool frozen; /* store_set_frozen */
     uint64_t term;
     hlc_timestamp applied_timestamp, applying_timestamp;
     hlc_timestamp bound; /* store_apply.c */

@@ -5,6 +5,7 @@
 #include "mem.h"
 #include "peers.h"
 #include "plain_commands.h"
+#include "range_merge.h"
 #include "range_publisher.h"
 #include "range_service.h"
 
@@ -15,6 +16,7 @@ struct plain_ranges {
     struct kv *kv; /* to their leaders, for cuts */
     struct range_service service;
     struct range_publisher *publisher;
+    struct range_merger *merger;
 };
 
 const struct range_layout plain_layout = {
@@ -80,6 +82,7 @@ enum status plain_ranges_open(const struct group_node_parts *parts, struct ticke
                                        .client_arg = plain};
     plain->kv = kv_router_new(&router);
     plain->publisher = range_publisher_new(plain->ranges, plain->kv);
+    plain->merger = range_merger_new(plain->ranges, plain->kv, parts->peers, parts->server);
     kv_server_register_ranges(parts->server, routes);
     plain->service = (struct range_service){.ranges = plain->ranges, .kv = plain->kv};
     range_service_register(&plain->service, parts->server);
@@ -91,6 +94,7 @@ void plain_ranges_stop(struct plain_ranges *plain) {
     ranges_close(plain->ranges);
     if (plain->kv) kv_router_free(plain->kv);
     range_publisher_free(plain->publisher);
+    range_merger_free(plain->merger);
 }
 
 void plain_ranges_free(struct plain_ranges *plain) {

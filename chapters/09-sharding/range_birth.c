@@ -119,6 +119,7 @@ enum status ranges_create(struct log_store *log, const struct slice *borders, si
     TRY(check_borders(borders, border_count, error));
     if (is_born(log, RANGE_ID_FIRST)) return STATUS_OK;
     range.epoch = 1;
+    range.pinned = true;
     for (size_t i = border_count; i > 0; i--) {
         range.id = RANGE_ID_NEXT + i - 1;
         range.start = borders[i - 1];

@@ -137,11 +137,26 @@ static int by_start(const void *a, const void *b) {
     return order != 0 ? order : (first->id > second->id) - (first->id < second->id);
 }
 
+/* Invariant 1, for a range that has been merged while a node still has it. */
+static void drop_absorbed(struct census *picture) {
+    size_t kept = 0;
+    for (size_t i = 0; i < picture->range_count; i++) {
+        struct census_range *range = picture->ranges[i];
+        const struct census_range *left = kept > 0 ? picture->ranges[kept - 1] : NULL;
+        bool covered = left && (left->end.len == 0 || slice_compare(range->start, left->end) < 0);
+        if (covered && range->epoch < left->epoch) continue;
+        if (left && slice_equal(left->start, range->start) && left->epoch < range->epoch) kept--;
+        picture->ranges[kept++] = range;
+    }
+    picture->range_count = kept;
+}
+
 static void end_census(void *arg) {
     struct range_census *census = arg;
     struct census *picture = &census->picture;
     if (picture->range_count > 0)
         qsort(picture->ranges, picture->range_count, sizeof(picture->ranges[0]), by_start);
+    drop_absorbed(picture);
     census->options.done(census->options.arg, picture);
 }
 

@@ -1,5 +1,6 @@
 /* range_changes.c - what a node does when one of its ranges has become another one: by a split, by
- * a change of its members, or by a snapshot from after one of these that this node has not seen.
+ * a merge, by a change of its members, or by a snapshot from after one of these that this node has
+ * not seen.
  *
  * A split reaches every replica as an entry of the range's log. When that is applied, the engine
  * has both descriptors and both halves' own state. What is left to do is done here, in one step:
@@ -24,16 +25,23 @@
 
 /* ---- the old range -------------------------------------------------------------------------- */
 
+static bool has_lost_merge(const struct range_descriptor *told,
+                           const struct range_descriptor *descriptor) {
+    return descriptor->phase == RANGE_ABSORBING && range_reaches_further(told, descriptor);
+}
+
 /* While a snapshot takes the place of a range's data, the engine has no descriptor of it. After a
  * crash in that moment the log store's tells which keys are to be replaced: an old one would name
- * some that belong to another range by now. */
+ * some that belong to another range by now. So would one from after a merge that the engine has
+ * lost. */
 static void tell_log(const struct ranges *ranges, const struct range_descriptor *descriptor) {
     const struct group_state *group = log_store_group(ranges->options.log, descriptor->id);
     struct range_descriptor told;
     struct arena arena;
     arena_init(&arena, 0);
     enum status status = range_descriptor_decode(group->purpose, &arena, &told, NULL);
-    if (status != STATUS_OK || told.epoch < descriptor->epoch) {
+    if (status != STATUS_OK || told.epoch < descriptor->epoch ||
+        has_lost_merge(&told, descriptor)) {
         struct buf purpose = BUF_INIT;
         range_descriptor_encode(descriptor, &purpose);
         log_store_set_purpose(ranges->options.log, descriptor->id, buf_slice(&purpose));
@@ -50,6 +58,23 @@ static void take_borders(struct held_range *held) {
     held->size = (struct range_size){.churn = store_churn(held->seen.store)};
 }
 
+static void take_over_keys(const struct held_range *held) {
+    const struct ranges_options *options = &held->ranges->options;
+    struct error error;
+    if (options->machine->widened &&
+        options->machine->widened(held->seen.machine, &error) != STATUS_OK)
+        env_fatal(options->env, "range %" PRIu64 " after a merge: %s", held->seen.id,
+                  error.message);
+    ranges_remove_absorbed(held->ranges);
+}
+
+void range_enter_phase(const struct held_range *range) {
+    enum range_phase phase = range->seen.descriptor->phase;
+    store_set_frozen(range->seen.store, phase == RANGE_FROZEN);
+    if (phase == RANGE_ABSORBING || phase == RANGE_RELEASING)
+        range_merger_notice(range->ranges->merger);
+}
+
 void range_take_descriptor(struct held_range *held, const struct range_descriptor *descriptor) {
     const struct ranges *ranges = held->ranges;
     struct local_range *range = &held->seen;
@@ -59,6 +84,8 @@ void range_take_descriptor(struct held_range *held, const struct range_descripto
     range->descriptor = range_descriptor_copy(descriptor);
     store_set_span(range->store, range->descriptor->start, range->descriptor->end);
     if (!slice_equal(descriptor->end, old->end)) take_borders(held);
+    if (range_reaches_further(descriptor, old)) take_over_keys(held);
+    range_enter_phase(held);
     range_directory_put(ranges->routes.directory, range->descriptor);
     mem_free((void *)(uintptr_t)old);
 }
@@ -226,21 +253,16 @@ enum status ranges_find_lost(struct ranges *ranges, struct error *error) {
 
 /* ---- by a snapshot -------------------------------------------------------------------------- */
 
-static bool overlaps(const struct range_descriptor *a, const struct range_descriptor *b) {
-    return (a->end.len == 0 || slice_compare(b->start, a->end) < 0) &&
-           (b->end.len == 0 || slice_compare(a->start, b->end) < 0);
-}
-
 static enum status check_place(const struct ranges *ranges,
                                const struct range_descriptor *descriptor, struct error *error) {
     if (ranges->some_wait)
         return error_set(error, STATUS_BUSY, "the node has not opened all of its ranges yet");
     for (size_t i = 0; i < ranges->count; i++)
-        if (overlaps(ranges->all[i]->seen.descriptor, descriptor))
+        if (range_overlaps(ranges->all[i]->seen.descriptor, descriptor))
             return error_set(error, STATUS_BUSY, "range %" PRIu64 " still holds these keys here",
                              ranges->all[i]->seen.id);
     for (const struct held_range *range = ranges->erasing; range; range = range->next_erasing)
-        if (overlaps(range->seen.descriptor, descriptor))
+        if (range_overlaps(range->seen.descriptor, descriptor))
             return error_set(error, STATUS_BUSY, "range %" PRIu64 " is still being erased here",
                              range->seen.id);
     return STATUS_OK;
@@ -261,6 +283,8 @@ enum status ranges_admit(void *arg, const struct group_state *state, struct erro
     if (status == STATUS_OK && descriptor.id != group)
         status = error_set(error, STATUS_INVALID, "group %" PRIu64 " is another range", group);
     if (status == STATUS_OK) status = check_place(ranges, &descriptor, error);
+    if (status == STATUS_BUSY && ranges->routes.on_news) /* who is in the way may be out of date */
+        ranges->routes.on_news(ranges->routes.on_news_arg, &descriptor);
     if (status == STATUS_OK) {
         log_store_create_group(ranges->options.log, state);
         status = range_open(ranges, &descriptor, &range, error);

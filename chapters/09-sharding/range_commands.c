@@ -9,9 +9,6 @@
 #include "ranges_internal.h"
 #include "rpc.h"
 
-enum {
-    OWN_STATE_BYTES_MAX = 8 * 1024 * 1024 /* it is copied on the loop, into one entry */
-};
 /* So long all later writes may have to wait behind a split that waits for earlier ones. */
 #define PATIENCE_NS (50 * NS_PER_MS)
 /* A transaction that is undecided for so long may stay so: its gateway is gone, perhaps. */
@@ -21,7 +18,7 @@ static const struct local_range *range_of(const struct evaluation *evaluation) {
     return &((const struct held_range *)evaluation->command->context)->seen;
 }
 
-static struct slice local_key(struct evaluation *evaluation, uint64_t range, const char *name) {
+struct slice range_own_key(struct evaluation *evaluation, uint64_t range, const char *name) {
     struct buf key = BUF_INIT;
     range_local_key(&key, range, name);
     struct slice copy = arena_dup_slice(evaluation->arena, buf_slice(&key));
@@ -40,33 +37,54 @@ static uint64_t above_all_here(const struct evaluation *evaluation) {
     return last < RANGE_ID_NEXT ? RANGE_ID_NEXT : last + 1;
 }
 
-/* ---- RANGE_SPLIT: declaring ----------------------------------------------------------------- */
-
-struct split_request {
-    struct slice key;
-    uint64_t new_id;
-    struct range_descriptor range; /* at the last evaluation on the loop; keys in the arena */
-};
-
-/* As if to write: also transactions that have only read here must be decided. */
-static void latch_everything(struct evaluation *evaluation) {
-    const struct held_range *held = evaluation->command->context;
-    const struct range_descriptor *range = held->seen.descriptor;
-    const struct range_layout *layout = held->ranges->options.layout;
-    struct arena *arena = evaluation->arena;
-    struct slice start = arena_dup_slice(arena, range->start);
-    struct slice end = arena_dup_slice(arena, range->end);
-    for (size_t i = 0; i < RANGE_SPACES_MAX && layout->spaces[i] != 0; i++)
-        declaration_add(evaluation, span_range(layout->spaces[i], start, end), SPAN_WRITE);
-    struct slice own = local_key(evaluation, range->id, "");
-    struct slice behind = local_key(evaluation, range->id + 1, "");
-    declaration_add(evaluation, span_range(STORE_SPACE_LOCAL, own, behind), SPAN_WRITE);
-}
+/* ---- a moment of rest ----------------------------------------------------------------------- */
 
 static enum status say_undecided(const struct evaluation *evaluation, struct error *error) {
     return error_set(error, STATUS_BUSY, "a transaction in range %" PRIu64 " is undecided",
                      range_of(evaluation)->id);
 }
+
+/* As if to write: also transactions that have only read here must be decided. */
+enum status range_latch_everything(struct evaluation *evaluation, struct error *error) {
+    const struct held_range *held = evaluation->command->context;
+    const struct range_descriptor *range = held->seen.descriptor;
+    const struct range_layout *layout = held->ranges->options.layout;
+    struct arena *arena = evaluation->arena;
+    if (store_undecided_ns(held->seen.store) > STUCK_NS) return say_undecided(evaluation, error);
+    evaluation->latch_patience_ns = PATIENCE_NS;
+    struct slice start = arena_dup_slice(arena, range->start);
+    struct slice end = arena_dup_slice(arena, range->end);
+    for (size_t i = 0; i < RANGE_SPACES_MAX && layout->spaces[i] != 0; i++)
+        declaration_add(evaluation, span_range(layout->spaces[i], start, end), SPAN_WRITE);
+    struct slice own = range_own_key(evaluation, range->id, "");
+    struct slice behind = range_own_key(evaluation, range->id + 1, "");
+    declaration_add(evaluation, span_range(STORE_SPACE_LOCAL, own, behind), SPAN_WRITE);
+    return STATUS_OK;
+}
+
+/* Invariant 1. */
+enum status range_check_decided(const struct evaluation *evaluation, struct error *error) {
+    if (store_status(range_of(evaluation)->store).undecided == 0) return STATUS_OK;
+    return say_undecided(evaluation, error);
+}
+
+/* Invariant 3. */
+enum status range_check_not_moving(const struct local_range *range, struct error *error) {
+    for (size_t i = 0; i < range->descriptor->replica_count; i++)
+        if (range->descriptor->replicas[i].learner)
+            return error_set(error, STATUS_BUSY, "range %" PRIu64 " is being moved", range->id);
+    return range_check_settled(range, error);
+}
+
+/* ---- RANGE_SPLIT: declaring ----------------------------------------------------------------- */
+
+struct split_request {
+    struct slice key;
+    uint64_t new_id;
+    bool pin;
+    struct slice latched_end;
+    struct range_descriptor range; /* at the last evaluation on the loop; keys in the arena */
+};
 
 static enum status check_border(const struct evaluation *evaluation, struct slice key,
                                 struct error *error) {
@@ -79,14 +97,6 @@ static enum status check_border(const struct evaluation *evaluation, struct slic
     if (range_holds(range->descriptor, key)) return STATUS_OK;
     return error_set(error, STATUS_WRONG_RANGE, "range %" PRIu64 " does not hold this key",
                      range->id);
-}
-
-/* Invariant 3. */
-static enum status check_not_moving(const struct local_range *range, struct error *error) {
-    for (size_t i = 0; i < range->descriptor->replica_count; i++)
-        if (range->descriptor->replicas[i].learner)
-            return error_set(error, STATUS_BUSY, "range %" PRIu64 " is being moved", range->id);
-    return range_check_settled(range, error);
 }
 
 /* Small ids belong to other groups, such as the clock. A huge one would use up all that are
@@ -105,23 +115,22 @@ static enum status split_declare(struct evaluation *evaluation, struct error *er
     struct split_request *request = ARENA_NEW(evaluation->arena, struct split_request);
     request->key = rpc_slice(message->key);
     request->new_id = message->new_id;
+    request->pin = message->pin;
+    request->latched_end =
+        arena_dup_slice(evaluation->arena, range_of(evaluation)->descriptor->end);
     evaluation->decoded = request;
-    evaluation->latch_patience_ns = PATIENCE_NS;
     evaluation->stamps_nothing = true;
     TRY(check_border(evaluation, request->key, error));
-    TRY(check_not_moving(range_of(evaluation), error));
-    if (store_undecided_ns(range_of(evaluation)->store) > STUCK_NS)
-        return say_undecided(evaluation, error);
-    latch_everything(evaluation);
-    return STATUS_OK;
+    TRY(range_check_not_moving(range_of(evaluation), error));
+    return range_latch_everything(evaluation, error);
 }
 
 /* ---- RANGE_SPLIT: evaluating ---------------------------------------------------------------- */
 
-void range_put_descriptor(struct evaluation *evaluation, const struct range_descriptor *range) {
+static void put_descriptor(struct evaluation *evaluation, const struct range_descriptor *range) {
     struct buf value = BUF_INIT;
     range_descriptor_encode(range, &value);
-    write_batch_put(evaluation->batch, local_key(evaluation, range->id, RANGE_DESCRIPTOR_NAME),
+    write_batch_put(evaluation->batch, range_own_key(evaluation, range->id, RANGE_DESCRIPTOR_NAME),
                     buf_slice(&value));
     buf_deinit(&value);
 }
@@ -130,16 +139,17 @@ void range_put_descriptor(struct evaluation *evaluation, const struct range_desc
  * nor this chapter of them. */
 static enum status copy_own_state(struct evaluation *evaluation, uint64_t from, uint64_t to,
                                   struct error *error) {
-    struct engine_iterator_options bounds = {.lower = local_key(evaluation, from, ""),
-                                             .upper = local_key(evaluation, from, RANGE_ROWS_START),
+    struct engine_iterator_options bounds = {.lower = range_own_key(evaluation, from, ""),
+                                             .upper =
+                                                 range_own_key(evaluation, from, RANGE_ROWS_START),
                                              .snapshot = evaluation->reader.snapshot,
                                              .flags = read_flags(evaluation)};
-    const struct slice not_inherited[] = {local_key(evaluation, from, RANGE_DESCRIPTOR_NAME),
-                                          local_key(evaluation, from, RANGE_NEXT_ID_NAME)};
+    const struct slice not_inherited[] = {range_own_key(evaluation, from, RANGE_DESCRIPTOR_NAME),
+                                          range_own_key(evaluation, from, RANGE_NEXT_ID_NAME)};
     struct engine_iterator *it = engine_iterator_new(evaluation->reader.engine, &bounds);
     struct buf key = BUF_INIT;
     bool more = engine_iterator_seek_first(it);
-    for (; more && evaluation->batch->bytes.len < OWN_STATE_BYTES_MAX;
+    for (; more && evaluation->batch->bytes.len < RANGE_OWN_STATE_BYTES_MAX;
          more = engine_iterator_next(it)) {
         struct slice old = engine_iterator_key(it);
         if (slice_equal(old, not_inherited[0]) || slice_equal(old, not_inherited[1])) continue;
@@ -164,7 +174,7 @@ static enum status check_new_id(struct evaluation *evaluation, uint64_t id, stru
     enum status status = STATUS_OK;
     if (id > range_of(evaluation)->id)
         status = engine_get(evaluation->reader.engine, evaluation->reader.snapshot,
-                            local_key(evaluation, id, RANGE_DESCRIPTOR_NAME),
+                            range_own_key(evaluation, id, RANGE_DESCRIPTOR_NAME),
                             read_flags(evaluation), &value, error);
     buf_deinit(&value);
     if (status == STATUS_NOT_FOUND) return STATUS_OK;
@@ -180,6 +190,15 @@ static void describe(const struct range_descriptor *ranges, size_t count, struct
     range_page_pack(&page, out);
 }
 
+void range_become(struct evaluation *evaluation, const struct range_descriptor *ranges,
+                  size_t count) {
+    for (size_t i = 0; i < count; i++)
+        put_descriptor(evaluation, &ranges[i]);
+    describe(ranges, count, evaluation->arena, evaluation->reply);
+    evaluation_set_effect(evaluation,
+                          arena_dup_slice(evaluation->arena, buf_slice(evaluation->reply)));
+}
+
 static enum status split_in_two(struct evaluation *evaluation, const struct split_request *request,
                                 struct error *error) {
     struct range_descriptor halves[2] = {request->range, request->range};
@@ -187,14 +206,25 @@ static enum status split_in_two(struct evaluation *evaluation, const struct spli
     halves[0].end = halves[1].start = request->key;
     halves[0].epoch = ++halves[1].epoch;
     halves[1].id = request->new_id;
-    for (int i = 0; i < 2; i++)
-        range_put_descriptor(evaluation, &halves[i]);
+    halves[1].pinned = request->pin;
+    range_become(evaluation, halves, 2);
     TRY(copy_own_state(evaluation, halves[0].id, halves[1].id, error));
     replica_put_birth(halves[1].id, evaluation->batch);
-    describe(halves, 2, evaluation->arena, evaluation->reply);
-    evaluation_set_effect(evaluation,
-                          arena_dup_slice(evaluation->arena, buf_slice(evaluation->reply)));
     return STATUS_OK;
+}
+
+/* A merge may have come between the request and its latches, which then cover too little. */
+static enum status check_all_latched(const struct evaluation *evaluation,
+                                     const struct split_request *request, struct error *error) {
+    const struct local_range *range = range_of(evaluation);
+    if (slice_equal(range->descriptor->end, request->latched_end)) return STATUS_OK;
+    return error_set(error, STATUS_BUSY, "range %" PRIu64 " has just changed", range->id);
+}
+
+static void pin_start(struct evaluation *evaluation, struct range_descriptor range) {
+    range.pinned = true;
+    range.epoch++;
+    range_become(evaluation, &range, 1);
 }
 
 /* On a lane the range itself must not be looked at: the loop may change it. */
@@ -203,9 +233,9 @@ static enum status split_evaluate(struct evaluation *evaluation, struct error *e
     if (!evaluation->rehearsal) {
         const struct range_descriptor *range = range_of(evaluation)->descriptor;
         TRY(check_border(evaluation, request->key, error));
-        TRY(check_not_moving(range_of(evaluation), error));
-        if (store_status(range_of(evaluation)->store).undecided > 0)
-            return say_undecided(evaluation, error);
+        TRY(range_check_not_moving(range_of(evaluation), error));
+        TRY(range_check_decided(evaluation, error));
+        TRY(check_all_latched(evaluation, request, error));
         request->range = *range;
         request->range.start = arena_dup_slice(evaluation->arena, range->start);
         request->range.end = arena_dup_slice(evaluation->arena, range->end);
@@ -213,7 +243,10 @@ static enum status split_evaluate(struct evaluation *evaluation, struct error *e
     if (!slice_equal(request->key, request->range.start))
         return split_in_two(evaluation, request, error);
     evaluation->needs_barrier = true; /* it has been done before: that is a read */
-    describe(&request->range, 1, evaluation->arena, evaluation->reply);
+    if (request->pin && !request->range.pinned)
+        pin_start(evaluation, request->range);
+    else
+        describe(&request->range, 1, evaluation->arena, evaluation->reply);
     return STATUS_OK;
 }
 
@@ -223,14 +256,15 @@ static enum status new_id_declare(struct evaluation *evaluation, struct error *e
     uint64_t range = range_of(evaluation)->id;
     if (range != RANGE_ID_FIRST)
         return error_set(error, STATUS_INVALID, "range %" PRIu64 " gives out no ids", range);
-    declaration_add(evaluation,
-                    span_point(STORE_SPACE_LOCAL, local_key(evaluation, range, RANGE_NEXT_ID_NAME)),
-                    SPAN_WRITE);
+    declaration_add(
+        evaluation,
+        span_point(STORE_SPACE_LOCAL, range_own_key(evaluation, range, RANGE_NEXT_ID_NAME)),
+        SPAN_WRITE);
     return STATUS_OK;
 }
 
 static enum status new_id_evaluate(struct evaluation *evaluation, struct error *error) {
-    struct slice key = local_key(evaluation, RANGE_ID_FIRST, RANGE_NEXT_ID_NAME);
+    struct slice key = range_own_key(evaluation, RANGE_ID_FIRST, RANGE_NEXT_ID_NAME);
     struct buf value = BUF_INIT;
     Cairn__RangeNewIdReply reply = CAIRN__RANGE_NEW_ID_REPLY__INIT;
     enum status status = engine_get(evaluation->reader.engine, evaluation->reader.snapshot, key,
@@ -260,7 +294,9 @@ static const struct command commands[] = {
     {RANGE_SET_MEMBERS, COMMAND_WRITE, "range_set_members", NULL, range_members_declare,
      range_members_evaluate},
     {RANGE_DESCRIBE, COMMAND_READ, "range_describe", NULL, range_describe_declare,
-     range_describe_evaluate}};
+     range_describe_evaluate},
+    {RANGE_MERGE_STEP, COMMAND_WRITE, "range_merge_step", NULL, merge_step_declare,
+     merge_step_evaluate}};
 
 void range_commands_register(struct held_range *range) {
     static_assert(sizeof(commands) == sizeof(range->commands), "a place for each");

@@ -1,7 +1,8 @@
 /* range_commands.h - what a range's leader can be asked about the range itself.
  *
  *   RANGE_SPLIT        RangeSplit -> RangeDescription   cut the range in two at a key
- *   RANGE_DESCRIBE     nothing -> RangeDescriptor       its own; BUSY while its members change
+ *   RANGE_DESCRIBE     nothing -> RangeDescriptor       its own; BUSY in a move or a merge
+ *   RANGE_MERGE_STEP   RangeMergeStep -> nothing        a step of a merge; for range_merge.c alone
  *   RANGE_SET_MEMBERS  nothing -> RangeDescription      a step of a move; for range_move.c alone
  *
  * and, of the first range:
@@ -35,7 +36,8 @@ enum {
     RANGE_PUBLISH = 0x903,
     RANGE_LOOKUP = 0x904,
     RANGE_SET_MEMBERS = 0x905,
-    RANGE_DESCRIBE = 0x906
+    RANGE_DESCRIBE = 0x906,
+    RANGE_MERGE_STEP = 0x90f
 };
 
 enum { RANGE_BORDER_BYTES_MAX = 16 * 1024 };

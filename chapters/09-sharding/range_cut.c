@@ -31,6 +31,7 @@ static void split(struct range_cut *cut, uint64_t new_id) {
     Cairn__RangeSplit message = CAIRN__RANGE_SPLIT__INIT;
     message.key = rpc_bytes(buf_slice(&cut->key));
     message.new_id = new_id;
+    message.pin = cut->pin;
     buf_clear(&cut->payload);
     rpc_pack(&cut->payload, &message.base);
     cut->call = (struct kv_call){.command = RANGE_SPLIT,

@@ -16,13 +16,14 @@ struct range_cut {
     void (*done)(struct range_cut *cut, enum status status, struct slice description,
                  const struct error *error);
     void *arg;
+    bool pin; /* as in RangeSplit */
     /* its own: */
     struct kv *kv;
     struct kv_call call;
     struct buf key, payload;
 };
 
-/* `done` and `arg` are set; the rest is 0. */
+/* `done`, `arg` and `pin` are set; the rest is 0. */
 void range_cut_start(struct range_cut *cut, struct kv *kv, struct slice key,
                      const struct request *request);
 

@@ -15,6 +15,14 @@ bool range_holds_before(const struct range_descriptor *range, struct slice key) 
            (range->end.len == 0 || slice_compare(key, range->end) <= 0);
 }
 
+bool range_overlaps(const struct range_descriptor *a, const struct range_descriptor *b) {
+    return range_holds(a, b->start) || range_holds(b, a->start);
+}
+
+bool range_reaches_further(const struct range_descriptor *a, const struct range_descriptor *b) {
+    return b->end.len > 0 && (a->end.len == 0 || slice_compare(a->end, b->end) > 0);
+}
+
 const struct range_replica *range_replica_on(const struct range_descriptor *range,
                                              uint64_t node_id) {
     for (size_t i = 0; i < range->replica_count; i++)
@@ -44,6 +52,10 @@ Cairn__RangeDescriptor *range_descriptor_to_wire(const struct range_descriptor *
     wire->start = rpc_bytes(range->start);
     wire->end = rpc_bytes(range->end);
     wire->epoch = range->epoch;
+    wire->pinned = range->pinned;
+    wire->phase = range->phase;
+    wire->right_id = range->right_id;
+    wire->right_epoch = range->right_epoch;
     wire->n_replicas = range->replica_count;
     wire->replicas = ARENA_ARRAY(arena, Cairn__RangeReplica *, range->replica_count);
     for (size_t i = 0; i < range->replica_count; i++) {
@@ -60,13 +72,17 @@ enum status range_descriptor_from_wire(const Cairn__RangeDescriptor *wire,
                                        struct range_descriptor *out, struct error *error) {
     struct slice start = rpc_slice(wire->start), end = rpc_slice(wire->end);
     if (wire->id == 0 || wire->n_replicas == 0 || wire->n_replicas > RAFT_MAX_VOTERS ||
-        (end.len > 0 && slice_compare(start, end) >= 0))
+        wire->phase > RANGE_FROZEN || (end.len > 0 && slice_compare(start, end) >= 0))
         return error_set(error, STATUS_INVALID, "no range can be as this descriptor says");
     *out = (struct range_descriptor){.id = wire->id,
                                      .start = start,
                                      .end = end,
                                      .epoch = wire->epoch,
-                                     .replica_count = wire->n_replicas};
+                                     .replica_count = wire->n_replicas,
+                                     .pinned = wire->pinned,
+                                     .phase = (enum range_phase)wire->phase,
+                                     .right_id = wire->right_id,
+                                     .right_epoch = wire->right_epoch};
     for (size_t i = 0; i < wire->n_replicas; i++)
         out->replicas[i] = (struct range_replica){.node_id = wire->replicas[i]->node_id,
                                                   .replica_id = wire->replicas[i]->replica_id,

@@ -22,17 +22,31 @@ struct range_replica {
     bool learner;        /* it is being filled, and does not vote yet */
 };
 
+/* A range's part in a merge (range_merge.h). Only one that serves is split or moved. */
+enum range_phase {
+    RANGE_SERVING,
+    RANGE_ABSORBING, /* it serves, and may take over its right neighbour's keys */
+    RANGE_RELEASING, /* it serves, and has given that up; the neighbour may not know yet */
+    RANGE_FROZEN     /* it does not serve: its left neighbour may have taken over */
+};
+
 struct range_descriptor {
     uint64_t id;             /* > 0; its Raft group has the same */
     struct slice start, end; /* end exclusive; empty: no bound */
     uint64_t epoch;
     struct range_replica replicas[RAFT_MAX_VOTERS];
     size_t replica_count;
+    bool pinned; /* somebody wants a border at `start`: it is not merged away unasked */
+    enum range_phase phase;
+    uint64_t right_id, right_epoch; /* ABSORBING, RELEASING: the neighbour, before it was frozen */
 };
 
 bool range_holds(const struct range_descriptor *range, struct slice key);
 /* The keys just below `key`, however close; an empty key stands for the end of all. */
 bool range_holds_before(const struct range_descriptor *range, struct slice key);
+bool range_overlaps(const struct range_descriptor *a, const struct range_descriptor *b);
+/* `a` holds keys beyond the end of `b`. */
+bool range_reaches_further(const struct range_descriptor *a, const struct range_descriptor *b);
 
 /* NULL: the node has none. */
 const struct range_replica *range_replica_on(const struct range_descriptor *range,

@@ -22,9 +22,11 @@ struct range_janitor {
     uint64_t range, replica; /* that the call is about; 0: there is none */
 };
 
-/* Whether `news` is of the same range, not older than what it knows, and does not name it. */
+/* Whether `news` is not older than what the replica knows, and does not name it. A range keeps its
+ * first key for life: if another one holds that now, it was merged. */
 static bool disowns(const struct range_descriptor *news, const struct local_range *range) {
-    if (news->id != range->id || news->epoch < range->descriptor->epoch) return false;
+    if (news->epoch < range->descriptor->epoch) return false;
+    if (news->id != range->id) return range_holds(news, range->descriptor->start);
     for (size_t i = 0; i < news->replica_count; i++)
         if (news->replicas[i].replica_id == replica_id(range->replica)) return false;
     return true;
@@ -35,13 +37,23 @@ static void ask_soon(struct range_janitor *janitor) {
         env_timer_start(janitor->env, &janitor->ask, env_deadline_ns(janitor->env, ASK_AFTER_NS));
 }
 
+static void doubt(struct range_janitor *janitor, struct held_range *range) {
+    if (range->standing != HELD_MEMBER) return;
+    range->standing = HELD_DOUBTED;
+    ask_soon(janitor);
+}
+
 /* Inside the router, which must not be called again from here. */
 static void on_news(void *arg, const struct range_descriptor *news) {
     struct range_janitor *janitor = arg;
-    struct held_range *range = group_map_find(&janitor->ranges->by_id, news->id);
-    if (!range || range->standing != HELD_MEMBER || !disowns(news, &range->seen)) return;
-    range->standing = HELD_DOUBTED;
-    ask_soon(janitor);
+    const struct ranges *ranges = janitor->ranges;
+    for (size_t i = 0; i < ranges->count; i++) {
+        const struct local_range *range = &ranges->all[i]->seen;
+        bool was_replaced = news->id != range->id && news->epoch > range->descriptor->epoch &&
+                            range->descriptor->phase == RANGE_FROZEN &&
+                            range_overlaps(news, range->descriptor);
+        if (was_replaced || disowns(news, range)) doubt(janitor, ranges->all[i]);
+    }
 }
 
 /* ---- asking the leader ---------------------------------------------------------------------- */
@@ -107,6 +119,8 @@ static void refresh(void *arg) {
         const struct held_range *range = ranges->all[janitor->next_refreshed++ % ranges->count];
         routes->on_miss(routes->on_miss_arg, range->seen.descriptor->start);
     }
+    for (size_t i = 0; i < ranges->count; i++) /* no range stays frozen for long */
+        if (ranges->all[i]->seen.descriptor->phase == RANGE_FROZEN) doubt(janitor, ranges->all[i]);
     env_timer_start(janitor->env, &janitor->refresh,
                     env_deadline_ns(janitor->env, REFRESH_INTERVAL_NS));
 }

@@ -4,9 +4,9 @@
  * sleep and miss nobody, or all whom it knows may have left the cluster. Then it would keep its
  * data for ever, and keep other ranges from its keys.
  *
- * So when news says that a range has no replica here, the replica is *doubted*: commands go past
- * it, and the range's leader is asked. And so that such news arrives, a page of the directory is
- * read now and then. (CockroachDB's replica GC queue.)
+ * So when news says that a range has no replica here, or was merged, the replica is *doubted*:
+ * commands go past it, and the range's leader is asked. And so that such news arrives, a page of
+ * the directory is read now and then. (CockroachDB's replica GC queue.)
  *
  * Invariant: only the word of a range's leader removes a replica. The directory may be wrong.
  *

@@ -16,19 +16,21 @@
 
 /* ---- RANGE_SET_MEMBERS ---------------------------------------------------------------------- */
 
+void range_latch_descriptor(struct evaluation *evaluation) {
+    const struct held_range *range = evaluation->command->context;
+    struct slice key = range_own_key(evaluation, range->seen.id, RANGE_DESCRIPTOR_NAME);
+    evaluation->latch_patience_ns = PATIENCE_NS;
+    evaluation->stamps_nothing = true;
+    declaration_add(evaluation, span_point(STORE_SPACE_LOCAL, key), SPAN_WRITE);
+}
+
 /* The wanted members do not travel as the payload, or any client could ask for a group that never
  * has a majority again. They wait in the range, where only range_move.c puts them. */
 enum status range_members_declare(struct evaluation *evaluation, struct error *error) {
     struct held_range *range = evaluation->command->context;
-    struct buf key = BUF_INIT;
     if (!range->wanted) return error_set(error, STATUS_INVALID, "only a move changes the members");
     evaluation->decoded = range->wanted;
-    evaluation->latch_patience_ns = PATIENCE_NS;
-    evaluation->stamps_nothing = true;
-    range_local_key(&key, range->seen.id, RANGE_DESCRIPTOR_NAME);
-    struct slice descriptor = arena_dup_slice(evaluation->arena, buf_slice(&key));
-    declaration_add(evaluation, span_point(STORE_SPACE_LOCAL, descriptor), SPAN_WRITE);
-    buf_deinit(&key);
+    range_latch_descriptor(evaluation);
     return STATUS_OK;
 }
 
@@ -48,23 +50,20 @@ enum status range_members_evaluate(struct evaluation *evaluation, struct error *
     const struct raft_configuration *wanted = evaluation->decoded;
     struct range_descriptor descriptor = *range->seen.descriptor;
     struct raft_configuration next;
-    struct range_page page = {0};
     TRY(range_check_settled(&range->seen, error));
     TRY(raft_configuration_towards(replica_configuration(range->seen.replica), wanted, &next,
                                    error));
     next = raft_configuration_leave(&next);
     set_replicas(&descriptor, &next);
     descriptor.epoch++;
-    range_put_descriptor(evaluation, &descriptor);
-    range_page_add(&page, &descriptor, evaluation->arena);
-    range_page_pack(&page, evaluation->reply);
-    evaluation_set_effect(evaluation,
-                          arena_dup_slice(evaluation->arena, buf_slice(evaluation->reply)));
+    range_become(evaluation, &descriptor, 1);
     evaluation_set_members(evaluation, wanted);
     return STATUS_OK;
 }
 
 enum status range_check_settled(const struct local_range *range, struct error *error) {
+    if (range->descriptor->phase != RANGE_SERVING)
+        return error_set(error, STATUS_BUSY, "range %" PRIu64 " is being merged", range->id);
     if (!replica_changes_members(range->replica)) return STATUS_OK;
     return error_set(error, STATUS_BUSY, "the members of range %" PRIu64 " are changing",
                      range->id);

@@ -62,7 +62,7 @@ static void publish_news(void *arg) {
     for (size_t i = 0; i < ranges->count && !range_page_is_full(page); i++) {
         const struct held_range *range = ranges->all[i];
         if (range->published_epoch < range->seen.descriptor->epoch &&
-            store_leads(range->seen.store, NULL))
+            range->seen.descriptor->phase == RANGE_SERVING && store_leads(range->seen.store, NULL))
             range_page_add(page, range->seen.descriptor, &publisher->arena);
     }
     if (page->count == 0) {

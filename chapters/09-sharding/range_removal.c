@@ -1,4 +1,5 @@
-/* range_removal.c - a range leaves this node, because its replica here is no member any more.
+/* range_removal.c - a range leaves this node, because its replica here is no member any more, or
+ * because it was merged into another (range_absorption.c).
  *
  *   HELD_MEMBER <--> HELD_DOUBTED                        range_janitor.c
  *   either ------> HELD_REMOVED   it is certain          ranges_remove
@@ -42,14 +43,17 @@ static void begin_erasing(struct held_range *range) {
     if (options->on_gone) options->on_gone(options->watcher, &range->seen);
     store_close(range->seen.store);
     if (options->machine->stop) options->machine->stop(range->seen.machine);
+    if (range->seen.descriptor->phase == RANGE_FROZEN) range_leave_keys_to_heirs(range);
     replica_destroy(range->seen.replica, on_erased, range);
 }
 
-/* A store that does not lead takes no new commands, so the last one ends soon. A range that waits
- * for its parent would lose its data with it. */
+/* A store that does not lead, or is frozen, takes no new commands, so the last one ends soon. A
+ * range that waits for its parent would lose its data with it. */
 static bool is_needed(const struct held_range *range) {
     struct store_status status = store_status(range->seen.store);
-    return status.leads || status.requests > 0 || range->ranges->some_wait;
+    if (status.requests > 0 || range->ranges->some_wait) return true;
+    bool frozen = range->seen.descriptor->phase == RANGE_FROZEN;
+    return frozen ? range_is_needed_by_heir(range) : status.leads;
 }
 
 void ranges_look_for_removed(void *arg) {

@@ -28,7 +28,7 @@ static Cairn__RangeReport *report_group(const struct range_descriptor *descripto
     report->range = range_descriptor_to_wire(descriptor, arena);
     report->leader = status.leader;
     report->term = status.term;
-    report->changing = replica_changes_members(replica);
+    report->changing = replica_changes_members(replica) || descriptor->phase != RANGE_SERVING;
     report->leads = status.leader_ready;
     add_followers(report, replica, status.last_index, arena);
     return report;

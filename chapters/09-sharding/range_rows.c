@@ -73,16 +73,33 @@ enum status range_publish_declare(struct evaluation *evaluation, struct error *e
     return STATUS_OK;
 }
 
+/* Older ones that begin inside the range: it has absorbed them. */
+static enum status delete_rows_within(struct evaluation *evaluation, struct engine_iterator *rows,
+                                      struct slice key, const struct range_descriptor *range,
+                                      struct error *error) {
+    for (bool more = engine_iterator_seek(rows, key); more; more = engine_iterator_next(rows)) {
+        struct range_descriptor old;
+        if (slice_equal(engine_iterator_key(rows), key)) continue;
+        TRY(decode_row(engine_iterator_value(rows), evaluation->arena, &old, error));
+        if (!range_holds(range, old.start)) return STATUS_OK;
+        if (old.epoch < range->epoch)
+            write_batch_delete(evaluation->batch, engine_iterator_key(rows));
+    }
+    return engine_iterator_status(rows, error);
+}
+
 static enum status publish(struct evaluation *evaluation, struct engine_iterator *rows,
-                           const Cairn__RangeDescriptor *range, struct error *error) {
-    struct slice key = row_key(evaluation->arena, RANGE_ROWS_START, rpc_slice(range->start));
-    struct range_descriptor old = {0};
-    if (engine_iterator_seek(rows, key) && slice_equal(engine_iterator_key(rows), key))
+                           const Cairn__RangeDescriptor *wire, struct error *error) {
+    struct range_descriptor range, old = {0};
+    TRY(range_descriptor_from_wire(wire, &range, error));
+    struct slice key = row_key(evaluation->arena, RANGE_ROWS_START, range.start);
+    if (engine_iterator_seek_for_prev(rows, key))
         TRY(decode_row(engine_iterator_value(rows), evaluation->arena, &old, error));
     TRY(engine_iterator_status(rows, error));
-    if (old.epoch >= range->epoch) return STATUS_OK;
+    if (range_holds(&old, range.start) && old.epoch >= range.epoch) return STATUS_OK;
+    TRY(delete_rows_within(evaluation, rows, key, &range, error));
     struct buf row = BUF_INIT;
-    rpc_pack(&row, &range->base);
+    rpc_pack(&row, &wire->base);
     write_batch_put(evaluation->batch, key, buf_slice(&row));
     buf_deinit(&row);
     return STATUS_OK;

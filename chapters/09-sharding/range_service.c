@@ -54,7 +54,7 @@ static void on_cut(void *arg, struct rpc_call *call, struct slice payload) {
     if (message) {
         struct asked_cut *asked = MEM_NEW(struct asked_cut);
         asked->call = call;
-        asked->cut = (struct range_cut){.done = on_done, .arg = asked};
+        asked->cut = (struct range_cut){.done = on_done, .arg = asked, .pin = message->pin};
         range_cut_start(&asked->cut, service->kv, rpc_slice(message->key), rpc_call_request(call));
     } else {
         struct error error;

@@ -50,7 +50,9 @@ static enum status open_replica(const struct ranges *ranges, struct local_range 
                                       .more_data = &spans.spans[1],
                                       .more_count = spans.count - 1,
                                       .machine = &store_state_machine,
-                                      .machine_arg = range->store};
+                                      .machine_arg = range->store,
+                                      .takes_snapshot = range_takes_snapshot,
+                                      .takes_snapshot_arg = range};
     enum status status = replica_open(ranges->options.replicas, &options, &range->replica, error);
     range_spans_deinit(&spans);
     return status;
@@ -93,6 +95,7 @@ enum status range_open(struct ranges *ranges, const struct range_descriptor *des
     node_commands_register(held);
     range_measure_register(held);
     store_set_owner(range->store, &range_owner, held);
+    range_enter_phase(held);
     TRY(open_replica(ranges, range, error));
     range_directory_put(ranges->routes.directory, range->descriptor);
     TRY(look_again(held, error));
@@ -137,6 +140,7 @@ enum status ranges_open_groups(struct ranges *ranges, struct error *error) {
         if (waits_for_parent(ranges, group)) ranges->some_wait = true;
         if (!ranges->some_wait) TRY(open_group(ranges, group, error));
     }
+    ranges_remove_absorbed(ranges);
     return STATUS_OK;
 }
 
@@ -167,6 +171,7 @@ enum status ranges_open(const struct ranges_options *options, struct ranges **ou
     replica_set_on_removed(options->replicas, ranges_remove, ranges);
     TRY(ranges_open_groups(ranges, error));
     TRY(ranges_find_lost(ranges, error));
+    ranges_remove_absorbed(ranges);
     ranges->is_open = true;
     return ranges->count > 0 ? STATUS_OK : begin_without_ranges(ranges, error);
 }

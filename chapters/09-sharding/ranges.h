@@ -11,7 +11,8 @@
  *
  * Ranges come while the node runs: by a split, on all its replicas at the same entry, or by a
  * snapshot, to a node that was away at that time or that they are moved to (range_move.h). They go
- * when their replica here is no member any more.
+ * when their replica here is no member any more, or their left neighbour has absorbed them
+ * (range_merge.h).
  *
  * On the loop; nothing suspends. */
 #ifndef CAIRN_RANGES_H
@@ -36,6 +37,9 @@ struct range_machine {
      * has no others (store_set_span). */
     void *(*open)(void *arg, const struct range_descriptor *range);
     struct store *(*store)(void *machine);
+    /* It has taken over its neighbour's keys and own state. Not OK: the node must stop. NULL: it
+     * keeps nothing of either in memory. */
+    enum status (*widened)(void *machine, struct error *error);
     /* The store is closed: what calls it by itself ends now. NULL: there is nothing of the kind. */
     void (*stop)(void *machine);
     /* The replicator is gone: frees the store, too. */

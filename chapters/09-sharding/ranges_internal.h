@@ -27,10 +27,12 @@ struct held_range {
     struct local_range seen; /* by everybody else; the first member */
     struct ranges *ranges;
     enum held_standing standing;
-    struct command commands[6], node_commands[3], measure;
+    struct command commands[7], node_commands[3], measure;
     struct range_size size;
     uint64_t published_epoch;          /* the directory has a row of at least this one */
     struct raft_configuration *wanted; /* while RANGE_SET_MEMBERS is declared; else NULL */
+    /* Of the range that has taken over its keys: id, and an entry at which it had them. Or 0. */
+    uint64_t heir, heir_index;
     struct held_range *next_erasing;
 };
 
@@ -43,8 +45,9 @@ struct ranges {
     struct held_range *erasing; /* in neither of these any more */
     struct env_timer removal;
     struct move *moves;
-    bool is_open;   /* ranges_open is done */
-    bool some_wait; /* there are groups in the log that are not open yet */
+    struct range_merger *merger; /* NULL: none */
+    bool is_open;                /* ranges_open is done */
+    bool some_wait;              /* there are groups in the log that are not open yet */
 };
 
 /* ---- ranges.c ------------------------------------------------------------------------------- */
@@ -80,8 +83,22 @@ void range_create_group(struct log_store *log, const struct range_descriptor *ra
 /* What this chapter keeps in the first range's own state; no other range inherits it. */
 #define RANGE_NEXT_ID_NAME "next id"
 
+/* Splits and merges copy it on the loop, into one entry. */
+enum { RANGE_OWN_STATE_BYTES_MAX = 8 * 1024 * 1024 };
+
 void range_commands_register(struct held_range *range);
-void range_put_descriptor(struct evaluation *evaluation, const struct range_descriptor *range);
+/* range_local_key, in the evaluation's arena. */
+struct slice range_own_key(struct evaluation *evaluation, uint64_t range, const char *name);
+/* declare: all keys of the range, and its own state. BUSY: that would keep others waiting. */
+enum status range_latch_everything(struct evaluation *evaluation, struct error *error) MUST_CHECK;
+/* BUSY: a transaction is undecided. */
+enum status range_check_decided(const struct evaluation *evaluation,
+                                struct error *error) MUST_CHECK;
+/* BUSY: it has a learner, or as range_check_settled. */
+enum status range_check_not_moving(const struct local_range *range, struct error *error) MUST_CHECK;
+/* evaluate: the range is these from now on, one or two. They are the reply and the effect, too. */
+void range_become(struct evaluation *evaluation, const struct range_descriptor *ranges,
+                  size_t count);
 
 /* ---- range_members.c ------------------------------------------------------------------------ */
 
@@ -95,7 +112,9 @@ struct members_change {
 
 /* The group has a replica here. */
 void ranges_change_members(struct ranges *ranges, uint64_t group, struct members_change *change);
-/* BUSY: a change of members is under way, and the descriptor is ahead of Raft or behind it. */
+/* declare: for a change of nothing else. */
+void range_latch_descriptor(struct evaluation *evaluation);
+/* BUSY: a merge is under way; or a change of members, and the descriptor is ahead of Raft. */
 enum status range_check_settled(const struct local_range *range, struct error *error) MUST_CHECK;
 
 enum status range_members_declare(struct evaluation *evaluation, struct error *error) MUST_CHECK;
@@ -107,6 +126,43 @@ enum status range_describe_evaluate(struct evaluation *evaluation, struct error 
 
 /* When no store and no replica answers any more. */
 void ranges_end_moves(struct ranges *ranges);
+
+/* ---- range_merge_steps.c -------------------------------------------------------------------- */
+
+/* They stand in messages. What each does is the table in that file. */
+enum merge_step {
+    MERGE_ANNOUNCE,
+    MERGE_FREEZE,
+    MERGE_ABSORB,
+    MERGE_RELEASE,
+    MERGE_FORESTALL,
+    MERGE_THAW,
+    MERGE_FORGET
+};
+
+enum status merge_step_declare(struct evaluation *evaluation, struct error *error) MUST_CHECK;
+enum status merge_step_evaluate(struct evaluation *evaluation, struct error *error) MUST_CHECK;
+
+/* ---- range_merge.c -------------------------------------------------------------------------- */
+
+/* A range here is ABSORBING or RELEASING. NULL is fine. */
+void range_merger_notice(struct range_merger *merger);
+
+/* ---- range_absorption.c --------------------------------------------------------------------- */
+
+/* Whether `right` is frozen for the merge that `left` may still carry out. */
+bool range_may_absorb(const struct range_descriptor *left, const struct range_descriptor *right);
+/* OK: this node will have both ranges as they are now until their merge is over. BUSY: not yet. */
+enum status ranges_promise(struct ranges *ranges, const Cairn__RangePromise *question,
+                           struct error *error) MUST_CHECK;
+/* For replica_options; its argument: the held_range. */
+bool range_takes_snapshot(void *range, const struct snapshot_offer *offer);
+/* Frozen ranges whose keys a newer range holds here are removed. */
+void ranges_remove_absorbed(struct ranges *ranges);
+/* Of a frozen range that is removed: its left neighbour may still need its data. */
+bool range_is_needed_by_heir(const struct held_range *range);
+/* Before it is erased: the keys that newer ranges hold here are not its own any more. */
+void range_leave_keys_to_heirs(struct held_range *range);
 
 /* ---- range_removal.c ------------------------------------------------------------------------ */
 
@@ -137,6 +193,8 @@ extern const struct store_owner range_owner; /* its argument: the held_range */
 
 /* Newer news of a range that is open here; else a no-op. */
 void range_take_descriptor(struct held_range *range, const struct range_descriptor *descriptor);
+/* Tells the store and the merger what the descriptor says of a merge. */
+void range_enter_phase(const struct held_range *range);
 /* After a start: ranges in the engine whose group the log has lost. */
 enum status ranges_find_lost(struct ranges *ranges, struct error *error) MUST_CHECK;
 /* For replica_set_on_stranger. */

@@ -1,4 +1,5 @@
-/* sharding_prompt.c - a person looks at ranges, cuts them, and draws tickets, at each node in turn.
+/* sharding_prompt.c - a person looks at ranges, cuts and merges them, and draws tickets, at each
+ * node in turn.
  *
  * Keys are read and written by the prompt of 08-store. It finds their ranges as any client does:
  * it begins with the guess that there is one, and is corrected by whom it asks. */
@@ -14,6 +15,7 @@
 #include "co.h"
 #include "mem.h"
 #include "plain_prompt.h"
+#include "range_merge.h"
 #include "range_routes.h"
 #include "range_service.h"
 #include "rpc_caller.h"
@@ -141,6 +143,7 @@ static enum status run_split(void *arg, const struct slice *words, size_t count,
     Cairn__RangeSplit message = CAIRN__RANGE_SPLIT__INIT;
     (void)count;
     message.key = rpc_bytes(words[1]);
+    message.pin = true;
     arena_init(&arena, 0);
     enum status status = ask(arg, METHOD_RANGE_CUT, &message.base, &arena,
                              &cairn__range_description__descriptor, &reply, error);
@@ -152,6 +155,30 @@ static enum status run_split(void *arg, const struct slice *words, size_t count,
         range_print(&range);
         putchar('\n');
     }
+    arena_deinit(&arena);
+    return status;
+}
+
+/* 0 if it is none. */
+static unsigned long number_of(struct slice word) {
+    char text[24];
+    slice_print(word, text, sizeof(text));
+    return strtoul(text, NULL, 10);
+}
+
+static enum status run_merge(void *arg, const struct slice *words, size_t count,
+                             struct error *error) {
+    struct arena arena;
+    const ProtobufCMessage *reply;
+    Cairn__RangeMerge message = CAIRN__RANGE_MERGE__INIT;
+    (void)count;
+    message.range = number_of(words[1]);
+    message.right = number_of(words[2]);
+    message.force = true;
+    arena_init(&arena, 0);
+    enum status status = ask(arg, METHOD_RANGE_MERGE, &message.base, &arena,
+                             &cairn__range_description__descriptor, &reply, error);
+    if (status == STATUS_OK) puts("OK");
     arena_deinit(&arena);
     return status;
 }
@@ -193,12 +220,10 @@ static void print_tickets(struct sharding_prompt *prompt, unsigned long draws,
 
 static enum status run_draw(void *arg, const struct slice *words, size_t count,
                             struct error *error) {
-    char number[16] = "1";
     struct arena arena;
     const ProtobufCMessage *reply;
     Cairn__ClockTry message = CAIRN__CLOCK_TRY__INIT;
-    if (count == 2) slice_print(words[1], number, sizeof(number));
-    unsigned long draws = strtoul(number, NULL, 10);
+    unsigned long draws = count == 2 ? number_of(words[1]) : 1;
     if (draws == 0 || draws > CLOCK_TRY_MAX)
         return error_set(error, STATUS_INVALID, "from 1 to %d tickets", CLOCK_TRY_MAX);
     message.draws = (uint32_t)draws;
@@ -215,6 +240,8 @@ static enum status run_draw(void *arg, const struct slice *words, size_t count,
 static const struct plain_prompt_verb verbs[] = {
     {"ranges", 1, 1, "ranges                   which there are, and who leads them", run_ranges},
     {"split", 2, 2, "split KEY                a new range begins at the key", run_split},
+    {"merge", 3, 3, "merge LEFT RIGHT         a range takes over the one that follows it",
+     run_merge},
     {"draw", 1, 2, "draw [N]                 N tickets at the same time, at the next node",
      run_draw},
 };

@@ -309,3 +309,9 @@ void mvcc_store_deinit(struct mvcc_store *mvcc) {
     mvcc_fences_deinit(&mvcc->fences);
     *mvcc = (struct mvcc_store){0};
 }
+
+enum status mvcc_store_reload(struct mvcc_store *mvcc, struct error *error) {
+    recent_writes_forget(mvcc->recent, store_applied_timestamp(mvcc->store));
+    mvcc->threshold.term = 0;
+    return mvcc_fences_load(mvcc, error);
+}

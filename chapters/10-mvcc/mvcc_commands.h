@@ -40,6 +40,9 @@ void mvcc_store_init(struct mvcc_store *mvcc, const struct store_options *option
                      size_t remembered_writes);
 /* As store_free. Fine on one that is zero-filled. */
 void mvcc_store_deinit(struct mvcc_store *mvcc);
+/* The store has taken over keys that another one wrote, and that one's threshold and fences: what
+ * is kept in memory is out of date. IO, CORRUPT. */
+enum status mvcc_store_reload(struct mvcc_store *mvcc, struct error *error) MUST_CHECK;
 
 /* INVALID, TOO_LARGE. */
 enum status mvcc_check_key(struct slice key, struct error *error) MUST_CHECK;

@@ -48,6 +48,12 @@ void data_range_serve(void *arg, struct kv *kv) {
 
 static struct store *store_of(void *data) { return ((struct data_range *)data)->mvcc.store; }
 
+static enum status widened(void *arg, struct error *error) {
+    struct data_range *data = arg;
+    data->commands.floor_term = 0;
+    return mvcc_store_reload(&data->mvcc, error);
+}
+
 static void stop(void *arg) {
     const struct data_range *data = arg;
     leader_collector_free(data->records);
@@ -62,7 +68,7 @@ static void free_data(void *arg) {
 }
 
 const struct range_machine data_range_machine = {
-    .open = open, .store = store_of, .stop = stop, .free = free_data};
+    .open = open, .store = store_of, .widened = widened, .stop = stop, .free = free_data};
 
 /* Of a version's key, say: the timestamp behind the user key is left alone. */
 static void decode_user_key(struct buf *out, struct slice engine_key) {

@@ -9,6 +9,7 @@
 #include "plain_kv.pb-c.h"
 #include "port.h"
 #include "range_janitor.h"
+#include "range_merge.h"
 #include "range_publisher.h"
 #include "range_splitter.h"
 #include "rpc.h"
@@ -33,6 +34,7 @@ struct ranges_node {
     struct kv *kv;
     struct range_publisher *publisher;
     struct range_janitor *janitor;
+    struct range_merger *merger;
     struct range_splitter *splitter; /* NULL unless a test asks for it */
 };
 
@@ -162,6 +164,7 @@ static void on_member(void *arg, const struct node_state *members) {
     node->kv = kv_router_new(&router);
     node->publisher = range_publisher_new(node->ranges, node->kv);
     node->janitor = range_janitor_new(node->ranges, node->kv);
+    node->merger = range_merger_new(node->ranges, node->kv, node->peers, node->server);
 }
 
 /* ---- start and stop -------------------------------------------------------------------------- */
@@ -210,6 +213,7 @@ static void stop(void *arg) {
     range_splitter_free(node->splitter);
     range_publisher_free(node->publisher);
     range_janitor_free(node->janitor);
+    range_merger_free(node->merger);
     if (node->server) rpc_server_free(node->server);
     peers_free(node->peers);
     replica_set_free(node->replicas);

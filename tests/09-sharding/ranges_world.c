@@ -295,6 +295,43 @@ enum status move_and_wait(struct world *world, uint64_t range, uint64_t add, uin
     return world->mover.status;
 }
 
+/* ---- merges ---------------------------------------------------------------------------------- */
+
+static void on_merged(void *arg, enum status status, const struct error *error) {
+    struct joiner *joiner = arg;
+    (void)error;
+    joiner->busy = false;
+    joiner->status = status;
+    joiner->completed += status == STATUS_OK;
+}
+
+static void start_merge(void *arg) {
+    struct world *world = arg;
+    struct joiner *joiner = &world->joiner;
+    struct request request = request_init(REQUEST_NO_DEADLINE);
+    range_merge_start(ranges_node_ranges(node_of(world, joiner->node)), joiner->merge, &request,
+                      on_merged, joiner);
+}
+
+void begin_merge(struct world *world, uint64_t left, uint64_t right) {
+    struct joiner *joiner = &world->joiner;
+    joiner->node = leader_of(world, left);
+    joiner->status = STATUS_NOT_LEADER;
+    if (joiner->node == 0) return;
+    joiner->merge = (struct range_merge){.left = left, .right = right, .force = true};
+    joiner->busy = true;
+    joiner->task = (struct env_task){.callback = start_merge, .arg = world};
+    env_post(sim_env(world->sim, joiner->node), &joiner->task);
+}
+
+bool is_merged(void *arg) { return !((struct world *)arg)->joiner.busy; }
+
+enum status merge_and_wait(struct world *world, uint64_t left, uint64_t right) {
+    begin_merge(world, left, right);
+    assert_true(sim_run_until(world->sim, is_merged, world, 20 * NS_PER_S));
+    return world->joiner.status;
+}
+
 /* ---- what the engines hold ------------------------------------------------------------------- */
 
 /* A sum over the pairs: that of several spans is the sum of theirs. */
@@ -329,6 +366,7 @@ static uint64_t range_hash(const struct world *world, uint64_t node,
 static void check_replica(const struct world *world, uint64_t node,
                           const struct local_range *range) {
     const struct range_descriptor *truth = descriptor_of(world, range->id);
+    if (truth->phase != RANGE_SERVING) fail_msg("range %d is stuck in a merge", (int)range->id);
     if (!range_replica_on(truth, node))
         fail_msg("node %d keeps range %d, of which it is no member", (int)node, (int)range->id);
     if (range_hash(world, node, truth) != range_hash(world, leader_of(world, range->id), truth))
@@ -357,6 +395,33 @@ bool are_equal(void *arg) {
            content_hash(world, 2) == content_hash(world, 1);
 }
 
+/* ---- five nodes ------------------------------------------------------------------------------ */
+
+struct world *open_five(uint64_t seed, size_t ranges) {
+    struct world *world = MEM_NEW(struct world);
+    world_open_with_spares(world, seed, ranges, 2);
+    return world;
+}
+
+void write_all_keys(struct world *world) {
+    for (int key = 0; key < KEYS; key++)
+        assert_status(STATUS_OK, ask_and_wait(&world->clients[0], 1, key, true));
+}
+
+int holders_of(const struct world *world, uint64_t range) {
+    int holders = 0;
+    for (uint64_t node = 1; node <= world->node_count; node++)
+        if (ranges_of(world, node) && ranges_find(ranges_of(world, node), range))
+            holders = 10 * holders + (int)node;
+    return holders;
+}
+
+void expect_holders(struct world *world, uint64_t range, int holders) {
+    sim_run(world->sim, 5 * NS_PER_S);
+    assert_int_equal(holders, holders_of(world, range));
+    check_placement(world);
+}
+
 /* ---- bad days -------------------------------------------------------------------------------- */
 
 void crash(struct world *world, uint64_t node) {
@@ -366,6 +431,7 @@ void crash(struct world *world, uint64_t node) {
         if (world->clients[i].node == node) world->clients[i].busy = false;
     if (world->surveyor.node == node) world->surveyor.busy = false;
     if (world->mover.node == node) world->mover.busy = false;
+    if (world->joiner.node == node) world->joiner.busy = false;
 }
 
 void disturb(struct world *world) {
@@ -403,6 +469,36 @@ void keep_busy(struct world *world) {
         if (client->busy || !ready || soon >= KEY_OPS_MAX) continue;
         ask(client, node, key, prng_below(world->prng, 2) == 0, 5 * NS_PER_S);
     }
+}
+
+void move_at_random(struct world *world) {
+    uint64_t node = prng_between(world->prng, 1, world->node_count);
+    const struct ranges *ranges = ranges_of(world, node);
+    if (world->mover.busy || !ranges || ranges_count(ranges) == 0) return;
+    const struct range_descriptor *range =
+        ranges_at(ranges, prng_below(world->prng, ranges_count(ranges)))->descriptor;
+    struct range_move move = {
+        .group = range->id,
+        .add_node = prng_between(world->prng, 1, world->node_count),
+        .remove_node = range->replicas[prng_below(world->prng, range->replica_count)].node_id};
+    if (range->replica_count < 3) move.remove_node = 0;
+    if (range->replica_count > 3) move.add_node = 0;
+    begin_move(world, move);
+}
+
+void split_at_random(struct world *world) {
+    uint64_t node = prng_between(world->prng, 1, world->node_count);
+    if (world->surveyor.busy || !ranges_of(world, node) || prng_below(world->prng, 25) > 0) return;
+    begin_split(world, node, (int)prng_between(world->prng, 1, KEYS - 1), NS_PER_S);
+}
+
+void merge_at_random(struct world *world) {
+    const struct ranges *ranges = ranges_of(world, prng_between(world->prng, 1, world->node_count));
+    if (world->joiner.busy || !ranges || ranges_count(ranges) == 0) return;
+    const struct local_range *left =
+        ranges_at(ranges, prng_below(world->prng, ranges_count(ranges)));
+    const struct local_range *right = ranges_find_key(ranges, left->descriptor->end);
+    if (right) begin_merge(world, left->id, right->id);
 }
 
 void check_invariants(const struct world *world) {

@@ -5,6 +5,7 @@
 
 #include "linearizable.h"
 #include "range_cut.h"
+#include "range_merge.h"
 #include "range_move.h"
 #include "ranges_node.h"
 
@@ -53,6 +54,16 @@ struct mover {
     uint64_t completed;
 };
 
+/* Somebody who merges ranges, one pair at a time. */
+struct joiner {
+    struct env_task task;
+    struct range_merge merge;
+    uint64_t node;
+    bool busy;
+    enum status status; /* of the last merge */
+    uint64_t completed;
+};
+
 struct world {
     struct sim *sim;
     struct prng *prng;
@@ -64,6 +75,7 @@ struct world {
     struct client clients[CLIENTS];
     struct surveyor surveyor;
     struct mover mover;
+    struct joiner joiner;
     uint64_t moment; /* one clock for all clients */
     struct key_op history[KEYS][KEY_OPS_MAX];
     size_t history_len[KEYS];
@@ -115,6 +127,23 @@ enum status move_and_wait(struct world *world, uint64_t range, uint64_t add, uin
  * all of them, and no engine holds anything else. All nodes are up and at rest. */
 void check_placement(const struct world *world);
 
+/* ---- merges ---------------------------------------------------------------------------------- */
+
+/* Asks the left range's leader once, if there is one. */
+void begin_merge(struct world *world, uint64_t left, uint64_t right);
+bool is_merged(void *world); /* or has failed */
+enum status merge_and_wait(struct world *world, uint64_t left, uint64_t right);
+
+/* ---- five nodes ------------------------------------------------------------------------------ */
+
+/* Two of them hold nothing at first. */
+struct world *open_five(uint64_t seed, size_t ranges);
+void write_all_keys(struct world *world);
+/* As a number: 1345 for the nodes 1, 3, 4 and 5. */
+int holders_of(const struct world *world, uint64_t range);
+/* After five seconds; with check_placement. */
+void expect_holders(struct world *world, uint64_t range, int holders);
+
 /* ---- bad days -------------------------------------------------------------------------------- */
 
 void crash(struct world *world, uint64_t node);
@@ -122,6 +151,10 @@ void crash(struct world *world, uint64_t node);
 void disturb(struct world *world);
 /* All clients have something to do. */
 void keep_busy(struct world *world);
+/* Each may begin one, if the last is over. Moves keep between two and four voters. */
+void move_at_random(struct world *world);
+void split_at_random(struct world *world);
+void merge_at_random(struct world *world);
 void check_invariants(const struct world *world);
 /* All nodes are up, nothing is broken, nobody waits. */
 void recover(struct world *world);

@@ -8,32 +8,6 @@
 #include "range_commands.h"
 #include "ranges_world.h"
 
-static struct world *open_five(uint64_t seed, size_t ranges) {
-    struct world *world = MEM_NEW(struct world);
-    world_open_with_spares(world, seed, ranges, 2);
-    return world;
-}
-
-static void write_all_keys(struct world *world) {
-    for (int key = 0; key < KEYS; key++)
-        assert_status(STATUS_OK, ask_and_wait(&world->clients[0], 1, key, true));
-}
-
-/* As a number: 1345 for the nodes 1, 3, 4 and 5. */
-static int holders_of(const struct world *world, uint64_t range) {
-    int holders = 0;
-    for (uint64_t node = 1; node <= world->node_count; node++)
-        if (ranges_of(world, node) && ranges_find(ranges_of(world, node), range))
-            holders = 10 * holders + (int)node;
-    return holders;
-}
-
-static void expect_holders(struct world *world, uint64_t range, int holders) {
-    sim_run(world->sim, 5 * NS_PER_S);
-    assert_int_equal(holders, holders_of(world, range));
-    check_placement(world);
-}
-
 static uint64_t a_follower_of(const struct world *world, uint64_t range) {
     return leader_of(world, range) % NODES + 1;
 }
@@ -272,28 +246,6 @@ TEST("5", 0, the_next_leader_completes_a_move_whenever_the_last_one_dies) {
 }
 
 /* ---- on bad days ----------------------------------------------------------------------------- */
-
-/* Between two and four voters; mostly one node for another. */
-static void move_at_random(struct world *world) {
-    uint64_t node = prng_between(world->prng, 1, world->node_count);
-    const struct ranges *ranges = ranges_of(world, node);
-    if (world->mover.busy || !ranges || ranges_count(ranges) == 0) return;
-    const struct range_descriptor *range =
-        ranges_at(ranges, prng_below(world->prng, ranges_count(ranges)))->descriptor;
-    struct range_move move = {
-        .group = range->id,
-        .add_node = prng_between(world->prng, 1, world->node_count),
-        .remove_node = range->replicas[prng_below(world->prng, range->replica_count)].node_id};
-    if (range->replica_count < 3) move.remove_node = 0;
-    if (range->replica_count > 3) move.add_node = 0;
-    begin_move(world, move);
-}
-
-static void split_at_random(struct world *world) {
-    uint64_t node = prng_between(world->prng, 1, world->node_count);
-    if (world->surveyor.busy || !ranges_of(world, node) || prng_below(world->prng, 25) > 0) return;
-    begin_split(world, node, (int)prng_between(world->prng, 1, KEYS - 1), NS_PER_S);
-}
 
 static uint64_t live_through_bad_days(uint64_t seed) {
     struct world *world = open_five(seed, 1);

@@ -7,6 +7,7 @@
 
 #include "harness.h"
 #include "mem.h"
+#include "range_merge.h"
 #include "range_move.h"
 
 static struct prng *dice(struct chaos *chaos) { return sim_prng(chaos->cluster.sim); }
@@ -128,10 +129,9 @@ void chaos_join(struct chaos *chaos) {
     sim_cluster_restart(&chaos->cluster, sim_cluster_add(&chaos->cluster));
 }
 
-static void count_move(void *arg, enum status status, const struct error *error) {
-    struct chaos *chaos = arg;
+static void count(void *successes, enum status status, const struct error *error) {
     (void)error;
-    chaos->moves += status == STATUS_OK;
+    *(int *)successes += status == STATUS_OK;
 }
 
 void chaos_move(struct chaos *chaos) {
@@ -146,7 +146,22 @@ void chaos_move(struct chaos *chaos) {
         raft_configuration_find(replica_configuration(group), move.add_node);
     if (move.add_node == 0 || (known && known->suffrage != RAFT_LEARNER)) return;
     struct request request = request_init(env_deadline_ns(sim_env(sim, machine), 2 * NS_PER_S));
-    range_move_start(cairn_node_ranges(sim_node(sim, machine)), move, &request, count_move, chaos);
+    range_move_start(cairn_node_ranges(sim_node(sim, machine)), move, &request, count,
+                     &chaos->moves);
+}
+
+void chaos_merge(struct chaos *chaos) {
+    struct sim *sim = chaos->cluster.sim;
+    uint64_t machine = chaos_machine(chaos);
+    struct range_merge merge = {.force = true};
+    if (!any_group(chaos, machine, &merge.left) || merge.left == RANGE_ID_CLOCK) return;
+    struct ranges *ranges = cairn_node_ranges(sim_node(sim, machine));
+    struct slice end = ranges_find(ranges, merge.left)->descriptor->end;
+    const struct local_range *right = end.len > 0 ? ranges_find_key(ranges, end) : NULL;
+    if (!right) return;
+    merge.right = right->id;
+    struct request request = request_init(env_deadline_ns(sim_env(sim, machine), NS_PER_S / 2));
+    range_merge_start(ranges, merge, &request, count, &chaos->merges);
 }
 
 void chaos_lose_disk(struct chaos *chaos) {

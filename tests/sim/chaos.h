@@ -12,7 +12,7 @@ struct chaos {
     bool born_cut;                      /* the seed wants borders from the beginning */
     bool down[NODES + JOINERS_MAX + 2]; /* by us; by machine, and one is the clients' */
     uint64_t joiners;
-    int crashes, cuts, jumps, transfers, moves, lost_disks;
+    int crashes, cuts, jumps, transfers, moves, merges, lost_disks;
 };
 
 /* Machines and options that differ from seed to seed; sim_cluster_form comes next. */
@@ -27,6 +27,8 @@ void chaos_transfer(struct chaos *chaos);
 void chaos_join(struct chaos *chaos);
 /* Asks some leader to move a replica of its group, which may be the clock's, to some other node. */
 void chaos_move(struct chaos *chaos);
+/* Asks some leader to merge its range with the next one. */
+void chaos_merge(struct chaos *chaos);
 /* A machine crashes, and has an empty disk from then on. Once only: no more can a range bear. */
 void chaos_lose_disk(struct chaos *chaos);
 void chaos_restart_all(struct chaos *chaos);

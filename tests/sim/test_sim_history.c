@@ -1,8 +1,8 @@
 /* test_sim_history.c - is a whole cluster strictly serializable, as SQL clients see it?
  *
  * Each row is a list. Transactions read some lists and append their own number to others, while
- * the table is split, leaders change, machines join, replicas move, and all faults of chaos.h
- * happen. serializable.h judges. */
+ * the table is split and merged, leaders change, machines join, replicas move, and all faults of
+ * chaos.h happen. serializable.h judges. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -138,6 +138,7 @@ static void advance(struct world *world, struct actor *actor) {
 static void change_members(struct world *world) {
     if (pick(world, 100) == 0) chaos_join(&world->chaos);
     if (pick(world, 3) == 0) chaos_move(&world->chaos);
+    if (pick(world, 10) == 0) chaos_merge(&world->chaos);
     if (pick(world, 3000) == 0) chaos_lose_disk(&world->chaos);
 }
 
@@ -183,7 +184,7 @@ static void judge(struct world *world, struct sim_client *client) {
     assert_true(world->committed > TXNS / 10);
 }
 
-static int moves_in_all;
+static int moves_in_all, merges_in_all;
 
 static void run_world(uint64_t seed, bool grows) {
     struct world *world = MEM_NEW(struct world);
@@ -203,10 +204,11 @@ static void run_world(uint64_t seed, bool grows) {
     chaos_restart_all(&world->chaos);
     judge(world, client);
     chaos_check_alive(&world->chaos);
-    printf("%d committed, %d crashes, %d transfers, %d moves, %d lost disks\n", world->committed,
-           world->chaos.crashes, world->chaos.transfers, world->chaos.moves,
-           world->chaos.lost_disks);
+    printf("%d committed, %d crashes, %d transfers, %d moves, %d merges, %d lost disks\n",
+           world->committed, world->chaos.crashes, world->chaos.transfers, world->chaos.moves,
+           world->chaos.merges, world->chaos.lost_disks);
     moves_in_all += world->chaos.moves;
+    merges_in_all += world->chaos.merges;
     for (int i = 0; i < CLIENTS; i++)
         sim_client_deinit(&world->actors[i].client);
     sim_cluster_stop(cluster);
@@ -221,10 +223,11 @@ TEST("1", 0, sql_is_strictly_serializable_among_splits_transfers_and_faults) {
     for_each_seed(SEEDS, run);
 }
 
-TEST("1", 0, sql_is_strictly_serializable_while_nodes_join_replicas_move_and_a_disk_is_lost) {
+TEST("1", 0,
+     sql_is_strictly_serializable_while_nodes_join_ranges_move_and_merge_and_a_disk_is_lost) {
     TEST_LIMIT(600000);
     for_each_seed(GROWING_SEEDS, run_growing);
-    assert_true(moves_in_all > 0);
+    assert_true(moves_in_all > 0 && merges_in_all > 0);
 }
 
 /* A gateway dies in a commit of many pieces, and then no leader stays for half a second. */

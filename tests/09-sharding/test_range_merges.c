@@ -1,0 +1,291 @@
+/* test_range_merges.c - neighbours become one range while clients write and nodes crash, miss it or
+ * come back late: every key is what its writers were told, and nothing stays behind or frozen. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "harness.h"
+#include "range_commands.h"
+#include "ranges_internal.h"
+#include "ranges_world.h"
+#include "rpc.h"
+
+enum { LEFT = RANGE_ID_FIRST, RIGHT = RANGE_ID_NEXT, BORDER = 30 };
+
+static struct world *open_with_two_ranges(uint64_t seed) {
+    struct world *world = open_five(seed, 1);
+    assert_status(STATUS_OK, split_and_wait(world, 1, BORDER));
+    write_all_keys(world);
+    return world;
+}
+
+/* One that leads neither range. */
+static uint64_t a_follower(const struct world *world) {
+    uint64_t node = 1;
+    while (node == leader_of(world, LEFT) || node == leader_of(world, RIGHT))
+        node++;
+    return node;
+}
+
+static enum range_phase phase_on(const struct world *world, uint64_t node, uint64_t id) {
+    return ranges_find(ranges_of(world, node), id)->descriptor->phase;
+}
+
+static bool is_frozen_everywhere(void *world) {
+    for (uint64_t node = 1; node <= NODES; node++)
+        if (phase_on(world, node, RIGHT) != RANGE_FROZEN) return false;
+    return true;
+}
+
+static bool is_absorbed_at_the_leader(void *world) {
+    return descriptor_of(world, LEFT)->end.len == 0;
+}
+
+static void expect_one_range(struct world *world, uint64_t seed) {
+    expect_holders(world, LEFT, 123);
+    assert_int_equal(0, holders_of(world, RIGHT));
+    assert_int_equal(0, descriptor_of(world, LEFT)->end.len);
+    check_histories(world, seed);
+}
+
+/* ---- on a healthy cluster -------------------------------------------------------------------- */
+
+TEST("5", 0, the_left_range_has_all_keys_and_the_right_one_is_gone) {
+    struct world *world = open_with_two_ranges(1);
+    assert_status(STATUS_OK, merge_and_wait(world, LEFT, RIGHT));
+    expect_one_range(world, 1);
+    write_all_keys(world);
+    check_histories(world, 1);
+    world_close(world);
+}
+
+TEST("5", 0, a_node_that_knows_only_the_right_range_finds_its_keys_in_the_left_one) {
+    struct world *world = open_with_two_ranges(2);
+    assert_status(STATUS_OK, ask_and_wait(&world->clients[0], 5, BORDER, true));
+    assert_status(STATUS_OK, merge_and_wait(world, LEFT, RIGHT));
+    assert_status(STATUS_OK, ask_and_wait(&world->clients[0], 5, BORDER, true));
+    expect_one_range(world, 2);
+    world_close(world);
+}
+
+TEST("5", 0, a_merged_range_is_split_at_the_old_border_and_merged_again) {
+    struct world *world = open_with_two_ranges(3);
+    uint64_t right = RIGHT;
+    for (int round = 0; round < 3; round++) {
+        assert_status(STATUS_OK, merge_and_wait(world, LEFT, right));
+        assert_status(STATUS_OK, split_and_wait(world, 1, BORDER));
+        assert_true(world->surveyor.new_range > right);
+        right = world->surveyor.new_range;
+    }
+    expect_holders(world, right, 123);
+    check_histories(world, 3);
+    world_close(world);
+}
+
+TEST("5", 0, only_neighbours_on_the_same_nodes_are_merged) {
+    struct world *world = open_five(4, RANGES_MAX);
+    write_all_keys(world);
+    assert_status(STATUS_INVALID, merge_and_wait(world, LEFT, RIGHT + 1));
+    assert_status(STATUS_INVALID, merge_and_wait(world, RIGHT, LEFT));
+    assert_status(STATUS_INVALID, merge_and_wait(world, LEFT, LEFT));
+    assert_status(STATUS_INVALID, merge_and_wait(world, LEFT, 999));
+    assert_status(STATUS_OK, move_and_wait(world, RIGHT, 4, a_follower(world)));
+    assert_status(STATUS_INVALID, merge_and_wait(world, LEFT, RIGHT));
+    assert_int_equal(1, descriptor_of(world, LEFT)->epoch);
+    world_close(world);
+}
+
+TEST("5", 0, a_pinned_border_stays_unless_the_merge_is_forced) {
+    struct world *world = open_five(5, RANGES_MAX);
+    write_all_keys(world);
+    begin_merge(world, LEFT, RIGHT);
+    world->joiner.merge.force = false;
+    assert_true(sim_run_until(world->sim, is_merged, world, NS_PER_S));
+    assert_status(STATUS_INVALID, world->joiner.status);
+    assert_status(STATUS_OK, merge_and_wait(world, LEFT, RIGHT));
+    world_close(world);
+}
+
+TEST("5", 0, no_client_freezes_a_range_by_a_command) {
+    struct world *world = open_with_two_ranges(6);
+    struct client *client = &world->clients[0];
+    Cairn__RangeMergeStep step = CAIRN__RANGE_MERGE_STEP__INIT;
+    step.step = MERGE_FREEZE;
+    step.range = RIGHT;
+    step.epoch = descriptor_of(world, RIGHT)->epoch;
+    ask(client, leader_of(world, RIGHT), BORDER, false, NS_PER_S);
+    buf_clear(&client->payload);
+    rpc_pack(&client->payload, &step.base);
+    client->call.command = RANGE_MERGE_STEP;
+    client->call.payload = buf_slice(&client->payload);
+    assert_true(sim_run_until(world->sim, is_done, client, 2 * NS_PER_S));
+    assert_status(STATUS_INVALID, client->status);
+    world_close(world);
+}
+
+TEST("5", 0, a_range_with_an_undecided_transaction_is_not_merged_and_goes_on_serving) {
+    struct world *world = open_with_two_ranges(7);
+    assert_status(STATUS_OK, command_and_wait(&world->clients[0], 1, BORDER, NODE_HOLD));
+    assert_status(STATUS_BUSY, merge_and_wait(world, LEFT, RIGHT));
+    assert_status(STATUS_OK, ask_and_wait(&world->clients[0], 1, BORDER + 1, true));
+    assert_status(STATUS_OK, command_and_wait(&world->clients[0], 1, BORDER, NODE_LET_GO));
+    assert_status(STATUS_OK, merge_and_wait(world, LEFT, RIGHT));
+    world_close(world);
+}
+
+/* ---- with nodes that are down ---------------------------------------------------------------- */
+
+TEST("5", 0, no_range_is_frozen_while_one_of_its_nodes_is_known_to_be_down) {
+    struct world *world = open_with_two_ranges(8);
+    uint64_t epoch = descriptor_of(world, RIGHT)->epoch;
+    crash(world, a_follower(world));
+    sim_run(world->sim, 2 * NS_PER_S);
+    assert_status(STATUS_UNAVAILABLE, merge_and_wait(world, LEFT, RIGHT));
+    assert_int_equal(epoch, descriptor_of(world, RIGHT)->epoch);
+    world_close(world);
+}
+
+TEST("5", 0, a_merge_that_a_node_has_not_promised_is_given_up_and_the_right_range_thaws) {
+    struct world *world = open_with_two_ranges(9);
+    uint64_t gateway = leader_of(world, LEFT);
+    begin_merge(world, LEFT, RIGHT);
+    crash(world, a_follower(world));
+    sim_run(world->sim, NS_PER_S);
+    assert_int_equal(RANGE_FROZEN, descriptor_of(world, RIGHT)->phase);
+    assert_status(STATUS_OK, ask_and_wait(&world->clients[0], gateway, BORDER - 1, true));
+    assert_false(is_merged(world));
+    assert_status(STATUS_OK, ask_and_wait(&world->clients[0], gateway, BORDER, true));
+    recover(world);
+    expect_holders(world, RIGHT, 123);
+    assert_status(STATUS_UNAVAILABLE, world->joiner.status);
+    world_close(world);
+}
+
+TEST("5", 0, a_merge_is_done_or_undone_whenever_any_node_dies) {
+    int done = 0, undone = 0;
+    for (uint64_t round = 0; round < 30; round++) {
+        struct world *world = open_five(10, 1);
+        assert_status(STATUS_OK, split_and_wait(world, 1, BORDER));
+        assert_status(STATUS_OK, ask_and_wait(&world->clients[0], 1, BORDER, true));
+        begin_merge(world, LEFT, RIGHT);
+        sim_run(world->sim, round / NODES * 8 * NS_PER_MS);
+        crash(world, 1 + round % NODES);
+        sim_run(world->sim, NS_PER_S);
+        recover(world);
+        expect_holders(world, LEFT, 123);
+        ++*(holders_of(world, RIGHT) == 0 ? &done : &undone);
+        assert_status(STATUS_OK, ask_and_wait(&world->clients[0], 4, BORDER, false));
+        assert_int_equal(world->history[BORDER][0].value, world->clients[0].value);
+        world_close(world);
+    }
+    assert_true(done > 0 && undone > 0);
+}
+
+/* It has promised, and is gone before it hears of the commit. */
+static uint64_t merge_without_a_follower(struct world *world) {
+    uint64_t away = a_follower(world);
+    begin_merge(world, LEFT, RIGHT);
+    assert_true(sim_run_until(world->sim, is_frozen_everywhere, world, NS_PER_S));
+    assert_true(sim_run_until(world->sim, is_absorbed_at_the_leader, world, NS_PER_S));
+    assert_int_equal(RANGE_ABSORBING, phase_on(world, away, LEFT));
+    crash(world, away);
+    return away;
+}
+
+static void outrun_the_log(struct world *world) {
+    for (int round = 0; round < 2; round++)
+        for (int key = 0; key < KEYS; key += 2)
+            assert_status(STATUS_OK, ask_and_wait(&world->clients[0], 4, key, true));
+    sim_run(world->sim, 2 * NS_PER_S);
+}
+
+TEST("5", 0, a_node_that_has_missed_the_merge_gets_both_ranges_keys_in_one_snapshot) {
+    struct world *world = open_with_two_ranges(11);
+    uint64_t away = merge_without_a_follower(world);
+    outrun_the_log(world);
+    recover(world);
+    expect_one_range(world, 11);
+    assert_true(ranges_node_snapshots(node_of(world, away)) > 0);
+    world_close(world);
+}
+
+TEST("5", 0, a_node_that_has_missed_a_merge_and_a_split_catches_up_wherever_the_new_border_is) {
+    for (int border = BORDER - 10; border <= BORDER + 10; border += 10) {
+        struct world *world = open_with_two_ranges(12);
+        merge_without_a_follower(world);
+        assert_status(STATUS_OK, split_and_wait(world, 4, border));
+        outrun_the_log(world);
+        recover(world);
+        expect_holders(world, world->surveyor.new_range, 123);
+        check_histories(world, 12);
+        world_close(world);
+    }
+}
+
+TEST("5", 0, a_node_that_has_missed_the_merge_and_lost_the_left_range_gives_up_both) {
+    struct world *world = open_with_two_ranges(13);
+    uint64_t away = merge_without_a_follower(world);
+    assert_status(STATUS_OK, move_and_wait(world, LEFT, 4, away));
+    recover(world);
+    sim_run(world->sim, 40 * NS_PER_S);
+    assert_int_equal(0, ranges_count(ranges_of(world, away)));
+    check_placement(world);
+    world_close(world);
+}
+
+TEST("5", 0, a_frozen_range_that_has_missed_the_merge_answers_no_read) {
+    struct world *world = open_with_two_ranges(14);
+    uint64_t away = a_follower(world);
+    assert_status(
+        STATUS_OK,
+        replica_hand_over(ranges_find(ranges_of(world, leader_of(world, RIGHT)), RIGHT)->replica,
+                          away));
+    sim_run(world->sim, NS_PER_S);
+    begin_merge(world, LEFT, RIGHT);
+    assert_true(sim_run_until(world->sim, is_absorbed_at_the_leader, world, NS_PER_S));
+    sim_cut(world->sim, leader_of(world, LEFT), away, true);
+    assert_status(STATUS_OK,
+                  ask_and_wait(&world->clients[0], leader_of(world, LEFT), BORDER, true));
+    assert_int_equal(away, leader_of(world, RIGHT));
+    ask(&world->clients[1], away, BORDER, false, 5 * NS_PER_S);
+    sim_run(world->sim, NS_PER_S);
+    recover(world);
+    expect_one_range(world, 14);
+    world_close(world);
+}
+
+/* ---- on bad days ----------------------------------------------------------------------------- */
+
+/* Moves are rare, or no two ranges would be on the same nodes. */
+static uint64_t live_through_bad_days(uint64_t seed) {
+    struct world *world = open_five(seed, 1);
+    for (int step = 0; step < 600; step++) {
+        disturb(world);
+        keep_busy(world);
+        if (prng_below(world->prng, 30) == 0) move_at_random(world);
+        for (int tries = 0; tries < 4; tries++)
+            split_at_random(world);
+        merge_at_random(world);
+        sim_run(world->sim, prng_between(world->prng, NS_PER_MS, 30 * NS_PER_MS));
+        check_invariants(world);
+    }
+    recover(world);
+    sim_run(world->sim, 70 * NS_PER_S);
+    check_histories(world, seed);
+    check_placement(world);
+    uint64_t merges = world->joiner.completed;
+    world_close(world);
+    return merges;
+}
+
+TEST("5", 0, merges_splits_moves_crashes_and_cuts_lose_nothing_and_leave_nothing_behind) {
+    const char *only = getenv("CAIRN_SEED"), *many = getenv("CAIRN_SEEDS");
+    uint64_t first = only ? strtoull(only, NULL, 10) : 1;
+    uint64_t count = many ? strtoull(many, NULL, 10) : only ? 1 : 6, merges = 0;
+    for (uint64_t seed = first; seed < first + count; seed++) {
+        printf("seed %llu\n", (unsigned long long)seed);
+        fflush(stdout);
+        merges += live_through_bad_days(seed);
+    }
+    printf("%llu merges\n", (unsigned long long)merges);
+    assert_true(merges > 0);
+}
