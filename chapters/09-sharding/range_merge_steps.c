@@ -121,12 +121,12 @@ static enum status inherit(struct evaluation *evaluation, struct slice name, str
     buf_append_slice(&key, name);
     enum status status = engine_get(reader->engine, reader->snapshot, buf_slice(&key),
                                     reader->no_wait ? ENGINE_NO_WAIT : 0, &ours, error);
-    if (status == STATUS_NOT_FOUND) status = STATUS_OK;
+    if (status != STATUS_OK) buf_clear(&ours);
     keep_larger(&ours, theirs);
     write_batch_put(evaluation->batch, buf_slice(&key), buf_slice(&ours));
     buf_deinit(&key);
     buf_deinit(&ours);
-    return status;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
 /* All but the descriptor, and the bound of tickets, which this entry's own ticket raises. */

@@ -31,6 +31,7 @@ struct world {
     uint64_t moment;
     int committed;
     bool grows;
+    int move_odds; /* where replicas move all the time, few neighbours are on the same nodes */
 };
 
 static int pick(struct world *world, int below) {
@@ -137,8 +138,8 @@ static void advance(struct world *world, struct actor *actor) {
 
 static void change_members(struct world *world) {
     if (pick(world, 100) == 0) chaos_join(&world->chaos);
-    if (pick(world, 3) == 0) chaos_move(&world->chaos);
-    if (pick(world, 10) == 0) chaos_merge(&world->chaos);
+    if (pick(world, world->move_odds) == 0) chaos_move(&world->chaos);
+    if (pick(world, 5) == 0) chaos_merge(&world->chaos);
     if (pick(world, 3000) == 0) chaos_lose_disk(&world->chaos);
 }
 
@@ -189,6 +190,7 @@ static int moves_in_all, merges_in_all;
 static void run_world(uint64_t seed, bool grows) {
     struct world *world = MEM_NEW(struct world);
     world->grows = grows;
+    world->move_odds = seed % 4 < 2 ? 3 : 100;
     struct sim_cluster *cluster = &world->chaos.cluster;
     struct sim_client *client = &world->actors[0].client;
     chaos_prepare(&world->chaos, seed);
