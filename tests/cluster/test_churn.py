@@ -3,7 +3,8 @@
 What is checked: every acknowledged row is there, none is there twice, transactions are whole, no read is stale, and
 in the end every range has its replicas again. What is measured: the time without a successful write in each event.
 Events do not wait for repairs: a node that fails just after a disk was lost may cost some ranges their majority, and
-then the pause lasts as long as its absence. The clients and their books are those of test_failover.py.
+then the pause lasts as long as its absence. The report names these ranges, and counts such second failures apart.
+The clients and their books are those of test_failover.py.
 
 CLUSTER_CHURN_S   for how many seconds; without it there is no such test, for it belongs to `make soak`
 CLUSTER_SEED      repeats the choice of events, though not their timing
@@ -19,6 +20,7 @@ import time
 import pgwire
 from check import equal, say, test, within
 from processes import CAIRN, SLOW, Cluster, Node, run_program, until
+from test_dashboard import await_document
 from test_failover import Campaign, Counter, Reader, Writer, longest_pause
 from test_placement import nodes_of
 
@@ -29,6 +31,7 @@ WRITERS = 6
 THINK_S = 0.05  # between two steps of a client
 DEAD_AFTER_S = 5
 PATIENCE_S = 120 * SLOW
+SECOND_FAILURE = "second failures, which cost a range its majority"
 
 
 class Member(Node):
@@ -82,6 +85,14 @@ class Fleet(Cluster):
         return (held == 3 * int(verdict.split()[0]) + (2 if len(self.nodes) >= 5 else 0) and
                 all(int(row["replicas"]) >= 3 for row in self.ranges()))
 
+    def ranges_that_need(self, node):
+        """The ids of those that have no majority without it, because another of their voters is lost."""
+        asked_ms = int(time.time() * 1000)
+        ranges = await_document(node, "a new picture", lambda d: d.get("time_ms", 0) >= asked_ms)["ranges"]
+        others = {other.number for other in self.nodes if other is not node}
+        voters = {one["id"]: {r["node"] for r in one["replicas"] if not r.get("learner")} for one in ranges}
+        return [number for number, nodes in voters.items() if 2 * len(nodes & others) <= len(nodes)]
+
     def await_whole(self):
         until("every range has its replicas", self.is_whole, PATIENCE_S, 0.5)
 
@@ -107,6 +118,7 @@ class Churn(Campaign):
         for number, client in enumerate(self.clients, 1):
             client.name, client.nodes = f"client {number}", fleet.nodes
         self.pauses = collections.defaultdict(list)  # name of an event: the longest pause in each
+        self.stranded = []  # the ranges that the event of this round leaves without a majority
 
     # ---- events: some end before --dead-after and some after it; none waits for the moves that it causes ----
 
@@ -114,11 +126,13 @@ class Churn(Campaign):
         return self.random.uniform(0, 2) if self.random.random() < 0.6 else self.random.uniform(1, 2) * DEAD_AFTER_S
 
     def kill(self, node):
+        self.stranded = self.cluster.ranges_that_need(node)
         node.kill()
         time.sleep(self.absence_s())
         node.start().await_serving(PATIENCE_S)
 
     def freeze(self, node):
+        self.stranded = self.cluster.ranges_that_need(node)
         node.process.send_signal(signal.SIGSTOP)
         time.sleep(self.absence_s())
         node.process.send_signal(signal.SIGCONT)
@@ -128,6 +142,7 @@ class Churn(Campaign):
 
     def drain(self, node):
         self.cluster.order("drain", node.number)
+        self.stranded = self.cluster.ranges_that_need(node)
         node.process.terminate()
         equal(0, node.await_end(), f"the exit status of node {node.number}")
         node.start().await_serving(PATIENCE_S)
@@ -157,21 +172,23 @@ class Churn(Campaign):
 
     def round(self, number):
         event, node = self.choose_event(), self.random.choice(self.cluster.nodes)
-        began = time.monotonic()
+        began, self.stranded = time.monotonic(), []
         event(node)
         end = self.await_progress(self.clients)
         with self.books.lock:
             pause = longest_pause(self.books.acks, began, end)
-        self.pauses[event.__name__].append(pause)
+        self.pauses[SECOND_FAILURE if self.stranded else event.__name__].append(pause)
         say(f"round {number}: {event.__name__} {self.cluster.last_id if event == self.join else node.number}, "
-            f"{end - began:.1f} s, {pause * 1000:.0f} ms without a write")
+            f"{end - began:.1f} s, {pause * 1000:.0f} ms without a write" +
+            (f"; a second failure: no majority in the ranges {self.stranded}" if self.stranded else ""))
         time.sleep(self.random.uniform(0, 2))
         for member in self.cluster.nodes:
             assert member.running, f"node {member.number} has ended:\n{member.log_tail()}"
 
     def tell_pauses(self):
         everything = [pause for pauses in self.pauses.values() for pause in pauses]
-        for name, pauses in (*sorted(self.pauses.items()), ("all events", everything)):
+        single = [pause for name, pauses in self.pauses.items() if name != SECOND_FAILURE for pause in pauses]
+        for name, pauses in (*sorted(self.pauses.items()), ("all but second failures", single), ("all events", everything)):
             pauses = sorted(pauses)
             say(f"without a write, {name} ({len(pauses)}): median {statistics.median(pauses) * 1000:.0f} ms, "
                 f"p99 {pauses[len(pauses) * 99 // 100] * 1000:.0f} ms, worst {pauses[-1] * 1000:.0f} ms")
