@@ -155,6 +155,8 @@ static bool send(void *self, uint64_t to, struct slice message) {
 }
 
 struct chunk_call {
+    struct env *env;
+    uint64_t to;
     void (*done)(void *arg, enum status status);
     void *arg;
 };
@@ -163,8 +165,11 @@ static void on_chunk_reply(void *arg, enum status status, struct slice reply,
                            const struct error *error) {
     struct chunk_call call = *(struct chunk_call *)arg;
     (void)reply;
-    (void)error;
     mem_free(arg);
+    /* The replica gets to know only the status, and this one has many causes. */
+    if (status == STATUS_INVALID)
+        log_warn(env_log(call.env), "peers", "peer=%" PRIu64 " refuses a snapshot: %s", call.to,
+                 error->message);
     call.done(call.arg, status);
 }
 
@@ -172,7 +177,7 @@ static void send_chunk(void *self, uint64_t to, struct slice chunk,
                        void (*done)(void *arg, enum status status), void *arg) {
     struct peers *peers = self;
     struct chunk_call *call = MEM_NEW(struct chunk_call);
-    *call = (struct chunk_call){.done = done, .arg = arg};
+    *call = (struct chunk_call){.env = peers->rpc->env, .to = to, .done = done, .arg = arg};
     struct request request = request_init(env_now_ns(peers->rpc->env) + CHUNK_TIMEOUT_NS);
     rpc_call(find_or_add_peer(peers, to)->client, METHOD_SNAPSHOT_CHUNK, chunk, &request,
              on_chunk_reply, call);

@@ -55,7 +55,7 @@ static bool is_worth_another_try(struct chunk_delivery *delivery, enum status st
     const struct replica_set *set = delivery->set;
     uint64_t now_ns = env_now_ns(set->env);
     if (delivery->effort == CHUNK_ONCE || status == STATUS_OK || status == STATUS_INVALID ||
-        status == STATUS_NOT_FOUND || status == STATUS_NO_SPACE)
+        status == STATUS_NOT_FOUND || status == STATUS_NOT_LEADER || status == STATUS_NO_SPACE)
         return false;
     if (status == STATUS_BUSY) {
         delivery->give_up_ns = 0;

@@ -155,6 +155,11 @@ static void chunk_done(void *arg, enum status status) {
     if (status == STATUS_BUSY)
         log_debug(env_log(env), "replica", "no snapshot now group=%" PRIu64 " to=%" PRIu64,
                   replica->group, sender->to);
+    else if (status == STATUS_NOT_LEADER || status == STATUS_NOT_FOUND)
+        log_info(env_log(env), "replica", "snapshot given up group=%" PRIu64 " to=%" PRIu64 ": %s",
+                 replica->group, sender->to,
+                 status == STATUS_NOT_LEADER ? "there has been an election meanwhile"
+                                             : "that node has restarted, or lost the replica");
     else if (status != STATUS_OK)
         log_warn(env_log(env), "replica",
                  "snapshot not sent group=%" PRIu64 " to=%" PRIu64 " status=%s", replica->group,
@@ -303,8 +308,8 @@ static enum status check_offer(struct replica *replica, const SnapshotChunk *chu
                          chunk->index);
     }
     if (chunk->term < raft_status(replica->raft).term) {
-        return error_set(error, STATUS_INVALID, "snapshot from a stale leader (term %" PRIu64 ")",
-                         chunk->term);
+        return error_set(error, STATUS_NOT_LEADER,
+                         "snapshot from a stale leader (term %" PRIu64 ")", chunk->term);
     }
     if (replica->installing) {
         return error_set(error, STATUS_BUSY, "another snapshot is being installed");
@@ -322,8 +327,9 @@ static enum status receive(struct replica *replica, const SnapshotChunk *chunk,
         return STATUS_OK; /* our answer was lost */
     TRY(check_offer(replica, chunk, error));
     if (chunk->sequence == 0) TRY(receiver_start(replica, chunk, members, error));
-    if (receiver->file == NULL || !is_of_transfer(receiver, chunk) ||
-        chunk->sequence != receiver->next_sequence)
+    if (receiver->file == NULL || !is_of_transfer(receiver, chunk))
+        return error_set(error, STATUS_NOT_FOUND, "the beginning of this snapshot is not here");
+    if (chunk->sequence != receiver->next_sequence)
         return error_set(error, STATUS_INVALID, "snapshot chunk %" PRIu64 " out of order",
                          chunk->sequence);
     if (chunk->last && !replica_staging_is_settled(replica))

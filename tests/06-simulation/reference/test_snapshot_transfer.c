@@ -143,6 +143,31 @@ static void send_all_again(struct troupe *troupe, enum status expected) {
                                                 &next, &error));
 }
 
+TEST("4", 0, a_leader_of_an_earlier_term_is_told_so_and_not_that_its_chunks_are_malformed) {
+    struct tap tap = {0};
+    struct troupe *troupe = start_filling((struct troupe){.seed = 7}, &tap);
+    troupe_until(troupe, is_half_way, "half of the snapshot");
+    troupe->on_chunk = NULL;
+    troupe_restart(troupe, 1, LOSE_NONE);
+    troupe_settle(troupe, NODE(1));
+    send_all_again(troupe, STATUS_NOT_LEADER);
+    finish(troupe);
+}
+
+TEST("4", 0, a_node_that_has_restarted_says_that_it_lacks_the_beginning_of_the_snapshot) {
+    struct tap tap = {0};
+    struct error error;
+    uint64_t next;
+    struct troupe *troupe = start_filling((struct troupe){.seed = 8}, &tap);
+    troupe_until(troupe, is_half_way, "half of the snapshot");
+    troupe_restart(troupe, 2, LOSE_NONE);
+    assert_status(STATUS_NOT_FOUND,
+                  replica_set_receive_chunk(troupe->nodes[2].set, 1,
+                                            buf_slice(&tap.chunks[tap.count - 1]), &next, &error));
+    assert_non_null(strstr(error.message, "beginning"));
+    finish(troupe);
+}
+
 TEST("4", 0, an_old_snapshot_neither_brings_a_removed_replica_back_nor_fills_a_later_one) {
     struct tap tap = {0};
     struct troupe *troupe = start_filling((struct troupe){.seed = 5}, &tap);
