@@ -32,6 +32,9 @@ void cli_ask_node(struct rpc_context *rpc, const char *host, uint16_t port, uint
 enum status cli_ask_await(struct cli_ask *ask, struct error *error) {
     while (!ask->answered)
         env_run(ask->env);
+    const struct error *refusal = rpc_client_last_error(ask->client);
+    if (ask->status == STATUS_UNAVAILABLE && refusal->status == STATUS_UNSUPPORTED)
+        return error_set(error, STATUS_UNAVAILABLE, "%s", refusal->message);
     if (ask->status == STATUS_DEADLINE || ask->status == STATUS_UNAVAILABLE)
         return error_set(error, STATUS_UNAVAILABLE, "nobody answers at %s",
                          rpc_client_address(ask->client));

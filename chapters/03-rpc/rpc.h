@@ -17,7 +17,9 @@
 #include "status.h"
 
 enum {
-    RPC_PROTOCOL_VERSION = 1,
+    /* Of all that nodes and their tools say to each other, in any layer. Raise it with every change
+     * that an older build would misunderstand: protobuf skips unknown fields in silence. */
+    RPC_PROTOCOL_VERSION = 2,
     RPC_ADDRESS_MAX = 128,
     RPC_CALLS_PER_CONNECTION_DEFAULT = 4096,
     RPC_CONNECTIONS_DEFAULT = 128,

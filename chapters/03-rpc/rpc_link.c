@@ -175,8 +175,9 @@ static enum status check_peer(struct rpc_link *link, struct error *error) {
     const struct rpc_identity *peer = &link->peer;
     if (peer->protocol_version != self->protocol_version)
         return error_set(error, STATUS_UNSUPPORTED,
-                         "protocol version %" PRIu32 ", ours is %" PRIu32, peer->protocol_version,
-                         self->protocol_version);
+                         "protocol version %" PRIu32 ", ours is %" PRIu32
+                         ": cairn and all nodes must be of the same release",
+                         peer->protocol_version, self->protocol_version);
     if (peer->cluster_id && self->cluster_id && peer->cluster_id != self->cluster_id)
         return error_set(error, STATUS_INVALID,
                          "node of another cluster: %016" PRIx64 ", ours is %016" PRIx64,

@@ -172,6 +172,8 @@ TEST("2", 1, other_protocol_version_is_refused) {
     fixture_init(&f);
     struct rpc_identity newer = {.protocol_version = 9};
     assert_refused(&f, &newer, "protocol version 9");
+    struct rpc_identity before_membership_changes = {.protocol_version = 1};
+    assert_refused(&f, &before_membership_changes, "must be of the same release");
     fixture_deinit(&f);
 }
 
@@ -436,7 +438,7 @@ TEST("2", 0, connection_whose_bytes_come_one_by_one_works) {
     raw_peer_dial(&f, &dribble.peer);
     /* Everything a client would say, cut into single bytes. */
     struct buf payload = BUF_INIT;
-    buf_append(&payload, (const uint8_t[]){0x28, 0x01}, 2); /* RpcHandshake.protocol_version = 1 */
+    buf_append(&payload, (const uint8_t[]){0x28, RPC_PROTOCOL_VERSION}, 2); /* an RpcHandshake */
     buf_append_string(&dribble.bytes, FRAME_PREFACE);
     frame_append(&dribble.bytes,
                  &(struct frame){.kind = FRAME_HANDSHAKE, .payload = buf_slice(&payload)});
