@@ -111,6 +111,7 @@ enum work_lane {
     LANE_BACKGROUND, /* flushes and compactions, which may take seconds */
     LANE_SCAN,       /* long reads */
     LANE_SEGMENT,    /* the log's next segment, which must be ready before this one is full */
+    LANE_REPAIR,     /* what a range that lacks a replica waits for: plans, syncs of snapshots */
     LANE_COUNT
 };
 

@@ -7,7 +7,8 @@
 #include "env_uv_impl.h"
 
 static const int lane_threads[LANE_COUNT] = {
-    [LANE_SYNC] = 1, [LANE_READ] = 2, [LANE_BACKGROUND] = 1, [LANE_SCAN] = 2, [LANE_SEGMENT] = 1};
+    [LANE_SYNC] = 1, [LANE_READ] = 2,    [LANE_BACKGROUND] = 1,
+    [LANE_SCAN] = 2, [LANE_SEGMENT] = 1, [LANE_REPAIR] = 1};
 
 static void append(struct env_work **first, struct env_work **last, struct env_work *work) {
     work->next = NULL;

@@ -27,7 +27,7 @@ static void remove_staged(struct env *env, const char *path) {
 
 /* ---- the file being written ----------------------------------------------------------------- */
 
-/* Not on the lane of syncs: commits would wait for it. */
+/* Not on the lane of syncs, where commits would wait for it, nor behind compactions. */
 struct staging_sync {
     struct env_work work;
     struct replica *replica; /* NULL: it has let go of the file, which is ours to close */
@@ -68,7 +68,7 @@ bool replica_staging_is_settled(struct replica *replica) {
         .replica = replica,
         .file = receiver->file,
         .offset = receiver->offset};
-    env_work_submit(replica->set->env, LANE_BACKGROUND, &sync->work);
+    env_work_submit(replica->set->env, LANE_REPAIR, &sync->work);
     return false;
 }
 

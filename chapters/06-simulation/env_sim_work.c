@@ -75,11 +75,9 @@ static void on_work_end(void *arg) {
 }
 
 static void start_work(struct sim_machine *machine, enum work_lane lane) {
-    static const unsigned threads[LANE_COUNT] = {[LANE_SYNC] = 1,
-                                                 [LANE_READ] = 2,
-                                                 [LANE_BACKGROUND] = 1,
-                                                 [LANE_SCAN] = 2,
-                                                 [LANE_SEGMENT] = 1};
+    static const unsigned threads[LANE_COUNT] = {
+        [LANE_SYNC] = 1, [LANE_READ] = 2,    [LANE_BACKGROUND] = 1,
+        [LANE_SCAN] = 2, [LANE_SEGMENT] = 1, [LANE_REPAIR] = 1};
     struct sim *sim = machine->sim;
     struct sim_work *work = machine->works;
     while (work && (work->state != WORK_WAITING || work->lane != lane))

@@ -339,7 +339,7 @@ static void on_counted(void *arg, const struct census *census) {
     placer->census = NULL;
     placer->state = PLACER_PLANS;
     placer->work = (struct env_work){.run = plan_on_the_lane, .done = on_planned, .arg = placer};
-    env_work_submit(placer->options.env, LANE_BACKGROUND, &placer->work);
+    env_work_submit(placer->options.env, LANE_REPAIR, &placer->work);
 }
 
 static void begin_round(struct placer *placer) {

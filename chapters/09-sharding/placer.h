@@ -1,7 +1,7 @@
 /* placer.h - keeps the replicas and leaders of a cluster where the allocator wants them.
  *
  * Every node has one, and the one on the leader of the first range works. A round is a census
- * (range_census.h), a plan (allocator.h, on the background lane), and its steps, a few at a time
+ * (range_census.h), a plan (allocator.h, on the lane of repairs), and its steps, a few at a time
  * (placer_steps.h). Two placers at once do no harm beyond some moves too many: each range's leader
  * checks what it is asked for.
  *

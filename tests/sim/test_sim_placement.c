@@ -32,10 +32,11 @@ static void insert_rows(struct estate *estate, uint64_t count) {
     estate->rows += count;
 }
 
-static struct estate *begin(uint64_t seed, uint64_t founders, uint64_t rows) {
+static struct estate *begin_with(const struct sim_options *options, uint64_t founders,
+                                 uint64_t rows) {
     struct estate *estate = MEM_NEW(struct estate);
     struct sim_cluster *cluster = &estate->cluster;
-    sim_cluster_prepare(cluster, &(struct sim_options){.seed = seed}, founders);
+    sim_cluster_prepare(cluster, options, founders);
     for (uint64_t node = 1; node <= founders; node++) {
         cluster->options[node].range_size_bytes = RANGE_BYTES;
         cluster->options[node].dead_after_ns = DEAD_AFTER_NS;
@@ -48,6 +49,10 @@ static struct estate *begin(uint64_t seed, uint64_t founders, uint64_t rows) {
     estate->metrics = metrics_new();
     rpc_context_init(&estate->rpc, sim_env(cluster->sim, cluster->client_machine), estate->metrics);
     return estate;
+}
+
+static struct estate *begin(uint64_t seed, uint64_t founders, uint64_t rows) {
+    return begin_with(&(struct sim_options){.seed = seed}, founders, rows);
 }
 
 static void end(struct estate *estate) {
@@ -233,6 +238,47 @@ TEST("4", 0, ranges_spread_over_nodes_that_join_and_heal_when_one_is_lost) {
     sim_crash(estate->cluster.sim, 2, LOSE_ALL_UNSYNCED);
     await(estate, "healed", is_whole_and_even, 4);
     expect_rest(estate);
+    end(estate);
+}
+
+/* Stands for compactions: so much work is queued on the background lane that whatever comes behind
+ * it waits for seconds. */
+enum { CHORES = 400 };
+
+struct backlog {
+    struct env_work chores[CHORES];
+    size_t done;
+};
+
+static void do_nothing(void *arg) { (void)arg; }
+static void count_chore(void *backlog) { ((struct backlog *)backlog)->done++; }
+
+static void pile_up(struct env *env, struct backlog *backlog) {
+    for (size_t i = 0; i < CHORES; i++) {
+        backlog->chores[i] =
+            (struct env_work){.run = do_nothing, .done = count_chore, .arg = backlog};
+        env_work_submit(env, LANE_BACKGROUND, &backlog->chores[i]);
+    }
+}
+
+TEST("4", 0, healing_does_not_wait_for_compactions) {
+    static struct backlog backlogs[3];
+    struct sim_options slow_work = {
+        .seed = 6, .work_min_ns = 100 * NS_PER_MS, .work_max_ns = 100 * NS_PER_MS};
+    struct estate *estate = begin_with(&slow_work, 3, 1);
+    struct sim *sim = estate->cluster.sim;
+    /* The versions of one row cannot be split: they make a snapshot that is synced on a lane. */
+    sim_client_surely(&estate->client, "CREATE TABLE big AS SELECT repeat('a', 300000) AS v");
+    sim_client_surely(&estate->client, "UPDATE big SET v = repeat('b', 300000)");
+    sim_client_surely(&estate->client, "UPDATE big SET v = repeat('c', 300000)");
+    sim_run(sim, 3 * NS_PER_S);
+    sim_crash(sim, 3, LOSE_ALL_UNSYNCED);
+    uint64_t machines[] = {1, 2, add_node(estate)};
+    for (size_t i = 0; i < ARRAY_LEN(machines); i++)
+        pile_up(sim_env(sim, machines[i]), &backlogs[i]);
+    await(estate, "healed", is_whole, 0);
+    for (size_t i = 0; i < ARRAY_LEN(machines); i++)
+        assert_true(backlogs[i].done < CHORES);
     end(estate);
 }
 
