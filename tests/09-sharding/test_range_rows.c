@@ -81,6 +81,15 @@ TEST("5", 0, a_split_is_published_though_its_leader_dies_at_once) {
     world_close(world);
 }
 
+TEST("5", 0, a_range_that_was_absorbed_loses_its_row) {
+    struct world *world = MEM_NEW(struct world);
+    world_open(world, 1, RANGES_MAX);
+    expect_rows(world, 1, "", RANGES_MAX);
+    assert_status(STATUS_OK, merge_and_wait(world, RANGE_ID_NEXT, RANGE_ID_NEXT + 1));
+    expect_rows(world, 1, "", RANGES_MAX - 1);
+    world_close(world);
+}
+
 static const struct kv_ops *router_ops;
 static uint32_t failing_command;
 

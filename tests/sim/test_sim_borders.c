@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "harness.h"
+#include "range_merge.h"
 #include "sim_client.h"
 
 enum { NODES = 3, LEFT = CAIRN_TABLES_RANGE, RIGHT = LEFT + 1 };
@@ -13,6 +14,7 @@ enum { NODES = 3, LEFT = CAIRN_TABLES_RANGE, RIGHT = LEFT + 1 };
 struct scene {
     struct sim_cluster cluster;
     struct sim_client reader, writer;
+    enum status merged; /* WOULD_BLOCK: not yet */
 };
 
 static void expect(struct sim_client *client, uint64_t node, const char *rows, const char *sql) {
@@ -33,11 +35,13 @@ static void let_lead(struct scene *scene, uint64_t heir, uint64_t id) {
     assert_true(store_leads(range_at(scene, heir, id)->store, NULL));
 }
 
-static void open_scene(struct scene *scene) {
+/* retention_ns: of old versions; 0: as usual. */
+static void open_scene_with(struct scene *scene, uint64_t retention_ns) {
     sim_cluster_prepare(&scene->cluster, &(struct sim_options){.seed = 1}, NODES);
     for (uint64_t node = 1; node <= NODES; node++) {
         scene->cluster.options[node].leaders_apart = true;
         scene->cluster.options[node].range_size_bytes = 0;
+        scene->cluster.options[node].retention_ns = retention_ns;
     }
     sim_cluster_form(&scene->cluster);
     sim_client_init(&scene->reader, &scene->cluster);
@@ -49,6 +53,8 @@ static void open_scene(struct scene *scene) {
     let_lead(scene, 1, LEFT);
     let_lead(scene, 2, RIGHT);
 }
+
+static void open_scene(struct scene *scene) { open_scene_with(scene, 0); }
 
 static void close_scene(struct scene *scene) {
     sim_client_deinit(&scene->reader);
@@ -202,5 +208,89 @@ TEST("1", 0, a_commit_releases_the_locks_in_a_range_that_takes_no_part_in_it) {
     expect(&scene.writer, 3, "", "COMMIT");
     sim_run(scene.cluster.sim, 100 * NS_PER_MS);
     assert_int_equal(0, store_status(range_at(&scene, 2, RIGHT)->store).locks);
+    close_scene(&scene);
+}
+
+/* ---- merges --------------------------------------------------------------------------------- */
+
+static void on_merged(void *scene, enum status status, const struct error *error) {
+    (void)error;
+    ((struct scene *)scene)->merged = status;
+}
+
+static bool is_merged(void *scene) { return ((struct scene *)scene)->merged != STATUS_WOULD_BLOCK; }
+
+static enum status merge(struct scene *scene) {
+    struct request request = request_init(REQUEST_NO_DEADLINE);
+    scene->merged = STATUS_WOULD_BLOCK;
+    range_merge_start(cairn_node_ranges(sim_node(scene->cluster.sim, 1)),
+                      (struct range_merge){LEFT, RIGHT, true}, &request, on_merged, scene);
+    assert_true(sim_run_until(scene->cluster.sim, is_merged, scene, LIMIT_NS));
+    return scene->merged;
+}
+
+static void expect_failure(struct sim_client *client, const char *sqlstate, const char *sql) {
+    assert_int_equal(SIM_FAILED, sim_client_run(client, client->node, sql, LIMIT_NS));
+    assert_string_equal(sqlstate, client->sqlstate);
+}
+
+TEST("1", 0, a_transaction_that_began_before_a_merge_commits_after_it) {
+    struct scene scene;
+    open_scene(&scene);
+    expect(&scene.writer, 3, "", "BEGIN");
+    expect(&scene.writer, 3, "0\n0\n", "SELECT v FROM t");
+    expect(&scene.writer, 3, "", "INSERT INTO t VALUES (2, 1), (201, 1)");
+    assert_status(STATUS_OK, merge(&scene));
+    expect(&scene.writer, 3, "", "COMMIT");
+    expect(&scene.reader, 2, "1\n2\n200\n201\n", "SELECT id FROM t ORDER BY id");
+    close_scene(&scene);
+}
+
+/* The left leader remembers its own recent writes, and none of the right one's. */
+TEST("1", 0, a_write_in_the_right_range_before_a_merge_conflicts_with_a_commit_after_it) {
+    struct scene scene;
+    open_scene(&scene);
+    expect(&scene.writer, 3, "", "UPDATE t SET v = 1 WHERE id = 1");
+    expect(&scene.reader, 3, "", "BEGIN");
+    expect(&scene.reader, 3, "0\n", "SELECT v FROM t WHERE id = 200");
+    expect(&scene.reader, 3, "", "INSERT INTO t VALUES (2, 0)");
+    expect(&scene.writer, 3, "", "UPDATE t SET v = 1 WHERE id = 200");
+    assert_status(STATUS_OK, merge(&scene));
+    expect_failure(&scene.reader, "40001", "COMMIT");
+    close_scene(&scene);
+}
+
+TEST("1", 0, a_fence_that_only_the_right_range_had_stops_a_commit_after_the_merge) {
+    struct scene scene;
+    open_scene(&scene);
+    expect(&scene.writer, 3, "", "CREATE TABLE u (id INT PRIMARY KEY, v INT)");
+    expect(&scene.reader, 3, "", "BEGIN");
+    expect(&scene.reader, 3, "", "INSERT INTO u VALUES (1, -1)");
+    expect(&scene.writer, 2, "", "ALTER TABLE u ADD CHECK (v > 0)");
+    assert_status(STATUS_OK, merge(&scene));
+    expect_failure(&scene.reader, "40001", "COMMIT");
+    close_scene(&scene);
+}
+
+TEST("1", 0, a_snapshot_whose_versions_the_right_range_has_collected_fails_after_the_merge) {
+    struct scene scene;
+    open_scene_with(&scene, NS_PER_S);
+    expect(&scene.reader, 3, "", "BEGIN");
+    expect(&scene.reader, 3, "0\n", "SELECT v FROM t WHERE id = 1");
+    expect(&scene.writer, 3, "", "UPDATE t SET v = 1 WHERE id = 200");
+    sim_run(scene.cluster.sim, 3 * NS_PER_S);
+    assert_status(STATUS_OK, merge(&scene));
+    expect_failure(&scene.reader, "40001", "SELECT v FROM t WHERE id = 200");
+    close_scene(&scene);
+}
+
+TEST("1", 0, a_range_is_not_merged_away_while_one_of_its_rows_is_locked) {
+    struct scene scene;
+    open_scene(&scene);
+    lock_row(&scene, 3);
+    assert_status(STATUS_BUSY, merge(&scene));
+    expect(&scene.reader, 1, "", try_lock);
+    expect(&scene.writer, 3, "", "COMMIT");
+    assert_status(STATUS_OK, merge(&scene));
     close_scene(&scene);
 }
