@@ -146,6 +146,7 @@ uint64_t load_limit(uint64_t mean, uint64_t floor, bool settling) {
 static void count_replica(struct draft_node *node, const struct draft_range *range) {
     node->weight += draft_weight(range);
     node->replica_load += draft_busy_load(range);
+    if (range->family) range->family[node->index].replicas++;
 }
 
 static void count_arrival(struct draft_node *node, const struct draft_range *range) {
@@ -157,6 +158,7 @@ static void count_arrival(struct draft_node *node, const struct draft_range *ran
 static void count_departure(struct draft_node *node, const struct draft_range *range) {
     node->weight -= draft_weight(range);
     node->replica_load -= draft_busy_load(range);
+    if (range->family) range->family[node->index].replicas--;
     node->free_bytes += range->size_bytes;
 }
 
@@ -165,10 +167,12 @@ static void set_leader(struct draft_range *range, struct draft_node *leader) {
     if (range->leader) {
         range->leader->leaders -= counts;
         range->leader->leader_load -= range->given->commands_per_s;
+        if (range->family) range->family[range->leader->index].leaders--;
     }
     range->leader = leader;
     leader->leaders += counts;
     leader->leader_load += range->given->commands_per_s;
+    if (range->family) range->family[leader->index].leaders++;
 }
 
 static void add_voter(struct draft *draft, struct draft_range *range, struct draft_node *node,
@@ -198,10 +202,19 @@ static uint64_t usual_size_bytes(const struct allocator_input *input) {
     return count > 0 ? bytes / count : 0;
 }
 
+/* For the range that is being added. */
+static struct family_share *find_family(struct draft *draft, const struct draft_range *range) {
+    if (range->given->family == 0) return NULL;
+    if (range > draft->ranges && range[-1].given->family == range->given->family)
+        return range[-1].family;
+    return ARENA_ARRAY(&draft->arena, struct family_share, draft->node_count);
+}
+
 static void add_range(struct draft *draft, const struct allocator_range *given) {
     struct draft_range *range = &draft->ranges[draft->range_count++];
     bool all_known = true;
     range->given = given;
+    range->family = find_family(draft, range);
     range->size_bytes = given->size_bytes;
     if (given->size_is_guess && range->size_bytes < draft->usual_size_bytes)
         range->size_bytes = draft->usual_size_bytes;
@@ -269,7 +282,8 @@ const char *trouble_text(enum trouble trouble) {
     static const char *const texts[TROUBLE_COUNT] = {
         [TROUBLE_NO_MAJORITY] = "without a live majority: bring their nodes back",
         [TROUBLE_NO_SUCCESSOR] = "with a dead replica that no node can replace: add a node",
-        [TROUBLE_CANNOT_LEAVE] = "with no other place than a node that is leaving: add a node"};
+        [TROUBLE_CANNOT_LEAVE] = "with no other place than a node that is leaving: add a node",
+        [TROUBLE_TOO_FEW_NODES] = "of a table that asks for more replicas than there are nodes"};
     return texts[trouble];
 }
 

@@ -7,6 +7,8 @@
  *   allocator_balance.c   they are far apart, no disk runs full, and size and load are even
  *   allocator_leaders.c   all nodes lead about as many, and none has too much to do
  *
+ * The last two begin with the shards of each table (allocator_families.c).
+ *
  * Invariants
  *  1. No step takes a range's live majority away, and a range without one gets no step: that a node
  *     is silent is a reason to place elsewhere, never a proof that it is safe to take over.
@@ -67,7 +69,8 @@ struct allocator_range {
      * fits; but no voter is given up to get below three. */
     unsigned factor;
     bool border_is_ruled; /* a rule needs a border where it starts (span_rules.h): no merge there */
-    /* not 0: it is one of the shards of a table, which all have this number */
+    /* not 0: it is one of the shards of a table, which follow each other and all have this
+     * number */
     uint64_t family;
     enum allocator_leave leave;
     uint64_t adding, removing; /* the nodes of a move under way, which counts as done; or 0 */
@@ -98,9 +101,10 @@ struct plan_step {
 
 /* What no step can mend. */
 enum trouble {
-    TROUBLE_NO_MAJORITY,  /* half of its voters or more are silent */
-    TROUBLE_NO_SUCCESSOR, /* a voter is dead, and no node can take its place */
-    TROUBLE_CANNOT_LEAVE, /* likewise for a voter on a node that is leaving */
+    TROUBLE_NO_MAJORITY,   /* half of its voters or more are silent */
+    TROUBLE_NO_SUCCESSOR,  /* a voter is dead, and no node can take its place */
+    TROUBLE_CANNOT_LEAVE,  /* likewise for a voter on a node that is leaving */
+    TROUBLE_TOO_FEW_NODES, /* a rule asks for more replicas than there are nodes */
     TROUBLE_COUNT
 };
 

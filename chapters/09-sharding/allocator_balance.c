@@ -55,8 +55,8 @@ static void move_apart(struct draft *draft, struct draft_range *range) {
 
 /* ---- by load -------------------------------------------------------------------------------- */
 
-static bool may_go(const struct draft_range *range, const struct draft_node *from,
-                   const struct draft_node *to) {
+bool draft_may_go(const struct draft_range *range, const struct draft_node *from,
+                  const struct draft_node *to) {
     return may_leave(range, from) && may_enter(range, to) &&
            draft_closeness(range, to, from) <= draft_closeness(range, from, NULL);
 }
@@ -73,7 +73,7 @@ static bool cool(struct draft *draft, struct draft_node *from) {
         for (size_t i = 0; i < draft->taker_count; i++) {
             struct draft_node *to = draft->takers[i];
             if (!load_is_worth_moving(load, from->replica_load, to->replica_load) ||
-                !may_go(range, from, to) ||
+                !draft_may_go(range, from, to) || !family_lets_move(range, from, to) ||
                 (busiest == range && coolest->replica_load <= to->replica_load))
                 continue;
             busiest = range;
@@ -125,7 +125,8 @@ static bool evens_weight(const struct draft_range *range, const struct draft_nod
                          const struct draft_node *to, const struct limits *limits) {
     uint64_t load = draft_busy_load(range);
     /* A range as heavy as the whole difference would only turn it around. */
-    return draft_weight(range) <= (from->weight - to->weight) / 3 * 2 &&
+    return family_lets_move(range, from, to) &&
+           draft_weight(range) <= (from->weight - to->weight) / 3 * 2 &&
            (load == 0 || to->replica_load + load <= limits->load_room);
 }
 
@@ -137,7 +138,8 @@ static struct draft_range *pick_range(const struct draft_node *from, const struc
     for (size_t i = 0; i < from->range_count; i++) {
         struct draft_range *range = from->ranges[i];
         bool is_of_use = full ? range->size_bytes > 0 : evens_weight(range, from, to, limits);
-        if (is_of_use && may_go(range, from, to) && (!best || moves_sooner(range, best, from, to)))
+        if (is_of_use && draft_may_go(range, from, to) &&
+            (!best || moves_sooner(range, best, from, to)))
             best = range;
     }
     return best;
@@ -209,6 +211,7 @@ static struct limits set_limits(const struct draft *draft) {
 void allocator_balance(struct draft *draft) {
     for (size_t i = 0; i < draft->range_count && draft->moves < PLAN_MOVES_MAX; i++)
         if (draft_is_sound(&draft->ranges[i])) move_apart(draft, &draft->ranges[i]);
+    allocator_spread_replicas(draft);
     struct limits limits = set_limits(draft);
     even_size(draft, &limits);
     even_load(draft, &limits);

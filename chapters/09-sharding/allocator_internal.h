@@ -34,9 +34,15 @@ struct draft_node {
     size_t range_count;
 };
 
+/* What a node has of one family. */
+struct family_share {
+    int replicas, leaders;
+};
+
 struct draft_range {
     const struct allocator_range *given;
-    uint64_t size_bytes; /* as given, unless that is a guess */
+    uint64_t size_bytes;         /* as given, unless that is a guess */
+    struct family_share *family; /* by the nodes' indexes, shared with its kin; NULL: it has none */
     struct draft_node **voters;
     size_t voter_count;
     uint32_t ready;             /* a bit for each voter that is alive and ready */
@@ -91,6 +97,21 @@ void draft_move(struct draft *draft, struct draft_range *range, struct draft_nod
 void draft_transfer(struct draft *draft, struct draft_range *range, struct draft_node *to,
                     const char *reason, ...) PRINTF_LIKE(4, 5);
 void draft_trouble(struct draft *draft, const struct draft_range *range, enum trouble trouble);
+
+/* ---- allocator_balance.c -------------------------------------------------------------------- */
+
+/* The range is sound, and the move neither fills a disk nor brings its replicas closer. */
+bool draft_may_go(const struct draft_range *range, const struct draft_node *from,
+                  const struct draft_node *to);
+
+/* ---- allocator_families.c ------------------------------------------------------------------- */
+
+/* Whether the step leaves the range's family, if it has one, as even as it is. */
+bool family_lets_move(const struct draft_range *range, const struct draft_node *from,
+                      const struct draft_node *to);
+bool family_lets_lead(const struct draft_range *range, const struct draft_node *to);
+void allocator_spread_replicas(struct draft *draft);
+void allocator_spread_leaders(struct draft *draft);
 
 /* ---- the three kinds of steps, in the order in which they are planned ------------------------ */
 

@@ -2,6 +2,7 @@
  *
  * In this order, and none undoes what one before it has achieved (invariant 4):
  *  - a node that drains or leaves leads nothing;
+ *  - the shards of a table have different leaders (allocator_families.c);
  *  - the number that a node leads lies in a band around the mean;
  *  - a node with too much load gives some to one with less;
  *  - busy ranges go to the clock's node, where a ticket costs nothing, while it has load to spare.
@@ -26,7 +27,8 @@ static uint64_t load_of(const struct draft_range *range) { return range->given->
 static bool can_lead(const struct draft_range *range, const struct draft_node *node) {
     for (size_t i = 0; i < range->voter_count; i++)
         if (range->voters[i] == node)
-            return node != range->leader && node->takes && draft_is_ready(range, i);
+            return node != range->leader && node->takes && draft_is_ready(range, i) &&
+                   (range->leader->given->standing != NODE_ACTIVE || family_lets_lead(range, node));
     return false;
 }
 
@@ -208,6 +210,7 @@ void allocator_place_leaders(struct draft *draft) {
     bool colocated = draft->staying_count <= COLOCATED_NODES_MAX;
     drain(draft, clock, colocated);
     if (colocated || draft->leaders_stay) return;
+    allocator_spread_leaders(draft);
     struct goals goals = set_goals(draft);
     even_numbers(draft, &goals);
     relieve(draft, &goals);

@@ -150,6 +150,9 @@ static void report(struct draft *draft, const struct draft_range *range) {
     else if (!worst->stays && range->voter_count <= wanted_voters(draft, range) &&
              !find_home(draft, range, worst))
         draft_trouble(draft, range, worst->dead ? TROUBLE_NO_SUCCESSOR : TROUBLE_CANNOT_LEAVE);
+    else if (range->given->factor > REPLICATION_FACTOR && !draft_is_system(range) &&
+             range->given->factor > draft->staying_count)
+        draft_trouble(draft, range, TROUBLE_TOO_FEW_NODES);
 }
 
 static bool is_in_danger(const struct draft *draft, const struct draft_range *range) {

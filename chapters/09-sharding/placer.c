@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "mem.h"
+#include "placer_rules.h"
 #include "placer_steps.h"
 
 #define LOOK_INTERVAL_NS (250 * NS_PER_MS)
@@ -26,11 +27,12 @@ enum placer_state {
 struct placer {
     struct placer_options options;
     struct placer_steps *steps;
+    struct placer_rules *rules;
     struct env_timer look;
     enum placer_state state;
-    uint64_t applied;      /* of the first range, at the last look */
-    uint64_t nodes_digest; /* of what the last round knew of the nodes */
-    uint64_t round_ns;     /* when it began */
+    uint64_t applied;  /* of the first range, at the last look */
+    uint64_t digest;   /* of what the last round knew of nodes and rules */
+    uint64_t round_ns; /* when it began */
     uint64_t next_round_ns, pause_ns;
 
     struct rpc_call *asker; /* of METHOD_PLACER_RESTS; NULL: nobody */
@@ -80,8 +82,10 @@ bool placer_lets_leaders_gather(void *placer, uint64_t node_id) {
     return row && row->standing == NODE_ACTIVE && count_staying(options) <= COLOCATED_NODES_MAX;
 }
 
-/* Changes when something happens to a node that the allocator would want to know of (FNV-1a). */
-static uint64_t digest_nodes(const struct placer_options *options) {
+/* Changes with the rules, and when something happens to a node that the allocator would want to
+ * know of (FNV-1a). */
+static uint64_t digest_cluster(const struct placer *placer) {
+    const struct placer_options *options = &placer->options;
     size_t count;
     const struct node_row *rows = node_roster_rows(options->roster, &count);
     uint64_t digest = 1;
@@ -92,7 +96,7 @@ static uint64_t digest_nodes(const struct placer_options *options) {
         for (size_t k = 0; k < ARRAY_LEN(facts); k++)
             digest = (digest ^ facts[k]) * UINT64_C(0x100000001B3);
     }
-    return digest;
+    return digest + placer_rules_version(placer->rules);
 }
 
 static struct rpc_client *client_of(void *peers, uint64_t node_id) {
@@ -173,6 +177,7 @@ static void tell_of_ranges(struct placer *placer, const struct census *census) {
     struct slice next_key = SLICE_EMPTY;
     for (; count < census->range_count; count++) {
         ranges[count] = see_range(placer, census->ranges[count]);
+        placer_rules_apply(placer->rules, census->ranges[count], &ranges[count]);
         if (!slice_equal(next_key, census->ranges[count]->start)) placer->saw_all = false;
         next_key = census->ranges[count]->end;
     }
@@ -231,7 +236,7 @@ static bool is_in_charge(const struct placer *placer) {
 }
 
 static bool plan_is_good(const struct placer *placer) {
-    return is_in_charge(placer) && digest_nodes(&placer->options) == placer->nodes_digest;
+    return is_in_charge(placer) && digest_cluster(placer) == placer->digest;
 }
 
 static void log_troubles(struct placer *placer) {
@@ -265,7 +270,7 @@ static bool has_loose_ends(const struct placer *placer) {
         for (size_t i = 0; i < range->replica_count; i++)
             if (!range->replicas[i].ready) return true;
     }
-    return !placer->saw_all;
+    return !placer->saw_all || !placer_rules_are_settled(placer->rules);
 }
 
 /* A node that is neither heard of nor given up may be about to get replicas, or to lose them. */
@@ -335,6 +340,7 @@ static void on_counted(void *arg, const struct census *census) {
     placer->saw_all = true;
     tell_of_nodes(placer, census);
     tell_of_ranges(placer, census);
+    placer_rules_cut(placer->rules, census);
     range_census_free(placer->census);
     placer->census = NULL;
     placer->state = PLACER_PLANS;
@@ -354,13 +360,13 @@ static void begin_round(struct placer *placer) {
 
 static void begin_round_if_due(struct placer *placer) {
     if (!is_in_charge(placer)) {
-        placer->nodes_digest = placer->troubled_ranges->value = 0;
+        placer->digest = placer->troubled_ranges->value = 0;
         dismiss_asker(placer);
         return;
     }
-    uint64_t digest = digest_nodes(&placer->options);
-    if (digest != placer->nodes_digest) placer->next_round_ns = placer->pause_ns = 0;
-    placer->nodes_digest = digest;
+    uint64_t digest = digest_cluster(placer);
+    if (digest != placer->digest) placer->next_round_ns = placer->pause_ns = 0;
+    placer->digest = digest;
     if (env_now_ns(placer->options.env) >= placer->next_round_ns || placer->asker)
         begin_round(placer);
 }
@@ -378,6 +384,7 @@ static void watch_registry(struct placer *placer) {
 static void look(void *arg) {
     struct placer *placer = arg;
     uint64_t now_ns = env_now_ns(placer->options.env);
+    placer_rules_look(placer->rules, is_in_charge(placer));
     /* Invariant 2. Steps that are under way go on, and the next plan allows for them. */
     if (placer->state == PLACER_ACTS &&
         (placer_steps_are_done(placer->steps) || now_ns - placer->round_ns >= PLAN_LIFE_NS ||
@@ -414,6 +421,7 @@ struct placer *placer_new(const struct placer_options *options) {
     struct placer *placer = MEM_NEW(struct placer);
     placer->options = *options;
     placer->steps = placer_steps_new(&placer->options);
+    placer->rules = placer_rules_new(&placer->options);
     placer->rounds = metrics_counter(options->metrics, "cairn_placer_rounds_total",
                                      "Times that the placer has taken a census of all ranges.");
     placer->troubled_ranges =
@@ -431,6 +439,7 @@ void placer_free(struct placer *placer) {
     dismiss_asker(placer);
     range_census_free(placer->census);
     placer_steps_free(placer->steps);
+    placer_rules_free(placer->rules);
     arena_deinit(&placer->arena);
     buf_deinit(&placer->farewell_row);
     mem_free(placer);

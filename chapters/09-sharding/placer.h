@@ -7,7 +7,8 @@
  *
  * Invariants
  *  1. A cluster at rest is counted seldom: a round begins when a node's health or standing has
- *     changed, when the last one has left something to do, or after a long pause.
+ *     changed or a rule has (placer_rules.h), when the last one has left something to do, or after
+ *     a long pause.
  *  2. No step begins on a plan that is more than a few seconds old, or older than such a change.
  *  3. A node that is leaving is marked as removed only when the leaders of all ranges and of the
  *     clock have said that they do without it.
@@ -20,6 +21,7 @@
 #include "node_directory.h"
 #include "node_roster.h"
 #include "range_census.h"
+#include "span_rules.h"
 
 #define DEAD_AFTER_DEFAULT_NS (300 * NS_PER_S)
 /* Half of what overloads a node: a range with less is no obstacle to an even load. */
@@ -34,6 +36,7 @@ struct placer_options {
     struct peers *peers;
     struct node_roster *roster;
     const struct node_directory *directory;
+    struct span_rule_source rules;
     uint64_t dead_after_ns;    /* allocator_input; not 0 */
     bool leaders_stay;         /* likewise */
     uint64_t range_load_per_s; /* commands at which a range is split (load_splitter.h); 0: never */
