@@ -9,6 +9,7 @@
 #include "row_cache.h"
 #include "sql_catalog_store.h"
 #include "sql_digest.h"
+#include "sql_placement.h"
 
 #define GRACE_NS (3 * NS_PER_S)          /* for transactions to end by themselves */
 #define FAREWELL_NS (2 * NS_PER_S)       /* for those that are cancelled then */
@@ -266,28 +267,6 @@ static void open_roster(struct cairn_node *node) {
     node_join_service_register(&node->join_service, node->rpc_server);
 }
 
-static void open_placement(struct cairn_node *node) {
-    uint64_t dead_after_ns = node->options.dead_after_ns;
-    struct placer_options options = {.env = node->env,
-                                     .metrics = node->metrics,
-                                     .node_id = node->options.node_id,
-                                     .local = &node->range_service,
-                                     .peers = node->peers,
-                                     .roster = node->roster,
-                                     .directory = gossip_directory(node->gossip),
-                                     .dead_after_ns =
-                                         dead_after_ns != 0 ? dead_after_ns : DEAD_AFTER_DEFAULT_NS,
-                                     .range_load_per_s = node->options.range_load_per_s,
-                                     .leaders_stay = node->options.leaders_apart};
-    node->node_service = node_service_new(&options, node->rpc_server);
-    if (node->options.placed_by_hand) return;
-    node->placer = placer_new(&options);
-    node->load_splitter = load_splitter_new(&options);
-    placer_register(node->placer, node->rpc_server);
-    if (node->colocation != NULL)
-        colocation_set_gate(node->colocation, placer_lets_leaders_gather, node->placer);
-}
-
 /* Where a part of the catalog has no replica, it may have changed at any time. */
 static uint64_t catalog_progress(void *arg) {
     const struct cairn_node *node = arg;
@@ -300,6 +279,34 @@ static uint64_t catalog_progress(void *arg) {
         key = range->descriptor->end;
     } while (key.len > 0 && slice_compare(key, SQL_CATALOG_END) < 0);
     return applied;
+}
+
+static void read_span_rules(void *arg, struct span_rules_call *call) {
+    const struct cairn_node *node = arg;
+    sql_placement_read(node->sql, call);
+}
+
+static void open_placement(struct cairn_node *node) {
+    uint64_t dead_after_ns = node->options.dead_after_ns;
+    struct placer_options options = {.env = node->env,
+                                     .metrics = node->metrics,
+                                     .node_id = node->options.node_id,
+                                     .local = &node->range_service,
+                                     .peers = node->peers,
+                                     .roster = node->roster,
+                                     .directory = gossip_directory(node->gossip),
+                                     .rules = {catalog_progress, read_span_rules, node},
+                                     .dead_after_ns =
+                                         dead_after_ns != 0 ? dead_after_ns : DEAD_AFTER_DEFAULT_NS,
+                                     .range_load_per_s = node->options.range_load_per_s,
+                                     .leaders_stay = node->options.leaders_apart};
+    node->node_service = node_service_new(&options, node->rpc_server);
+    if (node->options.placed_by_hand) return;
+    node->placer = placer_new(&options);
+    node->load_splitter = load_splitter_new(&options);
+    placer_register(node->placer, node->rpc_server);
+    if (node->colocation != NULL)
+        colocation_set_gate(node->colocation, placer_lets_leaders_gather, node->placer);
 }
 
 static void open_sql(struct cairn_node *node) {

@@ -63,7 +63,10 @@ void cli_key_print(struct slice key, struct buf *out) {
     struct reader columns = reader;
     uint32_t index = get_u32be(&columns);
     if (reader_ok(&columns)) {
-        buf_printf(out, "/%" PRIu32, index);
+        if (index >= ROW_FIRST_SHARD_ID)
+            buf_printf(out, "/shard%" PRIu32, index - ROW_FIRST_SHARD_ID);
+        else
+            buf_printf(out, "/%" PRIu32, index);
         struct arena arena;
         arena_init(&arena, 0);
         reader = columns;
@@ -141,8 +144,10 @@ enum status cli_key_parse(const char *text, struct buf *out, struct error *error
     put_ordered_u64(out, number);
     if (*at == '\0') return STATUS_OK;
     const char *part = ++at;
-    if (!parse_number(&at, UINT32_MAX, &number)) return malformed(part, error);
-    put_u32be(out, (uint32_t)number);
+    uint32_t first = strncmp(at, "shard", strlen("shard")) == 0 ? ROW_FIRST_SHARD_ID : 0;
+    if (first != 0) at += strlen("shard");
+    if (!parse_number(&at, UINT32_MAX - first, &number)) return malformed(part, error);
+    put_u32be(out, first + (uint32_t)number);
     while (*at == '/') {
         part = ++at;
         if (!parse_column(&at, out)) return malformed(part, error);

@@ -3,6 +3,7 @@
  *   /104            where the rows of table 104 begin
  *   /104/1/42       its row 42, by the primary key (index 1)
  *   /104/1/'ab'/7   text stands in quotes; two of them stand for one
+ *   /104/shard3/42  in the place of index 1, if the table has hash shards
  *
  * A key does not say which types its columns have. What looks like text is shown as text, what may
  * be an integer as an integer; anything else as x'..', in hexadecimal, which stands for all the

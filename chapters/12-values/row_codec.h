@@ -9,7 +9,8 @@
  *        says: a column that was added later needs no rewriting, one that was dropped is passed
  *        over.
  *
- * A row lies in the index of its table's primary key, and has entries in the others:
+ * A row lies in the index of its table's primary key. If the table has hash shards, shard i of that
+ * index has the id ROW_FIRST_SHARD_ID + i. In the other indexes the row has entries:
  *
  * Entry: key: as above, with the index's columns; then the key columns of the row, unless the index
  *        is unique and none of its columns is NULL: no other row can have the entry then.
@@ -23,7 +24,7 @@
 #include "codec.h"
 #include "sql_batch.h"
 
-enum { ROW_KEY_PREFIX_BYTES = 12 };
+enum { ROW_KEY_PREFIX_BYTES = 12, ROW_FIRST_SHARD_ID = 1 << 30 };
 
 /* ---- keys ----------------------------------------------------------------------------------- */
 

@@ -370,6 +370,12 @@ struct ast_constraint {
     bool deferrable, deferred;
 };
 
+/* Storage parameters. 0: not written. */
+enum { AST_OPTION_RESET = -1 };
+struct ast_table_options {
+    int hash_shards, replicas;
+};
+
 struct ast_create_table {
     struct ast_relation relation;
     bool if_not_exists, temporary;
@@ -377,6 +383,7 @@ struct ast_create_table {
     size_t column_count;
     struct ast_constraint *constraints;
     size_t constraint_count;
+    struct ast_table_options options;
 };
 
 /* A column's name or an expression, and the way of sorting. */
@@ -413,6 +420,7 @@ enum ast_alter_kind {
     AST_SET_NOT_NULL,      /* name */
     AST_DROP_NOT_NULL,     /* name */
     AST_SET_TYPE,          /* name, column: its type, and USING in place of the default */
+    AST_SET_OPTIONS,       /* options */
     AST_RENAME_TABLE,      /* new_name */
     AST_RENAME_COLUMN,     /* name, new_name */
     AST_RENAME_CONSTRAINT, /* name, new_name */
@@ -424,6 +432,7 @@ struct ast_alter_action {
     bool if_exists, cascade;
     struct ast_column_def column;
     struct ast_create_table *add; /* a table of this column or constraint alone */
+    struct ast_table_options options;
 };
 
 enum ast_relation_kind { AST_TABLE, AST_SEQUENCE, AST_VIEW, AST_SCHEMA, AST_INDEX };
@@ -453,6 +462,7 @@ struct ast_create_as {
     struct ast_names columns; /* count 0: not written */
     const char *query;        /* its text */
     int query_position;       /* of the text's first character */
+    struct ast_table_options options;
 };
 
 struct ast_create_schema {

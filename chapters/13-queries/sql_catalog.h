@@ -97,7 +97,9 @@ struct sql_table {
     uint64_t id;         /* never reused */
     uint64_t storage_id; /* sql_table_storage */
     uint64_t version;
-    const char *schema; /* "public" */
+    uint8_t hash_shards; /* over how many its rows are spread (sql_shards.h); 0: they are not */
+    uint8_t replicas;    /* of its ranges; 0: as many as usual */
+    const char *schema;  /* "public" */
     const char *name;
     const char *comment;                    /* NULL: none */
     const struct sql_table_column *columns; /* in order of declaration */
@@ -140,6 +142,12 @@ static inline uint64_t sql_table_id(uint32_t oid) {
 /* Under which number the rows lie: TRUNCATE gives a table another one. */
 static inline uint64_t sql_table_storage(const struct sql_table *table) {
     return table->storage_id != 0 ? table->storage_id : table->id;
+}
+
+/* 0: the index is not sharded. */
+static inline unsigned sql_index_shards(const struct sql_table *table,
+                                        const struct sql_index *index) {
+    return index->id == SQL_PRIMARY_INDEX_ID ? table->hash_shards : 0;
 }
 
 struct sql_catalog {

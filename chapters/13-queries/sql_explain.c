@@ -241,6 +241,9 @@ static void add_scan_details(struct explain *explain, uint32_t indent,
         add_line(explain, indent, &text);
     }
     if (scan->lookup != NULL) add_lookup(explain, indent, scan);
+    unsigned shards = sql_index_shards(scan->table, scan->index);
+    if (shards > 0 && !scan->points)
+        add_text(explain, indent, arena_printf(explain->arena, "Hash Shards: all %u", shards));
     struct explain_scope own = {.left = plan, .qualify = explain->qualify};
     add_detail(explain, indent, "Filter", scan->filter, &own);
 }

@@ -3,11 +3,10 @@
 #include "sql_parser_internal.h"
 
 static const struct parser_refusal refused_actions[] = {
-    {KW_OWNER, "this form of OWNER TO is"},       {KW_CLUSTER, "ALTER TABLE ... CLUSTER is"},
-    {KW_ENABLE, "ALTER TABLE ... ENABLE is"},     {KW_DISABLE, "ALTER TABLE ... DISABLE is"},
-    {KW_INHERIT, "ALTER TABLE ... INHERIT is"},   {KW_ATTACH, "ALTER TABLE ... ATTACH is"},
-    {KW_REPLICA, "ALTER TABLE ... REPLICA is"},   {KW_RESET, "ALTER TABLE ... RESET is"},
-    {KW_VALIDATE, "ALTER TABLE ... VALIDATE is"},
+    {KW_OWNER, "this form of OWNER TO is"},     {KW_CLUSTER, "ALTER TABLE ... CLUSTER is"},
+    {KW_ENABLE, "ALTER TABLE ... ENABLE is"},   {KW_DISABLE, "ALTER TABLE ... DISABLE is"},
+    {KW_INHERIT, "ALTER TABLE ... INHERIT is"}, {KW_ATTACH, "ALTER TABLE ... ATTACH is"},
+    {KW_REPLICA, "ALTER TABLE ... REPLICA is"}, {KW_VALIDATE, "ALTER TABLE ... VALIDATE is"},
 };
 
 static void add(struct parser *parser, struct ast_alter_table *alter,
@@ -101,10 +100,13 @@ static void one_action(struct parser *parser, struct ast_alter_table *alter,
         drop(parser, action);
     } else if (parser_accept(parser, KW_ALTER)) {
         alter_column(parser, action);
-    } else if (parser_accept(parser, KW_SET)) {
-        if (parser_at_self(parser, '('))
-            parser_refuse(parser, parser_position(parser), "this storage parameter is");
-        parser_refuse_word(parser, parser_position(parser), "ALTER TABLE ... SET");
+    } else if (parser_at(parser, KW_SET) || parser_at(parser, KW_RESET)) {
+        bool reset = parser_at(parser, KW_RESET);
+        parser_advance(parser);
+        if (!reset && !parser_at_self(parser, '('))
+            parser_refuse_word(parser, parser_position(parser), "ALTER TABLE ... SET");
+        action->kind = AST_SET_OPTIONS;
+        action->options = parser_table_options(parser, reset);
     } else {
         parser_syntax_error(parser);
     }

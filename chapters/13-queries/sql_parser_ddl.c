@@ -14,19 +14,6 @@ bool parser_if_exists(struct parser *parser, bool no) {
     return true;
 }
 
-/* WITH (fillfactor = 90): how full PostgreSQL packs its pages. Here there are none of that kind. */
-static void fill_factor(struct parser *parser) {
-    if (!parser_accept(parser, KW_WITH)) return;
-    parser_expect_self(parser, '(');
-    if (!parser_accept_word(parser, "fillfactor")) {
-        parser_refuse(parser, parser_position(parser), "this storage parameter is");
-    }
-    if (!parser_accept_operator(parser, "=")) parser_syntax_error(parser);
-    if (parser_peek(parser, 0)->kind != TOKEN_INTEGER) parser_syntax_error(parser);
-    parser_advance(parser);
-    parser_expect_self(parser, ')');
-}
-
 /* AS query, behind CREATE VIEW v or CREATE TABLE t. */
 static void create_as(struct parser *parser, struct ast_statement *statement,
                       const struct ast_create_as *options) {
@@ -76,7 +63,9 @@ static void create_table(struct parser *parser, struct ast_statement *statement,
     struct ast_create_as as = {.relation = create->relation,
                                .temporary = temporary,
                                .if_not_exists = create->if_not_exists};
-    if (parser_names_without_types(parser, &as.columns) || parser_at(parser, KW_AS)) {
+    if (parser_names_without_types(parser, &as.columns) || parser_at(parser, KW_AS) ||
+        parser_at(parser, KW_WITH)) {
+        if (parser_accept(parser, KW_WITH)) as.options = parser_table_options(parser, false);
         create_as(parser, statement, &as);
         return;
     }
@@ -89,7 +78,7 @@ static void create_table(struct parser *parser, struct ast_statement *statement,
         {KW_ON, "ON COMMIT is"},
         {KW_USING, "USING (access method) is"},
     };
-    fill_factor(parser);
+    if (parser_accept(parser, KW_WITH)) create->options = parser_table_options(parser, false);
     parser_refuse_any(parser, suffixes, ARRAY_LEN(suffixes));
 }
 

@@ -90,6 +90,9 @@ struct ast_names parser_name_list(struct parser *parser);
 
 /* ---- lists ---------------------------------------------------------------------------------- */
 
+/* (name = value, ...) of a table; with `reset`, (name, ...). */
+struct ast_table_options parser_table_options(struct parser *parser, bool reset);
+
 /* Room for one more item: returns `items`, or a larger copy. Capacities are 4, 8, 16... */
 void *parser_grow(struct parser *parser, void *items, size_t count, size_t item_size);
 void parser_append(struct parser *parser, struct ast_exprs *list, struct ast_expr *expr);

@@ -248,7 +248,7 @@ bool parser_names_without_types(struct parser *parser, struct ast_names *out) {
     const struct sql_token *after = parser_peek(parser, 2);
     if (after->self != ',' && after->self != ')') return false;
     *out = parser_name_list(parser);
-    if (!parser_at(parser, KW_AS)) parser_syntax_error(parser);
+    if (!parser_at(parser, KW_AS) && !parser_at(parser, KW_WITH)) parser_syntax_error(parser);
     return true;
 }
 

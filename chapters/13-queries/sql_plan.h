@@ -123,6 +123,7 @@ struct sql_plan_scan {
     struct sql_scan_bounds bounds;
     struct sql_expr *filter; /* over the output; or NULL */
     bool index_only;         /* the entries have all that is wanted: no row is looked up */
+    bool ordered;            /* the plan relies on the order of the index */
     bool reverse;            /* against the order of the index */
     bool points;             /* every column of a unique index is in bounds.equal: gets, no scans */
     bool for_write;          /* the rows will be updated or deleted: lock them, read the latest */

@@ -228,6 +228,7 @@ static struct planned try_index(struct planner *planner, struct access *access, 
                        is_covered(relation->table, access);
     if (order_matters(planner->select)) out.sorted = is_sorted(planner, access, &scan->reverse);
     if (!out.sorted) scan->reverse = false;
+    scan->ordered = out.sorted;
     planner_estimate(out.plan);
     return out;
 }

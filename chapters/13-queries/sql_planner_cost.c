@@ -145,6 +145,8 @@ double planner_lookup_cost(const struct sql_plan *join, struct sql_plan *scan) {
         found *= equal_fraction(statistics_of(&scan->scan, i), NULL);
     found = asked * (scan->scan.points ? 1 : at_least_one(found));
     double trips = scan->scan.points ? 1 + asked / SQL_BATCH_ROWS : asked;
+    unsigned shards = sql_index_shards(scan->scan.table, scan->scan.index);
+    if (!scan->scan.points && shards > 0) trips *= shards;
     scan->rows = found;
     scan->cost = FETCH_COST * trips + (ROW_COST + LOOKUP_COST) * found;
     if (scan->scan.index != &scan->scan.table->indexes[0] && !scan->scan.index_only)

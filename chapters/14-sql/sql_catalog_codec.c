@@ -136,6 +136,8 @@ void sql_table_encode(const struct sql_table *table, struct buf *out) {
     wire.n_uses = table->use_count;
     wire.uses = (uint64_t *)(uintptr_t)table->uses;
     wire.storage_id = table->storage_id;
+    wire.hash_shards = table->hash_shards;
+    wire.replicas = table->replicas;
     wire.owner_id = table->owner_id;
     wire.owner_column_id = table->owner_column_id;
     wire.n_columns = table->column_count;
@@ -329,6 +331,8 @@ static bool copy_table(const TableDescriptor *wire, struct arena *arena, struct 
     table->uses = arena_dup(arena, wire->uses, wire->n_uses * sizeof *wire->uses);
     table->use_count = (uint32_t)wire->n_uses;
     table->storage_id = wire->storage_id;
+    table->hash_shards = (uint8_t)wire->hash_shards;
+    table->replicas = (uint8_t)wire->replicas;
     table->owner_id = wire->owner_id;
     table->owner_column_id = wire->owner_column_id;
     table->name = arena_strdup(arena, wire->name);

@@ -8,6 +8,7 @@
 #include "codec.h"
 #include "mem.h"
 #include "sql_catalog_codec.h"
+#include "sql_placement.h"
 
 enum { KEY_LAST_ID = 1, KEY_NAME = 2, KEY_TABLE = 4, KEY_STATISTICS = 5, FIRST_TABLE_ID = 100 };
 /* What the keys of all its rows begin with. */
@@ -466,6 +467,7 @@ static enum status write_by_id(struct sql_catalog_view *view, uint64_t kind, uin
 
 static enum status write_table(struct sql_catalog_view *view, const struct sql_table *table,
                                struct sql_error *error) {
+    if (sql_placement_is_special(table)) TRY(sql_placement_write(view->txn, table, error));
     return write_by_id(view, KEY_TABLE, table->id, table, error);
 }
 
@@ -531,6 +533,8 @@ enum status sql_catalog_drop_table(struct sql_catalog_view *view, const struct s
     uint8_t prefix[TABLE_PREFIX_BYTES];
     txn_raise_fence(view->txn, table_prefix(table, prefix));
     TRY(write_by_id(view, KEY_TABLE, table->id, NULL, error));
+    if (sql_placement_is_special(table))
+        TRY(sql_placement_write(view->txn, &(struct sql_table){.id = table->id}, error));
     TRY(sql_catalog_write_name(view, table->schema, table->name, NULL, error));
     TRY(sql_catalog_unname_indexes(view, table, error));
     TRY(sql_catalog_write_statistics(view->txn, table->id, NULL, error));

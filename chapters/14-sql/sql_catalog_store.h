@@ -11,7 +11,8 @@
  *   table 0 | 10 | id            a job, under way or finished (sql_job.h)
  *   table 0 | 11 | class | key   an advisory lock (sql_advisory.h)
  *   table 0 | 5 | id             a copy of the descriptor with newer statistics (sql_analyzer.h)
- *   table N | 1 | key ...        the rows of table N (row_codec.h)
+ *   table 0 | 6 | id             how the table is to be placed (sql_placement.h)
+ *   table N | 1 | key ...        the rows of table N (row_codec.h), unless it has shards
  *   table N | i | ...            their entries in index i
  *
  * N is the id of the table, until TRUNCATE gives it other storage.

@@ -129,6 +129,13 @@ enum status ddl_check_free(struct ddl *ddl, const char *schema, const char *name
     return STATUS_OK;
 }
 
+void ddl_take_options(struct sql_table *table, struct ast_table_options options) {
+    if (options.hash_shards != 0)
+        table->hash_shards = options.hash_shards > 0 ? (uint8_t)options.hash_shards : 0;
+    if (options.replicas != 0)
+        table->replicas = options.replicas > 0 ? (uint8_t)options.replicas : 0;
+}
+
 /* ---- CREATE TABLE ---------------------------------------------------------------------------- */
 
 static enum status create_column_sequence(struct ddl *ddl, const struct bound_sequence *bound,
@@ -180,6 +187,7 @@ enum status ddl_create_table(struct ddl *ddl) {
     TRY(bind_table(ddl, &create));
     struct sql_table table = *create->table;
     table.schema = schema;
+    ddl_take_options(&table, written->options);
     if (written->temporary && table.foreign_key_count > 0) {
         return sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "foreign keys of temporary tables are not supported");

@@ -12,6 +12,7 @@
 #include "sql_index_ddl.h"
 #include "sql_inner.h"
 #include "sql_lexer.h"
+#include "sql_placement.h"
 #include "sql_row_rules.h"
 #include "sql_system.h"
 
@@ -354,6 +355,15 @@ static enum status change_description(struct alter *alter) {
     return save_and_check(alter, bound->table);
 }
 
+/* With other shards the rows have other keys. Other replicas are the placer's business. */
+static enum status set_options(struct alter *alter) {
+    struct sql_table changed = *alter->table;
+    ddl_take_options(&changed, alter->action->options);
+    TRY(sql_placement_write(alter->ddl->catalog->txn, &changed, alter->ddl->error));
+    if (changed.hash_shards == alter->table->hash_shards) return alter_save(alter, &changed);
+    return alter_rewrite(alter, &changed, UINT32_MAX, NULL);
+}
+
 /* Views are kept as text. One that would no longer yield what it did stands in the way of the
  * change. */
 enum status alter_check_views(struct alter *alter) {
@@ -411,6 +421,7 @@ enum status alter_act(struct alter *alter, const struct ast_alter_action *action
         [AST_SET_NOT_NULL] = change_description,
         [AST_DROP_NOT_NULL] = change_description,
         [AST_SET_TYPE] = alter_set_type,
+        [AST_SET_OPTIONS] = set_options,
         [AST_RENAME_TABLE] = alter_rename_table,
         [AST_RENAME_COLUMN] = change_description,
         [AST_RENAME_CONSTRAINT] = alter_rename_constraint,

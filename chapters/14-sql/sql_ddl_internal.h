@@ -64,6 +64,7 @@ enum status ddl_check_view(struct ddl *ddl, const struct sql_table *view) MUST_C
 
 /* ---- statements ------------------------------------------------------------------------------ */
 
+void ddl_take_options(struct sql_table *table, struct ast_table_options options);
 enum status ddl_create_table(struct ddl *ddl) MUST_CHECK;
 enum status ddl_create_as(struct ddl *ddl) MUST_CHECK;
 enum status ddl_create_schema(struct ddl *ddl) MUST_CHECK;

@@ -6,6 +6,7 @@
  * attempt. */
 #include "mem.h"
 #include "sql_dml_internal.h"
+#include "sql_shards.h"
 #include "sql_transaction.h"
 
 /* A batch of new rows and what is in their way. Arrays go by the place of a new row in the
@@ -60,6 +61,7 @@ static struct slice row_key_of(struct dml *dml, struct slice entry_key, struct s
     struct buf key = BUF_INIT;
     row_key_prefix(&key, sql_table_storage(dml->writer.table), SQL_PRIMARY_INDEX_ID);
     if (row_entry_read(entry_key, entry_value, &row_key, &fields)) buf_append_slice(&key, row_key);
+    sql_shard_key(dml->writer.table, &key);
     struct slice copy = arena_dup_slice(&dml->scratch, buf_slice(&key));
     buf_deinit(&key);
     return copy;

@@ -1,6 +1,7 @@
 /* sql_entry.c - rows into keys and values, for all indexes alike. */
 #include "sql_entry.h"
 
+#include "sql_shards.h"
 #include "txn.h"
 
 /* What lies where in an index. */
@@ -171,6 +172,7 @@ enum status sql_entry_make(struct sql_entry_maker *maker, uint32_t index,
     }
     row_key_prefix(&out->key, sql_table_storage(table), table->indexes[index].id);
     TRY(put_columns(maker, index, row, out, error));
+    if (index == 0) sql_shard_key(table, &out->key);
     if (index > 0) put_row_key(table, row, out);
     if (index > 0 && out->key.len > TXN_MAX_KEY_BYTES) {
         return sql_error_set(error, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,

@@ -4,6 +4,7 @@
  * that was found, if it still meets the conditions. */
 #include "sql_entry.h"
 #include "sql_exec_internal.h"
+#include "sql_shards.h"
 
 struct lock_state {
     struct row_decoder decoder;
@@ -41,6 +42,7 @@ static struct slice key_of(const struct sql_node *node, uint32_t row, struct are
         struct sql_datum value = sql_column_get(&input->columns[lock->key[k]], row);
         row_key_put(&key, &value);
     }
+    sql_shard_key(lock->table, &key);
     struct slice copy = arena_dup_slice(arena, buf_slice(&key));
     buf_deinit(&key);
     return copy;

@@ -31,6 +31,7 @@ static bool all_travel(struct sql_expr *const *exprs, uint32_t count) {
 
 static bool scan_travels(const struct sql_plan_scan *scan) {
     bool rows = scan->index == &scan->table->indexes[0] && scan->table->id < SQL_SYSTEM_TABLES;
+    if (scan->ordered && scan->table->hash_shards > 0) return false; /* results cannot be merged */
     return rows && !scan->points && !scan->for_write && scan->recheck == NULL &&
            scan->lookup == NULL && scan->limit == NULL &&
            (scan->filter == NULL || travels(scan->filter));

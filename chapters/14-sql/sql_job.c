@@ -129,7 +129,7 @@ static enum status walk_on(struct sql_job_slice *slice, JobDescriptor *job, uint
     unsigned flags = max_rows == 1 ? TXN_FOR_UPDATE : 0;
     uint64_t storage_id = 0;
     uint32_t index_id;
-    bool begun = row_key_read_prefix(rpc_slice(job->end), &storage_id, &index_id);
+    bool begun = row_key_read_prefix(rpc_slice(job->next), &storage_id, &index_id);
     if (begun && storage_id == sql_table_storage(slice->table)) { /* not truncated since */
         walk.rows = job->rows;
         buf_append_slice(&walk.next, rpc_slice(job->next));
@@ -140,7 +140,7 @@ static enum status walk_on(struct sql_job_slice *slice, JobDescriptor *job, uint
         status = sql_walk_rows(&walk, session->txn, flags, max_rows, &session->memory,
                                find_kind(job->kind)->pass(slice->table, job->pass), slice, error);
     job->pass += walk.done;
-    if (walk.done) buf_clear(&walk.end);
+    if (walk.done) buf_clear(&walk.next);
     job->rows = walk.rows;
     job->next = rpc_bytes(arena_dup_slice(slice->arena, buf_slice(&walk.next)));
     job->end = rpc_bytes(arena_dup_slice(slice->arena, buf_slice(&walk.end)));

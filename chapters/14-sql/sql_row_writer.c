@@ -7,6 +7,7 @@
 #include "mem.h"
 #include "node_registry.h"
 #include "sql_planner.h"
+#include "sql_shards.h"
 #include "sql_transaction.h"
 
 void sql_row_writer_init(struct sql_row_writer *writer, struct arena *arena,
@@ -32,6 +33,7 @@ struct slice sql_row_writer_key(struct sql_row_writer *writer, const struct sql_
     row_key_prefix(&writer->key, sql_table_storage(table), SQL_PRIMARY_INDEX_ID);
     for (uint32_t k = 0; k < table->key_count; k++)
         row_key_put(&writer->key, &row[table->key[k]]);
+    sql_shard_key(table, &writer->key);
     return buf_slice(&writer->key);
 }
 
@@ -230,6 +232,7 @@ static const struct sql_index *index_of_key(const struct sql_table *table, struc
     uint32_t id;
     bool known = row_key_read_prefix(key, &storage_id, &id);
     if (!known || storage_id != sql_table_storage(table)) return NULL;
+    if (id >= ROW_FIRST_SHARD_ID) return &table->indexes[0];
     for (uint32_t i = 0; i < table->index_count; i++)
         if (table->indexes[i].id == id) return &table->indexes[i];
     return NULL;

@@ -8,6 +8,7 @@
 #include "mem.h"
 #include "sql_advisory.h"
 #include "sql_parser.h"
+#include "sql_placement.h"
 #include "sql_portal.h"
 #include "sql_settings.h"
 #include "sql_statement.h"
@@ -49,6 +50,7 @@ struct sql_server *sql_server_new(const struct sql_server_options *options) {
 
 void sql_server_free(struct sql_server *server) {
     if (server == NULL) return;
+    sql_placement_stop(server);
     sql_advisory_stop(server);
     sql_analyzer_stop(server);
     sql_sweep_stop(server);

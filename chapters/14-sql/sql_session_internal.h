@@ -32,6 +32,8 @@ struct sql_server {
     bool leftovers;                /* there may be such tables of sessions that have ended */
     struct sql_sweep *sweep;       /* NULL: this node sweeps nothing */
     struct sql_analyzer *analyzer; /* NULL: it analyzes only when told to */
+    struct co *rules_reader;       /* sql_placement.c; NULL: none is at work */
+    struct span_rules_call *rules_call;
     struct counter *statements, *errors, *retries;
     struct histogram *latency_ns;
 };

@@ -6,6 +6,7 @@
 #include "row_codec.h"
 #include "sql_catalog_store.h"
 #include "sql_copy.h"
+#include "sql_shards.h"
 #include "sql_system.h"
 
 struct source_cursor {
@@ -19,7 +20,8 @@ struct source_cursor {
     struct buf start, end;
 
     /* ranges */
-    struct txn_cursor *range; /* NULL: none is open */
+    struct txn_cursor *range;     /* NULL: none is open */
+    struct sql_shard_scan shards; /* in its place, for the rows of a table with hash shards */
     const struct txn_row *rows;
     size_t row_count, row_at;
 
@@ -177,6 +179,7 @@ static enum status resolve_entry(struct source_cursor *cursor, struct slice *key
         row_key_prefix(&cursor->start, sql_table_storage(scan->table), SQL_PRIMARY_INDEX_ID);
     }
     buf_append_slice(&cursor->start, row_key);
+    if (!scan->index_only) sql_shard_key(scan->table, &cursor->start);
     *key = arena_dup_slice(&cursor->rows_arena, buf_slice(&cursor->start));
     return STATUS_OK;
 }
@@ -205,6 +208,7 @@ static enum status get_points(struct source_cursor *cursor, uint32_t count,
     arena_reset(&cursor->arena);
     for (uint32_t i = 0; i < count; i++) {
         put_prefix(&cursor->start, cursor->scan, take_span(cursor));
+        if (reads_rows(cursor->scan)) sql_shard_key(cursor->scan->table, &cursor->start);
         cursor->keys[i] = arena_dup_slice(&cursor->arena, buf_slice(&cursor->start));
     }
     TRY(get_rows(cursor, count, scan_flags(cursor), &cursor->arena, &found, error));
@@ -228,6 +232,7 @@ static enum status next_points(struct source_cursor *cursor, uint32_t max_rows,
 static void end_range(struct source_cursor *cursor) {
     if (cursor->range != NULL) txn_scan_close(cursor->range);
     cursor->range = NULL;
+    sql_shard_scan_close(&cursor->shards);
     cursor->row_count = cursor->row_at = 0;
 }
 
@@ -245,13 +250,17 @@ static void begin_range(struct source_cursor *cursor, const struct sql_span *spa
                             .page_rows = (uint32_t)page_rows,
                             .savepoint = &cursor->opened,
                             .program = cursor->program};
-    cursor->range = txn_scan_open(cursor->source->txn, &scan);
+    unsigned shards = sql_index_shards(cursor->scan->table, cursor->scan->index);
+    if (shards > 0)
+        sql_shard_scan_open(&cursor->shards, cursor->source->txn, shards, &scan);
+    else
+        cursor->range = txn_scan_open(cursor->source->txn, &scan);
 }
 
 /* The next page of the transaction's cursor, or of the next span's. */
 static enum status fetch_rows(struct source_cursor *cursor, struct sql_error *error) {
     while (cursor->row_at == cursor->row_count) {
-        if (cursor->range == NULL) {
+        if (!cursor->range && cursor->shards.shard_count == 0) {
             if (cursor->next_span == cursor->span_count) return STATUS_OK;
             begin_range(cursor, take_span(cursor));
             continue;
@@ -259,7 +268,9 @@ static enum status fetch_rows(struct source_cursor *cursor, struct sql_error *er
         struct error lower = {.status = STATUS_OK};
         cursor->row_at = cursor->row_count = 0;
         enum status status =
-            txn_scan_next(cursor->range, &cursor->rows, &cursor->row_count, &lower);
+            cursor->range
+                ? txn_scan_next(cursor->range, &cursor->rows, &cursor->row_count, &lower)
+                : sql_shard_scan_next(&cursor->shards, &cursor->rows, &cursor->row_count, &lower);
         if (status == STATUS_TOO_LARGE) cursor->program = SLICE_EMPTY;
         TRY(lower_error(error, status, &lower));
         if (cursor->row_count == 0) end_range(cursor);
@@ -370,7 +381,11 @@ static enum status scan_next(void *context, uint32_t max_rows, struct sql_row_pa
 /* What this transaction has written nobody else can read. */
 static bool has_written(struct source_cursor *cursor) {
     for (size_t i = 0; i < cursor->span_count; i++) {
-        put_range(cursor, &cursor->spans[i]);
+        if (cursor->scan->table->hash_shards > 0) /* anywhere: it is not worth a look at each */
+            sql_index_span(cursor->scan->table, cursor->scan->index->id, &cursor->start,
+                           &cursor->end);
+        else
+            put_range(cursor, &cursor->spans[i]);
         if (txn_has_written(cursor->source->txn, buf_slice(&cursor->start),
                             buf_slice(&cursor->end)))
             return true;

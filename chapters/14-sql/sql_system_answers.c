@@ -3,12 +3,12 @@
 #include "mem.h"
 #include "mvcc.h"
 #include "range_measure.h"
-#include "row_codec.h"
 #include "sql_advisory.h"
 #include "sql_array.h"
 #include "sql_lexer.h"
 #include "sql_planner.h"
 #include "sql_settings.h"
+#include "sql_shards.h"
 #include "sql_system_internal.h"
 
 /* ---- indexes --------------------------------------------------------------------------------- */
@@ -297,8 +297,7 @@ static enum status add_index_bytes(const struct sql_session *session, const stru
     struct error lower;
     enum status status = STATUS_OK;
     uint64_t bytes = 0;
-    row_key_prefix(&start, sql_table_storage(table), id);
-    row_key_prefix(&end, sql_table_storage(table), id + 1);
+    sql_index_span(table, id, &start, &end);
     if (options->kv)
         status = range_measure(options->kv, &session->request, buf_slice(&start), buf_slice(&end),
                                &bytes, &lower);

@@ -2,6 +2,7 @@
  * them. */
 #include "mem.h"
 #include "sql_binder.h"
+#include "sql_placement.h"
 #include "sql_planner.h"
 #include "sql_system_internal.h"
 
@@ -26,6 +27,14 @@ static uint32_t public_checks(const struct sql_table *table) {
     return count;
 }
 
+static const char *table_options(struct arena *arena, const struct sql_table *table) {
+    const char *shards = arena_printf(arena, "hash_shards=%u", table->hash_shards);
+    const char *replicas = arena_printf(arena, "replicas=%u", table->replicas);
+    return arena_printf(arena, "{%s%s%s}", table->hash_shards ? shards : "",
+                        table->hash_shards && table->replicas ? "," : "",
+                        table->replicas ? replicas : "");
+}
+
 static void list_classes(struct system_rows *rows) {
     static const char *const kinds[] = {"r", "S", "v", ""};
     FOR_EACH_RELATION(rows, relation) {
@@ -46,7 +55,10 @@ static void list_classes(struct system_rows *rows) {
             number(index == NULL ? visible_columns(table) : index->column_count),
             number(index == NULL ? public_checks(table) : 0), truth(table->query != NULL),
             /* psql looks for foreign keys only where this is true */
-            truth(index == NULL && table->kind == AST_TABLE && !sql_system_is(table)));
+            truth(index == NULL && table->kind == AST_TABLE && !sql_system_is(table)),
+            text(!index && sql_placement_is_special(table)
+                     ? table_options(&rows->system->arena, table)
+                     : NULL));
     }
 }
 
@@ -312,7 +324,7 @@ static const struct system_table tables[] = {
      "relpersistence char, relkind, relnatts int2, relchecks, relhasrules bool, "
      "relhastriggers, relhassubclass=f, relrowsecurity=f, relforcerowsecurity=f, "
      "relispopulated=t, relreplident char=d, relispartition bool=f, relrewrite oid=0, "
-     "relfrozenxid xid=0, relminmxid=0, relacl _aclitem=NULL, reloptions _text=NULL, "
+     "relfrozenxid xid=0, relminmxid=0, relacl _aclitem=NULL, reloptions _text, "
      "relpartbound pg_node_tree=NULL",
      list_classes},
     {1249, "pg_attribute",

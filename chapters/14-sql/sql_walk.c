@@ -3,6 +3,7 @@
 
 #include "co.h"
 #include "sql_entry.h"
+#include "sql_shards.h"
 
 struct page_reader {
     struct row_decoder decoder;
@@ -67,6 +68,25 @@ static enum status walk_pages(struct sql_walk *walk, struct txn_cursor *cursor,
     }
 }
 
+/* The id that follows the table's in the keys where the walk is. */
+static uint32_t current_shard(const struct sql_walk *walk) {
+    uint64_t storage;
+    uint32_t id;
+    if (row_key_read_prefix(buf_slice(&walk->next), &storage, &id)) return id;
+    return walk->table->hash_shards > 0 ? ROW_FIRST_SHARD_ID : SQL_PRIMARY_INDEX_ID;
+}
+
+/* Clients append rows to every shard, so each needs a bound of its own. */
+static void go_to_next_shard(struct sql_walk *walk) {
+    uint32_t id = current_shard(walk) + 1;
+    if (walk->table->hash_shards == 0 || id - ROW_FIRST_SHARD_ID == walk->table->hash_shards)
+        return;
+    buf_clear(&walk->next);
+    buf_clear(&walk->end);
+    row_key_prefix(&walk->next, sql_table_storage(walk->table), id);
+    walk->done = false;
+}
+
 enum status sql_walk_rows(struct sql_walk *walk, struct txn *txn, unsigned flags, uint64_t max_rows,
                           struct budget *memory, sql_visit_rows visit, void *arg,
                           struct sql_error *error) {
@@ -75,8 +95,7 @@ enum status sql_walk_rows(struct sql_walk *walk, struct txn *txn, unsigned flags
     struct buf next = BUF_INIT;
     struct page_reader reader;
     uint64_t visited = 0;
-    row_key_prefix(&start, sql_table_storage(walk->table), SQL_PRIMARY_INDEX_ID);
-    row_key_prefix(&end, sql_table_storage(walk->table), SQL_PRIMARY_INDEX_ID + 1);
+    sql_index_span(walk->table, SQL_PRIMARY_INDEX_ID, &start, &end);
     struct txn_scan scan = {.start = buf_slice(walk->next.len > 0 ? &walk->next : &start),
                             .end = buf_slice(walk->end.len > 0 ? &walk->end : &end),
                             .limit = max_rows,
@@ -90,6 +109,7 @@ enum status sql_walk_rows(struct sql_walk *walk, struct txn *txn, unsigned flags
         if (visited > 0) buf_swap(&walk->next, &next);
         walk->rows += visited;
         walk->done = max_rows == 0 || visited < max_rows;
+        if (walk->done && walk->end.len > 0) go_to_next_shard(walk);
     }
     buf_deinit(&start);
     buf_deinit(&end);
@@ -103,8 +123,8 @@ enum status sql_walk_bound(struct sql_walk *walk, struct txn *txn, struct sql_er
     const struct txn_row *last;
     size_t count = 0;
     if (walk->end.len > 0) return STATUS_OK;
-    row_key_prefix(&walk->end, sql_table_storage(walk->table), SQL_PRIMARY_INDEX_ID);
-    row_key_prefix(&end, sql_table_storage(walk->table), SQL_PRIMARY_INDEX_ID + 1);
+    row_key_prefix(&walk->end, sql_table_storage(walk->table), current_shard(walk));
+    row_key_prefix(&end, sql_table_storage(walk->table), current_shard(walk) + 1);
     struct txn_scan scan = {.start = buf_slice(&walk->end),
                             .end = buf_slice(&end),
                             .reverse = true,

@@ -29,7 +29,8 @@ enum status sql_walk_rows(struct sql_walk *walk, struct txn *txn, unsigned flags
                           struct budget *memory, sql_visit_rows visit, void *arg,
                           struct sql_error *error) MUST_CHECK;
 /* Lets the walk end behind the row that is the last one now, unless it has an end: otherwise it
- * might never catch up with clients that append rows. */
+ * might never catch up with clients that append rows. In a table with hash shards the end is that
+ * of one shard, so it is called before every slice. */
 enum status sql_walk_bound(struct sql_walk *walk, struct txn *txn,
                            struct sql_error *error) MUST_CHECK;
 void sql_walk_deinit(struct sql_walk *walk);

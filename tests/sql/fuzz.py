@@ -4,8 +4,8 @@
     fuzz.py --cairn=PORT --postgres=PORT [--queries=6000] [--seed=N] [--program=build/cairn]
 
 Tables are small, with many NULLs and few different values, so that rows meet. Rows are compared in any order. The
-queries are shared among six settings: without indexes, with them, and while one is being built; each on one range and
-on tables that are cut between all rows. A query counts only if both servers have answered it."""
+queries are shared among nine settings: without indexes, with them, and while one is being built; each on one range, on
+tables that are cut between all rows, and on tables with hash shards. A query counts only if both servers have answered it."""
 import argparse
 import itertools
 import pathlib
@@ -28,11 +28,11 @@ INDEXES = {"t": ["(a)", "(b, a DESC)", "((a + 1))", "(b) INCLUDE (s) WHERE a IS 
 QUERIES_A_SEED = 100
 
 
-def tables(indexed):
+def tables(indexed, options=""):
     """Statements that make the tables anew."""
     for name, columns in TABLES.items():
         yield f"DROP TABLE IF EXISTS {name}"
-        yield f"CREATE TABLE {name} ({', '.join(f'{c} {TYPES[c]}' for c in columns)}, PRIMARY KEY ({KEYS[name]}))"
+        yield f"CREATE TABLE {name} ({', '.join(f'{c} {TYPES[c]}' for c in columns)}, PRIMARY KEY ({KEYS[name]})){options}"
         for index in INDEXES[name] if indexed else []:
             yield f"CREATE {'UNIQUE ' * ('id' in index)}INDEX ON {name} {index}"
 
@@ -310,19 +310,20 @@ def report(cairn, postgres, made, query):
     print("Cairn:     ", ask(cairn, query))
 
 
-def compare(options, cairn, postgres, seeds, indexes, many_ranges):
+def compare(options, cairn, postgres, seeds, indexes, layout):
     """One setting. Ends the program at the first difference."""
-    schema = list(tables(indexes == "with"))
+    schema = list(tables(indexes == "with", " WITH (hash_shards = 5)" if layout == "hash shards" else ""))
     admin, builder = pgwire.Connection(options.cairn), Builder(options.cairn)
     admin.query(";".join(schema))
     postgres.query(";".join(tables(False)))
-    ranges = cut(options, admin, indexes == "with") if many_ranges else 1
+    if layout == "cut":
+        layout = f"{cut(options, admin, indexes == 'with')} ranges"
     equal = refused = slow = 0
-    while equal < options.queries / 6:
+    while equal < options.queries / 9:
         rng = random.Random(seed := next(seeds))
         rows = list(contents(rng))
         postgres.query(";".join(rows))
-        if equal > options.queries / 9:  # a planner that knows how small the tables are chooses other plans
+        if equal > options.queries / 14:  # a planner that knows how small the tables are chooses other plans
             rows.append("ANALYZE")
         for statement in rows:
             admin.query(statement)
@@ -339,9 +340,9 @@ def compare(options, cairn, postgres, seeds, indexes, many_ranges):
             slow += found == TOO_SLOW
             if found not in (expected, TOO_SLOW) or slow > 10 + equal / 100:
                 report(cairn, postgres, schema + rows, query)
-                sys.exit(f"seed {seed}, {indexes} indexes, {ranges} ranges: {str(found)[:200]}")
+                sys.exit(f"seed {seed}, {indexes} indexes, {layout}: {str(found)[:200]}")
     builder.wait()
-    print(f"{indexes} indexes, {ranges} ranges: {equal} equal answers; {refused} refused by PostgreSQL, "
+    print(f"{indexes} indexes, {layout}: {equal} equal answers; {refused} refused by PostgreSQL, "
           f"{slow} too slow in Cairn; {builder.begun} indexes built", flush=True)
 
 
@@ -361,8 +362,8 @@ def main():
     cairn.query("SET statement_timeout = '5s'")
     print(f"seeds from {options.seed} on", flush=True)
     seeds = itertools.count(options.seed)
-    for many_ranges, indexes in itertools.product((False, True), ("without", "with", "building")):
-        compare(options, cairn, postgres, seeds, indexes, many_ranges)
+    for layout, indexes in itertools.product(("1 range", "cut", "hash shards"), ("without", "with", "building")):
+        compare(options, cairn, postgres, seeds, indexes, layout)
 
 
 if __name__ == "__main__":

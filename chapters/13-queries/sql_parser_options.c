@@ -1,0 +1,59 @@
+/* sql_parser_options.c - a table's storage parameters: WITH (hash_shards = 16, replicas = 5), and
+ * the same behind SET and RESET. */
+#include "sql_parser_internal.h"
+
+/* A scan asks every shard, and a write waits for a majority of the replicas. */
+enum { SHARDS_MIN = 2, SHARDS_MAX = 64, REPLICAS_MIN = 3, REPLICAS_MAX = 9 };
+
+/* `= 16`, or as pg_dump writes it, `= '16'`. */
+static int option_value(struct parser *parser, const char *name, int min, int max) {
+    if (!parser_accept_operator(parser, "=")) parser_syntax_error(parser);
+    const struct sql_token *token = parser_peek(parser, 0);
+    int64_t value = token->kind == TOKEN_INTEGER ? token->integer : 0;
+    for (size_t i = 0; token->kind == TOKEN_STRING && i < token->value.len && value <= max; i++) {
+        uint8_t digit = token->value.data[i];
+        value = digit >= '0' && digit <= '9' ? 10 * value + (digit - '0') : INT64_MAX;
+    }
+    if (value < min || value > max) {
+        parser_error(parser, token->position, SQLSTATE_INVALID_PARAMETER_VALUE,
+                     "%s must be an integer from %d to %d", name, min, max);
+        return min;
+    }
+    parser_advance(parser);
+    return (int)value;
+}
+
+static void one_option(struct parser *parser, bool reset, struct ast_table_options *options) {
+    int position = parser_position(parser);
+    struct ast_table_options before = *options;
+    if (parser_accept_word(parser, "fillfactor")) {
+        /* How full PostgreSQL packs its pages. Here there are none of that kind. */
+        if (!reset) (void)option_value(parser, "fillfactor", 10, 100);
+    } else if (parser_accept_word(parser, "hash_shards")) {
+        options->hash_shards =
+            reset ? AST_OPTION_RESET : option_value(parser, "hash_shards", SHARDS_MIN, SHARDS_MAX);
+    } else if (parser_accept_word(parser, "replicas")) {
+        options->replicas =
+            reset ? AST_OPTION_RESET : option_value(parser, "replicas", REPLICAS_MIN, REPLICAS_MAX);
+    } else {
+        parser_refuse(parser, position, "this storage parameter is");
+    }
+    if ((before.hash_shards != 0 && before.hash_shards != options->hash_shards) ||
+        (before.replicas != 0 && before.replicas != options->replicas))
+        parser_error(parser, position, SQLSTATE_INVALID_PARAMETER_VALUE,
+                     "this parameter has been given another value already");
+    if (options->replicas > 0 && options->replicas % 2 == 0)
+        parser_error(parser, position, SQLSTATE_INVALID_PARAMETER_VALUE,
+                     "replicas must be odd: %d survive no more failures than %d", options->replicas,
+                     options->replicas - 1);
+}
+
+struct ast_table_options parser_table_options(struct parser *parser, bool reset) {
+    struct ast_table_options options = {0};
+    parser_expect_self(parser, '(');
+    do {
+        one_option(parser, reset, &options);
+    } while (parser_accept_self(parser, ','));
+    parser_expect_self(parser, ')');
+    return options;
+}

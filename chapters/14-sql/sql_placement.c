@@ -1,0 +1,118 @@
+/* sql_placement.c - the rows that say how tables are to be placed, and the rules made of them. */
+#include "sql_placement.h"
+
+#include <stdlib.h>
+
+#include "co.h"
+#include "row_codec.h"
+#include "sql_session_internal.h"
+
+enum { KEY_PLACEMENT = 6 };
+#define READ_LIMIT_NS (5 * NS_PER_S)
+
+static void put_key(struct buf *out, uint64_t table_id) {
+    put_ordered_u64(out, SQL_CATALOG_TABLE_ID);
+    put_ordered_u64(out, KEY_PLACEMENT);
+    put_ordered_u64(out, table_id);
+}
+
+enum status sql_placement_write(struct txn *txn, const struct sql_table *table,
+                                struct sql_error *error) {
+    struct buf key = BUF_INIT, value = BUF_INIT;
+    struct error lower;
+    put_key(&key, table->id);
+    put_varint(&value, sql_table_storage(table));
+    put_u8(&value, table->hash_shards);
+    put_u8(&value, table->replicas);
+    enum status status = sql_placement_is_special(table)
+                             ? txn_put(txn, buf_slice(&key), buf_slice(&value), &lower)
+                             : txn_delete(txn, buf_slice(&key), &lower);
+    buf_deinit(&key);
+    buf_deinit(&value);
+    return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
+}
+
+/* ---- rules ----------------------------------------------------------------------------------- */
+
+/* Where an index or a shard begins; with index 0, where the whole table does. */
+static struct slice border_at(struct arena *arena, uint64_t storage, uint32_t index_id) {
+    struct buf key = BUF_INIT;
+    row_key_prefix(&key, storage, index_id);
+    struct slice border =
+        arena_dup_slice(arena, slice_of(key.data, index_id == 0 ? sizeof(storage) : key.len));
+    buf_deinit(&key);
+    return border;
+}
+
+/* One rule for what lies before the shards, which without shards is everything, and one for each
+ * shard. */
+static enum status add_rules(struct slice row, struct arena *arena, struct span_rules *rules) {
+    struct reader reader = reader_of(row);
+    uint64_t storage = get_varint(&reader);
+    uint32_t shards = get_u8(&reader);
+    struct span_rule rule = {.start = border_at(arena, storage, 0), .factor = get_u8(&reader)};
+    if (!reader_done(&reader)) return STATUS_CORRUPT;
+    for (uint32_t i = 0; i <= shards; i++) {
+        rule.end = i < shards ? border_at(arena, storage, ROW_FIRST_SHARD_ID + i)
+                              : border_at(arena, storage + 1, 0);
+        if (rule.factor != 0 || rule.family != 0) {
+            ARENA_GROW(arena, rules->items, rules->count);
+            rules->items[rules->count++] = rule;
+        }
+        rule.start = rule.end;
+        rule.family = storage;
+    }
+    return STATUS_OK;
+}
+
+static int by_start(const void *a, const void *b) {
+    const struct span_rule *first = a, *second = b;
+    return slice_compare(first->start, second->start);
+}
+
+static enum status read_rules(struct txn *txn, struct arena *arena, struct span_rules *rules) {
+    struct buf start = BUF_INIT, end = BUF_INIT;
+    put_key(&start, 0);
+    put_key(&end, UINT64_MAX);
+    struct txn_cursor *cursor =
+        txn_scan_open(txn, &(struct txn_scan){.start = buf_slice(&start), .end = buf_slice(&end)});
+    const struct txn_row *rows;
+    size_t count;
+    enum status status;
+    do {
+        status = txn_scan_next(cursor, &rows, &count, NULL);
+        for (size_t i = 0; i < count && status == STATUS_OK; i++)
+            status = add_rules(rows[i].value, arena, rules);
+    } while (status == STATUS_OK && count > 0);
+    txn_scan_close(cursor);
+    buf_deinit(&start);
+    buf_deinit(&end);
+    /* The rows are in the order of ids, which TRUNCATE leaves as they are. */
+    if (rules->count > 0) qsort(rules->items, rules->count, sizeof(*rules->items), by_start);
+    return status;
+}
+
+static void run_reader(void *arg) {
+    struct sql_server *server = arg;
+    struct request request = request_init(env_deadline_ns(server->options.env, READ_LIMIT_NS));
+    struct txn *txn = txn_begin(server->options.txns, &request);
+    struct span_rules rules = {0};
+    struct arena arena;
+    arena_init(&arena, 0);
+    enum status status = read_rules(txn, &arena, &rules);
+    txn_free(txn);
+    server->rules_reader = NULL;
+    server->rules_call->done(server->rules_call, status, &rules);
+    arena_deinit(&arena);
+}
+
+void sql_placement_read(struct sql_server *server, struct span_rules_call *call) {
+    server->rules_call = call;
+    enum status status =
+        co_spawn(server->options.coroutines, run_reader, server, &server->rules_reader);
+    if (status != STATUS_OK) call->done(call, status, NULL);
+}
+
+void sql_placement_stop(struct sql_server *server) {
+    if (server->rules_reader) co_finish(server->rules_reader);
+}

@@ -1,0 +1,27 @@
+/* sql_placement.h - what tables ask of the placer: hash_shards and replicas, as rules for spans of
+ * keys (span_rules.h).
+ *
+ * A table that has one of them has a small row in the catalog beside its descriptor, written by the
+ * same transaction. So the placer need not read the descriptors of all tables. */
+#ifndef CAIRN_SQL_PLACEMENT_H
+#define CAIRN_SQL_PLACEMENT_H
+
+#include "span_rules.h"
+#include "sql_catalog.h"
+#include "txn.h"
+
+struct sql_server;
+
+static inline bool sql_placement_is_special(const struct sql_table *table) {
+    return table->hash_shards > 0 || table->replicas > 0;
+}
+
+/* Writes the table's row, or deletes it if the table is not special. Never suspends. */
+enum status sql_placement_write(struct txn *txn, const struct sql_table *table,
+                                struct sql_error *error) MUST_CHECK;
+
+/* For span_rule_source; the server has coroutines. When it is freed, the call ends: CANCELLED. */
+void sql_placement_read(struct sql_server *server, struct span_rules_call *call);
+void sql_placement_stop(struct sql_server *server);
+
+#endif

@@ -1,0 +1,134 @@
+/* sql_shards.c - keys into their shards, and a cursor for each shard into one. */
+#include "sql_shards.h"
+
+#include "hash_ring.h"
+#include "mem.h"
+
+enum {
+    INDEX_ID_AT = sizeof(uint64_t),
+    MERGED_PAGE_ROWS = 256 /* at most, for every shard holds a page */
+};
+
+struct shard_cursor {
+    struct txn_cursor *cursor;  /* NULL: not opened yet */
+    const struct txn_row *rows; /* what is left of its page */
+    size_t count;
+    bool done;
+};
+
+/* ---- keys ------------------------------------------------------------------------------------ */
+
+/* Also for the key behind all rows, which has the next index id. */
+static void move_to_shard(struct buf *key, unsigned shard) {
+    uint32_t beyond = load_u32be(key->data + INDEX_ID_AT) - SQL_PRIMARY_INDEX_ID;
+    store_u32be(key->data + INDEX_ID_AT, ROW_FIRST_SHARD_ID + shard + beyond);
+}
+
+void sql_shard_key(const struct sql_table *table, struct buf *key) {
+    struct slice columns = slice_from(buf_slice(key), ROW_KEY_PREFIX_BYTES);
+    if (table->hash_shards > 0) move_to_shard(key, hash_ring_shard(columns, table->hash_shards));
+}
+
+void sql_index_span(const struct sql_table *table, uint32_t index_id, struct buf *start,
+                    struct buf *end) {
+    bool sharded = index_id == SQL_PRIMARY_INDEX_ID && table->hash_shards > 0;
+    uint32_t first = sharded ? ROW_FIRST_SHARD_ID : index_id;
+    buf_clear(start);
+    buf_clear(end);
+    row_key_prefix(start, sql_table_storage(table), first);
+    row_key_prefix(end, sql_table_storage(table), first + (sharded ? table->hash_shards : 1));
+}
+
+/* ---- scans ----------------------------------------------------------------------------------- */
+
+static struct txn_cursor *open_shards(const struct sql_shard_scan *scan, unsigned first,
+                                      unsigned last) {
+    struct txn_scan piece = scan->scan;
+    struct buf start = BUF_INIT, end = BUF_INIT;
+    buf_append_slice(&start, piece.start);
+    buf_append_slice(&end, piece.end);
+    move_to_shard(&start, first);
+    move_to_shard(&end, last);
+    piece.start = buf_slice(&start);
+    piece.end = buf_slice(&end);
+    struct txn_cursor *cursor = txn_scan_open(scan->txn, &piece);
+    buf_deinit(&start);
+    buf_deinit(&end);
+    return cursor;
+}
+
+void sql_shard_scan_open(struct sql_shard_scan *scan, struct txn *txn, unsigned shard_count,
+                         const struct txn_scan *unsharded) {
+    *scan = (struct sql_shard_scan){.txn = txn,
+                                    .scan = *unsharded,
+                                    .shards = mem_zalloc(shard_count * sizeof(*scan->shards)),
+                                    .shard_count = shard_count};
+    if (unsharded->program.len == 0) {
+        scan->merged = mem_alloc(MERGED_PAGE_ROWS * sizeof(*scan->merged));
+        if (scan->scan.page_rows > MERGED_PAGE_ROWS) scan->scan.page_rows = MERGED_PAGE_ROWS;
+    } else if (unsharded->start.len == ROW_KEY_PREFIX_BYTES) {
+        /* Whole shards follow each other, and one cursor keeps all their ranges at work. */
+        scan->shards[0].cursor = open_shards(scan, 0, shard_count - 1);
+        scan->shard_count = 1;
+    }
+}
+
+/* Afterwards the shard has rows, or it is done. */
+static enum status fill_shard(struct sql_shard_scan *scan, unsigned number, struct error *error) {
+    struct shard_cursor *shard = &scan->shards[number];
+    if (shard->count > 0 || shard->done) return STATUS_OK;
+    if (!shard->cursor) shard->cursor = open_shards(scan, number, number);
+    enum status status = txn_scan_next(shard->cursor, &shard->rows, &shard->count, error);
+    if (status == STATUS_TOO_LARGE) scan->scan.program = SLICE_EMPTY; /* in later shards too */
+    shard->done = status == STATUS_OK && shard->count == 0;
+    return status;
+}
+
+/* The one whose row is next; NULL: none has any. */
+static struct shard_cursor *leading_shard(const struct sql_shard_scan *scan) {
+    struct shard_cursor *best = NULL;
+    struct slice best_key = SLICE_EMPTY;
+    for (unsigned i = 0; i < scan->shard_count; i++) {
+        if (scan->shards[i].count == 0) continue;
+        struct slice key = slice_from(scan->shards[i].rows->key, ROW_KEY_PREFIX_BYTES);
+        if (best && (slice_compare(key, best_key) < 0) == scan->scan.reverse) continue;
+        best = &scan->shards[i];
+        best_key = key;
+    }
+    return best;
+}
+
+/* The page ends when a shard's does: its next one would take away rows that are borrowed here. */
+static size_t merge_pages(struct sql_shard_scan *scan) {
+    size_t count = 0;
+    struct shard_cursor *shard;
+    while (count < MERGED_PAGE_ROWS && (shard = leading_shard(scan))) {
+        scan->merged[count++] = *shard->rows++;
+        if (--shard->count == 0) break;
+    }
+    return count;
+}
+
+enum status sql_shard_scan_next(struct sql_shard_scan *scan, const struct txn_row **rows,
+                                size_t *count, struct error *error) {
+    *count = 0;
+    for (unsigned i = 0; i < scan->shard_count; i++) {
+        TRY(fill_shard(scan, i, error));
+        if (scan->merged || scan->shards[i].done) continue;
+        *rows = scan->shards[i].rows;
+        *count = scan->shards[i].count;
+        scan->shards[i].count = 0;
+        return STATUS_OK;
+    }
+    *rows = scan->merged;
+    *count = merge_pages(scan);
+    return STATUS_OK;
+}
+
+void sql_shard_scan_close(struct sql_shard_scan *scan) {
+    for (unsigned i = 0; i < scan->shard_count; i++)
+        txn_scan_close(scan->shards[i].cursor);
+    mem_free(scan->shards);
+    mem_free(scan->merged);
+    *scan = (struct sql_shard_scan){0};
+}
