@@ -105,20 +105,35 @@ TEST("5", 0, a_pinned_border_stays_unless_the_merge_is_forced) {
     world_close(world);
 }
 
-TEST("5", 0, no_client_freezes_a_range_by_a_command) {
-    struct world *world = open_with_two_ranges(6);
+static enum status send_freeze(struct world *world, uint64_t epoch, const char *principal) {
     struct client *client = &world->clients[0];
     Cairn__RangeMergeStep step = CAIRN__RANGE_MERGE_STEP__INIT;
     step.step = MERGE_FREEZE;
     step.range = RIGHT;
-    step.epoch = descriptor_of(world, RIGHT)->epoch;
+    step.epoch = epoch;
     ask(client, leader_of(world, RIGHT), BORDER, false, NS_PER_S);
     buf_clear(&client->payload);
     rpc_pack(&client->payload, &step.base);
     client->call.command = RANGE_MERGE_STEP;
     client->call.payload = buf_slice(&client->payload);
+    client->call.request.principal = principal;
     assert_true(sim_run_until(world->sim, is_done, client, 2 * NS_PER_S));
-    assert_status(STATUS_INVALID, client->status);
+    return client->status;
+}
+
+TEST("5", 0, no_client_freezes_a_range_by_a_command) {
+    struct world *world = open_with_two_ranges(6);
+    assert_status(STATUS_INVALID, send_freeze(world, descriptor_of(world, RIGHT)->epoch, NULL));
+    world_close(world);
+}
+
+TEST("5", 0, a_freeze_that_arrives_after_its_merge_was_given_up_does_nothing) {
+    struct world *world = open_with_two_ranges(7);
+    uint64_t epoch = descriptor_of(world, RIGHT)->epoch;
+    assert_status(STATUS_OK, command_and_wait(&world->clients[0], 1, BORDER, NODE_HOLD));
+    assert_status(STATUS_BUSY, merge_and_wait(world, LEFT, RIGHT));
+    assert_status(STATUS_OK, command_and_wait(&world->clients[0], 1, BORDER, NODE_LET_GO));
+    assert_status(STATUS_CONFLICT, send_freeze(world, epoch, PRINCIPAL_NODE));
     world_close(world);
 }
 
@@ -229,6 +244,20 @@ TEST("5", 0, a_node_that_has_missed_the_merge_and_lost_the_left_range_gives_up_b
     sim_run(world->sim, 40 * NS_PER_S);
     assert_int_equal(0, ranges_count(ranges_of(world, away)));
     check_placement(world);
+    world_close(world);
+}
+
+TEST("5", 0, a_node_that_hears_that_the_right_range_is_gone_keeps_its_keys_for_the_left_one) {
+    struct world *world = open_with_two_ranges(13);
+    uint64_t away = merge_without_a_follower(world);
+    for (uint64_t node = 1; node <= NODES; node++)
+        if (node != away) sim_cut(world->sim, node, away, true);
+    start_node(world, away);
+    sim_run(world->sim, NS_PER_S);
+    ranges_remove(ranges_node_ranges(node_of(world, away)), RIGHT);
+    sim_run(world->sim, NS_PER_S);
+    recover(world);
+    expect_one_range(world, 13);
     world_close(world);
 }
 
