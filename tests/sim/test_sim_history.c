@@ -69,7 +69,8 @@ static void add_transaction(struct world *world, struct actor *actor) {
 
 static void begin(struct world *world, struct actor *actor) {
     actor->node = chaos_machine(&world->chaos);
-    if (world->chaos.down[actor->node]) return;
+    /* One that is down, or has not joined yet, would refuse all transactions in no time. */
+    if (!sim_cluster_ranges(&world->chaos.cluster, actor->node)) return;
     actor->txn = &world->txns[world->history.count++];
     actor->txn->began = ++world->moment;
     for (int key = 0; key < HISTORY_KEYS; key++)
