@@ -89,7 +89,7 @@ static struct draft_node *find_node(const struct draft *draft, uint64_t id) {
 /* ---- ranges --------------------------------------------------------------------------------- */
 
 uint64_t draft_weight(const struct draft_range *range) {
-    return EMPTY_RANGE_WEIGHT + range->size_bytes;
+    return (draft_joins(range) ? 0 : EMPTY_RANGE_WEIGHT) + range->size_bytes;
 }
 
 uint64_t draft_busy_load(const struct draft_range *range) {
@@ -111,8 +111,10 @@ bool draft_is_sound(const struct draft_range *range) {
     bool has_too_few =
         range->voter_count < range->given->factor && range->voter_count < REPLICATION_FACTOR;
     return range->open && !has_too_few && range->given->leave == RANGE_IS_FREE && !range->learner &&
-           range->ready == (1u << range->voter_count) - 1;
+           range->ready == (1u << range->voter_count) - 1 && !range->head;
 }
+
+bool draft_joins(const struct draft_range *range) { return range->head && range->head != range; }
 
 bool draft_is_system(const struct draft_range *range) {
     return range->given->id == RANGE_ID_FIRST || range->given->id == RANGE_ID_CLOCK;
@@ -163,7 +165,7 @@ static void count_departure(struct draft_node *node, const struct draft_range *r
 }
 
 static void set_leader(struct draft_range *range, struct draft_node *leader) {
-    size_t counts = range->given->id != RANGE_ID_CLOCK;
+    size_t counts = range->given->id != RANGE_ID_CLOCK && !draft_joins(range);
     if (range->leader) {
         range->leader->leaders -= counts;
         range->leader->leader_load -= range->given->commands_per_s;
@@ -175,10 +177,12 @@ static void set_leader(struct draft_range *range, struct draft_node *leader) {
     if (range->family) range->family[leader->index].leaders++;
 }
 
-static void add_voter(struct draft *draft, struct draft_range *range, struct draft_node *node,
-                      bool ready) {
+static void add_voter(struct draft_range *range, struct draft_node *node, bool ready) {
     if (ready && node->given->alive && !node->dead) range->ready |= 1u << range->voter_count;
     range->voters[range->voter_count++] = node;
+}
+
+static void count_voter(struct draft *draft, struct draft_range *range, struct draft_node *node) {
     count_replica(node, range);
     ARENA_GROW(&draft->arena, node->ranges, node->range_count);
     node->ranges[node->range_count++] = range;
@@ -226,8 +230,11 @@ static void add_range(struct draft *draft, const struct allocator_range *given) 
         else if (!node)
             all_known = false;
         else
-            add_voter(draft, range, node, given->replicas[i].ready);
+            add_voter(range, node, given->replicas[i].ready);
     }
+    allocator_join_run(draft, range);
+    for (size_t i = 0; i < range->voter_count; i++)
+        count_voter(draft, range, range->voters[i]);
     range->open = all_known && range->leader && given->leave != RANGE_IS_BUSY;
     struct draft_node *adding = find_node(draft, given->adding);
     struct draft_node *removing = find_node(draft, given->removing);
@@ -273,6 +280,18 @@ void draft_transfer(struct draft *draft, struct draft_range *range, struct draft
     set_leader(range, to);
 }
 
+void draft_merge(struct draft *draft, struct draft_range *left, struct draft_range *right,
+                 const char *reason, ...) {
+    va_list arguments;
+    assert(draft->merges < PLAN_MERGES_MAX && right->open);
+    draft->merges++;
+    va_start(arguments, reason);
+    vsnprintf(add_step(draft, STEP_MERGE, left, NULL, NULL), PLAN_REASON_MAX, reason, arguments);
+    va_end(arguments);
+    draft->plan->steps[draft->plan->step_count - 1].right = right->given->id;
+    right->open = false;
+}
+
 void draft_trouble(struct draft *draft, const struct draft_range *range, enum trouble trouble) {
     if (draft->plan->troubles[trouble].ranges++ == 0)
         draft->plan->troubles[trouble].example = range->given->id;
@@ -288,8 +307,11 @@ const char *trouble_text(enum trouble trouble) {
 }
 
 void allocator_plan(const struct allocator_input *input, struct plan *plan) {
-    struct draft draft = {
-        .settling = input->settling, .leaders_stay = input->leaders_stay, .plan = plan};
+    struct draft draft = {.settling = input->settling,
+                          .leaders_stay = input->leaders_stay,
+                          .split_bytes = input->split_bytes,
+                          .split_per_s = input->split_per_s,
+                          .plan = plan};
     *plan = (struct plan){0};
     draft.usual_size_bytes = usual_size_bytes(input);
     arena_init(&draft.arena, 0);
@@ -302,6 +324,7 @@ void allocator_plan(const struct allocator_input *input, struct plan *plan) {
         add_range(&draft, &input->ranges[i]);
     allocator_repair(&draft);
     if (draft.taker_count > 0) {
+        allocator_merge(&draft);
         allocator_balance(&draft);
         allocator_place_leaders(&draft);
     }

@@ -4,7 +4,8 @@
  * on where the last one stopped. What matters more comes first:
  *
  *   allocator_repair.c    every range has as many replicas as it should, on nodes that stay
- *   allocator_balance.c   they are far apart, no disk runs full, and size and load are even
+ *   allocator_merge.c     small, quiet neighbours come to the same nodes, and become one range
+ *   allocator_balance.c   replicas are far apart, no disk runs full, and size and load are even
  *   allocator_leaders.c   all nodes lead about as many, and none has too much to do
  *
  * The last two begin with the shards of each table (allocator_families.c).
@@ -18,7 +19,9 @@
  *  4. Every step lowers a measure that no step of a later kind raises, and those for balance must
  *     gain more than a margin. So after any change the steps come to an end, and noise in sizes and
  *     loads does not set them off again.
- *  5. A plan has at most one step for each range. The same input gives the same plan. */
+ *  5. A plan has at most one step for each range. The same input gives the same plan.
+ *  6. Ranges are merged only if they are known to be far from a split together, in size and in the
+ *     load that they have had lately, and nobody wants the border between them. */
 #ifndef CAIRN_ALLOCATOR_H
 #define CAIRN_ALLOCATOR_H
 
@@ -33,6 +36,7 @@ enum {
     COLOCATED_NODES_MAX = 3,
     PLAN_MOVES_MAX = 32,
     PLAN_TRANSFERS_MAX = 32,
+    PLAN_MERGES_MAX = 32,
     PLAN_REASON_MAX = 96
 };
 
@@ -64,10 +68,13 @@ struct allocator_range {
     size_t replica_count; /* at most RAFT_MAX_VOTERS */
     uint64_t leader;      /* 0: none has spoken, and the range gets no step */
     uint64_t size_bytes, commands_per_s;
-    bool size_is_guess; /* it counts as no smaller than the mean of those that were measured */
+    uint64_t peak_per_s; /* its load in the last minutes (store.h) */
+    bool size_is_guess;  /* it counts as no smaller than the mean of those that were measured */
     /* How many voters it should have. With fewer nodes than that, the largest odd number that
      * fits; but no voter is given up to get below three. */
     unsigned factor;
+    bool touches_previous; /* it begins where the range before it in the input ends */
+    bool pinned;           /* range_descriptor.h */
     bool border_is_ruled; /* a rule needs a border where it starts (span_rules.h): no merge there */
     /* not 0: it is one of the shards of a table, which follow each other and all have this
      * number */
@@ -79,9 +86,10 @@ struct allocator_range {
 struct allocator_input {
     const struct allocator_node *nodes; /* ascending by id */
     size_t node_count;
-    const struct allocator_range *ranges;
+    const struct allocator_range *ranges; /* in the order of their keys */
     size_t range_count;
     uint64_t dead_after_ns; /* the replicas of a node that is silent for so long are replaced */
+    uint64_t split_bytes, split_per_s; /* the size and the load at which a range is split */
     /* The last plan had steps, so the margins are narrower. A cluster that came to rest right at
      * the edge of a margin would be pushed over it by every error of a measurement. */
     bool settling;
@@ -89,13 +97,15 @@ struct allocator_input {
 };
 
 enum step_kind {
-    STEP_MOVE,    /* a replica comes to `to` and one goes from `from`; either may be 0 */
-    STEP_TRANSFER /* the leadership goes from `from` to `to` */
+    STEP_MOVE,     /* a replica comes to `to` and one goes from `from`; either may be 0 */
+    STEP_TRANSFER, /* the leadership goes from `from` to `to` */
+    STEP_MERGE,    /* the range absorbs `right`, which counts as the step of both */
+    STEP_KINDS
 };
 
 struct plan_step {
     enum step_kind kind;
-    uint64_t range, from, to;
+    uint64_t range, from, to, right;
     char reason[PLAN_REASON_MAX]; /* "node 3 has been silent for 312 s" */
 };
 
@@ -109,7 +119,8 @@ enum trouble {
 };
 
 struct plan {
-    struct plan_step steps[PLAN_MOVES_MAX + PLAN_TRANSFERS_MAX]; /* the most urgent first */
+    /* The most urgent first. */
+    struct plan_step steps[PLAN_MOVES_MAX + PLAN_TRANSFERS_MAX + PLAN_MERGES_MAX];
     size_t step_count;
     struct {
         size_t ranges;

@@ -49,6 +49,10 @@ struct draft_range {
     struct draft_node *learner; /* one of them; NULL: none */
     struct draft_node *leader;  /* NULL: none */
     bool open;                  /* may get a step, and has none yet */
+
+    /* of its run (allocator_merge.c), perhaps itself; NULL: it is in none */
+    struct draft_range *head;
+    uint64_t run_bytes, run_load; /* of a head: the sums of the run */
 };
 
 struct draft {
@@ -59,10 +63,11 @@ struct draft {
     size_t taker_count;
     struct draft_range *ranges;
     size_t range_count;
-    uint64_t usual_size_bytes;   /* the mean of the sizes that are no guess */
-    bool settling, leaders_stay; /* as in the input */
+    uint64_t usual_size_bytes;         /* the mean of the sizes that are no guess */
+    bool settling, leaders_stay;       /* as in the input */
+    uint64_t split_bytes, split_per_s; /* likewise */
     struct plan *plan;
-    size_t moves, transfers; /* in the plan */
+    size_t moves, transfers, merges; /* in the plan */
 };
 
 /* ---- allocator.c ---------------------------------------------------------------------------- */
@@ -73,8 +78,11 @@ uint64_t draft_weight(const struct draft_range *range);
 uint64_t draft_busy_load(const struct draft_range *range);
 bool draft_votes(const struct draft_range *range, const struct draft_node *node);
 bool draft_is_ready(const struct draft_range *range, size_t voter);
-/* Nothing is wrong with it, and it is free for steps that only improve things. */
+/* Nothing is wrong with it, no merge awaits it, and it is free for steps that only improve
+ * things. */
 bool draft_is_sound(const struct draft_range *range);
+/* It is about to be merged into a range on its left. */
+bool draft_joins(const struct draft_range *range);
 /* The first range or the clock. */
 bool draft_is_system(const struct draft_range *range);
 /* Whether its disk keeps a reserve with a replica of the range on it. */
@@ -96,6 +104,8 @@ void draft_move(struct draft *draft, struct draft_range *range, struct draft_nod
                 struct draft_node *to, const char *reason, ...) PRINTF_LIKE(5, 6);
 void draft_transfer(struct draft *draft, struct draft_range *range, struct draft_node *to,
                     const char *reason, ...) PRINTF_LIKE(4, 5);
+void draft_merge(struct draft *draft, struct draft_range *left, struct draft_range *right,
+                 const char *reason, ...) PRINTF_LIKE(4, 5);
 void draft_trouble(struct draft *draft, const struct draft_range *range, enum trouble trouble);
 
 /* ---- allocator_balance.c -------------------------------------------------------------------- */
@@ -113,9 +123,17 @@ bool family_lets_lead(const struct draft_range *range, const struct draft_node *
 void allocator_spread_replicas(struct draft *draft);
 void allocator_spread_leaders(struct draft *draft);
 
-/* ---- the three kinds of steps, in the order in which they are planned ------------------------ */
+/* ---- allocator_repair.c, allocator_merge.c -------------------------------------------------- */
+
+/* How many voters it should have with the nodes that there are. */
+size_t draft_wanted_voters(const struct draft *draft, const struct draft_range *range);
+/* For each range in turn, when it has its voters and before it counts for their nodes. */
+void allocator_join_run(struct draft *draft, struct draft_range *range);
+
+/* ---- the kinds of steps, in the order in which they are planned ----------------------------- */
 
 void allocator_repair(struct draft *draft);
+void allocator_merge(struct draft *draft);
 void allocator_balance(struct draft *draft);
 void allocator_place_leaders(struct draft *draft);
 

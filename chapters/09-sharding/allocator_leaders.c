@@ -33,10 +33,10 @@ static bool can_lead(const struct draft_range *range, const struct draft_node *n
 }
 
 /* The first range has the placer with it, and the clock stops all commits while it is handed over:
- * they stay where they are. */
+ * they stay where they are. So does one that is about to be merged away. */
 static bool may_give(const struct draft_range *range, const struct draft_node *from) {
     return range->leader == from && range->open && range->given->leave == RANGE_IS_FREE &&
-           !draft_is_system(range);
+           !draft_is_system(range) && !draft_joins(range);
 }
 
 /* The voter that leads the fewest; NULL: none can take over. */

@@ -11,7 +11,7 @@
 
 static size_t odd_at_most(size_t count) { return count - (count % 2 == 0); }
 
-static size_t wanted_voters(const struct draft *draft, const struct draft_range *range) {
+size_t draft_wanted_voters(const struct draft *draft, const struct draft_range *range) {
     size_t factor = range->given->factor;
     if (draft->staying_count >= factor) return factor;
     if (draft->staying_count >= REPLICATION_FACTOR) return odd_at_most(draft->staying_count);
@@ -106,7 +106,7 @@ static void retire(struct draft *draft, struct draft_range *range, struct draft_
         draft_move(draft, range, node, successor, "node %" PRIu64 " is leaving", node->id);
     else
         draft_move(draft, range, node, successor, "it has %zu replicas and needs %zu",
-                   range->voter_count, wanted_voters(draft, range));
+                   range->voter_count, draft_wanted_voters(draft, range));
 }
 
 static void shrink(struct draft *draft, struct draft_range *range) {
@@ -128,7 +128,7 @@ static void grow(struct draft *draft, struct draft_range *range, size_t wanted) 
 }
 
 static void repair(struct draft *draft, struct draft_range *range) {
-    size_t wanted = wanted_voters(draft, range);
+    size_t wanted = draft_wanted_voters(draft, range);
     struct draft_node *worst = range->voters[first_to_go(range)];
     struct draft_node *successor = worst->stays ? NULL : find_home(draft, range, worst);
     if (range->voter_count > wanted)
@@ -147,7 +147,7 @@ static void report(struct draft *draft, const struct draft_range *range) {
     const struct draft_node *worst = range->voters[first_to_go(range)];
     if (!has_live_majority(range))
         draft_trouble(draft, range, TROUBLE_NO_MAJORITY);
-    else if (!worst->stays && range->voter_count <= wanted_voters(draft, range) &&
+    else if (!worst->stays && range->voter_count <= draft_wanted_voters(draft, range) &&
              !find_home(draft, range, worst))
         draft_trouble(draft, range, worst->dead ? TROUBLE_NO_SUCCESSOR : TROUBLE_CANNOT_LEAVE);
     else if (range->given->factor > REPLICATION_FACTOR && !draft_is_system(range) &&
@@ -158,7 +158,7 @@ static void report(struct draft *draft, const struct draft_range *range) {
 static bool is_in_danger(const struct draft *draft, const struct draft_range *range) {
     for (size_t i = 0; i < range->voter_count; i++)
         if (range->voters[i]->dead) return true;
-    return range->voter_count < wanted_voters(draft, range);
+    return range->voter_count < draft_wanted_voters(draft, range);
 }
 
 static void repair_all(struct draft *draft, bool in_danger) {

@@ -44,8 +44,9 @@ struct allocator_range *model_add_range(struct model *model, const char *nodes) 
     assert_true(model->range_count < MODEL_RANGES_MAX);
     size_t i = model->range_count++;
     struct allocator_range *range = &model->ranges[i];
-    *range = (struct allocator_range){
-        .id = RANGE_ID_NEXT + i, .replicas = model->replicas[i], .factor = REPLICATION_FACTOR};
+    *range = (struct allocator_range){.id = RANGE_ID_NEXT + model->ranges_made++,
+                                      .replicas = model->replicas[i],
+                                      .factor = REPLICATION_FACTOR};
     for (; *nodes; nodes++)
         model_add_replica(model, range, (uint64_t)(*nodes - '0'), false);
     return range;
@@ -57,6 +58,30 @@ void model_add_system(struct model *model, const char *nodes) {
         range->id = id;
         range->factor = REPLICATION_FACTOR_SYSTEM;
     }
+}
+
+/* The ranges from `from` on come to lie from `to` on. */
+static void shift_ranges(struct model *model, size_t from, size_t to) {
+    size_t count = model->range_count - from;
+    assert_true(to + count <= MODEL_RANGES_MAX);
+    memmove(&model->ranges[to], &model->ranges[from], count * sizeof(model->ranges[0]));
+    memmove(&model->replicas[to], &model->replicas[from], count * sizeof(model->replicas[0]));
+    model->range_count = to + count;
+    for (size_t i = to; i < model->range_count; i++)
+        model->ranges[i].replicas = model->replicas[i];
+}
+
+struct allocator_range *model_split(struct model *model, struct allocator_range *range) {
+    size_t at = (size_t)(range - model->ranges);
+    struct allocator_range *right = range + 1;
+    range->size_bytes /= 2;
+    range->commands_per_s /= 2;
+    shift_ranges(model, at, at + 1);
+    right->id = RANGE_ID_NEXT + model->ranges_made++;
+    right->touches_previous = true;
+    right->pinned = right->border_is_ruled = false;
+    right->peak_per_s = 0;
+    return right;
 }
 
 /* ---- elections ------------------------------------------------------------------------------ */
@@ -105,7 +130,6 @@ void model_revive(struct model *model, uint64_t node) { set_alive(model, node, t
 /* ---- steps ---------------------------------------------------------------------------------- */
 
 static struct allocator_range *find_range(struct model *model, uint64_t id) {
-    if (id >= RANGE_ID_NEXT) return &model->ranges[id - RANGE_ID_NEXT];
     struct allocator_range *range = model->ranges;
     while (range->id != id)
         range++;
@@ -133,6 +157,25 @@ static void move(struct model *model, struct allocator_range *range, uint64_t fr
     model->moves++;
 }
 
+static void merge(struct model *model, struct allocator_range *left, uint64_t right_id) {
+    struct allocator_range *right = left + 1;
+    assert_int_equal(right_id, right->id);
+    assert_true(right->touches_previous && !right->pinned && !right->border_is_ruled);
+    assert_true(left->id >= RANGE_ID_NEXT && left->factor == right->factor);
+    assert_true(!left->size_is_guess && !right->size_is_guess && right->leave == RANGE_IS_FREE);
+    assert_int_equal(left->replica_count, right->replica_count);
+    for (size_t i = 0; i < left->replica_count; i++)
+        assert_true(can_lead(left, right->replicas[i].node_id) &&
+                    can_lead(right, left->replicas[i].node_id));
+    left->size_bytes += right->size_bytes;
+    left->commands_per_s += right->commands_per_s;
+    assert_true(left->size_bytes < MODEL_SPLIT_BYTES / 2);
+    assert_true(left->commands_per_s < MODEL_SPLIT_PER_S / 2);
+    size_t at = (size_t)(right - model->ranges);
+    shift_ranges(model, at + 1, at);
+    model->merges++;
+}
+
 void model_apply(struct model *model, const struct plan_step *step) {
     struct allocator_range *range = find_range(model, step->range);
     assert_true(has_majority(range) && range->leave != RANGE_IS_BUSY && step->reason[0] != '\0');
@@ -142,6 +185,10 @@ void model_apply(struct model *model, const struct plan_step *step) {
     }
     if (step->kind == STEP_MOVE) {
         move(model, range, step->from, step->to);
+        return;
+    }
+    if (step->kind == STEP_MERGE) {
+        merge(model, range, step->right);
         return;
     }
     assert_true(range->leader == step->from && can_lead(range, step->to));
@@ -155,11 +202,14 @@ size_t model_plan(struct model *model) {
                                     .ranges = model->ranges,
                                     .range_count = model->range_count,
                                     .dead_after_ns = MODEL_DEAD_AFTER_NS,
+                                    .split_bytes = MODEL_SPLIT_BYTES,
+                                    .split_per_s = MODEL_SPLIT_PER_S,
                                     .settling = model->plan.step_count > 0};
     allocator_plan(&input, &model->plan);
     for (size_t i = 0; i < model->plan.step_count; i++)
-        for (size_t j = 0; j < i; j++)
-            assert_true(model->plan.steps[i].range != model->plan.steps[j].range);
+        for (size_t j = 0; j < model->plan.step_count; j++)
+            assert_true(i == j || (model->plan.steps[i].range != model->plan.steps[j].range &&
+                                   model->plan.steps[i].range != model->plan.steps[j].right));
     return model->plan.step_count;
 }
 

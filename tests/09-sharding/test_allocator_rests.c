@@ -114,16 +114,18 @@ static void live_through(uint64_t seed) {
     mem_free(model);
 }
 
-TEST("4", 4, after_any_change_the_steps_come_to_an_end) {
+static void for_each_seed(uint64_t usual_count, void (*live)(uint64_t seed)) {
     const char *only = getenv("CAIRN_SEED"), *many = getenv("CAIRN_SEEDS");
     uint64_t first = only ? strtoull(only, NULL, 10) : 1;
-    uint64_t count = only ? 1 : many ? strtoull(many, NULL, 10) : 200;
+    uint64_t count = only ? 1 : many ? strtoull(many, NULL, 10) : usual_count;
     TEST_LIMIT(10000 + 50 * (unsigned)count);
     for (uint64_t seed = first; seed < first + count; seed++) {
         printf("CAIRN_SEED=%" PRIu64 "\n", seed);
-        live_through(seed);
+        live(seed);
     }
 }
+
+TEST("4", 4, after_any_change_the_steps_come_to_an_end) { for_each_seed(200, live_through); }
 
 TEST("4", 0, five_nodes_lead_dozens_of_ranges_within_a_fifth_of_their_mean) {
     for (uint64_t seed = 1; seed <= 200; seed++) {
@@ -228,6 +230,111 @@ TEST("4", 4, thirty_nodes_come_to_rest_after_joins_deaths_and_skewed_load) {
     play_act(model, "other ranges get busy", 50, &table);
     compare_with_chart(buf_slice(&table));
     buf_deinit(&table);
+    mem_free(model);
+}
+
+/* ---- splits, merges and moves together ------------------------------------------------------ */
+
+/* What the leaders do by themselves, and what their stores remember. Returns the splits. */
+static size_t split_ranges(struct model *model) {
+    size_t before = model->range_count;
+    for (size_t i = 2; i < model->range_count; i++) {
+        struct allocator_range *range = &model->ranges[i];
+        range->peak_per_s -= (range->peak_per_s + 7) / 8;
+        if (range->peak_per_s < range->commands_per_s) range->peak_per_s = range->commands_per_s;
+        bool is_due =
+            range->size_bytes > MODEL_SPLIT_BYTES || range->commands_per_s >= MODEL_SPLIT_PER_S;
+        if (is_due && range->leader != 0) model_split(model, range);
+    }
+    return model->range_count - before;
+}
+
+static void resize(struct model *model, struct allocator_range *range, uint64_t size_bytes) {
+    for (size_t i = 0; i < range->replica_count; i++) {
+        uint64_t *used = &model->nodes[range->replicas[i].node_id - 1].used_bytes;
+        *used = (*used > range->size_bytes ? *used - range->size_bytes : 0) + size_bytes;
+    }
+    range->size_bytes = size_bytes;
+}
+
+/* Some neighbours are emptied, thinned out or filled, or get busy or quiet. */
+static void change_a_table(struct model *model) {
+    size_t first = 2 + below(model, model->range_count - 2), count = 1 + below(model, 30);
+    uint64_t what = below(model, 6);
+    for (size_t i = first; i < first + count && i < model->range_count; i++) {
+        struct allocator_range *range = &model->ranges[i];
+        if (what <= 1) resize(model, range, what * below(model, 16 * MIB));
+        if (what == 2) resize(model, range, below(model, 3 * MODEL_SPLIT_BYTES));
+        if (what == 3)
+            range->commands_per_s = below(model, 3 * MODEL_SPLIT_PER_S / (i - first + 1));
+        if (what == 0 || what == 4) range->commands_per_s = 0;
+        if (what == 5) range->pinned = below(model, 4) == 0;
+    }
+}
+
+/* Until all that was remembered of old loads has faded, and nothing has happened for a while. */
+static void expect_rest(struct model *model) {
+    size_t steps = 0, most_ranges = model->range_count;
+    for (int round = 0, quiet = 0; quiet < QUIET_ROUNDS || round < ACT_ROUNDS; round++) {
+        size_t splits = split_ranges(model);
+        if (model->range_count > most_ranges) most_ranges = model->range_count;
+        size_t count = model_round(model);
+        steps += splits + count;
+        quiet = splits + count > 0 ? 0 : quiet + 1;
+        if (steps > 10 * most_ranges) fail_msg("no rest: %s", model->plan.steps[0].reason);
+    }
+}
+
+static void expect_no_small_neighbours(const struct model *model) {
+    for (size_t i = 3; i < model->range_count; i++) {
+        const struct allocator_range *left = &model->ranges[i - 1], *right = &model->ranges[i];
+        assert_true(right->pinned || left->factor != right->factor ||
+                    left->size_bytes + right->size_bytes >= MODEL_SPLIT_BYTES / 4 ||
+                    left->peak_per_s + right->peak_per_s > MODEL_SPLIT_PER_S / 4);
+    }
+}
+
+static void live_with_tables(uint64_t seed) {
+    struct model *model = model_new(seed, 0);
+    uint64_t variety = below(model, 5), nodes = 1 + below(model, 12);
+    while (model->node_count < nodes)
+        add_any_node(model, variety);
+    model_add_system(model, "1");
+    for (uint64_t ranges = 1 + below(model, 60); ranges > 0; ranges--)
+        add_range_among(model, nodes)->touches_previous = true;
+    for (int change = 0; change < 10; change++) {
+        change_a_table(model);
+        if (below(model, 2)) change_something(model, variety);
+        stumble(model);
+        if (below(model, 3) > 0) expect_rest(model);
+    }
+    expect_all_to_be_whole(model);
+    expect_rest(model);
+    expect_no_small_neighbours(model);
+    mem_free(model);
+}
+
+TEST("4", 4, splits_merges_and_moves_together_come_to_rest) { for_each_seed(40, live_with_tables); }
+
+TEST("4", 4, thirty_nodes_lose_a_large_table_and_move_little_else) {
+    struct model *model = large_cluster(30, 900);
+    model_settle(model, 3 * model->range_count);
+    for (size_t i = 2; i < model->range_count; i++) {
+        struct allocator_range *range = &model->ranges[i];
+        range->touches_previous = true;
+        if (i >= 100 && i < 400) resize(model, range, below(model, MIB / 2));
+    }
+    size_t moves_before = model->moves, last_busy_round = 0;
+    for (size_t round = 1; round <= 2 * ACT_ROUNDS; round++) {
+        noisy_round(model);
+        if (model->plan.step_count > 0) last_busy_round = round;
+    }
+    printf("%zu merges and %zu moves in %zu rounds\n", model->merges, model->moves - moves_before,
+           last_busy_round);
+    assert_in_range(model->merges, 290, 300);
+    assert_in_range(model->moves - moves_before, 0, 3 * model->merges + 100);
+    assert_in_range(last_busy_round, 1, ACT_ROUNDS);
+    assert_in_range(model_imbalance(model).bytes, 0, 12);
     mem_free(model);
 }
 
