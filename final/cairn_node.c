@@ -298,6 +298,7 @@ static void open_placement(struct cairn_node *node) {
                                      .rules = {catalog_progress, read_span_rules, node},
                                      .dead_after_ns =
                                          dead_after_ns != 0 ? dead_after_ns : DEAD_AFTER_DEFAULT_NS,
+                                     .range_size_bytes = node->options.range_size_bytes,
                                      .range_load_per_s = node->options.range_load_per_s,
                                      .leaders_stay = node->options.leaders_apart};
     node->node_service = node_service_new(&options, node->rpc_server);

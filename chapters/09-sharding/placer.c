@@ -7,6 +7,7 @@
 #include "mem.h"
 #include "placer_rules.h"
 #include "placer_steps.h"
+#include "range_splitter.h"
 
 #define LOOK_INTERVAL_NS (250 * NS_PER_MS)
 #define PLAN_LIFE_NS (5 * NS_PER_S)
@@ -162,6 +163,8 @@ static struct allocator_range see_range(struct placer *placer, const struct cens
                                     .size_bytes = seen->size_bytes,
                                     .size_is_guess = seen->size_is_guess,
                                     .commands_per_s = seen->commands_per_s,
+                                    .peak_per_s = seen->peak_per_s,
+                                    .pinned = seen->pinned,
                                     .factor =
                                         is_system ? REPLICATION_FACTOR_SYSTEM : REPLICATION_FACTOR,
                                     .leave = seen->changing ? RANGE_IS_BUSY : RANGE_IS_FREE};
@@ -178,7 +181,8 @@ static void tell_of_ranges(struct placer *placer, const struct census *census) {
     for (; count < census->range_count; count++) {
         ranges[count] = see_range(placer, census->ranges[count]);
         placer_rules_apply(placer->rules, census->ranges[count], &ranges[count]);
-        if (!slice_equal(next_key, census->ranges[count]->start)) placer->saw_all = false;
+        ranges[count].touches_previous = slice_equal(next_key, census->ranges[count]->start);
+        if (!ranges[count].touches_previous) placer->saw_all = false;
         next_key = census->ranges[count]->end;
     }
     if (count == 0 || next_key.len > 0 || !census->clock) placer->saw_all = false;
@@ -287,7 +291,7 @@ static bool some_node_is_in_doubt(const struct allocator_input *input) {
 static void tell_asker(struct placer *placer, bool at_rest) {
     if (!placer->asker || !placer->round_is_askers) return;
     const char *news = placer->plan.step_count > 0
-                           ? "replicas or leaders are being moved"
+                           ? "ranges are being moved, merged or handed over"
                            : "some node is silent, or some range has not settled down";
     rpc_reply(placer->asker, at_rest ? SLICE_EMPTY : slice_of_string(news));
     placer->asker = NULL;
@@ -331,6 +335,13 @@ static void plan_on_the_lane(void *arg) {
     allocator_plan(&placer->input, &placer->plan);
 }
 
+/* Where no range is split for its load, one that is busy is still not merged. */
+static void tell_of_limits(struct placer *placer) {
+    uint64_t bytes = placer->options.range_size_bytes, load = placer->options.range_load_per_s;
+    placer->input.split_bytes = bytes != 0 ? bytes : RANGE_SIZE_DEFAULT;
+    placer->input.split_per_s = load != 0 ? load : RANGE_LOAD_DEFAULT_PER_S;
+}
+
 static void on_counted(void *arg, const struct census *census) {
     struct placer *placer = arg;
     arena_reset(&placer->arena);
@@ -338,6 +349,7 @@ static void on_counted(void *arg, const struct census *census) {
                                              .settling = placer_steps_were_recent(placer->steps),
                                              .leaders_stay = placer->options.leaders_stay};
     placer->saw_all = true;
+    tell_of_limits(placer);
     tell_of_nodes(placer, census);
     tell_of_ranges(placer, census);
     placer_rules_cut(placer->rules, census);

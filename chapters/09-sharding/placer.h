@@ -39,6 +39,7 @@ struct placer_options {
     struct span_rule_source rules;
     uint64_t dead_after_ns;    /* allocator_input; not 0 */
     bool leaders_stay;         /* likewise */
+    uint64_t range_size_bytes; /* as in range_splitter_options */
     uint64_t range_load_per_s; /* commands at which a range is split (load_splitter.h); 0: never */
 };
 

@@ -6,10 +6,9 @@
 
 #include "id_map.h"
 #include "mem.h"
+#include "range_merge.h"
 #include "range_move.h"
 
-#define MOVE_LIMIT_NS (600 * NS_PER_S)
-#define TRANSFER_LIMIT_NS (2 * NS_PER_S)
 #define NEXT_TRY_NS (50 * NS_PER_MS)
 /* A transfer is answered when it has begun, and may take so long to show. */
 #define HAND_OVER_NS (500 * NS_PER_MS)
@@ -18,10 +17,17 @@
 #define BACK_OFF_MIN_NS NS_PER_S
 #define BACK_OFF_MAX_NS (64 * NS_PER_S)
 enum {
-    AT_ONCE = 4,             /* of each kind */
     TRIES_PER_MOVE = 16,     /* to find the leader, which hands over if it is to go */
     FAILURES_UNTIL_FORCE = 3 /* a node that drains does not wait for ever for row locks */
 };
+
+static const struct {
+    size_t at_once;
+    uint64_t limit_ns;
+} kinds[STEP_KINDS] = {[STEP_MOVE] = {4, 600 * NS_PER_S},
+                       [STEP_TRANSFER] = {4, 2 * NS_PER_S},
+                       /* Each waits for a flush of the engines, which they can share. */
+                       [STEP_MERGE] = {16, 10 * NS_PER_S}};
 
 /* The last step of a range. */
 struct errand {
@@ -43,12 +49,13 @@ struct placer_steps {
     const struct placer_options *options;
     const struct plan *plan; /* NULL: none */
     const struct allocator_input *input;
-    size_t next[2], under_way[2]; /* by kind: where to look in the plan, and how many there are */
+    size_t next[STEP_KINDS]; /* where to look in the plan */
+    size_t under_way[STEP_KINDS];
     bool has_succeeded;
     uint64_t recent_until_ns;
     struct errand *errands;
     struct id_map by_range;
-    struct counter *done[2], *failed;
+    struct counter *done[STEP_KINDS], *failed;
 };
 
 static void begin_more(struct placer_steps *steps);
@@ -73,24 +80,26 @@ void placer_steps_recall(const struct placer_steps *steps, uint64_t counted_ns,
                          struct allocator_range *range) {
     const struct errand *errand = find_errand(steps, range->id);
     if (!errand) return;
-    bool is_move = errand->step.kind == STEP_MOVE;
+    enum step_kind kind = errand->step.kind;
     if (!is_under_way(errand) && errand->failures > 0) {
-        if (counted_ns < errand->ended_ns + back_off_ns(errand->failures))
-            range->leave = RANGE_IS_BUSY;
+        if (counted_ns < errand->ended_ns + back_off_ns(errand->failures) &&
+            range->leave == RANGE_IS_FREE)
+            range->leave = kind == STEP_MERGE ? RANGE_RESTS : RANGE_IS_BUSY;
         return;
     }
     if (!is_under_way(errand) && counted_ns >= errand->ended_ns + REST_NS) return;
     if (range->commands_per_s < errand->commands_per_s)
         range->commands_per_s = errand->commands_per_s;
-    if (!is_under_way(errand) && counted_ns > errand->ended_ns + (is_move ? 0 : HAND_OVER_NS)) {
+    uint64_t shows_after_ns = kind == STEP_TRANSFER ? HAND_OVER_NS : 0;
+    if (!is_under_way(errand) && counted_ns > errand->ended_ns + shows_after_ns) {
         if (range->leave == RANGE_IS_FREE) range->leave = RANGE_RESTS;
         return;
     }
     range->leave = RANGE_IS_BUSY;
-    if (is_move) {
+    if (kind == STEP_MOVE) {
         range->adding = errand->step.to;
         range->removing = errand->step.from;
-    } else {
+    } else if (kind == STEP_TRANSFER) {
         range->leader = errand->step.to;
     }
 }
@@ -114,7 +123,9 @@ static void forget_the_old(struct placer_steps *steps) {
 static void log_step(const struct errand *errand) {
     const struct plan_step *step = &errand->step;
     char what[96];
-    if (step->from != 0 && step->to != 0)
+    if (step->kind == STEP_MERGE)
+        snprintf(what, sizeof(what), "absorbs range %" PRIu64, step->right);
+    else if (step->from != 0 && step->to != 0)
         snprintf(what, sizeof(what), "moves %s from node %" PRIu64 " to node %" PRIu64,
                  step->kind == STEP_MOVE ? "a replica" : "the leadership", step->from, step->to);
     else if (step->to != 0)
@@ -204,16 +215,32 @@ static void ask_to_transfer(struct errand *errand, uint64_t node, const struct r
         call(errand, node, METHOD_RANGE_TRANSFER, &message.base, request);
 }
 
+static void ask_to_merge(struct errand *errand, uint64_t node, const struct request *request) {
+    const struct placer_options *options = errand->steps->options;
+    const struct plan_step *step = &errand->step;
+    if (node == options->node_id) {
+        struct range_merge wish = {.left = step->range, .right = step->right};
+        range_merge_start(options->local->ranges, wish, request, on_answer, errand);
+        return;
+    }
+    Cairn__RangeMerge message = CAIRN__RANGE_MERGE__INIT;
+    message.range = step->range;
+    message.right = step->right;
+    call(errand, node, METHOD_RANGE_MERGE, &message.base, request);
+}
+
 static void try_errand(void *arg) {
     struct errand *errand = arg;
-    bool is_move = errand->step.kind == STEP_MOVE;
+    enum step_kind kind = errand->step.kind;
     uint64_t node = errand->nodes[errand->tries % errand->node_count];
-    struct request request = request_init(
-        env_deadline_ns(errand->steps->options->env, is_move ? MOVE_LIMIT_NS : TRANSFER_LIMIT_NS));
-    if (is_move)
+    struct request request =
+        request_init(env_deadline_ns(errand->steps->options->env, kinds[kind].limit_ns));
+    if (kind == STEP_MOVE)
         ask_to_move(errand, node, &request);
-    else
+    else if (kind == STEP_TRANSFER)
         ask_to_transfer(errand, node, &request);
+    else
+        ask_to_merge(errand, node, &request);
 }
 
 static void list_who_may_lead(struct errand *errand, const struct allocator_range *range) {
@@ -263,8 +290,9 @@ static void begin_errand(struct placer_steps *steps, const struct plan_step *ste
 /* ---- a plan --------------------------------------------------------------------------------- */
 
 static void begin_more(struct placer_steps *steps) {
-    for (enum step_kind kind = STEP_MOVE; steps->plan && kind <= STEP_TRANSFER; kind++) {
-        while (steps->under_way[kind] < AT_ONCE && steps->next[kind] < steps->plan->step_count) {
+    for (enum step_kind kind = STEP_MOVE; steps->plan && kind < STEP_KINDS; kind++) {
+        while (steps->under_way[kind] < kinds[kind].at_once &&
+               steps->next[kind] < steps->plan->step_count) {
             const struct plan_step *step = &steps->plan->steps[steps->next[kind]++];
             if (step->kind == kind) begin_errand(steps, step);
         }
@@ -276,7 +304,7 @@ void placer_steps_follow(struct placer_steps *steps, const struct plan *plan,
     forget_the_old(steps);
     steps->plan = plan->step_count > 0 ? plan : NULL;
     steps->input = input;
-    steps->next[STEP_MOVE] = steps->next[STEP_TRANSFER] = 0;
+    memset(steps->next, 0, sizeof(steps->next));
     begin_more(steps);
 }
 
@@ -288,7 +316,9 @@ bool placer_steps_drop_plan(struct placer_steps *steps) {
 }
 
 bool placer_steps_are_done(const struct placer_steps *steps) {
-    return steps->under_way[STEP_MOVE] + steps->under_way[STEP_TRANSFER] == 0;
+    for (enum step_kind kind = STEP_MOVE; kind < STEP_KINDS; kind++)
+        if (steps->under_way[kind] > 0) return false;
+    return true;
 }
 
 bool placer_steps_were_recent(const struct placer_steps *steps) {
@@ -307,8 +337,10 @@ struct placer_steps *placer_steps_new(const struct placer_options *options) {
                         "Replicas that the placer has added, removed or moved.");
     steps->done[STEP_TRANSFER] = metrics_counter(metrics, "cairn_placer_transfers_total",
                                                  "Leaderships that the placer has moved.");
+    steps->done[STEP_MERGE] = metrics_counter(metrics, "cairn_placer_merges_total",
+                                              "Ranges that the placer has merged away.");
     steps->failed = metrics_counter(metrics, "cairn_placer_failures_total",
-                                    "Moves and transfers of the placer that have failed.");
+                                    "Steps of the placer that have failed.");
     return steps;
 }
 

@@ -4,8 +4,9 @@
  * has beyond the allocator, and it may be lost: then a step is at worst tried again too soon.
  *
  * Invariants
- *  1. A few moves and a few transfers are under way at a time, and at most one step of a range.
- *  2. After a step has failed, its range gets none for a while: twice as long each time.
+ *  1. A few steps of each kind are under way at a time, and at most one of a range.
+ *  2. After a step has failed, its range gets none for a while: twice as long each time. A merge
+ *     that has failed holds up no repair.
  *  3. No move leaves a range with fewer voters than the plan meant it to have, whatever has
  *     happened to the range since the census.
  *

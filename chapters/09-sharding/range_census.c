@@ -75,6 +75,7 @@ static void believe(struct arena *arena, struct census_range *range,
     range->start = keep_key(arena, range->start, descriptor->start);
     range->end = keep_key(arena, range->end, descriptor->end);
     range->epoch = descriptor->epoch;
+    range->pinned = descriptor->pinned;
     range->term = report->term;
     range->leader = report->leader;
     range->led = report->leads;
@@ -115,6 +116,7 @@ static enum status merge_report(struct range_census *census, const Cairn__RangeR
                                      ? find_or_add_clock(census)
                                      : find_or_add(census, descriptor.id);
     if (knows_better(report, range)) believe(&census->arena, range, report, &descriptor);
+    if (report->peak_per_s > range->peak_per_s) range->peak_per_s = report->peak_per_s;
     return STATUS_OK;
 }
 

@@ -39,7 +39,9 @@ struct census_range {
     bool led;        /* the leader itself has spoken; else `leader` is hearsay and load is 0 */
     bool changing;   /* its members: `replicas` may lack one that still votes, or votes already */
     bool size_is_guess; /* range_splitter.h */
+    bool pinned;        /* range_descriptor.h */
     uint64_t size_bytes, commands_per_s;
+    uint64_t peak_per_s; /* the highest of all reports: an earlier leader may remember more */
     struct census_replica *replicas;
     size_t replica_count;
 };

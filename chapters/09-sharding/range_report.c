@@ -38,7 +38,9 @@ static Cairn__RangeReport *report_range(const struct local_range *range, struct 
     Cairn__RangeReport *report = report_group(range->descriptor, range->replica, arena);
     report->size_bytes = range_size_bytes(range);
     report->size_is_guess = range_size_is_guess(range);
-    report->commands_per_s = store_status(range->store).commands_per_s;
+    struct store_status status = store_status(range->store);
+    report->commands_per_s = status.commands_per_s;
+    report->peak_per_s = status.peak_per_s;
     report->leads = store_leads(range->store, NULL);
     return report;
 }

@@ -54,6 +54,7 @@ void sim_cluster_split(struct sim_cluster *cluster, uint64_t node, const char *k
         request_init(env_deadline_ns(sim_env(cluster->sim, node), 10 * NS_PER_S));
     struct range_cut *cut = MEM_NEW(struct range_cut);
     cut->done = free_cut;
+    cut->pin = true;
     assert_ok(cli_key_parse(key, &bytes, &error), &error);
     range_cut_start(cut, cairn_node_kv(sim_node(cluster->sim, node)), buf_slice(&bytes), &request);
     buf_deinit(&bytes);

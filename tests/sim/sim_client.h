@@ -15,7 +15,8 @@ void sim_cluster_restart(struct sim_cluster *cluster, uint64_t node);
 
 /* NULL while the node is off, or has not joined the others. */
 const struct ranges *sim_cluster_ranges(const struct sim_cluster *cluster, uint64_t node);
-/* Begins a split through that node, if it is up; the key is written as for `cairn range split`. */
+/* Begins a split through that node, if it is up. As with `cairn range split`, whose way to write
+ * keys this takes, the border is pinned. */
 void sim_cluster_split(struct sim_cluster *cluster, uint64_t node, const char *key);
 
 /* The invariants of raft.h and store.h inside each node, and across those that are up: one leader a

@@ -5,7 +5,7 @@
 #include "mem.h"
 #include "sim_client.h"
 
-enum { ROWS = 1000, RANGE_LOAD = 40, BUSY = 60 }; /* the last two: a second */
+enum { ROWS = 1000, RANGE_LOAD = 24, BUSY = 32 }; /* the last two: a second */
 
 struct market {
     struct sim_cluster cluster;
@@ -102,6 +102,16 @@ TEST("1", 0, a_range_that_stays_busy_is_halved_and_two_nodes_share_its_load) {
     run(market, read_any_row, BUSY, 25);
     assert_int_equal(2, look(market).ranges);
     assert_in_range(look(market).busiest_node_per_s, BUSY / 3, BUSY * 3 / 4);
+    end(market);
+}
+
+TEST("1", 0, the_halves_outlast_a_pause_of_minutes_and_are_merged_when_it_lasts) {
+    struct market *market = begin(4, RANGE_LOAD);
+    run(market, read_any_row, BUSY, 18);
+    sim_run(market->cluster.sim, 200 * NS_PER_S);
+    assert_int_equal(2, look(market).ranges);
+    sim_run(market->cluster.sim, 310 * NS_PER_S);
+    assert_int_equal(1, look(market).ranges);
     end(market);
 }
 

@@ -1,7 +1,8 @@
-/* test_sim_sizes.c - what is known of the sizes of ranges, while tables grow and shrink. */
+/* test_sim_sizes.c - what is known of the sizes of ranges, and how they go when tables shrink. */
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "chaos.h"
 #include "harness.h"
 #include "mem.h"
 #include "range_splitter.h"
@@ -101,4 +102,122 @@ TEST("1", 0, a_size_shrinks_when_deleted_rows_are_collected) {
     sim_run(cluster->sim, RETENTION_NS + 62 * NS_PER_S);
     assert_in_range(await_size(cluster), 20 * ROW_BYTES, full_bytes / 5);
     end(quarry);
+}
+
+/* ---- merges --------------------------------------------------------------------------------- */
+
+enum { RANGE_BYTES = 2048, FEW_RANGES = 6 };
+
+static size_t count_ranges(const struct sim_cluster *cluster) {
+    size_t count = 0;
+    for (uint64_t node = 1; node <= cluster->node_count; node++) {
+        const struct ranges *ranges = sim_cluster_ranges(cluster, node);
+        for (size_t i = 0; ranges && i < ranges_count(ranges); i++)
+            count += store_leads(ranges_at(ranges, i)->store, NULL);
+    }
+    return count;
+}
+
+static uint64_t count_steps(const struct sim_cluster *cluster, const char *metric) {
+    uint64_t count = 0;
+    for (uint64_t node = 1; node <= cluster->node_count; node++)
+        count +=
+            metrics_counter(cairn_node_metrics(sim_node(cluster->sim, node)), metric, "")->value;
+    return count;
+}
+
+static uint64_t count_all_steps(const struct sim_cluster *cluster) {
+    return count_steps(cluster, "cairn_placer_moves_total") +
+           count_steps(cluster, "cairn_placer_merges_total") +
+           count_steps(cluster, "cairn_placer_transfers_total");
+}
+
+static bool holds_few(const struct sim_cluster *cluster, size_t most) {
+    for (uint64_t node = 1; node <= cluster->node_count; node++)
+        if (ranges_count(sim_cluster_ranges(cluster, node)) > most) return false;
+    return count_ranges(cluster) <= most;
+}
+
+static void await_few_ranges(struct quarry *quarry, size_t most) {
+    struct sim_cluster *cluster = &quarry->cluster;
+    size_t before = count_ranges(cluster);
+    unsigned seconds = 0;
+    for (; !holds_few(cluster, most); seconds++) {
+        if (seconds == 300)
+            fail_msg("seed %" PRIu64 ": %zu ranges after five minutes", cluster->seed,
+                     count_ranges(cluster));
+        sim_run(cluster->sim, NS_PER_S);
+    }
+    sim_cluster_check(cluster);
+    printf("from %zu ranges to %zu in %u s\n", before, count_ranges(cluster), seconds);
+}
+
+static void expect(struct quarry *quarry, const char *rows, const char *sql) {
+    sim_client_surely(&quarry->client, sql);
+    assert_slice_equal(slice_of_string(rows), buf_slice(&quarry->client.rows));
+}
+
+TEST("1", 0, hundreds_of_ranges_of_a_dropped_table_go_in_minutes) {
+    TEST_LIMIT(60000);
+    struct quarry *quarry = begin(4, 3, RANGE_BYTES, 1700);
+    sim_run(quarry->cluster.sim, 10 * NS_PER_S);
+    assert_true(count_ranges(&quarry->cluster) >= 200);
+    sim_client_surely(&quarry->client, "DROP TABLE t");
+    await_few_ranges(quarry, FEW_RANGES);
+    end(quarry);
+}
+
+TEST("1", 0, on_five_nodes_emptied_ranges_come_together_and_go_and_then_all_rests) {
+    TEST_LIMIT(60000);
+    struct quarry *quarry = begin(5, 5, RANGE_BYTES, 300);
+    struct sim_cluster *cluster = &quarry->cluster;
+    sim_run(cluster->sim, 20 * NS_PER_S);
+    size_t ranges = count_ranges(cluster);
+    assert_true(ranges >= 30);
+    assert_int_equal(0, count_steps(cluster, "cairn_placer_merges_total"));
+    uint64_t moves = count_steps(cluster, "cairn_placer_moves_total");
+    sim_client_surely(&quarry->client, "DELETE FROM t WHERE id % 100 <> 0");
+    await_few_ranges(quarry, FEW_RANGES);
+    sim_run(cluster->sim, 20 * NS_PER_S);
+    uint64_t steps = count_all_steps(cluster);
+    sim_run(cluster->sim, 20 * NS_PER_S);
+    assert_int_equal(steps, count_all_steps(cluster));
+    assert_in_range(count_steps(cluster, "cairn_placer_moves_total") - moves, 1, 2 * ranges);
+    expect(quarry, "3|600\n", "SELECT count(*), sum(id) FROM t");
+    end(quarry);
+}
+
+/* A table is emptied and gets a few rows back, while nodes crash and connections break. */
+static void shrink_on_a_bad_day(uint64_t seed) {
+    uint64_t nodes = seed % 2 ? 4 : 3;
+    struct quarry *quarry = begin(seed, nodes, RANGE_BYTES, 200);
+    struct sim_cluster *cluster = &quarry->cluster;
+    struct prng *prng = sim_prng(cluster->sim);
+    sim_run(cluster->sim, 3 * NS_PER_S);
+    sim_client_surely(&quarry->client, "DELETE FROM t WHERE id > 1");
+    for (unsigned blow = 1; blow <= 4; blow++) {
+        size_t ranges = count_ranges(cluster);
+        for (int i = 0; i < 3000 && count_ranges(cluster) == ranges && ranges > FEW_RANGES; i++)
+            sim_run(cluster->sim, 50 * NS_PER_MS); /* until something is going on */
+        uint64_t victim = prng_between(prng, 1, nodes);
+        bool crashes = prng_below(prng, 3) > 0;
+        if (crashes)
+            sim_crash(cluster->sim, victim, LOSE_ALL_UNSYNCED);
+        else
+            sim_cut(cluster->sim, victim, victim % nodes + 1, true);
+        sim_run(cluster->sim, prng_below(prng, 3 * NS_PER_S));
+        sim_heal(cluster->sim);
+        if (crashes) sim_cluster_restart(cluster, victim);
+        insert(quarry, 20 * blow, 20 * blow);
+        sim_run(cluster->sim, 2 * NS_PER_S);
+        sim_cluster_check(cluster);
+    }
+    await_few_ranges(quarry, FEW_RANGES + 4);
+    expect(quarry, "5|201\n", "SELECT count(*), sum(id) FROM t");
+    end(quarry);
+}
+
+TEST("1", 0, merges_that_are_interrupted_lose_no_row_and_are_taken_up_again) {
+    TEST_LIMIT(60000);
+    for_each_seed(1, shrink_on_a_bad_day);
 }
