@@ -102,15 +102,31 @@ static void compare_leaders(struct feed_comparison *comparison, const struct cen
                                          .other = was->leader});
 }
 
-static void tell_split(struct feed_comparison *comparison, const struct census_range *parent,
-                       const struct census_range *child) {
+static void tell_of_border(struct feed_comparison *comparison, enum feed_kind kind,
+                           const struct census_range *range, uint64_t other, struct slice border) {
     struct feed_event event = {
-        .kind = FEED_SPLIT, .range = child->id, .node = child->leader, .other = parent->id};
+        .kind = kind, .range = range->id, .node = range->leader, .other = other};
     struct buf key = BUF_INIT;
-    picture_print_key(comparison->now, child->start, &key);
+    picture_print_key(comparison->now, border, &key);
     snprintf(event.text, sizeof(event.text), "%.*s", (int)key.len, (const char *)key.data);
     buf_deinit(&key);
     tell(comparison, event);
+}
+
+static bool ends_above(const struct census_range *range, struct slice key) {
+    return range->end.len == 0 || slice_compare(key, range->end) < 0;
+}
+
+/* A range keeps its first key for life. So one whose first key is now another's has gone. */
+static void tell_merges(struct feed_comparison *comparison, const struct census_range *was,
+                        const struct census_range *range) {
+    for (const struct census_range *last = was;
+         last->end.len > 0 && ends_above(range, last->end);) {
+        const struct census_range *next = picture_find_range(comparison->before, last->end);
+        if (!slice_equal(next->start, last->end) || next->epoch >= range->epoch) return;
+        tell_of_border(comparison, FEED_MERGE, range, next->id, next->start);
+        last = next;
+    }
 }
 
 /* A range that was not in the last picture is new if its keys were another's then. Otherwise its
@@ -123,8 +139,8 @@ void feed_compare_range(struct feed_comparison *comparison, const struct census_
     if (was->id == range->id) {
         compare_replicas(comparison, was, range);
         compare_leaders(comparison, was, range);
-    } else if (range->epoch > was->epoch &&
-               (was->end.len == 0 || slice_compare(range->start, was->end) < 0)) {
-        tell_split(comparison, was, range);
+        tell_merges(comparison, was, range);
+    } else if (range->epoch > was->epoch && ends_above(was, range->start)) {
+        tell_of_border(comparison, FEED_SPLIT, range, was->id, range->start);
     }
 }

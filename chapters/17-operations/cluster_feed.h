@@ -20,6 +20,7 @@ enum feed_kind {
     FEED_ELECTION,   /* `node` leads `range`, after `other` (0: after nobody) */
     FEED_LEADERLESS, /* `range` has lost its leader `other` */
     FEED_SPLIT,      /* `range` was cut from range `other`, at the key `text` */
+    FEED_MERGE,      /* `range` has absorbed range `other`, which began at the key `text` */
     FEED_LEARNER,    /* `node` is being filled with `range` */
     FEED_MOVE,       /* in `range`, `node` votes and `other` does no longer; either may be 0 */
     FEED_JOIN,       /* this one and the rest are about `node` */

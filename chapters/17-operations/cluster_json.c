@@ -117,10 +117,9 @@ static void put_range(struct buf *out, struct cluster_json *json,
 
 static void put_event(struct buf *out, const struct feed_event *event, bool is_first) {
     static const char *const kinds[FEED_KINDS] = {
-        [FEED_ELECTION] = "election", [FEED_LEADERLESS] = "leaderless",
-        [FEED_SPLIT] = "split",       [FEED_LEARNER] = "learner",
-        [FEED_MOVE] = "move",         [FEED_JOIN] = "join",
-        [FEED_SILENCE] = "silence",   [FEED_RETURN] = "return",
+        [FEED_ELECTION] = "election", [FEED_LEADERLESS] = "leaderless", [FEED_SPLIT] = "split",
+        [FEED_MERGE] = "merge",       [FEED_LEARNER] = "learner",       [FEED_MOVE] = "move",
+        [FEED_JOIN] = "join",         [FEED_SILENCE] = "silence",       [FEED_RETURN] = "return",
         [FEED_STANDING] = "standing"};
     begin_item(out, is_first, event->id);
     put_string(out, "kind", kinds[event->kind]);

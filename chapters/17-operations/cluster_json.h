@@ -30,8 +30,8 @@
  *   gaps                  how many stretches of keys are in no range that anybody has reported
  *   events[]              the newest first; cluster_feed.h says what the fields mean for each kind
  *     id, range, clock, node, other, text, more
- *     kind                "election", "leaderless", "split", "learner", "move", "join", "silence",
- *                         "return", "standing"
+ *     kind                "election", "leaderless", "split", "merge", "learner", "move", "join",
+ *                         "silence", "return", "standing"
  *     after_ms, at_ms     it happened between these times
  *
  * The document is valid JSON in valid UTF-8 whatever the keys are. It is not safe as HTML. */

@@ -224,6 +224,20 @@ TEST("4", 0, a_split_names_the_parent_and_the_key) {
     scene_free(scene);
 }
 
+TEST("4", 0, a_merge_names_each_range_that_has_gone_and_no_other) {
+    struct scene *scene = scene_new(4);
+    look(scene);
+    scene->ranges[0].end = scene->ranges[3].start;
+    scene->ranges[0].epoch = 5;
+    scene->ranges[1] = scene->ranges[3];
+    scene->range_count = 2;
+    look(scene);
+    look(scene);
+    assert_says(scene, "[\n{'id':2,'kind':'merge','range':10,'node':1,'other':12,'text':'k0002',");
+    assert_says(scene, "\n{'id':1,'kind':'merge','range':10,'node':1,'other':11,'text':'k0001',");
+    scene_free(scene);
+}
+
 TEST("4", 0, a_move_is_a_learner_first_and_then_one_voter_for_another) {
     struct scene *scene = scene_new(1);
     struct census_range *range = &scene->ranges[0];

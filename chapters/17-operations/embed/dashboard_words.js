@@ -106,6 +106,7 @@ const words = {
                      (other && other !== node ? `, after node ${other}` : "")];
       case "leaderless": return ["!", `${Range} has lost its leader, node ${other}`];
       case "split": return ["÷", `${Range} split off from range ${other} at ${text}`];
+      case "merge": return ["∪", `${Range} absorbed range ${other}, which began at ${text}`];
       case "learner": return ["◌", `Node ${node} is getting a copy of ${range}`];
       case "move":
         if (!other) return ["→", `${Range} has a new replica on node ${node}`];
