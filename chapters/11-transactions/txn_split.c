@@ -19,15 +19,23 @@ void txn_parts_add_border(struct txn_parts *parts, struct slice key) {
     parts->borders[parts->border_count++] = key;
 }
 
-static void narrow_to_piece(const struct txn_parts *parts, struct txn_part *part,
-                            struct slice key) {
-    for (size_t i = 0; i < parts->border_count; i++) {
-        struct slice border = parts->borders[i];
-        if (!holds(part, border)) continue;
-        if (slice_compare(border, key) <= 0)
-            part->start = border;
-        else
-            part->end = border;
+/* The part keeps that side of the border on which its first key lies. */
+static void narrow(struct txn_part *part, struct slice border) {
+    if (!holds(part, border)) return;
+    if (slice_compare(border, part->first) <= 0)
+        part->start = border;
+    else
+        part->end = border;
+}
+
+/* Of the newest part. The news of a merge may have come since the others were made. If two parts
+ * shared keys they might get the same name, and the PREPARE of one would count for both. */
+static void narrow_to_piece(const struct txn_parts *parts, struct txn_part *part) {
+    for (size_t i = 0; i < parts->border_count; i++)
+        narrow(part, parts->borders[i]);
+    for (const struct txn_part *other = parts->parts; other < part; other++) {
+        narrow(part, other->start);
+        narrow(part, other->end);
     }
 }
 
@@ -42,7 +50,7 @@ static struct txn_part *part_of(struct txn_parts *parts, struct slice key) {
     part->start = part->range_start = arena_dup_slice(parts->arena, range.start);
     part->end = part->range_end = arena_dup_slice(parts->arena, range.end);
     part->first = key;
-    narrow_to_piece(parts, part, key);
+    narrow_to_piece(parts, part);
     return part;
 }
 

@@ -266,6 +266,36 @@ TEST("11", 0, a_transaction_two_of_whose_ranges_became_one_is_committed) {
     run_with(&(struct node_options){.borders = {"m"}}, prepare_twice_in_one_range);
 }
 
+static const struct kv_ops *true_ops;
+
+/* The news of a merge at "m" arrives just after this answer. */
+static void locate_before_a_merge(struct kv *kv, struct slice key, bool before,
+                                  struct kv_range *out) {
+    kv->ops = true_ops;
+    *out = kv_locate(kv, key, before);
+    out->end = SLICE_LITERAL("m");
+}
+
+/* A large commit lets others run while it is cut into parts. */
+static void hear_of_a_merge_while_cutting(void *arg) {
+    struct node *node = arg;
+    char value[16];
+    struct txn *txn = node_begin(node);
+    assert_status(STATUS_OK, put(txn, "j", "1"));
+    assert_status(STATUS_OK, put(txn, "z", "1"));
+    txn_raise_fence(txn, SLICE_LITERAL("j"));
+    true_ops = node->kv->ops;
+    node->kv->ops = &(struct kv_ops){.start = true_ops->start, .locate = locate_before_a_merge};
+    assert_status(STATUS_OK, txn_commit(txn, NULL));
+    txn_free(txn);
+    assert_string_equal("1", get_alone(node, "j", value));
+    assert_string_equal("1", get_alone(node, "z", value));
+}
+
+TEST("11", 0, a_commit_that_hears_of_a_merge_while_it_is_cut_into_parts_loses_no_write) {
+    run(hear_of_a_merge_while_cutting);
+}
+
 /* In all drawers, from the key to the end. */
 static size_t records_from(const struct node *node, const char *key) {
     size_t count = 0;
