@@ -13,6 +13,8 @@
 #define PATIENCE_NS (50 * NS_PER_MS)
 /* A transaction that is undecided for so long may stay so: its gateway is gone, perhaps. */
 #define STUCK_NS (100 * NS_PER_MS)
+/* In a range's own state: its id at birth. Like a ticket, a merge keeps the larger one. */
+#define LAST_ID_NAME "last id"
 
 static const struct local_range *range_of(const struct evaluation *evaluation) {
     return &((const struct held_range *)evaluation->command->context)->seen;
@@ -167,18 +169,35 @@ static enum status copy_own_state(struct evaluation *evaluation, uint64_t from, 
     return status;
 }
 
-/* An id is younger than that of the range that is split (ranges_open_groups). If this one was drawn
- * before another split made the range, another one is to be drawn: CONFLICT. */
-static enum status check_new_id(struct evaluation *evaluation, uint64_t id, struct error *error) {
+/* The highest id among the range and those that it has absorbed. */
+static enum status read_last_id(struct evaluation *evaluation, uint64_t *out, struct error *error) {
     struct buf value = BUF_INIT;
-    enum status status = STATUS_OK;
-    if (id > range_of(evaluation)->id)
-        status = engine_get(evaluation->reader.engine, evaluation->reader.snapshot,
-                            range_own_key(evaluation, id, RANGE_DESCRIPTOR_NAME),
-                            read_flags(evaluation), &value, error);
+    uint64_t id = range_of(evaluation)->id;
+    enum status status = engine_get(evaluation->reader.engine, evaluation->reader.snapshot,
+                                    range_own_key(evaluation, id, LAST_ID_NAME),
+                                    read_flags(evaluation), &value, error);
+    uint64_t noted = status == STATUS_OK && value.len == 8 ? load_u64le(value.data) : 0;
+    *out = noted > id ? noted : id;
     buf_deinit(&value);
-    if (status == STATUS_NOT_FOUND) return STATUS_OK;
-    if (status != STATUS_OK) return status;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+static void put_last_id(struct evaluation *evaluation, uint64_t id) {
+    uint8_t value[8];
+    store_u64le(value, id);
+    write_batch_put(evaluation->batch, range_own_key(evaluation, id, LAST_ID_NAME),
+                    slice_of(value, sizeof(value)));
+}
+
+/* An id is younger than that of the range that is split (ranges_open_groups). And no range has had
+ * it: a node that keeps a tombstone under it would erase the new range's keys. A split that is
+ * repeated after a merge has undone it brings such an id. CONFLICT: another one is to be drawn. */
+static enum status check_new_id(struct evaluation *evaluation, uint64_t id, struct error *error) {
+    const struct held_range *held = evaluation->command->context;
+    uint64_t last;
+    TRY(read_last_id(evaluation, &last, error));
+    bool is_known = !evaluation->rehearsal && log_store_group(held->ranges->options.log, id);
+    if (id > last && !is_known) return STATUS_OK;
     return error_set(error, STATUS_CONFLICT, "%" PRIu64 " is not the id of a new range", id);
 }
 
@@ -209,6 +228,7 @@ static enum status split_in_two(struct evaluation *evaluation, const struct spli
     halves[1].pinned = request->pin;
     range_become(evaluation, halves, 2);
     TRY(copy_own_state(evaluation, halves[0].id, halves[1].id, error));
+    put_last_id(evaluation, halves[1].id);
     replica_put_birth(halves[1].id, evaluation->batch);
     return STATUS_OK;
 }

@@ -26,6 +26,13 @@ static uint64_t a_follower(const struct world *world) {
     return node;
 }
 
+static void let_lead(struct world *world, uint64_t id, uint64_t heir) {
+    const struct local_range *range = ranges_find(ranges_of(world, leader_of(world, id)), id);
+    assert_status(STATUS_OK, replica_hand_over(range->replica, heir));
+    sim_run(world->sim, NS_PER_S);
+    assert_int_equal(heir, leader_of(world, id));
+}
+
 static enum range_phase phase_on(const struct world *world, uint64_t node, uint64_t id) {
     return ranges_find(ranges_of(world, node), id)->descriptor->phase;
 }
@@ -105,20 +112,67 @@ TEST("5", 0, a_pinned_border_stays_unless_the_merge_is_forced) {
     world_close(world);
 }
 
-static enum status send_freeze(struct world *world, uint64_t epoch, const char *principal) {
+static void note_status(struct kv_call *call, enum status status, struct slice reply,
+                        const struct error *error) {
+    struct client *client = call->arg;
+    (void)reply, (void)error;
+    client->busy = false;
+    client->status = status;
+}
+
+static enum status send_command(struct world *world, uint64_t node, int key, uint32_t command,
+                                const ProtobufCMessage *message, const char *principal) {
     struct client *client = &world->clients[0];
+    ask(client, node, key, false, NS_PER_S);
+    buf_clear(&client->payload);
+    rpc_pack(&client->payload, message);
+    client->call.command = command;
+    client->call.payload = buf_slice(&client->payload);
+    client->call.request.principal = principal;
+    client->call.done = note_status;
+    assert_true(sim_run_until(world->sim, is_done, client, 2 * NS_PER_S));
+    return client->status;
+}
+
+static enum status send_freeze(struct world *world, uint64_t epoch, const char *principal) {
     Cairn__RangeMergeStep step = CAIRN__RANGE_MERGE_STEP__INIT;
     step.step = MERGE_FREEZE;
     step.range = RIGHT;
     step.epoch = epoch;
-    ask(client, leader_of(world, RIGHT), BORDER, false, NS_PER_S);
-    buf_clear(&client->payload);
-    rpc_pack(&client->payload, &step.base);
-    client->call.command = RANGE_MERGE_STEP;
-    client->call.payload = buf_slice(&client->payload);
-    client->call.request.principal = principal;
-    assert_true(sim_run_until(world->sim, is_done, client, 2 * NS_PER_S));
-    return client->status;
+    return send_command(world, leader_of(world, RIGHT), BORDER, RANGE_MERGE_STEP, &step.base,
+                        principal);
+}
+
+static enum status send_split(struct world *world, int key, uint64_t new_id) {
+    char name[8];
+    Cairn__RangeSplit split = CAIRN__RANGE_SPLIT__INIT;
+    name_key(name, key);
+    split.key = rpc_bytes(slice_of_string(name));
+    split.new_id = new_id;
+    return send_command(world, 1, key, RANGE_SPLIT, &split.base, NULL);
+}
+
+/* Its gateway has not heard the answer. The new leader has never had the right range. */
+TEST("5", 0, a_split_that_is_repeated_after_the_merge_does_not_bring_the_old_id_back) {
+    struct world *world = open_with_two_ranges(6);
+    assert_status(STATUS_OK, merge_and_wait(world, LEFT, RIGHT));
+    assert_status(STATUS_OK, move_and_wait(world, LEFT, 4, 0));
+    let_lead(world, LEFT, 4);
+    enum status repeated = send_split(world, BORDER, RIGHT);
+    check_histories(world, 6);
+    assert_status(STATUS_CONFLICT, repeated);
+    world_close(world);
+}
+
+TEST("5", 0, no_client_gives_the_id_of_an_absorbed_range_to_a_piece_of_another_one) {
+    struct world *world = open_five(6, RANGES_MAX);
+    write_all_keys(world);
+    assert_status(STATUS_OK, merge_and_wait(world, RIGHT, RIGHT + 1));
+    expect_holders(world, RIGHT + 1, 0);
+    enum status forged = send_split(world, 1, RIGHT + 1);
+    check_histories(world, 6);
+    assert_status(STATUS_CONFLICT, forged);
+    world_close(world);
 }
 
 TEST("5", 0, no_client_freezes_a_range_by_a_command) {
@@ -264,11 +318,7 @@ TEST("5", 0, a_node_that_hears_that_the_right_range_is_gone_keeps_its_keys_for_t
 TEST("5", 0, a_frozen_range_that_has_missed_the_merge_answers_no_read) {
     struct world *world = open_with_two_ranges(14);
     uint64_t away = a_follower(world);
-    assert_status(
-        STATUS_OK,
-        replica_hand_over(ranges_find(ranges_of(world, leader_of(world, RIGHT)), RIGHT)->replica,
-                          away));
-    sim_run(world->sim, NS_PER_S);
+    let_lead(world, RIGHT, away);
     begin_merge(world, LEFT, RIGHT);
     assert_true(sim_run_until(world->sim, is_absorbed_at_the_leader, world, NS_PER_S));
     sim_cut(world->sim, leader_of(world, LEFT), away, true);
