@@ -7,7 +7,8 @@
  * file.
  *
  * Staging file: records {length u32, checksum u64, write batch}, closed by a record of length 0.
- * The first deletes the spans that the others fill: after a crash the group may not know of all. */
+ * The first begins by deleting the snapshot's spans, which may be wider than the group's here. It
+ * has the first pairs, too: so the engine is never without those that say what the group is. */
 #include <assert.h>
 #include <inttypes.h>
 
@@ -93,6 +94,7 @@ static void send_next_chunk(struct snapshot_sender *sender) {
     SnapshotChunk wire = SNAPSHOT_CHUNK__INIT;
     write_batch_init(&batch);
     write_batch_init(&spans);
+    if (sender->sequence == 1) replica_delete_data(replica, &batch);
     if (sender->sequence > 0) {
         sender->last_sent = fill_from_all_spans(sender, &batch);
     } else {
@@ -334,9 +336,9 @@ static enum status receive(struct replica *replica, const SnapshotChunk *chunk,
                          chunk->sequence);
     if (chunk->last && !replica_staging_is_settled(replica))
         return error_set(error, STATUS_BUSY, "the snapshot's file is being synced");
-    struct slice writes = rpc_slice(chunk->sequence == 0 ? chunk->spans : chunk->pairs);
-    TRY(write_batch_validate(writes, NULL, error));
-    enum status status = writes.len > 0 ? write_record(receiver, writes, error) : STATUS_OK;
+    struct slice pairs = rpc_slice(chunk->pairs);
+    TRY(write_batch_validate(pairs, NULL, error));
+    enum status status = pairs.len > 0 ? write_record(receiver, pairs, error) : STATUS_OK;
     if (status == STATUS_OK && chunk->last) status = receiver_finish(replica, error);
     if (status == STATUS_OK)
         receiver->next_sequence++;

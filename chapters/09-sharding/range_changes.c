@@ -30,10 +30,9 @@ static bool has_lost_merge(const struct range_descriptor *told,
     return descriptor->phase == RANGE_ABSORBING && range_reaches_further(told, descriptor);
 }
 
-/* While a snapshot takes the place of a range's data, the engine has no descriptor of it. After a
- * crash in that moment the log store's tells which keys are to be replaced: an old one would name
- * some that belong to another range by now. So would one from after a merge that the engine has
- * lost. */
+/* The log store's descriptor goes with every snapshot, and tells the receiver which keys it is
+ * about. An old one would name some that belong to another range by now. So would one from after a
+ * merge that the engine has lost in a crash. */
 static void tell_log(const struct ranges *ranges, const struct range_descriptor *descriptor) {
     const struct group_state *group = log_store_group(ranges->options.log, descriptor->id);
     struct range_descriptor told;

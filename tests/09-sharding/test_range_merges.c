@@ -277,6 +277,36 @@ TEST("5", 0, a_node_that_has_missed_the_merge_gets_both_ranges_keys_in_one_snaps
     world_close(world);
 }
 
+struct watched_node {
+    struct world *world;
+    uint64_t id;
+};
+
+static bool lacks_descriptor(void *arg) {
+    const struct watched_node *node = arg;
+    struct range_descriptor descriptor;
+    struct arena arena;
+    arena_init(&arena, 0);
+    enum status status =
+        range_read_descriptor(ranges_of(node->world, node->id), LEFT, &arena, &descriptor, NULL);
+    arena_deinit(&arena);
+    return status != STATUS_OK;
+}
+
+/* A crash may take the engine back to any of these moments. Without a descriptor the start would go
+ * by the log's, which may be from after a merge, and delete the right range's keys with the left
+ * one's. */
+TEST("5", 0, the_engine_knows_the_borders_of_a_range_at_every_moment_of_a_snapshot) {
+    struct world *world = open_with_two_ranges(11);
+    struct watched_node node = {world, a_follower(world)};
+    crash(world, node.id);
+    outrun_the_log(world);
+    recover(world);
+    assert_false(sim_run_until(world->sim, lacks_descriptor, &node, 5 * NS_PER_S));
+    assert_true(ranges_node_snapshots(node_of(world, node.id)) > 0);
+    world_close(world);
+}
+
 TEST("5", 0, a_node_that_has_missed_a_merge_and_a_split_catches_up_wherever_the_new_border_is) {
     for (int border = BORDER - 10; border <= BORDER + 10; border += 10) {
         struct world *world = open_with_two_ranges(12);
