@@ -529,6 +529,7 @@ void cairn_node_stop(struct cairn_node *node) {
         pg_server_free(node->pg); /* ends the sessions: their coroutines are done when it returns */
     sql_server_free(node->sql);
     txn_manager_free(node->txns);
+    node_join_service_stop(&node->join_service);
     if (node->router != NULL) kv_router_free(node->router);
     node_service_free(node->node_service);
     node_roster_free(node->roster);

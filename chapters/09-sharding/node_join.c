@@ -8,10 +8,13 @@
 
 #include "mem.h"
 #include "node_registry.h"
+#include "store.h"
 
 #define ASK_INTERVAL_NS (50 * NS_PER_MS)
 #define ANSWER_TIMEOUT_NS (5 * NS_PER_S)
 #define COMPLAIN_INTERVAL_NS (5 * NS_PER_S)
+#define CALL_BACK_LIMIT_NS (2 * NS_PER_S)
+enum { CALLS_BACK_MAX = 32 };
 
 /* ---- the newcomer --------------------------------------------------------------------------- */
 
@@ -130,8 +133,14 @@ void node_join_free(struct node_join *join) {
 /* ---- the node that is asked ----------------------------------------------------------------- */
 
 struct admission {
-    const struct node_join_service *service;
+    struct node_join_service *service;
     struct rpc_call *call;
+    struct node_row asked;
+    /* While the newcomer is called back. */
+    struct place place;
+    struct rpc_client *client;
+    struct env_timer limit;
+    /* Afterwards. */
     struct kv_call registration;
     struct buf payload;
     struct member self; /* as a contact */
@@ -168,26 +177,89 @@ static void on_registered(struct kv_call *call, enum status status, struct slice
     mem_free(admission);
 }
 
-static void on_join(void *arg, struct rpc_call *call, struct slice payload) {
-    const struct node_join_service *service = arg;
-    struct admission *admission = MEM_NEW(struct admission);
-    admission->service = service;
-    admission->call = call;
+static void begin_registration(struct admission *admission) {
+    const struct node_join_service *service = admission->service;
     admission->self.node_id = service->rpc->self.node_id;
     snprintf(admission->self.address, sizeof(admission->self.address), "%s",
              service->rpc->self.listen_address);
-    buf_append_slice(&admission->payload, payload);
+    node_row_encode(&admission->asked, &admission->payload);
     admission->registration = (struct kv_call){.command = NODE_REGISTER,
                                                .payload = buf_slice(&admission->payload),
                                                .idempotent = true,
-                                               .request = *rpc_call_request(call),
+                                               .request = *rpc_call_request(admission->call),
                                                .done = on_registered,
                                                .arg = admission};
+    admission->registration.request.principal = PRINCIPAL_NODE;
     kv_start(service->kv, &admission->registration);
+}
+
+static void end_call_back(struct admission *admission) {
+    place_leave(&admission->place);
+    env_timer_stop(&admission->limit);
+    rpc_client_free(admission->client);
+}
+
+/* The newcomer will ask again. */
+static void turn_away(struct admission *admission, const char *why) {
+    struct error error;
+    error_set(&error, STATUS_UNAVAILABLE, "the cluster has called back at %s, but %s",
+              admission->asked.address, why);
+    end_call_back(admission);
+    rpc_reply_error(admission->call, &error);
+    mem_free(admission);
+}
+
+static void on_no_answer(void *admission) {
+    turn_away(admission, "nobody answers; is that the right address for --advertise?");
+}
+
+/* Invariant 3. */
+static void on_called_back(void *arg, struct rpc_client *client, const struct rpc_identity *peer,
+                           const struct error *reason) {
+    struct admission *admission = arg;
+    (void)client, (void)reason; /* the connection is given up before it can be lost */
+    if (peer->cluster_id != 0 || peer->instance_id != admission->asked.instance_id) {
+        turn_away(admission, "another node answers; is that the right address for --advertise?");
+        return;
+    }
+    end_call_back(admission);
+    begin_registration(admission);
+}
+
+static void on_join(void *arg, struct rpc_call *call, struct slice payload) {
+    struct node_join_service *service = arg;
+    struct env *env = service->rpc->env;
+    struct node_row asked;
+    struct error error;
+    char host[MEMBER_ADDRESS_MAX];
+    uint16_t port;
+    if (node_row_decode(payload, &asked, &error) != STATUS_OK ||
+        address_parse(asked.address, host, &port, &error) != STATUS_OK) {
+        rpc_reply_error(call, &error);
+        return;
+    }
+    struct admission *admission = MEM_NEW(struct admission);
+    struct rpc_client_options options = rpc_client_options_default();
+    options.on_state = on_called_back;
+    options.on_state_arg = admission;
+    *admission = (struct admission){.service = service,
+                                    .call = call,
+                                    .asked = asked,
+                                    .client = rpc_client_new(service->rpc, host, port, &options)};
+    env_timer_init(&admission->limit, on_no_answer, admission);
+    env_timer_start(env, &admission->limit, env_deadline_ns(env, CALL_BACK_LIMIT_NS));
+    struct place *oldest = places_take(&service->calling_back, &admission->place, CALLS_BACK_MAX);
+    if (oldest)
+        turn_away(CONTAINER_OF(oldest, struct admission, place), "too many want to join at once");
 }
 
 void node_join_service_register(struct node_join_service *service, struct rpc_server *server) {
     struct rpc_method method = {
         .id = METHOD_NODE_JOIN, .name = "node join", .on_call = on_join, .arg = service};
     rpc_server_register(server, &method);
+}
+
+void node_join_service_stop(struct node_join_service *service) {
+    for (struct place *place; (place = service->calling_back.oldest);)
+        turn_away(CONTAINER_OF(place, struct admission, place), "the node that was asked stops");
 }

@@ -1,13 +1,16 @@
 /* node_join.h - how a node with an empty data directory gets into a cluster that is running.
  *
- * It asks any node of the cluster, as a client would. That one gets an id for it from the first
- * range (node_registry.h), and answers with the state that the newcomer is to keep: its id, the
- * cluster's, and some nodes to begin with.
+ * It asks any node of the cluster, as a client would. That one calls back, gets an id for it from
+ * the first range (node_registry.h), and answers with the state that the newcomer is to keep: its
+ * id, the cluster's, and some nodes to begin with.
  *
  * Invariants
  *  1. Joining never founds a cluster: while nobody answers, the node waits.
  *  2. The directory's instance id is durable before it asks (cluster_new). So a node that crashes
  *     while it joins gets the same id when it asks again.
+ *  3. No id is spent on a node that the others could not reach: the data directory that asks must
+ *     answer at the address that it gives. This catches a wrong address, but proves no right to
+ *     join.
  *
  * On the loop; nothing suspends. */
 #ifndef CAIRN_NODE_JOIN_H
@@ -15,6 +18,7 @@
 
 #include "cluster.h"
 #include "kv.h"
+#include "places.h"
 
 /* NodeRow -> NodeState. Number of the method of the node's RPC server; never reused. */
 enum { METHOD_NODE_JOIN = 0x0921 };
@@ -42,8 +46,11 @@ struct node_join_service {
     struct rpc_context *rpc;
     struct kv *kv;
     struct cluster *cluster;
+    struct places calling_back; /* the service's; zero at first */
 };
 
 void node_join_service_register(struct node_join_service *service, struct rpc_server *server);
+/* Turns away those whom it is calling back. Before the kv and the server end, in the same step. */
+void node_join_service_stop(struct node_join_service *service);
 
 #endif

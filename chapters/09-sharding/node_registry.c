@@ -161,6 +161,9 @@ static enum status check_first_range(const struct evaluation *evaluation, struct
 
 static enum status change_declare(struct evaluation *evaluation, struct error *error) {
     TRY(check_first_range(evaluation, error));
+    if (!evaluation_is_for_node(evaluation))
+        return error_set(error, STATUS_INVALID,
+                         "only the nodes of the cluster change its registry");
     evaluation->decoded = ARENA_NEW(evaluation->arena, struct node_row);
     TRY(node_row_decode(evaluation->payload, evaluation->decoded, error));
     evaluation->stamps_nothing = true;
@@ -230,11 +233,6 @@ static enum status register_evaluate(struct evaluation *evaluation, struct error
 
 /* ---- NODE_SET_STANDING ---------------------------------------------------------------------- */
 
-static enum status set_standing_declare(struct evaluation *evaluation, struct error *error) {
-    if (evaluation_is_for_node(evaluation)) return change_declare(evaluation, error);
-    return error_set(error, STATUS_INVALID, "only the nodes of the cluster set a standing");
-}
-
 static enum status set_standing_evaluate(struct evaluation *evaluation, struct error *error) {
     const struct node_row *asked = evaluation->decoded;
     struct node_rows rows;
@@ -285,8 +283,8 @@ void node_commands_register(struct held_range *range) {
     commands[0] = (struct command){NODE_REGISTER, COMMAND_WRITE,    "node_register",
                                    range,         register_declare, register_evaluate};
     commands[1] =
-        (struct command){NODE_SET_STANDING,    COMMAND_WRITE,        "node_set_standing", range,
-                         set_standing_declare, set_standing_evaluate};
+        (struct command){NODE_SET_STANDING, COMMAND_WRITE,        "node_set_standing", range,
+                         change_declare,    set_standing_evaluate};
     commands[2] =
         (struct command){NODE_LIST, COMMAND_READ, "node_list", range, list_declare, list_evaluate};
     for (size_t i = 0; i < ARRAY_LEN(range->node_commands); i++)

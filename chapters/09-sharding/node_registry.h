@@ -19,8 +19,8 @@
  *  2. A data directory that asks again gets the same id.
  *  3. Only a node that is leaving is removed, and it stays so. The other standings follow each
  *     other freely.
- *  4. Only nodes set a standing (PRINCIPAL_NODE), for they first look whether the data can do
- *     without that node. People ask them to (node_service.h). */
+ *  4. Only nodes change rows (PRINCIPAL_NODE), for they first look whether a newcomer can be
+ *     reached (node_join.h), or whether the data can do without a node (node_service.h). */
 #ifndef CAIRN_NODE_REGISTRY_H
 #define CAIRN_NODE_REGISTRY_H
 

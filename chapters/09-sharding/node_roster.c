@@ -11,12 +11,15 @@
 #define LOOK_INTERVAL_NS (500 * NS_PER_MS)
 #define FETCH_INTERVAL_NS (3 * NS_PER_S)
 #define FETCH_LIMIT_NS (3 * NS_PER_S)
+enum { UNLISTED_MAX = 32 }; /* nodes that may have joined since the last fetch */
 
 struct node_roster {
     struct node_roster_options options;
     struct env *env;
     struct node_row *rows;
     size_t row_count;
+    /* rows of nodes that are not removed; before the first fetch, the most that there can be */
+    size_t listed;
     bool is_current;
     struct env_timer look, fetch; /* the second runs while `call` is not under way */
     struct kv_call call;
@@ -44,6 +47,13 @@ bool node_roster_is_current(const struct node_roster *roster) { return roster->i
 
 /* ---- who connects --------------------------------------------------------------------------- */
 
+/* Invariant 4. Who is left out here gets its address with its row. */
+static void take_address(struct node_roster *roster, uint64_t node_id, const char *address) {
+    struct peers *peers = roster->options.peers;
+    if (peers_client(peers, node_id) || peers_count(peers) < roster->listed + UNLISTED_MAX)
+        peers_set_address(peers, node_id, address);
+}
+
 /* 0: we cannot tell. */
 static uint64_t instance_of(const struct node_roster *roster, uint64_t node_id) {
     const struct node_state *state = log_store_node(roster->options.log);
@@ -70,7 +80,10 @@ static enum status check_peer(void *arg, const struct rpc_identity *peer, struct
                          ": start it with --join in place of --found",
                          peer->node_id);
     if (row) TRY(node_row_check_standing(row, error));
-    peers_set_address(roster->options.peers, peer->node_id, peer->listen_address);
+    /* If it has moved before we have noticed that its old connection is dead, gossip will tell. */
+    const struct rpc_client *client = peers_client(roster->options.peers, peer->node_id);
+    if (!client || !rpc_client_connected(client))
+        take_address(roster, peer->node_id, peer->listen_address);
     return STATUS_OK;
 }
 
@@ -89,7 +102,7 @@ static const struct error *find_refusal(const struct node_roster *roster) {
 static void on_gossip(void *arg, const struct node_entry *node, enum node_change change) {
     struct node_roster *roster = arg;
     if (change == NODE_JOINED || change == NODE_RETURNED || change == NODE_CHANGED)
-        peers_set_address(roster->options.peers, node->record.id, node->record.address);
+        take_address(roster, node->record.id, node->record.address);
 }
 
 static void begin_to_gossip(struct node_roster *roster) {
@@ -167,6 +180,7 @@ static void follow_row(struct node_roster *roster, const struct node_row *row) {
         gossip_forget(roster->options.gossip, row->node_id);
         return;
     }
+    roster->listed++;
     if (!peers_client(peers, row->node_id)) peers_set_address(peers, row->node_id, row->address);
     gossip_seed(roster->options.gossip, row->node_id, row->address);
 }
@@ -181,6 +195,7 @@ static void take_rows(struct node_roster *roster, struct slice reply) {
         mem_free(roster->rows);
         roster->rows = mem_dup(rows, count * sizeof(*rows));
         roster->row_count = count;
+        roster->listed = 0;
         for (size_t i = 0; i < count; i++)
             follow_row(roster, &rows[i]);
     }
@@ -230,6 +245,7 @@ struct node_roster *node_roster_new(const struct node_roster_options *options) {
     Cairn__NodeList list = CAIRN__NODE_LIST__INIT;
     roster->options = *options;
     roster->env = env;
+    roster->listed = NODES_AT_ONCE_MAX;
     list.may_be_old = true;
     rpc_pack(&roster->payload, &list.base);
     options->rpc->check = check_peer;

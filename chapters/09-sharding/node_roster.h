@@ -12,6 +12,8 @@
  *  1. A node that is known to be removed is neither dialled nor let in, and is told why.
  *  2. This node ends (env_fatal) when it learns that it is removed.
  *  3. Nobody is let in under an id that is known to belong to another data directory.
+ *  4. A handshake does not move a node that is connected, and only a few nodes are dialled that the
+ *     registry does not have: anybody can say anything in a handshake.
  *
  * On the loop; nothing suspends. */
 #ifndef CAIRN_NODE_ROSTER_H

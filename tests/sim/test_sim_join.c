@@ -2,9 +2,11 @@
  * data that lies elsewhere. */
 #include <stdio.h>
 
+#include "cairn_node_internal.h"
 #include "harness.h"
 #include "kv_router.h"
 #include "mem.h"
+#include "node_join.h"
 #include "node_roster.h"
 #include "port.h"
 #include "range_move.h"
@@ -260,31 +262,121 @@ static void on_reply(void *arg, enum status status, struct slice reply, const st
     *(struct answer *)arg = (struct answer){.has_come = true, .status = status};
 }
 
-TEST("1", 0, a_client_cannot_set_a_standing_behind_the_back_of_the_node_service) {
-    struct scene scene;
+/* One call from the clients' machine, over a connection of its own. `mask`: who the caller claims
+ * to be; NULL: a client. */
+static enum status call_as(struct scene *scene, const struct rpc_identity *mask, uint64_t node,
+                           uint32_t method, struct slice payload) {
     struct rpc_context rpc;
-    struct buf payload = BUF_INIT;
+    struct answer answer = {0};
     struct metrics *metrics = metrics_new();
-    begin(&scene, 16);
-    rpc_context_init(&rpc, sim_env(scene.sim, scene.cluster.client_machine), metrics);
+    rpc_context_init(&rpc, sim_env(scene->sim, scene->cluster.client_machine), metrics);
+    if (mask) rpc.self = *mask;
+    rpc.self.protocol_version = RPC_PROTOCOL_VERSION;
+    struct rpc_client *client =
+        rpc_client_new(&rpc, sim_address(scene->sim, node), SIM_CLUSTER_PORT, NULL);
+    rpc_call(client, method, payload, NULL, on_reply, &answer);
+    assert_true(sim_run_until(scene->sim, has_come, &answer, 10 * NS_PER_S));
+    rpc_client_free(client);
+    metrics_free(metrics);
+    return answer.status;
+}
+
+/* To every node, for one of them leads. */
+static void send_row_as_client(struct scene *scene, uint32_t command, const struct node_row *row) {
+    struct buf payload = BUF_INIT;
     Cairn__StoreExecute head = CAIRN__STORE_EXECUTE__INIT;
     head.range = RANGE_ID_FIRST;
-    head.command = NODE_SET_STANDING;
+    head.command = command;
     rpc_pack_head(&payload, &head.base);
-    node_row_encode(&(struct node_row){.node_id = 1, .standing = NODE_LEAVING}, &payload);
-    for (uint64_t node = 1; node <= FOUNDERS; node++) {
-        struct answer answer = {0};
-        struct rpc_client *client =
-            rpc_client_new(&rpc, sim_address(scene.sim, node), SIM_CLUSTER_PORT, NULL);
-        rpc_call(client, METHOD_STORE_EXECUTE, buf_slice(&payload), NULL, on_reply, &answer);
-        assert_true(sim_run_until(scene.sim, has_come, &answer, 10 * NS_PER_S));
-        rpc_client_free(client);
-    }
+    node_row_encode(row, &payload);
+    for (uint64_t node = 1; node <= FOUNDERS; node++)
+        (void)call_as(scene, NULL, node, METHOD_STORE_EXECUTE, buf_slice(&payload));
+    buf_deinit(&payload);
+}
+
+TEST("1", 0, a_client_cannot_set_a_standing_behind_the_back_of_the_node_service) {
+    struct scene scene;
+    begin(&scene, 16);
+    send_row_as_client(&scene, NODE_SET_STANDING,
+                       &(struct node_row){.node_id = 1, .standing = NODE_LEAVING});
     sim_run(scene.sim, 4 * NS_PER_S);
     const struct node_roster *roster = cairn_node_roster(sim_node(scene.sim, 1));
     assert_int_equal(NODE_ACTIVE, node_roster_find(roster, 1)->standing);
-    buf_deinit(&payload);
-    metrics_free(metrics);
+    finish(&scene);
+}
+
+TEST("1", 0, nobody_gets_an_id_for_an_address_at_which_he_does_not_answer) {
+    struct scene scene;
+    begin(&scene, 18);
+    const struct node_row *second = node_roster_find(cairn_node_roster(sim_node(scene.sim, 1)), 2);
+    assert_non_null(second);
+    struct node_row rows[] = {{.instance_id = 77, .address = "10.0.0.1:1"}, *second, *second};
+    rows[1].instance_id = 77;
+    snprintf(rows[2].address, sizeof(rows[2].address), "10.0.0.1:1");
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct buf payload = BUF_INIT;
+        node_row_encode(&rows[i], &payload);
+        assert_status(STATUS_UNAVAILABLE,
+                      call_as(&scene, NULL, 1, METHOD_NODE_JOIN, buf_slice(&payload)));
+        buf_deinit(&payload);
+        send_row_as_client(&scene, NODE_REGISTER, &rows[i]);
+    }
+    expect_registered(&scene, "1 2 3 ");
+    finish(&scene);
+}
+
+TEST("1", 0, a_newcomer_that_cannot_be_reached_uses_up_no_id_and_joins_once_it_can) {
+    struct scene scene;
+    begin(&scene, 19);
+    uint64_t machine = sim_cluster_add(&scene.cluster);
+    const char *right = scene.cluster.options[machine].advertise;
+    scene.cluster.options[machine].advertise = "10.0.0.1:1";
+    start(&scene, machine);
+    sim_run(scene.sim, 5 * NS_PER_S);
+    expect_registered(&scene, "1 2 3 ");
+    sim_crash(scene.sim, machine, LOSE_ALL_UNSYNCED);
+    scene.cluster.options[machine].advertise = right;
+    assert_int_equal(machine, start_and_get_id(&scene, machine));
+    finish(&scene);
+}
+
+static const NodeStatus *status_of(struct scene *scene, uint64_t node, struct arena *arena) {
+    return cairn_node_look(sim_node(scene->sim, node), arena);
+}
+
+/* All that he needs for this, any node tells him. */
+TEST("1", 0, a_handshake_in_the_name_of_a_node_that_answers_does_not_move_its_address) {
+    struct scene scene;
+    struct arena arena;
+    begin(&scene, 20);
+    arena_init(&arena, 0);
+    struct rpc_identity mask = {
+        .cluster_id = status_of(&scene, 1, &arena)->cluster_id,
+        .node_id = 2,
+        .instance_id = node_roster_find(cairn_node_roster(sim_node(scene.sim, 1)), 2)->instance_id,
+        .listen_address = "10.0.0.1:1"};
+    assert_status(STATUS_OK, call_as(&scene, &mask, 1, METHOD_NODE_STATUS, SLICE_EMPTY));
+    assert_string_equal(scene.cluster.options[2].advertise,
+                        status_of(&scene, 1, &arena)->peers[0]->address);
+    arena_deinit(&arena);
+    finish(&scene);
+}
+
+TEST("1", 0, handshakes_of_nodes_that_never_joined_leave_few_traces_and_keep_nobody_out) {
+    struct scene scene;
+    struct arena arena;
+    begin(&scene, 21);
+    arena_init(&arena, 0);
+    struct rpc_identity mask = {.cluster_id = status_of(&scene, 1, &arena)->cluster_id,
+                                .instance_id = 77,
+                                .listen_address = "10.0.0.1:1"};
+    for (mask.node_id = 100; mask.node_id < 200; mask.node_id++)
+        (void)call_as(&scene, &mask, 1, METHOD_NODE_STATUS, SLICE_EMPTY);
+    assert_in_range(status_of(&scene, 1, &arena)->n_peers, 2, 40);
+    uint64_t newcomer = join(&scene);
+    sim_run(scene.sim, 4 * NS_PER_S);
+    assert_int_equal(newcomer, status_of(&scene, 1, &arena)->peers[2]->node_id);
+    arena_deinit(&arena);
     finish(&scene);
 }
 
