@@ -10,6 +10,7 @@
 #include "sql_catalog_store.h"
 #include "sql_digest.h"
 #include "sql_placement.h"
+#include "sql_sweep.h"
 
 #define GRACE_NS (3 * NS_PER_S)          /* for transactions to end by themselves */
 #define FAREWELL_NS (2 * NS_PER_S)       /* for those that are cancelled then */
@@ -255,12 +256,19 @@ static enum status open_gossip(struct cairn_node *node, struct error *error) {
     return STATUS_OK;
 }
 
+static void on_node_removed(void *arg, uint64_t node_id) {
+    const struct cairn_node *node = arg;
+    sql_sweep_node_removed(node->sql, node_id);
+}
+
 static void open_roster(struct cairn_node *node) {
     struct node_roster_options roster = {.rpc = &node->rpc,
                                          .log = node->log,
                                          .peers = node->peers,
                                          .gossip = node->gossip,
-                                         .kv = node->router};
+                                         .kv = node->router,
+                                         .on_removed = on_node_removed,
+                                         .arg = node};
     node->roster = node_roster_new(&roster);
     node->join_service =
         (struct node_join_service){.rpc = &node->rpc, .kv = node->router, .cluster = node->cluster};

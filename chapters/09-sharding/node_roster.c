@@ -185,6 +185,18 @@ static void follow_row(struct node_roster *roster, const struct node_row *row) {
     gossip_seed(roster->options.gossip, row->node_id, row->address);
 }
 
+/* Both lists ascend, and the new one has every row of the old one. */
+static void tell_of_removals(const struct node_roster *roster, const struct node_row *rows,
+                             size_t count) {
+    for (size_t i = 0, known = 0; i < count; i++) {
+        bool is_known = known < roster->row_count && roster->rows[known].node_id == rows[i].node_id;
+        bool was_removed = is_known && roster->rows[known].standing == NODE_REMOVED;
+        known += is_known;
+        if (rows[i].standing == NODE_REMOVED && !was_removed)
+            roster->options.on_removed(roster->options.arg, rows[i].node_id);
+    }
+}
+
 static void take_rows(struct node_roster *roster, struct slice reply) {
     struct node_row *rows;
     size_t count;
@@ -192,6 +204,7 @@ static void take_rows(struct node_roster *roster, struct slice reply) {
     arena_init(&arena, 0);
     if (node_rows_decode(reply, &arena, &rows, &count, NULL) == STATUS_OK &&
         !is_older(roster, rows, count)) {
+        tell_of_removals(roster, rows, count);
         mem_free(roster->rows);
         roster->rows = mem_dup(rows, count * sizeof(*rows));
         roster->row_count = count;

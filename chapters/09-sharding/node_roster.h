@@ -32,6 +32,9 @@ struct node_roster_options {
     struct peers *peers;
     struct gossip *gossip; /* is told whom to expect, and whom to forget */
     struct kv *kv;
+    /* Once for each removed node, in a later step; also for those of before this start. */
+    void (*on_removed)(void *arg, uint64_t node_id);
+    void *arg;
 };
 
 struct node_roster *node_roster_new(const struct node_roster_options *options);

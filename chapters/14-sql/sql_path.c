@@ -2,6 +2,7 @@
 #include "sql_path.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "mem.h"
@@ -66,6 +67,12 @@ void sql_path_make_temporary(struct sql_session *session) {
     path->next_temporary = server->temporary;
     server->temporary = session;
     sql_path_changed(session, sql_session_show(session, "search_path"));
+}
+
+unsigned sql_path_temporary_node(const char *schema) {
+    size_t length = strcspn(TEMPORARY_PREFIX, "%");
+    if (strncmp(schema, TEMPORARY_PREFIX, length) != 0) return 0;
+    return (unsigned)strtoul(schema + length, NULL, 10);
 }
 
 bool sql_path_is_abandoned(struct sql_session *const *sessions, unsigned node, const char *schema) {

@@ -35,6 +35,8 @@ void sql_path_make_temporary(struct sql_session *session);
 void sql_path_discard_temporary(struct sql_session *session);
 /* Is it that of a session which has ended, here or before this node has started? */
 bool sql_path_is_abandoned(struct sql_session *const *sessions, unsigned node, const char *schema);
+/* The node that its name tells of, if it is a temporary one; else 0. */
+unsigned sql_path_temporary_node(const char *schema);
 void sql_path_deinit(struct sql_session *session);
 
 #endif

@@ -28,6 +28,8 @@ struct sql_sweep {
     bool wanted;
     uint64_t clean_at; /* catalog_progress before the last look, if that found nothing; or 0 */
     struct counter *rows;
+    uint64_t *removed; /* ids of nodes */
+    size_t removed_count, removed_capacity;
 };
 
 /* ---- one slice ------------------------------------------------------------------------------ */
@@ -130,7 +132,16 @@ static bool rest(struct sql_sweep *sweep, uint64_t rest_ns) {
     return !co_cancelled(sweep->co);
 }
 
-/* Temporary tables whose sessions have ended, also by a crash of this node. */
+/* Of the sessions of other nodes we know only that a removed node has none. */
+static bool is_leftover(struct sql_server *server, const char *schema) {
+    unsigned node = sql_path_temporary_node(schema);
+    bool is_ours_to_drop = node == server->options.node_id;
+    for (size_t i = 0; node != 0 && i < server->sweep->removed_count; i++)
+        is_ours_to_drop = is_ours_to_drop || server->sweep->removed[i] == node;
+    return is_ours_to_drop && sql_path_is_abandoned(&server->temporary, node, schema);
+}
+
+/* Temporary tables whose sessions have ended, also by a crash of this node or with a lost one. */
 static enum status drop_leftovers(struct sql_server *server) {
     struct env *env = server->options.env;
     struct request request = request_init(env_deadline_ns(env, SLICE_LIMIT_NS));
@@ -147,10 +158,8 @@ static enum status drop_leftovers(struct sql_server *server) {
     enum status status = sql_catalog_read_all(&view, &arena, &all, &error);
     for (size_t i = 0; status == STATUS_OK && i < all.count; i++) {
         const struct sql_table *table = all.items[i];
-        unsigned node = (unsigned)server->options.node_id;
         const char *schema = table->kind == AST_SCHEMA ? table->name : table->schema;
-        if (sql_path_is_abandoned(&server->temporary, node, schema))
-            status = sql_catalog_drop_table(&view, table, &error);
+        if (is_leftover(server, schema)) status = sql_catalog_drop_table(&view, table, &error);
     }
     if (status == STATUS_OK) status = txn_commit(txn, NULL);
     sql_catalog_view_end(&view);
@@ -199,6 +208,7 @@ void sql_sweep_stop(struct sql_server *server) {
     if (sweep == NULL) return;
     co_finish(sweep->co);
     env_timer_stop(&sweep->timer);
+    mem_free(sweep->removed);
     mem_free(sweep);
     server->sweep = NULL;
 }
@@ -207,4 +217,13 @@ void sql_sweep_wake(struct sql_server *server) {
     if (server->sweep == NULL) return;
     server->sweep->wanted = true;
     co_wake(server->sweep->co);
+}
+
+void sql_sweep_node_removed(struct sql_server *server, uint64_t node_id) {
+    struct sql_sweep *sweep = server->sweep;
+    if (sweep == NULL) return;
+    MEM_GROW(sweep->removed, sweep->removed_count, sweep->removed_capacity);
+    sweep->removed[sweep->removed_count++] = node_id;
+    server->leftovers = true;
+    sql_sweep_wake(server);
 }

@@ -2,11 +2,16 @@
 #ifndef CAIRN_SQL_SWEEP_H
 #define CAIRN_SQL_SWEEP_H
 
+#include <stdint.h>
+
 struct sql_server;
 
 void sql_sweep_start(struct sql_server *server);
 void sql_sweep_stop(struct sql_server *server);
 /* A table may have been dropped. */
 void sql_sweep_wake(struct sql_server *server);
+/* That node is out of the cluster for good, so its temporary tables are dropped. Silence is not
+ * enough: the node may come back with its sessions. Once for each node after every start. */
+void sql_sweep_node_removed(struct sql_server *server, uint64_t node_id);
 
 #endif

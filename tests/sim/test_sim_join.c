@@ -234,6 +234,38 @@ TEST("1", 0, a_removed_node_ends_and_is_not_let_in_again) {
     finish(&scene);
 }
 
+static bool has_no_temporary_table(struct scene *scene) {
+    sim_client_surely(&scene->client, "SELECT count(*) FROM pg_class WHERE relname = 'notes'");
+    return slice_equal(SLICE_LITERAL("0\n"), buf_slice(&scene->client.rows));
+}
+
+/* A node that is silent may still have the session. */
+TEST("1", 0, temporary_tables_of_a_lost_node_go_when_it_is_removed_and_no_sooner) {
+    struct scene scene;
+    struct sim_client owner, bystander;
+    begin(&scene, 22);
+    uint64_t machine = join(&scene);
+    sim_client_init(&owner, &scene.cluster);
+    sim_client_init(&bystander, &scene.cluster);
+    assert_int_equal(
+        SIM_OK,
+        sim_client_run(&owner, machine, "CREATE TEMP TABLE notes AS SELECT 1 AS n", 20 * NS_PER_S));
+    assert_int_equal(
+        SIM_OK,
+        sim_client_run(&bystander, 2, "CREATE TEMP TABLE mine AS SELECT 1 AS n", 20 * NS_PER_S));
+    sim_crash(scene.sim, machine, LOSE_ALL_UNSYNCED);
+    assert_int_equal(STATUS_OK, set_standing(&scene, machine, NODE_LEAVING));
+    sim_run(scene.sim, 20 * NS_PER_S);
+    assert_false(has_no_temporary_table(&scene));
+    assert_int_equal(STATUS_OK, set_standing(&scene, machine, NODE_REMOVED));
+    sim_run(scene.sim, 20 * NS_PER_S);
+    assert_true(has_no_temporary_table(&scene));
+    assert_int_equal(SIM_OK, sim_client_run(&bystander, 2, "SELECT * FROM mine", 20 * NS_PER_S));
+    sim_client_deinit(&owner);
+    sim_client_deinit(&bystander);
+    finish(&scene);
+}
+
 /* ---- strangers ------------------------------------------------------------------------------ */
 
 /* Registers a node that is never started, at the address of the clients' machine. */
