@@ -17,7 +17,7 @@ static const char usage_text[] =
     "  cluster stop     stop them\n"
     "  cluster status   which of them run, and what they say\n"
     "  sql              a SQL prompt; -c SQL runs it and ends\n"
-    "  status           who leads, who is down, who lags, and how much more may fail\n"
+    "  status           who is down, who lags, how the ranges are, and how much more may fail\n"
     "  node list        every node: where it is, whether it is up, what it holds and leads\n"
     "  node drain N     let others lead what it leads, so that it can be stopped unnoticed\n"
     "  node remove N    move its replicas elsewhere, then take it out of the cluster for good\n"

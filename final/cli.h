@@ -53,8 +53,9 @@ int cli_cluster_restart(const struct cli_options *options);
 int cli_cluster_stop(const struct cli_options *options);
 int cli_cluster_status(const struct cli_options *options);
 int cli_status(const struct cli_options *options);
-/* OK: the node can serve whatever is asked of it; UNAVAILABLE, and why: not yet. */
-enum status cli_ask_health(struct env *env, const char *host, uint16_t port,
+/* OK: the node can serve whatever is asked of it, and has this id (`node_id` may be NULL).
+ * UNAVAILABLE, and why: not yet. */
+enum status cli_ask_health(struct env *env, const char *host, uint16_t port, uint64_t *node_id,
                            struct error *error) MUST_CHECK;
 int cli_cluster_wait(const struct cli_options *options);
 int cli_node_list(const struct cli_options *options);
@@ -71,10 +72,6 @@ int cli_range_transfer(const struct cli_options *options);
 int cli_range_merge(const struct cli_options *options);
 int cli_range_move(const struct cli_options *options);
 int cli_sql(const struct cli_options *options);
-
-/* Of nodes that answered (others: NULL). Nothing if all tables lie in one
- * range: what the table of the nodes tells is enough. */
-void cli_print_groups(const NodeStatus *const *nodes, size_t count);
 
 /* ---- tables ---------------------------------------------------------------------------------- */
 

@@ -141,11 +141,11 @@ static bool start_all(const struct cli_options *options, struct env *env) {
     for (unsigned node = 1; node <= options->nodes; node++) {
         pid_t pid = cli_process_pid(options, node);
         if (pid > 0) {
-            printf("node %u runs already (pid %ld)\n", node, (long)pid);
+            printf("node %u runs already (pid %ld)\n", cli_process_id(options, node), (long)pid);
             if (options->node_flags.count > 0)
                 fprintf(stderr,
                         "cairn: node %u keeps its old flags; cairn cluster restart changes them\n",
-                        node);
+                        cli_process_id(options, node));
         } else if (!cli_process_is_removed(options, node)) {
             bool founds = !shape.founded && node <= shape.founders;
             shape.flags = options->node_flags;
@@ -193,7 +193,7 @@ static bool restart_one(void *arg) {
     if (pid > 0) {
         kill(pid, SIGTERM);
         cli_process_await_end(options, restart->env, restart->node, pid);
-        printf("node %u stopped\n", restart->node);
+        printf("node %u stopped\n", cli_process_id(options, restart->node));
     }
     started[restart->node] = cli_process_start(options, restart->node, 0);
     return started[restart->node] > 0 &&
@@ -209,7 +209,7 @@ static bool restart_all(const struct cli_options *given, struct env *env) {
         struct restart restart = {.options = &options, .env = env, .node = node};
         uint16_t port = (uint16_t)(options.port + node - 1);
         if (cli_process_pid(&options, node) == 0)
-            printf("node %u does not run, and stays off\n", node);
+            printf("node %u does not run, and stays off\n", cli_process_id(&options, node));
         else if (cli_node_interrupt(&options, port, restart_one, &restart) != 0)
             return false;
     }
@@ -230,7 +230,7 @@ static bool stop_all(const struct cli_options *options, struct env *env) {
     for (unsigned node = 1; node <= options->nodes; node++) {
         if (pids[node] == 0) continue;
         cli_process_await_end(options, env, node, pids[node]);
-        printf("node %u stopped\n", node);
+        printf("node %u stopped\n", cli_process_id(options, node));
     }
     return true;
 }
@@ -243,12 +243,13 @@ int cli_cluster_status(const struct cli_options *options) {
         pid_t pid = cli_process_pid(options, node);
         if (pid > 0) {
             up++;
-            printf("node %u runs, pid %ld, port %u\n", node, (long)pid, options->port + node - 1);
+            printf("node %u runs, pid %ld, port %u\n", cli_process_id(options, node), (long)pid,
+                   options->port + node - 1);
         } else if (cli_process_is_removed(options, node)) {
-            printf("node %u was removed from the cluster\n", node);
+            printf("node %u was removed from the cluster\n", cli_process_id(options, node));
         } else {
             down++;
-            printf("node %u does not run\n", node);
+            printf("node %u does not run\n", cli_process_id(options, node));
         }
     }
     if (up == 0) return 1;

@@ -1,5 +1,7 @@
-/* cli_groups.c - what all nodes say of their ranges, as one table: a row a range, and one for the
- * clock. */
+/* cli_groups.c - see the header. Each node tells its groups in ascending order of their ids, so the
+ * lists are merged in one pass. */
+#include "cli_groups.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -7,59 +9,124 @@
 #include "cli.h"
 #include "mem.h"
 
-/* A group, put together from what its members say. */
-struct group_seen {
-    uint64_t id, leader, term, commit, applied; /* applied: by whoever is furthest behind */
-    size_t replicas;
+/* ---- gathering ------------------------------------------------------------------------------ */
+
+struct gathering {
+    const NodeStatus *const *nodes;
+    size_t count;
+    size_t *next;             /* by node: the place in its list */
+    const GroupStatus **said; /* by node: of the group at hand; NULL: nothing */
 };
 
-static void see(struct group_seen *seen, const GroupStatus *status) {
-    if (status->term >= seen->term && status->leader != 0) seen->leader = status->leader;
-    if (status->term > seen->term) seen->term = status->term;
-    if (status->commit_index > seen->commit) seen->commit = status->commit_index;
-    if (seen->replicas == 0 || status->applied_index < seen->applied)
-        seen->applied = status->applied_index;
-    seen->replicas++;
+/* Fills `said` for the next group. False: there are no more. */
+static bool take_next_group(struct gathering *all) {
+    const GroupStatus *lowest = NULL;
+    for (size_t i = 0; i < all->count; i++) {
+        const NodeStatus *node = all->nodes[i];
+        all->said[i] = node && all->next[i] < node->n_groups ? node->groups[all->next[i]] : NULL;
+        if (all->said[i] && (!lowest || all->said[i]->group < lowest->group)) lowest = all->said[i];
+    }
+    for (size_t i = 0; i < all->count; i++) {
+        if (all->said[i] && all->said[i]->group == lowest->group)
+            all->next[i]++;
+        else
+            all->said[i] = NULL;
+    }
+    return lowest != NULL;
 }
 
-/* Each node tells its groups in ascending order of their ids; next[i] is the place in that list.
- * False: there are no more. */
-static bool see_next(const NodeStatus *const *nodes, size_t count, size_t *next,
-                     struct group_seen *out) {
-    *out = (struct group_seen){.id = UINT64_MAX};
-    for (size_t i = 0; i < count; i++)
-        if (nodes[i] != NULL && next[i] < nodes[i]->n_groups &&
-            nodes[i]->groups[next[i]]->group < out->id)
-            out->id = nodes[i]->groups[next[i]]->group;
-    for (size_t i = 0; i < count; i++)
-        if (nodes[i] != NULL && next[i] < nodes[i]->n_groups &&
-            nodes[i]->groups[next[i]]->group == out->id)
-            see(out, nodes[i]->groups[next[i]++]);
-    return out->replicas > 0;
+/* A node that was away may still tell of a replica that has been moved since. */
+static const GroupStatus *furthest_ahead(const struct gathering *all) {
+    const GroupStatus *best = NULL;
+    for (size_t i = 0; i < all->count; i++)
+        if (all->said[i] && (!best || all->said[i]->commit_index > best->commit_index))
+            best = all->said[i];
+    return best;
 }
 
-static void add_row(struct cli_table *table, const struct group_seen *seen) {
-    uint64_t lag = seen->commit > seen->applied ? seen->commit - seen->applied : 0;
-    if (seen->id == CAIRN_CLOCK_GROUP)
+static bool is_voter(const GroupStatus *status, uint64_t node_id) {
+    for (size_t i = 0; i < status->n_voters; i++)
+        if (status->voters[i] == node_id) return true;
+    return false;
+}
+
+static struct cli_group see_group(const struct gathering *all, struct cli_share *shares) {
+    const GroupStatus *best = furthest_ahead(all);
+    struct cli_group group = {
+        .id = best->group, .commit = best->commit_index, .voters = best->n_voters};
+    bool is_range = group.id != CAIRN_CLOCK_GROUP;
+    for (size_t i = 0; i < all->count; i++)
+        if (all->said[i] && all->said[i]->term > group.term) group.term = all->said[i]->term;
+    for (size_t i = 0; i < all->count; i++) {
+        const GroupStatus *said = all->said[i];
+        if (!said) continue;
+        uint64_t node_id = all->nodes[i]->node_id;
+        bool leads = said->leader == node_id && said->term == group.term;
+        if (leads) group.leader = node_id;
+        shares[i].leads += is_range && leads;
+        if (!is_voter(best, node_id)) continue;
+        uint64_t lag = group.commit > said->applied_index ? group.commit - said->applied_index : 0;
+        group.voters_up++;
+        shares[i].replicas += is_range;
+        if (lag > group.lag) group.lag = lag;
+        if (lag > shares[i].lag) shares[i].lag = lag;
+    }
+    return group;
+}
+
+struct cli_groups cli_groups_gather(const NodeStatus *const *nodes, size_t count,
+                                    struct arena *arena) {
+    struct cli_groups groups = {.shares = ARENA_ARRAY(arena, struct cli_share, count)};
+    struct gathering all = {.nodes = nodes,
+                            .count = count,
+                            .next = ARENA_ARRAY(arena, size_t, count),
+                            .said = ARENA_ARRAY(arena, const GroupStatus *, count)};
+    while (take_next_group(&all)) {
+        ARENA_GROW(arena, groups.items, groups.count);
+        groups.items[groups.count++] = see_group(&all, groups.shares);
+    }
+    return groups;
+}
+
+/* ---- printing ------------------------------------------------------------------------------- */
+
+void cli_groups_print_verdict(const struct cli_groups *groups) {
+    const struct cli_group *clock = NULL;
+    size_t ranges = 0, leaderless = 0, short_handed = 0;
+    for (size_t i = 0; i < groups->count; i++) {
+        const struct cli_group *group = &groups->items[i];
+        if (group->id == CAIRN_CLOCK_GROUP) {
+            clock = group;
+            continue;
+        }
+        ranges++;
+        leaderless += group->leader == 0;
+        short_handed += group->voters_up < group->voters;
+    }
+    printf("%zu range%s: %zu without a leader, %zu with too few replicas up%s\n", ranges,
+           ranges == 1 ? "" : "s", leaderless, short_handed,
+           clock && clock->leader != 0 ? "" : "; the clock has no leader");
+}
+
+static void add_row(struct cli_table *table, const struct cli_group *group) {
+    if (group->id == CAIRN_CLOCK_GROUP)
         cli_table_printf(table, "clock");
-    else if (seen->id == CAIRN_SYSTEM_RANGE)
+    else if (group->id == CAIRN_SYSTEM_RANGE)
         cli_table_printf(table, "system");
     else
-        cli_table_printf(table, "%" PRIu64, seen->id);
-    if (seen->leader != 0)
-        cli_table_printf(table, "%" PRIu64, seen->leader);
+        cli_table_printf(table, "%" PRIu64, group->id);
+    if (group->leader != 0)
+        cli_table_printf(table, "%" PRIu64, group->leader);
     else
         cli_table_printf(table, "-");
-    cli_table_printf(table, "%zu", seen->replicas);
-    cli_table_printf(table, "%" PRIu64, seen->term);
-    cli_table_printf(table, "%" PRIu64, seen->commit);
-    cli_table_printf(table, "%" PRIu64, lag);
+    cli_table_printf(table, "%zu of %zu", group->voters_up, group->voters);
+    cli_table_printf(table, "%" PRIu64, group->term);
+    cli_table_printf(table, "%" PRIu64, group->commit);
+    cli_table_printf(table, "%" PRIu64, group->lag);
 }
 
-void cli_print_groups(const NodeStatus *const *nodes, size_t count) {
+void cli_groups_print_table(const struct cli_groups *groups) {
     static const char *const header[] = {"range", "leader", "replicas up", "term", "commit", "lag"};
-    size_t *next = mem_zalloc(count * sizeof(*next));
-    struct group_seen seen;
     struct cli_table table;
     struct buf out = BUF_INIT;
     cli_table_init(&table, ARRAY_LEN(header));
@@ -67,12 +134,10 @@ void cli_print_groups(const NodeStatus *const *nodes, size_t count) {
         cli_table_printf(&table, "%s", header[i]);
         table.right_aligned[i] = true;
     }
-    size_t groups = 0;
-    for (; see_next(nodes, count, next, &seen); groups++)
-        add_row(&table, &seen);
+    for (size_t i = 0; i < groups->count; i++)
+        add_row(&table, &groups->items[i]);
     cli_table_render(&table, false, &out);
-    if (groups > 3) printf("\n%.*s", (int)out.len, (const char *)out.data);
+    printf("%.*s", (int)out.len, (const char *)out.data);
     buf_deinit(&out);
     cli_table_deinit(&table);
-    mem_free(next);
 }

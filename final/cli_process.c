@@ -25,15 +25,37 @@ static void node_path(const struct cli_options *options, unsigned node, const ch
 
 /* ---- processes ------------------------------------------------------------------------------- */
 
+/* 0: there is no such file, or no number in it. */
+static long read_note(const struct cli_options *options, unsigned node, const char *suffix) {
+    char path[CLI_PATH_BYTES];
+    long number = 0;
+    node_path(options, node, suffix, path);
+    FILE *file = fopen(path, "re");
+    if (file == NULL) return 0;
+    if (fscanf(file, "%ld", &number) != 1) number = 0;
+    fclose(file);
+    return number;
+}
+
+static void write_note(const struct cli_options *options, unsigned node, const char *suffix,
+                       long number) {
+    char path[CLI_PATH_BYTES];
+    node_path(options, node, suffix, path);
+    FILE *file = fopen(path, "we");
+    if (file == NULL) return;
+    fprintf(file, "%ld\n", number);
+    fclose(file);
+}
+
+unsigned cli_process_id(const struct cli_options *options, unsigned node) {
+    long id = read_note(options, node, ".id");
+    return id > 0 ? (unsigned)id : node;
+}
+
 /* A node that runs holds a lock on its data directory. */
 pid_t cli_process_pid(const struct cli_options *options, unsigned node) {
     char path[CLI_PATH_BYTES];
-    long pid = 0;
-    node_path(options, node, ".pid", path);
-    FILE *file = fopen(path, "re");
-    if (file == NULL) return 0;
-    if (fscanf(file, "%ld", &pid) != 1) pid = 0;
-    fclose(file);
+    long pid = read_note(options, node, ".pid");
     if (pid <= 0 || kill((pid_t)pid, 0) != 0) return 0;
     node_path(options, node, "", path);
     if (access(path, F_OK) != 0) return 0; /* deleted: the file tells of an earlier process */
@@ -49,15 +71,6 @@ bool cli_process_has_data(const struct cli_options *options, unsigned node) {
     char path[CLI_PATH_BYTES];
     node_path(options, node, "/log", path);
     return access(path, F_OK) == 0;
-}
-
-static void write_pid(const struct cli_options *options, unsigned node, pid_t pid) {
-    char path[CLI_PATH_BYTES];
-    node_path(options, node, ".pid", path);
-    FILE *file = fopen(path, "we");
-    if (file == NULL) return;
-    fprintf(file, "%ld\n", (long)pid);
-    fclose(file);
 }
 
 /* cairnd stands beside this program. */
@@ -162,7 +175,7 @@ bool cli_process_is_removed(const struct cli_options *options, unsigned node) {
     return strstr(last, "fatal") && strstr(last, "was removed from the cluster");
 }
 
-/* Whether it answers a query now, and knows who leads. */
+/* Whether it answers a query now, and knows who leads. If so, its id is noted. */
 static bool serves(const struct cli_options *options, struct env *env, unsigned node,
                    struct error *error) {
     struct sql_client *client;
@@ -176,7 +189,9 @@ static bool serves(const struct cli_options *options, struct env *env, unsigned 
     sql_client_close(client);
     if (status == STATUS_OK && failed)
         status = error_set(error, STATUS_UNAVAILABLE, "it is there, but runs no queries yet");
-    if (status == STATUS_OK) status = cli_ask_health(env, "127.0.0.1", port, error);
+    uint64_t id = 0;
+    if (status == STATUS_OK) status = cli_ask_health(env, "127.0.0.1", port, &id, error);
+    if (status == STATUS_OK) write_note(options, node, ".id", (long)id);
     return status == STATUS_OK;
 }
 
@@ -187,7 +202,7 @@ static bool one_has_ended(const struct cli_options *options, const pid_t *starte
         if (started[node] == 0 || waitpid(started[node], &exit_status, WNOHANG) != started[node])
             continue;
         if (cli_process_is_removed(options, node)) continue;
-        fprintf(stderr, "cairn: node %u has ended\n", node);
+        fprintf(stderr, "cairn: node %u has ended\n", cli_process_id(options, node));
         show_log_tail(options, node);
         return true;
     }
@@ -202,9 +217,10 @@ bool cli_await_serving(const struct cli_options *options, struct env *env, unsig
     while (node <= last && env_now_ns(env) < deadline_ns) {
         if (one_has_ended(options, started)) return false;
         if (cli_process_is_removed(options, node)) {
-            printf("node %u was removed from the cluster\n", node++);
+            printf("node %u was removed from the cluster\n", cli_process_id(options, node++));
         } else if (serves(options, env, node, &error)) {
-            printf("node %u serves on 127.0.0.1:%u\n", node, options->port + node - 1);
+            printf("node %u serves on 127.0.0.1:%u\n", cli_process_id(options, node),
+                   options->port + node - 1);
             node++;
         } else {
             cli_pause(env, POLL_NS);
@@ -213,8 +229,8 @@ bool cli_await_serving(const struct cli_options *options, struct env *env, unsig
     bool all = node > last;
     for (; node <= last; node++) {
         if (cli_process_is_removed(options, node) || serves(options, env, node, &error)) continue;
-        fprintf(stderr, "cairn: node %u has not answered within %u s: %s\n", node, options->wait_s,
-                error.message);
+        fprintf(stderr, "cairn: node %u has not answered within %u s: %s\n",
+                cli_process_id(options, node), options->wait_s, error.message);
         show_log_tail(options, node);
     }
     return all;
@@ -227,7 +243,8 @@ bool cli_ports_are_free(const struct cli_options *options, struct env *env) {
         if (cli_process_pid(options, node) > 0 || cli_process_is_removed(options, node)) continue;
         if (env_listen(env, "127.0.0.1", (uint16_t)(options->port + node - 1), NULL, NULL,
                        &listener, &error) != STATUS_OK) {
-            fprintf(stderr, "cairn: node %u cannot start: %s\n", node, error.message);
+            fprintf(stderr, "cairn: node %u cannot start: %s\n", cli_process_id(options, node),
+                    error.message);
             return false;
         }
         listener_close(listener);
@@ -245,10 +262,11 @@ pid_t cli_process_start(const struct cli_options *options, unsigned node, unsign
     pid_t pid = fork();
     if (pid == 0) exec_node(options, node, founders);
     if (pid < 0) {
-        fprintf(stderr, "cairn: cannot start node %u: %s\n", node, strerror(errno));
+        fprintf(stderr, "cairn: cannot start node %u: %s\n", cli_process_id(options, node),
+                strerror(errno));
         return 0;
     }
-    write_pid(options, node, pid);
+    write_note(options, node, ".pid", pid);
     return pid;
 }
 

@@ -2,8 +2,9 @@
  *
  * Node k listens on the k-th port from --port on, keeps its data in DIR/nk, its output in
  * DIR/nk.log, its process id in DIR/nk.pid. A pid file counts only while that process is a cairnd
- * of ours. It has the id k, unless it has joined again with an empty directory. Whatever fails says
- * why on stderr. */
+ * of ours. It has the id k, unless it has joined again with an empty directory or found k taken;
+ * so DIR/nk.id keeps the id that it told when it last began to serve. Whatever fails says why on
+ * stderr. */
 #ifndef CAIRN_CLI_PROCESS_H
 #define CAIRN_CLI_PROCESS_H
 
@@ -16,6 +17,8 @@ enum { CLI_PATH_BYTES = 512 };
 /* With the directories above it. */
 bool cli_make_dir(const char *path);
 
+/* The number by which people know it: its id in the cluster, or `node` until it has told one. */
+unsigned cli_process_id(const struct cli_options *options, unsigned node);
 /* 0: it does not run. */
 pid_t cli_process_pid(const struct cli_options *options, unsigned node);
 /* Whether it has been started in its directory. */

@@ -52,7 +52,7 @@ static enum status await_while_healthy(struct cli_ask *ask, const char *host, ui
         struct error trouble;
         cli_pause(ask->env, HEALTH_INTERVAL_NS);
         if (ask->answered) break;
-        was_healthy = cli_ask_health(ask->env, host, port, &trouble) == STATUS_OK;
+        was_healthy = cli_ask_health(ask->env, host, port, NULL, &trouble) == STATUS_OK;
         if (!was_healthy && !ask->answered)
             return error_set(error, STATUS_NOT_LEADER,
                              "gave up waiting for %s:%u: %s; is a majority of the nodes up?", host,

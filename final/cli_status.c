@@ -9,6 +9,7 @@
 #include "cairn_node.h"
 #include "cli.h"
 #include "cli_ask.h"
+#include "cli_groups.h"
 #include "cluster.h"
 #include "env_uv.h"
 #include "mem.h"
@@ -20,80 +21,46 @@
 /* What the members said; those that are down said nothing. */
 struct seen {
     size_t up;
-    uint64_t leader, term, leader_commit; /* of the latest term; leader 0: nobody leads */
-    struct arena arena;                   /* of the answers */
-    const NodeStatus **status;            /* in the order of the nodes */
+    struct arena arena;        /* of the answers and the groups */
+    const NodeStatus **status; /* in the order of the nodes */
+    struct cli_groups groups;
 };
 
-/* That of the tables stands for all. NULL: the node has no replica of it. */
-static const GroupStatus *main_group(const NodeStatus *status) {
-    for (size_t i = 0; i < status->n_groups; i++)
-        if (status->groups[i]->group == CAIRN_TABLES_RANGE) return status->groups[i];
-    return NULL;
+static long spare_voters(const struct cli_group *group) {
+    return (long)group->voters_up - (long)(group->voters / 2 + 1);
 }
 
-static void note_status(struct seen *seen, const NodeStatus *status) {
-    seen->up++;
-    const GroupStatus *group = main_group(status);
-    if (group == NULL) return;
-    if (group->commit_index > seen->leader_commit) seen->leader_commit = group->commit_index;
-    if (group->leader != status->node_id || group->term < seen->term) return;
-    seen->leader = status->node_id;
-    seen->term = group->term;
-}
-
-/* A group's voters, against the nodes that are up. */
-struct quorum {
-    uint64_t group;
-    size_t voters, up;
-};
-
-static long spare_voters(struct quorum quorum) {
-    return (long)quorum.up - (long)(quorum.voters / 2 + 1);
-}
-
-static struct quorum count_voters(const struct cli_nodes *cluster, const struct seen *seen,
-                                  const GroupStatus *group) {
-    struct quorum quorum = {.group = group->group, .voters = group->n_voters};
-    for (size_t v = 0; v < group->n_voters; v++)
-        for (size_t i = 0; i < cluster->count; i++)
-            quorum.up += cluster->items[i].id == group->voters[v] && seen->status[i] != NULL;
-    return quorum;
-}
-
-/* The group that can lose the fewest nodes. Voters 0: no node that is up holds any. */
-static struct quorum weakest_group(const struct cli_nodes *cluster, const struct seen *seen) {
-    struct quorum weakest = {0};
-    for (size_t i = 0; i < cluster->count; i++) {
-        for (size_t g = 0; seen->status[i] != NULL && g < seen->status[i]->n_groups; g++) {
-            struct quorum quorum = count_voters(cluster, seen, seen->status[i]->groups[g]);
-            if (quorum.voters == 0) continue; /* it waits for its first snapshot */
-            if (weakest.voters == 0 || spare_voters(quorum) < spare_voters(weakest))
-                weakest = quorum;
-        }
+/* The group that can lose the fewest nodes. NULL: no node that is up holds any. */
+static const struct cli_group *weakest_group(const struct cli_groups *groups) {
+    const struct cli_group *weakest = NULL;
+    for (size_t i = 0; i < groups->count; i++) {
+        const struct cli_group *group = &groups->items[i];
+        if (group->voters == 0) continue; /* it waits for its first snapshot */
+        if (!weakest || spare_voters(group) < spare_voters(weakest)) weakest = group;
     }
     return weakest;
 }
 
-/* What to know before the table is read: who leads, and how much more may fail. */
+/* What to know before the tables are read: how much more may fail, and how the ranges are. */
 static void print_summary(const struct cli_nodes *cluster, const struct seen *seen) {
-    struct quorum weakest = weakest_group(cluster, seen);
-    long spare = spare_voters(weakest);
+    const struct cli_group *weakest = weakest_group(&seen->groups);
     printf("cluster %016" PRIx64 ": %zu of %zu nodes up, ", cluster->cluster_id, seen->up,
            cluster->count);
-    if (weakest.voters == 0)
+    if (!weakest) {
         printf("and none of them holds data\n");
-    else if (spare < 0 && weakest.voters == cluster->count)
-        printf("%zu are needed to read and write\n", weakest.voters / 2 + 1);
+        return;
+    }
+    long spare = spare_voters(weakest);
+    if (spare < 0 && weakest->voters == cluster->count)
+        printf("%zu are needed to read and write\n", weakest->voters / 2 + 1);
     else if (spare < 0)
-        printf("but only %zu of the %zu that hold group %" PRIu64 "\n", weakest.up, weakest.voters,
-               weakest.group);
-    else if (seen->leader == 0)
-        printf("no leader yet\n");
+        printf("but only %zu of the %zu that hold group %" PRIu64 "\n", weakest->voters_up,
+               weakest->voters, weakest->id);
     else if (spare == 0)
-        printf("node %" PRIu64 " leads, no other may fail\n", seen->leader);
+        printf("no other may fail\n");
     else
-        printf("node %" PRIu64 " leads, %ld more may fail\n", seen->leader, spare);
+        printf("%ld more may fail\n", spare);
+    cli_groups_print_verdict(&seen->groups);
 }
 
 /* "3 d", "5 h", "12 min", "40 s" */
@@ -109,8 +76,8 @@ static void add_duration(struct cli_table *table, uint64_t duration_ms) {
         cli_table_printf(table, "%" PRIu64 " s", seconds);
 }
 
-static const char *const header[] = {"node", "address", "role",    "uptime", "clients",
-                                     "lag",  "term",    "applied", "log"};
+static const char *const header[] = {"node",     "address", "state", "uptime", "clients",
+                                     "replicas", "leads",   "lag",   "log"};
 
 static void add_blanks(struct cli_table *table, size_t count) {
     while (count-- > 0)
@@ -118,7 +85,7 @@ static void add_blanks(struct cli_table *table, size_t count) {
 }
 
 static void add_row(struct cli_table *table, const struct cli_node *node, const NodeStatus *status,
-                    uint64_t leader_commit) {
+                    const struct cli_share *share) {
     cli_table_printf(table, "%" PRIu64, node->id);
     cli_table_printf(table, "%s", node->address);
     if (status == NULL || status->cluster_id == 0) {
@@ -126,18 +93,12 @@ static void add_row(struct cli_table *table, const struct cli_node *node, const 
         add_blanks(table, ARRAY_LEN(header) - 3);
         return;
     }
-    const GroupStatus *group = main_group(status);
-    cli_table_printf(table, "%s", group ? group->role : status->n_groups == 0 ? "gateway" : "-");
+    cli_table_printf(table, status->stopping ? "stopping" : "up");
     add_duration(table, status->uptime_ms);
     cli_table_printf(table, "%" PRIu64, status->sql_clients);
-    if (group != NULL) {
-        uint64_t applied = group->applied_index;
-        cli_table_printf(table, "%" PRIu64, leader_commit > applied ? leader_commit - applied : 0);
-        cli_table_printf(table, "%" PRIu64, group->term);
-        cli_table_printf(table, "%" PRIu64, applied);
-    } else {
-        add_blanks(table, 3);
-    }
+    cli_table_printf(table, "%zu", share->replicas);
+    cli_table_printf(table, "%zu", share->leads);
+    cli_table_printf(table, "%" PRIu64, share->lag);
     cli_table_printf(table, "%.1f MiB", (double)status->log_bytes / (1024.0 * 1024.0));
 }
 
@@ -150,7 +111,7 @@ static void print_table(const struct cli_nodes *cluster, const struct seen *seen
         table.right_aligned[c] = c == 0 || c >= 3;
     }
     for (size_t i = 0; i < cluster->count; i++) {
-        add_row(&table, &cluster->items[i], seen->status[i], seen->leader_commit);
+        add_row(&table, &cluster->items[i], seen->status[i], &seen->groups.shares[i]);
     }
     cli_table_render(&table, false, &out);
     printf("%.*s", (int)out.len, (const char *)out.data);
@@ -176,12 +137,14 @@ static void ask_members(struct rpc_context *rpc, const struct cli_nodes *cluster
             &node_status__descriptor, buf_slice(&asks[i].reply), &seen->arena);
         if (status == NULL || status->node_id != cluster->items[i].id) continue;
         seen->status[i] = status;
-        note_status(seen, status);
+        seen->up++;
     }
     cli_asks_deinit(asks, cluster->count);
+    seen->groups = cli_groups_gather(seen->status, cluster->count, &seen->arena);
 }
 
-enum status cli_ask_health(struct env *env, const char *host, uint16_t port, struct error *error) {
+enum status cli_ask_health(struct env *env, const char *host, uint16_t port, uint64_t *node_id,
+                           struct error *error) {
     struct rpc_context rpc;
     struct arena arena;
     struct cli_ask ask;
@@ -194,7 +157,10 @@ enum status cli_ask_health(struct env *env, const char *host, uint16_t port, str
         const NodeStatus *node =
             (const NodeStatus *)rpc_unpack(&node_status__descriptor, buf_slice(&ask.reply), &arena);
         const char *trouble = node != NULL ? node_trouble(node, &arena) : "its answer is malformed";
-        if (trouble != NULL) status = error_set(error, STATUS_UNAVAILABLE, "%s", trouble);
+        if (trouble != NULL)
+            status = error_set(error, STATUS_UNAVAILABLE, "%s", trouble);
+        else if (node_id)
+            *node_id = node->node_id;
     }
     cli_asks_deinit(&ask, 1);
     arena_deinit(&arena);
@@ -222,7 +188,8 @@ int cli_status(const struct cli_options *options) {
         ask_members(&rpc, &cluster, &seen);
         print_summary(&cluster, &seen);
         print_table(&cluster, &seen);
-        cli_print_groups(seen.status, cluster.count);
+        putchar('\n');
+        if (seen.groups.count > 0) cli_groups_print_table(&seen.groups);
     }
     arena_deinit(&seen.arena);
     metrics_free(metrics);

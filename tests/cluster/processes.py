@@ -28,6 +28,7 @@ CAIRN = os.path.join(BUILD, "cairn")
 SLOW = 3.0 if os.path.basename(BUILD) in ("asan", "tsan", "cov") else 1.0
 ENGINE = [f"--engine={os.environ['CLUSTER_ENGINE']}"] if os.environ.get("CLUSTER_ENGINE") else []
 READY_S = 30.0 * SLOW
+TABLES = "16"  # the first range that holds tables
 
 
 class Timeout(Exception):
@@ -284,12 +285,17 @@ class Cluster:
 
     def status(self):
         """What `cairn status` says: {node: {column: cell}}."""
+        return {int(row["node"]): row for row in self.status_table(0)}
+
+    def group(self, name):
+        """Its row in the second table: {column: cell}, empty if it has none."""
+        return next((row for row in self.status_table(1) if row["range"] == name), {})
+
+    def status_table(self, which):
         code, text = self.cairn("status")
-        nodes = text.split("\n\n", maxsplit=1)[0]  # behind them: the ranges, if there are several
-        rows = [[cell.strip() for cell in line.split("|")] for line in nodes.splitlines() if "|" in line]
-        if code != 0 or len(rows) < 2:
-            return {}
-        return {int(row[0]): dict(zip(rows[0], row)) for row in rows[1:]}
+        table = text.partition("\n\n")[2 * which]
+        rows = [[cell.strip() for cell in line.split("|")] for line in table.splitlines() if "|" in line]
+        return [dict(zip(rows[0], row)) for row in rows[1:]] if code == 0 else []
 
     def ranges(self):
         """What `cairn range list` says, in the order of keys: [{column: cell}]."""
@@ -297,28 +303,21 @@ class Cluster:
         rows = [[cell.strip() for cell in line.split("|")] for line in text.splitlines() if "|" in line]
         return [dict(zip(rows[0], row)) for row in rows[1:]] if code == 0 and rows else []
 
-    def leader(self, deadline_s=READY_S):
-        """The one node that says it leads, in the highest term any node knows."""
+    def leader(self, deadline_s=READY_S, group=TABLES):
+        """The node that says it leads the group, in the highest term any node knows."""
         def find():
-            status = self.status()
-            terms = {n: int(row["term"]) for n, row in status.items() if row["term"].isdigit()}
-            leaders = [n for n, row in status.items() if row["role"] == "leader"]
-            if len(leaders) == 1 and terms[leaders[0]] == max(terms.values()):
-                return self[leaders[0]]
-            return None
-        return until("one leader", find, deadline_s)
+            number = self.group(group).get("leader", "-")
+            return number != "-" and self[int(number)]
+        return until(f"a leader of group {group}", find, deadline_s)
 
     def clock_leader(self):
-        """`cairn status` tells once the tables have several ranges."""
-        found = until("the clock has a leader", lambda: re.search(r"clock \| +(\d+)", self.cairn("status")[1]))
-        return self[int(found.group(1))]
+        return self.leader(group="clock")
 
     def await_converged(self, deadline_s=READY_S):
         """All nodes up, and every node has applied what the leader has committed."""
         def equal():
-            rows = self.status().values()
-            applied = {row["applied"] for row in rows}
-            return len(rows) == len(self.nodes) and len(applied) == 1 and "-" not in applied
+            row, count = self.group(TABLES), len(self.nodes)
+            return row.get("replicas up") == f"{count} of {count}" and row["lag"] == "0"
         until("all nodes have applied the same", equal, deadline_s)
 
 

@@ -74,7 +74,7 @@ def the_command_line_starts_stops_and_describes_a_cluster():
     within(text, "runs already")
     code, text = cairn("cluster", "status")
     equal(0, code, text)
-    within(text, "node 3 runs", "leader", "follower")
+    within(text, "node 3 runs", "3 of 3 nodes up, 1 more may fail")
     equal(3, len(cluster.status()))
     code, text = run_program([CAIRN, "sql", f"--port={cluster.port + 1}", "-c", "SELECT 6 * 7 AS answer"])
     equal(0, code, text)
@@ -149,7 +149,7 @@ def silent_nodes_cost_the_status_their_time_together():
         start = time.monotonic()
         rows = cluster.status()
         took = time.monotonic() - start
-        equal(["down", "down"], [rows[1]["role"], rows[2]["role"]])
+        equal(["down", "down"], [rows[1]["state"], rows[2]["state"]])
         say(f"it took {took:.1f} s")
         assert took < 3.5 * SLOW, "2 s for each of them"
 
@@ -187,7 +187,7 @@ def a_node_tells_load_balancers_whether_it_serves_and_monitors_what_it_did():
         processes.until("the last one says that it is alone", lambda: page(cluster[3], "/health")[0] == 503)
         within(page(cluster[3], "/health")[1], "no leader is known")
         equal(0.0, metric(cluster[3], "cairn_healthy"))
-        equal(["down", "down"], [row["role"] for row in cluster.status().values()][:2])
+        equal(["down", "down"], [row["state"] for row in cluster.status().values()][:2])
 
 
 @test

@@ -17,7 +17,7 @@ import time
 
 import pgwire
 from check import equal, say, test
-from processes import Cluster, SLOW, until
+from processes import Cluster, SLOW, TABLES, until
 
 ROUNDS = int(os.environ.get("CLUSTER_ROUNDS", "6"))
 WRITERS_PER_NODE = 2
@@ -328,7 +328,7 @@ class Campaign:
         say("each replica led, and answered the same")
 
     def other_leader(self, old):
-        return [n for n, row in self.cluster.status().items() if row["role"] == "leader" and n != old.number]
+        return self.cluster.group(TABLES).get("leader", "-") not in ("-", str(old.number))
 
     def check_gaps(self):
         gaps = sorted(self.gaps)

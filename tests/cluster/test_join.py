@@ -73,11 +73,13 @@ def the_command_line_adds_a_node_and_replaces_one_whose_directory_is_gone():
     within(cairn("status"), "node 4 runs", "4 of 4 nodes up")
     within(cairn("stop"), "node 4 stopped")
     shutil.rmtree(cluster[1].data)
-    within(cairn("start"), "node 1 serves", "node 4 serves")
+    within(cairn("start"), f"node 5 serves on 127.0.0.1:{cluster.port}", "node 4 serves")
     equal("2", value(cluster[1], "SELECT count(*) FROM t"))
     rows = until("both the old node and the new one are known", lambda: {1, 5} <= (rows := cluster.status()).keys() and rows)
-    equal(("down", rows[1]["address"]), (rows[1]["role"], rows[5]["address"]))
-    cairn("stop")
+    equal(("down", rows[1]["address"]), (rows[1]["state"], rows[5]["address"]))
+    within(cairn("start"), "node 5 runs already")
+    within(cairn("stop"), "node 5 stopped")
+    within(run_program([CAIRN, "cluster", "status", f"--dir={cluster.directory}"])[1], "node 5 does not run")
     equal([], cluster.pids(), "processes left over")
 
 

@@ -6,7 +6,7 @@ import time
 
 import pgwire
 from check import equal, say, test, within
-from processes import SLOW, Cluster, until
+from processes import CAIRN, SLOW, Cluster, run_program, until
 
 ROWS = int(os.environ.get("CLUSTER_ROWS", "0"))
 PATIENCE_S = (120 + ROWS / 2000) * SLOW
@@ -75,6 +75,26 @@ def a_replica_is_moved_by_hand_even_if_it_leads():
         equal(0, code, text)
         held = {number: row["replicas"] for number, row in nodes_of(cluster)[0].items()}
         equal({1: "2", 2: "2", 3: "2", leader: "1", 4: "1"}, held)
+
+
+@test
+def the_status_tells_of_all_ranges_wherever_they_are_and_whichever_node_is_asked():
+    with Cluster(flags=["--placed-by-hand"]) as cluster:
+        cluster.add()
+        gateway = cluster.add()
+
+        def await_status(*lines):
+            command = [CAIRN, "status", f"--port={gateway.port}", "--nodes=1"]
+            until(f"the status says {lines}", lambda: all(line in run_program(command)[1] for line in lines))
+
+        equal(0, cluster.cairn("range", "split", "/500")[0])
+        equal(0, cluster.cairn("range", "move", cluster.ranges()[-1]["range"], "1", "4")[0])
+        await_status("5 of 5 nodes up, 1 more may fail", "3 ranges: 0 without a leader, 0 with too few replicas up\n")
+        equal(["2", "3", "3", "1", "0"], [row["replicas"] for row in cluster.status().values()])
+        cluster[4].kill()
+        await_status("4 of 5 nodes up, no other may fail", "3 ranges: 0 without a leader, 1 with too few replicas up\n")
+        cluster[3].kill()
+        await_status("but only 1 of the 3 that hold group", "3 ranges: 1 without a leader, 3 with too few replicas up\n")
 
 
 class Writer(threading.Thread):

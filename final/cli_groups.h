@@ -1,0 +1,39 @@
+/* cli_groups.h - the Raft groups of a cluster, put together from what its nodes say of themselves.
+ *
+ * A group whose nodes are all down is missing, for nobody tells of it. */
+#ifndef CAIRN_CLI_GROUPS_H
+#define CAIRN_CLI_GROUPS_H
+
+#include "arena.h"
+#include "node_status.pb-c.h"
+
+struct cli_group {
+    uint64_t id;
+    uint64_t term, commit; /* the highest that any replica knows */
+    uint64_t leader;       /* the node that says it leads in this term; 0: none that is up */
+    size_t voters;         /* as the replica that is furthest ahead has them */
+    size_t voters_up;      /* those of them that have told of the group */
+    uint64_t lag;          /* committed entries that the slowest of these has not applied */
+};
+
+/* What one node has of them. */
+struct cli_share {
+    size_t replicas, leads; /* of ranges: the clock does not count */
+    uint64_t lag;           /* the largest, in the groups where it votes */
+};
+
+struct cli_groups {
+    struct cli_group *items; /* ascending by id */
+    size_t count;
+    struct cli_share *shares; /* in the order of the nodes */
+};
+
+/* nodes[i] is NULL if that node has not answered. The result lies in the arena. */
+struct cli_groups cli_groups_gather(const NodeStatus *const *nodes, size_t count,
+                                    struct arena *arena);
+/* One line: how many ranges there are, and how many of them are in trouble. */
+void cli_groups_print_verdict(const struct cli_groups *groups);
+/* A row for each group. */
+void cli_groups_print_table(const struct cli_groups *groups);
+
+#endif
