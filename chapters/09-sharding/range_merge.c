@@ -72,10 +72,14 @@ static void on_answer(struct kv_call *call, enum status status, struct slice rep
     struct merge *merge = call->arg;
     (void)reply;
     merge->answer = status;
-    if (!is_past(merge, merge->step) && merge->trouble.status == STATUS_OK)
+    if (is_past(merge, merge->step)) {
+        env_timer_start(merge->merger->env, &merge->timer, env_now_ns(merge->merger->env));
+        return;
+    }
+    if (merge->trouble.status == STATUS_OK)
         error_set(&merge->trouble, status == STATUS_INVALID ? status : STATUS_BUSY, "%s",
                   error->message);
-    env_timer_start(merge->merger->env, &merge->timer, env_now_ns(merge->merger->env));
+    look_soon(merge); /* not at once: a full disk refuses without any delay, again and again */
 }
 
 /* This and the steps below return WOULD_BLOCK if the merge goes on, else how it has ended. */
