@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "cairn_node.h"
 #include "cli.h"
 #include "cli_ask.h"
 #include "cli_key.h"
@@ -245,6 +246,11 @@ int cli_range_merge(const struct cli_options *options) {
         !cli_parse_number(options->arguments[1], ULONG_MAX, &right)) {
         fputs("cairn: range merge takes two numbers: a range and the one that follows it\n",
               stderr);
+        return 1;
+    }
+    if (right == CAIRN_TABLES_RANGE) { /* `cairn status` tells of the cluster by this range */
+        fprintf(stderr, "cairn: range %lu begins where the catalog ends, and that border stays\n",
+                right);
         return 1;
     }
     Cairn__RangeMerge message = CAIRN__RANGE_MERGE__INIT;
