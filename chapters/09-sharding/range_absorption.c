@@ -52,7 +52,8 @@ enum status ranges_promise(struct ranges *ranges, const Cairn__RangePromise *que
 
 /* ---- snapshots ------------------------------------------------------------------------------ */
 
-/* The next merge will wait for this node, too. So a snapshot is never more than one ahead. */
+/* The next merge will wait for this node's promise, too. So a snapshot is at most one merge ahead,
+ * and the other keys in it are those of the frozen neighbour. */
 static bool may_take_neighbours_keys(const struct held_range *left) {
     const struct local_range *right = ranges_find(left->ranges, left->seen.descriptor->right_id);
     return right && range_may_absorb(left->seen.descriptor, right->descriptor);
@@ -101,7 +102,7 @@ void ranges_remove_absorbed(struct ranges *ranges) {
             remove_if_absorbed(ranges->all[i]);
 }
 
-/* A heir that has gone was flushed before. */
+/* Invariant 2. An heir that has left this node was flushed before it went. */
 bool range_is_needed_by_heir(const struct held_range *range) {
     const struct ranges *ranges = range->ranges;
     const struct local_range *heir = ranges_find(ranges, range->heir);
@@ -110,8 +111,8 @@ bool range_is_needed_by_heir(const struct held_range *range) {
     return is_promised(range) || (heir && !replica_has_flushed(heir->replica, range->heir_index));
 }
 
-/* Its heirs all stem from its left neighbour. So what they have not taken is the last of its
- * keys. */
+/* Its heirs all stem from its left neighbour, so the keys that they have not taken lie at its end.
+ * If there are none, only the first span is left to erase: its own state. */
 void range_leave_keys_to_heirs(struct held_range *range) {
     const struct ranges *ranges = range->ranges;
     struct range_descriptor rest = *range->seen.descriptor;

@@ -139,7 +139,8 @@ static void ask_witness(struct merge *merge, struct witness *witness, uint64_t n
                                           &request, on_promise, witness);
 }
 
-/* Invariant 1. Both ranges have applied their step here, so what they have applied includes it. */
+/* Invariant 1. The announcement and the freeze are applied here: so a node that has flushed as far
+ * as this one has applied has flushed both. */
 static bool all_have_promised(struct merge *merge, const struct local_range *left,
                               const struct local_range *right) {
     bool all = true;
@@ -213,6 +214,8 @@ static enum status give_up(struct merge *merge, const struct range_descriptor *l
     return tell_right(merge, is_past(merge, MERGE_FORESTALL) ? MERGE_THAW : MERGE_FORESTALL, left);
 }
 
+/* The left range serves again. The answer to MERGE_ABSORB may have been lost, and MERGE_RELEASE may
+ * have come too late: what has become of the right range tells. */
 static enum status conclude(const struct merge *merge, struct error *error) {
     const struct held_range *right =
         group_map_find(&merge->merger->ranges->by_id, merge->wish.right);
@@ -229,7 +232,8 @@ static enum status take_step(struct merge *merge, struct error *error) {
     if (!left) return error_set(error, STATUS_NOT_FOUND, "there is no range %" PRIu64, id);
     if (!store_leads(left->store, NULL))
         return error_set(error, STATUS_NOT_LEADER, "range %" PRIu64 " is not led here", id);
-    if (merge->answer == STATUS_WOULD_BLOCK && merge->done) {
+    bool is_orphan = !merge->done, has_sent_a_step = merge->answer != STATUS_WOULD_BLOCK;
+    if (!is_orphan && !has_sent_a_step) {
         TRY(range_check_not_moving(left, error));
         return announce(merge, left, error);
     }

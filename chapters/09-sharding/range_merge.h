@@ -48,9 +48,9 @@ struct range_merge {
     bool force;           /* though the border between them is pinned */
 };
 
-/* The ranges have a merger. `done` comes once, possibly before this returns; request->cancel must
- * live until then. The keys of the right range wait meanwhile: for a flush of the engines, and for
- * five seconds at most.
+/* After range_merger_new. `done` comes once, possibly before this returns; request->cancel must
+ * live until then. Commands for the right range wait meanwhile, usually for one flush of the
+ * engines. If not all nodes have promised after five seconds, the merge is given up.
  *
  *   OK                     the left range holds all keys, and the right one is gone for good
  *   NOT_LEADER, NOT_FOUND  this node does not lead the left range, or no longer: it may be done

@@ -129,7 +129,8 @@ static enum status inherit(struct evaluation *evaluation, struct slice name, str
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
-/* All but the descriptor, and the bound of tickets, which this entry's own ticket raises. */
+/* Two things are left out: the descriptor, and "t", the bound of all tickets (store.h), which this
+ * entry's own ticket raises. */
 static enum status inherit_own_state(struct evaluation *evaluation, uint64_t right,
                                      struct error *error) {
     const struct store_reader *reader = &evaluation->reader;
@@ -170,7 +171,8 @@ static enum status absorb(struct evaluation *evaluation, struct range_descriptor
 
 /* ---- all steps ------------------------------------------------------------------------------ */
 
-/* On a lane the ranges must not be looked at: the loop may change them. */
+/* Only MERGE_ABSORB reads the engine, and so may come to a lane. There the ranges must not be
+ * looked at: the loop may change them. */
 static enum status rehearse(struct evaluation *evaluation, struct error *error) {
     const Cairn__RangeMergeStep *step = evaluation->decoded;
     return inherit_own_state(evaluation, step->right, error);
