@@ -55,6 +55,28 @@ SQL_TEST("1", 0, what_runs_where_the_rows_are_runs_in_every_shard) {
     assert_answer_has("Gather", client, "EXPLAIN SELECT count(*) FROM t");
 }
 
+SQL_TEST("1", 0, the_gateway_takes_over_in_all_shards_when_one_is_too_much_for_its_range) {
+    make_twins(client);
+    assert_answer("count|sum|sum\n1188|719334|211158000\nSELECT 1\n", client,
+                  "SELECT count(*), sum(v), sum(octet_length(repeat(repeat('x', 1000), "
+                  "CASE WHEN v BETWEEN 600 AND 629 THEN 7000 ELSE 1 END))) FROM t WHERE a > 2");
+}
+
+static uint64_t commands_of(struct client *client, const char *sql) {
+    struct metrics *metrics = sql_solo_metrics(client->fixture->solo);
+    const struct counter *commands = metrics_counter(metrics, "cairn_store_commands_total", "");
+    run(client, sql); /* now the table is in the cache */
+    uint64_t before = commands->value;
+    run(client, sql);
+    return commands->value - before;
+}
+
+SQL_TEST("1", 0, a_whole_key_is_looked_for_in_one_shard_and_a_part_of_it_in_all) {
+    make_twins(client);
+    assert_int_equal(1, commands_of(client, "SELECT v FROM t WHERE a = 7 AND b = 'b1'"));
+    assert_int_equal(3, commands_of(client, "SELECT v FROM t WHERE a = 7"));
+}
+
 SQL_TEST("1", 0, indexes_locks_and_references_find_a_row_in_its_shard) {
     make_twins(client);
     EXPECT_ALIKE(

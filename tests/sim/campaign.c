@@ -572,7 +572,7 @@ struct campaign *campaign_new(struct sim_cluster *cluster, size_t workers) {
     campaign->worker_count = workers < WORKERS_MAX ? workers : WORKERS_MAX;
     sim_client_init(&client, cluster);
     for (size_t i = 0; i < ARRAY_LEN(statements); i++)
-        sim_client_surely(&client, statements[i]);
+        sim_client_set_up(&client, statements[i]);
     sim_client_deinit(&client);
     for (size_t i = 0; i < campaign->worker_count; i++) {
         campaign->workers[i].campaign = campaign;

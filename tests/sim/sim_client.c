@@ -2,6 +2,7 @@
 #include "sim_client.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "cli_key.h"
@@ -244,4 +245,14 @@ void sim_client_surely(struct sim_client *client, const char *sql) {
         sim_run(sim, 100 * NS_PER_MS);
     }
     fail_msg("no answer in a minute, last SQLSTATE %s: %s", client->sqlstate, sql);
+}
+
+void sim_client_set_up(struct sim_client *client, const char *sql) {
+    const char *shards = getenv("CAIRN_HASH_SHARDS");
+    char sharded[256];
+    if (shards && strncmp(sql, "CREATE TABLE", strlen("CREATE TABLE")) == 0) {
+        snprintf(sharded, sizeof(sharded), "%s WITH (hash_shards = %s)", sql, shards);
+        sql = sharded;
+    }
+    sim_client_surely(client, sql);
 }

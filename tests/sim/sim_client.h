@@ -60,5 +60,7 @@ enum sim_outcome sim_client_run(struct sim_client *client, uint64_t node, const 
                                 uint64_t timeout_ns);
 /* Tries until it is OK, on any node that is up; fails the test after a minute. */
 void sim_client_surely(struct sim_client *client, const char *sql);
+/* The same, but with CAIRN_HASH_SHARDS=n a table that it makes has so many shards. */
+void sim_client_set_up(struct sim_client *client, const char *sql);
 
 #endif

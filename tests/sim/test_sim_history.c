@@ -200,7 +200,7 @@ static void run_world(uint64_t seed, bool grows) {
     world->history.txns = world->txns;
     for (int i = 0; i < CLIENTS; i++)
         sim_client_init(&world->actors[i].client, cluster);
-    sim_client_surely(client, "CREATE TABLE lists (k INT PRIMARY KEY, v TEXT)");
+    sim_client_set_up(client, "CREATE TABLE lists (k INT PRIMARY KEY, v TEXT)");
     sim_client_surely(client, "INSERT INTO lists SELECT k, '' FROM generate_series(0, 11) k");
     play(world);
     sim_heal(cluster->sim);

@@ -112,7 +112,7 @@ static void run_history(uint64_t seed) {
     sim_client_init(&world->maker, &world->cluster);
     for (int i = 0; i < WRITERS; i++)
         sim_client_init(&world->writers[i], &world->cluster);
-    sim_client_surely(&world->maker, "CREATE TABLE t (id int PRIMARY KEY, v int)");
+    sim_client_set_up(&world->maker, "CREATE TABLE t (id int PRIMARY KEY, v int)");
     run_for(world, 3 * NS_PER_S, 3 * NS_PER_MS);
     uint64_t builder = prng_between(dice(world), 1, NODES);
     sim_client_start(&world->maker, builder, changes[seed % ARRAY_LEN(changes)], 10 * NS_PER_S);
