@@ -191,21 +191,25 @@ static uint64_t count_awake(const struct sim_cluster *cluster) {
     return awake;
 }
 
-TEST("4", 1, empty_shards_keep_their_borders_and_let_the_cluster_sleep) {
+TEST("4", 1, empty_shards_sleep_and_keep_their_borders_until_the_table_is_dropped) {
     TEST_LIMIT(60000);
     struct estate *estate = begin(2, 3);
     struct sim_cluster *cluster = &estate->cluster;
     sim_client_surely(&estate->client, "CREATE TABLE t (a int) WITH (hash_shards = 4)");
-    await(estate, storage_of(estate, "t"), "cut", has_shards, 4);
+    uint64_t old_storage = storage_of(estate, "t");
+    await(estate, old_storage, "cut", has_shards, 4);
     sim_client_surely(&estate->client, "TRUNCATE t");
     uint64_t storage = storage_of(estate, "t");
     await(estate, storage, "cut anew", has_shards, 4);
+    await(estate, old_storage, "the old shards merged", has_shards, 0);
     sim_run(cluster->sim, 60 * NS_PER_S);
     for (int look_count = 0; look_count < 50; look_count++) {
         sim_run(cluster->sim, 400 * NS_PER_MS);
         assert_int_equal(0, count_awake(cluster));
     }
     assert_int_equal(4, look(cluster, storage).shards);
+    sim_client_surely(&estate->client, "DROP TABLE t");
+    await(estate, storage, "merged", has_shards, 0);
     end(estate);
 }
 
