@@ -451,7 +451,7 @@ static enum status check_engine(const struct replica *replica, const struct grou
                      replica->group, replica->applied, state->log_start_index + 1, last);
 }
 
-static enum status open_raft(struct replica *replica, bool stays_awake, struct error *error) {
+static enum status open_raft(struct replica *replica, struct error *error) {
     struct replica_set *set = replica->set;
     const struct group_state *state = log_store_group(set->options.log, replica->group);
     size_t entry_count;
@@ -475,7 +475,7 @@ static enum status open_raft(struct replica *replica, bool stays_awake, struct e
         .entry_count = entry_count,
         .applied_index = replica->applied,
         .leases = true,
-        .sleep_after_ns = stays_awake ? 0 : set->options.sleep_after_ns,
+        .sleep_after_ns = set->options.sleep_after_ns,
         .listener = set->options.listener,
         .listener_arg = set->options.listener_arg,
     };
@@ -514,7 +514,7 @@ enum status replica_open(struct replica_set *set, const struct replica_options *
         status =
             replica_snapshot_reinstall(replica, state->snapshot_index, state->snapshot_term, error);
     }
-    if (status == STATUS_OK) status = open_raft(replica, options->stays_awake, error);
+    if (status == STATUS_OK) status = open_raft(replica, error);
     if (status != STATUS_OK) {
         replica_free(replica);
         return status;
@@ -525,6 +525,7 @@ enum status replica_open(struct replica_set *set, const struct replica_options *
     set->replicas = replica;
     group_map_add(&set->by_group, replica->group, replica);
     replica_follow_members(replica);
+    replica->wakes_first = options->wakes_first;
     replica_watch_open(replica);
     replica_note_written(replica);
     replica_touch(replica);

@@ -90,7 +90,7 @@ struct replica_options {
     size_t more_count;
     const struct state_machine_ops *machine;
     void *machine_arg;
-    bool stays_awake; /* its leader always needs a lease (raft_lease_end) */
+    bool wakes_first; /* when thousands must wake, they all need this one; at most one of a set */
     /* Asked at every chunk. False: not now. Other keys are replaced along with the group's own.
      * NULL: every snapshot is taken that has none. */
     bool (*takes_snapshot)(void *arg, const struct snapshot_offer *offer);

@@ -119,6 +119,7 @@ struct replica {
     struct replica *older_cache, *newer_cache;
 
     bool asleep, held_back;       /* held back: not yet its turn to have a timer, after the start */
+    bool wakes_first;             /* as in its options */
     struct watched_node *watched; /* in one of its two lists; NULL: in none */
     struct replica **list, *next_listed, **listed_at;
     struct raft_configuration followed; /* the members whose nodes are watched for its sake */

@@ -77,10 +77,11 @@ static void leave_list(struct replica *replica) {
 static void enter_list(struct replica *replica, struct watched_node *node, struct replica **list) {
     replica->watched = node;
     replica->list = list;
-    replica->next_listed = *list;
-    replica->listed_at = list;
-    if (*list != NULL) (*list)->listed_at = &replica->next_listed;
-    *list = replica;
+    struct replica **at = *list != NULL && (*list)->wakes_first ? &(*list)->next_listed : list;
+    replica->next_listed = *at;
+    replica->listed_at = at;
+    if (*at != NULL) (*at)->listed_at = &replica->next_listed;
+    *at = replica;
     if (due_list(node) != NULL) begin_to_wake(replica->set);
 }
 

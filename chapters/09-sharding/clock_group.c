@@ -8,7 +8,7 @@ enum status clock_group_open(struct clock_group *group, struct error *error) {
                                       .data_end = SLICE_LITERAL("\xff\xff"),
                                       .machine = &cluster_clock_machine,
                                       .machine_arg = group->clock,
-                                      .stays_awake = true};
+                                      .wakes_first = true};
     if (!state || state->standing != GROUP_LIVE) return STATUS_OK;
     TRY(replica_open(group->replicas, &options, &group->replica, error));
     return cluster_clock_attach(group->clock, replica_replicator(group->replica), error);
