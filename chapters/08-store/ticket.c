@@ -13,8 +13,15 @@ hlc_timestamp ticket_known_long_ago(struct ticket_clock *clock, uint64_t now_ns)
                 sizeof(clock->known_then) - sizeof(clock->known_then[0]));
         clock->known_then[0] = clock->known;
         clock->noted_ns = now_ns;
+        clock->stands = clock->known_then[1] == clock->known;
     }
     return clock->known_then[TICKET_MINUTES];
+}
+
+bool ticket_is_overdue(struct ticket_clock *clock) {
+    bool overdue = clock->stands && clock->known == clock->known_then[0];
+    clock->stands = false;
+    return overdue;
 }
 
 struct ticket_local {

@@ -49,6 +49,7 @@ struct ticket_clock {
     /* What it was in the last minutes, newest first; 0: before the start. */
     hlc_timestamp known_then[TICKET_MINUTES + 1];
     uint64_t noted_ns;
+    bool stands; /* nobody has been told yet that the last two notes are equal */
 };
 
 /* Somebody showed us a ticket. */
@@ -59,6 +60,9 @@ static inline void ticket_heard(struct ticket_clock *clock, hlc_timestamp ticket
 /* The largest ticket that this node had heard of ten minutes ago, or a little earlier; 0: that is
  * not known yet. Correct if somebody asks every minute, and it is the same for all who ask. */
 hlc_timestamp ticket_known_long_ago(struct ticket_clock *clock, uint64_t now_ns);
+/* Whether the caller should draw a ticket, only to keep those notes moving: nobody has drawn one
+ * for a minute. That wakes the clock, so of all who ask in that minute only the first is told. */
+bool ticket_is_overdue(struct ticket_clock *clock);
 
 /* OK: *out is the ticket. WOULD_BLOCK: it comes by wait->done. */
 static inline enum status ticket_draw(struct ticket_clock *clock, struct ticket_wait *wait,

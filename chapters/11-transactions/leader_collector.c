@@ -19,7 +19,6 @@ struct leader_collector {
     struct leader_commands *commands;
     struct env_timer tick;
     struct leader_horizon *horizon;
-    hlc_timestamp known;        /* the largest ticket at the last tick */
     enum collector_state state; /* of the command here */
 };
 
@@ -58,10 +57,10 @@ static void tend(struct leader_collector *collector, const struct store *store) 
     hlc_timestamp newest = store_applied_timestamp(store);
     bool knows_floor = commands->floor_term == store_status(store).term;
     bool has_records = knows_floor && newest != 0 && newest >= commands->floor.forgotten;
-    bool clock_stands = store_tickets(store)->known == collector->known;
+    bool clock_stands = has_records && ticket_is_overdue(store_tickets(store));
     if (has_records && agreed > commands->floor.forgotten)
         collect(collector, agreed);
-    else if (knows_floor ? has_records && clock_stands : newest != 0)
+    else if (knows_floor ? clock_stands : newest != 0)
         collect(collector, 0);
     if (agreed < goal && (has_records || commands->horizon_wanted))
         leader_horizon_ask(collector->horizon, goal);
@@ -81,7 +80,6 @@ static void on_tick(void *arg) {
     struct store *store = collector->commands->mvcc->store;
     start_tick(collector);
     if (store_leads(store, NULL) && collector->state == COLLECTOR_RESTS) tend(collector, store);
-    collector->known = store_tickets(store)->known;
 }
 
 struct leader_collector *leader_collector_new(struct env *env, struct leader_commands *commands,
