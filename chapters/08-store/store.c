@@ -52,6 +52,7 @@ static void keep_up(void *arg) {
                  expired);
     }
     measure_load(store, now_ns);
+    if (store->owner) store->owner->on_load(store->owner_arg, store->leads, store->commands_per_s);
     if (store->commands_taken > 0 || store->request_count > 0 ||
         lock_table_locks(store->locks) > 0) {
         start_upkeep(store);

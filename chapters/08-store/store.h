@@ -253,6 +253,11 @@ struct store_owner {
     void (*on_effect)(void *arg, const struct store_effect *effect);
     /* A snapshot has taken the place of the range's data, and of all effects up to there. */
     void (*on_restored)(void *arg);
+    /* Entries or a snapshot were applied, or this node has begun to lead. Must not call the
+     * store. */
+    void (*on_change)(void *arg);
+    /* One of these two (as in store_status) may be different now. Must not call the store. */
+    void (*on_load)(void *arg, bool leads, uint64_t commands_per_s);
 };
 /* `owner` is static. */
 void store_set_owner(struct store *store, const struct store_owner *owner, void *arg);

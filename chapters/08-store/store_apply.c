@@ -137,12 +137,17 @@ static enum status apply(void *self, const struct applied_entry *applied, struct
     return STATUS_OK;
 }
 
+static void note_change(const struct store *store) {
+    if (store->owner) store->owner->on_change(store->owner_arg);
+}
+
 static void applied(void *self, uint64_t index) {
     struct store *store = self;
     (void)index;
     store_drop_iterator(store);
     store->edition++;
     store->applied_timestamp = store->applying_timestamp;
+    note_change(store);
     while (store->effects != NULL)
         take_first_effect(store, true);
 }
@@ -150,6 +155,7 @@ static void applied(void *self, uint64_t index) {
 static void on_leader(void *self, bool leads, uint64_t term) {
     struct store *store = self;
     store->leads = leads;
+    if (store->owner) store->owner->on_load(store->owner_arg, leads, store->commands_per_s);
     store_drop_iterator(store);
     if (!leads) {
         lock_table_clear(store->locks);
@@ -158,6 +164,7 @@ static void on_leader(void *self, bool leads, uint64_t term) {
         return;
     }
     store->term = term;
+    note_change(store);
     if (store->applied_timestamp < store->bound)
         store->applied_timestamp = store->applying_timestamp = store->bound;
     struct error error;
@@ -177,6 +184,7 @@ static void restored(void *self, uint64_t index) {
     struct error error;
     if (store_load_bound(store, &error) != STATUS_OK)
         env_fatal(store->env, "the timestamp bound cannot be read: %s", error.message);
+    note_change(store);
     if (store->owner != NULL) store->owner->on_restored(store->owner_arg);
 }
 

@@ -4,13 +4,10 @@
 #define MEASURE_INTERVAL_NS (2 * NS_PER_S)
 
 static void add_ranges(const struct ranges *ranges, struct node_load *load) {
-    for (size_t i = 0; i < ranges_count(ranges); i++) {
-        const struct local_range *range = ranges_at(ranges, i);
-        load->replicas++;
-        if (!store_leads(range->store, NULL)) continue;
-        load->leaders++;
-        load->commands_per_s += (uint32_t)store_status(range->store).commands_per_s;
-    }
+    struct ranges_load led = ranges_load(ranges);
+    load->replicas = (uint32_t)ranges_count(ranges);
+    load->leaders = (uint32_t)led.leaders;
+    load->commands_per_s = (uint32_t)led.commands_per_s;
 }
 
 /* Since it was last asked. */

@@ -80,6 +80,7 @@ void range_take_descriptor(struct held_range *held, const struct range_descripto
     const struct range_descriptor *old = range->descriptor;
     tell_log(ranges, descriptor);
     if (descriptor->epoch <= old->epoch) return;
+    range_note_change(held);
     range->descriptor = range_descriptor_copy(descriptor);
     store_set_span(range->store, range->descriptor->start, range->descriptor->end);
     if (!slice_equal(descriptor->end, old->end)) take_borders(held);
@@ -192,7 +193,10 @@ static void on_effect(void *arg, const struct store_effect *effect) {
     arena_deinit(&arena);
 }
 
-const struct store_owner range_owner = {.on_effect = on_effect, .on_restored = on_restored};
+const struct store_owner range_owner = {.on_effect = on_effect,
+                                        .on_restored = on_restored,
+                                        .on_change = range_note_change,
+                                        .on_load = range_note_load};
 
 /* ---- after a start -------------------------------------------------------------------------- */
 

@@ -55,15 +55,17 @@ static void on_published(struct kv_call *call, enum status status, struct slice 
 
 static void publish_news(void *arg) {
     struct range_publisher *publisher = arg;
-    const struct ranges *ranges = publisher->ranges;
+    struct ranges *ranges = publisher->ranges;
     struct range_page *page = &publisher->page;
     *page = (struct range_page){0};
     arena_reset(&publisher->arena);
-    for (size_t i = 0; i < ranges->count && !range_page_is_full(page); i++) {
-        const struct held_range *range = ranges->all[i];
-        if (range->published_epoch < range->seen.descriptor->epoch &&
-            range->seen.descriptor->phase == RANGE_SERVING && store_leads(range->seen.store, NULL))
-            range_page_add(page, range->seen.descriptor, &publisher->arena);
+    for (size_t n = ranges->agendas[CHORE_PUBLISH].count; n > 0 && !range_page_is_full(page); n--) {
+        struct held_range *range = agenda_take(ranges, CHORE_PUBLISH);
+        if (!range || !store_leads(range->seen.store, NULL)) continue;
+        if (range->published_epoch >= range->seen.descriptor->epoch) continue;
+        if (range->seen.descriptor->phase != RANGE_SERVING) continue;
+        range_page_add(page, range->seen.descriptor, &publisher->arena);
+        agenda_add(range, CHORE_PUBLISH); /* the call may fail */
     }
     if (page->count == 0) {
         schedule(publisher, &publisher->publish, LOOK_INTERVAL_NS);

@@ -27,7 +27,6 @@ struct range_splitter {
     struct env_timer timer;
     uint64_t pause_ns;
     uint64_t leisure_ns; /* from then on a deferred range may be surveyed */
-    size_t next;         /* the index at which the next look begins */
     uint64_t range;      /* that is being surveyed or cut; it may leave the node meanwhile */
     uint64_t epoch;      /* its epoch and churn when the survey began */
     struct store_churn churn;
@@ -114,6 +113,7 @@ static void give_up(struct range_splitter *splitter, const struct error *error) 
     if (range) {
         range->size.state = SIZE_WANTED;
         range->size.due_ns = env_deadline_ns(env, RETRY_AFTER_NS);
+        agenda_add(range, CHORE_MEASURE);
     }
     look_again(splitter, PAUSE_MIN_NS);
 }
@@ -163,15 +163,24 @@ static void on_surveyed(void *arg) {
     cut_next(splitter);
 }
 
+/* Whether a survey may fall due though nothing is written to it any more. */
+static bool has_survey_ahead(const struct held_range *range) {
+    return range->size.state != SIZE_MEASURED ||
+           store_churn(range->seen.store).deletions > range->size.churn.deletions;
+}
+
 static void look(void *arg) {
     struct range_splitter *splitter = arg;
-    const struct ranges *ranges = splitter->options.ranges;
+    struct ranges *ranges = splitter->options.ranges;
     uint64_t now_ns = env_now_ns(splitter->options.env);
-    for (size_t i = 0; i < ranges->count; i++) {
-        struct held_range *range = ranges->all[splitter->next++ % ranges->count];
+    for (size_t n = ranges->agendas[CHORE_MEASURE].count; n > 0; n--) {
+        struct held_range *range = agenda_take(ranges, CHORE_MEASURE);
+        if (!range) continue;
         if (range->size.state != SIZE_WANTED && !store_leads(range->seen.store, NULL)) continue;
         defer_if_large(splitter, range);
-        if (!needs_survey(splitter, range, now_ns)) continue;
+        bool is_due = needs_survey(splitter, range, now_ns);
+        if (is_due || has_survey_ahead(range)) agenda_add(range, CHORE_MEASURE);
+        if (!is_due) continue;
         splitter->range = range->seen.id;
         splitter->epoch = range->seen.descriptor->epoch;
         splitter->churn = store_churn(range->seen.store);

@@ -101,6 +101,7 @@ enum status range_open(struct ranges *ranges, const struct range_descriptor *des
     TRY(look_again(held, error));
     TRY(store_attach(range->store, replica_replicator(range->replica), error));
     group_map_add(&ranges->by_id, range->id, held);
+    range_note_change(held);
     if (ranges->is_open && ranges->options.on_born)
         ranges->options.on_born(ranges->options.watcher, range);
     return STATUS_OK;
@@ -189,6 +190,7 @@ void ranges_close(struct ranges *ranges) {
 
 void range_free(struct held_range *range) {
     range->ranges->options.machine->free(range->seen.machine);
+    range_leave_agendas(range);
     mem_free((void *)(uintptr_t)range->seen.descriptor);
     mem_free(range);
 }

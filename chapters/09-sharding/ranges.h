@@ -104,6 +104,13 @@ const struct local_range *ranges_at(const struct ranges *ranges, size_t i);
 /* NULL: this node has no replica of it. */
 const struct local_range *ranges_find(const struct ranges *ranges, uint64_t id);
 const struct local_range *ranges_find_key(const struct ranges *ranges, struct slice key);
+/* Of the ranges that this node leads; it takes no walk over them. */
+struct ranges_load {
+    uint64_t leaders, commands_per_s;
+};
+struct ranges_load ranges_load(const struct ranges *ranges);
+/* How often a range was looked at because it had changed (range_agenda.c). */
+uint64_t ranges_visits(const struct ranges *ranges);
 /* Of a range, or of the clock's group. NULL: this node has none. */
 struct replica *ranges_find_replica(const struct ranges *ranges, uint64_t group);
 

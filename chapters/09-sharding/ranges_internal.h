@@ -23,12 +23,28 @@ struct range_size {
 /* Whether this node's replica belongs to its range. The transitions are in range_removal.c. */
 enum held_standing { HELD_MEMBER, HELD_DOUBTED, HELD_REMOVED, HELD_ERASING };
 
+/* What is done now and then for the ranges that have changed, by the splitter and the publisher. */
+enum chore { CHORE_MEASURE, CHORE_PUBLISH, CHORE_COUNT };
+
+struct agenda_item {
+    struct held_range *range; /* NULL: it is not on the agenda */
+    struct agenda_item *prev, *next;
+};
+
+/* The ranges that wait for one chore, oldest first. */
+struct agenda {
+    struct agenda_item *first, *last;
+    size_t count;
+};
+
 struct held_range {
     struct local_range seen; /* by everybody else; the first member */
     struct ranges *ranges;
     enum held_standing standing;
     struct command commands[7], node_commands[3], measure;
     struct range_size size;
+    struct agenda_item items[CHORE_COUNT];
+    struct ranges_load load;           /* its share of the node's */
     uint64_t published_epoch;          /* the directory has a row of at least this one */
     struct raft_configuration *wanted; /* while RANGE_SET_MEMBERS is declared; else NULL */
     /* Of the range that has taken over its keys: id, and an entry at which it had them. Or 0. */
@@ -45,6 +61,9 @@ struct ranges {
     struct held_range *erasing; /* in neither of these any more */
     struct env_timer removal;
     struct move *moves;
+    struct agenda agendas[CHORE_COUNT];
+    uint64_t visits;
+    struct ranges_load load;
     struct range_merger *merger; /* NULL: none */
     bool is_open;                /* ranges_open is done */
     bool some_wait;              /* there are groups in the log that are not open yet */
@@ -68,6 +87,19 @@ enum status ranges_open_groups(struct ranges *ranges, struct error *error) MUST_
  * yet. */
 enum status range_read_descriptor(const struct ranges *ranges, uint64_t id, struct arena *arena,
                                   struct range_descriptor *out, struct error *error) MUST_CHECK;
+
+/* ---- range_agenda.c ------------------------------------------------------------------------- */
+
+/* At the end, unless it is there already. */
+void agenda_add(struct held_range *range, enum chore chore);
+/* Takes the first one off an agenda that is not empty. Who has more to do for it later adds it
+ * again. NULL: that one is leaving the node. */
+struct held_range *agenda_take(struct ranges *ranges, enum chore chore);
+/* For store_owner. */
+void range_note_change(void *range);
+void range_note_load(void *range, bool leads, uint64_t commands_per_s);
+/* Before it is freed. */
+void range_leave_agendas(struct held_range *range);
 
 /* ---- range_birth.c -------------------------------------------------------------------------- */
 

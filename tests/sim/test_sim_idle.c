@@ -1,0 +1,126 @@
+/* test_sim_idle.c - what a cluster does while nobody wants anything of it: hardly more with
+ * hundreds of ranges than with two. And it does not sleep through a death. */
+#include <stdio.h>
+
+#include "harness.h"
+#include "mem.h"
+#include "ranges.h"
+#include "sim_client.h"
+
+enum { NODES = 3, PAIRS = NODES * (NODES - 1), BORDERS = 300, WATCHED_S = 20 };
+
+struct idle_cluster {
+    struct sim_cluster cluster;
+    struct sim_client client;
+    char names[BORDERS][8];
+    struct slice borders[BORDERS];
+};
+
+static struct idle_cluster *begin(size_t border_count) {
+    struct idle_cluster *idle = MEM_NEW(struct idle_cluster);
+    struct sim_cluster *cluster = &idle->cluster;
+    sim_cluster_prepare(cluster, &(struct sim_options){.seed = 1}, NODES);
+    for (size_t i = 0; i < border_count; i++) {
+        snprintf(idle->names[i], sizeof(idle->names[i]), "k%03u", (unsigned)(i % 1000));
+        idle->borders[i] = slice_of_string(idle->names[i]);
+    }
+    for (uint64_t node = 1; node <= NODES; node++) {
+        cluster->options[node].borders = idle->borders;
+        cluster->options[node].border_count = border_count;
+    }
+    sim_cluster_form(cluster);
+    sim_client_init(&idle->client, cluster);
+    sim_client_surely(&idle->client, "CREATE TABLE t (id INT PRIMARY KEY)");
+    /* Leaders gather, and all ranges are measured. Between the 60th and the 120th second nobody
+     * needs a ticket to age the records of commits by. */
+    sim_run(cluster->sim, 75 * NS_PER_S);
+    return idle;
+}
+
+static void end(struct idle_cluster *idle) {
+    sim_client_deinit(&idle->client);
+    sim_cluster_stop(&idle->cluster);
+    mem_free(idle);
+}
+
+/* Of all nodes together. */
+struct effort {
+    uint64_t raft_messages, events, visits;
+};
+
+static struct effort effort_so_far(const struct sim_cluster *cluster) {
+    struct effort effort = {.events = sim_event_count(cluster->sim)};
+    for (uint64_t node = 1; node <= NODES; node++) {
+        struct metrics *metrics = cairn_node_metrics(sim_node(cluster->sim, node));
+        effort.raft_messages +=
+            metrics_counter(metrics, "cairn_raft_messages_sent_total", "")->value;
+        effort.visits += ranges_visits(sim_cluster_ranges(cluster, node));
+    }
+    return effort;
+}
+
+static struct effort watch(const struct sim_cluster *cluster) {
+    struct effort before = effort_so_far(cluster);
+    sim_run(cluster->sim, WATCHED_S * NS_PER_S);
+    struct effort after = effort_so_far(cluster);
+    return (struct effort){after.raft_messages - before.raft_messages, after.events - before.events,
+                           after.visits - before.visits};
+}
+
+static struct replica *clock_at(const struct sim_cluster *cluster, uint64_t node) {
+    return ranges_find_replica(sim_cluster_ranges(cluster, node), RANGE_ID_CLOCK);
+}
+
+TEST("1", 0, idle_ranges_cost_one_heartbeat_a_pair_of_nodes_and_are_not_visited) {
+    struct idle_cluster *few = begin(0);
+    struct effort of_few = watch(&few->cluster);
+    end(few);
+    struct idle_cluster *many = begin(BORDERS);
+    struct effort of_many = watch(&many->cluster);
+    end(many);
+    uint64_t beats = WATCHED_S * NS_PER_S / RAFT_HEARTBEAT_INTERVAL_NS;
+    assert_in_range(of_many.raft_messages, PAIRS * (beats - 1), PAIRS * (beats + 1));
+    assert_int_equal(0, of_many.visits);
+    assert_in_range(of_many.events, 1, of_few.events * 105 / 100);
+}
+
+TEST("1", 0, a_range_that_is_written_to_is_visited_and_its_idle_neighbours_are_not) {
+    struct idle_cluster *idle = begin(BORDERS);
+    uint64_t before = effort_so_far(&idle->cluster).visits;
+    sim_client_surely(&idle->client, "INSERT INTO t VALUES (1)");
+    sim_run(idle->cluster.sim, 3 * NS_PER_S);
+    assert_in_range(effort_so_far(&idle->cluster).visits - before, 1, 10 * NODES);
+    end(idle);
+}
+
+static size_t count_awake(const struct sim_cluster *cluster, uint64_t node) {
+    const struct ranges *ranges = sim_cluster_ranges(cluster, node);
+    size_t awake = 0;
+    for (size_t i = 0; ranges && i < ranges_count(ranges); i++)
+        awake += !replica_raft_status(ranges_at(ranges, i)->replica).asleep;
+    return awake;
+}
+
+/* 0: none. One or two ranges may have been woken by a request. */
+static uint64_t node_that_wakes(const struct sim_cluster *cluster) {
+    for (uint64_t node = 1; node <= NODES; node++)
+        if (count_awake(cluster, node) > 2) return node;
+    return 0;
+}
+
+static bool some_node_wakes(void *cluster) { return node_that_wakes(cluster) != 0; }
+
+/* Every commit needs the clock, so it must not queue behind thousands of ranges. */
+TEST("1", 0, when_the_leader_of_everything_dies_the_clock_is_the_first_to_wake) {
+    struct idle_cluster *idle = begin(BORDERS);
+    struct sim_cluster *cluster = &idle->cluster;
+    struct raft_status clock = replica_raft_status(clock_at(cluster, 1));
+    assert_true(clock.asleep);
+    sim_crash(cluster->sim, clock.leader, LOSE_ALL_UNSYNCED);
+    assert_true(sim_run_until(cluster->sim, some_node_wakes, cluster,
+                              RAFT_ELECTION_TIMEOUT_NS + 2 * RAFT_HEARTBEAT_INTERVAL_NS));
+    uint64_t node = node_that_wakes(cluster);
+    assert_true(count_awake(cluster, node) < BORDERS / 10);
+    assert_false(replica_raft_status(clock_at(cluster, node)).asleep);
+    end(idle);
+}
