@@ -169,8 +169,14 @@ hlc_timestamp evaluation_stamp(const struct evaluation *evaluation);
  * that. */
 void evaluation_set_rank(struct evaluation *evaluation, uint64_t rank, size_t own);
 /* evaluate, WRITE: once the batch is applied, the latches behind the first `own` stay, in the
- * transaction's name, until it is decided. */
-void evaluation_hold(struct evaluation *evaluation, struct txn_id txn, size_t own);
+ * transaction's name, until it is decided. So does the arena, and with it `memo`: what the command
+ * that decides would otherwise have to read back from the engine. May be NULL. */
+void evaluation_hold(struct evaluation *evaluation, struct txn_id txn, size_t own,
+                     const void *memo);
+/* evaluate, not in a rehearsal: whether the transaction keeps latches here. *memo is valid for this
+ * evaluation; NULL if they were taken back by store_hold. */
+bool evaluation_finds_held(const struct evaluation *evaluation, struct txn_id txn,
+                           const void **memo);
 /* evaluate, WRITE: it is decided, and its latches go once the batch is applied. It waits for nobody
  * any more, so from now on a transaction of any age may wait for it. */
 void evaluation_let_go(struct evaluation *evaluation, struct txn_id txn);

@@ -30,10 +30,12 @@ void evaluation_set_rank(struct evaluation *evaluation, uint64_t rank, size_t ow
     evaluation->operation->own_latches = own;
 }
 
-void evaluation_hold(struct evaluation *evaluation, struct txn_id txn, size_t own) {
+void evaluation_hold(struct evaluation *evaluation, struct txn_id txn, size_t own,
+                     const void *memo) {
     if (evaluation->rehearsal) return;
     evaluation->operation->holder = txn;
     evaluation->operation->released = own;
+    evaluation->operation->memo = memo;
 }
 
 void evaluation_let_go(struct evaluation *evaluation, struct txn_id txn) {

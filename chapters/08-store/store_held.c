@@ -22,6 +22,7 @@ void held_latches_keep(struct operation *operation) {
     struct latch_guard *guard = &operation->guard;
     struct held_latches *held = add(operation->store, operation->holder);
     held->arena = operation->arena;
+    held->memo = operation->memo;
     held->latches = guard->latches;
     latches_hand_over(guard, operation->released, &held->guard);
     latches_release(&operation->store->latches, guard);
@@ -70,6 +71,14 @@ static struct held_latches *find_held(const struct store *store, struct txn_id t
     while (held != NULL && !txn_id_equal(held->txn, txn))
         held = held->next;
     return held;
+}
+
+bool evaluation_finds_held(const struct evaluation *evaluation, struct txn_id txn,
+                           const void **memo) {
+    assert(!evaluation->rehearsal);
+    const struct held_latches *held = find_held(evaluation->operation->store, txn);
+    *memo = held ? held->memo : NULL;
+    return held != NULL;
 }
 
 void held_latches_drop_rank(struct store *store, struct txn_id txn) {

@@ -52,6 +52,7 @@ struct held_latches {
     struct latch_guard guard;
     struct latch *latches; /* the array in which the guard's lie */
     struct arena arena;    /* of their keys */
+    const void *memo;      /* see evaluation_hold */
     struct held_latches *next, *prev;
 };
 
@@ -88,6 +89,7 @@ struct operation {
     struct txn_id holder, decided; /* by the last evaluation: whose latches stay, whose go; 0 */
     struct slice effect;           /* by the last evaluation, in the arena */
     size_t released;               /* latches that do not stay */
+    const void *memo;              /* for those that do */
 
     struct wanted_lock *wanted, **wanted_end; /* by the last evaluation */
     struct txn_effect *effects;               /* of the last evaluation */

@@ -46,8 +46,10 @@ struct leader_prepared {
 /* Both are NULL if it is not, or decided. */
 enum status leader_prepared_read(struct evaluation *evaluation, struct txn_id part_id,
                                  struct leader_prepared *prepared, struct error *error) MUST_CHECK;
-void leader_prepared_write(struct evaluation *evaluation, const Cairn__TxnCommit *part,
-                           hlc_timestamp ticket);
+/* Returns what leader_prepared_read would find afterwards, in the evaluation's arena. */
+const struct leader_prepared *leader_prepared_write(struct evaluation *evaluation,
+                                                    const Cairn__TxnCommit *part,
+                                                    hlc_timestamp ticket);
 /* From the value in the engine; CORRUPT. */
 enum status leader_prepared_unpack(struct slice value, struct arena *arena,
                                    struct leader_prepared *prepared,

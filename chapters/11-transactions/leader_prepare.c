@@ -67,9 +67,10 @@ enum status leader_prepare_declare(struct evaluation *evaluation, struct error *
 
 static void prepare(struct evaluation *evaluation, const Cairn__TxnCommit *part,
                     Cairn__TxnCommitReply *reply) {
-    leader_prepared_write(evaluation, part, evaluation->ticket);
+    const struct leader_prepared *kept =
+        leader_prepared_write(evaluation, part, evaluation->ticket);
     evaluation_stamps(evaluation, evaluation->ticket);
-    evaluation_hold(evaluation, leader_id_of_part(part), LEADER_OWN_LATCHES);
+    evaluation_hold(evaluation, leader_id_of_part(part), LEADER_OWN_LATCHES, kept);
     if (!evaluation->rehearsal) leader_resolver_wake(evaluation->command->context);
     reply->outcome = CAIRN__TXN_OUTCOME__TXN_PREPARED;
     reply->commit_timestamp = evaluation->ticket;

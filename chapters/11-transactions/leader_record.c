@@ -145,9 +145,14 @@ enum status leader_prepared_unpack(struct slice value, struct arena *arena,
     return error_set(error, STATUS_CORRUPT, "a prepared transaction is malformed");
 }
 
+/* A leader holds the latches of exactly those that are prepared (rule 3), and with them the parts
+ * that it has prepared itself. So it reads only what it has inherited. */
 enum status leader_prepared_read(struct evaluation *evaluation, struct txn_id part_id,
                                  struct leader_prepared *prepared, struct error *error) {
-    *prepared = (struct leader_prepared){0};
+    const void *memo = NULL;
+    bool may_be_there = evaluation->rehearsal || evaluation_finds_held(evaluation, part_id, &memo);
+    *prepared = memo ? *(const struct leader_prepared *)memo : (struct leader_prepared){0};
+    if (memo || !may_be_there) return STATUS_OK;
     struct buf value = BUF_INIT;
     enum status status = read_value(evaluation, prepared_key(evaluation, part_id), &value, error);
     if (status == STATUS_OK)
@@ -156,22 +161,27 @@ enum status leader_prepared_read(struct evaluation *evaluation, struct txn_id pa
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
-void leader_prepared_write(struct evaluation *evaluation, const Cairn__TxnCommit *part,
-                           hlc_timestamp ticket) {
-    Cairn__TxnPrepared head = CAIRN__TXN_PREPARED__INIT;
-    head.commit_id = part->commit_id;
-    head.ticket = ticket;
-    head.participants = part->participants;
-    head.n_participants = part->n_participants;
-    head.participant = part->participant;
-    head.names_parent = part->names_parent;
-    head.size_bytes = part->size_bytes;
+const struct leader_prepared *leader_prepared_write(struct evaluation *evaluation,
+                                                    const Cairn__TxnCommit *part,
+                                                    hlc_timestamp ticket) {
+    Cairn__TxnPrepared *head = ARENA_NEW(evaluation->arena, Cairn__TxnPrepared);
+    cairn__txn_prepared__init(head);
+    head->commit_id = part->commit_id;
+    head->ticket = ticket;
+    head->participants = part->participants;
+    head->n_participants = part->n_participants;
+    head->participant = part->participant;
+    head->names_parent = part->names_parent;
+    head->size_bytes = part->size_bytes;
     struct buf value = BUF_INIT;
-    rpc_pack_head(&value, &head.base);
+    rpc_pack_head(&value, &head->base);
     rpc_pack(&value, &part->base);
     write_batch_put(evaluation->batch, prepared_key(evaluation, leader_id_of_part(part)),
                     buf_slice(&value));
     buf_deinit(&value);
+    struct leader_prepared *prepared = ARENA_NEW(evaluation->arena, struct leader_prepared);
+    *prepared = (struct leader_prepared){.head = head, .part = part};
+    return prepared;
 }
 
 void leader_prepared_delete(struct evaluation *evaluation, struct txn_id part_id) {

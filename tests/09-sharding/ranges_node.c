@@ -61,7 +61,7 @@ static enum status evaluate_held(struct evaluation *evaluation, struct error *er
     (void)error;
     write_batch_put(evaluation->batch, store_local_key(RANGE_ID_FIRST, 'h', key), SLICE_EMPTY);
     if (evaluation->command->id == NODE_HOLD)
-        evaluation_hold(evaluation, txn, 0);
+        evaluation_hold(evaluation, txn, 0, NULL);
     else
         evaluation_let_go(evaluation, txn);
     return STATUS_OK;
