@@ -124,6 +124,7 @@ def load(cluster, options):
             time.sleep(0.005)
         took = time.monotonic() - began
         assert connection.query("SELECT count(*) FROM t").value == str(rows + len(pauses)), "rows are missing"
+    until("all sizes", lambda: all(row["size"] != "unknown" for row in cluster.ranges()))
     ranges, splits = cluster.ranges(), counter(cluster, "range_splits")
     pauses.sort()
     print(f"{rows:,} rows, {options.megabytes} MiB in {took:.0f} s: {len(ranges)} ranges, {splits} splits, the largest has "
