@@ -17,6 +17,8 @@
 #define LOOK_INTERVAL_NS (5 * NS_PER_MS)
 #define ORPHAN_INTERVAL_NS (100 * NS_PER_MS)
 #define CALL_LIMIT_NS (2 * NS_PER_S)
+/* The commit waits for transactions in the left range, which may be waiting for the frozen one. */
+#define ABSORB_LIMIT_NS (250 * NS_PER_MS)
 #define FROZEN_LIMIT_NS (5 * NS_PER_S)
 enum { MERGES_MAX = 64, MESSAGE_MEMORY_BYTES = 4096 };
 
@@ -31,6 +33,7 @@ struct merge {
     struct merge *next;
     struct range_merge wish;
     struct request request;
+    uint64_t epoch; /* of the left range, while it is ABSORBING for this merge */
     uint64_t give_up_ns;
     struct error trouble;   /* why it is given up; OK: it goes on */
     struct env_timer timer; /* of the next look; stands while a step is under way */
@@ -62,9 +65,12 @@ static void look_soon(struct merge *merge) {
     env_timer_start(env, &merge->timer, env_deadline_ns(env, LOOK_INTERVAL_NS));
 }
 
-/* CONFLICT: the range is past this step. It may be an earlier copy that has brought it there. */
+/* CONFLICT: the range is past this step, perhaps by an earlier copy of it. But a freeze counts only
+ * if it is surely ours: that of an earlier merge has been undone, whatever nodes that lag may
+ * say. */
 static bool is_past(const struct merge *merge, enum merge_step step) {
-    return merge->step == step && (merge->answer == STATUS_OK || merge->answer == STATUS_CONFLICT);
+    if (merge->step != step) return false;
+    return merge->answer == STATUS_OK || (merge->answer == STATUS_CONFLICT && step != MERGE_FREEZE);
 }
 
 static void on_answer(struct kv_call *call, enum status status, struct slice reply,
@@ -83,11 +89,12 @@ static void on_answer(struct kv_call *call, enum status status, struct slice rep
 }
 
 /* This and the steps below return WOULD_BLOCK if the merge goes on, else how it has ended. */
-static enum status send_step(struct merge *merge, enum merge_step step, uint64_t range,
-                             uint64_t epoch, struct slice key) {
+static enum status send_step(struct merge *merge, enum merge_step step, uint64_t epoch,
+                             struct slice key) {
+    uint64_t limit_ns = step == MERGE_ABSORB ? ABSORB_LIMIT_NS : CALL_LIMIT_NS;
     Cairn__RangeMergeStep message = CAIRN__RANGE_MERGE_STEP__INIT;
     message.step = merge->step = step;
-    message.range = range;
+    message.key = rpc_bytes(key);
     message.epoch = epoch;
     message.right = merge->wish.right;
     buf_clear(&merge->payload);
@@ -95,14 +102,14 @@ static enum status send_step(struct merge *merge, enum merge_step step, uint64_t
     buf_clear(&merge->key);
     buf_append_slice(&merge->key, key);
     merge->answer = STATUS_WOULD_BLOCK;
-    merge->call = (struct kv_call){
-        .command = RANGE_MERGE_STEP,
-        .key = buf_slice(&merge->key),
-        .payload = buf_slice(&merge->payload),
-        .idempotent = true,
-        .request = request_init(env_deadline_ns(merge->merger->env, CALL_LIMIT_NS)),
-        .done = on_answer,
-        .arg = merge};
+    merge->call =
+        (struct kv_call){.command = RANGE_MERGE_STEP,
+                         .key = buf_slice(&merge->key),
+                         .payload = buf_slice(&merge->payload),
+                         .idempotent = true,
+                         .request = request_init(env_deadline_ns(merge->merger->env, limit_ns)),
+                         .done = on_answer,
+                         .arg = merge};
     merge->call.request.principal = PRINCIPAL_NODE;
     merge->call.request.priority = PRIORITY_HIGH;
     kv_start(merge->merger->kv, &merge->call);
@@ -111,13 +118,13 @@ static enum status send_step(struct merge *merge, enum merge_step step, uint64_t
 
 static enum status tell_left(struct merge *merge, enum merge_step step,
                              const struct range_descriptor *left) {
-    return send_step(merge, step, left->id, left->epoch, left->start);
+    return send_step(merge, step, left->epoch, left->start);
 }
 
 static enum status tell_right(struct merge *merge, enum merge_step step,
                               const struct range_descriptor *left) {
     uint64_t epoch = left->right_epoch + (step == MERGE_THAW ? 1 : 0);
-    return send_step(merge, step, left->right_id, epoch, left->end);
+    return send_step(merge, step, epoch, left->end);
 }
 
 /* ---- promises ------------------------------------------------------------------------------- */
@@ -179,6 +186,7 @@ static enum status announce(struct merge *merge, const struct local_range *left,
             return error_set(error, STATUS_UNAVAILABLE,
                              "a merge needs all replicas, and node %" PRIu64 " does not answer",
                              peers[i].node);
+    merge->epoch = left->descriptor->epoch + 1;
     return tell_left(merge, MERGE_ANNOUNCE, left->descriptor);
 }
 
@@ -195,7 +203,8 @@ static enum status check_time(const struct merge *merge, struct error *error) {
 static enum status go_on(struct merge *merge, const struct local_range *left) {
     const struct range_descriptor *ours = left->descriptor;
     const struct local_range *right = ranges_find(merge->merger->ranges, ours->right_id);
-    if (merge->trouble.status != STATUS_OK || check_time(merge, &merge->trouble) != STATUS_OK)
+    if (ours->epoch != merge->epoch || merge->trouble.status != STATUS_OK ||
+        check_time(merge, &merge->trouble) != STATUS_OK)
         return tell_left(merge, MERGE_RELEASE, ours);
     if (merge->step == MERGE_ANNOUNCE) return tell_right(merge, MERGE_FREEZE, ours);
     if (right && right->descriptor->epoch == ours->right_epoch) return wait_a_little(merge);

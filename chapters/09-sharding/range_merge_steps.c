@@ -28,11 +28,13 @@ static const struct held_range *held_of(const struct evaluation *evaluation) {
     return evaluation->command->context;
 }
 
-/* A leader that is behind the step has been deposed, and will find out. */
+/* A key and an epoch name one descriptor. A leader that is behind the step has been deposed, and
+ * will find out. */
 static enum status check_turn(const struct range_descriptor *range,
                               const Cairn__RangeMergeStep *step, struct error *error) {
-    if (range->id != step->range)
-        return error_set(error, STATUS_WRONG_RANGE, "this is not range %" PRIu64, step->range);
+    if (!range_holds(range, rpc_slice(step->key)))
+        return error_set(error, STATUS_WRONG_RANGE, "range %" PRIu64 " does not hold this key",
+                         range->id);
     if (range->epoch < step->epoch)
         return error_set(error, STATUS_BUSY, "range %" PRIu64 " is behind here", range->id);
     if (range->epoch > step->epoch || range->phase != transitions[step->step].from)

@@ -137,7 +137,7 @@ static enum status send_command(struct world *world, uint64_t node, int key, uin
 static enum status send_freeze(struct world *world, uint64_t epoch, const char *principal) {
     Cairn__RangeMergeStep step = CAIRN__RANGE_MERGE_STEP__INIT;
     step.step = MERGE_FREEZE;
-    step.range = RIGHT;
+    step.key = rpc_bytes(descriptor_of(world, RIGHT)->start);
     step.epoch = epoch;
     return send_command(world, leader_of(world, RIGHT), BORDER, RANGE_MERGE_STEP, &step.base,
                         principal);

@@ -220,11 +220,15 @@ static void on_merged(void *scene, enum status status, const struct error *error
 
 static bool is_merged(void *scene) { return ((struct scene *)scene)->merged != STATUS_WOULD_BLOCK; }
 
-static enum status merge(struct scene *scene) {
+static void begin_merge(struct scene *scene) {
     struct request request = request_init(REQUEST_NO_DEADLINE);
     scene->merged = STATUS_WOULD_BLOCK;
     range_merge_start(cairn_node_ranges(sim_node(scene->cluster.sim, 1)),
                       (struct range_merge){LEFT, RIGHT, true}, &request, on_merged, scene);
+}
+
+static enum status merge(struct scene *scene) {
+    begin_merge(scene);
     assert_true(sim_run_until(scene->cluster.sim, is_merged, scene, LIMIT_NS));
     return scene->merged;
 }
@@ -292,5 +296,22 @@ TEST("1", 0, a_range_is_not_merged_away_while_one_of_its_rows_is_locked) {
     expect(&scene.reader, 1, "", try_lock);
     expect(&scene.writer, 3, "", "COMMIT");
     assert_status(STATUS_OK, merge(&scene));
+    close_scene(&scene);
+}
+
+static bool is_frozen(void *scene) {
+    return range_at(scene, 2, RIGHT)->descriptor->phase == RANGE_FROZEN;
+}
+
+/* The merge waits for the commit, which is prepared on the left, and the commit for the thaw. */
+TEST("1", 0, a_merge_soon_gives_way_to_a_commit_that_it_has_cut_in_two) {
+    struct scene scene;
+    open_scene(&scene);
+    expect(&scene.writer, 1, "", "BEGIN");
+    expect(&scene.writer, 1, "", "INSERT INTO t VALUES (2, 1), (201, 1)");
+    begin_merge(&scene);
+    assert_true(sim_run_until(scene.cluster.sim, is_frozen, &scene, NS_PER_S));
+    assert_int_equal(SIM_OK, sim_client_run(&scene.writer, 1, "COMMIT", NS_PER_S));
+    assert_status(STATUS_BUSY, scene.merged);
     close_scene(&scene);
 }
