@@ -248,7 +248,7 @@ int cli_range_merge(const struct cli_options *options) {
               stderr);
         return 1;
     }
-    if (right == CAIRN_TABLES_RANGE) { /* `cairn status` tells of the cluster by this range */
+    if (right == CAIRN_TABLES_RANGE) { /* the first range is placed by rules of its own */
         fprintf(stderr, "cairn: range %lu begins where the catalog ends, and that border stays\n",
                 right);
         return 1;
