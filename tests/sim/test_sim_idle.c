@@ -110,12 +110,30 @@ static uint64_t node_that_wakes(const struct sim_cluster *cluster) {
 
 static bool some_node_wakes(void *cluster) { return node_that_wakes(cluster) != 0; }
 
+static void ignore_answer(struct read_barrier *barrier, enum status status) {
+    (void)barrier, (void)status;
+}
+
+/* Without a ticket, so that they fall asleep later than the clock: the last to sleep wake first. */
+static void read_all_ranges(const struct sim_cluster *cluster, uint64_t node) {
+    const struct ranges *ranges = sim_cluster_ranges(cluster, node);
+    struct read_barrier *barriers = mem_alloc(ranges_count(ranges) * sizeof(*barriers));
+    for (size_t i = 0; i < ranges_count(ranges); i++) {
+        struct replicator *replicator = replica_replicator(ranges_at(ranges, i)->replica);
+        barriers[i] = (struct read_barrier){.done = ignore_answer};
+        replicator->ops->read_barrier(replicator, &barriers[i]);
+    }
+    sim_run(cluster->sim, 2 * NS_PER_S);
+    mem_free(barriers);
+}
+
 /* Every commit needs the clock, so it must not queue behind thousands of ranges. */
 TEST("1", 0, when_the_leader_of_everything_dies_the_clock_is_the_first_to_wake) {
     struct idle_cluster *idle = begin(BORDERS);
     struct sim_cluster *cluster = &idle->cluster;
     struct raft_status clock = replica_raft_status(clock_at(cluster, 1));
     assert_true(clock.asleep);
+    read_all_ranges(cluster, clock.leader);
     sim_crash(cluster->sim, clock.leader, LOSE_ALL_UNSYNCED);
     assert_true(sim_run_until(cluster->sim, some_node_wakes, cluster,
                               RAFT_ELECTION_TIMEOUT_NS + 2 * RAFT_HEARTBEAT_INTERVAL_NS));
