@@ -102,10 +102,19 @@ static struct rpc_client *connection_for(struct gossip *gossip, const struct swi
 
 /* ---- messages ------------------------------------------------------------------------------- */
 
-/* Invariant 1. */
+/* Invariant 1. A founder may have had no cluster id yet when we dialled it. If it answers, it has
+ * found ours to be its own. */
+static bool is_of_our_cluster(const struct gossip *gossip, const struct rpc_identity *peer,
+                              bool has_answered) {
+    if (!peer || peer->node_id == 0) return false;
+    return peer->cluster_id == gossip->options.rpc->self.cluster_id ||
+           (has_answered && peer->cluster_id == 0);
+}
+
+/* `answer` is NULL if `bytes` are an answer themselves. */
 static enum status receive(struct gossip *gossip, const struct rpc_identity *peer,
                            struct slice bytes, struct buf *answer, struct error *error) {
-    if (!peer || peer->node_id == 0 || peer->cluster_id != gossip->options.rpc->self.cluster_id)
+    if (!is_of_our_cluster(gossip, peer, !answer))
         return error_set(error, STATUS_INVALID,
                          "only nodes of this cluster take part in its gossip");
     struct arena arena;

@@ -674,3 +674,20 @@ TEST("1", 0, all_nodes_learn_where_a_newcomer_stands_what_the_others_hold_and_wh
     assert_int_equal(NODE_ALIVE, seen_by(&scene, machine, 3)->health);
     finish(&scene);
 }
+
+/* The first founder dials the others before they know the cluster's id. A node raises its
+ * incarnation only to refute a suspicion. */
+TEST("1", 0, no_founder_is_suspected_while_all_are_well) {
+    for (uint64_t seed = 1; seed <= 3; seed++) {
+        struct scene scene;
+        uint64_t before[FOUNDERS + 1];
+        begin(&scene, seed);
+        sim_run(scene.sim, 5 * NS_PER_S);
+        for (uint64_t node = 1; node <= FOUNDERS; node++)
+            before[node] = seen_by(&scene, node % FOUNDERS + 1, node)->incarnation;
+        sim_run(scene.sim, 30 * NS_PER_S);
+        for (uint64_t node = 1; node <= FOUNDERS; node++)
+            assert_int_equal(before[node], seen_by(&scene, node % FOUNDERS + 1, node)->incarnation);
+        finish(&scene);
+    }
+}
