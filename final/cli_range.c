@@ -94,7 +94,17 @@ static enum status ask_nodes(struct rpc_context *rpc, const struct cli_options *
     return best->status;
 }
 
-/* 0 or, after a line that says why, 1. */
+/* A node says why it refuses. What to type next is for the command line to say. */
+static void advise(uint32_t method, enum status status) {
+    if (status == STATUS_NOT_LEADER)
+        fputs("cairn: no leader has answered; see cairn status, and try again\n", stderr);
+    else if (status == STATUS_INVALID && method == METHOD_RANGE_MERGE)
+        fputs("cairn: name two neighbours in the order of cairn range list; if their nodes differ, "
+              "use cairn range move first\n",
+              stderr);
+}
+
+/* 0 or, after saying why, 1. */
 static int ask(const struct cli_options *options, const struct question *question,
                struct buf *reply) {
     struct log log;
@@ -113,6 +123,7 @@ static int ask(const struct cli_options *options, const struct question *questio
         status = ask_nodes(&rpc, options, question, reply, &error);
     }
     if (status != STATUS_OK) fprintf(stderr, "cairn: %s\n", error.message);
+    advise(question->method, status);
     metrics_free(metrics);
     env_uv_free(env);
     return status == STATUS_OK ? 0 : 1;
@@ -127,6 +138,23 @@ static void add_key(struct cli_table *table, ProtobufCBinaryData key) {
     buf_deinit(&text);
 }
 
+static int by_node(const void *a, const void *b) {
+    uint64_t first = (*(Cairn__RangeReplica *const *)a)->node_id;
+    uint64_t second = (*(Cairn__RangeReplica *const *)b)->node_id;
+    return (first > second) - (first < second);
+}
+
+/* Sorted, so that ranges on the same nodes look the same. */
+static void add_nodes(struct cli_table *table, Cairn__RangeDescriptor *range) {
+    struct buf text = BUF_INIT;
+    if (range->n_replicas > 1)
+        qsort(range->replicas, range->n_replicas, sizeof(range->replicas[0]), by_node);
+    for (size_t i = 0; i < range->n_replicas; i++)
+        buf_printf(&text, "%s%" PRIu64, i > 0 ? "," : "", range->replicas[i]->node_id);
+    cli_table_add(table, buf_slice(&text));
+    buf_deinit(&text);
+}
+
 static void add_report(struct cli_table *table, const Cairn__RangeReport *report) {
     cli_table_printf(table, "%" PRIu64, report->range->id);
     add_key(table, report->range->start);
@@ -136,6 +164,7 @@ static void add_report(struct cli_table *table, const Cairn__RangeReport *report
     else
         cli_table_printf(table, "-");
     cli_table_printf(table, "%zu", report->range->n_replicas);
+    add_nodes(table, report->range);
     if (report->size_is_guess)
         cli_table_printf(table, "unknown");
     else
@@ -164,8 +193,8 @@ static bool is_outdated_by(const Cairn__RangeDescriptor *range,
 }
 
 static void print_reports(const Cairn__RangeReports *reports) {
-    static const char *const header[] = {"range",    "from", "to",  "leader",
-                                         "replicas", "size", "load"};
+    static const char *const header[] = {"range",    "from",  "to",   "leader",
+                                         "replicas", "nodes", "size", "load"};
     struct cli_table table;
     struct buf out = BUF_INIT;
     cli_table_init(&table, ARRAY_LEN(header));

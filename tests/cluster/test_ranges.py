@@ -32,6 +32,10 @@ def people_cut_a_range_where_they_like():
         for words in (["range"], ["range", "foo"]):
             within(cluster.cairn(*words)[1], "range takes one of: list split transfer")
         within(cluster.cairn("status")[1], "replicas up")
+        equal("1,2,3", right["nodes"])
+        code, text = cluster.cairn("range", "merge", right["range"], "99")
+        equal(1, code, text)
+        within(text, "in the order of cairn range list")
         cluster[1].kill()
         cluster[2].kill()
         code, text = cluster.cairn("range", "split", f"/{FIRST_TABLE}/1/700")
