@@ -82,8 +82,8 @@ void cli_key_print(struct slice key, struct buf *out) {
 static enum status malformed(const char *at, struct error *error) {
     return error_set(
         error, STATUS_INVALID,
-        "a key looks like /TABLE/INDEX/VALUE, say /104/1/42 or \"/104/1/'text'\" (with both kinds "
-        "of quotes; TABLE is the table's relfilenode in pg_class): what is \"%.40s\"?",
+        "cannot read \"%.40s\": a key is /TABLE/INDEX/VALUE, say /104/1/42 or \"/104/1/'text'\" "
+        "(with both kinds of quotes). TABLE is the table's relfilenode in pg_class",
         at);
 }
 

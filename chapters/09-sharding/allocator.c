@@ -302,7 +302,8 @@ const char *trouble_text(enum trouble trouble) {
         [TROUBLE_NO_MAJORITY] = "without a live majority: bring their nodes back",
         [TROUBLE_NO_SUCCESSOR] = "with a dead replica that no node can replace: add a node",
         [TROUBLE_CANNOT_LEAVE] = "with no other place than a node that is leaving: add a node",
-        [TROUBLE_TOO_FEW_NODES] = "of a table that asks for more replicas than there are nodes"};
+        [TROUBLE_TOO_FEW_NODES] =
+            "of a table that wants more replicas than there are nodes: add some"};
     return texts[trouble];
 }
 

@@ -36,7 +36,8 @@ static void one_option(struct parser *parser, bool reset, struct ast_table_optio
         options->replicas =
             reset ? AST_OPTION_RESET : option_value(parser, "replicas", REPLICAS_MIN, REPLICAS_MAX);
     } else {
-        parser_refuse(parser, position, "this storage parameter is");
+        parser_error(parser, position, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                     "this storage parameter is not supported: there are hash_shards and replicas");
     }
     if ((before.hash_shards != 0 && before.hash_shards != options->hash_shards) ||
         (before.replicas != 0 && before.replicas != options->replicas))
