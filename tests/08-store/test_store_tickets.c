@@ -156,3 +156,17 @@ TEST("5", 0, what_ends_the_waits_of_others_is_taken_by_a_full_store) {
     box_settle(&box);
     box_stop(&box);
 }
+
+TEST("6", 0, when_no_ticket_was_drawn_for_a_minute_only_the_first_who_asks_is_to_draw_one) {
+    struct ticket_clock clock = {.known = 1};
+    ticket_known_long_ago(&clock, 60 * NS_PER_S);
+    assert_false(ticket_is_overdue(&clock));
+    ticket_known_long_ago(&clock, 120 * NS_PER_S);
+    assert_true(ticket_is_overdue(&clock));
+    assert_false(ticket_is_overdue(&clock));
+    ticket_known_long_ago(&clock, 180 * NS_PER_S); /* the first has failed to */
+    assert_true(ticket_is_overdue(&clock));
+    ticket_known_long_ago(&clock, 240 * NS_PER_S);
+    ticket_heard(&clock, 2);
+    assert_false(ticket_is_overdue(&clock));
+}

@@ -127,6 +127,22 @@ TEST("4", 4, the_right_range_moves_to_the_nodes_of_the_left_one_and_its_leader_l
     mem_free(model);
 }
 
+TEST("4", 6, no_range_is_moved_to_neighbours_that_together_leave_no_room_for_it) {
+    for (int by_load = 0; by_load < 2; by_load++) {
+        struct model *model = new_pair();
+        model_add_node(model, "");
+        add_neighbour(model, "124");
+        for (size_t i = 0; i < model->range_count; i++) {
+            model->ranges[i].size_bytes = by_load ? 0 : MODEL_SPLIT_BYTES / 9;
+            model->ranges[i].commands_per_s = by_load ? MODEL_SPLIT_PER_S / 9 : 0;
+        }
+        model_settle(model, 3);
+        assert_int_equal(1, model->merges);
+        assert_int_equal(0, model->moves);
+        mem_free(model);
+    }
+}
+
 TEST("4", 3, no_range_is_moved_to_a_draining_node_for_a_merge) {
     struct model *model = model_new(1, 4);
     add_neighbour(model, "123");

@@ -93,6 +93,34 @@ TEST("1", 0, a_range_that_is_written_to_is_visited_and_its_idle_neighbours_are_n
     end(idle);
 }
 
+static void expect_true_counts_of_leaders(const struct sim_cluster *cluster, size_t in_all) {
+    size_t sum = 0;
+    for (uint64_t node = 1; node <= NODES; node++) {
+        const struct ranges *ranges = sim_cluster_ranges(cluster, node);
+        size_t led = 0;
+        for (size_t i = 0; i < ranges_count(ranges); i++)
+            led += store_leads(ranges_at(ranges, i)->store, NULL);
+        assert_int_equal(led, ranges_load(ranges).leaders);
+        sum += led;
+    }
+    assert_int_equal(in_all, sum);
+}
+
+TEST("1", 0, a_node_knows_how_many_ranges_it_leads_though_none_gets_a_command) {
+    struct idle_cluster *idle = begin(10);
+    struct sim_cluster *cluster = &idle->cluster;
+    uint64_t leader = replica_raft_status(clock_at(cluster, 1)).leader;
+    size_t count = ranges_count(sim_cluster_ranges(cluster, leader));
+    expect_true_counts_of_leaders(cluster, count);
+    for (uint64_t node = 1; node <= NODES; node++)
+        if (node != leader) sim_cut(cluster->sim, leader, node, true);
+    sim_run(cluster->sim, 5 * NS_PER_S);
+    sim_heal(cluster->sim);
+    sim_run(cluster->sim, 5 * NS_PER_S);
+    expect_true_counts_of_leaders(cluster, count);
+    end(idle);
+}
+
 static size_t count_awake(const struct sim_cluster *cluster, uint64_t node) {
     const struct ranges *ranges = sim_cluster_ranges(cluster, node);
     size_t awake = 0;
@@ -127,12 +155,35 @@ static void read_all_ranges(const struct sim_cluster *cluster, uint64_t node) {
     mem_free(barriers);
 }
 
+static void on_proved(struct read_barrier *barrier, enum status status) {
+    assert_status(STATUS_OK, status);
+    mem_free(barrier);
+}
+
+/* Who fell asleep last wakes first, and that tends to be the clock anyway. So the ranges get
+ * something to do that takes no ticket. */
+static void let_ranges_fall_asleep_last(const struct sim_cluster *cluster, uint64_t leader) {
+    const struct ranges *ranges = sim_cluster_ranges(cluster, leader);
+    for (size_t i = 0; i < ranges_count(ranges); i++) {
+        struct replicator *replicator = replica_replicator(ranges_at(ranges, i)->replica);
+        struct read_barrier *barrier = MEM_NEW(struct read_barrier);
+        barrier->done = on_proved;
+        replicator->ops->read_barrier(replicator, barrier);
+    }
+    sim_run(cluster->sim, 100 * NS_PER_MS);
+    assert_true(count_awake(cluster, leader % NODES + 1) >= BORDERS);
+    assert_true(replica_raft_status(clock_at(cluster, leader)).asleep);
+    sim_run(cluster->sim, 10 * NS_PER_S);
+    assert_int_equal(0, node_that_wakes(cluster));
+}
+
 /* Every commit needs the clock, so it must not queue behind thousands of ranges. */
 TEST("1", 0, when_the_leader_of_everything_dies_the_clock_is_the_first_to_wake) {
     struct idle_cluster *idle = begin(BORDERS);
     struct sim_cluster *cluster = &idle->cluster;
     struct raft_status clock = replica_raft_status(clock_at(cluster, 1));
     assert_true(clock.asleep);
+    let_ranges_fall_asleep_last(cluster, clock.leader);
     read_all_ranges(cluster, clock.leader);
     sim_crash(cluster->sim, clock.leader, LOSE_ALL_UNSYNCED);
     assert_true(sim_run_until(cluster->sim, some_node_wakes, cluster,

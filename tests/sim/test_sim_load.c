@@ -1,16 +1,19 @@
 /* test_sim_load.c - ranges that are split because they are busy, and those that are not. */
 #include <stdio.h>
 
+#include "cli_key.h"
 #include "harness.h"
 #include "mem.h"
 #include "sim_client.h"
 
 enum { ROWS = 1000, RANGE_LOAD = 24, BUSY = 32 }; /* the last two: a second */
+enum { PIECES = 5, PIECE_ROWS = ROWS / PIECES };
 
 struct market {
     struct sim_cluster cluster;
     struct sim_client client;
     unsigned statements;
+    unsigned hot_row, first_warm_row; /* of read_hot_and_warm */
 };
 
 typedef void (*workload)(struct market *market, char *sql, size_t size);
@@ -59,7 +62,7 @@ static struct tables look(const struct market *market) {
     for (uint64_t node = 1; node <= market->cluster.node_count; node++) {
         const struct ranges *ranges = sim_cluster_ranges(&market->cluster, node);
         uint64_t load = 0;
-        for (size_t i = 0; i < ranges_count(ranges); i++) {
+        for (size_t i = 0; ranges && i < ranges_count(ranges); i++) {
             struct store_status status = store_status(ranges_at(ranges, i)->store);
             if (!status.leads || ranges_at(ranges, i)->id == RANGE_ID_FIRST) continue;
             tables.ranges++;
@@ -68,6 +71,51 @@ static struct tables look(const struct market *market) {
         if (load > tables.busiest_node_per_s) tables.busiest_node_per_s = load;
     }
     return tables;
+}
+
+/* ---- a table in pieces ---------------------------------------------------------------------- */
+
+static void name_row(unsigned row, char *text, size_t size) {
+    snprintf(text, size, "/101/1/%u", row);
+}
+
+static void cut_into_pieces(struct market *market) {
+    for (unsigned row = PIECE_ROWS; row < ROWS; row += PIECE_ROWS) {
+        char text[32];
+        name_row(row, text, sizeof(text));
+        sim_cluster_split(&market->cluster, 1, text);
+        sim_run(market->cluster.sim, NS_PER_S);
+    }
+    sim_run(market->cluster.sim, 30 * NS_PER_S); /* the leaders find their places */
+    assert_int_equal(PIECES, look(market).ranges);
+}
+
+static uint64_t leader_of_row(const struct market *market, unsigned row) {
+    char text[32];
+    struct buf key = BUF_INIT;
+    struct error error;
+    uint64_t leader = 0;
+    name_row(row, text, sizeof(text));
+    assert_ok(cli_key_parse(text, &key, &error), &error);
+    for (uint64_t node = 1; node <= market->cluster.node_count; node++) {
+        const struct local_range *range =
+            ranges_find_key(sim_cluster_ranges(&market->cluster, node), buf_slice(&key));
+        if (range && store_leads(range->store, NULL)) leader = node;
+    }
+    buf_deinit(&key);
+    return leader;
+}
+
+/* There are more pieces than nodes. */
+static void choose_pieces_with_one_leader(struct market *market) {
+    for (unsigned warm = PIECE_ROWS; warm < ROWS; warm += PIECE_ROWS) {
+        for (unsigned hot = 0; hot < warm; hot += PIECE_ROWS) {
+            if (leader_of_row(market, hot) != leader_of_row(market, warm)) continue;
+            market->hot_row = hot;
+            market->first_warm_row = warm;
+        }
+    }
+    assert_true(market->first_warm_row > 0);
 }
 
 /* ---- workloads ------------------------------------------------------------------------------ */
@@ -83,6 +131,13 @@ static void read_any_row(struct market *market, char *sql, size_t size) {
 static void read_one_row(struct market *market, char *sql, size_t size) {
     (void)market;
     snprintf(sql, size, "SELECT v FROM t WHERE id = 500");
+}
+
+/* In turn one row, and any of a piece. */
+static void read_hot_and_warm(struct market *market, char *sql, size_t size) {
+    unsigned warm_row = market->first_warm_row + any_row(market) % PIECE_ROWS;
+    snprintf(sql, size, "SELECT v FROM t WHERE id = %u",
+             market->statements % 2 ? market->hot_row : warm_row);
 }
 
 static void append(struct market *market, char *sql, size_t size) {
@@ -137,9 +192,28 @@ TEST("1", 1, on_three_nodes_no_range_is_split_for_its_load) {
     expect_no_split(3, RANGE_LOAD, read_any_row);
 }
 
+TEST("1", 1, a_fourth_node_that_is_dead_is_no_reason_to_split) {
+    struct market *market = begin(4, RANGE_LOAD);
+    sim_crash(market->cluster.sim, 4, LOSE_ALL_UNSYNCED);
+    sim_run(market->cluster.sim, 10 * NS_PER_S);
+    run(market, read_any_row, BUSY, 18);
+    assert_true(look(market).busiest_node_per_s >= RANGE_LOAD);
+    assert_int_equal(1, look(market).ranges);
+    end(market);
+}
+
 TEST("1", 0, a_limit_of_zero_means_never) { expect_no_split(4, 0, read_any_row); }
 
 TEST("1", 0, one_hot_row_splits_nothing) { expect_no_split(4, RANGE_LOAD, read_one_row); }
+
+TEST("1", 0, one_hot_row_does_not_keep_another_range_of_its_node_from_being_split) {
+    struct market *market = begin(4, RANGE_LOAD);
+    cut_into_pieces(market);
+    choose_pieces_with_one_leader(market);
+    run(market, read_hot_and_warm, 2 * BUSY, 28);
+    assert_int_equal(PIECES + 1, look(market).ranges);
+    end(market);
+}
 
 TEST("1", 0, ascending_keys_split_nothing) { expect_no_split(4, RANGE_LOAD, append); }
 
