@@ -207,6 +207,7 @@ enum sql_join_kind {
 struct sql_plan_lock {
     const struct sql_table *table;
     enum ast_lock_wait wait;
+    bool one_by_one;         /* in the order of the input, wherever the rows lie */
     const uint32_t *key;     /* the input's columns of the key */
     const uint32_t *columns; /* those of the table that the input has, and... */
     const uint32_t *places;  /* ...where */

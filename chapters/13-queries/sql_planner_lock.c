@@ -25,12 +25,21 @@ static void find_columns(struct planner *planner, const struct planned *input, u
     lock->key = key;
 }
 
+/* ORDER BY is how clients avoid deadlocks. But rows that are locked together are locked range by
+ * range, and with hash shards that is no order at all. */
+static bool must_lock_one_by_one(const struct bound_select *select,
+                                 const struct bound_lock *bound) {
+    return select->order_count > 0 && bound->wait == AST_LOCK_WAIT &&
+           select->relations[bound->relation].table->hash_shards > 0;
+}
+
 static struct sql_plan *lock_node(struct planner *planner, const struct planned *input,
                                   struct sql_plan *below, const struct bound_lock *bound,
                                   struct sql_expr *filter) {
     struct sql_plan *plan = planner_node(planner, SQL_PLAN_LOCK, below, NULL);
     plan->lock = (struct sql_plan_lock){.table = planner->select->relations[bound->relation].table,
                                         .wait = bound->wait,
+                                        .one_by_one = must_lock_one_by_one(planner->select, bound),
                                         .filter = filter,
                                         .limit = planner->select->limit,
                                         .offset = planner->select->offset};
@@ -50,13 +59,15 @@ static struct sql_expr *conditions(struct planner *planner, struct sql_expr *con
     return planner_conjunction(planner, list, count);
 }
 
-/* Who looks for rows by nothing but their keys, and wants them all, locks as he reads. */
+/* A query that looks for rows by nothing but their keys, and wants them all, locks as it reads. */
 static bool can_lock_in_scan(const struct planner *planner, const struct planned *input) {
     const struct bound_select *select = planner->select;
     const struct sql_plan *scan = input->plan;
     return select->relation_count == 1 && select->locks[0].wait == AST_LOCK_WAIT &&
            scan->kind == SQL_PLAN_SCAN && scan->scan.filter == NULL && select->limit == NULL &&
-           scan->scan.index == &scan->scan.table->indexes[0];
+           scan->scan.index == &scan->scan.table->indexes[0] &&
+           (!must_lock_one_by_one(select, &select->locks[0]) ||
+            (scan->scan.points && input->sorted));
 }
 
 enum status planner_locked(struct planner *planner, struct bound_from *from,

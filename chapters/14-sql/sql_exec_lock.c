@@ -81,7 +81,8 @@ static enum status take_rows(struct sql_node *node, const struct slice *keys,
 static enum status lock_some(struct sql_node *node, struct sql_error *error) {
     struct lock_state *state = node->state;
     const struct sql_row_source *source = node->exec->source;
-    uint32_t count = state->input->selection.count - state->input_at;
+    uint32_t count =
+        node->plan->lock.one_by_one ? 1 : state->input->selection.count - state->input_at;
     uint64_t wanted = state->left == 0 ? 1 : state->left;
     struct slice *keys = ARENA_ARRAY(&node->scratch, struct slice, count);
     struct sql_locked_row *rows = ARENA_ARRAY(&node->scratch, struct sql_locked_row, count);

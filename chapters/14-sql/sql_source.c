@@ -216,11 +216,17 @@ static enum status get_points(struct source_cursor *cursor, uint32_t count,
     return STATUS_OK;
 }
 
+/* Keys that are read together are locked range by range, which with shards is not their order. */
+static bool locks_one_by_one(const struct sql_plan_scan *scan) {
+    return scan->for_write && scan->ordered && scan->table->hash_shards > 0;
+}
+
 static enum status next_points(struct source_cursor *cursor, uint32_t max_rows,
                                struct sql_row_page *page, struct sql_error *error) {
     while (page->count == 0 && cursor->next_span < cursor->span_count) {
         size_t count = cursor->span_count - cursor->next_span;
         if (count > max_rows) count = max_rows;
+        if (locks_one_by_one(cursor->scan)) count = 1;
         if (cursor->wanted > 0 && count > cursor->wanted) count = (size_t)cursor->wanted;
         TRY(get_points(cursor, (uint32_t)count, page, error));
     }

@@ -147,6 +147,42 @@ static void expect_to_keep(struct estate *estate, uint64_t storage, size_t repli
 
 /* ---- hash shards ----------------------------------------------------------------------------- */
 
+/* The usual way to avoid deadlocks. Whoever waits for a row has none of those behind it, though
+ * some of them share a range with rows that it has. */
+TEST("1", 0, order_by_says_in_which_order_the_rows_of_shards_are_locked) {
+    static const char *const conditions[] = {"id IN (1, 2, 3, 4, 5, 6, 7, 8, 9)", "id < 10",
+                                             "id % 10 > 0"};
+    struct estate *estate = begin(1, 3);
+    struct sim_client *first = &estate->client, second;
+    sim_client_init(&second, &estate->cluster);
+    sim_client_surely(first, "CREATE TABLE t (id int PRIMARY KEY) WITH (hash_shards = 4)");
+    await(estate, storage_of(estate, "t"), "four shards", has_shards, 4);
+    assert_int_equal(
+        SIM_OK, sim_client_run(&second, 2, "INSERT INTO t SELECT generate_series(1, 9)", NS_PER_S));
+    for (size_t i = 0; i < ARRAY_LEN(conditions); i++) {
+        for (int held = 1; held < 9; held++) {
+            char sql[96];
+            snprintf(sql, sizeof(sql), "BEGIN; SELECT FROM t WHERE id = %d FOR UPDATE", held);
+            assert_int_equal(SIM_OK, sim_client_run(first, 1, sql, NS_PER_S));
+            snprintf(sql, sizeof(sql), "SELECT id FROM t WHERE %s ORDER BY id FOR UPDATE",
+                     conditions[i]);
+            sim_client_start(&second, 2, sql, 5 * NS_PER_S);
+            sim_run(estate->cluster.sim, 200 * NS_PER_MS);
+            assert_int_equal(SIM_RUNNING, sim_client_look(&second));
+            snprintf(sql, sizeof(sql), "SELECT FROM t WHERE id > %d FOR UPDATE NOWAIT; COMMIT",
+                     held);
+            if (sim_client_run(first, 1, sql, NS_PER_S) != SIM_OK)
+                fail_msg("%s: a row behind %d is locked", conditions[i], held);
+            sim_run(estate->cluster.sim, 200 * NS_PER_MS);
+            assert_int_equal(SIM_OK, sim_client_look(&second));
+            assert_true(
+                slice_equal(SLICE_LITERAL("1\n2\n3\n4\n5\n6\n7\n8\n9\n"), buf_slice(&second.rows)));
+        }
+    }
+    sim_client_deinit(&second);
+    end(estate);
+}
+
 static uint64_t applied_in(const struct local_range *range) {
     return replica_raft_status(range->replica).applied;
 }
