@@ -62,9 +62,10 @@ static enum status copy_rows(struct alter *alter, const struct sql_table *old, u
         values = arena_printf(ddl->arena, "%s%s%s", values, comma, i == place ? value : name);
         comma = ", ";
     }
-    inner.text = arena_printf(ddl->arena, "INSERT INTO %s (%s) SELECT %s FROM %s.%s",
-                              alter_table_name(alter), names, values,
-                              alter_quote(alter, old->schema), alter_quote(alter, old->name));
+    if (names[0] != 0) names = arena_printf(ddl->arena, "(%s)", names);
+    inner.text =
+        arena_printf(ddl->arena, "INSERT INTO %s %s SELECT %s FROM %s.%s", alter_table_name(alter),
+                     names, values, alter_quote(alter, old->schema), alter_quote(alter, old->name));
     return alter_say_of_old(ddl->error, sql_inner_run(ddl->session, &inner, ddl->error));
 }
 

@@ -115,6 +115,13 @@ SQL_TEST("1", 0, a_table_that_has_rows_can_get_shards_and_lose_them) {
     mem_free(expected);
 }
 
+SQL_TEST("1", 0, a_table_without_a_column_to_copy_keeps_its_rows_when_it_gets_shards) {
+    run(client, "CREATE TABLE t (a int GENERATED ALWAYS AS (7) STORED);"
+                "INSERT INTO t DEFAULT VALUES; INSERT INTO t DEFAULT VALUES");
+    assert_answer("ALTER TABLE\n", client, "ALTER TABLE t SET (hash_shards = 2)");
+    assert_answer("a\n7\n7\nSELECT 2\n", client, "SELECT * FROM t");
+}
+
 /* ---- storage parameters ---------------------------------------------------------------------- */
 
 static void expect_options(struct client *client, const char *options) {
