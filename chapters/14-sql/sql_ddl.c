@@ -6,6 +6,7 @@
 
 #include "mem.h"
 #include "sql_ddl_internal.h"
+#include "sql_placement.h"
 #include "sql_transaction.h"
 
 struct sql_build *ddl_build(struct ddl *ddl) {
@@ -200,5 +201,6 @@ enum status ddl_create_table(struct ddl *ddl) {
         if (keys[i].parent_id == 0) keys[i].parent_id = table.id;
     table.foreign_keys = keys;
     TRY(sql_catalog_create_table(ddl->catalog, &table, ddl->error));
+    TRY(sql_placement_check(ddl->catalog->txn, &table, ddl->error));
     return ddl_tell_parents(ddl, NULL, &table);
 }

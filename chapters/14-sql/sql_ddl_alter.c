@@ -360,6 +360,7 @@ static enum status set_options(struct alter *alter) {
     struct sql_table changed = *alter->table;
     ddl_take_options(&changed, alter->action->options);
     TRY(sql_placement_write(alter->ddl->catalog->txn, &changed, alter->ddl->error));
+    TRY(sql_placement_check(alter->ddl->catalog->txn, &changed, alter->ddl->error));
     if (changed.hash_shards == alter->table->hash_shards) return alter_save(alter, &changed);
     return alter_rewrite(alter, &changed, UINT32_MAX, NULL);
 }

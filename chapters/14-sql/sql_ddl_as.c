@@ -6,6 +6,7 @@
 #include "sql_inner.h"
 #include "sql_lexer.h"
 #include "sql_parser.h"
+#include "sql_placement.h"
 
 /* ---- what the query yields ------------------------------------------------------------------- */
 
@@ -205,6 +206,7 @@ static enum status create_table(struct ddl *ddl, const struct ast_create_as *cre
     table->use_count = 0; /* its rows are its own */
     ddl_take_options(table, create->options);
     TRY(sql_catalog_create_table(ddl->catalog, table, ddl->error));
+    TRY(sql_placement_check(ddl->catalog->txn, table, ddl->error));
     if (create->no_data) return STATUS_OK;
     inner.text =
         arena_printf(ddl->arena, "INSERT INTO %s %s",

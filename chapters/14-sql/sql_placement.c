@@ -46,12 +46,14 @@ static struct slice border_at(struct arena *arena, uint64_t storage, uint32_t in
 
 /* One rule for what lies before the shards, which without shards is everything, and one for each
  * shard. */
-static enum status add_rules(struct slice row, struct arena *arena, struct span_rules *rules) {
+static enum status add_rules(struct slice row, struct arena *arena, struct span_rules *rules,
+                             struct error *error) {
     struct reader reader = reader_of(row);
     uint64_t storage = get_varint(&reader);
     uint32_t shards = get_u8(&reader);
     struct span_rule rule = {.start = border_at(arena, storage, 0), .factor = get_u8(&reader)};
-    if (!reader_done(&reader)) return STATUS_CORRUPT;
+    if (!reader_done(&reader))
+        return error_set(error, STATUS_CORRUPT, "a table's placement is malformed");
     for (uint32_t i = 0; i <= shards; i++) {
         rule.end = i < shards ? border_at(arena, storage, ROW_FIRST_SHARD_ID + i)
                               : border_at(arena, storage + 1, 0);
@@ -70,7 +72,8 @@ static int by_start(const void *a, const void *b) {
     return slice_compare(first->start, second->start);
 }
 
-static enum status read_rules(struct txn *txn, struct arena *arena, struct span_rules *rules) {
+static enum status read_rules(struct txn *txn, struct arena *arena, struct span_rules *rules,
+                              struct error *error) {
     struct buf start = BUF_INIT, end = BUF_INIT;
     put_key(&start, 0);
     put_key(&end, UINT64_MAX);
@@ -80,9 +83,9 @@ static enum status read_rules(struct txn *txn, struct arena *arena, struct span_
     size_t count;
     enum status status;
     do {
-        status = txn_scan_next(cursor, &rows, &count, NULL);
+        status = txn_scan_next(cursor, &rows, &count, error);
         for (size_t i = 0; i < count && status == STATUS_OK; i++)
-            status = add_rules(rows[i].value, arena, rules);
+            status = add_rules(rows[i].value, arena, rules, error);
     } while (status == STATUS_OK && count > 0);
     txn_scan_close(cursor);
     buf_deinit(&start);
@@ -92,6 +95,22 @@ static enum status read_rules(struct txn *txn, struct arena *arena, struct span_
     return status;
 }
 
+enum status sql_placement_check(struct txn *txn, const struct sql_table *table,
+                                struct sql_error *error) {
+    if (!sql_placement_is_special(table)) return STATUS_OK;
+    struct span_rules rules = {0};
+    struct error lower;
+    struct arena arena;
+    arena_init(&arena, 0);
+    enum status status = read_rules(txn, &arena, &rules, &lower);
+    arena_deinit(&arena);
+    if (status != STATUS_OK) return sql_error_from(error, &lower);
+    if (rules.count <= SQL_PLACEMENT_RANGES_MAX) return STATUS_OK;
+    return sql_error_set(error, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                         "the hash_shards and replicas of all tables may need at most %d ranges",
+                         SQL_PLACEMENT_RANGES_MAX);
+}
+
 static void run_reader(void *arg) {
     struct sql_server *server = arg;
     struct request request = request_init(env_deadline_ns(server->options.env, READ_LIMIT_NS));
@@ -99,7 +118,7 @@ static void run_reader(void *arg) {
     struct span_rules rules = {0};
     struct arena arena;
     arena_init(&arena, 0);
-    enum status status = read_rules(txn, &arena, &rules);
+    enum status status = read_rules(txn, &arena, &rules, NULL);
     txn_free(txn);
     server->rules_reader = NULL;
     server->rules_call->done(server->rules_call, status, &rules);

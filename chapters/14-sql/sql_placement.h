@@ -12,12 +12,18 @@
 
 struct sql_server;
 
+/* Of all tables together. Each costs a Raft group, however empty it is, and is never merged. */
+enum { SQL_PLACEMENT_RANGES_MAX = 4096 };
+
 static inline bool sql_placement_is_special(const struct sql_table *table) {
     return table->hash_shards > 0 || table->replicas > 0;
 }
 
 /* Writes the table's row, or deletes it if the table is not special. Never suspends. */
 enum status sql_placement_write(struct txn *txn, const struct sql_table *table,
+                                struct sql_error *error) MUST_CHECK;
+/* After that, if the table may ask for more ranges than it did. 54000: all ask for too many. */
+enum status sql_placement_check(struct txn *txn, const struct sql_table *table,
                                 struct sql_error *error) MUST_CHECK;
 
 /* For span_rule_source; the server has coroutines. When it is freed, the call ends: CANCELLED. */

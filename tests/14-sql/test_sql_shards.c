@@ -5,6 +5,7 @@
 #include "harness.h"
 #include "mem.h"
 #include "session_fixture.h"
+#include "sql_placement.h"
 
 /* Each statement runs on plain.t and on sharded.t. */
 static void expect_alike(struct client *client, const char *const *statements, size_t count) {
@@ -160,4 +161,20 @@ SQL_TEST("1", 0, bad_storage_parameters_are_refused_with_the_reason) {
         assert_answer_has(cases[i][1], client, sql);
     }
     expect_options(client, "none");
+}
+
+/* Or a few lines of SQL would make more Raft groups than the nodes have memory for. */
+SQL_TEST("1", 0, all_tables_together_cannot_ask_for_ranges_without_end) {
+    char sql[96];
+    for (int i = 0; i < SQL_PLACEMENT_RANGES_MAX / 64; i++) {
+        snprintf(sql, sizeof(sql), "CREATE TABLE t%d (a int) WITH (hash_shards = 64)", i);
+        assert_answer("CREATE TABLE\n", client, sql);
+    }
+    assert_fails("54000", client, "CREATE TABLE t (a int) WITH (hash_shards = 2)");
+    assert_fails("54000", client, "CREATE TABLE t WITH (replicas = 5) AS SELECT 1");
+    assert_answer("CREATE TABLE\n", client, "CREATE TABLE t (a int)");
+    assert_fails("54000", client, "ALTER TABLE t SET (hash_shards = 2)");
+    assert_answer("TRUNCATE TABLE\n", client, "TRUNCATE t0");
+    assert_answer("ALTER TABLE\n", client, "ALTER TABLE t0 SET (hash_shards = 62)");
+    assert_answer("ALTER TABLE\n", client, "ALTER TABLE t SET (hash_shards = 2)");
 }
