@@ -19,6 +19,16 @@ static struct store *local_store(const struct range_routes *routes, uint64_t ran
     return routes->store_of ? routes->store_of(routes->arg, range) : NULL;
 }
 
+/* The news of a merge may outrun its entry. Until that is applied, the store would refuse keys that
+ * the directory keeps sending to it. */
+static struct store *store_for(const struct range_routes *routes,
+                               const struct range_descriptor *range) {
+    struct store *store = local_store(routes, range->id);
+    if (!store) return NULL;
+    struct range_descriptor applied = {.end = store_span(store).end};
+    return range_reaches_further(range, &applied) ? NULL : store;
+}
+
 static void note_miss(const struct range_routes *routes, struct slice key) {
     if (routes->on_miss) routes->on_miss(routes->on_miss_arg, key);
 }
@@ -47,7 +57,7 @@ static void find(struct kv_ranges *ranges, struct slice key, bool before, struct
         entry = ask_neighbour(routes, key, before, &range);
     range.id = entry->range->id;
     *out = (struct kv_route){.range = range,
-                             .store = known ? local_store(routes, range.id) : NULL,
+                             .store = known ? store_for(routes, entry->range) : NULL,
                              .member_count = entry->range->replica_count,
                              .leader = &entry->leader};
     for (size_t i = 0; i < out->member_count; i++)
@@ -81,7 +91,7 @@ static enum status serve(struct kv_ranges *ranges, uint64_t range, struct slice 
     const struct range_entry *holder = range_directory_find(routes->directory, key, false);
     *out = local_store(routes, range);
     if (holder && holder->range->id != range) return STATUS_WRONG_RANGE;
-    return holder && *out ? STATUS_OK : STATUS_NOT_LEADER;
+    return holder && store_for(routes, holder->range) ? STATUS_OK : STATUS_NOT_LEADER;
 }
 
 /* With the next range, because who reads on needs it soon. */

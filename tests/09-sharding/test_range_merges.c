@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "harness.h"
+#include "mem.h"
 #include "range_commands.h"
 #include "ranges_internal.h"
 #include "ranges_world.h"
@@ -359,6 +360,22 @@ TEST("5", 0, a_frozen_range_that_has_missed_the_merge_answers_no_read) {
     sim_run(world->sim, NS_PER_S);
     recover(world);
     expect_one_range(world, 14);
+    world_close(world);
+}
+
+/* A deposed leader hears of the merge from somebody's answer. WRONG_RANGE would make a gateway look
+ * the key up and ask the same store again, for ever and without a pause. */
+TEST("5", 0, a_node_that_knows_of_a_merge_before_it_has_applied_it_does_not_refuse_the_keys) {
+    struct world *world = open_with_two_ranges(15);
+    uint64_t node = leader_of(world, LEFT);
+    struct range_descriptor merged = *descriptor_of(world, LEFT);
+    struct kv_ranges *routes = ranges_routes(ranges_node_ranges(node_of(world, node)));
+    merged.end = SLICE_EMPTY;
+    merged.epoch += 2;
+    range_directory_put(CONTAINER_OF(routes, struct range_routes, ranges)->directory, &merged);
+    ask(&world->clients[0], node, BORDER, false, 30 * NS_PER_S);
+    sim_run(world->sim, 100 * NS_PER_MS);
+    assert_false(is_done(&world->clients[0]));
     world_close(world);
 }
 

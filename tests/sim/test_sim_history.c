@@ -239,3 +239,9 @@ TEST("1", 0, seeds_in_which_nobody_decided_an_abandoned_transaction_make_progres
     run(4008);
     run(4977);
 }
+
+/* 38: a leader heard of a merge before it had applied it, and released the same locks for ever. */
+TEST("1", 0, seeds_that_merges_have_failed_pass) {
+    TEST_LIMIT(60000);
+    run_growing(38);
+}
