@@ -391,15 +391,3 @@ void replica_set_ask_for_flush(struct replica_set *set) {
     set->flush_wanted = true;
     replica_set_maybe_flush(set);
 }
-
-bool replica_has_flushed(struct replica *replica, uint64_t index) {
-    struct error error;
-    uint64_t flushed_index, term;
-    if (replica->installing || replica->applied < index) return false;
-    if (replica_read_applied(replica, true, &flushed_index, &term, &error) != STATUS_OK) {
-        env_fatal(replica->set->env, "cannot read what is flushed: %s", error.message);
-        return false;
-    }
-    if (flushed_index < index) replica_set_ask_for_flush(replica->set);
-    return flushed_index >= index;
-}

@@ -45,6 +45,18 @@ static bool is_quiet(const struct replica *replica) {
     return !replica->touched && !replica->due && !replica->installing && !replica->ready_barriers;
 }
 
+bool replica_has_flushed(struct replica *replica, uint64_t index) {
+    struct error error;
+    uint64_t flushed_index, term;
+    if (replica->installing || replica->applied < index) return false;
+    if (replica_read_applied(replica, true, &flushed_index, &term, &error) != STATUS_OK) {
+        env_fatal(replica->set->env, "cannot read what is flushed: %s", error.message);
+        return false;
+    }
+    if (flushed_index < index) replica_set_ask_for_flush(replica->set);
+    return flushed_index >= index;
+}
+
 static void unlink_written(struct replica **at, const struct replica *replica) {
     while (*at && *at != replica)
         at = &(*at)->next_written;
