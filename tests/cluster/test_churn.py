@@ -43,6 +43,13 @@ class Member(Node):
             raise pgwire.Lost(problem) from None
 
 
+def voters_seen_by(node):
+    """Of every range and of the clock, by its id, as of now."""
+    asked_ms = int(time.time() * 1000)
+    groups = await_document(node, "a new picture", lambda d: d.get("time_ms", 0) >= asked_ms)["ranges"]
+    return {one["id"]: {r["node"] for r in one["replicas"] if not r.get("learner")} for one in groups}
+
+
 class Fleet(Cluster):
     """A cluster whose `nodes` are its members of the moment. Their ids rise; their ports are used again."""
 
@@ -83,15 +90,13 @@ class Fleet(Cluster):
             return False
         held = sum(int(nodes[node.number]["replicas"]) for node in self.nodes)
         return (held == 3 * int(verdict.split()[0]) + (2 if len(self.nodes) >= 5 else 0) and
-                all(int(row["replicas"]) >= 3 for row in self.ranges()))
+                all(len(voters) >= 3 and voters <= {node.number for node in self.nodes}
+                    for voters in voters_seen_by(self.nodes[0]).values()))
 
     def ranges_that_need(self, node):
         """The ids of those that have no majority without it, because another of their voters is lost."""
-        asked_ms = int(time.time() * 1000)
-        ranges = await_document(node, "a new picture", lambda d: d.get("time_ms", 0) >= asked_ms)["ranges"]
         others = {other.number for other in self.nodes if other is not node}
-        voters = {one["id"]: {r["node"] for r in one["replicas"] if not r.get("learner")} for one in ranges}
-        return [number for number, nodes in voters.items() if 2 * len(nodes & others) <= len(nodes)]
+        return [number for number, voters in voters_seen_by(node).items() if 2 * len(voters & others) <= len(voters)]
 
     def await_whole(self):
         until("every range has its replicas", self.is_whole, PATIENCE_S, 0.5)
