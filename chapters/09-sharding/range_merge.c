@@ -11,6 +11,7 @@
 
 #include "mem.h"
 #include "range_commands.h"
+#include "range_service.h"
 #include "ranges_internal.h"
 #include "rpc.h"
 
@@ -343,13 +344,6 @@ void range_merger_notice(struct range_merger *merger) {
 
 /* ---- the merger ----------------------------------------------------------------------------- */
 
-static void reply(void *call, enum status status, const struct error *error) {
-    if (status == STATUS_OK)
-        rpc_reply(call, SLICE_EMPTY);
-    else
-        rpc_reply_error(call, error);
-}
-
 static void on_merge_call(void *ranges, struct rpc_call *call, struct slice payload) {
     struct arena arena;
     struct error error;
@@ -358,9 +352,9 @@ static void on_merge_call(void *ranges, struct rpc_call *call, struct slice payl
         (Cairn__RangeMerge *)rpc_unpack(&cairn__range_merge__descriptor, payload, &arena);
     if (message) {
         struct range_merge wish = {message->range, message->right, message->force};
-        range_merge_start(ranges, wish, rpc_call_request(call), reply, call);
+        range_merge_start(ranges, wish, rpc_call_request(call), range_service_reply, call);
     } else {
-        reply(call, error_set(&error, STATUS_INVALID, "malformed merge"), &error);
+        range_service_reply(call, error_set(&error, STATUS_INVALID, "malformed merge"), &error);
     }
     arena_deinit(&arena);
 }
@@ -373,7 +367,7 @@ static void on_promise_call(void *ranges, struct rpc_call *call, struct slice pa
         (Cairn__RangePromise *)rpc_unpack(&cairn__range_promise__descriptor, payload, &arena);
     enum status status = question ? ranges_promise(ranges, question, &error)
                                   : error_set(&error, STATUS_INVALID, "malformed question");
-    reply(call, status, &error);
+    range_service_reply(call, status, &error);
     arena_deinit(&arena);
 }
 

@@ -11,6 +11,13 @@
 
 enum { KEY_MEMORY_BYTES = 64 * 1024 };
 
+void range_service_reply(void *call, enum status status, const struct error *error) {
+    if (status == STATUS_OK)
+        rpc_reply(call, SLICE_EMPTY);
+    else
+        rpc_reply_error(call, error);
+}
+
 /* ---- listing -------------------------------------------------------------------------------- */
 
 static void on_list(void *arg, struct rpc_call *call, struct slice payload) {
@@ -109,21 +116,11 @@ static void on_transfer(void *arg, struct rpc_call *call, struct slice payload) 
     arena_init(&arena, KEY_MEMORY_BYTES);
     const Cairn__RangeTransfer *message =
         (Cairn__RangeTransfer *)rpc_unpack(&cairn__range_transfer__descriptor, payload, &arena);
-    if (range_service_transfer(arg, message, &error) == STATUS_OK)
-        rpc_reply(call, SLICE_EMPTY);
-    else
-        rpc_reply_error(call, &error);
+    range_service_reply(call, range_service_transfer(arg, message, &error), &error);
     arena_deinit(&arena);
 }
 
 /* ---- moving --------------------------------------------------------------------------------- */
-
-static void on_moved(void *call, enum status status, const struct error *error) {
-    if (status == STATUS_OK)
-        rpc_reply(call, SLICE_EMPTY);
-    else
-        rpc_reply_error(call, error);
-}
 
 static void on_move(void *arg, struct rpc_call *call, struct slice payload) {
     const struct range_service *service = arg;
@@ -135,9 +132,9 @@ static void on_move(void *arg, struct rpc_call *call, struct slice payload) {
     if (message) {
         struct range_move move = {message->range, message->add_node, message->remove_node,
                                   message->voters_min};
-        range_move_start(service->ranges, move, rpc_call_request(call), on_moved, call);
+        range_move_start(service->ranges, move, rpc_call_request(call), range_service_reply, call);
     } else {
-        on_moved(call, error_set(&error, STATUS_INVALID, "malformed move"), &error);
+        range_service_reply(call, error_set(&error, STATUS_INVALID, "malformed move"), &error);
     }
     arena_deinit(&arena);
 }

@@ -28,6 +28,8 @@ struct range_service {
     struct kv *kv; /* ends before the server */
 };
 void range_service_register(struct range_service *service, struct rpc_server *server);
+/* Answers an rpc_call whose reply is nothing or an error. Fits as `done` of a move or a merge. */
+void range_service_reply(void *call, enum status status, const struct error *error);
 /* METHOD_RANGE_TRANSFER, for a caller on this node. */
 enum status range_service_transfer(const struct range_service *service,
                                    const Cairn__RangeTransfer *message,
