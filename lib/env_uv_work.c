@@ -44,8 +44,8 @@ static void lane_thread(void *arg) {
         uv_mutex_lock(&machine->done_mutex);
         bool first = machine->done_first == NULL;
         append(&machine->done_first, &machine->done_last, work);
-        uv_cond_signal(&machine->done_wake);
         uv_mutex_unlock(&machine->done_mutex);
+        uv_cond_signal(&machine->done_wake);
         if (first) uv_async_send(&machine->work_done);
     }
 }
@@ -73,8 +73,9 @@ void machine_work_submit(struct env *env, enum work_lane lane_id, struct env_wor
     uv_mutex_lock(&lane->mutex);
     assert(!lane->stopping);
     append(&lane->first, &lane->last, work);
-    uv_cond_signal(&lane->wake);
     uv_mutex_unlock(&lane->mutex);
+    /* Only now: a thread woken sooner would run into the mutex, and have to be woken again. */
+    uv_cond_signal(&lane->wake);
 }
 
 static void must(int result) {
