@@ -13,6 +13,7 @@
 
 #include "cairn_node_internal.h"
 #include "cli_key.h"
+#include "engine_combining.h"
 #include "mem.h"
 #include "mvcc.h"
 #include "row_cache.h"
@@ -411,7 +412,9 @@ static enum status open_files(struct cairn_node *node, struct error *error) {
     TRY(env_dir_lock(node->env, options->data_dir, &node->lock, error));
     TRY(log_store_open(node->env, node->folders.log, options->log_segment_bytes, node->metrics,
                        &node->log, error));
-    return engine_open(node->env, options->engine, &engine, &node->engine, error);
+    TRY(engine_open(node->env, options->engine, &engine, &node->engine, error));
+    node->engine = engine_combining_new(node->engine, COMBINED_WRITES_MAX);
+    return STATUS_OK;
 }
 
 static void open_pages(struct cairn_node *node) {

@@ -1,0 +1,16 @@
+/* engine_combining.h - an engine in front of another, that turns many small batches into few large
+ * ones. It keeps every promise of engine.h, but has no picture and no description. */
+#ifndef CAIRN_ENGINE_COMBINING_H
+#define CAIRN_ENGINE_COMBINING_H
+
+#include "engine.h"
+
+/* RocksDB takes this many in about a millisecond, which is as long as the loop may be held. */
+enum { COMBINED_WRITES_MAX = 1024 };
+
+/* Takes `below` over: use, and close, only what it returns. Up to `capacity` puts and deletes, at
+ * most COMBINED_WRITES_MAX, wait in memory. They are lost with the process unless a flush or a sync
+ * follows, and `below` gets the chance to refuse a write only when they are handed to it. */
+struct engine *engine_combining_new(struct engine *below, size_t capacity);
+
+#endif
