@@ -20,7 +20,9 @@ void faulty_setup_in(struct faulty *f, const char *kind, const char *dir, uint64
 }
 
 enum status faulty_open(struct faulty *f) {
-    return engine_open(f->env, f->kind, &f->options, &f->engine, &f->error);
+    TRY(engine_open(f->env, f->kind, &f->options, &f->engine, &f->error));
+    if (f->decorate) f->engine = f->decorate(f->engine);
+    return STATUS_OK;
 }
 
 void faulty_setup(struct faulty *f, const char *kind) {

@@ -12,6 +12,7 @@ struct faulty {
     struct env *env; /* with faults */
     struct engine *engine;
     struct engine_options options;
+    struct engine *(*decorate)(struct engine *below); /* after each opening; may be NULL */
     char dir[512];
     struct error error;
     struct buf value;

@@ -16,6 +16,7 @@ const char *__tsan_default_suppressions(void) {
 
 void open_engine(struct fixture *f) {
     assert_ok(engine_open(f->env, f->kind, &f->options, &f->engine, &f->error), &f->error);
+    if (f->decorate) f->engine = f->decorate(f->engine);
     f->error.message[0] = '\0'; /* "no such file" of a fresh store explains nothing that follows */
 }
 

@@ -35,6 +35,7 @@ struct fixture {
     struct env *env;
     struct engine *engine;
     struct engine_options options;
+    struct engine *(*decorate)(struct engine *below); /* after each opening; may be NULL */
     char dir[512];
     struct error error;
     struct buf value;
