@@ -61,7 +61,10 @@ static enum status btree_engine_write(struct engine *base, const struct write_ba
                          "%zu bytes of pages wait to be written, the limit is %zu",
                          memory_bytes(engine), engine->memory_bytes);
     if (engine->wal != NULL) TRY(wal_append(engine->wal, WAL_RECORD_BATCH, encoded, NULL, error));
-    return apply(engine, encoded, error);
+    enum status status = apply(engine, encoded, error);
+    /* The tree may hold half of the batch now, which must never reach the disk. */
+    if (status != STATUS_OK) engine->broken = true;
+    return status;
 }
 
 /* With a log, who syncs is ready to wait: a good moment for a checkpoint, if no loop runs that

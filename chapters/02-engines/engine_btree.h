@@ -52,7 +52,7 @@ struct engine_btree {
     struct engine_flush_op *waiting_last;
     struct btree_background *background; /* NULL: no flush is under way */
     struct env_task automatic;           /* begins one */
-    bool broken;                         /* what is on the disk is unknown: no more flushes */
+    bool broken;                         /* a write or a flush has failed: no more flushes */
 };
 
 /* engine_btree_flush.c */

@@ -11,7 +11,7 @@ static void slice_due(void *arg);
 
 static enum status refuse_if_broken(const struct engine_btree *engine, struct error *error) {
     if (!engine->broken) return STATUS_OK;
-    return error_set(error, STATUS_IO, "an earlier flush failed; what is on the disk is unknown");
+    return error_set(error, STATUS_IO, "an earlier write or flush failed; no flush is safe now");
 }
 
 /* Everything the frozen tree holds must be in the log's durable part: after a crash, positions
