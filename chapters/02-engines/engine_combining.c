@@ -121,7 +121,9 @@ static void on_flushed_below(void *arg, enum status status, const struct error *
     engine->flushes_for_room = 0;
     engine->asked = op->next;
     if (engine->asked) start_oldest_flush(engine);
-    op->done(op->arg, op->status, &op->error); /* last, for it may close the engine */
+    /* `done` may free the op before it reads the error, and it may close the engine. */
+    struct error reported = op->error;
+    op->done(op->arg, op->status, &reported);
 }
 
 static void combining_flush_start(struct engine *base, struct engine_flush_op *op) {
