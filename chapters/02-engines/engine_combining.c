@@ -24,6 +24,7 @@ struct engine_combining {
     struct engine *below;
     size_t capacity;
     struct pending_writes *pending;
+    bool refused;                  /* the last attempt to hand them down has failed */
     struct engine_flush_op *asked; /* flushes that have not reported, the oldest first */
     struct engine_flush_op flush;  /* of the engine below: under way while there are any */
     unsigned flushes_for_room;     /* that the oldest has needed so far */
@@ -59,17 +60,19 @@ static enum status hand_down(struct engine_combining *engine, struct error *erro
     }
     enum status status = engine_write(engine->below, &batch, error);
     write_batch_deinit(&batch);
-    if (status != STATUS_OK) return status;
+    engine->refused = status != STATUS_OK;
+    if (engine->refused) return status;
     pending_writes_unref(engine->pending);
     engine->pending = pending_writes_new(engine->capacity);
     return STATUS_OK;
 }
 
-/* A batch that finds no room goes down behind the others. It would gain little by waiting. */
+/* A batch that finds no room goes down behind the others. It would gain little by waiting. Nothing
+ * joins writes that were refused: it is the writer who has to pause, or to stop the node. */
 static enum status combining_write(struct engine *base, const struct write_batch *batch,
                                    struct error *error) {
     struct engine_combining *engine = combining_of(base);
-    if (pending_writes_add(engine->pending, batch)) return STATUS_OK;
+    if (!engine->refused && pending_writes_add(engine->pending, batch)) return STATUS_OK;
     TRY(hand_down(engine, error));
     return engine_write(engine->below, batch, error);
 }
