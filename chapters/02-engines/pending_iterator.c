@@ -2,7 +2,11 @@
  *
  * A merge of two sorted runs, in which the pending one wins a tie and its deletions show nothing.
  * Each run stands on the current key, or on its nearest key beyond that in the direction of travel.
- * If the engine's iterator fails, so does this one: it cannot know what it would have missed. */
+ * If the engine's iterator fails, so does this one: it cannot know what it would have missed.
+ *
+ * A seek may call `next` below, to pass a key that a pending deletion hides. With
+ * ENGINE_SAME_PREFIX that is more than engine.h promises, but every engine can step within a
+ * prefix, and test_combining_model.c checks that it does. */
 #include "engine_impl.h"
 #include "mem.h"
 #include "pending_writes.h"

@@ -1,5 +1,6 @@
-/* pending_writes.c - see the header. Adding only appends: the writes are put in order when somebody
- * wants to read them, which on a follower is once, when they are handed to the engine. */
+/* pending_writes.c - the buffer of the combining engine. Adding only appends: the writes are put in
+ * order when somebody wants to read them, which on a follower is once, when they are handed to the
+ * engine. */
 #include "pending_writes.h"
 
 #include <assert.h>
