@@ -16,6 +16,8 @@ enum { A = 1, B = 2, AB = A | B };
     { .reads = (what), .writes = (to) }
 #define POINT_READ(what)                                                                           \
     { .reads = (what), .point = true }
+#define IN_PIECES(what, to)                                                                        \
+    { .reads = (what), .writes = (to), .pieces = true }
 /* Reads the one, then locks the other, and writes what it locked. */
 #define LOCKING(what, locked)                                                                      \
     { .reads = (what) | (locked), .locks = (locked), .writes = (locked) }
@@ -30,6 +32,7 @@ static const struct model_options worlds[] = {
     {.programs = {TXN(A, B), TXN(B, A), POINT_READ(A)}, .repeats = true},
     {.programs = {TXN(0, AB), TXN(AB, AB)}, .joined = true, .repeats = true},
     {.programs = {TXN(AB, AB), TXN(B, B), TXN(AB, 0)}, .joined = true},
+    {.programs = {IN_PIECES(0, AB), TXN(AB, AB)}, .joined = true, .elections = 1},
     {.programs = {TXN(AB, AB), TXN(0, A)}, .floors = 2, .repeats = true},
     {.programs = {LOCKING(A, B), TXN(0, AB)}, .elections = 1},
     {.programs = {LOCKING(A, B), LOCKING(B, A)}},
@@ -42,6 +45,7 @@ static const struct model_options large_worlds[] = {
     {.programs = {TXN(AB, AB), TXN(AB, AB), TXN(AB, AB)}, .repeats = true},
     {.programs = {TXN(0, AB), TXN(AB, AB), TXN(B, B)}, .joined = true, .elections = 1},
     {.programs = {TXN(0, AB), TXN(AB, AB), TXN(B, B)}, .joined = true, .repeats = true},
+    {.programs = {IN_PIECES(0, AB), IN_PIECES(AB, AB), TXN(AB, 0)}, .joined = true, .elections = 1},
     {.programs = {TXN(0, AB), TXN(AB, AB)}, .elections = 1, .floors = 3, .repeats = true},
     {.programs = {LOCKING(A, B), TXN(AB, AB), TXN(0, B)}, .elections = 1},
 };

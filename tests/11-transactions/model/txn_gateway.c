@@ -9,7 +9,7 @@ static void answer_client(struct world *world, int t, enum phase outcome) {
 static void send_commit(struct world *world, int t) {
     struct txn *txn = &world->txn[t];
     txn->phase = COMMITTING;
-    txn->joint = world->joined && keys_of(txn) == (bit(0) | bit(1));
+    txn->joint = world->joined && !txn->pieces && keys_of(txn) == (bit(0) | bit(1));
     for (int key = 0; key < MODEL_KEYS; key++)
         if (part_at(txn, key))
             txn->letter[key] = ON_ITS_WAY;

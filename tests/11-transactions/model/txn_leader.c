@@ -48,14 +48,13 @@ static uint8_t waits_for(const struct world *world, int t, int key) {
 }
 
 /* Rule 7: whether it would wait, through the whole queue, for an older transaction that may itself
- * wait elsewhere. T1 is the oldest. */
+ * wait elsewhere, or for another piece of its own. T1 is the oldest. */
 static bool waits_for_older(const struct world *world, int t, int key) {
-    const struct seat *seats = world->place[key].seat;
-    uint8_t ahead = seats[t].waits_for;
+    uint8_t ahead = waits_for(world, t, key);
     for (int i = 0; i < MODEL_TXNS; i++)
         for (int u = 0; u < MODEL_TXNS; u++)
-            if (has(ahead, u)) ahead |= seats[u].waits_for;
-    for (int u = 0; u < t; u++)
+            if (has(ahead, u)) ahead |= waits_for(world, u, world->txn[u].joint ? 0 : key);
+    for (int u = 0; u <= t; u++)
         if (has(ahead, u) && is_multi_range(&world->txn[u])) return true;
     return false;
 }

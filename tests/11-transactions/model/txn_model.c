@@ -28,6 +28,7 @@ static struct txn transaction(const struct model_program *program) {
                         .locks = program->locks,
                         .writes = program->writes,
                         .point = program->point,
+                        .pieces = program->pieces,
                         .phase = program->reads | program->writes ? IDLE : ABORTED};
 }
 

@@ -86,6 +86,7 @@ struct model_program {
     uint8_t reads, writes;
     uint8_t locks; /* of the reads: for update */
     bool point;    /* one read, of the newest version, without a snapshot */
+    bool pieces;   /* too large for one entry: a PREPARE for each key, even within one range */
 };
 
 struct model_options {

@@ -16,7 +16,7 @@ enum record { NO_RECORD, PREPARED, REFUSED, DECIDED_COMMIT, DECIDED_ABORT, GONE 
 
 /* At its gateway. */
 struct txn {
-    uint8_t reads, locks, writes, point; /* its program */
+    uint8_t reads, locks, writes, point, pieces; /* its program */
     uint8_t phase;
     uint8_t snapshot;        /* the ticket at which it reads; 0: not drawn */
     uint8_t target;          /* MOVING: the one to which it moves up; 0: not drawn */
