@@ -149,6 +149,7 @@ static void propose(struct search *search, const struct world *world, int t, int
         if (!has(part_at(&world->txn[t], key), k)) continue;
         next.place[k].seat[t].latch = PROPOSED;
         next.place[k].seat[t].ticket = ticket;
+        next.behind[k][t] = world->deciding[k];
         if (dropped(world, MODEL_LATCHED_UNTIL_APPLIED) && !is_multi_range(&world->txn[t]))
             let_others_pass(&next, t, k);
     }
@@ -197,6 +198,8 @@ void replicate(struct search *search, const struct world *world, int t, int key)
     if (!part_at(&world->txn[t], key)) return;
     if (seat->latch != PROPOSED && seat->latch != STRAY) return;
     if (seat->latch == STRAY && seat->record != NO_RECORD) return;
+    for (int k = 0; k < MODEL_KEYS; k++)
+        if (has(part_at(&world->txn[t], key), k) && world->behind[k][t] != 0) return;
     struct world next = *world;
     apply(&next, t, key);
     struct world heard = next;
@@ -240,36 +243,64 @@ void probe(struct search *search, const struct world *world, int t, int key) {
     }
 }
 
+/* Somebody can know that it is committed. */
+static bool all_have_prepared(const struct world *world, int t) {
+    if (world->txn[t].phase == COMMITTED) return true;
+    for (int key = 0; key < MODEL_KEYS; key++) {
+        enum record record = record_at(world, t, key);
+        if (record != PREPARED && record != DECIDED_COMMIT) return false;
+    }
+    return true;
+}
+
+void set_version(struct world *world, int t, int key, uint8_t ticket) {
+    if (has(world->txn[t].writes, key)) world->place[key].seat[t].version = ticket;
+}
+
+/* The exception to rule 1: a DECIDE that commits only repeats what the records say already. So the
+ * leader may show the versions and release the latches before the entry is replicated. The record
+ * says PREPARED until then, and whatever this leader proposes next is behind the DECIDE. */
+void apply_early(struct search *search, const struct world *world, int t, int key) {
+    if (world->place[key].seat[t].latch != HELD) return;
+    if (!all_have_prepared(world, t) && !dropped(world, MODEL_EARLY_ONLY_IF_COMMITTED)) return;
+    struct world next = *world;
+    uint8_t ticket = commit_ticket(world, t);
+    set_version(&next, t, key, ticket);
+    release(&next, t, key);
+    next.deciding[key] |= bit(t);
+    if (has(world->txn[t].writes, key)) next.shown[key] |= bit(t);
+    ADD(search, next, "T%d is applied early at %c, at %d, and gives up its latches", T(t), K(key),
+        ticket);
+}
+
 static void decide_as(struct search *search, const struct world *world, int t, int key,
                       uint8_t ticket) {
     struct world next = *world;
-    struct seat *seat = &next.place[key].seat[t];
-    if (ticket != 0 && has(world->txn[t].writes, key)) seat->version = ticket;
-    seat->record = ticket != 0 ? DECIDED_COMMIT : DECIDED_ABORT;
+    set_version(&next, t, key, ticket);
+    next.place[key].seat[t].record = ticket != 0 ? DECIDED_COMMIT : DECIDED_ABORT;
     release(&next, t, key);
+    next.deciding[key] &= (uint8_t)~bit(t);
+    next.shown[key] &= (uint8_t)~bit(t);
+    for (int u = 0; u < MODEL_TXNS; u++)
+        next.behind[key][u] &= (uint8_t)~bit(t);
     if (ticket != 0)
         ADD(search, next, "T%d is decided at %c: committed at %d", T(t), K(key), ticket);
     else
         ADD(search, next, "T%d is decided at %c: aborted", T(t), K(key));
 }
 
-/* DECIDE: by whoever has seen enough records. */
+/* DECIDE, from whoever has seen enough records, is replicated and applied. */
 void decide(struct search *search, const struct world *world, int t, int key) {
     const struct txn *txn = &world->txn[t];
-    bool all_prepared = true, refused = false;
-    uint8_t ticket = 0;
     if (world->place[key].seat[t].record != PREPARED) return;
+    bool refused = txn->phase == ABORTED;
     for (int other = 0; other < MODEL_KEYS; other++) {
-        const struct seat *seat = &world->place[other].seat[t];
         enum record record = record_at(world, t, other);
-        all_prepared = all_prepared && (record == PREPARED || record == DECIDED_COMMIT);
         refused = refused || record == REFUSED || record == DECIDED_ABORT;
-        if (seat->ticket > ticket) ticket = seat->ticket;
     }
-    if (txn->phase == COMMITTED) all_prepared = true;
-    if (txn->phase == ABORTED) refused = true;
     if (dropped(world, MODEL_ONLY_REFUSALS_ABORT) && txn->phase == COMMITTING) refused = true;
+    uint8_t ticket = commit_ticket(world, t);
     if (dropped(world, MODEL_ONE_TICKET)) ticket = world->place[key].seat[t].ticket;
-    if (all_prepared) decide_as(search, world, t, key, ticket);
+    if (all_have_prepared(world, t)) decide_as(search, world, t, key, ticket);
     if (refused) decide_as(search, world, t, key, 0);
 }

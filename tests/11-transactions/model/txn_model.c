@@ -5,8 +5,8 @@
 
 static void next_worlds(struct search *search, const void *state) {
     static void (*const steps[])(struct search *, const struct world *, int, int) = {
-        read_snapshot, read_newest, read_with_lock, confirm_read, receive,      grant,
-        evaluate,      replicate,   probe,          decide,       forget_record};
+        read_snapshot, read_newest, read_with_lock, confirm_read, receive, grant,
+        evaluate,      replicate,   probe,          apply_early,  decide,  forget_record};
     const struct world *world = state;
     split(search, world);
     for (int key = 0; key < MODEL_KEYS; key++) {

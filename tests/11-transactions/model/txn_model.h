@@ -9,7 +9,7 @@
  * Each rule of the protocol has a switch. Without it some short story goes wrong, and search.h
  * finds it: that is why the rule is there. Read such a story before you read the code.
  *
- * Left out: merges, and fences. */
+ * Left out: merges, fences, and waiting for row locks. */
 #ifndef CAIRN_TXN_MODEL_H
 #define CAIRN_TXN_MODEL_H
 
@@ -25,6 +25,8 @@ enum { MODEL_TXNS = 3, MODEL_KEYS = 2 };
       "an update is lost")                                                                         \
     X(PROPOSED_IN_ONE_TERM, 1, "a write is proposed in the term that granted its latches",         \
       "an update is lost")                                                                         \
+    X(EARLY_ONLY_IF_COMMITTED, 1, "prepared writes are applied early only once all have prepared", \
+      "a reader sees an aborted write")                                                            \
     X(READS_WAIT, 2, "a snapshot read waits for a write that may still come below it",             \
       "a reader sees half of a commit")                                                            \
     X(RESTORED_MAY_BE_OLD, 2, "a latch that came back may belong to a write below any read",       \

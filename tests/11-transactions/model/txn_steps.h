@@ -45,10 +45,13 @@ void grant(struct search *search, const struct world *world, int t, int key);
 void evaluate(struct search *search, const struct world *world, int t, int key);
 void replicate(struct search *search, const struct world *world, int t, int key);
 void probe(struct search *search, const struct world *world, int t, int key);
+void apply_early(struct search *search, const struct world *world, int t, int key);
 void decide(struct search *search, const struct world *world, int t, int key);
 
 void join_queue(struct world *world, int t, int key);
 void release(struct world *world, int t, int key);
+/* The leader has the version of a prepared write at that ticket; 0: it has none. */
+void set_version(struct world *world, int t, int key, uint8_t ticket);
 /* A majority has what was proposed. */
 void apply(struct world *world, int t, int key);
 

@@ -18,6 +18,18 @@ static void take_over_seat(struct world *world, int t, int key) {
     }
 }
 
+/* A DECIDE that was applied early and not replicated is lost: the part is merely prepared again.
+ * `found`: those whose versions the new leader has all the same, because it once showed them. */
+static void lose_decisions(struct world *world, int key, uint8_t found) {
+    for (int t = 0; t < MODEL_TXNS; t++) {
+        if (has(world->deciding[key], t)) world->place[key].seat[t].latch = HELD;
+        if (has(world->shown[key], t))
+            set_version(world, t, key, has(found, t) ? commit_ticket(world, t) : 0);
+        world->behind[key][t] = 0;
+    }
+    world->deciding[key] = 0;
+}
+
 /* What the new leader makes of the old one's latches; `kept`: proposals that a majority had. */
 static void take_over(struct world *world, int key, uint8_t kept) {
     for (int t = 0; t < MODEL_TXNS; t++) {
@@ -31,24 +43,32 @@ static void take_over(struct world *world, int key, uint8_t kept) {
             join_queue(world, t, key);
 }
 
-void elect(struct search *search, const struct world *world, int key) {
-    uint8_t proposed = 0;
-    if (world->elections == 0 || world->joined) return;
+static void elect_with(struct search *search, const struct world *world, int key, uint8_t found) {
+    uint8_t proposed = 0; /* and not lost with a DECIDE ahead of it */
     for (int t = 0; t < MODEL_TXNS; t++)
-        if (world->place[key].seat[t].latch == PROPOSED) proposed |= bit(t);
+        if (world->place[key].seat[t].latch == PROPOSED && world->behind[key][t] == 0)
+            proposed |= bit(t);
     for (int kept = proposed;; kept = (kept - 1) & proposed) {
         struct world next = *world;
         next.elections--;
         next.deposed[key] = world->place[key];
         next.proof[key] = new_ticket(world); /* it led until now */
+        lose_decisions(&next, key, found);
         take_over(&next, key, (uint8_t)kept);
-        ADD(search, next, "%c has a new leader%s%s", K(key),
+        ADD(search, next, "%c has a new leader%s%s%s", K(key),
+            found ? " that has what was applied early" : "",
             proposed ? ", and of what was proposed " : "",
             !proposed ? ""
             : kept    ? "some is kept"
                       : "nothing is kept");
         if (kept == 0) return;
     }
+}
+
+void elect(struct search *search, const struct world *world, int key) {
+    if (world->elections == 0 || world->joined) return;
+    for (int found = 0; found < bit(MODEL_TXNS); found++)
+        if ((found & ~world->shown[key]) == 0) elect_with(search, world, key, (uint8_t)found);
 }
 
 /* ---- splits --------------------------------------------------------------------------------- */
@@ -62,7 +82,8 @@ static bool has_latches(const struct world *world, int key) {
 /* b goes to a new range. Who waits there for latches is told that it asks the wrong one. */
 void split(struct search *search, const struct world *world) {
     if (!world->joined) return;
-    bool in_the_way = has_latches(world, 0) || has_latches(world, 1);
+    bool in_the_way = has_latches(world, 0) || has_latches(world, 1) ||
+                      (world->deciding[0] | world->deciding[1]) != 0;
     if (in_the_way && !dropped(world, MODEL_SPLITS_WAIT)) return;
     struct world next = *world;
     next.joined = false;

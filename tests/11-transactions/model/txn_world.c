@@ -27,6 +27,11 @@ uint8_t newest_version(const struct place *place, uint8_t up_to) {
     return whose;
 }
 
+uint8_t commit_ticket(const struct world *world, int t) {
+    uint8_t at_a = world->place[0].seat[t].ticket, at_b = world->place[1].seat[t].ticket;
+    return at_a > at_b ? at_a : at_b;
+}
+
 /* Below the floor nothing can come any more: that is a refusal, even without a record. But where
  * records are gone there may have been one. */
 enum record record_at(const struct world *world, int t, int key) {

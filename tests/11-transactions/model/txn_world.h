@@ -52,9 +52,13 @@ struct world {
     uint8_t repeats[MODEL_KEYS]; /* transactions whose PREPARE may come once more */
     uint8_t refused[MODEL_KEYS]; /* transactions whose ids are below the floor there */
     uint8_t unseen[MODEL_KEYS];  /* transactions of whose latches the leader does not know */
-    uint8_t joined;              /* both keys lie in one range */
-    uint8_t elections, floors;   /* that may still happen */
-    uint8_t without;             /* enum model_rule */
+    /* Sets of transactions that were applied early and are not decided yet: see apply_early. */
+    uint8_t deciding[MODEL_KEYS];           /* their DECIDE is in the log of this leader */
+    uint8_t shown[MODEL_KEYS];              /* some node has their versions, maybe not this one */
+    uint8_t behind[MODEL_KEYS][MODEL_TXNS]; /* their DECIDE is ahead of that one's proposal */
+    uint8_t joined;                         /* both keys lie in one range */
+    uint8_t elections, floors;              /* that may still happen */
+    uint8_t without;                        /* enum model_rule */
 };
 
 /* ---- sets of keys and of transactions -------------------------------------------------------- */
@@ -74,6 +78,8 @@ bool conflict(const struct txn *a, const struct txn *b, int key);
 /* The newest version there up to that ticket: 0, or whose it is + 1. */
 uint8_t newest_version(const struct place *place, uint8_t up_to);
 uint8_t world_last_ticket(const struct world *world);
+/* The largest one that its parts have drawn. */
+uint8_t commit_ticket(const struct world *world, int t);
 /* Nothing is under way any more. */
 bool world_is_over(const void *world);
 /* What a range answers to a PROBE, without leaving a trace. */
