@@ -39,7 +39,8 @@ static const struct model_options worlds[] = {
 };
 /* More of everything, for `make soak`. */
 static const struct model_options large_worlds[] = {
-    {.programs = {TXN(AB, AB), TXN(AB, AB), TXN(AB, 0)}, .elections = 1, .repeats = true},
+    {.programs = {TXN(AB, AB), TXN(AB, AB), TXN(AB, 0)}, .elections = 1},
+    {.programs = {TXN(AB, AB), TXN(AB, AB), TXN(AB, 0)}, .repeats = true},
     {.programs = {TXN(A, B), TXN(B, A), TXN(AB, 0)}, .repeats = true},
     {.programs = {TXN(0, AB), TXN(AB, 0), POINT_READ(A)}, .elections = 2, .repeats = true},
     {.programs = {TXN(AB, AB), TXN(AB, AB), TXN(AB, AB)}, .repeats = true},
