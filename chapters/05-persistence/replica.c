@@ -136,6 +136,7 @@ static void propose(struct replicator *base, struct proposal *proposal) {
         status = replica_step(replica, &event, &proposal->payload);
     }
     if (status != STATUS_OK) {
+        proposal->refusal = status;
         replica_set_answer(replica->set, proposal, NULL, status);
         return;
     }

@@ -33,6 +33,8 @@ struct proposal {
     /* status as in invariant 2. index: where it was applied (OK only). */
     void (*done)(struct proposal *proposal, enum status status, uint64_t index);
     void *arg;
+    /* Set inside `propose` if nothing was proposed, to what `done` will say; else left alone. */
+    enum status refusal;
     /* the replicator's: */
     uint64_t index, term;
     struct proposal *next;

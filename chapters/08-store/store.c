@@ -79,6 +79,8 @@ static void register_metrics(struct store *store, struct metrics *metrics) {
         metrics_counter(metrics, "cairn_store_deadlocks_total", "Lock requests refused.");
     store->lane_total = metrics_counter(metrics, "cairn_store_lane_evaluations_total",
                                         "Evaluations that went to the read lane.");
+    store->early_total = metrics_counter(metrics, "cairn_store_early_applies_total",
+                                         "Decisions that took effect before they were in the log.");
     store->command_ns = metrics_duration(metrics, "cairn_store_command_seconds",
                                          "From taking a command to its answer.");
 }

@@ -27,6 +27,8 @@
  *  3. A command is answered exactly once.
  *  4. Commands are evaluated only between on_leader(true) and on_leader(false); an entry
  *     evaluated in another term than the one it is logged in has no effect.
+ *  5. The one exception to 2 is a batch that `is_foregone`, which the leader may apply early. Then
+ *     it is in the log before any other batch that is evaluated afterwards.
  *
  * Everything on the loop, nothing suspends; `evaluate` alone may run on a thread of the read
  * lane. */
@@ -125,8 +127,10 @@ struct evaluation {
     /* evaluate, WRITE: the batch makes room on the disk, sooner or later. So it is taken, too, when
      * others end with NO_SPACE. */
     bool makes_room;
-    /* evaluate, WRITE: no client waits for the answer, so the batch may wait for company. */
-    bool can_wait;
+    /* evaluate, WRITE, after evaluation_let_go: any leader would write these same versions, and no
+     * client waits for the answer. So the store may write them, and release the transaction's
+     * latches and row locks, at once; the rest of the batch follows through the log. */
+    bool is_foregone;
     /* evaluate, WRITE, or NULL: called when the batch was refused and surely never takes effect
      * (NO_SPACE, BUSY), so that a command can take back what it has noted of it. */
     void (*refused)(struct evaluation *evaluation);
@@ -206,7 +210,7 @@ void evaluation_release(struct evaluation *evaluation, struct txn_id txn);
 
 struct store_options {
     struct env *env;
-    struct engine *engine; /* the replicator's: the store only reads it */
+    struct engine *engine; /* the replicator's: the store writes only what is_foregone */
     struct ticket_clock *tickets;
     struct piggyback *piggyback; /* the node's; NULL: everything is proposed at once */
     /* No other store writes with tickets of this clock: it goes on from what the data holds. */
@@ -315,7 +319,8 @@ hlc_timestamp store_applied_timestamp(const struct store *store);
 
 /* From now on `watch` hears of each write to STORE_SPACE_DATA that is applied here, as leader or as
  * follower, just before it goes into the engine. After a snapshot, and when the borders move, it
- * hears of a deletion of the whole space. It must not call the store. */
+ * hears of a deletion of the whole space. Of what is applied early it hears twice, the first time
+ * just afterwards. It must not call the store. */
 typedef void (*store_watcher)(void *arg, const struct write_op *op);
 void store_set_watcher(struct store *store, store_watcher watch, void *arg);
 /* The watcher has heard of writes that are not all in the engine yet. Whoever has to see them is

@@ -185,6 +185,7 @@ static void on_leader(void *self, bool leads, uint64_t term) {
     if (store->owner) store->owner->on_load(store->owner_arg, leads, store->commands_per_s);
     store_drop_iterator(store);
     if (!leads) {
+        store->owed_count = 0;
         lock_table_clear(store->locks);
         operations_abandon(store);
         held_latches_release_all(store);

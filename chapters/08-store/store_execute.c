@@ -12,7 +12,7 @@ enum { MAX_REQUEST_BYTES = 256 * 1024 * 1024 /* payloads of all that are under w
 /* ---- the exit -------------------------------------------------------------------------------- */
 
 /* Signs of life always count; releases too, whatever the answer. */
-static void carry_out_effects(struct operation *operation) {
+void operation_carry_out_effects(struct operation *operation) {
     struct store *store = operation->store;
     uint64_t now_ns = env_now_ns(store->env);
     for (struct txn_effect *effect = operation->effects; effect != NULL; effect = effect->next) {
@@ -53,7 +53,7 @@ void operation_answer(struct operation *operation, enum status status) {
     operation->state = OPERATION_DONE;
     operation_disarm(operation);
     operation_stop_each_wait(operation);
-    carry_out_effects(operation);
+    operation_carry_out_effects(operation);
     operation_leave(operation);
     store->request_count--;
     store->request_bytes -= operation->payload_bytes;

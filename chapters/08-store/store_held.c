@@ -61,6 +61,7 @@ static void release(struct store *store, struct held_latches *held) {
     if (held->next != NULL) held->next->prev = held->prev;
     store->held_count--;
     latches_release(&store->latches, &held->guard);
+    latches_release(&store->latches, &held->borders);
     arena_deinit(&held->arena);
     mem_free(held->latches);
     mem_free(held);
@@ -84,6 +85,19 @@ bool evaluation_finds_held(const struct evaluation *evaluation, struct txn_id tx
 void held_latches_drop_rank(struct store *store, struct txn_id txn) {
     struct held_latches *held = find_held(store, txn);
     if (held != NULL) held->guard.rank = held->guard.oldest_ahead = 0;
+}
+
+/* Whoever moves a border latches all of the range's own keys, and so this one, which is never
+ * written. */
+struct held_latches *held_latches_keep_borders(struct store *store, struct txn_id txn) {
+    struct held_latches *held = find_held(store, txn);
+    if (!held || held->borders.active) return NULL;
+    uint8_t *key = arena_alloc(&held->arena, STORE_LOCAL_KEY_BYTES);
+    struct latch *latch = ARENA_NEW(&held->arena, struct latch);
+    latch->span = span_point(STORE_SPACE_LOCAL, store_local_key(store->options.range, 'h', key));
+    latch->access = SPAN_READ;
+    held->borders = (struct latch_guard){.latches = latch, .count = 1, .granted = ignore_grant};
+    return latches_acquire(&store->latches, &held->borders) ? held : NULL;
 }
 
 void held_latches_release(struct store *store, struct txn_id txn) {

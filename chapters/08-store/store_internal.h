@@ -27,7 +27,7 @@
     X(CONFIRMING) /* a write with nothing to propose: its answer waits for the proof */            \
     X(CONFIRMED)  /* there it is */                                                                \
     X(FAILED)     /* what it waited for will not come: `outcome` says why */                       \
-    X(DEFERRED)   /* its effect waits for the next proposal of the node */                         \
+    X(DEFERRED)   /* applied early: waits for the next proposal of the node */                     \
     X(PROPOSED)   /* its effect is with the replicator */                                          \
     X(REJECTED)   /* its entry had no effect; the replicator's answer follows */                   \
     X(DONE)
@@ -50,9 +50,10 @@ struct held_latches {
     struct txn_id txn;
     uint64_t since_ns;
     struct latch_guard guard;
-    struct latch *latches; /* the array in which the guard's lie */
-    struct arena arena;    /* of their keys */
-    const void *memo;      /* see evaluation_hold */
+    struct latch_guard borders; /* see held_latches_keep_borders */
+    struct latch *latches;      /* the array in which the guard's lie */
+    struct arena arena;         /* of their keys */
+    const void *memo;           /* see evaluation_hold */
     struct held_latches *next, *prev;
 };
 
@@ -95,6 +96,7 @@ struct operation {
     struct txn_effect *effects;               /* of the last evaluation */
     struct lock_wait lock_wait;
 
+    bool is_early;       /* store_early.c has applied its batch */
     unsigned lane_runs;  /* how often the engine said WOULD_BLOCK */
     hlc_timestamp stamp; /* of the versions that it writes; 0: none */
     uint64_t sequence;   /* of its proposal */
@@ -143,6 +145,8 @@ struct store {
     hlc_timestamp applied_timestamp, applying_timestamp;
     hlc_timestamp bound; /* store_apply.c */
     uint64_t proposal_sequence;
+    size_t owed_count; /* batches of this term that were applied early and are not in the log */
+    enum status owed_refusal; /* what the replicator last said to one of them */
     struct kept_iterator kept;
     const struct store_owner *owner; /* NULL: none */
     void *owner_arg;
@@ -180,7 +184,7 @@ struct store {
 
     struct counter *commands_total, *proposals_total, *rejected_total;
     struct counter *latch_waits_total, *read_waits_total, *lock_waits_total, *deadlocks_total,
-        *lane_total;
+        *lane_total, *early_total;
     struct histogram *command_ns;
 };
 
@@ -204,6 +208,9 @@ void operations_check_invariants(const struct store *store);
 /* The operation's batch is applied. */
 void held_latches_keep(struct operation *operation);
 void held_latches_drop_rank(struct store *store, struct txn_id txn);
+/* Adds a latch that keeps splits and merges out until the transaction is decided, so that its other
+ * latches can go sooner. NULL: it holds none, this was asked before, or a split waits already. */
+struct held_latches *held_latches_keep_borders(struct store *store, struct txn_id txn);
 void held_latches_release(struct store *store, struct txn_id txn);
 void held_latches_release_all(struct store *store);
 
@@ -212,6 +219,8 @@ void held_latches_release_all(struct store *store);
 /* The one exit; the operation is gone afterwards. The plain form words the error itself. */
 void operation_answer(struct operation *operation, enum status status);
 void operation_answer_plain(struct operation *operation, enum status status);
+/* Releases, or keeps alive, the row locks that its evaluation has named; once. */
+void operation_carry_out_effects(struct operation *operation);
 /* The leadership in which it began still lasts. */
 bool operation_is_current(const struct operation *operation);
 /* Both false: it may not be evaluated here any more, and was answered. */
@@ -270,6 +279,12 @@ void operation_propose(struct operation *operation);
 void operation_reject(struct operation *operation);
 /* The replicator's answer. */
 void operation_on_proposed(struct proposal *proposal, enum status status, uint64_t index);
+
+/* ---- store_early.c -------------------------------------------------------------------------- */
+
+/* Of a command that `is_foregone`: writes its versions and releases the transaction's latches and
+ * row locks. False: it has done none of this, and the batch takes the usual way. */
+bool operation_apply_early(struct operation *operation);
 
 /* ---- store_lookup.c ------------------------------------------------------------------------- */
 

@@ -101,7 +101,7 @@ static enum status evaluate(struct operation *operation) {
     operation->effect = SLICE_EMPTY;
     operation->proposal.members = NULL;
     operation->stamp = 0;
-    evaluation->makes_room = evaluation->can_wait = false;
+    evaluation->makes_room = evaluation->is_foregone = false;
     evaluation->refused = NULL;
     return evaluation->command->evaluate(evaluation, &operation->error);
 }

@@ -73,6 +73,7 @@ static void on_watched(struct latch_watch *watch);
     X(CONFIRMING, FAILED, operation_fail_wait)                                                     \
     X(EVALUATING, PROPOSED, operation_propose)                                                     \
     X(EVALUATING, DEFERRED, operation_replicate)                                                   \
+    X(PROPOSED, DEFERRED, operation_on_proposed)                                                   \
     X(DEFERRED, PROPOSED, operation_propose)                                                       \
     X(DEFERRED, FAILED, operation_fail_wait)                                                       \
     X(PROPOSED, REJECTED, operation_reject)
@@ -93,8 +94,9 @@ void operation_enter(struct operation *operation, enum operation_state state) {
 
 /* From now on the deadline and the cancel token can end the wait (latches, writes, locks). */
 void operation_arm(struct operation *operation) {
-    /* What it waits for may be a deferred proposal. */
-    if (operation->state != OPERATION_DATING) piggyback_depart(operation->store->options.piggyback);
+    /* A split waits for what is deferred, and everybody else waits behind the split. */
+    if (operation->state == OPERATION_LATCHING)
+        piggyback_depart(operation->store->options.piggyback);
     if (operation->request.deadline_ns != REQUEST_NO_DEADLINE)
         env_timer_start(operation->store->env, &operation->deadline,
                         operation->request.deadline_ns);

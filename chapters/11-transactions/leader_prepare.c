@@ -118,8 +118,8 @@ enum status leader_decide_evaluate(struct evaluation *evaluation, struct error *
     /* After an abort the gateway may try again; if it does not, it releases the locks itself. */
     if (commits) evaluation_release(evaluation, leader_txn_id(prepared.part->id));
     evaluation->makes_room = true; /* or its latches would stay until there is some */
-    /* Rows that it has only read may be locked, and NOWAIT does not queue for them. */
-    evaluation->can_wait = commits && prepared.part->n_reads <= prepared.part->n_writes;
+    /* A fence is no version: whoever waits for one waits until it is applied. */
+    evaluation->is_foregone = commits && prepared.part->n_raised == 0;
     return STATUS_OK;
 }
 

@@ -150,6 +150,7 @@ static void propose_on_full_disk(struct replicator *self, struct proposal *propo
         disk.usual.propose(self, proposal);
         return;
     }
+    proposal->refusal = STATUS_NO_SPACE;
     disk.refused = proposal;
     disk.answer = (struct env_task){.callback = answer_refused};
     env_post(disk.env, &disk.answer);

@@ -463,6 +463,7 @@ static void propose_on_full_disk(struct replicator *self, struct proposal *propo
         return;
     }
     if (disk.refuse_all > 0) disk.refuse_all--;
+    proposal->refusal = disk.status;
     disk.refused = proposal;
     disk.answer = (struct env_task){.callback = answer_refused};
     env_post(disk.env, &disk.answer);
