@@ -128,6 +128,12 @@ void engine_iterator_free(struct engine_iterator *it) {
     if (it != NULL) it->ops->free(it);
 }
 
+bool engine_iterator_refresh(struct engine_iterator *it) {
+    if (it->ops->refresh == NULL || !it->ops->refresh(it)) return false;
+    it->valid = false;
+    return true;
+}
+
 /* After each move: callers ask again and again. */
 static bool look(struct engine_iterator *it) {
     it->valid = it->ops->valid(it);

@@ -144,6 +144,9 @@ struct engine_iterator_options {
 struct engine_iterator *engine_iterator_new(struct engine *engine,
                                             const struct engine_iterator_options *options);
 void engine_iterator_free(struct engine_iterator *it);
+/* Of an iterator without a snapshot: from now on it is as if it had just been created. False, and
+ * nothing changes, where that is no cheaper than a new one. */
+bool engine_iterator_refresh(struct engine_iterator *it);
 /* Each returns engine_iterator_valid. Never leaves the bounds: seeking outside goes to the nearest
  * key inside in the direction of the seek. */
 bool engine_iterator_seek_first(struct engine_iterator *it);

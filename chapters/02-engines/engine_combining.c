@@ -62,7 +62,7 @@ static enum status hand_down(struct engine_combining *engine, struct error *erro
     write_batch_deinit(&batch);
     engine->refused = status != STATUS_OK;
     if (engine->refused) return status;
-    pending_writes_unref(engine->pending);
+    pending_writes_close(engine->pending);
     engine->pending = pending_writes_new(engine->capacity);
     return STATUS_OK;
 }

@@ -38,6 +38,7 @@ struct engine_ops {
  * by engine.c, except that an iterator must not run beyond them. */
 struct engine_iterator_ops {
     void (*free)(struct engine_iterator *it);
+    bool (*refresh)(struct engine_iterator *it); /* NULL: never */
     void (*seek_first)(struct engine_iterator *it);
     void (*seek_last)(struct engine_iterator *it);
     void (*seek)(struct engine_iterator *it, struct slice key);

@@ -22,7 +22,7 @@ struct pending_iterator {
     ptrdiff_t position; /* in the view; -1 and view.count are off its ends */
     enum direction direction;
     enum source source; /* of the current key */
-    uint16_t order[];
+    uint16_t order[PENDING_WRITES_MAX];
 };
 
 static struct pending_iterator *pending_of(struct engine_iterator *base) {
@@ -79,7 +79,23 @@ static void start(struct pending_iterator *it, enum direction direction, ptrdiff
     it->source = choose(it);
 }
 
+static void take_view(struct pending_iterator *it, struct pending_view view) {
+    it->view = view;
+    it->view.order = memcpy(it->order, view.order, view.count * sizeof(*view.order));
+    it->source = SOURCE_NONE;
+}
+
 /* ---- the table ------------------------------------------------------------------------------ */
+
+/* Making an iterator costs RocksDB half as much as a seek, and its first seek more than the next.
+ * The one below is good for as long as all new writes are pending. */
+static bool it_refresh(struct engine_iterator *base) {
+    struct pending_iterator *it = pending_of(base);
+    if (!it->owner || pending_writes_are_closed(it->owner)) return false;
+    take_view(it, pending_view_between(pending_writes_view(it->owner), buf_slice(&base->lower),
+                                       buf_slice(&base->upper)));
+    return true;
+}
 
 static void it_seek_first(struct engine_iterator *base) {
     struct pending_iterator *it = pending_of(base);
@@ -161,6 +177,7 @@ static void it_free(struct engine_iterator *base) {
 
 static const struct engine_iterator_ops iterator_ops = {
     .free = it_free,
+    .refresh = it_refresh,
     .seek_first = it_seek_first,
     .seek_last = it_seek_last,
     .seek = it_seek,
@@ -176,10 +193,10 @@ static const struct engine_iterator_ops iterator_ops = {
 struct engine_iterator *pending_iterator_new(struct engine_iterator *below,
                                              struct pending_view view, struct pending_writes *owner,
                                              const struct engine_iterator_options *options) {
-    size_t order_bytes = view.count * sizeof(*view.order);
-    struct pending_iterator *it = mem_alloc(sizeof(*it) + order_bytes);
-    *it = (struct pending_iterator){.below = below, .owner = owner, .view = view};
-    it->view.order = memcpy(it->order, view.order, order_bytes);
+    struct pending_iterator *it = mem_alloc(sizeof(*it));
+    it->below = below;
+    it->owner = owner;
+    take_view(it, view);
     engine_iterator_init(&it->base, &iterator_ops, options);
     return &it->base;
 }

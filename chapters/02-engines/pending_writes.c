@@ -9,6 +9,7 @@
 
 struct pending_writes {
     unsigned references;
+    bool closed;
     size_t capacity;
     size_t count;        /* of `writes` */
     size_t sorted_count; /* so many of them have been entered into `order` */
@@ -23,6 +24,7 @@ struct pending_writes *pending_writes_new(size_t capacity) {
     assert(capacity <= PENDING_WRITES_MAX);
     struct pending_writes *pending = mem_alloc(sizeof(*pending));
     pending->references = 1;
+    pending->closed = false;
     pending->capacity = capacity;
     pending->count = pending->sorted_count = pending->key_count = pending->used_bytes = 0;
     return pending;
@@ -36,6 +38,13 @@ struct pending_writes *pending_writes_ref(struct pending_writes *pending) {
 void pending_writes_unref(struct pending_writes *pending) {
     if (pending && --pending->references == 0) mem_free(pending);
 }
+
+void pending_writes_close(struct pending_writes *pending) {
+    pending->closed = true;
+    pending_writes_unref(pending);
+}
+
+bool pending_writes_are_closed(const struct pending_writes *pending) { return pending->closed; }
 
 bool pending_writes_add(struct pending_writes *pending, const struct write_batch *batch) {
     struct slice encoded = write_batch_encoded(batch);

@@ -28,6 +28,9 @@ struct pending_view {
 struct pending_writes *pending_writes_new(size_t capacity);
 struct pending_writes *pending_writes_ref(struct pending_writes *pending);
 void pending_writes_unref(struct pending_writes *pending); /* NULL is fine */
+/* Drops the first reference: the engine below has these writes now, and later ones go elsewhere. */
+void pending_writes_close(struct pending_writes *pending);
+bool pending_writes_are_closed(const struct pending_writes *pending);
 
 /* Copies the batch. False, and nothing is added, if it does not fit or deletes a range. */
 bool pending_writes_add(struct pending_writes *pending, const struct write_batch *batch);

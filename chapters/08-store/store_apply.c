@@ -153,7 +153,6 @@ static enum status apply(void *self, const struct applied_entry *applied, struct
                          struct error *error) {
     struct store *store = self;
     struct slice writes;
-    store_drop_iterator(store); /* an engine overwrites in place what no iterator sees */
     arena_reset(&store->apply_arena);
     const Cairn__StoreEntry *entry = (Cairn__StoreEntry *)rpc_unpack_head(
         &cairn__store_entry__descriptor, applied->payload, &store->apply_arena, &writes);
@@ -171,7 +170,7 @@ static void note_change(const struct store *store) {
 static void applied(void *self, uint64_t index) {
     struct store *store = self;
     (void)index;
-    store_drop_iterator(store);
+    store_note_engine_changed(store);
     store->applying = false;
     store->applied_timestamp = store->applying_timestamp;
     note_change(store);

@@ -23,7 +23,7 @@ static enum status write_versions(struct operation *operation) {
     while (write_batch_next(&rest, &op))
         if (op.kind == WRITE_PUT && op.key.data[0] == STORE_SPACE_DATA)
             write_batch_put(&versions, op.key, op.value);
-    store_drop_iterator(store);
+    store_note_engine_changed(store);
     enum status status = engine_write(store->engine, &versions, &operation->error);
     rest = write_batch_encoded(&versions);
     while (status == STATUS_OK && store->watch && write_batch_next(&rest, &op))

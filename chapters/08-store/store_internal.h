@@ -125,6 +125,7 @@ struct waiting_effect {
 /* On the loop: sees everything that is applied. */
 struct kept_iterator {
     struct engine_iterator *it; /* NULL: none at the moment */
+    bool is_stale;              /* the range was written since it was made or refreshed */
     bool lent;                  /* to an evaluation */
 };
 
@@ -288,7 +289,9 @@ bool operation_apply_early(struct operation *operation);
 
 /* ---- store_lookup.c ------------------------------------------------------------------------- */
 
-/* The engine is about to change or has changed, or nobody has asked for long. */
+/* The range's keys have been written, or some of them. */
+void store_note_engine_changed(struct store *store);
+/* Nobody has asked for long, or everything may have changed. */
 void store_drop_iterator(struct store *store);
 
 /* ---- store_apply.c -------------------------------------------------------------------------- */
