@@ -71,6 +71,8 @@ enum status leader_record_read(struct evaluation *evaluation, struct txn_id comm
                                struct slice participant, Cairn__TxnRecord **record,
                                struct error *error) {
     *record = NULL;
+    /* Whatever writes a record moves the applied timestamp past its id. So a new id has none. */
+    if (commit_id.begin >= evaluation->applied_timestamp) return STATUS_OK;
     struct buf key = BUF_INIT, value = BUF_INIT;
     put_record_key(&key, commit_id, participant);
     enum status status = read_value(evaluation, buf_slice(&key), &value, error);
