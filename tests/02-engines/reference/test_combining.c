@@ -442,6 +442,35 @@ TEST("8", 3, iterator_keeps_its_state_while_the_buffer_changes_and_goes_down) {
     teardown(&f);
 }
 
+TEST("8", 3, refreshed_iterator_sees_the_new_writes_inside_its_bounds) {
+    struct fixture f;
+    setup_combining(&f, "mem", CAPACITY);
+    put_each(&f, "c");
+    struct engine_iterator *it = engine_iterator_new(
+        f.engine, &(struct engine_iterator_options){.lower = text("b"), .upper = text("d")});
+    put_each(&f, "abd");
+    assert_true(engine_iterator_refresh(it));
+    assert_true(engine_iterator_seek_first(it));
+    assert_slice_equal(text("b"), engine_iterator_key(it));
+    assert_true(engine_iterator_seek_last(it));
+    assert_slice_equal(text("c"), engine_iterator_key(it));
+    engine_iterator_free(it);
+    teardown(&f);
+}
+
+TEST("8", 3, iterator_is_not_refreshed_once_writes_have_gone_down) {
+    struct fixture f;
+    setup_combining(&f, "mem", CAPACITY);
+    put_each(&f, "a");
+    struct engine_iterator *it = engine_iterator_new(f.engine, NULL);
+    put_each(&f, "bcde");
+    assert_false(engine_iterator_refresh(it));
+    assert_true(engine_iterator_seek_last(it));
+    assert_slice_equal(text("a"), engine_iterator_key(it));
+    engine_iterator_free(it);
+    teardown(&f);
+}
+
 /* RocksDB's first block is in the cache, and the next one is not. */
 TEST("8", 3, scan_that_would_block_halfway_does_not_go_on_with_the_buffer_alone) {
     static const uint8_t block[64 * 1024];
