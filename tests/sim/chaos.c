@@ -199,6 +199,8 @@ void chaos_prepare_with(struct chaos *chaos, struct sim_options options) {
         node_options->commit_piece_bytes = seed % 3 == 0 ? 40 : 0;
         node_options->engine_would_block_percent = slow ? 10 : 0;
         node_options->engine_busy_percent = slow ? 20 : 0;
+        /* Few writes would reach a slow engine, and be refused, through a large buffer. */
+        node_options->combined_writes = slow ? 1 + seed % 16 : 0;
     }
 }
 
