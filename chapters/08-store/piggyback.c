@@ -1,7 +1,7 @@
 /* piggyback.c - see the header. The timer runs exactly while there are riders. */
 #include "piggyback.h"
 
-#define WAIT_MAX_NS (2 * NS_PER_MS)
+#define WAIT_MAX_NS (10 * NS_PER_MS)
 
 static void on_timer(void *piggyback) { piggyback_depart(piggyback); }
 

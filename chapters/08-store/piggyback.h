@@ -2,7 +2,7 @@
  *
  * A node has one sync in flight. A proposal made behind a client's back would start a sync of its
  * own, on every replica, just before that client's next commit arrives and has to wait for it. So
- * such a proposal waits here, for two milliseconds at most, and shares the next sync. (Presumed
+ * such a proposal waits here, for ten milliseconds at most, and shares the next sync. (Presumed
  * commit writes its last record lazily for the same reason: Mohan, Lindsay and Obermarck, 1986.)
  *
  * One for all stores of a node. On the loop; nothing suspends. */
