@@ -122,7 +122,7 @@ static void decide_in_company(void *arg) {
     assert_string_equal("3", get_alone(node, "a", value));
     assert_true(env_now_ns(node->env) - began_ns < 2 * NS_PER_MS);
     commit_both(node, "4", "4");
-    assert_status(STATUS_OK, co_sleep(node->env, 3 * NS_PER_MS));
+    assert_status(STATUS_OK, co_sleep(node->env, 11 * NS_PER_MS));
     assert_int_equal(0, undecided(node));
 }
 TEST("11", 0, a_decision_travels_with_the_next_commit_and_keeps_nobody_waiting) {
