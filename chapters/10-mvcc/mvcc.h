@@ -62,6 +62,7 @@ struct mvcc_points {
     struct store_reader reader;
     struct engine_iterator *it; /* NULL before the first read */
     struct buf seek;
+    struct buf stored;       /* what mvcc_points_get has found */
     hlc_timestamp threshold; /* of old versions (mvcc_collect.h); 0 unless the caller sets it */
 };
 void mvcc_points_init(struct mvcc_points *points, const struct store_reader *reader);
@@ -75,6 +76,10 @@ struct mvcc_version {
 /* The version that a read at `timestamp` sees. OK, WOULD_BLOCK, IO, CORRUPT. */
 enum status mvcc_points_read(struct mvcc_points *points, struct slice key, hlc_timestamp timestamp,
                              struct mvcc_version *out, struct error *error) MUST_CHECK;
+/* The version with just this timestamp, in the reader's newest state; NOT_FOUND if there is none.
+ * A seek asks every level of an engine, this only as many as it takes to find it. */
+enum status mvcc_points_get(struct mvcc_points *points, struct slice key, hlc_timestamp timestamp,
+                            struct mvcc_version *out, struct error *error) MUST_CHECK;
 
 /* A walk over the newest visible version of each key in [start, end), at a timestamp. */
 struct mvcc_scan_options {

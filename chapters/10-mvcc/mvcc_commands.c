@@ -75,10 +75,27 @@ void mvcc_declare_scan(struct evaluation *evaluation, const struct mvcc_store *m
                     SPAN_READ);
 }
 
-static enum status read_values(struct evaluation *evaluation, hlc_timestamp timestamp,
-                               const Cairn__KvGet *request, Cairn__KvGetReply *reply,
-                               struct error *error) {
+/* A row that many update was written a moment ago, and the ring knows when. `recent` may be
+ * NULL. */
+static enum status read_value(struct mvcc_points *points, const struct recent_writes *recent,
+                              struct slice key, hlc_timestamp timestamp, struct mvcc_version *out,
+                              struct error *error) {
+    hlc_timestamp newest = recent ? recent_writes_newest(recent, key) : 0;
+    if (newest != 0 && newest <= timestamp) {
+        enum status status = mvcc_points_get(points, key, newest, out, error);
+        if (status != STATUS_NOT_FOUND) return status;
+    }
+    return mvcc_points_read(points, key, timestamp, out, error);
+}
+
+static enum status read_values(struct evaluation *evaluation, const struct recent_writes *recent,
+                               hlc_timestamp timestamp, const Cairn__KvGet *request,
+                               Cairn__KvGetReply *reply, struct error *error) {
     struct arena *arena = evaluation->arena;
+    cairn__kv_get_reply__init(reply);
+    reply->read_timestamp = timestamp;
+    reply->n_values = request->n_keys;
+    reply->values = ARENA_ARRAY(arena, Cairn__KvValue *, request->n_keys);
     size_t bytes = 0;
     struct mvcc_points points;
     mvcc_points_init(&points, &evaluation->reader);
@@ -86,8 +103,9 @@ static enum status read_values(struct evaluation *evaluation, hlc_timestamp time
     for (size_t i = 0; i < request->n_keys && status == STATUS_OK; i++) {
         Cairn__KvValue *out = reply->values[i] = ARENA_NEW(arena, Cairn__KvValue);
         cairn__kv_value__init(out);
-        struct mvcc_version version;
-        status = mvcc_points_read(&points, rpc_slice(request->keys[i]), timestamp, &version, error);
+        struct mvcc_version version = {0};
+        status =
+            read_value(&points, recent, rpc_slice(request->keys[i]), timestamp, &version, error);
         out->timestamp = version.timestamp;
         if (status != STATUS_OK || !version.found) continue;
         bytes += version.value.len;
@@ -104,11 +122,16 @@ static enum status read_values(struct evaluation *evaluation, hlc_timestamp time
 enum status mvcc_evaluate_get(struct evaluation *evaluation, hlc_timestamp timestamp,
                               const Cairn__KvGet *request, Cairn__KvGetReply *reply,
                               struct error *error) {
-    cairn__kv_get_reply__init(reply);
-    reply->read_timestamp = timestamp;
-    reply->n_values = request->n_keys;
-    reply->values = ARENA_ARRAY(evaluation->arena, Cairn__KvValue *, request->n_keys);
-    return read_values(evaluation, timestamp, request, reply, error);
+    return read_values(evaluation, NULL, timestamp, request, reply, error);
+}
+
+enum status mvcc_evaluate_get_for_update(struct evaluation *evaluation, struct mvcc_store *mvcc,
+                                         const Cairn__KvGet *request, Cairn__KvGetReply *reply,
+                                         struct error *error) {
+    /* the loop's */
+    struct recent_writes *recent = evaluation->reader.snapshot ? NULL : mvcc->recent;
+    if (recent) recent_writes_enter_term(recent, evaluation->term, evaluation->applied_timestamp);
+    return read_values(evaluation, recent, evaluation->ticket, request, reply, error);
 }
 
 enum status mvcc_check_get(const Cairn__KvGet *get, struct error *error) {

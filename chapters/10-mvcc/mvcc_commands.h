@@ -69,6 +69,10 @@ enum status mvcc_evaluate_get(struct evaluation *evaluation, hlc_timestamp times
 enum status mvcc_evaluate_scan(struct evaluation *evaluation, hlc_timestamp timestamp,
                                const Cairn__KvScan *request, Cairn__KvScanReply *reply,
                                struct error *error) MUST_CHECK;
+/* A get at the command's own ticket, and quicker for keys that were written a moment ago. */
+enum status mvcc_evaluate_get_for_update(struct evaluation *evaluation, struct mvcc_store *mvcc,
+                                         const Cairn__KvGet *request, Cairn__KvGetReply *reply,
+                                         struct error *error) MUST_CHECK;
 /* Where the page behind one that ends with the key `last` begins. Forward: just behind it;
  * backward: that key is the end. */
 struct slice mvcc_resume_key(struct arena *arena, bool reverse, struct slice last);

@@ -49,6 +49,7 @@ void mvcc_points_deinit(struct mvcc_points *points) {
     if (points->it != NULL) store_lookup_end(&points->reader, points->it);
     points->it = NULL;
     buf_deinit(&points->seek);
+    buf_deinit(&points->stored);
 }
 
 /* True if the engine key belongs to the same user key as the one that was sought. */
@@ -74,6 +75,19 @@ enum status mvcc_points_read(struct mvcc_points *points, struct slice key, hlc_t
         return corrupt_version(error);
     out->found = stored.data[0] == MVCC_VALUE;
     out->value = slice_from(stored, 1);
+    return STATUS_OK;
+}
+
+enum status mvcc_points_get(struct mvcc_points *points, struct slice key, hlc_timestamp timestamp,
+                            struct mvcc_version *out, struct error *error) {
+    const struct store_reader *reader = &points->reader;
+    buf_clear(&points->seek);
+    mvcc_encode(&points->seek, key, timestamp);
+    TRY(engine_get(reader->engine, reader->snapshot, buf_slice(&points->seek),
+                   reader->no_wait ? ENGINE_NO_WAIT : 0, &points->stored, error));
+    struct slice stored = buf_slice(&points->stored);
+    if (stored.len == 0) return corrupt_version(error);
+    *out = (struct mvcc_version){timestamp, stored.data[0] == MVCC_VALUE, slice_from(stored, 1)};
     return STATUS_OK;
 }
 

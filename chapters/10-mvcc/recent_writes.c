@@ -1,10 +1,13 @@
 /* recent_writes.c - the ring of recent writes. The newest are looked at first. */
 #include "recent_writes.h"
 
+#include "codec.h"
 #include "mem.h"
 
 /* Comparisons that one question may cost: about what some tens of seeks in an engine cost. */
 enum { MAX_COMPARISONS = 4096 };
+/* Writes that are searched for a key's last one: a small part of what one seek costs. */
+enum { MAX_LOOKS = 256 };
 /* Most of a node's ranges are written now and then. */
 enum { FIRST_CAPACITY = 64 };
 
@@ -12,6 +15,7 @@ struct recent_write {
     hlc_timestamp timestamp;
     hlc_timestamp largest; /* of this write and all that were added before it */
     bool retracted;
+    uint32_t key_hash;
     uint8_t *key;
     size_t key_len;
     size_t key_capacity;
@@ -51,8 +55,11 @@ void recent_writes_enter_term(struct recent_writes *recent, uint64_t term, hlc_t
 
 /* The i-th write, the newest being the first. */
 static struct recent_write *write_at(const struct recent_writes *recent, size_t i) {
-    return &recent->ring[(recent->next + recent->capacity - i) % recent->capacity];
+    return &recent
+                ->ring[i <= recent->next ? recent->next - i : recent->next + recent->capacity - i];
 }
+
+static uint32_t hash_of(struct slice key) { return (uint32_t)checksum64(key, 0); }
 
 /* The ring is full: the oldest write, which is the next to go, becomes the first of a larger
  * one. */
@@ -84,6 +91,7 @@ void recent_writes_add(struct recent_writes *recent, struct slice key, hlc_times
     }
     if (key.len > 0) memcpy(write->key, key.data, key.len);
     write->key_len = key.len;
+    write->key_hash = hash_of(key);
     write->timestamp = timestamp;
     write->largest = timestamp > largest ? timestamp : largest;
     write->retracted = false;
@@ -123,4 +131,18 @@ enum recent_answer recent_writes_changed(const struct recent_writes *recent,
         }
     }
     return RECENT_UNCHANGED;
+}
+
+/* The first that is found need not be the newest (invariant 2). */
+hlc_timestamp recent_writes_newest(const struct recent_writes *recent, struct slice key) {
+    uint32_t hash = hash_of(key);
+    hlc_timestamp newest = 0;
+    for (size_t i = 1; i <= recent->count && i <= MAX_LOOKS; i++) {
+        const struct recent_write *write = write_at(recent, i);
+        if (write->key_hash == hash && write->timestamp > newest &&
+            slice_equal(key, slice_of(write->key, write->key_len)))
+            newest = write->timestamp;
+        if (write->largest <= newest) return newest > recent->oldest ? newest : 0;
+    }
+    return 0;
 }

@@ -50,7 +50,7 @@ static enum status lock_get_evaluate(struct evaluation *evaluation, struct error
     if (!locked) return STATUS_OK; /* and again when they are ours */
     evaluation_touch(evaluation, txn);
     Cairn__KvGetReply reply;
-    TRY(mvcc_evaluate_get(evaluation, evaluation->ticket, request->get, &reply, error));
+    TRY(mvcc_evaluate_get_for_update(evaluation, commands->mvcc, request->get, &reply, error));
     rpc_pack(evaluation->reply, &reply.base);
     return STATUS_OK;
 }

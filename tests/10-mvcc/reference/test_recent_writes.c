@@ -39,6 +39,31 @@ TEST("4", 1, what_lies_too_far_back_is_unknown) {
     recent_writes_free(recent);
 }
 
+TEST("4", 2, the_newest_version_of_a_key_is_known_although_an_older_one_came_last) {
+    struct recent_writes *recent = recent_writes_new(8);
+    recent_writes_enter_term(recent, 1, 100);
+    recent_writes_add(recent, SLICE_LITERAL("k"), 120);
+    recent_writes_add(recent, SLICE_LITERAL("x"), 130);
+    recent_writes_add(recent, SLICE_LITERAL("k"), 110); /* a second copy of a DECIDE */
+    assert_int_equal(120, recent_writes_newest(recent, SLICE_LITERAL("k")));
+    assert_int_equal(130, recent_writes_newest(recent, SLICE_LITERAL("x")));
+    assert_int_equal(0, recent_writes_newest(recent, SLICE_LITERAL("y")));
+    recent_writes_free(recent);
+}
+
+TEST("4", 1, the_newest_version_is_unknown_if_a_newer_one_may_have_been_forgotten) {
+    struct recent_writes *recent = recent_writes_new(2);
+    recent_writes_enter_term(recent, 1, 100);
+    recent_writes_add(recent, SLICE_LITERAL("k"), 130);
+    recent_writes_add(recent, SLICE_LITERAL("x"), 120);
+    recent_writes_add(recent, SLICE_LITERAL("k"), 110);
+    assert_int_equal(0, recent_writes_newest(recent, SLICE_LITERAL("k")));
+    recent_writes_forget(recent, 150);
+    recent_writes_add(recent, SLICE_LITERAL("k"), 140);
+    assert_int_equal(0, recent_writes_newest(recent, SLICE_LITERAL("k")));
+    recent_writes_free(recent);
+}
+
 TEST("4", 1, random_questions_are_answered_as_the_list_of_writes_says) {
     enum { WRITES = 2000, CAPACITY = 200, AGO = 300 };
     struct recent_writes *recent = recent_writes_new(CAPACITY);
