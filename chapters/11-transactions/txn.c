@@ -44,8 +44,9 @@ void txn_rollback(struct txn *txn) {
     txn_give_up_locks(txn);
     if (txn->finished) return;
     txn->finished = true;
-    if (txn->death.status == STATUS_OK)
-        error_set(&txn->death, STATUS_INVALID, "the transaction is over");
+    static const struct error over = {.status = STATUS_INVALID,
+                                      .message = "the transaction is over"};
+    if (txn->death.status == STATUS_OK) txn->death = over;
 }
 
 void txn_free(struct txn *txn) {

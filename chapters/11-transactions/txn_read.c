@@ -176,6 +176,7 @@ struct missing {
 
 /* Those that lie in the range of the first come to the front. Returns how many. */
 static size_t gather_range(struct kv *kv, struct missing *missing, size_t count) {
+    if (count == 1) return 1;
     struct kv_range range = kv_locate(kv, missing[0].key, false);
     size_t in_range = 0;
     for (size_t i = 0; i < count; i++) {
