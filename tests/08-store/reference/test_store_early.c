@@ -1,7 +1,9 @@
 /* test_store_early.c - a decision that the leader applies before it is in the log: who may go on,
  * who still waits, and how the entry gets there.
  *
- * Transaction 1 has locked the key k and prepared it. DECIDE appends "1" to k. */
+ * Transaction 1 has locked the key k and prepared it, which leaves a note. DECIDE writes "1" to k
+ * and deletes the note. */
+#include "engine_impl.h"
 #include "harness.h"
 #include "mem.h"
 #include "store_fixture.h"
@@ -19,10 +21,14 @@ struct scene {
 
 /* ---- the commands --------------------------------------------------------------------------- */
 
+static struct slice note_key(void) {
+    static uint8_t key[STORE_LOCAL_KEY_BYTES];
+    return store_local_key(1, 'n', key);
+}
+
 static enum status write_note(struct evaluation *evaluation, struct error *error) {
     (void)error;
-    uint8_t key[STORE_LOCAL_KEY_BYTES];
-    write_batch_put(evaluation->batch, store_local_key(1, 'n', key), SLICE_EMPTY);
+    write_batch_put(evaluation->batch, note_key(), SLICE_EMPTY);
     return STATUS_OK;
 }
 
@@ -40,6 +46,7 @@ static enum status decide_evaluate(struct evaluation *evaluation, struct error *
     (void)error;
     static const uint8_t key[] = {STORE_SPACE_DATA, 'k'};
     write_batch_put(evaluation->batch, slice_of(key, sizeof(key)), SLICE_LITERAL("1"));
+    write_batch_delete(evaluation->batch, note_key());
     evaluation_let_go(evaluation, txn);
     evaluation_release(evaluation, txn);
     evaluation->is_foregone = true;
@@ -177,6 +184,30 @@ TEST("4", 0, a_split_that_came_first_waits_as_long) {
     box_stop(&scene.box);
 }
 
+static const struct engine_ops *usual_engine;
+
+static enum status refuse_one_write(struct engine *engine, const struct write_batch *batch,
+                                    struct error *error) {
+    (void)batch;
+    engine->ops = usual_engine;
+    return error_set(error, STATUS_BUSY, "the memtables are full");
+}
+
+TEST("4", 0, the_row_stays_latched_if_the_engine_does_not_take_the_decision_early) {
+    struct scene scene;
+    struct ask write;
+    prepare(&scene);
+    usual_engine = scene.box.engine->ops;
+    struct engine_ops busy = *usual_engine;
+    busy.write = refuse_one_write;
+    scene.box.engine->ops = &busy;
+    decide(&scene);
+    ask(&scene.box, &write, CMD_APPEND, "k=2");
+    box_settle(&scene.box);
+    assert_string_equal("12", write.reply);
+    box_stop(&scene.box);
+}
+
 /* ---- a log that refuses --------------------------------------------------------------------- */
 
 /* While `refuses`, it has no room for the first proposal that it is offered, but for any other. */
@@ -203,7 +234,7 @@ static void propose_if_there_is_room(struct replicator *self, struct proposal *p
     env_post(disk.env, &disk.answer);
 }
 
-static void refuse_decision(struct scene *scene) {
+static void refuse_next_proposal(struct scene *scene) {
     struct replicator *replicator = solo_replicator_replicator(scene->box.solo);
     disk.usual = disk.picky = *replicator->ops;
     disk.picky.propose = propose_if_there_is_room;
@@ -217,7 +248,7 @@ TEST("4", 0, no_write_overtakes_a_decision_that_the_log_has_refused) {
     struct scene scene;
     struct ask early, late, read;
     decide_early(&scene);
-    refuse_decision(&scene);
+    refuse_next_proposal(&scene);
     ask(&scene.box, &early, CMD_APPEND, "k=2");
     box_turns(&scene.box, 2);
     assert_status(STATUS_NO_SPACE, early.status);
@@ -235,7 +266,7 @@ TEST("4", 0, a_refused_decision_is_given_up_with_the_leadership) {
     struct scene scene;
     struct ask write;
     decide_early(&scene);
-    refuse_decision(&scene);
+    refuse_next_proposal(&scene);
     piggyback_depart(&scene.piggyback);
     solo_replicator_depose(scene.box.solo, false);
     box_settle(&scene.box);
@@ -245,6 +276,20 @@ TEST("4", 0, a_refused_decision_is_given_up_with_the_leadership) {
     ask(&scene.box, &write, CMD_APPEND, "x=1");
     box_settle(&scene.box);
     assert_status(STATUS_OK, write.status);
+    box_stop(&scene.box);
+}
+
+/* The write gets the memory that the decision had. */
+TEST("4", 0, a_refused_write_is_not_taken_for_an_earlier_decision) {
+    struct scene scene;
+    struct ask write;
+    decide_early(&scene);
+    box_settle(&scene.box);
+    refuse_next_proposal(&scene);
+    ask(&scene.box, &write, CMD_APPEND, "k=2");
+    box_turns(&scene.box, 2);
+    assert_int_equal(1, write.answers);
+    assert_status(STATUS_NO_SPACE, write.status);
     box_stop(&scene.box);
 }
 
@@ -280,6 +325,19 @@ TEST("4", 0, a_deferred_proposal_is_not_made_in_a_later_term) {
     solo_replicator_lead(scene.box.solo);
     box_settle(&scene.box);
     assert_status(STATUS_NOT_LEADER, scene.decision.status);
+    box_stop(&scene.box);
+}
+
+/* Or it would serve the row, when it leads again, as if nothing were left to do, and the other
+ * replicas would never get the version. */
+TEST("4", 0, a_leader_that_falls_before_its_decision_is_logged_still_finds_the_part_prepared) {
+    struct scene scene;
+    struct buf note = BUF_INIT;
+    decide_early(&scene);
+    solo_replicator_depose(scene.box.solo, false);
+    box_settle(&scene.box);
+    assert_status(STATUS_OK, engine_get(scene.box.engine, NULL, note_key(), 0, &note, NULL));
+    buf_deinit(&note);
     box_stop(&scene.box);
 }
 
