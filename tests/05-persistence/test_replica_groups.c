@@ -108,6 +108,8 @@ TEST("3", 0, proposals_under_way_are_limited_over_all_groups) {
     crowd_open(&crowd);
     propose(&crowd, 7, slice_of(payload, sizeof(payload)), &first, &status[0]);
     propose(&crowd, 8, slice_of(payload, sizeof(payload)), &second, &status[1]);
+    assert_status(STATUS_OK, first.refusal);
+    assert_status(STATUS_BUSY, second.refusal); /* at once, long before `done` */
     bench_until(&crowd.bench, two_ended, NULL);
     assert_status(STATUS_OK, status[0]);
     assert_status(STATUS_BUSY, status[1]);
