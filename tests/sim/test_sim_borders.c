@@ -5,8 +5,11 @@
 #include <stdio.h>
 
 #include "harness.h"
+#include "leader_commands.h"
 #include "range_merge.h"
+#include "rpc.h"
 #include "sim_client.h"
+#include "txn.pb-c.h"
 
 enum { NODES = 3, LEFT = CAIRN_TABLES_RANGE, RIGHT = LEFT + 1 };
 #define LIMIT_NS (20 * NS_PER_S)
@@ -313,5 +316,82 @@ TEST("1", 0, a_merge_soon_gives_way_to_a_commit_that_it_has_cut_in_two) {
     assert_true(sim_run_until(scene.cluster.sim, is_frozen, &scene, NS_PER_S));
     assert_int_equal(SIM_OK, sim_client_run(&scene.writer, 1, "COMMIT", NS_PER_S));
     assert_status(STATUS_BUSY, scene.merged);
+    close_scene(&scene);
+}
+
+/* ---- records -------------------------------------------------------------------------------- */
+
+/* A range does not look for the record of an id that is newer than all it has applied. So whoever
+ * inherits records must inherit that moment, too. */
+#define LAST_KEY SLICE_LITERAL("\xfe")
+
+static void take_outcome(struct kv_call *call, enum status status, struct slice reply,
+                         const struct error *error) {
+    struct arena arena;
+    arena_init(&arena, 0);
+    assert_ok(status, error);
+    const Cairn__TxnCommitReply *answer =
+        (Cairn__TxnCommitReply *)rpc_unpack(&cairn__txn_commit_reply__descriptor, reply, &arena);
+    *(int *)call->arg = (int)answer->outcome;
+    arena_deinit(&arena);
+}
+
+static bool is_answered(void *outcome) { return *(int *)outcome >= 0; }
+
+static void expect_committed(struct scene *scene, uint32_t command,
+                             const ProtobufCMessage *message) {
+    int outcome = -1;
+    struct buf payload = BUF_INIT;
+    rpc_pack(&payload, message);
+    struct kv_call call = {.command = command,
+                           .key = LAST_KEY,
+                           .payload = buf_slice(&payload),
+                           .idempotent = true,
+                           .request = request_init(REQUEST_NO_DEADLINE),
+                           .done = take_outcome,
+                           .arg = &outcome};
+    kv_start(cairn_node_kv(sim_node(scene->cluster.sim, 3)), &call);
+    assert_true(sim_run_until(scene->cluster.sim, is_answered, &outcome, LIMIT_NS));
+    assert_int_equal(CAIRN__TXN_OUTCOME__TXN_COMMITTED, outcome);
+    buf_deinit(&payload);
+}
+
+/* In the right range, under an id that is newer than all that the left one has applied. */
+static Cairn__TxnId commit_by_hand(struct scene *scene) {
+    expect(&scene->writer, 3, "", "UPDATE t SET v = 1 WHERE id = 200");
+    Cairn__TxnId id = CAIRN__TXN_ID__INIT;
+    id.begin = store_tickets(range_at(scene, 2, RIGHT)->store)->known;
+    id.random = 1;
+    Cairn__TxnCommit commit = CAIRN__TXN_COMMIT__INIT;
+    commit.id = commit.commit_id = &id;
+    commit.participant = rpc_bytes(LAST_KEY);
+    expect_committed(scene, TXN_COMMIT, &commit.base);
+    return id;
+}
+
+static void expect_on_record(struct scene *scene, Cairn__TxnId id) {
+    Cairn__TxnProbe probe = CAIRN__TXN_PROBE__INIT;
+    probe.commit_id = &id;
+    probe.participant = rpc_bytes(LAST_KEY);
+    expect_committed(scene, TXN_PROBE, &probe.base);
+}
+
+TEST("1", 0, a_range_that_is_born_by_a_split_knows_the_commits_of_its_keys) {
+    struct scene scene;
+    open_scene(&scene);
+    Cairn__TxnId id = commit_by_hand(&scene);
+    sim_cluster_split(&scene.cluster, 1, "/101/1/150");
+    sim_run(scene.cluster.sim, NS_PER_S);
+    assert_non_null(range_at(&scene, 1, RIGHT + 1));
+    expect_on_record(&scene, id);
+    close_scene(&scene);
+}
+
+TEST("1", 0, a_range_knows_the_commits_of_the_neighbour_that_it_has_absorbed) {
+    struct scene scene;
+    open_scene(&scene);
+    Cairn__TxnId id = commit_by_hand(&scene);
+    assert_status(STATUS_OK, merge(&scene));
+    expect_on_record(&scene, id);
     close_scene(&scene);
 }
