@@ -28,7 +28,7 @@
  *  4. Commands are evaluated only between on_leader(true) and on_leader(false); an entry
  *     evaluated in another term than the one it is logged in has no effect.
  *  5. The one exception to 2 is a batch that `is_foregone`, which the leader may apply early. Then
- *     it is in the log before any other batch that is evaluated afterwards.
+ *     it is in the log before any batch that is evaluated afterwards, other early ones aside.
  *
  * Everything on the loop, nothing suspends; `evaluate` alone may run on a thread of the read
  * lane. */
