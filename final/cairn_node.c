@@ -413,8 +413,7 @@ static enum status open_files(struct cairn_node *node, struct error *error) {
     TRY(log_store_open(node->env, node->folders.log, options->log_segment_bytes, node->metrics,
                        &node->log, error));
     TRY(engine_open(node->env, options->engine, &engine, &node->engine, error));
-    size_t combined = options->combined_writes > 0 ? options->combined_writes : COMBINED_WRITES_MAX;
-    node->engine = engine_combining_new(node->engine, combined);
+    node->engine = engine_combining_new(node->engine, options->combined_writes);
     return STATUS_OK;
 }
 

@@ -65,7 +65,7 @@ struct cairn_node_options {
     uint64_t dead_after_ns; /* allocator.h; 0: five minutes */
     /* engine.h: how often the in-memory engine plays a slow disk in simulation. */
     unsigned engine_would_block_percent, engine_busy_percent;
-    size_t combined_writes; /* engine_combining.h; 0: as many as it can */
+    size_t combined_writes; /* the capacity in engine_combining.h */
 };
 
 /* Opens and recovers everything, listens, and goes on by itself from there: clients are served when

@@ -240,8 +240,8 @@ struct engine *engine_combining_new(struct engine *engine_below, size_t capacity
     struct engine_combining *engine = MEM_NEW(struct engine_combining);
     engine->base.ops = &combining_ops;
     engine->below = engine_below;
-    engine->capacity = capacity;
-    engine->pending = pending_writes_new(capacity);
+    engine->capacity = capacity > 0 ? capacity : COMBINED_WRITES_MAX;
+    engine->pending = pending_writes_new(engine->capacity);
     engine->flush = (struct engine_flush_op){.done = on_flushed_below, .arg = engine};
     return &engine->base;
 }

@@ -9,10 +9,10 @@
 enum { COMBINED_WRITES_MAX = 1024 };
 
 /* Takes `below` over: use, and close, only what it returns. Up to `capacity` puts and deletes, at
- * most COMBINED_WRITES_MAX, wait in memory. They are lost with the process unless a flush or a sync
- * follows, and `below` gets the chance to refuse a write only when they are handed to it. If
- * it does, they stay in memory and can still be read. Until it takes them, every write, flush, sync
- * and checkpoint offers them again, and fails as `below` does. */
+ * most COMBINED_WRITES_MAX (0: that many), wait in memory. They are lost with the process unless a
+ * flush or a sync follows, and `below` gets the chance to refuse a write only when they are handed
+ * to it. If it does, they stay in memory and can still be read. Until it takes them, every write,
+ * flush, sync and checkpoint offers them again, and fails as `below` does. */
 struct engine *engine_combining_new(struct engine *below, size_t capacity);
 
 #endif
