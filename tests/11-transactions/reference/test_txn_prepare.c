@@ -500,6 +500,44 @@ TEST("10", 0, a_full_disk_takes_deletions_decisions_and_probes) {
     run_prepared(work_on_a_full_disk);
 }
 
+static void expect_for_update(struct node *node, const char *key, const char *expected) {
+    char value[16];
+    struct txn *txn = node_begin(node);
+    assert_status(STATUS_OK, get(txn, key, TXN_FOR_UPDATE, value));
+    assert_string_equal(expected, value);
+    txn_free(txn);
+}
+
+static void lock_after_a_refused_write(void *arg) {
+    struct node *node = arg;
+    put_alone(node, "k", "old");
+    fill_disk(node, STATUS_NO_SPACE, 0);
+    struct txn *txn = node_begin(node);
+    assert_status(STATUS_OK, put(txn, "k", "refused"));
+    assert_status(STATUS_NO_SPACE, txn_commit(txn, NULL));
+    txn_free(txn);
+    expect_for_update(node, "k", "old");
+}
+TEST("10", 0, a_locking_read_finds_the_row_whose_last_write_was_refused) {
+    run_prepared(lock_after_a_refused_write);
+}
+
+static void lock_after_another_leader(void *arg) {
+    struct node *node = arg;
+    struct write_batch batch;
+    write_batch_init(&batch);
+    put_alone(node, "k", "ours");
+    solo_replicator_depose(node->ranges->solo, false);
+    mvcc_write_put(&batch, SLICE_LITERAL("k"), node->tickets->known + 1, SLICE_LITERAL("theirs"));
+    assert_status(STATUS_OK, engine_write(node->engine, &batch, NULL));
+    write_batch_deinit(&batch);
+    node_lead(node);
+    expect_for_update(node, "k", "theirs");
+}
+TEST("10", 0, a_locking_read_finds_what_another_leader_wrote_in_between) {
+    run_prepared(lock_after_another_leader);
+}
+
 struct decider {
     struct node *node;
     const struct part *part;
