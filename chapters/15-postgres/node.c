@@ -43,6 +43,7 @@ struct node {
     struct sql_server *sql;
     struct pg_server *pg;
     struct port *port;
+    struct env_timer election; /* runs until the node leads */
 };
 
 /* ---- options -------------------------------------------------------------------------------- */
@@ -166,14 +167,25 @@ static enum status open_port(struct node *node, struct error *error) {
     return STATUS_OK;
 }
 
+/* Even a group of one has to elect its leader. Until then clients are told that it starts up. */
+static void serve_once_elected(void *arg) {
+    struct node *node = arg;
+    if (!store_leads(node->mvcc.store, NULL)) {
+        env_timer_start(node->env, &node->election, env_deadline_ns(node->env, NS_PER_MS));
+        return;
+    }
+    pg_server_attach(node->pg, node->sql);
+    log_info(env_log(node->env), "node", "ready port=%u", (unsigned)port_number(node->port));
+}
+
 static enum status node_open(struct node *node, struct error *error) {
     TRY(open_files(node, error));
     open_store(node);
     open_sql(node);
     TRY(open_port(node, error));
     TRY(open_replica(node, error));
-    pg_server_attach(node->pg, node->sql);
-    log_info(env_log(node->env), "node", "ready port=%u", (unsigned)port_number(node->port));
+    env_timer_init(&node->election, serve_once_elected, node);
+    serve_once_elected(node);
     return STATUS_OK;
 }
 
@@ -200,6 +212,7 @@ static void on_clients_gone(void *env) { env_stop(env); }
 
 static void on_terminate(void *arg) {
     struct node *node = arg;
+    env_timer_stop(&node->election);
     pg_server_shutdown(node->pg, on_clients_gone, node->env);
 }
 
