@@ -40,8 +40,10 @@ struct cli_options {
 /* A decimal number from 1 to `max`. False for anything else, NULL included. */
 bool cli_parse_number(const char *text, unsigned long max, unsigned long *out);
 
-/* Runs the loop for that long, or until somebody stops it. */
+/* Runs the loop for that long. */
 void cli_pause(struct env *env, uint64_t duration_ns);
+/* The same, but only until somebody sets `*done` and stops the loop. */
+void cli_pause_until(struct env *env, uint64_t duration_ns, const bool *done);
 
 /* Port and nodes that no flag gave (0): those of the cluster in the directory, if there is one. */
 void cli_recall_cluster(struct cli_options *options);

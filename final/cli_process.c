@@ -133,12 +133,19 @@ bool cli_make_dir(const char *path) {
 
 static void wake(void *arg) { env_stop(arg); }
 
-void cli_pause(struct env *env, uint64_t duration_ns) {
+/* Every answer stops the loop, and so does every question that is withdrawn. */
+void cli_pause_until(struct env *env, uint64_t duration_ns, const bool *done) {
     struct env_timer timer = {0};
     env_timer_init(&timer, wake, env);
     env_timer_start(env, &timer, env_now_ns(env) + duration_ns);
-    env_run(env);
+    while (env_timer_started(&timer) && !*done)
+        env_run(env);
     env_timer_stop(&timer);
+}
+
+void cli_pause(struct env *env, uint64_t duration_ns) {
+    const bool never = false;
+    cli_pause_until(env, duration_ns, &never);
 }
 
 struct log_tail {

@@ -51,7 +51,7 @@ static enum status await_while_healthy(struct cli_ask *ask, const char *host, ui
     bool was_healthy = false;
     while (!ask->answered) {
         struct error trouble;
-        cli_pause(ask->env, HEALTH_INTERVAL_NS);
+        cli_pause_until(ask->env, HEALTH_INTERVAL_NS, &ask->answered);
         if (ask->answered) break;
         was_healthy = cli_ask_health(ask->env, host, port, NULL, &trouble) == STATUS_OK;
         if (!was_healthy && !ask->answered)

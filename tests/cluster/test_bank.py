@@ -49,7 +49,7 @@ class Bank:
             setup.query("CREATE TABLE pulse (beat int)")
             setup.query(f"INSERT INTO accounts SELECT id, {BALANCE} FROM generate_series(0, {ACCOUNTS - 1}) id")
         for key in [f"/101/1/{first}" for first in range(0, ACCOUNTS, ACCOUNTS // RANGES)] + [PULSE]:
-            equal(0, cluster.cairn("range", "split", key)[0])
+            equal(0, *cluster.cairn("range", "split", key))
         self.tellers = [Teller(self.books, [node], node.number) for node in cluster.nodes]
         self.auditors = [Auditor(self.books, [node], node.number) for node in cluster.nodes]
 

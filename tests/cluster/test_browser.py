@@ -55,7 +55,7 @@ def splits_and_elections_appear_and_the_page_says_when_its_node_is_gone():
         home = watch(browser, watcher)
         await_text(browser, "#verdict", "Every stone is in place.")
         for row in (900, 20, 100):
-            equal(0, cluster.cairn("range", "split", f"/101/1/{row}")[0])
+            equal(0, *cluster.cairn("range", "split", f"/101/1/{row}"))
             await_text(browser, "#events", f"at /101/1/{row}")
         equal(["first key", "/1", "/101/1/20", "/101/1/100", "/101/1/900"], each(browser, ".keys bdi:first-child")[1:])
         equal([row["range"] for row in cluster.ranges()], each(browser, "#tiles .tile", "one.dataset.id")[1:])
@@ -80,7 +80,7 @@ def hostile_text_stays_text_and_fits_a_phone():
     with Cluster(nodes=1) as cluster, Browser(360, 740) as browser:
         home = watch(browser, cluster[1])
         for key in (HOSTILE_KEY, "/102/1/'" + "W" * 500 + "'"):
-            equal(0, cluster.cairn("range", "split", key)[0])
+            equal(0, *cluster.cairn("range", "split", key))
             await_text(browser, "#events", key[:60])
         assert HOSTILE_KEY in each(browser, ".keys bdi")
         assert_fits(browser, 360)

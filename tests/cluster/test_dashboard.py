@@ -71,7 +71,7 @@ def the_document_tells_of_a_split_and_a_death_and_is_shared_by_all_who_ask():
               [(n["id"], n["address"], n["answered"], n["standing"]) for n in first["nodes"]])
         within(first["nodes"][0]["locality"], "region=eu,zone=a")
 
-        equal(0, cluster.cairn("range", "split", HOSTILE_KEY)[0])
+        equal(0, *cluster.cairn("range", "split", HOSTILE_KEY))
         cut = await_document(watcher, "the split", lambda d: events(d, "split") and is_settled(d))
         equal([HOSTILE_KEY], [event["text"] for event in events(cut, "split")])
         equal([(row["range"], row["from"], row["to"]) for row in cluster.ranges()],

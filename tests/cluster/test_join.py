@@ -143,7 +143,7 @@ def a_rolling_restart_fails_no_statement_of_clients_that_reconnect():
         connection.query("CREATE TABLE account (id int4 PRIMARY KEY, balance int4)")
         connection.query("CREATE TABLE transfer (teller int4, number int4, PRIMARY KEY (teller, number))")
         connection.query(f"INSERT INTO account SELECT n, 0 FROM generate_series(1, {count}) n")
-    equal(0, cluster.cairn("range", "split", "/102")[0])  # so that a transfer commits in two ranges
+    equal(0, *cluster.cairn("range", "split", "/102"))  # so that a transfer commits in two ranges
     before, stopping = set(cluster.pids()), threading.Event()
     tellers = [Teller([node.port for node in cluster.nodes], k, stopping) for k in range(1, count + 1)]
     for teller in tellers:

@@ -87,8 +87,8 @@ def the_status_tells_of_all_ranges_wherever_they_are_and_whichever_node_is_asked
             command = [CAIRN, "status", f"--port={gateway.port}", "--nodes=1"]
             until(f"the status says {lines}", lambda: all(line in run_program(command)[1] for line in lines))
 
-        equal(0, cluster.cairn("range", "split", "/500")[0])
-        equal(0, cluster.cairn("range", "move", cluster.ranges()[-1]["range"], "1", "4")[0])
+        equal(0, *cluster.cairn("range", "split", "/500"))
+        equal(0, *cluster.cairn("range", "move", cluster.ranges()[-1]["range"], "1", "4"))
         await_status("5 of 5 nodes up, 1 more may fail", "3 ranges: 0 without a leader, 0 with too few replicas up\n")
         equal(["2", "3", "3", "1", "0"], [row["replicas"] for row in cluster.status().values()])
         cluster[4].kill()

@@ -1,8 +1,11 @@
 """Ranges, as people see them: cut by hand and by size, while clients write and nodes are killed."""
 import os
+import socket
+import time
 
 from check import equal, say, test, within
-from processes import SLOW, Cluster, until
+from processes import CAIRN, SLOW, Cluster, run_program, until
+from test_basic import page
 
 FIRST_TABLE = 101
 
@@ -36,11 +39,15 @@ def people_cut_a_range_where_they_like():
         code, text = cluster.cairn("range", "merge", right["range"], "99")
         equal(1, code, text)
         within(text, "in the order of cairn range list")
-        cluster[1].kill()
         cluster[2].kill()
-        code, text = cluster.cairn("range", "split", f"/{FIRST_TABLE}/1/700")
+        cluster[3].kill()
+        until("node 1 misses its leaders", lambda: page(cluster[1], "/health")[0] == 503)
+        with socket.create_server(("127.0.0.1", cluster.port + 3)):  # a fourth node, which never answers
+            began = time.monotonic()
+            code, text = run_program([CAIRN, "range", "split", "/1", f"--port={cluster.port}", "--nodes=4"])
         equal(1, code, text)
-        within(text, f"gave up waiting for 127.0.0.1:{cluster.port + 2}", "leader")
+        within(text, f"gave up waiting for 127.0.0.1:{cluster.port}", "leader")
+        assert time.monotonic() - began >= 3, "it gave up before an election could have ended"
 
 
 def insert(connection, first, count):
@@ -84,7 +91,7 @@ def rows_count_with_their_full_size_and_the_list_shows_size_load_and_a_new_leade
         last = cluster.ranges()[-1]
         equal([(last["from"].split("/")[1],)], connection.query("SELECT relfilenode FROM pg_class WHERE relname = 't'").rows)
         heir = str(int(last["leader"]) % 3 + 1)
-        equal(0, cluster.cairn("range", "transfer", last["range"], heir)[0])
+        equal(0, *cluster.cairn("range", "transfer", last["range"], heir))
 
         def only_the_last_is_busy():
             connection.query("SELECT v FROM t WHERE id = 4000")
