@@ -102,6 +102,17 @@ void ranges_remove_absorbed(struct ranges *ranges) {
             remove_if_absorbed(ranges->all[i]);
 }
 
+/* A range keeps its first key for life. The janitor would ask that key's leader, but the newer
+ * range may need this node's vote to have one. */
+void ranges_remove_replaced(struct ranges *ranges, const struct range_descriptor *newer) {
+    for (size_t i = 0; i < ranges->count; i++) {
+        const struct range_descriptor *ours = ranges->all[i]->seen.descriptor;
+        if (ours->phase == RANGE_FROZEN && ours->id != newer->id && ours->epoch < newer->epoch &&
+            range_holds(newer, ours->start))
+            ranges_remove(ranges, ours->id);
+    }
+}
+
 /* Invariant 2. An heir that has left this node was flushed before it went. */
 bool range_is_needed_by_heir(const struct held_range *range) {
     const struct ranges *ranges = range->ranges;

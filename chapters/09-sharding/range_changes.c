@@ -271,6 +271,12 @@ static enum status check_place(const struct ranges *ranges,
     return STATUS_OK;
 }
 
+/* The ranges that are in the way of this one may be out of date. */
+static void question_obstacles(struct ranges *ranges, const struct range_descriptor *descriptor) {
+    ranges_remove_replaced(ranges, descriptor);
+    if (ranges->routes.on_news) ranges->routes.on_news(ranges->routes.on_news_arg, descriptor);
+}
+
 enum status ranges_admit(void *arg, const struct group_state *state, struct error *error) {
     struct ranges *ranges = arg;
     uint64_t group = state->group;
@@ -286,8 +292,7 @@ enum status ranges_admit(void *arg, const struct group_state *state, struct erro
     if (status == STATUS_OK && descriptor.id != group)
         status = error_set(error, STATUS_INVALID, "group %" PRIu64 " is another range", group);
     if (status == STATUS_OK) status = check_place(ranges, &descriptor, error);
-    if (status == STATUS_BUSY && ranges->routes.on_news) /* who is in the way may be out of date */
-        ranges->routes.on_news(ranges->routes.on_news_arg, &descriptor);
+    if (status == STATUS_BUSY) question_obstacles(ranges, &descriptor);
     if (status == STATUS_OK) {
         log_store_create_group(ranges->options.log, state);
         status = range_open(ranges, &descriptor, &range, error);

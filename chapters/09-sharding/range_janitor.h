@@ -8,7 +8,7 @@
  * commands go past it, and the range's leader is asked. And so that such news arrives, a page of
  * the directory is read now and then. (CockroachDB's replica GC queue.)
  *
- * Invariant: only the word of a range's leader removes a replica. The directory may be wrong.
+ * Invariant: the janitor removes a replica only on a leader's word. The directory may be wrong.
  *
  * On the loop; nothing suspends. */
 #ifndef CAIRN_RANGE_JANITOR_H

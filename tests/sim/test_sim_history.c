@@ -240,8 +240,11 @@ TEST("1", 0, seeds_in_which_nobody_decided_an_abandoned_transaction_make_progres
     run(4977);
 }
 
-/* 38: a leader heard of a merge before it had applied it, and released the same locks for ever. */
+/* 38: a leader heard of a merge before it had applied it, and released the same locks for ever.
+ * 871: a frozen replica that was long merged kept its node from voting in the range that
+ * followed. */
 TEST("1", 0, seeds_that_merges_have_failed_pass) {
     TEST_LIMIT(60000);
     run_growing(38);
+    run_growing(871);
 }

@@ -321,6 +321,22 @@ TEST("4", 0, a_node_that_has_missed_a_merge_and_a_split_catches_up_wherever_the_
     }
 }
 
+/* The new range has no leader who could say that the frozen one is gone, and gets none until that
+ * has made room. */
+TEST("4", 0, a_node_that_has_missed_a_merge_and_a_split_still_helps_the_new_range_to_a_majority) {
+    struct world *world = open_with_two_ranges(12);
+    uint64_t away = merge_without_a_follower(world);
+    assert_status(STATUS_OK, split_and_wait(world, 4, BORDER));
+    outrun_the_log(world);
+    crash(world, leader_of(world, world->surveyor.new_range));
+    start_node(world, away);
+    sim_run(world->sim, 10 * NS_PER_S);
+    assert_int_not_equal(0, leader_of(world, world->surveyor.new_range));
+    recover(world);
+    check_histories(world, 12);
+    world_close(world);
+}
+
 TEST("4", 0, a_node_that_has_missed_the_merge_and_lost_the_left_range_gives_up_both) {
     struct world *world = open_with_two_ranges(13);
     uint64_t away = merge_without_a_follower(world);
