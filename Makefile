@@ -421,8 +421,8 @@ lint: $(foreach l,$(LAYERS),$(GEN_H.$(l))) $(B)/compile_commands.json
 # FILES="a.c b.h": only those.
 FILES ?= $(wildcard lib/*.[ch] chapters/*/*.[ch] final/*.[ch] final/*/*.[ch] tests/*/*.[ch] tests/*/reference/*.[ch] tests/*/model/*.[ch])
 format:
-	@python3 tests/lint/wrap.py $(FILES)
-	@clang-format -i $(FILES)
+	@python3 tests/lint/wrap.py $(filter %.c %.h,$(FILES))
+	@clang-format -i $(filter %.c %.h,$(FILES)) </dev/null
 
 deps:
 	@CC="$(CC)" sh tests/lint/deps.sh install $(DEPS_FILES)
