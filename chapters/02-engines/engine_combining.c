@@ -2,10 +2,10 @@
  * ones.
  *
  * A node writes a handful of keys at the end of each turn. By then the network and the disk have
- * had the processor's caches, and each key walks down a cold skip list: microseconds, where a loop
- * that does nothing else takes a fraction of one. Many of those keys are written again a moment
- * later, an applied index in every turn. So small batches wait here (pending_writes.h), and go down
- * together: in the order of their keys, and only the last write of each.
+ * had the processor's caches, and each key walks down a cold skip list. Many of those keys are
+ * written again a moment later, an applied index in every turn. So small batches wait here
+ * (pending_writes.h), and go down together: in the order of their keys, and only the last write of
+ * each.
  *
  * They go down as one batch, and before any later write, so the engine below still holds a prefix
  * of the order of writes (engine.h, invariant 2). Readers see them on top of it. */

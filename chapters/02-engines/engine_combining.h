@@ -5,7 +5,8 @@
 
 #include "engine.h"
 
-/* RocksDB takes this many in about a millisecond, which is as long as the loop may be held. */
+/* RocksDB holds the loop for up to about 3 ms to take this many random keys. That is longer than we
+ * like, but with 256 a cluster inserts about a tenth fewer rows. */
 enum { COMBINED_WRITES_MAX = 1024 };
 
 /* Takes `below` over: use, and close, only what it returns. Up to `capacity` puts and deletes, at

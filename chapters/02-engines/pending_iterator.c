@@ -22,7 +22,7 @@ struct pending_iterator {
     ptrdiff_t position; /* in the view; -1 and view.count are off its ends */
     enum direction direction;
     enum source source; /* of the current key */
-    uint16_t order[PENDING_WRITES_MAX];
+    uint16_t order[COMBINED_WRITES_MAX];
 };
 
 static struct pending_iterator *pending_of(struct engine_iterator *base) {

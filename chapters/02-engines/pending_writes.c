@@ -15,13 +15,13 @@ struct pending_writes {
     size_t sorted_count; /* so many of them have been entered into `order` */
     size_t key_count;    /* of `order` */
     size_t used_bytes;
-    uint16_t order[PENDING_WRITES_MAX];
-    struct write_op writes[PENDING_WRITES_MAX];
+    uint16_t order[COMBINED_WRITES_MAX];
+    struct write_op writes[COMBINED_WRITES_MAX];
     uint8_t bytes[PENDING_BYTES_MAX]; /* the encodings that `writes` point into */
 };
 
 struct pending_writes *pending_writes_new(size_t capacity) {
-    assert(capacity <= PENDING_WRITES_MAX);
+    assert(capacity <= COMBINED_WRITES_MAX);
     struct pending_writes *pending = mem_alloc(sizeof(*pending));
     pending->references = 1;
     pending->closed = false;

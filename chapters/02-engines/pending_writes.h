@@ -12,7 +12,7 @@
 
 #include "engine_combining.h"
 
-enum { PENDING_WRITES_MAX = COMBINED_WRITES_MAX, PENDING_BYTES_MAX = 128 * 1024 };
+enum { PENDING_BYTES_MAX = 128 * 1024 };
 
 struct pending_writes;
 
@@ -23,7 +23,7 @@ struct pending_view {
     size_t count;                  /* of `order` */
 };
 
-/* For at most `capacity` writes, which is at most PENDING_WRITES_MAX. The caller holds the first
+/* For at most `capacity` writes, which is at most COMBINED_WRITES_MAX. The caller holds the first
  * reference; the last one that is dropped frees them. */
 struct pending_writes *pending_writes_new(size_t capacity);
 struct pending_writes *pending_writes_ref(struct pending_writes *pending);

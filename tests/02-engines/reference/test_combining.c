@@ -149,7 +149,7 @@ TEST("8", 0, buffer_takes_as_many_writes_as_its_capacity_and_no_more) {
         snprintf(key, sizeof(key), "%04d", i);
         put(&f, key, "1");
     }
-    assert_status(STATUS_OK, get(&f, "1024"));
+    assert_status(STATUS_OK, get(&f, key));
     assert_int_equal(0, spy.batch_count);
     put_each(&f, "a");
     assert_int_equal(2, spy.batch_count);
