@@ -19,6 +19,7 @@ enum {
     SNAPSHOT_BYTES_PER_S_DEFAULT = 64 * MIB,
     FEW_BYTES = 16
 };
+#define BARRIER_INTERVAL_NS NS_PER_MS
 #define REFUSAL_LOG_INTERVAL_NS (10 * NS_PER_S)
 
 /* ---- stepping -------------------------------------------------------------------------------- */
@@ -153,6 +154,7 @@ static void propose(struct replicator *base, struct proposal *proposal) {
 static void read_barrier(struct replicator *base, struct read_barrier *barrier) {
     struct replica *replica = from_base(base);
     barrier->id = ++replica->next_read_id;
+    replica->barrier_ns = env_now_ns(replica->set->env);
     struct raft_event event = {.type = RAFT_EVENT_READ, .read_id = barrier->id};
     enum status status = replica->leads ? STATUS_OK : STATUS_NOT_LEADER;
     if (status == STATUS_OK && replica->set->engine_full) status = STATUS_NO_SPACE;
@@ -163,6 +165,17 @@ static void read_barrier(struct replicator *base, struct read_barrier *barrier) 
     }
     barrier->next = replica->barriers;
     replica->barriers = barrier;
+}
+
+/* Now and then a read takes a barrier although we have a lease. So Raft learns that the group is in
+ * use, and whoever reads key after key lets others have the loop. */
+static bool is_up_to_date(struct replicator *base) {
+    const struct replica *replica = from_base(base);
+    uint64_t now_ns = env_now_ns(replica->set->env);
+    if (!replica->leads || replica->set->engine_full) return false;
+    if (now_ns - replica->barrier_ns >= BARRIER_INTERVAL_NS) return false;
+    return now_ns < raft_lease_end(replica->raft) &&
+           raft_status(replica->raft).commit <= replica->applied;
 }
 
 static bool leads(struct replicator *base, uint64_t *leader) {
@@ -182,6 +195,7 @@ static bool hands_over(struct replicator *base) {
 
 static const struct replicator_ops replica_ops = {.propose = propose,
                                                   .read_barrier = read_barrier,
+                                                  .is_up_to_date = is_up_to_date,
                                                   .leads = leads,
                                                   .lease_end = lease_end,
                                                   .hands_over = hands_over};

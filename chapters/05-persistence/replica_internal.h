@@ -143,6 +143,7 @@ struct replica {
     struct read_barrier *barriers;       /* asked, not confirmed */
     struct read_barrier *ready_barriers; /* confirmed, wait for apply; any order */
     uint64_t next_read_id;
+    uint64_t barrier_ns; /* when the last barrier was asked for */
 
     struct snapshot_sender *senders;
     struct snapshot_receiver receiver;

@@ -57,6 +57,9 @@ struct replicator_ops {
     /* Both may call `done` in a later step only, never inside the call. */
     void (*propose)(struct replicator *self, struct proposal *proposal);
     void (*read_barrier)(struct replicator *self, struct read_barrier *barrier);
+    /* True if a read needs no barrier, because all that one would promise holds at this moment.
+     * NULL: it always needs one. */
+    bool (*is_up_to_date)(struct replicator *self);
     /* True between on_leader(true) and on_leader(false). `leader` (may be NULL): the node id of the
      * leader as far as it is known, else 0. */
     bool (*leads)(struct replicator *self, uint64_t *leader);

@@ -58,10 +58,16 @@ void operation_settle(struct operation *operation) {
     operation_arm(operation);
 }
 
+static bool needs_proof(const struct operation *operation) {
+    struct replicator *replicator = operation->store->replicator;
+    if (!operation->evaluation.needs_barrier) return false;
+    return !replicator->ops->is_up_to_date || !replicator->ops->is_up_to_date(replicator);
+}
+
 void operation_approach(struct operation *operation) {
     if (operation->evaluation.command->kind == COMMAND_WRITE)
         operation_evaluate(operation);
-    else if (operation->evaluation.needs_barrier)
+    else if (needs_proof(operation))
         operation_prove(operation);
     else
         operation_watch(operation);
