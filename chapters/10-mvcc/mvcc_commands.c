@@ -128,7 +128,7 @@ enum status mvcc_evaluate_get(struct evaluation *evaluation, hlc_timestamp times
 enum status mvcc_evaluate_get_for_update(struct evaluation *evaluation, struct mvcc_store *mvcc,
                                          const Cairn__KvGet *request, Cairn__KvGetReply *reply,
                                          struct error *error) {
-    /* the loop's */
+    /* The ring belongs to the loop; an evaluation on a lane has a snapshot. */
     struct recent_writes *recent = evaluation->reader.snapshot ? NULL : mvcc->recent;
     if (recent) recent_writes_enter_term(recent, evaluation->term, evaluation->applied_timestamp);
     return read_values(evaluation, recent, evaluation->ticket, request, reply, error);

@@ -158,7 +158,11 @@ enum status txn_put_absent(struct txn *txn, struct slice key, struct slice value
     TRY(check_write(txn, key, value, error));
     const struct write_version *own = write_set_find(&txn->writes, key, UINT64_MAX);
     if (own != NULL && !own->deleted) return key_exists(error);
-    bool check_at_commit = own == NULL;
+    /* A serializable commit validates that read, and need not look for the key again. Reads of
+     * keys that the transaction owns are not validated. */
+    bool is_among_reads =
+        (flags & TXN_WAS_MISSING) && txn->isolation == TXN_SERIALIZABLE && !txn->owned;
+    bool check_at_commit = own == NULL && !is_among_reads;
     if (own == NULL && (flags & TXN_IMMEDIATE)) {
         struct buf existing = BUF_INIT;
         enum status status = txn_get(txn, key, TXN_KEEP, &existing, error);

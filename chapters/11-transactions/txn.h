@@ -102,7 +102,8 @@ enum txn_flags {
     TXN_FOR_UPDATE = 1 << 0, /* reads: queue for the row's lock, read the newest version */
     TXN_IMMEDIATE = 1 << 1,  /* txn_put_absent: find out now, not at commit */
     TXN_KEEP = 1 << 2,       /* reads: must still be true at commit, whatever the isolation level */
-    TXN_LOOSE = 1 << 3       /* reads, not FOR_UPDATE: need not be true any more at commit */
+    TXN_LOOSE = 1 << 3,      /* reads, not FOR_UPDATE: need not be true any more at commit */
+    TXN_WAS_MISSING = 1 << 4 /* txn_put_absent: a read without flags has just not found the key */
 };
 
 /* OK, NOT_FOUND, CONFLICT, DEADLOCK. `value` is overwritten. */

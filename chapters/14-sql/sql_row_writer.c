@@ -60,10 +60,10 @@ static enum status put(struct sql_row_writer *writer, struct slice key, struct s
 }
 
 static enum status put_new(struct sql_row_writer *writer, struct slice key, struct slice value,
-                           struct sql_error *error) {
+                           unsigned flags, struct sql_error *error) {
     struct error lower = {.status = STATUS_OK};
     charge_write(writer->session, key.len + value.len);
-    enum status status = txn_put_absent(writer->txn, key, value, 0, &lower);
+    enum status status = txn_put_absent(writer->txn, key, value, flags, &lower);
     if (status == STATUS_EXISTS)
         return sql_duplicate_key_error(&writer->session->clock, writer->table, key, error);
     return lower_error(error, status, &lower);
@@ -121,7 +121,7 @@ enum status sql_row_writer_insert(struct sql_row_writer *writer, const struct sq
         if (!entry->unique) {
             TRY(put(writer, key, value, error));
         } else if (commit_asks(writer, i)) {
-            TRY(put_new(writer, key, value, error));
+            TRY(put_new(writer, key, value, 0, error));
         } else {
             TRY(put_later(writer, entry, error));
         }
@@ -197,7 +197,7 @@ enum status sql_row_writer_flush(struct sql_row_writer *writer, struct sql_error
         if (found != NULL && (found++)->found)
             return sql_duplicate_key_error(&writer->session->clock, writer->table, entry->key,
                                            error);
-        TRY(put_new(writer, entry->key, entry->value, error));
+        TRY(put_new(writer, entry->key, entry->value, found ? TXN_WAS_MISSING : 0, error));
     }
     writer->pending_count = 0;
     arena_reset(&writer->pending_arena);

@@ -285,6 +285,21 @@ TXN_TEST("3", 0, an_insert_of_a_key_once_read_as_absent_does_not_overwrite_what_
     insert_what_came_since(arg, "k", 0, STATUS_CONFLICT);
 }
 
+TXN_TEST("3", 0, an_insert_that_relies_on_its_read_does_not_overwrite_what_came_since) {
+    insert_what_came_since(arg, "k", TXN_WAS_MISSING, STATUS_CONFLICT);
+}
+
+TXN_TEST("3", 0, where_reads_are_not_validated_an_insert_does_not_rely_on_them) {
+    struct txn *txn = node_begin(arg);
+    struct slice key = SLICE_LITERAL("k");
+    txn_isolate(txn, TXN_READ_COMMITTED);
+    assert_status(STATUS_NOT_FOUND, get(txn, "k", 0, NULL));
+    put_alone(arg, "k", "theirs");
+    assert_status(STATUS_OK, txn_put_absent(txn, key, key, TXN_WAS_MISSING, NULL));
+    assert_status(STATUS_EXISTS, txn_commit(txn, NULL));
+    txn_free(txn);
+}
+
 TXN_TEST("3", 0, an_immediate_insert_does_not_overwrite_what_came_since_the_first_read) {
     insert_what_came_since(arg, "other", TXN_IMMEDIATE, STATUS_CONFLICT);
 }
