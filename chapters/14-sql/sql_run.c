@@ -22,7 +22,7 @@ struct sql_run {
     const struct sql_batch *batch; /* the last one of the executor; NULL: used up */
     uint32_t given;                /* rows of its selection that were given out */
     struct sql_batch part;         /* what the caller sees */
-    uint16_t selected[SQL_BATCH_ROWS];
+    uint16_t *selected;            /* its rows; NULL until a batch is given in parts */
 };
 
 static void random_bytes(void *env, void *out, size_t len) { env_random_bytes(env, out, len); }
@@ -131,6 +131,7 @@ static void take_part(struct sql_run *run, uint64_t max_rows) {
         run->batch = NULL;
         return;
     }
+    if (!run->selected) run->selected = ARENA_ARRAY(&run->arena, uint16_t, SQL_BATCH_ROWS);
     for (uint32_t i = 0; i < count; i++)
         run->selected[i] = (uint16_t)sql_selected(whole, run->given + i);
     run->part.selection = (struct sql_selection){run->selected, count};

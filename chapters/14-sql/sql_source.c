@@ -29,7 +29,7 @@ struct source_cursor {
 
     /* points */
     struct arena arena;
-    struct slice *keys, *values; /* SQL_BATCH_ROWS of each; the page that is given */
+    struct slice *keys, *values; /* the page that is given */
 
     struct arena rows_arena; /* what the entries of the page lead to */
 };
@@ -353,8 +353,9 @@ static enum status scan_open(void *context, const struct sql_plan_scan *scan,
     cursor->wanted = rows_wanted;
     cursor->opened =
         cursor->source->since != NULL ? *cursor->source->since : txn_savepoint(cursor->source->txn);
-    cursor->keys = mem_alloc(SQL_BATCH_ROWS * sizeof *cursor->keys);
-    cursor->values = mem_alloc(SQL_BATCH_ROWS * sizeof *cursor->values);
+    size_t page_rows = scan->points && span_count < SQL_BATCH_ROWS ? span_count : SQL_BATCH_ROWS;
+    cursor->keys = mem_alloc(page_rows * sizeof(*cursor->keys));
+    cursor->values = mem_alloc(page_rows * sizeof(*cursor->values));
     arena_init_from(&cursor->arena, cursor->source->memory);
     arena_init_from(&cursor->rows_arena, cursor->source->memory);
     *out = cursor;

@@ -109,10 +109,10 @@ enum status sql_statement_check(struct sql_session *session, struct sql_error *e
 /* An error that only an old catalog made up ("no such column") must not reach the client. */
 enum status sql_statement_confirm(struct sql_session *session, enum status status,
                                   struct sql_error *error) {
-    struct sql_error doubt = {0};
     bool judged = status == STATUS_INVALID || status == STATUS_UNSUPPORTED ||
                   status == STATUS_NOT_FOUND; /* what a view was made of */
     if (!judged) return status;
+    struct sql_error doubt = {0};
     enum status confirmed = check_tables(session, true, &doubt);
     if (confirmed == STATUS_OK) return status;
     *error = doubt;
