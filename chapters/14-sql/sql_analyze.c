@@ -1,6 +1,7 @@
 /* sql_analyze.c - goes over a table's rows and keeps some of them. */
 #include "sql_analyze.h"
 
+#include "sql_analyzer.h"
 #include "sql_statistics.h"
 #include "sql_transaction.h"
 #include "sql_walk.h"
@@ -54,6 +55,7 @@ static enum status analyze_table(struct sql_session *session, const struct sql_t
     if (table->kind != AST_TABLE) return STATUS_OK;
     TRY(sql_analyze_rows(session->server->options.txns, &session->request, &changed, arena, error));
     if (changed.rows == 0) return STATUS_OK; /* new or empty: nothing to go by */
+    sql_analyzer_forget(session, table);
     TRY(sql_catalog_write_statistics(session->catalog.txn, table->id, NULL, error));
     return sql_catalog_change_table(&session->catalog, &changed, error);
 }

@@ -56,6 +56,17 @@ void sql_analyzer_commit(struct sql_session *session) {
         add_changes(&session->server->analyzer->changes, session->changes.tables[i]);
 }
 
+static void forget(struct sql_changes *changes, uint64_t table_id) {
+    for (size_t i = 0; i < changes->count; i++)
+        if (changes->tables[i].table_id == table_id)
+            changes->tables[i].rows = changes->tables[i].due_ns = 0;
+}
+
+/* The session's own changes still count: ANALYZE reads only what is committed. */
+void sql_analyzer_forget(struct sql_session *session, const struct sql_table *table) {
+    if (session->server->analyzer) forget(&session->server->analyzer->changes, table->id);
+}
+
 /* ---- one table ------------------------------------------------------------------------------- */
 
 static void begin_slice(struct sql_analyzer *analyzer) {

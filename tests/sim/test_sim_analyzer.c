@@ -65,6 +65,15 @@ TEST("1", 0, statistics_follow_when_committed_changes_add_up_to_a_tenth) {
     world_stop(&world);
 }
 
+TEST("1", 0, changes_that_an_analyze_by_hand_has_seen_do_not_count_again) {
+    struct world world;
+    world_start(&world);
+    ask(&world, 1, "ANALYZE t");
+    ask(&world, 1, "DELETE FROM t WHERE id <= 10");
+    assert_rows_become(&world, 2000);
+    world_stop(&world);
+}
+
 TEST("1", 0, open_transactions_outlive_new_statistics) {
     struct world world;
     world_start(&world);
