@@ -198,11 +198,20 @@ struct sql_tape *sql_exec_tape(struct sql_node *node, const enum sql_type *types
                         node->measure ? &node->measure->spilled_bytes : NULL);
 }
 
+/* A copy, because the input may give the same batch again after a rescan. */
+static struct sql_batch *usable_part(struct sql_node *node, const struct sql_batch *input) {
+    struct sql_batch *part = arena_dup(&node->scratch, input, sizeof(*input));
+    if (part->selection.count > node->input_max) part->selection.count = (uint32_t)node->input_max;
+    node->input_max -= part->selection.count;
+    return part;
+}
+
 enum status sql_exec_pull(struct sql_node *node, struct sql_node *input, struct sql_batch **out,
                           struct sql_error *error) {
     arena_reset(&node->scratch);
     TRY(sql_stack_check(error));
     TRY(sql_exec_next_of(input, out, error));
+    if (*out && node->input_max > 0) *out = usable_part(node, *out);
     return *out != NULL ? sql_exec_pause(node, (*out)->selection.count, error) : STATUS_OK;
 }
 

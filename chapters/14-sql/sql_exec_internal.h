@@ -24,6 +24,7 @@ struct sql_node {
     struct sql_batch batch; /* what next gave out */
     uint32_t capacity;      /* rows that the batch has room for, if its columns are its own */
     uint16_t *rows;         /* a selection of SQL_BATCH_ROWS, made when first needed */
+    uint64_t input_max;     /* rows of its input that a LIMIT above it can still use; 0: all */
     struct arena memory;    /* what grows with the data */
     struct arena scratch;   /* results of expressions; reset for each batch */
     struct sql_eval_context context; /* its arena is `scratch` */

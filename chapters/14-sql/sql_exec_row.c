@@ -258,6 +258,14 @@ static enum status limit_take(struct sql_node *node, struct limit_state *state,
     return STATUS_OK;
 }
 
+/* A select list must not be computed for rows behind the limit: it might fail there, or call
+ * nextval. */
+static void spare_projections(struct sql_node *node, const struct limit_state *state) {
+    bool has_end = node->plan->limit.tie_count == 0 && state->left <= UINT64_MAX - state->skip;
+    for (struct sql_node *below = node->left; below->ops == &sql_exec_project; below = below->left)
+        below->input_max = has_end ? state->skip + state->left : 0;
+}
+
 static enum status limit_next(struct sql_node *node, struct sql_batch **out,
                               struct sql_error *error) {
     struct limit_state *state = node->state;
@@ -267,6 +275,7 @@ static enum status limit_next(struct sql_node *node, struct sql_batch **out,
         TRY(sql_exec_count(node, limit->offset, "OFFSET", 0, &state->skip, error));
         state->known = true;
         state->ties = false;
+        spare_projections(node, state);
     }
     return limit_take(node, state, out, error);
 }

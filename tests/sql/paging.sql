@@ -176,3 +176,16 @@ insert into item values (77);
 execute page (0, 1);
 discard all;
 execute page (0, 1);
+-- A select list is not computed for rows behind the limit.
+CREATE TABLE steps (n int PRIMARY KEY);
+INSERT INTO steps SELECT generate_series(1, 3000);
+CREATE SEQUENCE step_numbers;
+SELECT 100 / (5 - n) FROM generate_series(1, 10) n LIMIT 3;
+SELECT 100 / (5 - n) FROM generate_series(1, 10) n LIMIT 3 OFFSET 2;
+SELECT 100 / (2003 - n) FROM steps WHERE n % 7 <> 0 ORDER BY n LIMIT 2 OFFSET 1714;
+SELECT q + 1 FROM (SELECT 100 / (5 - n) AS q FROM generate_series(1, 10) n) s LIMIT 4;
+SELECT nextval('step_numbers') FROM generate_series(1, 10) LIMIT 2 OFFSET 1;
+SELECT nextval('step_numbers');
+WITH w AS MATERIALIZED (SELECT n FROM steps WHERE n < 6) SELECT k, (SELECT sum(m) FROM (SELECT n * 2 AS m FROM w LIMIT k) s) FROM generate_series(1, 5) k;
+DROP SEQUENCE step_numbers;
+DROP TABLE steps;
