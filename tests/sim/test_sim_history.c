@@ -186,7 +186,7 @@ static void judge(struct world *world, struct sim_client *client) {
     assert_true(world->committed > TXNS / 10);
 }
 
-static int moves_in_all, merges_in_all;
+static int histories_in_all, moves_in_all, merges_in_all;
 
 static void run_world(uint64_t seed, bool grows) {
     struct world *world = MEM_NEW(struct world);
@@ -210,6 +210,7 @@ static void run_world(uint64_t seed, bool grows) {
     printf("%d committed, %d crashes, %d transfers, %d moves, %d merges, %d lost disks\n",
            world->committed, world->chaos.crashes, world->chaos.transfers, world->chaos.moves,
            world->chaos.merges, world->chaos.lost_disks);
+    histories_in_all++;
     moves_in_all += world->chaos.moves;
     merges_in_all += world->chaos.merges;
     for (int i = 0; i < CLIENTS; i++)
@@ -230,7 +231,8 @@ TEST("1", 0,
      sql_is_strictly_serializable_while_nodes_join_ranges_move_and_merge_and_a_disk_is_lost) {
     TEST_LIMIT(600000);
     for_each_seed(GROWING_SEEDS, run_growing);
-    assert_true(moves_in_all > 0 && merges_in_all > 0);
+    /* One history that is replayed may well have had neither. */
+    if (histories_in_all > 1) assert_true(moves_in_all > 0 && merges_in_all > 0);
 }
 
 /* A gateway dies in a commit of many pieces, and then no leader stays for half a second. */
