@@ -167,8 +167,9 @@ static void read_barrier(struct replicator *base, struct read_barrier *barrier) 
     replica->barriers = barrier;
 }
 
-/* Now and then a read takes a barrier although we have a lease. So Raft learns that the group is in
- * use, and whoever reads key after key lets others have the loop. */
+/* Once a millisecond a read takes a barrier although we have a lease. That tells Raft that the
+ * group is in use, and it keeps a caller who reads key after key from holding the loop for
+ * longer. */
 static bool is_up_to_date(struct replicator *base) {
     const struct replica *replica = from_base(base);
     uint64_t now_ns = env_now_ns(replica->set->env);

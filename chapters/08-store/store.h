@@ -13,10 +13,11 @@
  *             (store_owner)
  *   answer    release the latches, then the locks that it gave up, then call back
  *
- * One that only reads takes no latch. It has a ticket or draws one, asks the replicator for a read
- * barrier, waits for writes in its spans that may be stamped below its ticket (latch_watch.h), and
- * evaluates. A command that locks rows (lock_table.h) is evaluated, waits in the queues of the
- * locks that it lacks, and begins anew with a later ticket.
+ * One that only reads takes no latch. It has a ticket or draws one, has the replicator prove that
+ * it is up to date (by a lease or a read barrier), waits for writes in its spans that may be
+ * stamped below its ticket (latch_watch.h), and evaluates. A command that locks rows (lock_table.h)
+ * is evaluated, waits in the queues of the locks that it lacks, and begins anew with a later
+ * ticket.
  *
  * (Evaluate, then replicate: CockroachDB, RFC "Proposer-evaluated KV", 2016; its spanlatch.)
  *

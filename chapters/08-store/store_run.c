@@ -58,16 +58,10 @@ void operation_settle(struct operation *operation) {
     operation_arm(operation);
 }
 
-static bool needs_proof(const struct operation *operation) {
-    struct replicator *replicator = operation->store->replicator;
-    if (!operation->evaluation.needs_barrier) return false;
-    return !replicator->ops->is_up_to_date || !replicator->ops->is_up_to_date(replicator);
-}
-
 void operation_approach(struct operation *operation) {
     if (operation->evaluation.command->kind == COMMAND_WRITE)
         operation_evaluate(operation);
-    else if (needs_proof(operation))
+    else if (operation->evaluation.needs_barrier)
         operation_prove(operation);
     else
         operation_watch(operation);
@@ -76,7 +70,10 @@ void operation_approach(struct operation *operation) {
 void operation_prove(struct operation *operation) {
     struct replicator *replicator = operation->store->replicator;
     operation_enter(operation, OPERATION_PROVING);
-    replicator->ops->read_barrier(replicator, &operation->barrier);
+    if (replicator->ops->is_up_to_date && replicator->ops->is_up_to_date(replicator))
+        operation_watch(operation);
+    else
+        replicator->ops->read_barrier(replicator, &operation->barrier);
 }
 
 void operation_watch(struct operation *operation) {

@@ -53,12 +53,14 @@ static void on_watched(struct latch_watch *watch);
     X(PROVING, FAILED, operation_fail_wait)                                                        \
     X(NEW, WATCHING, operation_watch)                                                              \
     X(DATED, WATCHING, operation_watch)                                                            \
+    X(PROVING, WATCHING, operation_watch)                                                          \
     X(PROVEN, WATCHING, operation_watch)                                                           \
     X(WATCHING, WATCHED, on_watched)                                                               \
     X(WATCHING, FAILED, operation_fail_wait)                                                       \
     X(NEW, EVALUATING, operation_evaluate)                                                         \
     X(LATCHED, EVALUATING, operation_evaluate)                                                     \
     X(DATED, EVALUATING, operation_evaluate)                                                       \
+    X(PROVING, EVALUATING, operation_evaluate)                                                     \
     X(PROVEN, EVALUATING, operation_evaluate)                                                      \
     X(WATCHED, EVALUATING, operation_evaluate)                                                     \
     X(LOCKED, EVALUATING, operation_evaluate)                                                      \

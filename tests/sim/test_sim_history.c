@@ -242,6 +242,12 @@ TEST("1", 0, seeds_in_which_nobody_decided_an_abandoned_transaction_make_progres
     run(4977);
 }
 
+/* A read that had waited for a row lock needed no barrier, and then met a write. */
+TEST("1", 0, the_seed_in_which_a_read_by_the_lease_stopped_its_node_passes) {
+    TEST_LIMIT(60000);
+    run_growing(30);
+}
+
 /* 38: a leader heard of a merge before it had applied it, and released the same locks for ever.
  * 871: a frozen replica that was long merged kept its node from voting in the range that
  * followed. */
