@@ -53,9 +53,9 @@ static enum status analyze_table(struct sql_session *session, const struct sql_t
                                  struct arena *arena, struct sql_error *error) {
     struct sql_table changed = *table;
     if (table->kind != AST_TABLE) return STATUS_OK;
+    sql_analyzer_note_analysis(session, table);
     TRY(sql_analyze_rows(session->server->options.txns, &session->request, &changed, arena, error));
     if (changed.rows == 0) return STATUS_OK; /* new or empty: nothing to go by */
-    sql_analyzer_forget(session, table);
     TRY(sql_catalog_write_statistics(session->catalog.txn, table->id, NULL, error));
     return sql_catalog_change_table(&session->catalog, &changed, error);
 }

@@ -10,7 +10,8 @@ enum { TABLES_MAX = 1024, LEAST_ROWS = 50, TABLE_SHARE = 10, LOOKS_PER_WAIT = 6,
 struct sql_table_changes {
     uint64_t table_id;
     uint64_t rows, enough_rows;
-    uint64_t due_ns; /* 0: there were not enough at the last look */
+    uint64_t analyzed_rows; /* of a session: so many of the node's rows its ANALYZE has seen */
+    uint64_t due_ns;        /* 0: there were not enough at the last look */
 };
 
 struct sql_analyzer {
@@ -41,14 +42,17 @@ static struct sql_table_changes *changes_of(struct sql_changes *changes, uint64_
 
 static void add_changes(struct sql_changes *changes, struct sql_table_changes more) {
     struct sql_table_changes *table = changes_of(changes, more.table_id);
+    table->rows -= more.analyzed_rows < table->rows ? more.analyzed_rows : table->rows;
     table->rows += more.rows;
+    if (more.analyzed_rows > 0) table->due_ns = 0;
     table->enough_rows = more.enough_rows;
 }
 
 void sql_analyzer_note(struct sql_session *session, const struct sql_table *table, uint64_t rows) {
     uint64_t enough_rows = LEAST_ROWS + (uint64_t)table->rows / TABLE_SHARE;
-    if (session->server->analyzer)
-        add_changes(&session->changes, (struct sql_table_changes){table->id, rows, enough_rows, 0});
+    struct sql_table_changes more = {
+        .table_id = table->id, .rows = rows, .enough_rows = enough_rows};
+    if (session->server->analyzer) add_changes(&session->changes, more);
 }
 
 void sql_analyzer_commit(struct sql_session *session) {
@@ -56,15 +60,12 @@ void sql_analyzer_commit(struct sql_session *session) {
         add_changes(&session->server->analyzer->changes, session->changes.tables[i]);
 }
 
-static void forget(struct sql_changes *changes, uint64_t table_id) {
-    for (size_t i = 0; i < changes->count; i++)
-        if (changes->tables[i].table_id == table_id)
-            changes->tables[i].rows = changes->tables[i].due_ns = 0;
-}
-
-/* The session's own changes still count: ANALYZE reads only what is committed. */
-void sql_analyzer_forget(struct sql_session *session, const struct sql_table *table) {
-    if (session->server->analyzer) forget(&session->server->analyzer->changes, table->id);
+void sql_analyzer_note_analysis(struct sql_session *session, const struct sql_table *table) {
+    struct sql_analyzer *analyzer = session->server->analyzer;
+    if (!analyzer) return;
+    sql_analyzer_note(session, table, 0);
+    changes_of(&session->changes, table->id)->analyzed_rows =
+        changes_of(&analyzer->changes, table->id)->rows;
 }
 
 /* ---- one table ------------------------------------------------------------------------------- */

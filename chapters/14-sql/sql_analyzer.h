@@ -26,7 +26,8 @@ void sql_analyzer_stop(struct sql_server *server);
 void sql_analyzer_note(struct sql_session *session, const struct sql_table *table, uint64_t rows);
 /* It has committed: now they count. */
 void sql_analyzer_commit(struct sql_session *session);
-/* The session has analyzed the table itself: what has changed until now no longer counts. */
-void sql_analyzer_forget(struct sql_session *session, const struct sql_table *table);
+/* The session begins to analyze the table itself. If it commits, the changes that were counted
+ * until now no longer count. */
+void sql_analyzer_note_analysis(struct sql_session *session, const struct sql_table *table);
 
 #endif

@@ -74,6 +74,14 @@ TEST("1", 0, changes_that_an_analyze_by_hand_has_seen_do_not_count_again) {
     world_stop(&world);
 }
 
+TEST("1", 0, an_analyze_that_is_rolled_back_leaves_the_work_to_the_analyzer) {
+    struct world world;
+    world_start(&world);
+    ask(&world, 1, "BEGIN; ANALYZE t; ROLLBACK");
+    assert_rows_become(&world, 2000);
+    world_stop(&world);
+}
+
 TEST("1", 0, open_transactions_outlive_new_statistics) {
     struct world world;
     world_start(&world);
