@@ -191,7 +191,8 @@ enum status ranges_promise(struct ranges *ranges, const Cairn__RangePromise *que
 bool range_takes_snapshot(void *range, const struct snapshot_offer *offer);
 /* Frozen ranges whose keys a newer range holds here are removed. */
 void ranges_remove_absorbed(struct ranges *ranges);
-/* So is one whose first key `newer` holds elsewhere, by the word of one of that range's members. */
+/* Removes a frozen range whose first key now belongs to `newer`. That descriptor must come from a
+ * replica of its range, not from the directory. */
 void ranges_remove_replaced(struct ranges *ranges, const struct range_descriptor *newer);
 /* Of a frozen range that is removed: its left neighbour may still need its data. */
 bool range_is_needed_by_heir(const struct held_range *range);

@@ -103,7 +103,7 @@ enum txn_flags {
     TXN_IMMEDIATE = 1 << 1,  /* txn_put_absent: find out now, not at commit */
     TXN_KEEP = 1 << 2,       /* reads: must still be true at commit, whatever the isolation level */
     TXN_LOOSE = 1 << 3,      /* reads, not FOR_UPDATE: need not be true any more at commit */
-    TXN_WAS_MISSING = 1 << 4 /* txn_put_absent: a read without flags has just not found the key */
+    TXN_WAS_MISSING = 1 << 4 /* txn_put_absent: the caller has read the key, and it was not there */
 };
 
 /* OK, NOT_FOUND, CONFLICT, DEADLOCK. `value` is overwritten. */
@@ -146,7 +146,8 @@ enum status txn_delete(struct txn *txn, struct slice key, struct error *error) M
 /* Puts a key that must not exist. EXISTS at once when this transaction's own buffer has it.
  * Otherwise the leader checks at commit, which then returns EXISTS and the key; with TXN_IMMEDIATE
  * it is read now (suspends; EXISTS, CONFLICT, and then the buffer is unchanged and the transaction
- * lives). */
+ * lives). TXN_WAS_MISSING is a promise: this transaction has read the key without TXN_LOOSE. A
+ * serializable commit then relies on that read, and ends with CONFLICT if the key has appeared. */
 enum status txn_put_absent(struct txn *txn, struct slice key, struct slice value, unsigned flags,
                            struct error *error) MUST_CHECK;
 

@@ -258,7 +258,7 @@ static enum status limit_take(struct sql_node *node, struct limit_state *state,
     return STATUS_OK;
 }
 
-/* A select list must not be computed for rows behind the limit: it might fail there, or call
+/* A select list must not be computed for rows beyond the limit: it might fail there, or call
  * nextval. */
 static void spare_projections(struct sql_node *node, const struct limit_state *state) {
     bool has_end = node->plan->limit.tie_count == 0 && state->left <= UINT64_MAX - state->skip;

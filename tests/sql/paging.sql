@@ -176,7 +176,7 @@ insert into item values (77);
 execute page (0, 1);
 discard all;
 execute page (0, 1);
--- A select list is not computed for rows behind the limit.
+-- A select list is not computed for rows beyond the limit.
 CREATE TABLE steps (n int PRIMARY KEY);
 INSERT INTO steps SELECT generate_series(1, 3000);
 CREATE SEQUENCE step_numbers;
