@@ -77,8 +77,23 @@ static void keep_ticket(struct ticket_wait *wait, enum status status, hlc_timest
     *(hlc_timestamp *)wait->arg = ticket;
 }
 
-/* Of a clock that finds nothing but this engine: no entry of the log is shown to it again. */
-static hlc_timestamp draw_with_engine(struct sim *sim, struct env *env, struct engine *engine) {
+static void install_snapshot(struct cluster_clock *clock, struct engine *to, struct engine *from) {
+    struct buf bound = BUF_INIT;
+    struct write_batch batch;
+    struct error error;
+    assert_ok(engine_get(from, NULL, SLICE_LITERAL("clock"), 0, &bound, &error), &error);
+    write_batch_init(&batch);
+    write_batch_put(&batch, SLICE_LITERAL("clock"), buf_slice(&bound));
+    assert_ok(engine_write(to, &batch, &error), &error);
+    cluster_clock_machine.restored(clock, 1);
+    write_batch_deinit(&batch);
+    buf_deinit(&bound);
+}
+
+/* Of a clock that finds nothing but this engine: no entry of the log is shown to it again. Before
+ * it leads, it gets a snapshot of `sender`, unless that is NULL. */
+static hlc_timestamp draw_with_engine(struct sim *sim, struct env *env, struct engine *engine,
+                                      struct engine *sender) {
     struct metrics *metrics = metrics_new();
     struct rpc_context context;
     struct error error;
@@ -95,6 +110,7 @@ static hlc_timestamp draw_with_engine(struct sim *sim, struct env *env, struct e
     struct cluster_clock *clock = cluster_clock_new(&options);
     struct solo_replicator *solo = solo_replicator_new(env, engine, &cluster_clock_machine, clock);
     assert_ok(cluster_clock_serve(clock, solo_replicator_replicator(solo), server, &error), &error);
+    if (sender) install_snapshot(clock, engine, sender);
     solo_replicator_lead(solo);
     assert_status(STATUS_WOULD_BLOCK, ticket_draw(cluster_clock_tickets(clock), &wait, &ticket));
     sim_run(sim, 100 * NS_PER_MS);
@@ -114,11 +130,28 @@ TEST("2", 2, bound_is_found_in_the_engine_when_the_log_no_longer_has_it) {
     struct engine *engine;
     struct error error;
     assert_ok(engine_open(env, "mem", &engine_options, &engine, &error), &error);
-    hlc_timestamp before = draw_with_engine(sim, env, engine);
+    hlc_timestamp before = draw_with_engine(sim, env, engine, NULL);
     sim_set_wall_offset(sim, machine, -HOUR_NS);
     assert_true(before > 0);
-    assert_true(draw_with_engine(sim, env, engine) > before);
+    assert_true(draw_with_engine(sim, env, engine, NULL) > before);
     engine_close(engine);
+    sim_free(sim);
+}
+
+TEST("2", 1, leader_that_has_caught_up_by_a_snapshot_goes_on_above_the_old_tickets) {
+    struct sim *sim = sim_new(&(struct sim_options){.seed = 1});
+    uint64_t old = sim_add(sim, NULL, NULL), heir = sim_add(sim, NULL, NULL);
+    struct engine_options options = {.dir = "data"};
+    struct engine *sender, *receiver;
+    struct error error;
+    assert_ok(engine_open(sim_env(sim, old), "mem", &options, &sender, &error), &error);
+    assert_ok(engine_open(sim_env(sim, heir), "mem", &options, &receiver, &error), &error);
+    sim_set_wall_offset(sim, heir, -HOUR_NS);
+    hlc_timestamp before = draw_with_engine(sim, sim_env(sim, old), sender, NULL);
+    assert_true(before > 0);
+    assert_true(draw_with_engine(sim, sim_env(sim, heir), receiver, sender) > before);
+    engine_close(receiver);
+    engine_close(sender);
     sim_free(sim);
 }
 
