@@ -6,6 +6,7 @@
 #include "mem.h"
 #include "range_commands.h"
 #include "ranges_world.h"
+#include "rpc.h"
 
 /* ---- on a healthy cluster -------------------------------------------------------------------- */
 
@@ -57,6 +58,65 @@ TEST("3", 0, a_range_cannot_begin_at_the_empty_key) {
     begin_split_at(world, 1, "", 10 * NS_PER_S);
     assert_true(sim_run_until(world->sim, is_split, world, 20 * NS_PER_S));
     assert_status(STATUS_INVALID, world->surveyor.status);
+    world_close(world);
+}
+
+/* ---- the range's own state ------------------------------------------------------------------- */
+
+/* Like a collection of old versions, this command latches a key of the range's own, and no row. */
+static enum status declare_raise(struct evaluation *evaluation, struct error *error) {
+    uint8_t *key = arena_alloc(evaluation->arena, STORE_LOCAL_KEY_BYTES);
+    (void)error;
+    declaration_add(evaluation,
+                    span_point(STORE_SPACE_LOCAL, store_local_key(RANGE_ID_FIRST, 'v', key)),
+                    SPAN_WRITE);
+    return STATUS_OK;
+}
+
+static enum status evaluate_raise(struct evaluation *evaluation, struct error *error) {
+    uint8_t key[STORE_LOCAL_KEY_BYTES];
+    (void)error;
+    write_batch_put(evaluation->batch, store_local_key(RANGE_ID_FIRST, 'v', key),
+                    SLICE_LITERAL("raised"));
+    return STATUS_OK;
+}
+
+static void expect_success(void *arg, const struct store_result *result) {
+    (void)arg;
+    assert_ok(result->status, result->error);
+}
+
+/* Else an old snapshot would read the new range without the versions that were collected. */
+TEST("3", 1, the_new_range_inherits_a_threshold_that_was_rising_when_the_split_came) {
+    static const struct command raise = {.id = NODE_LET_GO + 1,
+                                         .kind = COMMAND_WRITE,
+                                         .name = "raise",
+                                         .declare = declare_raise,
+                                         .evaluate = evaluate_raise};
+    struct world *world = MEM_NEW(struct world);
+    world_open(world, 2, 1);
+    assert_status(STATUS_OK, ask_and_wait(&world->clients[0], 1, 40, true));
+    uint64_t leader = leader_of(world, RANGE_ID_FIRST);
+    struct store *store = ranges_find(ranges_of(world, leader), RANGE_ID_FIRST)->store;
+    struct request request = request_init(REQUEST_NO_DEADLINE);
+    struct buf payload = BUF_INIT, value = BUF_INIT;
+    Cairn__RangeSplit split = CAIRN__RANGE_SPLIT__INIT;
+    split.key = rpc_bytes(SLICE_LITERAL("30"));
+    split.new_id = RANGE_ID_NEXT;
+    rpc_pack(&payload, &split.base);
+    store_register(store, &raise);
+
+    store_execute(store, raise.id, SLICE_EMPTY, &request, expect_success, NULL);
+    store_execute(store, RANGE_SPLIT, buf_slice(&payload), &request, expect_success, NULL);
+    sim_run(world->sim, NS_PER_S);
+
+    uint8_t key[STORE_LOCAL_KEY_BYTES];
+    assert_int_equal(2, ranges_count(ranges_of(world, leader)));
+    assert_status(STATUS_OK, engine_get(ranges_node_engine(node_of(world, leader)), NULL,
+                                        store_local_key(split.new_id, 'v', key), 0, &value, NULL));
+    assert_slice_equal(SLICE_LITERAL("raised"), buf_slice(&value));
+    buf_deinit(&payload);
+    buf_deinit(&value);
     world_close(world);
 }
 
