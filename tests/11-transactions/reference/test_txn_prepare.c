@@ -374,6 +374,23 @@ TEST("10", 1, a_recent_refusal_stays_in_a_range_whose_commits_are_all_forgotten)
     run_prepared(refuse_in_a_quiet_range);
 }
 
+/* The records of all ranges lie in one engine, and a quiet range drops all of its own at once. */
+static void forget_beside_a_busy_range(struct node *node, size_t quiet, const char *busy_key) {
+    put_alone(node, busy_key, "0");
+    struct part part = {.range = 1 - quiet, .id = new_id(node), .writes = busy_key, .value = "1"};
+    expect(COMMITTED, commit_part(node, &part));
+    raise_floor(node, quiet, part.id.begin);
+    expect(COMMITTED, probe(node, &part));
+}
+
+static void forget_on_either_side(void *node) {
+    forget_beside_a_busy_range(node, 1, "k");
+    forget_beside_a_busy_range(node, 0, "x");
+}
+TEST("10", 1, a_range_that_forgets_its_commits_leaves_those_of_its_neighbours_alone) {
+    run_prepared(forget_on_either_side);
+}
+
 static void ignore_answer(struct kv_call *call, enum status status, struct slice reply,
                           const struct error *error) {
     (void)call, (void)status, (void)reply, (void)error;
