@@ -314,9 +314,10 @@ static void remember_the_outcome(void *arg) {
     struct node *node = arg;
     char value[16];
     put_both(node, "1", "1");
+    size_t first = (size_t)(node_range_of(node, SLICE_LITERAL("a")) - node->ranges);
     size_t last = node->range_count - 1;
     struct txn_id id = new_id(node);
-    struct part a = {.id = id, .writes = "a", .value = "2"};
+    struct part a = {.range = first, .id = id, .writes = "a", .value = "2", .other = "z"};
     struct part z = {.range = last, .id = id, .writes = "z", .value = "2"};
     hlc_timestamp early = prepare(node, &a).timestamp, late = prepare(node, &z).timestamp;
     assert_true(early < late);
@@ -337,6 +338,28 @@ TEST("11", 1, a_record_stays_until_all_participants_have_decided) {
     struct node node;
     node_start(&node, &(struct node_options){.borders = {"g", "p"}, .collects_records = true});
     node_spawn(&node, remember_the_outcome, &node);
+    node_run(&node);
+    node_stop(&node);
+}
+
+/* The walk for the horizon asks 64 ranges at a time. The one that is away comes after those. */
+static void remember_among_many(void *arg) {
+    static char borders[70][4];
+    struct node *node = arg;
+    for (size_t i = 0; i < ARRAY_LEN(borders); i++) {
+        snprintf(borders[i], sizeof(borders[i]), "i%02zu", i);
+        assert_true(node_cut_range(node, borders[i], false));
+    }
+    for (size_t i = 0; i < ARRAY_LEN(borders); i++)
+        put_alone(node, borders[i], "now the border is known");
+    remember_the_outcome(node);
+}
+
+TEST("11", 1, a_record_stays_for_a_participant_that_is_the_last_of_many_ranges) {
+    struct node node;
+    node_start(&node, &(struct node_options){.collects_records = true});
+    range_kv_persist(node.kv);
+    node_spawn(&node, remember_among_many, &node);
     node_run(&node);
     node_stop(&node);
 }
