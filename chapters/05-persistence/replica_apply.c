@@ -279,9 +279,11 @@ void replica_turn_apply(void *arg) {
 
 /* ---- flush and compaction -------------------------------------------------------------------- */
 
-/* A node that was away for a moment shall not need a snapshot for the entries that it missed. */
+/* A node that was away for a moment shall not need a snapshot for the entries that it missed. The
+ * very newest may not even count as applied: a flush can end between two portions of a batch. */
 static uint64_t keep_newest(const struct replica *replica, uint64_t index) {
     struct log_store *log = replica->set->options.log;
+    if (index > replica->applied) index = replica->applied;
     if (raft_configuration(replica->raft)->count == 1) return index;
     uint64_t end = log_store_end(log), kept = replica->set->options.flush_log_bytes / 16;
     uint64_t before = log_store_last_before(log, replica->group, end > kept ? end - kept : 0);

@@ -1,7 +1,9 @@
 /* test_replica_portions.c - an entry with thousands of writes: the engine takes some in each turn,
  * and others run in between. */
 #include "codec.h"
+#include "env_uv.h"
 #include "harness.h"
+#include "mem.h"
 #include "replica_bench.h"
 
 enum { WRITES = 10000, MAX_PER_TURN = 1024 };
@@ -16,11 +18,13 @@ static struct slice key_of(size_t number, uint8_t key[5]) {
     return slice_of(key, 5);
 }
 
-/* ---- the state machine: its entries write all keys ------------------------------------------- */
+/* ---- the state machine: an entry "all" writes all keys
+ * ------------------------------------------- */
 
 static enum status apply(void *self, const struct applied_entry *entry, struct write_batch *batch,
                          struct error *error) {
-    (void)self, (void)entry, (void)error;
+    (void)self, (void)error;
+    if (!slice_equal(entry->payload, SLICE_LITERAL("all"))) return STATUS_OK;
     uint8_t key[5];
     for (size_t i = 0; i < WRITES; i++)
         write_batch_put(batch, key_of(i, key), SLICE_EMPTY);
@@ -65,6 +69,11 @@ static void on_done(struct proposal *proposal, enum status status, uint64_t inde
 
 static bool is_true(void *arg) { return *(bool *)arg; }
 
+static void propose(struct replica *replica, struct proposal *proposal) {
+    struct replicator *replicator = replica_replicator(replica);
+    replicator->ops->propose(replicator, proposal);
+}
+
 TEST("3", 0, a_large_entry_takes_many_turns_and_is_answered_after_the_last) {
     bench_open(&bench, (struct replica_set_options){0});
     struct replica *replica = bench_group(&bench, 1, 1, &machine_ops, NULL);
@@ -72,11 +81,52 @@ TEST("3", 0, a_large_entry_takes_many_turns_and_is_answered_after_the_last) {
     struct env_turn_hook hook = {.callback = at_turn_end, .order = TURN_APPLY};
     env_turn_hook_add(bench.env, &hook);
     struct proposal proposal = {.payload = SLICE_LITERAL("all"), .done = on_done};
-    struct replicator *replicator = replica_replicator(replica);
-    replicator->ops->propose(replicator, &proposal);
+    propose(replica, &proposal);
     bench_until(&bench, is_true, &ended);
     env_turn_hook_remove(bench.env, &hook);
     assert_true(most_in_a_turn <= MAX_PER_TURN);
     assert_true(turns >= WRITES / MAX_PER_TURN);
+    bench_close(&bench);
+}
+
+/* ---- beside another group ------------------------------------------------------------------- */
+
+static void on_small_done(struct proposal *proposal, enum status status, uint64_t index) {
+    (void)proposal, (void)index;
+    assert_status(STATUS_OK, status);
+}
+
+static bool has_applied(void *replica) { return replica_raft_status(replica).applied > 0; }
+
+static void flush_between_portions(void *small) {
+    if (!is_written(0) || is_written(WRITES - 1)) return;
+    if (!replica_has_flushed(small, 1)) env_uv_settle(bench.env);
+}
+
+/* The applied index of the first group in the batch is in the files before that group has heard
+ * that its entry is applied. Which group is first is the set's choice, so there is one on each
+ * side. */
+TEST("3", 3, a_flush_between_portions_cuts_no_log_beyond_what_its_group_has_applied) {
+    bench_open(&bench, (struct replica_set_options){0});
+    struct replica *groups[3];
+    for (size_t i = 0; i < ARRAY_LEN(groups); i++) {
+        groups[i] = bench_group(&bench, i + 1, 1, &machine_ops, NULL);
+        bench_until(&bench, has_applied, groups[i]);
+    }
+    struct env_turn_hook hook = {
+        .callback = flush_between_portions, .arg = groups[0], .order = TURN_APPLY};
+    env_turn_hook_add(bench.env, &hook);
+    struct proposal proposals[] = {{.payload = SLICE_LITERAL("none"), .done = on_small_done},
+                                   {.payload = SLICE_LITERAL("all"), .done = on_done},
+                                   {.payload = SLICE_LITERAL("none"), .done = on_small_done}};
+    for (size_t i = 0; i < ARRAY_LEN(groups); i++)
+        propose(groups[i], &proposals[i]);
+    bench_until(&bench, is_true, &ended);
+    env_turn_hook_remove(bench.env, &hook);
+    for (size_t i = 0; i < ARRAY_LEN(groups); i++) {
+        struct raft_status status = replica_raft_status(groups[i]);
+        assert_int_equal(2, status.first_index);
+        assert_int_equal(2, status.applied);
+    }
     bench_close(&bench);
 }
