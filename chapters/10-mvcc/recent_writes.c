@@ -6,8 +6,6 @@
 
 /* Comparisons that one question may cost: about what some tens of seeks in an engine cost. */
 enum { MAX_COMPARISONS = 4096 };
-/* Writes that are searched for a key's last one: a small part of what one seek costs. */
-enum { MAX_LOOKS = 256 };
 /* Most of a node's ranges are written now and then. */
 enum { FIRST_CAPACITY = 64 };
 
@@ -15,14 +13,20 @@ struct recent_write {
     hlc_timestamp timestamp;
     hlc_timestamp largest; /* of this write and all that were added before it */
     bool retracted;
-    uint32_t key_hash;
     uint8_t *key;
     size_t key_len;
     size_t key_capacity;
 };
 
+/* The newest write among all keys whose hashes lead here. */
+struct bucket {
+    hlc_timestamp timestamp;
+    uint64_t key_hash;
+};
+
 struct recent_writes {
     struct recent_write *ring;
+    struct bucket *buckets;       /* as many as the ring has places */
     size_t capacity, count, next; /* next: where the next write goes */
     size_t capacity_max;
     hlc_timestamp oldest;
@@ -34,6 +38,7 @@ struct recent_writes *recent_writes_new(size_t capacity) {
     recent->capacity = capacity < FIRST_CAPACITY ? capacity : FIRST_CAPACITY;
     recent->capacity_max = capacity;
     recent->ring = mem_zalloc(recent->capacity * sizeof(*recent->ring));
+    recent->buckets = mem_zalloc(recent->capacity * sizeof(*recent->buckets));
     recent->oldest = HLC_MAX;
     return recent;
 }
@@ -43,6 +48,7 @@ void recent_writes_free(struct recent_writes *recent) {
     for (size_t i = 0; i < recent->capacity; i++)
         mem_free(recent->ring[i].key);
     mem_free(recent->ring);
+    mem_free(recent->buckets);
     mem_free(recent);
 }
 
@@ -59,7 +65,12 @@ static struct recent_write *write_at(const struct recent_writes *recent, size_t 
                 ->ring[i <= recent->next ? recent->next - i : recent->next + recent->capacity - i];
 }
 
-static uint32_t hash_of(struct slice key) { return (uint32_t)checksum64(key, 0); }
+/* The write that comes last need not be the newest (invariant 2). */
+static void note_in_bucket(struct recent_writes *recent, const struct recent_write *write) {
+    uint64_t hash = checksum64(slice_of(write->key, write->key_len), 0);
+    struct bucket *bucket = &recent->buckets[hash % recent->capacity];
+    if (write->timestamp >= bucket->timestamp) *bucket = (struct bucket){write->timestamp, hash};
+}
 
 /* The ring is full: the oldest write, which is the next to go, becomes the first of a larger
  * one. */
@@ -73,6 +84,10 @@ static void grow(struct recent_writes *recent) {
     recent->ring = ring;
     recent->capacity = capacity;
     recent->next = recent->count;
+    mem_free(recent->buckets);
+    recent->buckets = mem_zalloc(capacity * sizeof(*recent->buckets));
+    for (size_t i = 0; i < recent->count; i++)
+        note_in_bucket(recent, &ring[i]);
 }
 
 void recent_writes_add(struct recent_writes *recent, struct slice key, hlc_timestamp timestamp) {
@@ -91,10 +106,10 @@ void recent_writes_add(struct recent_writes *recent, struct slice key, hlc_times
     }
     if (key.len > 0) memcpy(write->key, key.data, key.len);
     write->key_len = key.len;
-    write->key_hash = hash_of(key);
     write->timestamp = timestamp;
     write->largest = timestamp > largest ? timestamp : largest;
     write->retracted = false;
+    note_in_bucket(recent, write);
 }
 
 void recent_writes_retract(struct recent_writes *recent, uint64_t term, hlc_timestamp timestamp) {
@@ -133,16 +148,8 @@ enum recent_answer recent_writes_changed(const struct recent_writes *recent,
     return RECENT_UNCHANGED;
 }
 
-/* The first that is found need not be the newest (invariant 2). */
 hlc_timestamp recent_writes_newest(const struct recent_writes *recent, struct slice key) {
-    uint32_t hash = hash_of(key);
-    hlc_timestamp newest = 0;
-    for (size_t i = 1; i <= recent->count && i <= MAX_LOOKS; i++) {
-        const struct recent_write *write = write_at(recent, i);
-        if (write->key_hash == hash && write->timestamp > newest &&
-            slice_equal(key, slice_of(write->key, write->key_len)))
-            newest = write->timestamp;
-        if (write->largest <= newest) return newest > recent->oldest ? newest : 0;
-    }
-    return 0;
+    uint64_t hash = checksum64(key, 0);
+    const struct bucket *bucket = &recent->buckets[hash % recent->capacity];
+    return bucket->key_hash == hash && bucket->timestamp > recent->oldest ? bucket->timestamp : 0;
 }

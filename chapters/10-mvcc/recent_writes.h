@@ -43,8 +43,8 @@ enum recent_answer recent_writes_changed(const struct recent_writes *recent,
                                          const struct span *spans, size_t count,
                                          hlc_timestamp after, hlc_timestamp upto,
                                          struct slice *key);
-/* The timestamp of the key's newest version, which may be under way still, or may have been
- * refused. 0: the key is not among the last few writes. */
+/* A timestamp above which the key has no version. Nearly always it has one right there; but that
+ * may be under way still, or may have been refused. 0: not known. */
 hlc_timestamp recent_writes_newest(const struct recent_writes *recent, struct slice key);
 
 #endif

@@ -64,6 +64,29 @@ TEST("4", 1, the_newest_version_is_unknown_if_a_newer_one_may_have_been_forgotte
     recent_writes_free(recent);
 }
 
+TEST("4", 2, what_is_known_as_the_newest_version_is_the_newest_while_the_ring_grows_and_turns) {
+    enum { WRITES = 5000, KEYS = 100, DISORDER = 300 };
+    struct recent_writes *recent = recent_writes_new(1024);
+    hlc_timestamp newest[KEYS] = {0};
+    size_t known = 0;
+    struct prng prng;
+    prng_seed(&prng, 7);
+    recent_writes_enter_term(recent, 1, 0);
+    for (size_t t = 1; t <= WRITES; t++) {
+        uint8_t written = (uint8_t)prng_below(&prng, KEYS);
+        hlc_timestamp timestamp = t + prng_below(&prng, DISORDER);
+        recent_writes_add(recent, slice_of(&written, 1), timestamp);
+        if (timestamp > newest[written]) newest[written] = timestamp;
+        for (uint8_t key = 0; key < KEYS; key++) {
+            hlc_timestamp answer = recent_writes_newest(recent, slice_of(&key, 1));
+            if (answer != 0) assert_int_equal(newest[key], answer);
+            known += answer != 0;
+        }
+    }
+    assert_true(known > WRITES * KEYS * 3 / 4);
+    recent_writes_free(recent);
+}
+
 TEST("4", 1, random_questions_are_answered_as_the_list_of_writes_says) {
     enum { WRITES = 2000, CAPACITY = 200, AGO = 300 };
     struct recent_writes *recent = recent_writes_new(CAPACITY);
