@@ -59,11 +59,8 @@ static void join_neighbours(struct read_set *set) {
     set->count = kept;
 }
 
-/* Makes room, and gives back the bytes of the keys that are no longer needed. */
-static void halve(struct read_set *set) {
-    read_set_compact(set);
-    if (set->count <= READ_SET_MAX / 2) return;
-    join_neighbours(set);
+/* Gives back the bytes of the keys that are no longer needed. */
+static void repack(struct read_set *set) {
     struct arena fresh;
     arena_init(&fresh, 0);
     for (size_t i = 0; i < set->count; i++) {
@@ -74,8 +71,21 @@ static void halve(struct read_set *set) {
     set->arena = fresh;
 }
 
+static bool is_over_half_full(const struct read_set *set) {
+    return set->count > READ_SET_MAX / 2 || set->arena.used_bytes > READ_SET_BYTES_MAX / 2;
+}
+
+static void halve(struct read_set *set) {
+    read_set_compact(set);
+    repack(set);
+    for (size_t before = SIZE_MAX; set->count < before && is_over_half_full(set); repack(set)) {
+        before = set->count;
+        join_neighbours(set);
+    }
+}
+
 static void add(struct read_set *set, struct span span) {
-    if (set->count == READ_SET_MAX) halve(set);
+    if (set->count == READ_SET_MAX || set->arena.used_bytes >= READ_SET_BYTES_MAX) halve(set);
     MEM_GROW(set->spans, set->count, set->capacity);
     span.start = arena_dup_slice(&set->arena, span.start);
     span.end = arena_dup_slice(&set->arena, span.end);

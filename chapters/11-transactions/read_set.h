@@ -1,7 +1,7 @@
 /* read_set.h - what a transaction has read: keys and spans, for validation.
  *
- * Bounded: beyond READ_SET_MAX spans neighbours are joined, which covers what was read and the gaps
- * between. That can cost a needless conflict, never a missed one.
+ * Bounded: beyond READ_SET_MAX spans, or READ_SET_BYTES_MAX of keys, neighbours are joined, which
+ * covers what was read and the gaps between. That can cost a needless conflict, never a missed one.
  *
  * Pure; nothing suspends. */
 #ifndef CAIRN_READ_SET_H
@@ -10,7 +10,7 @@
 #include "arena.h"
 #include "span.h"
 
-enum { READ_SET_MAX = 16 * 1024 };
+enum { READ_SET_MAX = 16 * 1024, READ_SET_BYTES_MAX = 4 * 1024 * 1024 };
 
 struct read_set {
     struct span *spans; /* space 0 */

@@ -60,3 +60,24 @@ TEST("1", 0, what_lies_in_another_span_is_dropped) {
     assert_true(covers(&set, SLICE_LITERAL("c")) && covers(&set, SLICE_LITERAL("d")));
     read_set_deinit(&set);
 }
+
+/* All of it goes into a commit, and a PREPARE into one value of the engine. */
+static void read_long_keys(int reads, int different) {
+    static char key[8000];
+    struct read_set set;
+    read_set_init(&set);
+    for (int i = 0; i < reads; i++) {
+        (void)key_of(key, sizeof(key), (uint64_t)(i % different));
+        read_set_add_key(&set, slice_of(key, sizeof(key)));
+        assert_true(set.arena.used_bytes <= READ_SET_BYTES_MAX + 2 * sizeof(key));
+    }
+    for (int i = 0; i < different; i++) {
+        (void)key_of(key, sizeof(key), (uint64_t)i);
+        assert_true(covers(&set, slice_of(key, sizeof(key))));
+    }
+    read_set_deinit(&set);
+}
+
+TEST("1", 0, long_keys_are_joined_before_they_fill_the_memory) { read_long_keys(2000, 2000); }
+
+TEST("1", 0, keys_that_are_read_again_and_again_take_no_more_memory) { read_long_keys(2000, 2); }
