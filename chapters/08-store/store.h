@@ -122,7 +122,8 @@ struct evaluation {
     bool stamps_nothing;
     /* declare: it is evaluated in a frozen store, too. */
     bool despite_freeze;
-    /* declare, READ: it takes many milliseconds, so its lane is LANE_SCAN. */
+    /* declare, or evaluate with WOULD_BLOCK: it takes many milliseconds, so its lane is
+     * LANE_SCAN. */
     bool is_long;
 
     /* evaluate, WRITE: the batch makes room on the disk, sooner or later. So it is taken, too, when
@@ -147,6 +148,9 @@ struct evaluation {
     bool rehearsal; /* on a lane to warm the cache: outputs and locks are discarded; change no
                        context */
 
+    /* WRITE: what a rehearsal has found out about the latched spans, in the arena. It stays true
+     * while they are latched, so the loop need not look again. */
+    const void *rehearsed;
     bool crowded; /* see evaluation_set_rank */
 
     struct buf *reply;

@@ -64,6 +64,7 @@ struct mvcc_points {
     struct buf seek;
     struct buf stored;       /* what mvcc_points_get has found */
     hlc_timestamp threshold; /* of old versions (mvcc_collect.h); 0 unless the caller sets it */
+    size_t looks;            /* spans and keys that mvcc_changed has looked at */
 };
 void mvcc_points_init(struct mvcc_points *points, const struct store_reader *reader);
 void mvcc_points_deinit(struct mvcc_points *points);
@@ -111,7 +112,9 @@ uint64_t mvcc_scan_moves(const struct mvcc_scan *scan);
 
 /* True in *changed if a key of the span has a version in (after, upto], or may have had one: below
  * points->threshold a deletion leaves no trace. Then that key replaces what `key` (may be NULL)
- * holds. */
+ * holds. A reader that must not wait is on the loop: it is told WOULD_BLOCK after so many looks,
+ * also when all is in the cache. */
+enum { MVCC_LOOKS_ON_LOOP_MAX = 8192 };
 enum status mvcc_changed(struct mvcc_points *points, const struct span *span, hlc_timestamp after,
                          hlc_timestamp upto, bool *changed, struct buf *key,
                          struct error *error) MUST_CHECK;

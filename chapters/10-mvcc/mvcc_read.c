@@ -303,14 +303,23 @@ bool mvcc_scan_is_tombstone(const struct mvcc_scan *scan) {
 
 /* ---- has it changed? ------------------------------------------------------------------------ */
 
-static enum status range_changed(const struct store_reader *reader, const struct span *span,
+/* Counts one. False: it would hold the loop for too long. */
+static bool may_look(struct mvcc_points *points) {
+    return ++points->looks <= MVCC_LOOKS_ON_LOOP_MAX || !points->reader.no_wait;
+}
+
+static enum status range_changed(struct mvcc_points *points, const struct span *span,
                                  hlc_timestamp after, hlc_timestamp upto, bool *changed,
                                  struct buf *key, struct error *error) {
     struct mvcc_scan_options options = {
         .start = span->start, .end = span->end, .tombstones = true, .timestamp = upto};
-    struct mvcc_scan *scan = mvcc_scan_new(reader, &options);
+    struct mvcc_scan *scan = mvcc_scan_new(&points->reader, &options);
     enum status status = STATUS_OK;
     while (!*changed && mvcc_scan_next(scan)) {
+        if (!may_look(points)) {
+            mvcc_scan_free(scan);
+            return STATUS_WOULD_BLOCK;
+        }
         *changed = mvcc_scan_version(scan) > after;
         if (*changed && key != NULL) {
             buf_clear(key);
@@ -325,9 +334,10 @@ static enum status range_changed(const struct store_reader *reader, const struct
 enum status mvcc_changed(struct mvcc_points *points, const struct span *span, hlc_timestamp after,
                          hlc_timestamp upto, bool *changed, struct buf *key, struct error *error) {
     *changed = false;
+    if (!may_look(points)) return STATUS_WOULD_BLOCK;
     bool may_lack_deletions = after < points->threshold;
     if (!span->point && !may_lack_deletions)
-        return range_changed(&points->reader, span, after, upto, changed, key, error);
+        return range_changed(points, span, after, upto, changed, key, error);
     struct mvcc_version version = {0};
     if (span->point) TRY(mvcc_points_read(points, span->start, upto, &version, error));
     *changed = version.timestamp > after || (version.timestamp == 0 && may_lack_deletions);

@@ -3,7 +3,7 @@
  * Backward validation (Haerder, "Observations on Optimistic Concurrency Control Schemes", 1984):
  * the reads of the one who commits against the writes of those who committed meanwhile. First
  * against the ring of recent writes; where it does not reach back, against the versions in the
- * engine. */
+ * engine. That may be a walk over the whole range, which is left to a lane. */
 #include "leader_internal.h"
 
 struct span leader_span_of(const Cairn__TxnSpan *span) {
@@ -47,6 +47,25 @@ static enum status search_versions(struct mvcc_points *points, Cairn__TxnSpan *c
     return STATUS_OK;
 }
 
+/* What a search on a lane leaves for the loop. */
+struct finding {
+    bool changed;
+    struct slice key;
+};
+
+static void leave_finding(struct evaluation *evaluation, bool changed, const struct slice *key) {
+    struct finding finding = {changed, changed ? *key : SLICE_EMPTY};
+    evaluation->rehearsed = arena_dup(evaluation->arena, &finding, sizeof(finding));
+}
+
+static bool take_finding(const struct evaluation *evaluation, bool *changed, struct slice *key) {
+    const struct finding *finding = evaluation->rehearsed;
+    if (!finding) return false;
+    *changed = finding->changed;
+    *key = finding->key;
+    return true;
+}
+
 enum status leader_spans_changed(struct evaluation *evaluation, Cairn__TxnSpan *const *spans,
                                  size_t count, hlc_timestamp after, hlc_timestamp upto,
                                  bool *changed, struct slice *key, struct error *error) {
@@ -66,9 +85,14 @@ enum status leader_spans_changed(struct evaluation *evaluation, Cairn__TxnSpan *
     const struct leader_commands *commands = evaluation->command->context;
     enum status status =
         mvcc_threshold_read(evaluation, &commands->mvcc->threshold, &points.threshold, error);
-    if (status == STATUS_OK)
+    /* The lane may have seen a collection half applied: its deletions, but not its threshold. */
+    bool is_known =
+        status == STATUS_OK && after >= points.threshold && take_finding(evaluation, changed, key);
+    if (status == STATUS_OK && !is_known)
         status = search_versions(&points, spans, count, after, upto, changed, &found, error);
-    if (*changed) *key = arena_dup_slice(evaluation->arena, buf_slice(&found));
+    if (*changed && !is_known) *key = arena_dup_slice(evaluation->arena, buf_slice(&found));
+    if (status == STATUS_OK && evaluation->rehearsal) leave_finding(evaluation, *changed, key);
+    if (status == STATUS_WOULD_BLOCK) evaluation->is_long = points.looks > MVCC_LOOKS_ON_LOOP_MAX;
     buf_deinit(&found);
     mvcc_points_deinit(&points);
     return status;

@@ -215,3 +215,54 @@ TEST("9", 0, a_write_that_was_refused_changes_nothing_for_those_who_have_read_it
     node_run(&node);
     node_stop(&node);
 }
+
+/* ---- a validation that walks over the whole range
+ * --------------------------------------------- */
+
+static void write_many(struct node *node, char first, int count) {
+    char key[16];
+    struct txn *txn = node_begin(node);
+    for (int i = 0; i < count; i++) {
+        snprintf(key, sizeof(key), "%c%06d", first, i);
+        assert_status(STATUS_OK, put(txn, key, "1"));
+    }
+    assert_status(STATUS_OK, txn_commit(txn, NULL));
+    txn_free(txn);
+}
+
+/* Reads all rows. Then others write more than the ring remembers, and perhaps `late`, too. */
+static enum status commit_after_long_scan(struct node *node, const char *late) {
+    const struct txn_row *rows;
+    size_t count;
+    struct txn *txn = node_begin(node);
+    struct txn_cursor *cursor = txn_scan_open(
+        txn, &(struct txn_scan){.start = SLICE_LITERAL("a"), .end = SLICE_LITERAL("b")});
+    do
+        assert_status(STATUS_OK, txn_scan_next(cursor, &rows, &count, NULL));
+    while (count > 0);
+    txn_scan_close(cursor);
+    if (late) put_alone(node, late, "1");
+    write_many(node, 'x', 2000);
+    assert_status(STATUS_OK, put(txn, "z", "1"));
+    const struct counter *lane_runs =
+        metrics_counter(node->metrics, "cairn_store_lane_evaluations_total", "");
+    uint64_t before = lane_runs->value;
+    enum status status = txn_commit(txn, NULL);
+    assert_int_equal(1, lane_runs->value - before);
+    txn_free(txn);
+    return status;
+}
+
+static void validate_long_scans(void *node) {
+    write_many(node, 'a', MVCC_LOOKS_ON_LOOP_MAX + 100);
+    assert_status(STATUS_OK, commit_after_long_scan(node, NULL));
+    assert_status(STATUS_CONFLICT, commit_after_long_scan(node, "az"));
+}
+
+TEST("9", 0, a_long_scan_is_validated_once_and_not_on_the_loop) {
+    struct node node;
+    node_start(&node, NULL);
+    node_spawn(&node, validate_long_scans, &node);
+    node_run(&node);
+    node_stop(&node);
+}
