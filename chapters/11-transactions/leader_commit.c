@@ -26,6 +26,7 @@ enum status leader_declare_part(struct evaluation *evaluation, const Cairn__TxnC
         TRY(mvcc_check_key(rpc_slice(part->writes[i]->key), error));
         TRY(mvcc_check_value(rpc_slice(part->writes[i]->value), error));
     }
+    TRY(leader_check_participant(rpc_slice(part->participant), error));
     evaluation->needs_ticket = true;
     leader_declare_record(evaluation, leader_txn_id(part->commit_id), rpc_slice(part->participant));
     latch_keys(evaluation, part);

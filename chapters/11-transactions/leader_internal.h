@@ -20,6 +20,8 @@ struct txn_id leader_part_id(struct txn_id commit_id, struct slice participant);
 static inline struct txn_id leader_id_of_part(const Cairn__TxnCommit *part) {
     return leader_part_id(leader_txn_id(part->commit_id), rpc_slice(part->participant));
 }
+/* INVALID if no part can have this name: it goes into the key of a record. */
+enum status leader_check_participant(struct slice participant, struct error *error) MUST_CHECK;
 /* Latches what the record of a part depends on: its id, the floor, which must not pass it
  * meanwhile, and the key under which it lies, which must not leave the range. */
 void leader_declare_record(struct evaluation *evaluation, struct txn_id commit_id,

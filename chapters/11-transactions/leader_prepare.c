@@ -39,8 +39,7 @@ static enum status check_decidable(const Cairn__TxnCommit *part, struct error *e
     bool is_listed = false;
     for (size_t i = 0; i < part->n_participants; i++) {
         struct slice name = rpc_slice(part->participants[i]);
-        if (name.len > MVCC_MAX_KEY_BYTES + 1)
-            return error_set(error, STATUS_INVALID, "a participant with an overlong key");
+        TRY(leader_check_participant(name, error));
         if (slice_equal(name, rpc_slice(part->participant))) is_listed = true;
     }
     if (is_listed && txn_id_is_set(leader_txn_id(part->commit_id))) return STATUS_OK;
@@ -129,6 +128,7 @@ enum status leader_probe_declare(struct evaluation *evaluation, struct error *er
     TRY(leader_decode(evaluation, &cairn__txn_probe__descriptor, error));
     const Cairn__TxnProbe *probe = evaluation->decoded;
     if (probe->commit_id == NULL) return error_set(error, STATUS_INVALID, "PROBE without an id");
+    TRY(leader_check_participant(rpc_slice(probe->participant), error));
     evaluation->needs_ticket = true;
     leader_declare_record(evaluation, leader_txn_id(probe->commit_id),
                           rpc_slice(probe->participant));

@@ -50,6 +50,11 @@ struct txn_id leader_part_id(struct txn_id commit_id, struct slice participant) 
     return (struct txn_id){commit_id.begin, checksum64(participant, commit_id.random)};
 }
 
+enum status leader_check_participant(struct slice participant, struct error *error) {
+    if (participant.len <= MVCC_MAX_KEY_BYTES + 1) return STATUS_OK;
+    return error_set(error, STATUS_INVALID, "a participant with an overlong key");
+}
+
 void leader_declare_record(struct evaluation *evaluation, struct txn_id commit_id,
                            struct slice participant) {
     struct txn_id part_id = leader_part_id(commit_id, participant);

@@ -597,3 +597,50 @@ static void decide_twice_while_busy(void *arg) {
 TEST("10", 2, a_decision_that_is_refused_once_stays_a_decision) {
     run_prepared(decide_twice_while_busy);
 }
+
+/* ---- what no gateway sends
+ * -------------------------------------------------------------------- */
+
+/* A part under the name "b" that writes nothing, to the first range. */
+struct forgery {
+    Cairn__TxnId id;
+    ProtobufCBinaryData names[2];
+    Cairn__TxnCommit part;
+};
+
+static void forge(struct forgery *forgery, struct node *node) {
+    struct txn_id id = new_id(node);
+    *forgery = (struct forgery){CAIRN__TXN_ID__INIT, {{0}}, CAIRN__TXN_COMMIT__INIT};
+    forgery->id.begin = id.begin;
+    forgery->id.random = id.random;
+    forgery->names[0] = rpc_bytes(SLICE_LITERAL("a"));
+    forgery->names[1] = forgery->part.participant = rpc_bytes(SLICE_LITERAL("b"));
+    forgery->part.id = forgery->part.commit_id = &forgery->id;
+    forgery->part.participants = forgery->names;
+    forgery->part.n_participants = ARRAY_LEN(forgery->names);
+    forgery->part.rank = 1;
+}
+
+static enum status send_forgery(struct node *node, uint32_t command,
+                                const struct forgery *forgery) {
+    struct buf payload = BUF_INIT, reply = BUF_INIT;
+    rpc_pack(&payload, &forgery->part.base);
+    struct kv_call call = {
+        .command = command, .payload = buf_slice(&payload), .request = node_request(node)};
+    enum status status = kv_await(node->ranges->kv, &call, &reply, NULL);
+    buf_deinit(&payload);
+    buf_deinit(&reply);
+    return status;
+}
+
+static void name_overlong(void *node) {
+    static char overlong[5 * MVCC_MAX_KEY_BYTES];
+    struct forgery forgery;
+    memset(overlong, 'b', sizeof(overlong) - 1);
+    struct part part = {.id = new_id(node), .writes = overlong};
+    assert_status(STATUS_INVALID, probe(node, &part).status);
+    forge(&forgery, node);
+    forgery.part.participant = rpc_bytes(slice_of_string(overlong));
+    assert_status(STATUS_INVALID, send_forgery(node, TXN_COMMIT, &forgery));
+}
+TEST("10", 0, no_record_is_written_under_an_overlong_key) { run_prepared(name_overlong); }
