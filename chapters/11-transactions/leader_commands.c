@@ -131,10 +131,9 @@ static enum status refresh_declare(struct evaluation *evaluation, struct error *
     evaluation->ticket = refresh->to;
     const struct leader_commands *commands = evaluation->command->context;
     mvcc_fences_declare(evaluation, commands->mvcc, refresh->fences, refresh->n_fences);
-    for (size_t i = 0; i < refresh->n_reads; i++) {
-        TRY(leader_check_span(refresh->reads[i], error));
+    TRY(leader_check_reads(refresh->reads, refresh->n_reads, error));
+    for (size_t i = 0; i < refresh->n_reads; i++)
         declaration_add(evaluation, leader_span_of(refresh->reads[i]), SPAN_READ);
-    }
     return STATUS_OK;
 }
 

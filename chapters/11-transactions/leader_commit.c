@@ -20,11 +20,14 @@ enum status leader_declare_part(struct evaluation *evaluation, const Cairn__TxnC
                                 struct error *error) {
     if (part->id == NULL || part->commit_id == NULL)
         return error_set(error, STATUS_INVALID, "a commit without an id");
-    for (size_t i = 0; i < part->n_reads; i++)
-        TRY(leader_check_span(part->reads[i], error));
+    TRY(leader_check_reads(part->reads, part->n_reads, error));
     for (size_t i = 0; i < part->n_writes; i++) {
         TRY(mvcc_check_key(rpc_slice(part->writes[i]->key), error));
         TRY(mvcc_check_value(rpc_slice(part->writes[i]->value), error));
+        if (i > 0 && slice_compare(rpc_slice(part->writes[i - 1]->key),
+                                   rpc_slice(part->writes[i]->key)) >= 0)
+            return error_set(error, STATUS_INVALID,
+                             "writes that repeat a key, or are out of order");
     }
     TRY(leader_check_participant(rpc_slice(part->participant), error));
     evaluation->needs_ticket = true;

@@ -100,6 +100,9 @@ enum status leader_spans_changed(struct evaluation *evaluation, Cairn__TxnSpan *
                                  bool *changed, struct slice *key, struct error *error) MUST_CHECK;
 struct span leader_span_of(const Cairn__TxnSpan *span);
 enum status leader_check_span(const Cairn__TxnSpan *span, struct error *error) MUST_CHECK;
+/* The same for each of these; INVALID unless they are in order and share no key. */
+enum status leader_check_reads(Cairn__TxnSpan *const *reads, size_t count,
+                               struct error *error) MUST_CHECK;
 
 /* ---- leader_commit.c ------------------------------------------------------------------- */
 

@@ -18,6 +18,18 @@ enum status leader_check_span(const Cairn__TxnSpan *span, struct error *error) {
                      MVCC_MAX_KEY_BYTES);
 }
 
+/* So a validation passes each key once, and two commands have no more conflicts than latches. */
+enum status leader_check_reads(Cairn__TxnSpan *const *reads, size_t count, struct error *error) {
+    for (size_t i = 0; i < count; i++) {
+        TRY(leader_check_span(reads[i], error));
+        if (i == 0) continue;
+        struct span last = leader_span_of(reads[i - 1]), span = leader_span_of(reads[i]);
+        if (span_compare_start(&last, &span) >= 0 || !span_is_before(&last, &span))
+            return error_set(error, STATUS_INVALID, "reads that overlap, or are out of order");
+    }
+    return STATUS_OK;
+}
+
 /* The ring belongs to the loop. */
 static bool may_use_ring(const struct evaluation *evaluation) {
     return evaluation->reader.snapshot == NULL;

@@ -644,3 +644,23 @@ static void name_overlong(void *node) {
     assert_status(STATUS_INVALID, send_forgery(node, TXN_COMMIT, &forgery));
 }
 TEST("10", 0, no_record_is_written_under_an_overlong_key) { run_prepared(name_overlong); }
+
+/* Each copy of a key would conflict with each copy in the next commit. */
+static void repeat_keys(void *node) {
+    Cairn__TxnWrite write = CAIRN__TXN_WRITE__INIT, *writes[] = {&write, &write};
+    Cairn__TxnSpan wide = CAIRN__TXN_SPAN__INIT, inner = CAIRN__TXN_SPAN__INIT;
+    Cairn__TxnSpan *reads[] = {&wide, &inner};
+    struct forgery forgery;
+    write.key = wide.start = rpc_bytes(SLICE_LITERAL("b"));
+    inner.start = rpc_bytes(SLICE_LITERAL("c"));
+    wide.end = inner.end = rpc_bytes(SLICE_LITERAL("d"));
+    forge(&forgery, node);
+    forgery.part.writes = writes;
+    forgery.part.n_writes = ARRAY_LEN(writes);
+    assert_status(STATUS_INVALID, send_forgery(node, TXN_COMMIT, &forgery));
+    forge(&forgery, node);
+    forgery.part.reads = reads;
+    forgery.part.n_reads = ARRAY_LEN(reads);
+    assert_status(STATUS_INVALID, send_forgery(node, TXN_COMMIT, &forgery));
+}
+TEST("10", 0, a_commit_reads_a_key_once_and_writes_it_once) { run_prepared(repeat_keys); }
