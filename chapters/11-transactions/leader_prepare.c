@@ -7,7 +7,7 @@
 #include "leader_internal.h"
 #include "mem.h"
 
-enum { UNDECIDED_PAGE = 64 };
+enum { UNDECIDED_PAGE = 64, PARTICIPANTS_MAX = 64 * 1024, PREPARE_BYTES_MAX = 30 * 1024 * 1024 };
 
 static void answer(struct evaluation *evaluation, const Cairn__TxnCommitReply *reply) {
     rpc_pack(evaluation->reply, &reply->base);
@@ -33,6 +33,17 @@ enum status leader_find(struct evaluation *evaluation, struct txn_id commit_id,
 
 /* ---- PREPARE -------------------------------------------------------------------------------- */
 
+/* It is kept in one value of the engine, with a second copy of the names. */
+static enum status check_size(const struct evaluation *evaluation, const Cairn__TxnCommit *part,
+                              struct error *error) {
+    if (part->n_participants > PARTICIPANTS_MAX)
+        return error_set(error, STATUS_TOO_LARGE, "a transaction may touch at most %d ranges",
+                         PARTICIPANTS_MAX);
+    if (evaluation->payload.len <= PREPARE_BYTES_MAX) return STATUS_OK;
+    return error_set(error, STATUS_TOO_LARGE, "a PREPARE of %zu bytes; the limit is %d",
+                     evaluation->payload.len, PREPARE_BYTES_MAX);
+}
+
 /* The resolver must be able to probe every participant, and sends its decision only to them.
  * Otherwise the latches would stay for good, and no range could collect records again. */
 static enum status check_decidable(const Cairn__TxnCommit *part, struct error *error) {
@@ -51,6 +62,7 @@ enum status leader_prepare_declare(struct evaluation *evaluation, struct error *
     const Cairn__TxnCommit *part = evaluation->decoded;
     if (part->n_participants < 2 || part->rank == 0)
         return error_set(error, STATUS_INVALID, "a PREPARE without participants or rank");
+    TRY(check_size(evaluation, part, error));
     TRY(leader_declare_part(evaluation, part, error));
     evaluation_set_rank(evaluation, part->rank, LEADER_OWN_LATCHES);
     return check_decidable(part, error);

@@ -20,7 +20,11 @@
  * which has to step over the tombstones of all those that were decided lately. */
 #define OVERDUE_NS (100 * NS_PER_MS)
 #define PROBE_LIMIT_NS (2 * NS_PER_S)
-enum { LOOKED_MAX = 64 };
+enum {
+    LOOKED_MAX = 64,
+    /* What a message counts for in a round's window: thousands at once would hold the loop. */
+    PART_BYTES_MIN = TXN_PIECES_AT_ONCE * TXN_PIECE_BYTES / 512
+};
 
 /* A transaction that is being asked about. */
 struct inquiry {
@@ -89,9 +93,12 @@ static void ask(struct leader_resolver *resolver, struct txn_id part_id,
     inquiry->commit_id = leader_txn_id(entry->commit_id);
     inquiry->part_id = part_id;
     inquiry->part_bytes = entry->size_bytes / entry->n_participants;
+    if (inquiry->part_bytes < PART_BYTES_MIN) inquiry->part_bytes = PART_BYTES_MIN;
     inquiry->asks_all = !entry->names_parent;
     inquiry->round = txn_round_probe(inquiry->commit_id, names, entry->n_participants);
     mem_free(names);
+    for (size_t i = 0; i < entry->n_participants; i++)
+        inquiry->round->parts[i].size_bytes = PART_BYTES_MIN;
     inquiry->next = resolver->inquiries;
     if (inquiry->next != NULL) inquiry->next->prev = inquiry;
     resolver->inquiries = inquiry;

@@ -664,3 +664,21 @@ static void repeat_keys(void *node) {
     assert_status(STATUS_INVALID, send_forgery(node, TXN_COMMIT, &forgery));
 }
 TEST("10", 0, a_commit_reads_a_key_once_and_writes_it_once) { run_prepared(repeat_keys); }
+
+static void name_too_many(void *node) {
+    static ProtobufCBinaryData names[100 * 1000];
+    static const uint8_t name[MVCC_MAX_KEY_BYTES];
+    struct forgery forgery;
+    forge(&forgery, node);
+    names[0] = forgery.part.participant;
+    forgery.part.participants = names;
+    forgery.part.n_participants = ARRAY_LEN(names);
+    assert_status(STATUS_TOO_LARGE, send_forgery(node, TXN_PREPARE, &forgery));
+    forgery.part.n_participants = 2100;
+    for (size_t i = 1; i < forgery.part.n_participants; i++)
+        names[i] = rpc_bytes(slice_of(name, sizeof(name)));
+    assert_status(STATUS_TOO_LARGE, send_forgery(node, TXN_PREPARE, &forgery));
+}
+TEST("10", 0, a_prepare_that_cannot_be_kept_or_asked_about_is_refused) {
+    run_prepared(name_too_many);
+}
