@@ -44,9 +44,17 @@ static enum status check_size(const struct evaluation *evaluation, const Cairn__
                      evaluation->payload.len, PREPARE_BYTES_MAX);
 }
 
+/* Who asks only its parent waits for it. Names fall towards the root, so nobody waits in a
+ * circle. */
+static bool parent_comes_first(const Cairn__TxnCommit *part) {
+    return slice_compare(rpc_slice(part->participants[0]), rpc_slice(part->participant)) < 0;
+}
+
 /* The resolver must be able to probe every participant, and sends its decision only to them.
  * Otherwise the latches would stay for good, and no range could collect records again. */
 static enum status check_decidable(const Cairn__TxnCommit *part, struct error *error) {
+    if (part->names_parent && !parent_comes_first(part))
+        return error_set(error, STATUS_INVALID, "a PREPARE whose parent does not come before it");
     bool is_listed = false;
     for (size_t i = 0; i < part->n_participants; i++) {
         struct slice name = rpc_slice(part->participants[i]);

@@ -3,6 +3,8 @@
  * One round of PREPAREs in parallel. When all have said yes the transaction is committed and the
  * client is answered; DECIDE travels behind its back. So it takes one round trip more than nothing,
  * and no coordinator's log. Where answers are missing, PROBE asks for them. */
+#include <stdlib.h>
+
 #include "leader_commands.h"
 #include "mem.h"
 #include "rpc.h"
@@ -21,10 +23,15 @@ static uint64_t weigh(const struct txn *txn, const struct txn_part *part) {
     return part->size_bytes > least_bytes ? part->size_bytes : least_bytes;
 }
 
+static int by_name(const void *a, const void *b) {
+    return slice_compare(((const struct txn_part *)a)->first, ((const struct txn_part *)b)->first);
+}
+
 /* If each of n parts named all others, that would be n * n names. So only the first does. The
- * others form a tree below it, and name their parent and themselves. */
+ * others form a tree below it, and name their parent, whose name is smaller, and themselves. */
 static struct txn_round *pack_prepare(const struct txn *txn, const struct txn_parts *parts,
                                       struct txn_id commit_id) {
+    if (parts->count > FAN_OUT) qsort(parts->parts, parts->count, sizeof(*parts->parts), by_name);
     struct txn_round *round = txn_round_new(parts->count);
     ProtobufCBinaryData *names = ARENA_ARRAY(&round->arena, ProtobufCBinaryData, parts->count);
     Cairn__TxnCommit commit = CAIRN__TXN_COMMIT__INIT;

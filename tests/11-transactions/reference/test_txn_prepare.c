@@ -682,3 +682,15 @@ static void name_too_many(void *node) {
 TEST("10", 0, a_prepare_that_cannot_be_kept_or_asked_about_is_refused) {
     run_prepared(name_too_many);
 }
+
+static void name_parents(void *node) {
+    struct forgery forgery;
+    forge(&forgery, node);
+    forgery.part.names_parent = true;
+    forgery.names[0] = forgery.part.participant;
+    assert_status(STATUS_INVALID, send_forgery(node, TXN_PREPARE, &forgery));
+    forgery.names[0] = rpc_bytes(SLICE_LITERAL("c"));
+    assert_status(STATUS_INVALID, send_forgery(node, TXN_PREPARE, &forgery));
+    assert_int_equal(0, undecided(node));
+}
+TEST("10", 0, parts_cannot_be_each_others_parents) { run_prepared(name_parents); }
