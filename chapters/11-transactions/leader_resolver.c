@@ -30,7 +30,8 @@ enum {
 struct inquiry {
     struct leader_resolver *resolver; /* NULL: gone */
     struct txn_id commit_id, part_id;
-    uint64_t part_bytes; /* on average */
+    hlc_timestamp ticket; /* of its PREPARE here */
+    uint64_t part_bytes;  /* on average */
     struct txn_round *round;
     bool asks_all; /* else its parent and itself */
     struct inquiry *next, *prev;
@@ -64,11 +65,22 @@ static void inquiry_end(struct inquiry *inquiry) {
     mem_free(inquiry);
 }
 
+/* A commit from before this part was prepared is another one that has had the same id. Ours can
+ * never be prepared there, and a DECIDE at that ticket would be refused for ever. */
+static void discount_namesakes(const struct inquiry *inquiry) {
+    for (size_t i = 0; i < inquiry->round->count; i++) {
+        struct txn_round_part *part = &inquiry->round->parts[i];
+        if (part->outcome == CAIRN__TXN_OUTCOME__TXN_COMMITTED && part->timestamp < inquiry->ticket)
+            part->outcome = CAIRN__TXN_OUTCOME__TXN_ABANDONED;
+    }
+}
+
 static void answered(void *arg) {
     struct inquiry *inquiry = arg;
     struct leader_resolver *resolver = inquiry->resolver;
     for (size_t i = 0; i < inquiry->round->count; i++)
         inquiry->round->parts[i].size_bytes = inquiry->part_bytes;
+    discount_namesakes(inquiry);
     enum txn_fate fate = txn_round_resolve(inquiry->round, inquiry->asks_all, resolver->kv,
                                            resolver->env, inquiry->commit_id);
     if (fate == TXN_FATE_FORGOTTEN) {
@@ -92,6 +104,7 @@ static void ask(struct leader_resolver *resolver, struct txn_id part_id,
     inquiry->resolver = resolver;
     inquiry->commit_id = leader_txn_id(entry->commit_id);
     inquiry->part_id = part_id;
+    inquiry->ticket = entry->ticket;
     inquiry->part_bytes = entry->size_bytes / entry->n_participants;
     if (inquiry->part_bytes < PART_BYTES_MIN) inquiry->part_bytes = PART_BYTES_MIN;
     inquiry->asks_all = !entry->names_parent;

@@ -694,3 +694,20 @@ static void name_parents(void *node) {
     assert_int_equal(0, undecided(node));
 }
 TEST("10", 0, parts_cannot_be_each_others_parents) { run_prepared(name_parents); }
+
+static void use_an_id_twice(void *node) {
+    char value[16];
+    put_alone(node, "k", "old");
+    struct part whole = {.range = 1, .id = new_id(node), .writes = "z", .value = "1"};
+    struct part part = {.id = whole.id, .writes = "k", .value = "new", .other = "z"};
+    expect(COMMITTED, commit_part(node, &whole));
+    expect(PREPARED, prepare(node, &part));
+    assert_string_equal("old", get_alone(node, "k", value));
+}
+TEST("10", 0, a_prepare_under_the_id_of_an_earlier_commit_is_aborted) {
+    struct node node;
+    node_start(&node, &(struct node_options){.borders = {"m"}});
+    node_spawn(&node, use_an_id_twice, &node);
+    node_run(&node);
+    node_stop(&node);
+}
