@@ -109,7 +109,11 @@ static enum status check_plausible(const struct evaluation *evaluation, uint64_t
     return error_set(error, STATUS_INVALID, "the id %" PRIu64 " was never drawn", id);
 }
 
+/* Two ranges that are split at once with one id would both find it unused. So only nodes split,
+ * which draw theirs. */
 static enum status split_declare(struct evaluation *evaluation, struct error *error) {
+    if (!evaluation_is_for_node(evaluation))
+        return error_set(error, STATUS_INVALID, "only the nodes of the cluster name new ranges");
     const Cairn__RangeSplit *message = (Cairn__RangeSplit *)rpc_unpack(
         &cairn__range_split__descriptor, evaluation->payload, evaluation->arena);
     if (!message) return error_set(error, STATUS_INVALID, "malformed split");

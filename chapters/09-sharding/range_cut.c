@@ -4,6 +4,7 @@
 
 #include "range_commands.h"
 #include "rpc.h"
+#include "store.h"
 
 static void finish(struct range_cut *cut, enum status status, struct slice description,
                    const struct error *error) {
@@ -41,6 +42,7 @@ static void split(struct range_cut *cut, uint64_t new_id) {
                                  .request = cut->call.request,
                                  .done = on_split,
                                  .arg = cut};
+    cut->call.request.principal = PRINCIPAL_NODE;
     kv_start(cut->kv, &cut->call);
 }
 

@@ -150,7 +150,7 @@ static enum status send_split(struct world *world, int key, uint64_t new_id) {
     name_key(name, key);
     split.key = rpc_bytes(slice_of_string(name));
     split.new_id = new_id;
-    return send_command(world, 1, key, RANGE_SPLIT, &split.base, NULL);
+    return send_command(world, 1, key, RANGE_SPLIT, &split.base, PRINCIPAL_NODE);
 }
 
 /* Its gateway has not heard the answer. The new leader has never had the right range. */

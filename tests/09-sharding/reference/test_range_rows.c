@@ -32,8 +32,8 @@ static void on_answer(struct kv_call *call, enum status status, struct slice rep
 
 static bool is_in(void *answer) { return ((struct answer *)answer)->is_in; }
 
-static struct answer ask_first_range(struct world *world, uint64_t node, uint32_t command,
-                                     const ProtobufCMessage *message) {
+static struct answer ask_as(const char *principal, struct world *world, uint64_t node,
+                            uint32_t command, const ProtobufCMessage *message) {
     struct answer answer = {0};
     struct client *client = &world->clients[0];
     struct env *env = sim_env(world->sim, node);
@@ -46,9 +46,15 @@ static struct answer ask_first_range(struct world *world, uint64_t node, uint32_
                                     .request = request_init(env_deadline_ns(env, 3 * NS_PER_S)),
                                     .done = on_answer,
                                     .arg = &answer};
+    client->call.request.principal = principal;
     env_post(env, &client->task);
     assert_true(sim_run_until(world->sim, is_in, &answer, 10 * NS_PER_S));
     return answer;
+}
+
+static struct answer ask_first_range(struct world *world, uint64_t node, uint32_t command,
+                                     const ProtobufCMessage *message) {
+    return ask_as(NULL, world, node, command, message);
 }
 
 static void expect_rows(struct world *world, uint64_t node, const char *from, size_t rows) {
@@ -212,8 +218,23 @@ TEST("1", 0, a_split_with_an_id_that_cannot_have_been_drawn_is_refused) {
     world_open(world, 1, 1);
     for (size_t i = 0; i < ARRAY_LEN(ids); i++) {
         split.new_id = ids[i];
-        assert_status(STATUS_INVALID, ask_first_range(world, 1, RANGE_SPLIT, &split.base).status);
+        assert_status(STATUS_INVALID,
+                      ask_as(PRINCIPAL_NODE, world, 1, RANGE_SPLIT, &split.base).status);
     }
     assert_status(STATUS_OK, split_and_wait(world, 1, 30));
+    world_close(world);
+}
+
+TEST("1", 0, a_client_does_not_choose_the_id_of_a_new_range) {
+    struct world *world = MEM_NEW(struct world);
+    Cairn__RangeSplit split = CAIRN__RANGE_SPLIT__INIT;
+    split.key = rpc_bytes(SLICE_LITERAL("30"));
+    split.new_id = 100;
+    world_open(world, 1, 1);
+    expect_rows(world, 1, "", 1);
+    uint64_t leader = leader_of(world, RANGE_ID_FIRST); /* what a node passes on is a node's */
+    assert_status(STATUS_INVALID, ask_first_range(world, leader, RANGE_SPLIT, &split.base).status);
+    assert_status(STATUS_OK,
+                  ask_as(PRINCIPAL_NODE, world, leader, RANGE_SPLIT, &split.base).status);
     world_close(world);
 }
