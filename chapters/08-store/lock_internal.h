@@ -33,6 +33,7 @@ struct lock_table {
     size_t max_locks;
     struct lock **locks;
     size_t lock_buckets, lock_count;
+    size_t key_bytes; /* of all locks */
     struct lock_txn **txns;
     size_t txn_buckets, txn_count;
     struct lock_txn *first_txn, *last_txn;

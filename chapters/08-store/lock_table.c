@@ -155,6 +155,7 @@ static void lock_add(struct lock_table *table, struct slice key, uint64_t hash,
     lock->hash_next = *at;
     *at = lock;
     table->lock_count++;
+    table->key_bytes += key.len;
     hold(lock, txn);
 }
 
@@ -164,6 +165,7 @@ static void lock_drop(struct lock_table *table, struct lock *lock) {
         at = &(*at)->hash_next;
     *at = lock->hash_next;
     table->lock_count--;
+    table->key_bytes -= lock->key_len;
     mem_free(lock);
 }
 
@@ -234,7 +236,8 @@ enum status lock_table_acquire(struct lock_table *table, struct txn_id id, struc
     assert(wait->lock == NULL);
     uint64_t hash = hash_key(key);
     struct lock *lock = *find_lock(table, key, hash);
-    if (lock == NULL && table->lock_count >= table->max_locks) return STATUS_BUSY;
+    bool is_full = table->lock_count >= table->max_locks || table->key_bytes >= LOCK_KEY_BYTES_MAX;
+    if (lock == NULL && is_full) return STATUS_BUSY;
     struct lock_txn *txn = txn_get_or_add(table, id, now_ns);
     if (lock == NULL) {
         lock_add(table, key, hash, txn);

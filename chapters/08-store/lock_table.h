@@ -49,13 +49,15 @@ struct lock_wait {
     struct lock_wait *txn_next, *txn_prev; /* of the same transaction */
 };
 
+enum { LOCK_KEY_BYTES_MAX = 16 * 1024 * 1024 };
+
 /* timeout_ns: a holder not heard of for so long loses its locks. */
 struct lock_table *lock_table_new(uint64_t timeout_ns, size_t max_locks);
 void lock_table_free(struct lock_table *table); /* no one may wait */
 
 /* OK: held now (also when it was before). WOULD_BLOCK: queued, `done` follows. DEADLOCK: not
- * queued. BUSY: max_locks are held, and this key is not among them. Being granted counts as a
- * sign of life. */
+ * queued. BUSY: max_locks are held, or LOCK_KEY_BYTES_MAX of keys, and this key is not among them.
+ * Being granted counts as a sign of life. */
 enum status lock_table_acquire(struct lock_table *table, struct txn_id txn, struct slice key,
                                uint64_t now_ns, struct lock_wait *wait) MUST_CHECK;
 /* The same without queueing: OK, WOULD_BLOCK, BUSY. */

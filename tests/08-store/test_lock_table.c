@@ -93,6 +93,19 @@ TEST("2", 0, trying_never_queues) {
     desk_close(&desk);
 }
 
+TEST("2", 0, long_keys_fill_the_table_sooner) {
+    static uint8_t key[LOCK_KEY_BYTES_MAX / 16];
+    struct slice slice = slice_of(key, sizeof(key));
+    struct desk desk;
+    desk_open(&desk, 100);
+    for (key[0] = 0; key[0] < 16; key[0]++)
+        assert_status(STATUS_OK, lock_table_try(desk.table, desk_id(1), slice, 0));
+    assert_status(STATUS_BUSY, lock_table_try(desk.table, desk_id(1), slice, 0));
+    release(&desk, 1);
+    assert_status(STATUS_OK, lock_table_try(desk.table, desk_id(1), slice, 0));
+    desk_close(&desk);
+}
+
 TEST("2", 0, release_ends_the_waits_of_the_transaction) {
     struct desk desk;
     desk_open(&desk, 100);
