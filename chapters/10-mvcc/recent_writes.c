@@ -29,6 +29,8 @@ struct recent_writes {
     struct bucket *buckets;       /* as many as the ring has places */
     size_t capacity, count, next; /* next: where the next write goes */
     size_t capacity_max;
+    size_t key_bytes; /* that the ring's places have room for */
+    size_t added;     /* since the last trim */
     hlc_timestamp oldest;
     uint64_t term;
 };
@@ -90,7 +92,24 @@ static void grow(struct recent_writes *recent) {
         note_in_bucket(recent, &ring[i]);
 }
 
+static void shrink(struct recent_writes *recent) {
+    recent_writes_forget(recent, 0);
+    for (size_t i = 0; i < recent->capacity; i++)
+        mem_free(recent->ring[i].key);
+    mem_free(recent->ring);
+    if (recent->capacity > FIRST_CAPACITY) recent->capacity = FIRST_CAPACITY;
+    recent->ring = mem_zalloc(recent->capacity * sizeof(*recent->ring));
+    recent->next = recent->key_bytes = 0;
+}
+
+void recent_writes_trim(struct recent_writes *recent) {
+    if (recent->capacity > FIRST_CAPACITY && recent->added < recent->capacity / 8) shrink(recent);
+    recent->added = 0;
+}
+
 void recent_writes_add(struct recent_writes *recent, struct slice key, hlc_timestamp timestamp) {
+    recent->added++;
+    if (recent->key_bytes > RECENT_KEY_BYTES_MAX) shrink(recent);
     if (recent->count == recent->capacity && recent->capacity < recent->capacity_max) grow(recent);
     struct recent_write *write = &recent->ring[recent->next];
     hlc_timestamp largest = recent->count > 0 ? write_at(recent, 1)->largest : 0;
@@ -102,6 +121,7 @@ void recent_writes_add(struct recent_writes *recent, struct slice key, hlc_times
     recent->next = (recent->next + 1) % recent->capacity;
     if (key.len > write->key_capacity) {
         write->key = mem_realloc(write->key, key.len);
+        recent->key_bytes += key.len - write->key_capacity;
         write->key_capacity = key.len;
     }
     if (key.len > 0) memcpy(write->key, key.data, key.len);

@@ -22,6 +22,9 @@
 
 struct recent_writes;
 
+/* When its keys take more, the ring forgets them all. */
+enum { RECENT_KEY_BYTES_MAX = 8 * 1024 * 1024 };
+
 /* capacity: writes that are remembered at most; memory grows with them. */
 struct recent_writes *recent_writes_new(size_t capacity);
 void recent_writes_free(struct recent_writes *recent);
@@ -35,6 +38,9 @@ void recent_writes_add(struct recent_writes *recent, struct slice key, hlc_times
 void recent_writes_retract(struct recent_writes *recent, uint64_t term, hlc_timestamp timestamp);
 /* A commit with too many keys to be worth remembering: all up to `timestamp` is forgotten. */
 void recent_writes_forget(struct recent_writes *recent, hlc_timestamp timestamp);
+/* Now and then: a ring that is much larger than what was added since the last time forgets all, and
+ * gives its memory back. Most of a node's ranges have been busy once. */
+void recent_writes_trim(struct recent_writes *recent);
 
 enum recent_answer { RECENT_UNCHANGED, RECENT_CHANGED, RECENT_UNKNOWN };
 /* Was a key in one of the spans written in (after, upto]? CHANGED: *key borrows until the next

@@ -79,6 +79,7 @@ static void on_tick(void *arg) {
     struct leader_collector *collector = arg;
     struct store *store = collector->commands->mvcc->store;
     start_tick(collector);
+    recent_writes_trim(collector->commands->recent);
     if (store_leads(store, NULL) && collector->state == COLLECTOR_RESTS) tend(collector, store);
 }
 

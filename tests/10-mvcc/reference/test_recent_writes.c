@@ -123,3 +123,29 @@ TEST("4", 2, a_write_with_an_old_stamp_does_not_hide_those_before_it) {
     assert_int_equal(RECENT_UNCHANGED, ask(recent, "late", NULL, 115));
     recent_writes_free(recent);
 }
+
+TEST("4", 0, long_keys_are_forgotten_sooner) {
+    static const uint8_t key[16 * 1024];
+    hlc_timestamp last = 110 + RECENT_KEY_BYTES_MAX / sizeof(key);
+    struct recent_writes *recent = recent_writes_new(64 * 1024);
+    recent_writes_enter_term(recent, 1, 100);
+    for (hlc_timestamp t = 101; t <= last; t++)
+        recent_writes_add(recent, slice_of(key, sizeof(key)), t);
+    assert_int_equal(RECENT_UNKNOWN, ask(recent, "x", NULL, 100));
+    assert_int_equal(RECENT_UNCHANGED, ask(recent, "x", NULL, last - 1));
+    recent_writes_free(recent);
+}
+
+TEST("4", 0, a_ring_that_has_fallen_quiet_forgets) {
+    struct recent_writes *recent = recent_writes_new(1024);
+    recent_writes_enter_term(recent, 1, 100);
+    for (hlc_timestamp t = 101; t <= 1000; t++)
+        recent_writes_add(recent, SLICE_LITERAL("k"), t);
+    recent_writes_trim(recent);
+    assert_int_equal(RECENT_CHANGED, ask(recent, "k", NULL, 999));
+    recent_writes_trim(recent);
+    assert_int_equal(RECENT_UNKNOWN, ask(recent, "k", NULL, 999));
+    recent_writes_add(recent, SLICE_LITERAL("k"), 1001);
+    assert_int_equal(RECENT_CHANGED, ask(recent, "k", NULL, 1000));
+    recent_writes_free(recent);
+}
