@@ -3,7 +3,27 @@
  *
  * Both are latched like reads and writes, and stay so while the transaction is prepared. So a
  * commit that relies on a description comes wholly before its change, or is refused. */
+#include <stdlib.h>
+
 #include "leader_internal.h"
+
+static int by_bytes(const void *a, const void *b) {
+    return slice_compare(*(const struct slice *)a, *(const struct slice *)b);
+}
+
+/* Each copy of a fence's latch would conflict with each copy in the next commit. */
+static enum status check_raised_once(const Cairn__TxnCommit *part, struct arena *arena,
+                                     struct error *error) {
+    if (part->n_raised < 2) return STATUS_OK;
+    struct slice *prefixes = ARENA_ARRAY(arena, struct slice, part->n_raised);
+    for (size_t i = 0; i < part->n_raised; i++)
+        prefixes[i] = rpc_slice(part->raised[i]->prefix);
+    qsort(prefixes, part->n_raised, sizeof(*prefixes), by_bytes);
+    for (size_t i = 1; i < part->n_raised; i++)
+        if (slice_equal(prefixes[i - 1], prefixes[i]))
+            return error_set(error, STATUS_INVALID, "a fence that is raised twice");
+    return STATUS_OK;
+}
 
 static enum status check(const Cairn__TxnCommit *part, struct error *error) {
     TRY(mvcc_check_fence_count(part->n_fences, error));
@@ -46,6 +66,7 @@ void leader_fence_latches(const struct leader_commands *commands, const Cairn__T
 enum status leader_fences_declare(struct evaluation *evaluation, const Cairn__TxnCommit *part,
                                   struct error *error) {
     TRY(check(part, error));
+    TRY(check_raised_once(part, evaluation->arena, error));
     size_t count = leader_fence_latch_count(part);
     struct latch *latches = ARENA_ARRAY(evaluation->arena, struct latch, count);
     leader_fence_latches(evaluation->command->context, part, evaluation->arena, latches);

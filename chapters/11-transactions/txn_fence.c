@@ -38,6 +38,8 @@ hlc_timestamp txn_fence_since(const struct txn *txn, struct slice prefix) {
 }
 
 void txn_raise_fence(struct txn *txn, struct slice prefix) {
+    for (const struct txn_fence *other = txn->raised; other; other = other->next)
+        if (slice_equal(other->prefix, prefix)) return;
     struct txn_fence *raised = ARENA_NEW(&txn->arena, struct txn_fence);
     raised->prefix = arena_dup_slice(&txn->arena, prefix);
     raised->next = txn->raised;

@@ -711,3 +711,22 @@ TEST("10", 0, a_prepare_under_the_id_of_an_earlier_commit_is_aborted) {
     node_run(&node);
     node_stop(&node);
 }
+
+static void raise_twice(void *node) {
+    Cairn__TxnSpan keys = CAIRN__TXN_SPAN__INIT;
+    Cairn__TxnFence fence = CAIRN__TXN_FENCE__INIT, *fences[] = {&fence, &fence};
+    struct forgery forgery;
+    fence.prefix = keys.start = rpc_bytes(SLICE_LITERAL("b"));
+    keys.end = rpc_bytes(SLICE_LITERAL("c"));
+    fence.keys = &keys;
+    forge(&forgery, node);
+    forgery.part.raised = fences;
+    forgery.part.n_raised = ARRAY_LEN(fences);
+    assert_status(STATUS_INVALID, send_forgery(node, TXN_COMMIT, &forgery));
+    struct txn *txn = node_begin(node);
+    txn_raise_fence(txn, SLICE_LITERAL("b"));
+    txn_raise_fence(txn, SLICE_LITERAL("b"));
+    assert_status(STATUS_OK, txn_commit(txn, NULL));
+    txn_free(txn);
+}
+TEST("10", 0, a_commit_raises_a_fence_once) { run_prepared(raise_twice); }
