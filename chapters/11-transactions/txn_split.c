@@ -28,30 +28,51 @@ static void narrow(struct txn_part *part, struct slice border) {
         part->end = border;
 }
 
-/* Of the newest part. The news of a merge may have come since the others were made. If two parts
- * shared keys they might get the same name, and the PREPARE of one would count for both. */
-static void narrow_to_piece(const struct txn_parts *parts, struct txn_part *part) {
+/* How many parts begin at or below the key. */
+static size_t count_upto(const struct txn_parts *parts, struct slice key) {
+    size_t low = 0, high = parts->count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (slice_compare(parts->parts[parts->by_start[middle]].start, key) <= 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+/* Of a new part, behind `below` others. The news of a merge may have come since the others were
+ * made. If two parts shared keys they might get the same name, and the PREPARE of one would count
+ * for both. */
+static void narrow_to_piece(const struct txn_parts *parts, struct txn_part *part, size_t below) {
     for (size_t i = 0; i < parts->border_count; i++)
         narrow(part, parts->borders[i]);
-    for (const struct txn_part *other = parts->parts; other < part; other++) {
-        narrow(part, other->start);
-        narrow(part, other->end);
-    }
+    if (below > 0) narrow(part, parts->parts[parts->by_start[below - 1]].end);
+    if (below < parts->count) narrow(part, parts->parts[parts->by_start[below]].start);
+}
+
+static void add_part(struct txn_parts *parts, struct slice key, size_t below) {
+    struct kv_range range = kv_locate(parts->kv, key, false);
+    ARENA_GROW(parts->arena, parts->parts, parts->count);
+    ARENA_GROW(parts->arena, parts->by_start, parts->count);
+    struct txn_part *part = &parts->parts[parts->count];
+    part->start = part->range_start = arena_dup_slice(parts->arena, range.start);
+    part->end = part->range_end = arena_dup_slice(parts->arena, range.end);
+    part->first = key;
+    narrow_to_piece(parts, part, below);
+    size_t *at = &parts->by_start[below];
+    memmove(at + 1, at, (parts->count - below) * sizeof(*at));
+    *at = parts->count++;
 }
 
 static struct txn_part *part_of(struct txn_parts *parts, struct slice key) {
     if (parts->last < parts->count && holds(&parts->parts[parts->last], key))
         return &parts->parts[parts->last];
-    for (parts->last = 0; parts->last < parts->count; parts->last++)
-        if (holds(&parts->parts[parts->last], key)) return &parts->parts[parts->last];
-    struct kv_range range = kv_locate(parts->kv, key, false);
-    ARENA_GROW(parts->arena, parts->parts, parts->count);
-    struct txn_part *part = &parts->parts[parts->count++];
-    part->start = part->range_start = arena_dup_slice(parts->arena, range.start);
-    part->end = part->range_end = arena_dup_slice(parts->arena, range.end);
-    part->first = key;
-    narrow_to_piece(parts, part);
-    return part;
+    size_t below = count_upto(parts, key);
+    if (below == 0 || !holds(&parts->parts[parts->by_start[below - 1]], key))
+        add_part(parts, key, below++);
+    parts->last = parts->by_start[below - 1];
+    return &parts->parts[parts->last];
 }
 
 static void touch(struct txn_part *part, struct slice key) {

@@ -26,6 +26,8 @@ struct txn_parts {
     struct arena *arena; /* of everything here */
     struct txn_part *parts;
     size_t count;
+    /* the places of the parts, in the order of their keys, while keys are added */
+    size_t *by_start;
     struct slice *borders; /* between pieces, ascending */
     size_t border_count;
     size_t last; /* where the last key went: the next one often follows it */

@@ -3,12 +3,15 @@
  * The node begins with one range, unless said otherwise, and its gateway learns of every border
  * from whom it asks in vain. */
 #include <stdio.h>
+#include <time.h>
 
 #include "codec.h"
 #include "harness.h"
 #include "node_borders.h"
 #include "prepare_fixture.h"
 #include "range_kv.h"
+#include "rpc.h"
+#include "txn_split.h"
 
 static void run_with(const struct node_options *options, void (*body)(void *node)) {
     struct node node;
@@ -400,4 +403,34 @@ static void grow_at_the_end(void *arg) {
 }
 TEST("11", 0, ranges_that_were_just_born_do_not_keep_others_from_forgetting) {
     run_with(&(struct node_options){.collects_records = true}, grow_at_the_end);
+}
+
+enum { TINY_RANGES = 40 * 1000 };
+
+/* Each range begins at a number of four bytes. */
+static void locate_tiny(struct kv *kv, struct slice key, bool before, struct kv_range *out) {
+    static uint8_t end[4];
+    (void)kv, (void)before;
+    store_u32be(end, load_u32be(key.data) + 1);
+    *out = (struct kv_range){.start = key, .end = slice_of(end, sizeof(end))};
+}
+
+/* It is done on the loop, in one turn. To compare each part with each other takes ten seconds. */
+TEST("11", 0, a_scan_over_very_many_ranges_is_soon_cut_into_parts) {
+    static const struct kv_ops ops = {.locate = locate_tiny};
+    struct kv kv = {.ops = &ops};
+    struct txn_parts parts;
+    struct arena arena;
+    uint8_t start[4] = {0}, end[4];
+    store_u32be(end, TINY_RANGES);
+    Cairn__TxnSpan span = CAIRN__TXN_SPAN__INIT;
+    span.start = rpc_bytes(slice_of(start, sizeof(start)));
+    span.end = rpc_bytes(slice_of(end, sizeof(end)));
+    arena_init(&arena, 0);
+    txn_parts_init(&parts, &kv, &arena);
+    clock_t began = clock();
+    txn_parts_add_read(&parts, &span);
+    assert_true(clock() - began < 2 * CLOCKS_PER_SEC);
+    assert_int_equal(TINY_RANGES, parts.count);
+    arena_deinit(&arena);
 }
