@@ -91,18 +91,16 @@ enum status leader_spans_changed(struct evaluation *evaluation, Cairn__TxnSpan *
         *changed = answer == RECENT_CHANGED;
         if (answer != RECENT_UNKNOWN) return STATUS_OK;
     }
+    if (take_finding(evaluation, changed, key)) return STATUS_OK;
     struct mvcc_points points;
     mvcc_points_init(&points, &evaluation->reader);
     struct buf found = BUF_INIT;
     const struct leader_commands *commands = evaluation->command->context;
     enum status status =
         mvcc_threshold_read(evaluation, &commands->mvcc->threshold, &points.threshold, error);
-    /* The lane may have seen a collection half applied: its deletions, but not its threshold. */
-    bool is_known =
-        status == STATUS_OK && after >= points.threshold && take_finding(evaluation, changed, key);
-    if (status == STATUS_OK && !is_known)
+    if (status == STATUS_OK)
         status = search_versions(&points, spans, count, after, upto, changed, &found, error);
-    if (*changed && !is_known) *key = arena_dup_slice(evaluation->arena, buf_slice(&found));
+    if (*changed) *key = arena_dup_slice(evaluation->arena, buf_slice(&found));
     if (status == STATUS_OK && evaluation->rehearsal) leave_finding(evaluation, *changed, key);
     if (status == STATUS_WOULD_BLOCK) evaluation->is_long = points.looks > MVCC_LOOKS_ON_LOOP_MAX;
     buf_deinit(&found);

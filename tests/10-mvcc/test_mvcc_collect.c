@@ -226,6 +226,35 @@ TEST("2.4", 0, a_deleted_row_does_not_come_back_while_its_collection_is_applied)
     finish(&fixture);
 }
 
+/* Whoever takes a snapshot between two portions learns the threshold from that snapshot. */
+static enum status write_threshold_first(struct engine *engine, const struct write_batch *batch,
+                                         struct error *error) {
+    struct slice rest = write_batch_encoded(batch);
+    struct write_op op;
+    bool is_raised = false;
+    while (write_batch_next(&rest, &op)) {
+        if (op.kind == WRITE_PUT)
+            is_raised = true;
+        else if (!is_raised)
+            fail_msg("a version goes before the threshold is written: a reader who comes in "
+                     "between finds a past with holes, and is not refused");
+    }
+    return real_ops->write(engine, batch, error);
+}
+
+TEST("2.4", 0, the_threshold_is_written_before_the_first_version_goes) {
+    struct fixture fixture;
+    start(&fixture);
+    write_key(&fixture, "k", "1");
+    hlc_timestamp second = write_key(&fixture, "k", "2");
+    real_ops = fixture.node.engine->ops;
+    struct engine_ops ops = *real_ops;
+    ops.write = write_threshold_first;
+    fixture.node.engine->ops = &ops;
+    assert_int_equal(1, collect_up_to(&fixture, second));
+    finish(&fixture);
+}
+
 /* ---- many keys as one range ------------------------------------------------------------------ */
 
 TEST("2.5", 0, many_dead_neighbours_go_as_one_range) {
