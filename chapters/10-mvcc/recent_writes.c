@@ -74,6 +74,14 @@ static void note_in_bucket(struct recent_writes *recent, const struct recent_wri
     if (write->timestamp >= bucket->timestamp) *bucket = (struct bucket){write->timestamp, hash};
 }
 
+/* Anew, for a ring of another size. */
+static void fill_buckets(struct recent_writes *recent) {
+    mem_free(recent->buckets);
+    recent->buckets = mem_zalloc(recent->capacity * sizeof(*recent->buckets));
+    for (size_t i = 1; i <= recent->count; i++)
+        note_in_bucket(recent, write_at(recent, i));
+}
+
 /* The ring is full: the oldest write, which is the next to go, becomes the first of a larger
  * one. */
 static void grow(struct recent_writes *recent) {
@@ -86,10 +94,7 @@ static void grow(struct recent_writes *recent) {
     recent->ring = ring;
     recent->capacity = capacity;
     recent->next = recent->count;
-    mem_free(recent->buckets);
-    recent->buckets = mem_zalloc(capacity * sizeof(*recent->buckets));
-    for (size_t i = 0; i < recent->count; i++)
-        note_in_bucket(recent, &ring[i]);
+    fill_buckets(recent);
 }
 
 static void shrink(struct recent_writes *recent) {
@@ -100,6 +105,7 @@ static void shrink(struct recent_writes *recent) {
     if (recent->capacity > FIRST_CAPACITY) recent->capacity = FIRST_CAPACITY;
     recent->ring = mem_zalloc(recent->capacity * sizeof(*recent->ring));
     recent->next = recent->key_bytes = 0;
+    fill_buckets(recent);
 }
 
 void recent_writes_trim(struct recent_writes *recent) {
