@@ -102,13 +102,12 @@ void ranges_remove_absorbed(struct ranges *ranges) {
             remove_if_absorbed(ranges->all[i]);
 }
 
-/* A range keeps its first key for life. The janitor would ask that key's leader, but the newer
- * range may need this node's vote to have one. */
+/* The janitor would ask the newer range's leader first, but that range may need this node's vote
+ * to have one. */
 void ranges_remove_replaced(struct ranges *ranges, const struct range_descriptor *newer) {
     for (size_t i = 0; i < ranges->count; i++) {
         const struct range_descriptor *ours = ranges->all[i]->seen.descriptor;
-        if (ours->phase == RANGE_FROZEN && ours->id != newer->id && ours->epoch < newer->epoch &&
-            range_holds(newer, ours->start))
+        if (ours->phase == RANGE_FROZEN && range_replaces(newer, ours))
             ranges_remove(ranges, ours->id);
     }
 }

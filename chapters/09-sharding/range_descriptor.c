@@ -23,6 +23,11 @@ bool range_reaches_further(const struct range_descriptor *a, const struct range_
     return b->end.len > 0 && (a->end.len == 0 || slice_compare(a->end, b->end) > 0);
 }
 
+bool range_replaces(const struct range_descriptor *newer, const struct range_descriptor *older) {
+    return newer->id != older->id && newer->epoch > older->epoch &&
+           range_holds(newer, older->start);
+}
+
 const struct range_replica *range_replica_on(const struct range_descriptor *range,
                                              uint64_t node_id) {
     for (size_t i = 0; i < range->replica_count; i++)

@@ -47,6 +47,8 @@ bool range_holds_before(const struct range_descriptor *range, struct slice key);
 bool range_overlaps(const struct range_descriptor *a, const struct range_descriptor *b);
 /* `a` holds keys beyond the end of `b`. */
 bool range_reaches_further(const struct range_descriptor *a, const struct range_descriptor *b);
+/* `newer` has merged `older` away. A range keeps its first key for life, and now another has it. */
+bool range_replaces(const struct range_descriptor *newer, const struct range_descriptor *older);
 
 /* NULL: the node has none. */
 const struct range_replica *range_replica_on(const struct range_descriptor *range,

@@ -22,11 +22,10 @@ struct range_janitor {
     uint64_t range, replica; /* that the call is about; 0: there is none */
 };
 
-/* Whether `news` is not older than what the replica knows, and does not name it. A range keeps its
- * first key for life: if another one holds that now, it was merged. */
+/* Whether `news` is not older than what the replica knows, and does not name it. */
 static bool disowns(const struct range_descriptor *news, const struct local_range *range) {
+    if (news->id != range->id) return range_replaces(news, range->descriptor);
     if (news->epoch < range->descriptor->epoch) return false;
-    if (news->id != range->id) return range_holds(news, range->descriptor->start);
     for (size_t i = 0; i < news->replica_count; i++)
         if (news->replicas[i].replica_id == replica_id(range->replica)) return false;
     return true;
