@@ -422,7 +422,7 @@ lint: $(foreach l,$(LAYERS),$(GEN_H.$(l))) $(B)/compile_commands.json
 FILES ?= $(wildcard lib/*.[ch] chapters/*/*.[ch] final/*.[ch] final/*/*.[ch] tests/*/*.[ch] tests/*/reference/*.[ch] tests/*/model/*.[ch])
 format:
 	@python3 tests/lint/wrap.py $(filter %.c %.h,$(FILES))
-	@clang-format -i $(filter %.c %.h,$(FILES)) </dev/null
+	@$(if $(filter %.c %.h,$(FILES)),clang-format -i $(filter %.c %.h,$(FILES)))
 
 deps:
 	@CC="$(CC)" sh tests/lint/deps.sh install $(DEPS_FILES)
