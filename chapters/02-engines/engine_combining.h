@@ -5,8 +5,8 @@
 
 #include "engine.h"
 
-/* RocksDB holds the loop for up to about 3 ms to take this many random keys. That is longer than we
- * like, but with 256 a cluster inserts about a tenth fewer rows. */
+/* RocksDB holds the loop for about 3 ms to take this many random keys, and at worst for 6. That is
+ * longer than we like, but with 256 a cluster inserts about a tenth fewer rows. */
 enum { COMBINED_WRITES_MAX = 1024 };
 
 /* Takes `below` over: use, and close, only what it returns. Up to `capacity` puts and deletes, at
