@@ -275,16 +275,13 @@ static void bound_walk(const struct collect_request *request, struct buf *lower,
 
 /* The threshold goes in front of the deletions. A read on a lane takes it from its snapshot, which
  * may hold only the first portions of the batch. */
-static enum status announce_deletions(struct evaluation *evaluation,
-                                      struct mvcc_threshold *threshold, hlc_timestamp value,
-                                      struct error *error) {
+static void announce_deletions(struct evaluation *evaluation, struct mvcc_threshold *threshold,
+                               hlc_timestamp value) {
     struct write_batch deletions = *evaluation->batch;
     write_batch_init(evaluation->batch);
     raise_threshold(evaluation, threshold, value);
-    enum status status =
-        write_batch_append_encoded(evaluation->batch, write_batch_encoded(&deletions), error);
+    write_batch_append(evaluation->batch, &deletions);
     write_batch_deinit(&deletions);
-    return status;
 }
 
 enum status mvcc_collect_evaluate(struct evaluation *evaluation, struct error *error) {
@@ -312,7 +309,7 @@ enum status mvcc_collect_evaluate(struct evaluation *evaluation, struct error *e
     buf_deinit(&walk.last);
     if (status != STATUS_OK) return status;
     evaluation->makes_room = true;
-    if (walk.keys > 0) TRY(announce_deletions(evaluation, &mvcc->threshold, walk.threshold, error));
+    if (walk.keys > 0) announce_deletions(evaluation, &mvcc->threshold, walk.threshold);
     rpc_pack(evaluation->reply, &reply.base);
     return STATUS_OK;
 }

@@ -99,6 +99,7 @@ TEST("3", 1, the_new_range_inherits_a_threshold_that_was_rising_when_the_split_c
     uint64_t leader = leader_of(world, RANGE_ID_FIRST);
     struct store *store = ranges_find(ranges_of(world, leader), RANGE_ID_FIRST)->store;
     struct request request = request_init(REQUEST_NO_DEADLINE);
+    request.principal = PRINCIPAL_NODE;
     struct buf payload = BUF_INIT, value = BUF_INIT;
     Cairn__RangeSplit split = CAIRN__RANGE_SPLIT__INIT;
     split.key = rpc_bytes(SLICE_LITERAL("30"));
