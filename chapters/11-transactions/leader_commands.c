@@ -277,7 +277,8 @@ void leader_commands_register(struct leader_commands *commands, struct mvcc_stor
              leader_horizon_evaluate},
         }};
     commands->committed =
-        metrics_counter(metrics, "cairn_txn_commits_total", "Transactions that were committed.");
+        metrics_counter(metrics, "cairn_txn_commits_total",
+                        "Transactions within one range that this node committed as its leader.");
     commands->conflicts = metrics_counter(metrics, "cairn_txn_conflicts_total",
                                           "Commits refused: what was read had changed.");
     commands->exists = metrics_counter(metrics, "cairn_txn_duplicate_keys_total",
