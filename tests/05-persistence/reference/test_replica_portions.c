@@ -18,8 +18,7 @@ static struct slice key_of(size_t number, uint8_t key[5]) {
     return slice_of(key, 5);
 }
 
-/* ---- the state machine: an entry "all" writes all keys
- * ------------------------------------------- */
+/* ---- the state machine: an entry "all" writes all keys --------------------------------------- */
 
 static enum status apply(void *self, const struct applied_entry *entry, struct write_batch *batch,
                          struct error *error) {
