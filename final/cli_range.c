@@ -64,6 +64,17 @@ static enum status await_while_healthy(struct cli_ask *ask, const char *host, ui
     return cli_ask_await(ask, error);
 }
 
+/* A leader would hand its range over, and then wait in vain for a node that does not exist. */
+static enum status check_target(const struct question *question, const struct cli_nodes *nodes,
+                                struct error *error) {
+    if (question->method != METHOD_RANGE_MOVE) return STATUS_OK;
+    uint64_t id = ((const Cairn__RangeMove *)question->message)->add_node;
+    for (size_t i = 0; i < nodes->count; i++)
+        if (nodes->items[i].id == id) return STATUS_OK;
+    return error_set(error, STATUS_NOT_FOUND, "there is no node %" PRIu64 "; see cairn node list",
+                     id);
+}
+
 /* Replies are appended: protobuf reads them as one message with the lists of all. */
 static enum status ask_nodes(struct rpc_context *rpc, const struct cli_options *options,
                              const struct question *question, struct buf *reply,
@@ -73,8 +84,10 @@ static enum status ask_nodes(struct rpc_context *rpc, const struct cli_options *
     struct arena arena;
     arena_init(&arena, 0);
     best->status = cli_find_nodes(rpc, options, &arena, &nodes, best); /* no node holds all */
+    if (best->status == STATUS_OK) best->status = check_target(question, &nodes, best);
+    size_t count = best->status == STATUS_OK ? nodes.count : 0;
     if (question->message) rpc_pack(&payload, question->message);
-    for (size_t k = 0; k < nodes.count; k++) {
+    for (size_t k = 0; k < count; k++) {
         struct cli_ask ask;
         struct error error;
         char host[MEMBER_ADDRESS_MAX];

@@ -70,6 +70,7 @@ def a_replica_is_moved_by_hand_even_if_it_leads():
         cluster.add()
         within(cluster.cairn("range", "move", "1", "1")[1], "three numbers")
         within(cluster.cairn("range", "move", "99", "1", "4")[1], "there is no range 99")
+        within(cluster.cairn("range", "move", "1", "1", "9")[1], "there is no node 9")
         leader = cluster.leader().number
         code, text = cluster.cairn("range", "move", cluster.ranges()[-1]["range"], str(leader), "4")
         equal(0, code, text)
