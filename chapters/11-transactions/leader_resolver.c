@@ -22,8 +22,8 @@
 #define PROBE_LIMIT_NS (2 * NS_PER_S)
 enum {
     LOOKED_MAX = 64,
-    /* What a message counts for in a round's window: thousands at once would hold the loop. */
-    PART_BYTES_MIN = TXN_PIECES_AT_ONCE * TXN_PIECE_BYTES / 512
+    /* What a message counts for in a round's window. */
+    PART_BYTES_MIN = TXN_PIECES_AT_ONCE * TXN_PIECE_BYTES / TXN_PARTS_AT_ONCE
 };
 
 /* A transaction that is being asked about. */

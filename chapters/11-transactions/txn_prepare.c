@@ -10,16 +10,16 @@
 #include "rpc.h"
 #include "txn_internal.h"
 
-enum { FAN_OUT = 8, PARTS_AT_ONCE = 512 };
+enum { FAN_OUT = 8 };
 
 /* Every attempt has an id of its own, but keeps its age: the oldest is never in anybody's way. */
 static uint64_t rank_of(struct txn_id id) {
     return (id.begin & ~UINT64_C(0xffff)) | (id.random & 0xffff) | 1;
 }
 
-/* Even a part without writes is a proposal, and thousands at once would hold the loop. */
+/* What a part counts for in the round's window. */
 static uint64_t weigh(const struct txn *txn, const struct txn_part *part) {
-    uint64_t least_bytes = txn_window_bytes(txn) / PARTS_AT_ONCE;
+    uint64_t least_bytes = txn_window_bytes(txn) / TXN_PARTS_AT_ONCE;
     return part->size_bytes > least_bytes ? part->size_bytes : least_bytes;
 }
 

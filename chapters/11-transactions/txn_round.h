@@ -44,6 +44,8 @@ struct txn_round {
 
 /* A large transaction is cut into pieces of this size (txn_split.h); so many travel at once. */
 enum { TXN_PIECE_BYTES = 1024 * 1024, TXN_PIECES_AT_ONCE = 3 };
+/* Even a part without writes is a proposal, and thousands at once would hold the loop. */
+enum { TXN_PARTS_AT_ONCE = 512 };
 
 /* How much longer than a small one's the rounds of a transaction of this size may take. */
 uint64_t txn_round_grace_ns(uint64_t size_bytes);
