@@ -276,13 +276,6 @@ void leader_commands_register(struct leader_commands *commands, struct mvcc_stor
             {TXN_HORIZON, COMMAND_READ, "txn_horizon", commands, leader_horizon_declare,
              leader_horizon_evaluate},
         }};
-    commands->committed =
-        metrics_counter(metrics, "cairn_txn_commits_total",
-                        "Transactions within one range that this node committed as its leader.");
-    commands->conflicts = metrics_counter(metrics, "cairn_txn_conflicts_total",
-                                          "Commits refused: what was read had changed.");
-    commands->exists = metrics_counter(metrics, "cairn_txn_duplicate_keys_total",
-                                       "Commits refused: a key to be inserted existed.");
     commands->recognised = metrics_counter(metrics, "cairn_txn_recognised_total",
                                            "Outcomes that were found on record.");
     commands->validated_in_memory =

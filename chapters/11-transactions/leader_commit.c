@@ -87,14 +87,6 @@ enum status leader_validate(struct evaluation *evaluation, const Cairn__TxnCommi
     return check_absent(evaluation, commit, reply, error);
 }
 
-void leader_count_outcome(struct evaluation *evaluation, Cairn__TxnOutcome outcome) {
-    struct leader_commands *commands = evaluation->command->context;
-    if (evaluation->rehearsal) return;
-    if (outcome == CAIRN__TXN_OUTCOME__TXN_COMMITTED) counter_add(commands->committed, 1);
-    if (outcome == CAIRN__TXN_OUTCOME__TXN_CONFLICT) counter_add(commands->conflicts, 1);
-    if (outcome == CAIRN__TXN_OUTCOME__TXN_KEY_EXISTS) counter_add(commands->exists, 1);
-}
-
 /* It is valid. One batch holds its versions, at the command's ticket, and its record, for a gateway
  * that does not hear the answer and asks. The reply tells the ticket. */
 static void write_and_record(struct evaluation *evaluation, const Cairn__TxnCommit *commit,
@@ -116,7 +108,6 @@ static void decide(struct evaluation *evaluation, const Cairn__TxnCommit *commit
         /* "It exists" is a read: it must not come from a leader that is none any more. */
         evaluation->needs_barrier = reply->outcome == CAIRN__TXN_OUTCOME__TXN_KEY_EXISTS;
     }
-    leader_count_outcome(evaluation, reply->outcome);
 }
 
 enum status leader_commit_evaluate(struct evaluation *evaluation, struct error *error) {

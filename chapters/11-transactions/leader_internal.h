@@ -115,7 +115,6 @@ enum status leader_declare_part(struct evaluation *evaluation, const Cairn__TxnC
 /* COMMITTED in the reply: nothing that it read has changed, and what must be absent is. */
 enum status leader_validate(struct evaluation *evaluation, const Cairn__TxnCommit *part,
                             Cairn__TxnCommitReply *reply, struct error *error) MUST_CHECK;
-void leader_count_outcome(struct evaluation *evaluation, Cairn__TxnOutcome outcome);
 
 /* ---- leader_write.c -------------------------------------------------------------------------- */
 

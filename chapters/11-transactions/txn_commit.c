@@ -256,6 +256,12 @@ static void forget_released(struct txn *txn, const struct txn_parts *parts) {
     }
 }
 
+static void count_outcome(const struct txn_manager *manager, enum status status) {
+    if (status == STATUS_OK) counter_add(manager->committed, 1);
+    if (status == STATUS_CONFLICT) counter_add(manager->conflicts, 1);
+    if (status == STATUS_EXISTS) counter_add(manager->duplicates, 1);
+}
+
 /* Every attempt has an id of its own, and is cut anew where the ranges have their borders now. */
 static enum status commit_writes(struct txn *txn, struct error *error) {
     struct txn_patience patience = txn_patience(txn);
@@ -268,6 +274,7 @@ static enum status commit_writes(struct txn *txn, struct error *error) {
             parts.count == 1 ? commit_in_one_range(txn, &parts.parts[0], &patience, &sequel, error)
                              : txn_commit_in_ranges(txn, &parts, &patience, &sequel, error);
         if (may_begin_anew(txn, &patience, sequel, attempts)) continue;
+        count_outcome(txn->manager, status);
         if (status == STATUS_OK) forget_released(txn, &parts);
         if (status != STATUS_WRONG_RANGE) return status;
         return error_set(error, STATUS_UNAVAILABLE, "its ranges are being split all the time");

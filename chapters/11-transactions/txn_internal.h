@@ -23,6 +23,7 @@ struct txn_manager {
     struct notice *notices; /* under way */
     size_t ahead_bytes;     /* of all cursors (txn_ahead.h) */
     struct counter *begun, *refreshed, *dead, *retried, *unknown, *deadlocks;
+    struct counter *committed, *conflicts, *duplicates;
 };
 
 struct txn_fence {

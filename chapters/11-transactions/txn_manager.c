@@ -35,6 +35,12 @@ struct txn_manager *txn_manager_new(const struct txn_manager_options *options) {
     struct metrics *metrics = options->metrics;
     manager->begun =
         metrics_counter(metrics, "cairn_txn_begun_total", "Transactions begun on this node.");
+    manager->committed = metrics_counter(metrics, "cairn_txn_commits_total",
+                                         "Transactions of this node that committed writes.");
+    manager->conflicts = metrics_counter(metrics, "cairn_txn_conflicts_total",
+                                         "Commits refused because of concurrent transactions.");
+    manager->duplicates = metrics_counter(metrics, "cairn_txn_duplicate_keys_total",
+                                          "Commits refused: a key to be inserted existed.");
     manager->refreshed = metrics_counter(metrics, "cairn_txn_refreshes_total",
                                          "Read timestamps moved up behind a lock.");
     manager->dead = metrics_counter(metrics, "cairn_txn_died_total",

@@ -529,3 +529,22 @@ static void lose_a_prepare(void *arg) {
 TEST("11", 0, a_commit_of_which_a_part_was_lost_surely_did_not_happen) {
     run_over_borders(lose_a_prepare);
 }
+
+/* ---- metrics -------------------------------------------------------------------------------- */
+
+static void commit_twice_and_conflict_once(void *arg) {
+    struct node *node = arg;
+    char value[16];
+    put_alone(node, "a", "1");
+    struct txn *loser = node_begin(node);
+    assert_status(STATUS_OK, get(loser, "a", 0, value));
+    put_both(node, "2", "2");
+    assert_status(STATUS_OK, put(loser, "z", "3"));
+    assert_status(STATUS_CONFLICT, txn_commit(loser, NULL));
+    txn_free(loser);
+    assert_int_equal(2, metrics_counter(node->metrics, "cairn_txn_commits_total", "")->value);
+    assert_int_equal(1, metrics_counter(node->metrics, "cairn_txn_conflicts_total", "")->value);
+}
+TEST("11", 0, a_commit_or_a_conflict_counts_once_however_many_ranges_take_part) {
+    run_over_borders(commit_twice_and_conflict_once);
+}
