@@ -250,7 +250,7 @@ include $(INCLUDES)
 LIVE_ABSENT := lib/env_uv% lib/co_switch.c lib/co_stack.c %/engine_rocksdb.c %/engine_rocksdb_room.c %/group_process.c \
                %/sql_regex.c %/sql_functions_digest.c \
                %/prompt.c %/kv_prompt.c %/plain_prompt.c %/sharding_prompt.c %/line_input.c
-LIVE_FINAL  := cairn_node cairn_node_look sim_cluster $(basename $(notdir $(wildcard final/live*.c))) cli_answer cli_key cli_table sql_client
+LIVE_FINAL  := $(basename $(notdir $(wildcard final/cairn_node*.c final/live*.c))) sim_cluster cli_answer cli_key cli_table sql_client
 LIVE_SRC    := $(filter-out $(LIVE_ABSENT),$(patsubst $(B)/obj/%.o,%.c,$(call upto,OBJ,$(TOP)))) \
                $(LIVE_FINAL:%=final/%.c) $(wildcard final/live/*.c)
 LIVE_OBJ    := $(patsubst %.c,build/live/%.o,$(LIVE_SRC))

@@ -33,57 +33,6 @@ static void tell_step(const struct cairn_node *node, const char *function) {
     log_debug(env_log(node->env), "node", "next step=%s", function);
 }
 
-/* ---- options --------------------------------------------------------------------------------- */
-
-static const char *keep(struct cairn_node *node, size_t slot, const char *text) {
-    node->strings[slot] = text == NULL ? NULL : mem_strdup(text);
-    return node->strings[slot];
-}
-
-static const char *const *keep_all(struct cairn_node *node, size_t slot, const char *const *texts,
-                                   size_t count) {
-    for (size_t i = 0; i < count; i++)
-        keep(node, slot + i, texts[i]);
-    return (const char *const *)&node->strings[slot];
-}
-
-static enum status check_addresses(const struct cairn_node_options *options, struct error *error) {
-    char host[MEMBER_ADDRESS_MAX];
-    uint16_t port;
-    if (options->found && options->join_count > 0)
-        return error_set(error, STATUS_INVALID, "a node takes --found or --join, not both");
-    if (options->founder_count > RAFT_MAX_VOTERS || options->join_count > RAFT_MAX_VOTERS)
-        return error_set(error, STATUS_INVALID, "at most %d addresses can be given",
-                         RAFT_MAX_VOTERS);
-    for (size_t i = 0; i < options->join_count; i++)
-        TRY(address_parse(options->join[i], host, &port, error));
-    return STATUS_OK;
-}
-
-static enum status copy_options(struct cairn_node *node, const struct cairn_node_options *options,
-                                struct error *error) {
-    TRY(check_addresses(options, error));
-    TRY(node_folders_name(options->data_dir, &node->folders, error));
-    node->options = *options;
-    node->options.host = keep(node, 0, options->host == NULL ? "127.0.0.1" : options->host);
-    node->options.data_dir = keep(node, 1, options->data_dir);
-    node->options.engine = keep(node, 2, options->engine == NULL ? "rocksdb" : options->engine);
-    node->options.advertise = keep(node, 3, options->advertise);
-    node->options.founders = keep_all(node, 4, options->founders, options->founder_count);
-    node->options.join = keep_all(node, 4 + RAFT_MAX_VOTERS, options->join, options->join_count);
-    return STATUS_OK;
-}
-
-static void set_address(struct cairn_node *node) {
-    if (node->options.advertise != NULL) {
-        snprintf(node->address, sizeof node->address, "%s", node->options.advertise);
-        return;
-    }
-    bool all = strcmp(node->options.host, "") == 0 || strcmp(node->options.host, "0.0.0.0") == 0;
-    snprintf(node->address, sizeof node->address, "%.100s:%u",
-             all ? "127.0.0.1" : node->options.host, (unsigned)port_number(node->port));
-}
-
 /* ---- when the cluster is formed -------------------------------------------------------------- */
 
 static void open_peers(struct cairn_node *node, const struct node_state *state) {
@@ -106,7 +55,8 @@ static void open_replicas(struct cairn_node *node) {
                                       .election_timeout_ns = node->options.election_timeout_ns,
                                       .sleep_after_ns = SLEEP_AFTER_NS,
                                       .flush_log_bytes = node->options.flush_log_bytes,
-                                      .keep_log_bytes = node->options.keep_log_bytes};
+                                      .keep_log_bytes = node->options.keep_log_bytes,
+                                      .writes_per_turn = node->options.writes_per_turn};
     node->replicas = replica_set_new(&set);
 }
 
@@ -433,7 +383,7 @@ static enum status open_network(struct cairn_node *node, struct error *error) {
     port.host = node->options.host;
     port.port = node->options.port;
     TRY(port_listen(node->env, &port, &node->port, error));
-    set_address(node);
+    cairn_node_set_address(node);
     rpc_context_init(&node->rpc, node->env, node->metrics);
     node->rpc_server = rpc_server_new(&node->rpc);
     struct port_protocol rpc = rpc_server_protocol(node->rpc_server);
@@ -512,7 +462,7 @@ enum status cairn_node_start(struct env *env, const struct cairn_node_options *o
     node->started_ns = env_now_ns(env);
     node->metrics = metrics_new();
     node->coroutines = co_pool_new(env, MAX_COROUTINES);
-    enum status status = copy_options(node, options, error);
+    enum status status = cairn_node_copy_options(node, options, error);
     if (status == STATUS_OK) status = open_files(node, error);
     if (status == STATUS_OK) status = open_network(node, error);
     if (status == STATUS_OK) status = open_cluster(node, error);

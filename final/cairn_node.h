@@ -55,6 +55,7 @@ struct cairn_node_options {
     uint64_t election_timeout_ns, heartbeat_interval_ns; /* 0: Raft's */
     uint64_t log_segment_bytes, flush_log_bytes;         /* 0: the defaults */
     uint64_t keep_log_bytes;                             /* replica.h; 0: the default */
+    uint32_t writes_per_turn;                            /* replica.h; 0: the default */
     uint64_t analyze_after_ns;                           /* sql_analyzer.h; 0: never */
     uint64_t retention_ns;                               /* mvcc_collect.h; 0: the default */
     size_t range_size_bytes;     /* above it a range is split (range_splitter.h); 0: the default */

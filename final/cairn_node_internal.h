@@ -91,6 +91,13 @@ struct cairn_node {
     void *shutdown_arg;
 };
 
+/* cairn_node_options.c. INVALID: they contradict each other, or an address is malformed. */
+enum status cairn_node_copy_options(struct cairn_node *node,
+                                    const struct cairn_node_options *options,
+                                    struct error *error) MUST_CHECK;
+/* The address that other nodes are told. The port must be open. */
+void cairn_node_set_address(struct cairn_node *node);
+
 /* cairn_node_look.c; the argument is the node. For node_pages, and for METHOD_NODE_STATUS. */
 const NodeStatus *cairn_node_look(void *arg, struct arena *arena);
 void cairn_node_tell_status(void *arg, struct rpc_call *call, struct slice payload);

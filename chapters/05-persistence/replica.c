@@ -17,6 +17,7 @@ enum {
     KEEP_LOG_BYTES_DEFAULT = 256 * MIB,
     PROPOSAL_QUOTA_DEFAULT = 32 * MIB,
     SNAPSHOT_BYTES_PER_S_DEFAULT = 64 * MIB,
+    WRITES_PER_TURN_DEFAULT = 1024,
     FEW_BYTES = 16
 };
 #define BARRIER_INTERVAL_NS NS_PER_MS
@@ -328,6 +329,7 @@ struct replica_set *replica_set_new(const struct replica_set_options *options) {
     set->env = options->env;
     if (set->options.flush_log_bytes == 0) set->options.flush_log_bytes = FLUSH_LOG_BYTES_DEFAULT;
     if (set->options.keep_log_bytes == 0) set->options.keep_log_bytes = KEEP_LOG_BYTES_DEFAULT;
+    if (set->options.writes_per_turn == 0) set->options.writes_per_turn = WRITES_PER_TURN_DEFAULT;
     if (set->options.proposal_quota_bytes == 0)
         set->options.proposal_quota_bytes = PROPOSAL_QUOTA_DEFAULT;
     if (set->options.snapshot_bytes_per_s == 0)

@@ -63,6 +63,7 @@ struct replica_set_options {
     uint64_t keep_log_bytes;  /* of log kept for a follower that lags; 0: 256 MiB */
     uint64_t proposal_quota_bytes; /* proposals under way, of all groups; above: BUSY; 0: 32 MiB */
     uint64_t snapshot_bytes_per_s; /* of all snapshots that this node sends; 0: 64 MiB */
+    uint32_t writes_per_turn;      /* to the engine; the rest of a larger batch follows; 0: 1,024 */
 };
 
 struct replica_set *replica_set_new(const struct replica_set_options *options);

@@ -15,7 +15,6 @@
 enum {
     APPLY_BYTES_PER_TURN = 128 * 1024,
     APPLY_ENTRIES_PER_TURN = 1024,
-    APPLY_WRITES_PER_TURN = 1024, /* of an entry that has more, the rest follows */
     CACHE_BYTES = 32 * 1024 * 1024
 };
 
@@ -228,7 +227,7 @@ static void note_engine(struct replica_set *set, enum status status, const struc
 /* Of the turn's batch, what comes next. */
 static enum status write_portion(struct replica_set *set, struct error *error) {
     struct slice all = write_batch_encoded(set->batch);
-    if (set->batch->count <= APPLY_WRITES_PER_TURN) {
+    if (set->batch->count <= set->options.writes_per_turn) {
         TRY(engine_write(set->options.engine, set->batch, error));
         set->written_bytes = all.len;
         return STATUS_OK;
@@ -236,7 +235,7 @@ static enum status write_portion(struct replica_set *set, struct error *error) {
     struct slice rest = slice_of(all.data + set->written_bytes, all.len - set->written_bytes);
     struct write_batch portion;
     write_batch_init(&portion);
-    write_batch_append_next(&portion, &rest, APPLY_WRITES_PER_TURN);
+    write_batch_append_next(&portion, &rest, set->options.writes_per_turn);
     enum status status = engine_write(set->options.engine, &portion, error);
     write_batch_deinit(&portion);
     if (status == STATUS_OK) set->written_bytes = all.len - rest.len;

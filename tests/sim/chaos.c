@@ -197,6 +197,8 @@ void chaos_prepare_with(struct chaos *chaos, struct sim_options options) {
         if (node_options->range_size_bytes == 0 && seed % 2 == 1)
             node_options->range_size_bytes = 1024;
         node_options->commit_piece_bytes = seed % 3 == 0 ? 40 : 0;
+        /* or no batch would need two turns */
+        node_options->writes_per_turn = seed % 5 == 4 ? 3 : 0;
         node_options->engine_would_block_percent = slow ? 10 : 0;
         node_options->engine_busy_percent = slow ? 20 : 0;
         /* Few writes would reach a slow engine, and be refused, through a large buffer. */

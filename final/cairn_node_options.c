@@ -1,0 +1,55 @@
+/* cairn_node_options.c - checks a node's options and copies them, so that the caller's may go. */
+#include <stdio.h>
+#include <string.h>
+
+#include "cairn_node_internal.h"
+#include "mem.h"
+
+static const char *keep(struct cairn_node *node, size_t slot, const char *text) {
+    node->strings[slot] = text == NULL ? NULL : mem_strdup(text);
+    return node->strings[slot];
+}
+
+static const char *const *keep_all(struct cairn_node *node, size_t slot, const char *const *texts,
+                                   size_t count) {
+    for (size_t i = 0; i < count; i++)
+        keep(node, slot + i, texts[i]);
+    return (const char *const *)&node->strings[slot];
+}
+
+static enum status check_addresses(const struct cairn_node_options *options, struct error *error) {
+    char host[MEMBER_ADDRESS_MAX];
+    uint16_t port;
+    if (options->found && options->join_count > 0)
+        return error_set(error, STATUS_INVALID, "a node takes --found or --join, not both");
+    if (options->founder_count > RAFT_MAX_VOTERS || options->join_count > RAFT_MAX_VOTERS)
+        return error_set(error, STATUS_INVALID, "at most %d addresses can be given",
+                         RAFT_MAX_VOTERS);
+    for (size_t i = 0; i < options->join_count; i++)
+        TRY(address_parse(options->join[i], host, &port, error));
+    return STATUS_OK;
+}
+
+enum status cairn_node_copy_options(struct cairn_node *node,
+                                    const struct cairn_node_options *options, struct error *error) {
+    TRY(check_addresses(options, error));
+    TRY(node_folders_name(options->data_dir, &node->folders, error));
+    node->options = *options;
+    node->options.host = keep(node, 0, options->host == NULL ? "127.0.0.1" : options->host);
+    node->options.data_dir = keep(node, 1, options->data_dir);
+    node->options.engine = keep(node, 2, options->engine == NULL ? "rocksdb" : options->engine);
+    node->options.advertise = keep(node, 3, options->advertise);
+    node->options.founders = keep_all(node, 4, options->founders, options->founder_count);
+    node->options.join = keep_all(node, 4 + RAFT_MAX_VOTERS, options->join, options->join_count);
+    return STATUS_OK;
+}
+
+void cairn_node_set_address(struct cairn_node *node) {
+    if (node->options.advertise != NULL) {
+        snprintf(node->address, sizeof node->address, "%s", node->options.advertise);
+        return;
+    }
+    bool all = strcmp(node->options.host, "") == 0 || strcmp(node->options.host, "0.0.0.0") == 0;
+    snprintf(node->address, sizeof node->address, "%.100s:%u",
+             all ? "127.0.0.1" : node->options.host, (unsigned)port_number(node->port));
+}
