@@ -129,9 +129,10 @@ static bool is_keyed(const struct planner *planner, uint32_t relation) {
         const struct sql_expr *expr = planner->conjuncts[i].expr;
         const char *op = planner_operator(expr);
         if (op == NULL || strcmp(op, "=") != 0) return false;
-        const struct sql_expr *side = planner_strip(expr->args[1]);
-        if (side->kind != SQL_EXPR_COLUMN || side->column.relation != relation)
-            side = planner_strip(expr->args[0]);
+        /* One side must be known without the query: u.x = u.y + t.a is true of many rows of u. */
+        bool left_is_known = !(planner_relations(expr->args[0]) >> relation & 1);
+        if (!left_is_known && planner_relations(expr->args[1]) >> relation & 1) return false;
+        const struct sql_expr *side = planner_strip(expr->args[left_is_known]);
         if (side->kind != SQL_EXPR_COLUMN || side->column.relation != relation) return false;
     }
     return true;

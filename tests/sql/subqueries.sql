@@ -64,3 +64,12 @@ INSERT INTO t VALUES ((SELECT max(id) + 1 FROM t), 3, 'n'), (7, (SELECT count(*)
 DELETE FROM t WHERE NOT EXISTS (SELECT 1 FROM u WHERE u.id = t.id) AND id < 6;
 SELECT * FROM t ORDER BY id;
 CREATE TABLE w (a int DEFAULT (SELECT 1));
+-- a row that meets several rows of the query comes out once
+CREATE TABLE many AS SELECT generate_series(1, 3000) AS n;
+CREATE TABLE few (x int, y int);
+INSERT INTO few VALUES (3, 2), (3, 1), (2, 1);
+ANALYZE many, few;
+SELECT n FROM many WHERE EXISTS (SELECT FROM few WHERE x = y + n) ORDER BY n;
+SELECT n FROM many WHERE EXISTS (SELECT FROM few WHERE y + n = x) ORDER BY n;
+-- OFFSET counts the rows that meet one row around the query
+SELECT n FROM many WHERE EXISTS (SELECT FROM few WHERE x = n OFFSET 1) ORDER BY n;
