@@ -40,3 +40,11 @@ delete from stones where id = 6000;
 select count(*), max(id) from stones where kind = 1;
 commit;
 drop table stones;
+-- Own writes count in whichever span of the scan they lie.
+create table layers (cairn int, level int, grams int, primary key (cairn, level));
+insert into layers values (1, 1, 10), (2, 1, 20), (3, 1, 40);
+begin;
+update layers set grams = 400 where cairn = 3;
+select sum(grams) from layers where cairn in (1, 3);
+commit;
+drop table layers;

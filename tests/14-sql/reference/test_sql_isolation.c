@@ -104,6 +104,17 @@ SQL_TEST("4", 2, at_repeatable_read_the_first_who_updates_a_row_wins) {
     client_close(&other);
 }
 
+SQL_TEST("4", 2, a_filter_that_finds_nothing_where_the_rows_are_has_read_them_all) {
+    struct client other;
+    open_other(client, &other);
+    assert_answer_has("Gather", client, "EXPLAIN SELECT id FROM t WHERE v = 9");
+    assert_answer("BEGIN\nid\nSELECT 0\n", client, "BEGIN; SELECT id FROM t WHERE v = 9");
+    run(&other, "INSERT INTO t VALUES (3, 9)");
+    run(client, "INSERT INTO t VALUES (4, 9)");
+    assert_fails("40001", client, "COMMIT");
+    client_close(&other);
+}
+
 /* What serializable transactions would not be allowed to do. */
 SQL_TEST("4", 2, at_repeatable_read_what_was_only_read_may_change) {
     struct client other;
