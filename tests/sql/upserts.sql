@@ -113,3 +113,7 @@ create unique index on login (lower(email::text));
 insert into login values ('a@x'), ('A@x') on conflict (lower(email)) do nothing returning *;
 alter table login add n text, add m int generated always as (n::int) stored;
 select pg_get_expr(adbin, adrelid, true) like '%::integer' from pg_attrdef where adrelid = 'login'::regclass;
+-- Of a source that is filtered, WHERE is asked about the rows that are left.
+create table best (player int primary key, score int);
+insert into best values (3, 50), (4, 10);
+insert into best select n, 30 from generate_series(1, 4) n where n > 2 on conflict (player) do update set score = excluded.score where best.score < excluded.score returning *;
