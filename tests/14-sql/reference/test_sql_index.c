@@ -60,6 +60,13 @@ SQL_TEST("8", 0, an_update_takes_a_row_out_of_an_index_whose_condition_it_no_lon
     assert_answer("id\nSELECT 0\n", client, "SELECT id FROM t WHERE v = 5 AND open");
 }
 
+SQL_TEST("8", 0, a_row_whose_condition_is_null_is_not_in_the_index) {
+    run(client, "CREATE TABLE t (id int PRIMARY KEY, v int, open bool)");
+    run(client, "CREATE UNIQUE INDEX ON t (v) WHERE open");
+    assert_answer("INSERT 0 2\n", client, "INSERT INTO t VALUES (1, 5, NULL), (2, 5, true)");
+    assert_answer("id\n2\nSELECT 1\n", client, "SELECT id FROM t WHERE v = 5 AND open");
+}
+
 SQL_TEST("8", 0, a_build_that_cannot_end_leaves_nothing_behind) {
     run(client, "CREATE TABLE t (id int PRIMARY KEY, b text)");
     run(client, "INSERT INTO t VALUES (1, 'x'), (2, repeat('long', 5000))");
