@@ -145,6 +145,33 @@ TEST("1", 0, an_index_that_was_built_by_nodes_that_fail_has_what_the_rows_have) 
     }
 }
 
+static bool shows_job(struct sim_client *client, const char *state) {
+    assert_int_equal(SIM_OK, sim_client_run(client, 2, "SHOW JOBS", 10 * NS_PER_S));
+    buf_append_byte(&client->rows, 0);
+    return strstr((const char *)client->rows.data, state) != NULL;
+}
+
+/* The check holds only east of Greenwich. */
+TEST("1", 0, a_job_that_is_taken_over_goes_on_in_the_time_zone_of_its_client) {
+    struct sim_cluster cluster;
+    struct sim_client maker, watcher;
+    sim_cluster_start(&cluster, &(struct sim_options){.seed = 1}, NODES);
+    sim_client_init(&maker, &cluster);
+    sim_client_init(&watcher, &cluster);
+    sim_client_surely(&maker, "CREATE TABLE t (id int PRIMARY KEY, at timestamptz)");
+    sim_client_surely(&maker, "INSERT INTO t SELECT generate_series(1, 9000), '2024-01-01 23:00Z'");
+    assert_int_equal(SIM_OK, sim_client_run(&maker, 1, "SET TIME ZONE 9", 10 * NS_PER_S));
+    sim_client_start(&maker, 1, "ALTER TABLE t ADD CHECK (at::date = '2024-01-02')", 10 * NS_PER_S);
+    while (!shows_job(&watcher, "|running|"))
+        assert_int_equal(SIM_RUNNING, sim_client_look(&maker));
+    sim_crash(cluster.sim, 1, LOSE_SOME);
+    sim_run(cluster.sim, 40 * NS_PER_S);
+    assert_true(shows_job(&watcher, "|done|"));
+    sim_client_deinit(&maker);
+    sim_client_deinit(&watcher);
+    sim_cluster_stop(&cluster);
+}
+
 TEST("1", 0, nodes_that_have_no_job_to_watch_let_the_catalog_sleep) {
     struct sim_cluster cluster;
     struct sim_client client;
