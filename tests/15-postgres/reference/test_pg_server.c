@@ -200,6 +200,19 @@ TEST("3", 0, results_come_in_binary_when_asked) {
     end(&c);
 }
 
+TEST("3", 0, a_bind_that_names_no_formats_gets_text_whatever_the_last_one_got) {
+    struct conversation c;
+    begin(&c);
+    pg_send_parse(&c.out, "", SQL("SELECT 1 AS a"), NULL, 0);
+    pg_send_bind(&c.out, "", "", NULL, 0, PG_BINARY);
+    pg_send_execute(&c.out, "", 0);
+    buf_append(&c.out, "B\0\0\0\14\0\0\0\0\0\0\0\0", 13);
+    pg_send_execute(&c.out, "", 0);
+    pg_send_sync(&c.out);
+    say(&c, "1\n2\nD \\x00000001\nC SELECT 1\n2\nD 1\nC SELECT 1\nZ I\n");
+    end(&c);
+}
+
 TEST("3", 0, values_are_taken_in_binary) {
     struct conversation c;
     begin(&c);
