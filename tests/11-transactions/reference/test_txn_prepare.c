@@ -458,6 +458,28 @@ TEST("10", 1, a_crowded_prepare_is_not_refused_by_a_range_that_its_key_has_left)
     run_prepared(crowd_while_the_border_moves);
 }
 
+/* The resolver looks while nothing is undecided yet, and nobody wakes it a second time. */
+static void prepare_slowly(void *arg) {
+    struct node *node = arg;
+    put_alone(node, "k", "0");
+    struct preparer slow = {.node = node,
+                            .part = {.id = new_id(node), .writes = "k", .value = "1"}};
+    solo_replicator_hold(node->ranges->solo, true);
+    node_spawn(node, run_prepare, &slow);
+    assert_status(STATUS_OK, co_sleep(node->env, 2 * NS_PER_S));
+    solo_replicator_hold(node->ranges->solo, false);
+    assert_status(STATUS_OK, co_sleep(node->env, 5 * NS_PER_S));
+    expect(PREPARED, slow.verdict);
+    assert_int_equal(0, undecided(node));
+}
+TEST("10", 1, a_prepare_that_takes_seconds_to_replicate_is_resolved_without_its_gateway) {
+    struct node node;
+    node_start(&node, &(struct node_options){.borders = {"m"}});
+    node_spawn(&node, prepare_slowly, &node);
+    node_run(&node);
+    node_stop(&node);
+}
+
 /* ---- a full disk ---------------------------------------------------------------------------- */
 
 static struct {
