@@ -106,7 +106,7 @@ static enum status add_column(struct alter *alter) {
     insert_column(alter, place, column);
     for (uint32_t i = 0; i < alter->out->sequence_count; i++)
         alter->out->sequences[i].column = place;
-    TRY(bind_stored(alter->binder, add, table, place));
+    TRY(bind_stored(alter->binder, add, table, alter->columns, place));
     return add_constraints(alter);
 }
 

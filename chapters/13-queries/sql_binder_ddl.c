@@ -206,7 +206,8 @@ static enum status check_generated_node(struct binder *binder, const struct sql_
 }
 
 enum status bind_stored(struct binder *binder, const struct ast_create_table *create,
-                        const struct sql_table *table, uint32_t first) {
+                        const struct sql_table *table, struct sql_table_column *columns,
+                        uint32_t first) {
     for (size_t i = 0; i < create->column_count; i++) {
         const struct ast_column_def *def = &create->columns[i];
         struct sql_expr *expr = NULL;
@@ -214,7 +215,8 @@ enum status bind_stored(struct binder *binder, const struct ast_create_table *cr
         TRY(bind_over_row(binder, table, def->default_value, "column generation expressions",
                           &expr));
         TRY(check_generated_node(binder, table, expr));
-        TRY(check_value(binder, def, table->columns[first + i].type, &expr));
+        TRY(check_value(binder, def, columns[first + i].type, &expr));
+        TRY(bind_kept_text(binder, table, def->default_text, &columns[first + i].default_text));
     }
     return STATUS_OK;
 }
@@ -266,7 +268,7 @@ static enum status bind_check(struct binder *binder, const struct ast_constraint
     TRY(bind_over_row(binder, table, constraint->check, "check constraints", &condition));
     TRY(sql_build_boolean(binder->build, condition, "CHECK", &condition, binder->error));
     if (check.name == NULL) check.name = new_check_name(binder, table, condition);
-    check.text = arena_string(binder->arena, constraint->check_text);
+    TRY(bind_kept_text(binder, table, constraint->check_text, &check.text));
     add_check(binder, table, check);
     return STATUS_OK;
 }
@@ -379,7 +381,7 @@ enum status bind_create_table(struct binder *binder, const struct ast_create_tab
     TRY(bind_columns(binder, create, table, columns, *out));
     table->column_count = (uint32_t)create->column_count;
     TRY(bind_key(binder, key, table, columns));
-    TRY(bind_stored(binder, create, table, 0));
+    TRY(bind_stored(binder, create, table, columns, 0));
     for (uint32_t i = 0; i < table->column_count; i++)
         columns[i].id = i + 1;
     table->next_column_id = table->column_count + 1;

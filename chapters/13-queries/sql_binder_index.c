@@ -298,7 +298,7 @@ static enum status bind_index_column(struct binder *binder, const struct sql_tab
     if (expr->kind == SQL_EXPR_COLUMN) {
         out->column = expr->column.index;
     } else {
-        out->expression = arena_string(binder->arena, from->text);
+        TRY(bind_kept_text(binder, table, from->text, &out->expression));
     }
     return STATUS_OK;
 }
@@ -318,15 +318,14 @@ static enum status bind_included(struct binder *binder, const struct sql_table *
     return STATUS_OK;
 }
 
-static enum status bind_predicate(struct binder *binder, const struct ast_create_index *create,
-                                  struct sql_index *index) {
+static enum status bind_predicate(struct binder *binder, const struct sql_table *table,
+                                  const struct ast_create_index *create, struct sql_index *index) {
     struct sql_expr *expr = NULL;
     if (create->where == NULL) return STATUS_OK;
     TRY(bind_expr_in(binder, create->where, "index predicates", &expr));
     TRY(sql_build_boolean(binder->build, expr, "WHERE", &expr, binder->error));
     TRY(check_constancy(binder, expr, "index predicate"));
-    index->predicate = arena_string(binder->arena, create->where_text);
-    return STATUS_OK;
+    return bind_kept_text(binder, table, create->where_text, &index->predicate);
 }
 
 static enum status name_index(struct binder *binder, const struct sql_table *table,
@@ -360,7 +359,7 @@ static enum status bind_index(struct binder *binder, const struct ast_create_ind
     index->column_count = (uint32_t)create->column_count;
     index->unique = create->unique;
     TRY(bind_included(binder, table, &create->included, index));
-    TRY(bind_predicate(binder, create, index));
+    TRY(bind_predicate(binder, table, create, index));
     TRY(bind_texts(binder->arena, table, index, binder->error));
     return name_index(binder, table, create, index);
 }

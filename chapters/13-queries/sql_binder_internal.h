@@ -241,7 +241,8 @@ enum status bind_columns(struct binder *binder, const struct ast_create_table *c
                          const struct sql_table *table, struct sql_table_column *columns,
                          struct bound_create_table *out) MUST_CHECK;
 enum status bind_stored(struct binder *binder, const struct ast_create_table *create,
-                        const struct sql_table *table, uint32_t first) MUST_CHECK;
+                        const struct sql_table *table, struct sql_table_column *columns,
+                        uint32_t first) MUST_CHECK;
 enum status bind_constraints(struct binder *binder, const struct ast_create_table *create,
                              struct sql_table *table) MUST_CHECK;
 /* A default must bind without columns and fit the column's type by assignment. Sets the column's
@@ -275,6 +276,9 @@ enum status bind_check_assignable(struct binder *binder, const struct sql_table_
 enum status bind_over_row(struct binder *binder, const struct sql_table *table,
                           const struct ast_expr *expr, const char *clause,
                           struct sql_expr **out) MUST_CHECK;
+/* The text of such an expression, to be read the same in every session (sql_expansion.h). */
+enum status bind_kept_text(const struct binder *binder, const struct sql_table *table,
+                           struct slice written, const char **out) MUST_CHECK;
 
 #define BIND_APPEND(binder, items, count, item)                                                    \
     (ARENA_GROW((binder)->arena, (items), (count)), (items)[(count)++] = (item))

@@ -21,6 +21,24 @@ enum status bind_over_row(struct binder *binder, const struct sql_table *table,
     return status;
 }
 
+enum status bind_kept_text(const struct binder *binder, const struct sql_table *table,
+                           struct slice written, const char **out) {
+    struct sql_expansions expansions = {0};
+    struct sql_build build = *binder->build;
+    struct binder again = *binder;
+    struct ast_expr *parsed = NULL;
+    struct sql_expr *ignored = NULL;
+    struct buf text = BUF_INIT;
+    build.expansions = &expansions;
+    again.build = &build;
+    TRY(sql_parse_expression(binder->arena, written, &parsed, binder->error));
+    TRY(bind_over_row(&again, table, parsed, "rules of a table", &ignored));
+    enum status status = sql_expand(binder->arena, written, &expansions, &text, binder->error);
+    *out = arena_string(binder->arena, buf_slice(&text));
+    buf_deinit(&text);
+    return status;
+}
+
 /* ---- descriptors ----------------------------------------------------------------------------- */
 
 static enum status bind_stored_value(struct arena *arena, const struct sql_table *table,

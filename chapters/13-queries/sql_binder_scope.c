@@ -155,9 +155,8 @@ struct scope scope_both(struct binder *binder, const struct scope *left,
 /* ---- what short forms stand for -------------------------------------------------------------- */
 
 static void note(struct binder *binder, int position, int tokens, const char *text) {
-    struct sql_expansions *noted = binder->build->expansions;
-    BIND_APPEND(binder, noted->items, noted->count,
-                ((struct sql_expansion){position, tokens, text}));
+    sql_expansions_add(binder->arena, binder->build->expansions,
+                       (struct sql_expansion){position, tokens, text});
 }
 
 void note_star(struct binder *binder, const struct ast_expr *star,

@@ -1,7 +1,10 @@
 /* sql_build_convert.c - bringing expressions to a type: PostgreSQL's parse_coerce.c.
  *
  * Here literals in quotes get their type and are parsed, and parameters without a type get one. */
+#include <ctype.h>
+
 #include "sql_build_internal.h"
+#include "sql_expansion.h"
 
 struct sql_expr *sql_build_node(struct sql_build *build, enum sql_expr_kind kind,
                                 enum sql_type type, uint32_t arg_count, int position) {
@@ -24,6 +27,23 @@ enum sql_type sql_build_type(const struct sql_build *build, struct sql_expr *arg
 
 /* ---- unknown becomes known ------------------------------------------------------------------ */
 
+/* What midnight is depends on the time zone, what 'today' is on the day. A text that is kept must
+ * go on saying what it said to its writer. */
+static void note_moment(struct sql_build *build, const struct sql_expr *literal,
+                        const struct sql_datum *value) {
+    struct slice written = literal->constant.text;
+    bool zoned = value->type == SQL_TIMESTAMPTZ || value->type == SQL_ARRAY(SQL_TIMESTAMPTZ);
+    bool word = sql_type_info(value->type)->category == 'D' && isalpha(written.data[0]);
+    if (!zoned && !word) return;
+    struct buf text = BUF_INIT;
+    sql_datum_print(value, build->clock, &text);
+    const char *quoted =
+        arena_printf(build->arena, "'%.*s'", (int)text.len, (const char *)text.data);
+    sql_expansions_add(build->arena, build->expansions,
+                       (struct sql_expansion){literal->position, 1, quoted});
+    buf_deinit(&text);
+}
+
 static enum status settle_literal(struct sql_build *build, struct sql_expr *arg,
                                   struct sql_typed type, bool explicit_cast, struct sql_expr **out,
                                   struct sql_error *error) {
@@ -42,6 +62,7 @@ static enum status settle_literal(struct sql_build *build, struct sql_expr *arg,
         sql_error_locate(error, arg->position);
         return status;
     }
+    if (build->expansions != NULL) note_moment(build, arg, &constant->constant);
     return sql_datum_apply_typmod(build->arena, type.typmod, explicit_cast, &constant->constant,
                                   error);
 }

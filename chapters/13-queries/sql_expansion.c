@@ -10,6 +10,12 @@ static int compare_positions(const void *a, const void *b) {
     return (left->position > right->position) - (left->position < right->position);
 }
 
+void sql_expansions_add(struct arena *arena, struct sql_expansions *expansions,
+                        struct sql_expansion expansion) {
+    ARENA_GROW(arena, expansions->items, expansions->count);
+    expansions->items[expansions->count++] = expansion;
+}
+
 enum status sql_expand(struct arena *arena, struct slice text, struct sql_expansions *expansions,
                        struct buf *out, struct sql_error *error) {
     const struct sql_expansion *next = expansions->items;
@@ -28,7 +34,8 @@ enum status sql_expand(struct arena *arena, struct slice text, struct sql_expans
         const uint8_t *begin = token.source.data;
         for (int i = 1; i < next->tokens; i++)
             TRY(sql_lexer_next(&lexer, &token, error));
-        if (next->tokens > 0 && !slice_equal(token.source, SLICE_LITERAL("*"))) continue;
+        bool is_short = token.kind == TOKEN_STRING || slice_equal(token.source, SLICE_LITERAL("*"));
+        if (next->tokens > 0 && !is_short) continue;
         buf_append(out, copied, (size_t)(begin - copied));
         buf_append_string(out, next->text);
         copied = next->tokens > 0 ? token.source.data + token.source.len : begin;

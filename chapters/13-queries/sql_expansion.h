@@ -1,7 +1,8 @@
 /* sql_expansion.h - what short forms in a text stand for, and the text with them written out.
  *
  * `SELECT * FROM t` says something else once t has another column, or the search path another t. A
- * view must not: it is kept as `SELECT t.a, t.b FROM public.t`. */
+ * view must not: it is kept as `SELECT t.a, t.b FROM public.t`. Likewise '2024-01-01' is another
+ * moment in another time zone: it is kept with its offset. */
 #ifndef CAIRN_SQL_EXPANSION_H
 #define CAIRN_SQL_EXPANSION_H
 
@@ -12,7 +13,7 @@
 
 struct sql_expansion {
     int position;
-    int tokens; /* that it takes the place of, the last of them `*`; 0: it goes before them */
+    int tokens; /* that it takes the place of, the last `*` or a string; 0: it goes before them */
     const char *text;
 };
 
@@ -21,6 +22,9 @@ struct sql_expansions {
     struct sql_expansion *items;
     size_t count;
 };
+
+void sql_expansions_add(struct arena *arena, struct sql_expansions *expansions,
+                        struct sql_expansion expansion);
 
 /* Appends the text, which must be one that could be parsed. */
 enum status sql_expand(struct arena *arena, struct slice text, struct sql_expansions *expansions,

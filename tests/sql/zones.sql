@@ -1,0 +1,19 @@
+-- A moment in quotes means what it meant to the session that wrote it down.
+SET timezone = 'Europe/Berlin';
+CREATE TABLE shift (id int PRIMARY KEY, who text, at timestamptz CHECK (at >= '2023-01-01'), late bool GENERATED ALWAYS AS (at >= timestamptz '2023-07-01') STORED);
+ALTER TABLE shift ADD CHECK (at <> ALL ('{2023-03-01, 2023-04-01}')), ADD early bool GENERATED ALWAYS AS (at < '2023-01-01 00:45') STORED;
+CREATE UNIQUE INDEX once ON shift (who) WHERE at >= '2023-07-01';
+CREATE UNIQUE INDEX apart ON shift (who, (at IN ('2023-05-01', '2023-06-01'))) WHERE id > 10;
+CREATE VIEW summer AS SELECT id, timestamptz '2023-07-01' AS since FROM shift WHERE at BETWEEN '2023-07-01' AND $$2023-09-01$$;
+INSERT INTO shift VALUES (1, 'a', '2023-01-01 00:30'), (2, 'a', '2023-07-01 00:30') RETURNING *;
+INSERT INTO shift VALUES (3, 'a', '2023-07-01 00:40');
+INSERT INTO shift VALUES (4, 'b', '2023-03-01');
+INSERT INTO shift VALUES (11, 'c', '2023-05-01'), (12, 'c', '2023-05-02');
+SET timezone = 'America/New_York';
+SELECT * FROM summer;
+INSERT INTO shift VALUES (5, 'd', '2022-12-31 18:00') RETURNING *;
+INSERT INTO shift VALUES (6, 'd', '2022-12-31 17:59');
+-- 'now' is when the view was made.
+CREATE VIEW made AS SELECT 'now'::timestamp AS at;
+CREATE TABLE seen AS SELECT * FROM made;
+SELECT made.at = seen.at FROM made, seen;
