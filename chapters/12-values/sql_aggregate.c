@@ -392,8 +392,8 @@ static const struct sql_aggregate merged_average = AGGREGATE_ROW(
 
 /* By how the result is made. */
 static const struct {
-    enum status (*finish)(const void *state, struct arena *arena, struct sql_datum *out,
-                          struct sql_error *error);
+    enum status (*finish)(const void *state, const struct sql_clock *clock, struct arena *arena,
+                          struct sql_datum *out, struct sql_error *error);
     const struct sql_aggregate *merge; /* NULL: itself */
     enum sql_type sum;                 /* an average's parts: this sum, and the count */
 } splits[] = {

@@ -20,9 +20,9 @@ struct sql_aggregate {
      * keeps is copied into `arena`. */
     enum status (*update)(void *const *states, const struct sql_column *const *args,
                           struct sql_selection rows, struct arena *arena, struct sql_error *error);
-    /* The result; may allocate in `arena`. out->type is set. */
-    enum status (*finish)(const void *state, struct arena *arena, struct sql_datum *out,
-                          struct sql_error *error);
+    /* The result; may allocate in `arena`. out->type is set. `clock` may be NULL. */
+    enum status (*finish)(const void *state, const struct sql_clock *clock, struct arena *arena,
+                          struct sql_datum *out, struct sql_error *error);
 };
 
 /* 42883 and 42725 as for functions. arg_types (arg_count entries) receives what to cast the

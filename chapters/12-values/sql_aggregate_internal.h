@@ -31,7 +31,8 @@ extern const struct sql_aggregate_table sql_aggregates_statistics;
     }
 
 #define AGGREGATE_FINISH(name)                                                                     \
-    static enum status name(const void *opaque, UNUSED struct arena *arena, struct sql_datum *out, \
+    static enum status name(const void *opaque, UNUSED const struct sql_clock *clock,              \
+                            UNUSED struct arena *arena, struct sql_datum *out,                     \
                             UNUSED struct sql_error *error)
 
 /* Its row in a table: name, type of the result, the state's type, functions, types of arguments. */

@@ -54,24 +54,25 @@ AGGREGATE_FINISH(make_array) {
 }
 
 /* Arrays and rows begin a new line. */
-static enum status put_elements(const struct list_state *state, bool rows, struct arena *arena,
+static enum status put_elements(const struct list_state *state, bool rows,
+                                const struct sql_clock *clock, struct arena *arena,
                                 struct buf *text, struct sql_error *error) {
     for (uint32_t i = 0; i < state->count; i++) {
         if (i > 0) buf_append_string(text, ", ");
         bool nested = rows || sql_type_is_array(state->values[i].type);
         if (i > 0 && nested && !state->values[i].is_null) buf_append_string(text, "\n ");
-        TRY(sql_put_json(arena, NULL, &state->values[i], text, error));
+        TRY(sql_put_json(arena, clock, &state->values[i], text, error));
     }
     return STATUS_OK;
 }
 
-static enum status put_members(const struct list_state *state, struct arena *arena,
-                               struct buf *text, struct sql_error *error) {
+static enum status put_members(const struct list_state *state, const struct sql_clock *clock,
+                               struct arena *arena, struct buf *text, struct sql_error *error) {
     for (uint32_t i = 0; i < state->count; i += 2) {
         if (i > 0) buf_append_string(text, ", ");
-        TRY(sql_put_json_name(arena, NULL, &state->values[i], text, error));
+        TRY(sql_put_json_name(arena, clock, &state->values[i], text, error));
         buf_append_string(text, " : ");
-        TRY(sql_put_json(arena, NULL, &state->values[i + 1], text, error));
+        TRY(sql_put_json(arena, clock, &state->values[i + 1], text, error));
     }
     return STATUS_OK;
 }
@@ -88,9 +89,9 @@ static enum status put_members(const struct list_state *state, struct arena *are
         return sql_take_json(arena, &text, status, out, error);                                    \
     }
 
-JSON(make_json_array, put_elements(state, false, arena, &text, error), "[", "]")
-JSON(make_json_rows, put_elements(state, true, arena, &text, error), "[", "]")
-JSON(make_json_object, put_members(state, arena, &text, error), "{ ", " }")
+JSON(make_json_array, put_elements(state, false, clock, arena, &text, error), "[", "]")
+JSON(make_json_rows, put_elements(state, true, clock, arena, &text, error), "[", "]")
+JSON(make_json_object, put_members(state, clock, arena, &text, error), "{ ", " }")
 
 /* ---- of values in order ---------------------------------------------------------------------- */
 

@@ -75,6 +75,8 @@ enum status sql_put_json_name(struct arena *arena, const struct sql_clock *clock
     if (!scalar)
         return sql_error_set(error, SQLSTATE_INVALID_PARAMETER_VALUE,
                              "key value must be scalar, not array, composite, or json");
+    if (name->type == SQL_TIMESTAMP || name->type == SQL_TIMESTAMPTZ)
+        return sql_put_json(arena, clock, name, out, error);
     if (name->type == SQL_BOOL)
         buf_append_string(&text, name->boolean ? "true" : "false");
     else
@@ -213,13 +215,13 @@ enum status sql_json_to_scalar(struct sql_eval_context *context, const struct sq
 #define ANY_ROWS(spelled, type, function)                                                          \
     {.name = (spelled), .result = (type), .scalar = (function)}, {                                 \
         .name = (spelled), .result = (type), .arg_count = 1, .args = {SQL_ANY}, .variadic = true,  \
-        .not_strict = true, .scalar = (function)                                                   \
+        .not_strict = true, .volatility = SQL_STABLE, .scalar = (function)                         \
     }
 
 static const struct sql_function functions[] = {
-    SCALAR_ROW("to_json", SQL_JSON, to_json, SQL_ANYELEMENT),
-    SCALAR_ROW("to_jsonb", SQL_JSONB, to_json, SQL_ANYELEMENT),
-    SCALAR_ROW("array_to_json", SQL_JSON, to_json, SQL_ANYARRAY),
+    STABLE_ROW("to_json", SQL_JSON, to_json, SQL_ANYELEMENT),
+    STABLE_ROW("to_jsonb", SQL_JSONB, to_json, SQL_ANYELEMENT),
+    STABLE_ROW("array_to_json", SQL_JSON, to_json, SQL_ANYARRAY),
     {.name = "ROW",
      .result = SQL_JSON,
      .arg_count = 1,

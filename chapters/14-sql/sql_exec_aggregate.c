@@ -311,8 +311,8 @@ static enum status give_group(struct sql_node *node, uint32_t row, uint32_t numb
         TRY(fold_sorted(node, aggregate, number, error));
         struct sql_column *column = &node->batch.columns[plan->group_count + a];
         struct sql_datum value = {.type = column->type};
-        TRY(aggregate->function->finish(state->states[number] + aggregate->offset, &node->scratch,
-                                        &value, error));
+        TRY(aggregate->function->finish(state->states[number] + aggregate->offset,
+                                        node->context.clock, &node->scratch, &value, error));
         sql_column_set(column, row, &value);
     }
     return STATUS_OK;

@@ -311,7 +311,8 @@ static enum status aggregate(struct sql_node *node, struct call *call,
                  error));
     if (!call->has_result) {
         call->result = (struct sql_datum){.type = call->expr->type};
-        TRY(function->finish(call->state, &node->scratch, &call->result, error));
+        TRY(function->finish(call->state, node->context.clock, &node->scratch, &call->result,
+                             error));
     }
     call->has_result = true;
     if (at->piece_count > 1) call->state = NULL; /* the next row's frame has other holes */

@@ -17,3 +17,9 @@ INSERT INTO shift VALUES (6, 'd', '2022-12-31 17:59');
 CREATE VIEW made AS SELECT 'now'::timestamp AS at;
 CREATE TABLE seen AS SELECT * FROM made;
 SELECT made.at = seen.at FROM made, seen;
+-- JSON shows moments in the session's zone, wherever they come from.
+SELECT to_json(timestamptz '2023-07-01'), jsonb_build_array(timestamptz '2023-07-01'), array_to_json('{2023-07-01}'::timestamptz[]);
+SELECT json_agg(at ORDER BY id), jsonb_agg(ARRAY[at] ORDER BY id), jsonb_object_agg(at, at) FROM shift;
+SELECT json_agg(at) OVER (ORDER BY id), json_build_object(at, 1, at::timestamp, 2) FROM shift WHERE id < 3 ORDER BY id;
+SELECT count(*) FROM shift WHERE to_jsonb(at) = '"2023-06-30T18:30:00-04:00"';
+CREATE INDEX ON shift (to_jsonb(at));
