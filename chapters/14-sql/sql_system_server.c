@@ -176,6 +176,7 @@ static const struct system_table tables[] = {
      NULL},
     {3596, "pg_seclabel", "objoid oid, classoid, objsubid int4, provider text, label", NULL},
     {2396, "pg_shdescription", "objoid oid, classoid, description text", NULL},
+    {3592, "pg_shseclabel", "objoid oid, classoid, provider text, label", NULL},
     {12222, "pg_stat_activity",
      "datid oid, datname name, pid int4, leader_pid, usesysid oid, usename name, "
      "application_name text, client_addr inet, client_hostname text, client_port int4, "
