@@ -72,6 +72,8 @@ CREATE VIEW weights (place, total) AS
     SELECT q.name, sum(s.grams) FROM quarry q LEFT JOIN "Far away"."Stone" s ON s.quarry = q.id GROUP BY 1;
 CREATE VIEW "Far away".best AS SELECT *, rank() OVER (ORDER BY total DESC) FROM weights
     WHERE EXISTS (SELECT 1 FROM pair WHERE a < total) ORDER BY (SELECT max(a) FROM pair), place;
+CREATE VIEW bosses AS SELECT q.name, count(*) FROM quarry q JOIN quarry under ON under.boss = q.id
+    GROUP BY q.id HAVING q.kind = 'open';
 CREATE VIEW chain AS WITH RECURSIVE up AS (
     SELECT id, 0 AS level FROM quarry WHERE boss IS NULL
     UNION ALL SELECT q.id, level + 1 FROM quarry q JOIN up ON q.boss = up.id) SELECT * FROM up;
