@@ -100,6 +100,9 @@ enum status numeric_floor(struct arena *arena, const struct numeric *value,
 /* INVALID for a negative value. */
 enum status numeric_sqrt(struct arena *arena, const struct numeric *value,
                          struct numeric *out) MUST_CHECK;
+/* The same, to so many places. */
+enum status numeric_sqrt_scale(struct arena *arena, const struct numeric *value, int32_t scale,
+                               struct numeric *out) MUST_CHECK;
 enum status numeric_exp(struct arena *arena, const struct numeric *value,
                         struct numeric *out) MUST_CHECK;
 /* INVALID unless the value is above zero. */

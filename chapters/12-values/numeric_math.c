@@ -96,12 +96,16 @@ static struct numeric sqrt_floor(struct arena *arena, const struct numeric *valu
 }
 
 enum status numeric_sqrt(struct arena *arena, const struct numeric *value, struct numeric *out) {
+    int32_t weight = (value->weight + 1) * NUMERIC_BASE_DIGITS / 2 - 1;
+    int32_t scale = larger(NUMERIC_MIN_SIGNIFICANT_DIGITS - weight, value->scale);
+    return numeric_sqrt_scale(arena, value, clamp(scale, 0, NUMERIC_MAX_DISPLAY_SCALE), out);
+}
+
+enum status numeric_sqrt_scale(struct arena *arena, const struct numeric *value, int32_t scale,
+                               struct numeric *out) {
     *out = *value;
     if (numeric_is_nan(value) || value->sign == NUMERIC_INF) return STATUS_OK;
     if (numeric_sign_of(value) < 0) return STATUS_INVALID;
-    int32_t weight = (value->weight + 1) * NUMERIC_BASE_DIGITS / 2 - 1;
-    int32_t scale = larger(NUMERIC_MIN_SIGNIFICANT_DIGITS - weight, value->scale);
-    scale = clamp(scale, 0, NUMERIC_MAX_DISPLAY_SCALE);
     if (numeric_is_zero(value)) {
         out->scale = (uint16_t)scale;
         return STATUS_OK;

@@ -51,7 +51,8 @@ static enum status exact_variance(const struct exact_state *state, struct arena 
         struct numeric variance = numeric_zero;                                                    \
         enum status status = exact_variance(state, arena, sample, &variance);                      \
         out->numeric = variance;                                                                   \
-        if ((root) && status == STATUS_OK) status = numeric_sqrt(arena, &variance, &out->numeric); \
+        if ((root) && status == STATUS_OK)                                                         \
+            status = numeric_sqrt_scale(arena, &variance, variance.scale, &out->numeric);          \
         return sql_numeric_status(status, SQLSTATE_INTERNAL_ERROR, "no variance", error);          \
     }
 

@@ -33,3 +33,5 @@ SELECT percentile_cont(0.25) WITHIN GROUP (ORDER BY x DESC), percentile_disc(0) 
 SELECT percentile_cont(1.5) WITHIN GROUP (ORDER BY x) FROM (VALUES (5)) t (x);
 SELECT percentile_cont(NULL) WITHIN GROUP (ORDER BY x), mode() WITHIN GROUP (ORDER BY x) FROM (VALUES (NULL::int)) t (x);
 SELECT percentile_cont(0.5, x) FROM (VALUES (5)) t (x);
+SELECT stddev(x), stddev_pop(x), variance(x) FROM generate_series(1, 9000, 7) x;
+SELECT stddev(x), stddev(x * 0), stddev(x + 'NaN') FROM (VALUES (1.5), (-20000.25)) t (x);
