@@ -130,7 +130,10 @@ static const struct system_table standard[] = {
      "start_value::varchar AS start_value, min_value::varchar AS minimum_value, "
      "max_value::varchar AS maximum_value, increment_by::varchar AS increment, "
      "CASE WHEN cycle THEN 'YES' ELSE 'NO' END::varchar(3) AS cycle_option "
-     "FROM pg_sequences JOIN pg_type t ON t.oid = data_type", NULL},
+     "FROM pg_sequences JOIN pg_type t ON t.oid = data_type "
+     "WHERE (schemaname, sequencename) NOT IN "
+     "(SELECT nspname, relname FROM pg_depend JOIN pg_class c ON c.oid = objid "
+     "JOIN pg_namespace n ON n.oid = relnamespace WHERE deptype = 'i')", NULL},
     {13005, "table_constraints",
      "SELECT " OF_CONSTRAINT ", " OF_TABLE ", "
      "CASE k.contype WHEN 'p' THEN 'PRIMARY KEY' WHEN 'u' THEN 'UNIQUE' "

@@ -163,3 +163,6 @@ SET default_table_access_method = heap;
 SET xmloption = content;
 SET check_function_bodies = false;
 SELECT objid = 'other.t_id_seq'::regclass, refobjid::regclass, refobjsubid, deptype FROM pg_depend WHERE refobjid IN ('other.t'::regclass, 'other.t_id_seq'::regclass) AND deptype IN ('a', 'n') AND classid IN ('pg_class'::regclass, 'pg_attrdef'::regclass) ORDER BY 1, 2::text, 4;
+-- The sequence of an identity column is a part of it, and not listed.
+CREATE TABLE other.counted (a serial, b int GENERATED ALWAYS AS IDENTITY);
+SELECT sequence_name FROM information_schema.sequences WHERE sequence_name LIKE 'counted%';
