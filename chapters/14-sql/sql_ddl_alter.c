@@ -394,9 +394,10 @@ enum status alter_check_views(struct alter *alter) {
                                  view->name);
         }
         (void)sql_error_set(ddl->error, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
-                            "cannot change table %s because other objects depend on it",
-                            alter->table->name);
-        sql_error_detail(ddl->error, "view %s depends on table %s", view->name, alter->table->name);
+                            "cannot drop column %s of table %s because other objects depend on it",
+                            alter->action->name, alter->table->name);
+        sql_error_detail(ddl->error, "view %s depends on column %s of table %s", view->name,
+                         alter->action->name, alter->table->name);
         return STATUS_INVALID;
     }
     return STATUS_OK;
