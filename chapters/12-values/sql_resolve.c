@@ -9,10 +9,16 @@
 
 /* Functions that programs know from PostgreSQL and we have not: "does not exist" would mislead. */
 static const char left_out[] =
-    " array_fill cube json_populate_record json_populate_recordset json_strip_nulls "
-    "jsonb_path_exists jsonb_path_query jsonb_populate_record jsonb_populate_recordset "
-    "pg_get_functiondef pg_notify pg_sleep plainto_tsquery rollup string_to_table to_number "
-    "to_tsquery to_tsvector txid_current ";
+    " array_fill cube daterange hashtext hashtextextended inet_client_addr inet_server_addr "
+    "inet_server_port int4range int8range json_populate_record json_populate_recordset "
+    "json_strip_nulls jsonb_contains jsonb_exists jsonb_exists_all jsonb_exists_any "
+    "jsonb_path_exists jsonb_path_match jsonb_path_query jsonb_path_query_array "
+    "jsonb_path_query_first jsonb_populate_record jsonb_populate_recordset jsonb_set_lax "
+    "numrange parse_ident pg_blocking_pids pg_cancel_backend pg_column_size pg_current_wal_lsn "
+    "pg_current_xact_id pg_export_snapshot pg_get_functiondef pg_notify "
+    "pg_postmaster_start_time pg_size_bytes pg_sleep pg_sleep_for pg_terminate_backend "
+    "plainto_tsquery point rollup setseed timeofday to_number to_tsquery to_tsvector ts_rank "
+    "tsrange tstzrange txid_current websearch_to_tsquery ";
 
 enum { CANDIDATES_MAX = 64 };
 
@@ -261,6 +267,9 @@ bool sql_function_accepts(const struct sql_function *function, const enum sql_ty
 
 static enum status operator_error(struct slice name, const enum sql_type *args, uint32_t arg_count,
                                   int position, bool ambiguous, struct sql_error *error) {
+    if (args[0] == SQL_JSONB && sql_is_among(name, " @? @@ "))
+        return sql_error_set_at(error, position, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                "type jsonpath is not supported");
     const char *left = arg_count == 2 ? sql_type_info(args[0])->format_name : "";
     const char *right = sql_type_info(args[arg_count - 1])->format_name;
     enum status status = sql_error_set_at(
