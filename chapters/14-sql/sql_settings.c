@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include "mem.h"
+#include "sql_datetime.h"
 #include "sql_modes.h"
 #include "sql_session_internal.h"
 #include "sql_settings.h"
@@ -64,6 +65,23 @@ static const struct setting settings[] = {
 };
 
 _Static_assert(ARRAY_LEN(settings) <= SQL_SETTINGS_MAX, "room for every setting");
+
+/* Those that programs know from PostgreSQL and we have not: "unrecognized" would mislead. */
+static const char left_out[] =
+    " default_statistics_target default_text_search_config default_transaction_deferrable "
+    "deadlock_timeout effective_cache_size enable_bitmapscan enable_hashjoin enable_indexscan "
+    "enable_mergejoin enable_nestloop enable_seqscan idle_session_timeout jit lc_collate lc_ctype "
+    "lc_messages lc_monetary lc_numeric lc_time log_min_duration_statement log_statement "
+    "maintenance_work_mem max_connections max_parallel_workers_per_gather plan_cache_mode "
+    "random_page_cost role session_replication_role shared_buffers synchronous_commit ";
+
+enum status sql_settings_unknown(const char *name, struct sql_error *error) {
+    if (sql_is_among(slice_of_string(name), left_out))
+        return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                             "parameter \"%s\" is not supported", name);
+    return sql_error_set(error, SQLSTATE_UNDEFINED_OBJECT,
+                         "unrecognized configuration parameter \"%s\"", name);
+}
 
 size_t sql_settings_count(void) { return ARRAY_LEN(settings); }
 
@@ -161,6 +179,10 @@ static enum status check(const struct setting *setting, const char *value,
     if (strstr(setting->name, "timeout") != NULL) valid = parse_duration_ms(value, &parsed);
     if (strstr(setting->name, "_mem") != NULL) valid = parse_size_bytes(value, &parsed);
     if (valid) return STATUS_OK;
+    if (setting->only != NULL)
+        return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                             "a value other than \"%s\" for parameter \"%s\" is not supported",
+                             setting->only, setting->name);
     return sql_error_set(error, SQLSTATE_INVALID_PARAMETER_VALUE,
                          "invalid value for parameter \"%s\": \"%s\"", setting->name, value);
 }
@@ -206,10 +228,7 @@ enum status sql_session_set(struct sql_session *session, const char *name, const
         set_custom(session, name, value);
         return STATUS_OK;
     }
-    if (i < 0) {
-        return sql_error_set(error, SQLSTATE_UNDEFINED_OBJECT,
-                             "unrecognized configuration parameter \"%s\"", name);
-    }
+    if (i < 0) return sql_settings_unknown(name, error);
     TRY(check(&settings[i], value, error));
     TRY(sql_modes_spell(settings[i].name, &value, error));
     if (strcmp(settings[i].name, "TimeZone") == 0)
@@ -241,10 +260,7 @@ enum status sql_settings_reset(struct sql_session *session, const char *name,
         set_custom(session, name, "");
         return STATUS_OK;
     }
-    if (i < 0) {
-        return sql_error_set(error, SQLSTATE_UNDEFINED_OBJECT,
-                             "unrecognized configuration parameter \"%s\"", name);
-    }
+    if (i < 0) return sql_settings_unknown(name, error);
     if (settings[i].initial == NULL) {
         return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "parameter \"%s\" cannot be reset", settings[i].name);

@@ -9,6 +9,8 @@ struct sql_setting_undo;
 
 size_t sql_settings_count(void);
 const char *sql_settings_name(size_t i);
+/* The error for a name that is none of them: 0A000 if PostgreSQL has it, else 42704. */
+enum status sql_settings_unknown(const char *name, struct sql_error *error) MUST_CHECK;
 
 void sql_settings_reset_all(struct sql_session *session);
 enum status sql_settings_reset(struct sql_session *session, const char *name,

@@ -229,8 +229,7 @@ static enum status show_setting(struct sql_session *session, const struct sql_da
     out->is_null = value == NULL;
     if (value != NULL) out->text = arena_dup_slice(arena, slice_of_string(value));
     if (value != NULL || may_lack) return STATUS_OK;
-    return sql_error_set(error, SQLSTATE_UNDEFINED_OBJECT,
-                         "unrecognized configuration parameter \"%s\"", name);
+    return sql_settings_unknown(name, error);
 }
 
 static enum status set_setting(struct sql_session *session, const struct sql_datum *args,

@@ -245,10 +245,7 @@ static enum status show_variable(struct sql_session *session,
     const struct ast_variable *variable = request->prepared->statement->variable;
     if (strcmp(variable->name, "all") == 0) return show_all(session, request, rows, error);
     const char *value = sql_session_show(session, variable->name);
-    if (value == NULL) {
-        return sql_error_set(error, SQLSTATE_UNDEFINED_OBJECT,
-                             "unrecognized configuration parameter \"%s\"", variable->name);
-    }
+    if (value == NULL) return sql_settings_unknown(variable->name, error);
     add_row(rows)[0] = value;
     return give_texts(session, request, rows, error);
 }
