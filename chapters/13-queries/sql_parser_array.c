@@ -51,6 +51,8 @@ struct ast_expr *parser_subscripts(struct parser *parser, struct ast_expr *value
 struct ast_expr *parser_field(struct parser *parser, struct ast_expr *value) {
     int position = parser_position(parser);
     parser_expect_self(parser, '.');
+    if (parser_at_operator(parser, "*"))
+        parser_refuse(parser, position, "selecting the fields of a value is");
     const char *name = parser_label(parser);
     bool known = !parser_failed(parser) && (strcmp(name, "x") == 0 || strcmp(name, "n") == 0);
     if (!known) parser_refuse(parser, position, "selecting a field of a value is");

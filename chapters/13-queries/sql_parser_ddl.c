@@ -20,6 +20,7 @@ static void create_as(struct parser *parser, struct ast_statement *statement,
     struct ast_create_as *create = arena_dup(parser->arena, options, sizeof(*options));
     statement->kind = AST_CREATE_AS;
     statement->create_as = create;
+    if (create->kind == AST_TABLE) parser_refuse_if(parser, KW_ON, "ON COMMIT is");
     parser_expect(parser, KW_AS);
     create->query_position = parser_position(parser);
     size_t begin = parser_begin(parser);
@@ -69,6 +70,7 @@ static void create_table(struct parser *parser, struct ast_statement *statement,
         create_as(parser, statement, &as);
         return;
     }
+    parser_refuse_if(parser, KW_ON, "ON COMMIT is");
     parser_refuse_if(parser, KW_OF, "CREATE TABLE ... OF is");
     parser_refuse_if(parser, KW_PARTITION, "PARTITION OF is");
     parser_table_elements(parser, create);

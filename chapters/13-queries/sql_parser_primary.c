@@ -155,15 +155,15 @@ struct ast_expr *parser_call(struct parser *parser, const char *schema, const ch
         parser_refuse_if(parser, KW_VARIADIC, "VARIADIC is");
         node->distinct = parser_accept(parser, KW_DISTINCT);
         if (!node->distinct) (void)parser_accept(parser, KW_ALL);
-        bool named = parser_peek(parser, 1)->kind == TOKEN_OTHER;
         if (strcmp(name, "make_interval") == 0) {
             parser_interval_args(parser, node);
-        } else if (named && parser_peek(parser, 1)->source.data[0] == '=') {
-            parser_refuse(parser, position, "calling a function with named arguments is");
         } else {
             add_next(parser, node);
             add_rest(parser, node);
         }
+        const struct sql_token *next = parser_peek(parser, 0);
+        if (next->kind == TOKEN_OTHER && memchr(next->source.data, '=', next->source.len) != NULL)
+            parser_refuse(parser, position, "calling a function with named arguments is");
         if (parser_accept(parser, KW_ORDER)) call_order(parser, node);
     }
     parser_expect_self(parser, ')');

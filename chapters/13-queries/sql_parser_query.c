@@ -269,6 +269,8 @@ static struct ast_with_item with_item(struct parser *parser, bool recursive) {
     parser_expect_self(parser, '(');
     with_body(parser, &item);
     parser_expect_self(parser, ')');
+    if (parser_at_word(parser, "search") || parser_at_word(parser, "cycle"))
+        parser_refuse(parser, parser_position(parser), "SEARCH and CYCLE are");
     return item;
 }
 

@@ -246,6 +246,8 @@ static void set_statement(struct parser *parser, struct ast_statement *statement
     if (parser_at(parser, KW_SESSION) && parser_at_ahead(parser, 1, KW_AUTHORIZATION)) {
         parser_refuse(parser, parser_position(parser), "SET SESSION AUTHORIZATION is");
     }
+    if (parser_at_word(parser, "role") && parser_peek(parser, 1)->self != '.')
+        parser_refuse(parser, parser_position(parser), "SET ROLE is");
     struct ast_variable *variable = variable_node(parser, statement, AST_SET);
     variable->local = local;
     set_variable(parser, variable);

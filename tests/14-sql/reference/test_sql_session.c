@@ -600,3 +600,12 @@ SQL_TEST("6", 0, settings_of_postgres_that_are_left_out_are_refused_by_name) {
     assert_fails("0A000", client, "SELECT current_setting('jit')");
     assert_fails("0A000", client, "SET datestyle = 'ISO, DMY'");
 }
+
+SQL_TEST("6", 0, grammar_of_postgres_that_is_left_out_is_no_syntax_error) {
+    assert_fails("0A000", client, "SELECT jsonb_set('{}', '{a}', '1', create_if_missing => false)");
+    assert_fails("0A000", client, "SELECT (jsonb_each('{}')).*");
+    assert_fails("0A000", client,
+                 "WITH RECURSIVE t (n) AS (SELECT 1) CYCLE n SET c USING p TABLE t");
+    assert_fails("0A000", client, "CREATE TEMP TABLE t ON COMMIT DROP AS SELECT 1");
+    assert_fails("0A000", client, "SET ROLE app");
+}
