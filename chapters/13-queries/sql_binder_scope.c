@@ -335,6 +335,21 @@ static bool is_tableoid(struct binder *binder, const struct ast_expr *name, uint
     return strcmp(name->name, "tableoid") == 0 && relation_at(binder, number)->kind == BOUND_TABLE;
 }
 
+static enum status missing_column(struct binder *binder, const struct ast_expr *name) {
+    struct sql_error *error = binder->error;
+    if (strcmp(name->name, "tableoid") != 0 && sql_check_column_name(name->name, NULL) != STATUS_OK)
+        return sql_error_set_at(error, name->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                "system column \"%s\" is not supported", name->name);
+    if (name->table != NULL)
+        (void)sql_error_set_at(error, name->position, SQLSTATE_UNDEFINED_COLUMN,
+                               "column %s.%s does not exist", name->table, name->name);
+    else
+        (void)sql_error_set_at(error, name->position, SQLSTATE_UNDEFINED_COLUMN,
+                               "column \"%s\" does not exist", name->name);
+    hint_column(binder, name);
+    return STATUS_INVALID;
+}
+
 static enum status bind_qualified(struct binder *binder, const struct ast_expr *name,
                                   struct sql_expr **out) {
     uint32_t number = 0;
@@ -354,12 +369,7 @@ static enum status bind_qualified(struct binder *binder, const struct ast_expr *
     }
     if (found == 0 && is_tableoid(binder, name, number))
         return bind_tableoid(binder, number, name->position, out);
-    if (found == 0) {
-        (void)sql_error_set_at(binder->error, name->position, SQLSTATE_UNDEFINED_COLUMN,
-                               "column %s.%s does not exist", name->table, name->name);
-        hint_column(binder, name);
-        return STATUS_INVALID;
-    }
+    if (found == 0) return missing_column(binder, name);
     *out = scope_column_expr(binder, &column, name->position);
     return STATUS_OK;
 }
@@ -449,13 +459,6 @@ static enum status bind_outward(struct binder *binder, bind_here *here, const st
     binder->block = block;
     if (status == STATUS_OK) *out = bind_outer(binder, block, *out);
     return status;
-}
-
-static enum status missing_column(struct binder *binder, const struct ast_expr *name) {
-    (void)sql_error_set_at(binder->error, name->position, SQLSTATE_UNDEFINED_COLUMN,
-                           "column \"%s\" does not exist", name->name);
-    hint_column(binder, name);
-    return STATUS_INVALID;
 }
 
 enum status bind_column(struct binder *binder, const struct ast_expr *name, struct sql_expr **out) {

@@ -609,3 +609,9 @@ SQL_TEST("6", 0, grammar_of_postgres_that_is_left_out_is_no_syntax_error) {
     assert_fails("0A000", client, "CREATE TEMP TABLE t ON COMMIT DROP AS SELECT 1");
     assert_fails("0A000", client, "SET ROLE app");
 }
+
+SQL_TEST("6", 0, system_columns_are_refused_by_name) {
+    run(client, "CREATE TABLE t (a int)");
+    assert_fails("0A000", client, "INSERT INTO t VALUES (1) RETURNING xmax = 0");
+    assert_fails("0A000", client, "SELECT t.ctid FROM t");
+}
