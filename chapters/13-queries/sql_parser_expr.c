@@ -245,6 +245,18 @@ static void climb_query(struct parser *parser, struct climb *state, enum ast_exp
     state->left = node;
 }
 
+/* In x IN ((SELECT ...)) the query is no value: its rows are meant. */
+static void take_rows_of_query(struct parser *parser, struct ast_expr *node,
+                               enum ast_expr_kind kind, const char *op) {
+    if (parser_failed(parser) || node->args.count != 2) return;
+    const struct ast_expr *only = node->args.items[1];
+    if (only->kind != AST_SUBQUERY) return;
+    node->kind = kind;
+    node->args.count = 1;
+    node->op = op;
+    node->query = only->query;
+}
+
 static void climb_in(struct parser *parser, struct climb *state, int position, bool negated) {
     parser_advance(parser);
     if (parser_at_self(parser, '(') && parser_at_select(parser, 1)) {
@@ -256,18 +268,12 @@ static void climb_in(struct parser *parser, struct climb *state, int position, b
     struct ast_expr *node = parser_node(parser, AST_IN, position);
     node->negated = negated;
     parser_add_arg(parser, node, state->left);
-    do {
+    parser_add_arg(parser, node, parser_expr_or_query(parser));
+    while (parser_accept_self(parser, ','))
         parser_add_arg(parser, node, parser_expr(parser));
-    } while (parser_accept_self(parser, ','));
     parser_expect_self(parser, ')');
+    take_rows_of_query(parser, node, AST_ANY, "=");
     state->left = node;
-    if (parser_failed(parser) || node->args.count != 2) return;
-    const struct ast_expr *only = node->args.items[1];
-    if (only->kind != AST_SUBQUERY) return;
-    node->kind = AST_ANY; /* x IN ((SELECT ...)) */
-    node->args.count = 1;
-    node->op = "=";
-    node->query = only->query;
 }
 
 /* op ANY (...), op SOME (...), op ALL (...): of a query, or of an array. */
@@ -281,11 +287,12 @@ static bool climb_any(struct parser *parser, struct climb *state, const char *op
     }
     struct ast_expr *node = parser_node(parser, AST_QUANTIFIED, position);
     node->op = op;
-    node->negated = all;
     parser_add_arg(parser, node, state->left);
     parser_expect_self(parser, '(');
-    parser_add_arg(parser, node, parser_expr(parser));
+    parser_add_arg(parser, node, parser_expr_or_query(parser));
     parser_expect_self(parser, ')');
+    take_rows_of_query(parser, node, all ? AST_ALL : AST_ANY, op);
+    node->negated = all && node->kind == AST_QUANTIFIED;
     state->left = node;
     return true;
 }

@@ -152,6 +152,8 @@ bool parser_at_type_keyword(struct parser *parser);
 /* At the opening parenthesis: a node of that kind with the query; its tree is as tall as the
  * query's. */
 struct ast_expr *parser_subquery(struct parser *parser, enum ast_expr_kind kind, int position);
+/* After a "(". In ((SELECT 1) UNION SELECT 2), what began as an expression goes on as a query. */
+struct ast_expr *parser_expr_or_query(struct parser *parser);
 bool parser_at_select(struct parser *parser, uint32_t n);
 struct ast_select *parser_select(struct parser *parser);
 /* INSERT, UPDATE, DELETE */

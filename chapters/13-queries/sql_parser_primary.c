@@ -20,11 +20,13 @@ struct ast_expr *parser_subquery(struct parser *parser, enum ast_expr_kind kind,
     return parser_failed(parser) ? NULL : node;
 }
 
-/* ((SELECT 1) UNION SELECT 2): what began as an expression goes on as a query. */
-static void subquery_goes_on(struct parser *parser, struct ast_expr *node) {
-    if (parser_failed(parser) || node->kind != AST_SUBQUERY || parser_at_self(parser, ')')) return;
+struct ast_expr *parser_expr_or_query(struct parser *parser) {
+    struct ast_expr *node = parser_expr(parser);
+    if (parser_failed(parser) || node->kind != AST_SUBQUERY) return node;
+    if (parser_at_self(parser, ')') || parser_at_self(parser, ',')) return node;
     node->query = parser_select_after(parser, node->query);
     if (parser->tallest >= node->depth) node->depth = parser->tallest + LEVELS_A_QUERY;
+    return node;
 }
 
 /* ---- constants ------------------------------------------------------------------------------ */
@@ -446,8 +448,7 @@ static struct ast_expr *parenthesised(struct parser *parser) {
     int position = parser_position(parser);
     if (parser_at_select(parser, 1)) return parser_subquery(parser, AST_SUBQUERY, position);
     parser_advance(parser);
-    struct ast_expr *inner = parser_expr(parser);
-    if (!parser_at_self(parser, ',')) subquery_goes_on(parser, inner);
+    struct ast_expr *inner = parser_expr_or_query(parser);
     if (parser_at_self(parser, ',')) inner = row_rest(parser, inner, position);
     parser_expect_self(parser, ')');
     return parser_at_self(parser, '.') ? parser_field(parser, inner) : inner;

@@ -38,6 +38,18 @@ static bool is_at_least_one(const struct sql_expr *limit) {
                              limit->constant.integer > 0);
 }
 
+static bool find_rows(void *arg, struct sql_expr *node) {
+    (void)arg;
+    return !sql_expr_returns_rows(node);
+}
+
+/* Whether it has the same rows whoever asks. The others could not be read once for all. */
+static bool stands_alone(const struct bound_relation *relation) {
+    if (relation->kind == BOUND_SUBQUERY) return !relation->subquery->correlated;
+    if (relation->kind != BOUND_WITH) return relation->kind == BOUND_TABLE;
+    return !relation->last_rows && (relation->with->write || !relation->with->query->correlated);
+}
+
 bool planner_can_unnest(const struct planner *planner, const struct sql_expr *expr) {
     const struct sql_expr *part = asking_part(expr);
     if (part->kind != SQL_EXPR_SUBQUERY || part->subquery->kind == SQL_SUBQUERY_VALUE) return false;
@@ -46,11 +58,10 @@ bool planner_can_unnest(const struct planner *planner, const struct sql_expr *ex
     bool plain = query->relation_count > 0 && !query->grouped && query->offset == NULL &&
                  query->lock_count == 0 && query->from.join_count == 0 &&
                  is_at_least_one(query->limit);
-    for (uint32_t i = 0; i < query->relation_count && plain; i++) {
-        const struct bound_relation *relation = &query->relations[i];
-        plain = relation->subquery == NULL || !relation->subquery->correlated;
-        if (relation->kind == BOUND_WITH) plain = !relation->last_rows;
-    }
+    for (uint32_t i = 0; i < query->relation_count && plain; i++)
+        plain = stands_alone(&query->relations[i]);
+    for (uint32_t i = 0; i < query->output_count && plain; i++) /* it may return no row */
+        plain = sql_expr_walk(query->outputs[i].expr, find_rows, NULL);
     for (uint32_t i = 0; i < query->from.conjunct_count && plain; i++) {
         struct sql_expr *conjunct = query->from.conjuncts[i];
         plain = !planner_has_outer(conjunct) || sql_expr_walk(conjunct, find_query, NULL);
@@ -118,7 +129,8 @@ static void part_conditions(struct unnest *unnest, bool negated) {
     query->visible_count = query->output_count;
     query->order_count = 0;
     query->limit = NULL;
-    query->distinct = false;
+    query->distinct = query->windowed = false;
+    query->distinct_on_count = 0;
     query->correlated = false;
 }
 

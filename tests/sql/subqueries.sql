@@ -73,3 +73,12 @@ SELECT n FROM many WHERE EXISTS (SELECT FROM few WHERE x = y + n) ORDER BY n;
 SELECT n FROM many WHERE EXISTS (SELECT FROM few WHERE y + n = x) ORDER BY n;
 -- OFFSET counts the rows that meet one row around the query
 SELECT n FROM many WHERE EXISTS (SELECT FROM few WHERE x = n OFFSET 1) ORDER BY n;
+-- queries that cannot be read once and joined
+SELECT n FROM many WHERE EXISTS (SELECT x FROM few WHERE x = n UNION SELECT x FROM few WHERE y = n) ORDER BY n;
+SELECT n FROM many WHERE n < 5 AND NOT EXISTS (SELECT 3 INTERSECT SELECT sum(x) FROM few WHERE y = n) ORDER BY n;
+SELECT n FROM many WHERE EXISTS (WITH c AS MATERIALIZED (SELECT x FROM few WHERE x = n) SELECT FROM c) ORDER BY n;
+SELECT n FROM many WHERE EXISTS (SELECT generate_series(3, x) FROM few WHERE x = n) ORDER BY n;
+SELECT n FROM many WHERE EXISTS (SELECT DISTINCT ON (y) x, y FROM few WHERE x = n) ORDER BY n;
+-- a query that begins with a parenthesis
+SELECT 1 IN ((SELECT 2) UNION SELECT 1), 3 <> ALL ((SELECT x FROM few) EXCEPT (SELECT 3)), 2 = ANY ((SELECT x FROM few));
+SELECT 2 IN ((SELECT 1), 2), (2, 1) NOT IN ((SELECT x, y FROM few) ORDER BY 1 LIMIT 1), 2 = ANY ((SELECT ARRAY[2])::int[]);
