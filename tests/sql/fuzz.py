@@ -3,9 +3,10 @@
 
     fuzz.py --cairn=PORT --postgres=PORT [--queries=6000] [--seed=N] [--program=build/cairn]
 
-Tables are small, with many NULLs and few different values, so that rows meet. Rows are compared in any order. The
-queries are shared among nine settings: without indexes, with them, and while one is being built; each on one range, on
-tables that are cut between all rows, and on tables with hash shards. A query counts only if both servers have answered it."""
+The queries come from random_sql.py; some follow a write, in a transaction that is then rolled back. Rows are compared
+in any order. The queries are shared among nine settings: without indexes, with them, and while one is being built; each
+on one range, on tables that are cut between all rows, and on tables with hash shards. A query counts only if both
+servers have answered it."""
 import argparse
 import itertools
 import pathlib
@@ -16,253 +17,62 @@ import subprocess
 import sys
 import time
 
+sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).parent.parent / "cluster"))
 import pgwire  # noqa: E402
+from random_sql import INDEXES, TABLES, contents, statements, tables  # noqa: E402
 
-TABLES = {"t": ["id", "a", "b", "s"], "u": ["id", "a", "c", "s"], "v": ["a", "b", "d"], "w": ["id", "a"]}
-TYPES = {"id": "int", "a": "int", "b": "int", "c": "bigint", "d": "int", "s": "text"}
-KEYS = {"t": "id", "u": "id", "v": "a, b", "w": "id"}
-INDEXES = {"t": ["(a)", "(b, a DESC)", "((a + 1))", "(b) INCLUDE (s) WHERE a IS NOT NULL", "(s DESC)"],
-           "u": ["(a, c)", "(c NULLS FIRST) INCLUDE (a)", "(a) WHERE c = 1", "(s, a)"],
-           "v": ["(d)", "(b, d)"], "w": ["(a, id)"]}
 QUERIES_A_SEED = 100
-
-
-def tables(indexed, options=""):
-    """Statements that make the tables anew."""
-    for name, columns in TABLES.items():
-        yield f"DROP TABLE IF EXISTS {name}"
-        yield f"CREATE TABLE {name} ({', '.join(f'{c} {TYPES[c]}' for c in columns)}, PRIMARY KEY ({KEYS[name]})){options}"
-        for index in INDEXES[name] if indexed else []:
-            yield f"CREATE {'UNIQUE ' * ('id' in index)}INDEX ON {name} {index}"
-
-
-def contents(rng):
-    """Statements that give them other rows."""
-    for name, columns in TABLES.items():
-        yield f"DELETE FROM {name}"
-        rows, seen = [], set()
-        for i in range(rng.choice([0, 3, 7, 7, 12, 12])):
-            row = {c: value(rng, c) for c in columns} | {"id": str(i)}
-            if name == "v":
-                row |= {"a": str(rng.randrange(5)), "b": str(rng.randrange(5))}
-            key = tuple(row[c] for c in KEYS[name].split(", "))
-            if key not in seen:
-                seen.add(key)
-                rows.append("(" + ", ".join(row[c] for c in columns) + ")")
-        if rows:
-            yield f"INSERT INTO {name} VALUES {', '.join(rows)}"
-
-
-def value(rng, column):
-    if rng.random() < 0.25:
-        return "NULL"
-    return f"'{rng.choice('abc')}'" if TYPES[column] == "text" else str(rng.randrange(6))
-
-
-class Query:
-    """One query: `scope` holds (alias, column) pairs by type, those of enclosing queries too."""
-
-    withs = []  # names of WITH
-
-    def __init__(self, rng, outer=(), depth=0):
-        self.rng, self.outer, self.depth = rng, list(outer), depth
-        self.scope = []
-
-    def chance(self, p):
-        return self.rng.random() < p
-
-    # ---- expressions -----------------------------------------------------------------------------
-
-    def column(self, text=False):
-        names = [c for c in self.scope + (self.outer if self.chance(0.5) else []) if (c[1] == "text") == text]
-        return self.rng.choice(names)[0] if names else value(self.rng, "s" if text else "a")
-
-    def number(self):
-        kind = self.rng.random()
-        if kind < 0.7 or self.depth > 1:
-            return self.column()
-        if kind < 0.8:
-            return f"coalesce({self.column()}, {self.rng.randrange(6)})"
-        if kind < 0.9:
-            return f"({self.column()} + {self.rng.randrange(3)})"
-        return self.scalar()
-
-    def scalar(self):
-        inner = Query(self.rng, self.outer + self.scope, self.depth + 1)
-        source = inner.from_clause()
-        own = inner.rng.choice([c[0] for c in inner.scope if c[1] != "text"])
-        what = self.rng.choice(["count(*)", f"max({own})", f"sum({own})", f"min({own})"])
-        return f"(SELECT {what} FROM {source}{inner.where()})"
-
-    def subquery_test(self):
-        inner = Query(self.rng, self.outer + self.scope, self.depth + 1)
-        source = inner.from_clause()
-        if self.chance(0.4):
-            return f"{self.rng.choice(['', 'NOT '])}EXISTS (SELECT 1 FROM {source}{inner.where()})"
-        test = self.rng.choice(["IN", "NOT IN", "= ANY", "< ANY", "<> ALL", ">= ALL"])
-        if self.chance(0.2) and "IN" in test:
-            return (f"({self.column()}, {self.column()}) {test} "
-                    f"(SELECT {inner.column()}, {inner.column()} FROM {source}{inner.where()})")
-        return f"{self.column()} {test} (SELECT {inner.column()} FROM {source}{inner.where()})"
-
-    def test(self):
-        kind = self.rng.random()
-        if kind < 0.12:
-            return f"{self.number()} {self.rng.choice(['=', '=', '<', '<=', '>', '>='])} {self.rng.randrange(6)}"
-        if kind < 0.45:
-            return f"{self.number()} {self.rng.choice(['=', '=', '=', '<', '>=', '<>'])} {self.number()}"
-        if kind < 0.55:
-            return f"{self.number()} IS {self.rng.choice(['', 'NOT '])}NULL"
-        if kind < 0.62:
-            return f"{self.column(True)} = {self.column(True)}"
-        if kind < 0.7:
-            return f"{self.number()} IN (1, {self.rng.randrange(6)})"
-        if kind < 0.78 or self.depth > 1:
-            return f"NOT ({self.column()} = {self.rng.randrange(6)})"
-        if kind < 0.88:
-            return f"({self.test()} {self.rng.choice(['AND', 'OR'])} {self.test()})"
-        return self.subquery_test()
-
-    # ---- clauses ---------------------------------------------------------------------------------
-
-    def table(self):
-        name = self.rng.choice(list(TABLES))
-        alias = f"{name}{next(NUMBERS)}"
-        if self.withs and self.chance(0.3):
-            name = self.rng.choice(self.withs)
-            alias = f"{name}_{next(NUMBERS)}"
-            self.scope += [(f"{alias}.x", "bigint"), (f"{alias}.y", "bigint")]
-            return f"{name} {alias}"
-        if self.chance(0.15):
-            inner = Query(self.rng, self.outer, self.depth + 1)
-            self.scope += [(f"q{alias}.x", "bigint"), (f"q{alias}.y", "bigint")]
-            return f"({inner.plain(2)}) q{alias}(x, y)"
-        self.scope += [(f"{alias}.{c}", TYPES[c]) for c in TABLES[name]]
-        return f"{name} {alias}"
-
-    def join(self, tables):
-        """Some tables joined; a FULL JOIN only on what PostgreSQL can do."""
-        if tables == 1:
-            return self.table()
-        before = self.scope
-        self.scope = []
-        left = self.join(rng_part := self.rng.randint(1, tables - 1))
-        left_scope, self.scope = self.scope, before + self.scope
-        at = len(self.scope)
-        right = self.join(tables - rng_part)
-        right_scope = self.scope[at:]
-        self.scope = left_scope + right_scope
-        kind = self.rng.choice(["JOIN", "LEFT JOIN", "LEFT JOIN", "RIGHT JOIN", "FULL JOIN"])
-        sides = [self.rng.choice([c for c in side if c[1] != "text"])[0] for side in (left_scope, right_scope)]
-        on = f"{sides[0]} = {sides[1]}"
-        if kind != "FULL JOIN" and self.chance(0.4):
-            on = self.test() if self.chance(0.5) else f"{on} AND {self.test()}"
-        self.scope = before + self.scope
-        return f"({left} {kind} {right} ON {on})"
-
-    def from_clause(self):
-        count = self.rng.randint(1, 5 if self.depth == 0 else 2)
-        first = self.rng.randint(1, count) if self.chance(0.25) else count
-        source = ", ".join(self.join(part) for part in (first, count - first) if part)
-        if self.depth < 2 and self.chance(0.15):
-            inner = Query(self.rng, self.outer + self.scope, self.depth + 1)
-            name = f"l{next(NUMBERS)}"
-            join = self.rng.choice([", LATERAL {}", " LEFT JOIN LATERAL {} ON true", " JOIN LATERAL {} ON true"])
-            source += join.format(f"({inner.plain(2)}) {name}(x, y)")
-            self.scope += [(f"{name}.x", "bigint"), (f"{name}.y", "bigint")]
-        return source
-
-    def where(self):
-        tests = [self.test() for _ in range(self.rng.choice([0, 1, 1, 2]))]
-        return " WHERE " + " AND ".join(tests) if tests else ""
-
-    def text(self):
-        items = []
-        Query.withs = []
-        while self.chance(0.2):
-            name = f"c{next(NUMBERS)}"
-            items.append(f"{name}(x, y) AS ({Query(self.rng, (), 1).plain(2)})")
-            Query.withs = Query.withs + [name]
-        return ("WITH " + ", ".join(items) + " " if items else "") + self.query()
-
-    def query(self):
-        if self.chance(0.15):
-            width = self.rng.randint(1, 2)
-            queries = [Query(self.rng, self.outer, 1).plain(width) for _ in range(self.rng.randint(2, 3))]
-            return "".join(
-                (f" {self.rng.choice(['UNION', 'INTERSECT', 'EXCEPT'])} {self.rng.choice(['', 'ALL '])}" if i else "") + q
-                for i, q in enumerate(queries))
-        return self.select()
-
-    def plain(self, width):
-        source = self.from_clause()
-        return f"SELECT {', '.join(self.number() for _ in range(width))} FROM {source}{self.where()}"
-
-    def select(self):
-        source = self.from_clause()
-        where = self.where()
-        if self.chance(0.25):
-            keys = [self.column() for _ in range(self.rng.randint(0, 2))]
-            keys = [k for k in keys if "." in k]
-            own = self.rng.choice([c[0] for c in self.scope if c[1] != "text"])
-            outputs = keys + ["count(*)", f"sum({own})"]
-            group = " GROUP BY " + ", ".join(keys) if keys else ""
-            having = " HAVING count(*) > 1" if self.chance(0.3) else ""
-            return f"SELECT {', '.join(outputs)} FROM {source}{where}{group}{having}"
-        outputs = [self.number() for _ in range(self.rng.randint(1, 4))]
-        distinct = "DISTINCT " if self.chance(0.15) else ""
-        return f"SELECT {distinct}{', '.join(outputs)} FROM {source}{where}{self.first_rows(len(outputs))}"
-
-    def first_rows(self, width):
-        """By all columns, so that there is only one right answer."""
-        if not self.chance(0.25):
-            return ""
-        ways = ["", "", " DESC", " NULLS FIRST", " DESC NULLS LAST"]
-        order = ", ".join(f"{i + 1}{self.rng.choice(ways)}" for i in range(width))
-        return f" ORDER BY {order} LIMIT {self.rng.randint(1, 5)} OFFSET {self.rng.randrange(2)}"
-
-
+BOUNDARIES = set(") , ; SELECT FROM JOIN LEFT RIGHT FULL ON WHERE AND OR GROUP HAVING UNION INTERSECT EXCEPT RETURNING"
+                 .split())  # where a stretch of a query may end
 TOO_SLOW = "57014"  # some random queries are, for both
-NUMBERS = itertools.count(1)
 
 
 def ask(connection, query):
-    """The rows as a sorted list, or the SQLSTATE."""
+    """Each statement's rows as a sorted list, or the SQLSTATE."""
     try:
-        return sorted(connection.query(query).rows, key=repr)
+        return [sorted(result.rows, key=repr) for result in connection.run(query)]
     except pgwire.PgError as error:
         return error.sqlstate
+    finally:
+        if query.startswith("BEGIN"):
+            connection.query("ROLLBACK")
 
 
-def parts(query):
-    """The query without one of its parentheses, conditions or outputs, for each of them."""
-    for match in re.finditer(r" (AND|OR) ", query):
-        rest = query[match.end():]
-        yield query[:match.start()] + re.sub(r"^[^()]*?(?= AND| OR|\)|$| GROUP| HAVING)", "", rest)
-        yield query[:match.start()] + re.sub(r"^\w* ?(IN|EXISTS)? ?\([^()]*\)", "", rest)
-    for match in re.finditer(r" WHERE [^()]*?(?= GROUP| HAVING|\)|$)| HAVING [^()]*$|DISTINCT ", query):
-        yield query[:match.start()] + query[match.end():]
-    for match in re.finditer(r"\((\w+ \w+) (?:LEFT |RIGHT |FULL )?JOIN (\w+ \w+) ON [^()]*\)", query):
-        yield query[:match.start()] + match.group(1) + query[match.end():]
-        yield query[:match.start()] + match.group(2) + query[match.end():]
-    for match in re.finditer(r"(?<=SELECT )[^,()]*, |, [^,()]*(?= FROM)", query):
-        yield query[:match.start()] + query[match.end():]
-    for match in re.finditer(r"\([^()]*\)", query):
-        for instead in ("1", "true"):
-            yield query[:match.start()] + instead + query[match.end():]
-
-
-def minimize(cairn, postgres, query):
-    found = True
-    while found:
-        found = False
-        for smaller in parts(query):
-            expected = ask(postgres, smaller)
-            if isinstance(expected, list) and ask(cairn, smaller) not in (expected, TOO_SLOW):
-                query, found = smaller, True
+def smaller_ones(query):
+    """The query without a stretch of its words, or with something simple instead; long stretches first.
+    An ORDER BY with its LIMIT is one word: without a part of it, several answers would be right."""
+    words = re.findall(r"ORDER BY \d[^()]*|[\w.]+|'[^']*'|[<>=:]+|\S", query)
+    stretches = []
+    for start in range(len(words)):
+        depth = 0
+        for end in range(start + 1, len(words) + 1):
+            depth += (words[end - 1] == "(") - (words[end - 1] == ")")
+            if depth < 0:
                 break
-    return query
+            if depth == 0 and (end == len(words) or words[end] in BOUNDARIES):
+                stretches.append((start, end))
+    for start, end in sorted(stretches, key=lambda stretch: stretch[0] - stretch[1]):
+        instead = [[]] + ([["1"], ["true"], words[start + 1:end - 1]] if end - start > 2 else [])
+        for others in instead:
+            yield " ".join(words[:start] + others + words[end:])
+
+
+def minimize(postgres, query, is_wrong):
+    """Cuts the query down for as long as is_wrong(query, PostgreSQL's answer) stays true."""
+    tried = set()
+    while True:
+        for smaller in smaller_ones(query):
+            writes = re.search("INSERT|UPDATE|DELETE", smaller)
+            if smaller in tried or (writes and not smaller.startswith("BEGIN ;")):
+                continue
+            tried.add(smaller)
+            expected = ask(postgres, smaller)
+            if isinstance(expected, list) and is_wrong(smaller, expected):
+                query = smaller
+                break
+        else:
+            return query
 
 
 def cut(options, cairn, indexed):
@@ -304,7 +114,7 @@ class Builder:
 
 def report(cairn, postgres, made, query):
     print(query + ";\nor, cut down:")
-    query = minimize(cairn, postgres, query)
+    query = minimize(postgres, query, lambda smaller, expected: ask(cairn, smaller) not in (expected, TOO_SLOW))
     print("\n".join(s + ";" for s in made + [query] if not s.startswith(("DROP", "DELETE"))))
     print("PostgreSQL:", ask(postgres, query))
     print("Cairn:     ", ask(cairn, query))
@@ -328,14 +138,17 @@ def compare(options, cairn, postgres, seeds, indexes, layout):
         for statement in rows:
             admin.query(statement)
         for _ in range(QUERIES_A_SEED):
-            query = Query(rng).text()
+            query = statements(rng, may_write=indexes != "building")  # a new index would end the transaction
             expected = ask(postgres, query)
             if isinstance(expected, str):
                 refused += 1
                 continue
             if indexes == "building":
                 builder.keep_busy()
-            found = ask(cairn, query)
+            try:
+                found = ask(cairn, query)
+            except pgwire.Lost as error:
+                sys.exit(f"{query};\nseed {seed}, {indexes} indexes, {layout}: the connection is lost: {error}")
             equal += found == expected
             slow += found == TOO_SLOW
             if found not in (expected, TOO_SLOW) or slow > 10 + equal / 100:
