@@ -119,7 +119,7 @@ static unsigned scan_flags(const struct source_cursor *cursor) {
     const struct sql_plan_scan *scan = cursor->scan;
     unsigned keep = cursor->source->session->keeps_reads ? TXN_KEEP : 0;
     if (scan->loose) return TXN_LOOSE;
-    return scan->for_write && reads_rows(scan) ? TXN_FOR_UPDATE : keep;
+    return scan->for_write && reads_rows(scan) ? TXN_FOR_UPDATE | keep : keep;
 }
 
 /* One row as it was when the statement began; *found is what it is now. */

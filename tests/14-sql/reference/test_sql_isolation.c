@@ -201,6 +201,26 @@ TEST("4", 2, at_read_committed_an_update_that_has_waited_looks_again_whether_the
     fixture_stop(&waiting.fixture);
 }
 
+SQL_TEST("4", 2, a_child_that_comes_after_the_cascade_is_not_left_without_its_parent) {
+    static const char *const children[] = {
+        "CREATE TABLE c (p int REFERENCES p ON DELETE CASCADE)",
+        "CREATE TABLE c (p int REFERENCES p ON DELETE SET NULL)",
+        "CREATE TABLE c (p int PRIMARY KEY REFERENCES p ON DELETE CASCADE)"};
+    static const char *const deletes[] = {"BEGIN ISOLATION LEVEL READ COMMITTED; DELETE FROM p",
+                                          "BEGIN ISOLATION LEVEL REPEATABLE READ; DELETE FROM p"};
+    struct client other;
+    client_open(&other, client->fixture);
+    for (size_t i = 0; i < ARRAY_LEN(children) * ARRAY_LEN(deletes); i++) {
+        run(client, "CREATE TABLE p (id int PRIMARY KEY); INSERT INTO p VALUES (1)");
+        run(client, children[i / ARRAY_LEN(deletes)]);
+        assert_answer("BEGIN\nDELETE 1\n", client, deletes[i % ARRAY_LEN(deletes)]);
+        assert_answer("INSERT 0 1\n", &other, "INSERT INTO c VALUES (1)");
+        assert_fails("40001", client, "COMMIT");
+        run(client, "DROP TABLE c, p");
+    }
+    client_close(&other);
+}
+
 /* ---- portals --------------------------------------------------------------------------------- */
 
 SQL_TEST("5", 2, a_portal_goes_on_with_the_snapshot_that_it_began_with) {
