@@ -157,6 +157,12 @@ static void remember(struct sql_prepared *prepared) {
         prepared->told[i] = prepared->columns[i];
         prepared->told[i].name = arena_strdup(arena, prepared->columns[i].name);
     }
+    /* Values are read as these types before a later binding could choose others. */
+    uint32_t *oids = ARENA_ARRAY(arena, uint32_t, prepared->build.param_count + 1);
+    for (uint32_t i = 0; i < prepared->build.param_count; i++)
+        oids[i] = sql_type_info(prepared->build.param_types[i])->oid;
+    prepared->type_oids = oids;
+    prepared->type_count = prepared->build.param_count;
 }
 
 static bool still_true(const struct sql_prepared *prepared) {

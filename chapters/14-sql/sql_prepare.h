@@ -13,7 +13,7 @@ struct sql_prepared {
     struct arena syntax; /* name, text, tree and what is declared; outlives bindings */
     const char *name;
     const struct ast_statement *statement; /* NULL: the text holds none */
-    const uint32_t *type_oids;             /* as declared */
+    const uint32_t *type_oids;             /* as declared, or first inferred */
     uint32_t type_count;
     bool simple;          /* of a simple query: it can have no parameters */
     bool sees_write_only; /* as of sql_build */

@@ -530,6 +530,16 @@ SQL_TEST("5", 0, a_prepared_statement_follows_changes_of_the_catalog) {
     client_close(&other);
 }
 
+SQL_TEST("5", 0, parameters_keep_their_types_when_a_column_gets_another) {
+    run(client, "CREATE TABLE t (a int)");
+    run(client, "PREPARE put AS INSERT INTO t VALUES ($1)");
+    run(client, "PREPARE get AS SELECT 1 FROM t WHERE a = $1");
+    run(client, "ALTER TABLE t ALTER a TYPE bigint");
+    assert_answer("INSERT 0 1\n", client, "EXECUTE put (7)");
+    run(client, "ALTER TABLE t ALTER a TYPE text");
+    assert_fails("42883", client, "EXECUTE get (7)");
+}
+
 SQL_TEST("5", 0, statements_are_prepared_once_under_a_name) {
     assert_non_null(prepare(client, "p", "SELECT 1"));
     assert_null(prepare(client, "p", "SELECT 2"));
