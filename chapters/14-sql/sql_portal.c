@@ -33,6 +33,7 @@ void sql_session_close_portal(struct sql_session *session, const char *name) {
 void sql_portals_close(struct sql_session *session, enum sql_portals which) {
     for (struct sql_portal *portal = session->portals, *next; portal != NULL; portal = next) {
         bool stays = (which == SQL_PORTALS_DECLARED && !portal->declared) ||
+                     (which == SQL_PORTALS_SUSPENDED && (portal->hold || !portal->run)) ||
                      (which == SQL_PORTALS_ROLLBACK && portal->held) ||
                      (which == SQL_PORTALS_COMMIT && portal->hold);
         next = portal->next;

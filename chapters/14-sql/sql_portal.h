@@ -26,9 +26,10 @@ struct sql_portal {
 /* Which portals end with something. */
 enum sql_portals {
     SQL_PORTALS_ALL,
-    SQL_PORTALS_DECLARED, /* cursors of SQL */
-    SQL_PORTALS_ROLLBACK, /* all but those that have outlived their transaction */
-    SQL_PORTALS_COMMIT    /* all but those that are to outlive it */
+    SQL_PORTALS_DECLARED,  /* cursors of SQL */
+    SQL_PORTALS_SUSPENDED, /* those that still read through the transaction */
+    SQL_PORTALS_ROLLBACK,  /* all but those that have outlived their transaction */
+    SQL_PORTALS_COMMIT     /* all but those that are to outlive it */
 };
 void sql_portals_close(struct sql_session *session, enum sql_portals which);
 /* 55006 if an open cursor reads the table, which `command` would change under it. */

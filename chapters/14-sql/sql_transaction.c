@@ -74,6 +74,7 @@ void sql_transaction_restart(struct sql_session *session) {
 enum status sql_transaction_commit(struct sql_session *session, const struct sql_table *table,
                                    struct sql_error *error) {
     struct error lower = {0};
+    sql_portals_close(session, SQL_PORTALS_SUSPENDED);
     enum status status = sql_references_settle_deferred(session, error);
     bool held = status == STATUS_OK;
     if (held && session->txn != NULL) status = txn_commit(session->txn, &lower);

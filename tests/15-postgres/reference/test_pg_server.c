@@ -283,6 +283,22 @@ TEST("3", 0, closed_statements_and_portals_are_gone) {
     end(&c);
 }
 
+TEST("3", 0, suspended_portal_ends_with_the_transaction_that_a_later_statement_commits) {
+    struct conversation c;
+    begin(&c);
+    pg_peer_query(&c.peer, "CREATE TABLE t AS SELECT generate_series(1, 5000) AS a",
+                  "C SELECT 5000\nZ I\n");
+    pg_send_parse(&c.out, "", SQL("SELECT a FROM t"), NULL, 0);
+    pg_send_bind(&c.out, "p", "", NULL, 0, PG_TEXT);
+    pg_send_execute(&c.out, "p", 1);
+    pg_send_parse(&c.out, "", SQL("SELECT 7"), NULL, 0);
+    pg_send_bind(&c.out, "", "", NULL, 0, PG_TEXT);
+    pg_send_execute(&c.out, "", 0);
+    pg_send_sync(&c.out);
+    say(&c, "1\n2\nD 1\ns\n1\n2\nD 7\nC SELECT 1\nZ I\n");
+    end(&c);
+}
+
 TEST("3", 1, pipeline_up_to_sync_is_one_transaction) {
     struct conversation c;
     begin(&c);
