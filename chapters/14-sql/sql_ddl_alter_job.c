@@ -188,7 +188,7 @@ static enum status find_parents(void *arg, const struct sql_batch *rows, struct 
     const struct sql_job_slice *slice = arg;
     struct sql_datum *row = ARENA_ARRAY(slice->arena, struct sql_datum, rows->column_count);
     struct sql_references *references;
-    slice->session->constraints = CONSTRAINTS_IMMEDIATE;
+    slice->session->deferral.mode = CONSTRAINTS_IMMEDIATE;
     TRY(sql_references_new(slice->session, slice->table, &references, error));
     for (uint32_t i = 0; i < rows->row_count; i++) {
         for (uint32_t c = 0; c < rows->column_count; c++)

@@ -76,9 +76,9 @@ static void add_reference(struct sql_session *session, struct sql_references *re
         item->places[i] = place_of(written, ids[i]);
     for (uint32_t i = 0; i < width; i++)
         types[i] = written->columns[item->places[i % key->column_count]].type.type;
-    item->deferred = session->constraints == CONSTRAINTS_AS_DECLARED
+    item->deferred = session->deferral.mode == CONSTRAINTS_AS_DECLARED
                          ? key->deferred
-                         : key->deferrable && session->constraints == CONSTRAINTS_DEFERRED;
+                         : key->deferrable && session->deferral.mode == CONSTRAINTS_DEFERRED;
     sql_row_store_init(&item->rows, arena, types, width);
     sql_row_index_init(&item->index, arena);
     sql_row_store_init(&item->moved, arena, types, key->column_count);
@@ -420,6 +420,12 @@ static void append(struct sql_references **list, struct sql_references *referenc
     *list = references;
 }
 
+/* Where the list of the deferred goes on behind `one`; NULL: where it begins. */
+static struct sql_references **deferred_behind(struct sql_session *session,
+                                               struct sql_references *one) {
+    return one ? &one->next : &session->deferred;
+}
+
 void sql_references_add(struct sql_session *session, struct sql_references *references) {
     if (references != NULL) append(&session->references, references);
 }
@@ -433,7 +439,8 @@ enum status sql_references_settle(struct sql_session *session, enum status statu
         session->references = first->next;
         status = settle_one(session, first, &deferred, error);
         if (deferred && status == STATUS_OK) {
-            append(&session->deferred, first);
+            append(deferred_behind(session, session->deferral.last), first);
+            session->deferral.last = first;
         } else {
             free_references(first);
         }
@@ -443,16 +450,24 @@ enum status sql_references_settle(struct sql_session *session, enum status statu
 }
 
 enum status sql_references_settle_deferred(struct sql_session *session, struct sql_error *error) {
-    for (struct sql_references *at = session->deferred; at != NULL; at = at->next) {
+    struct sql_deferral *deferral = &session->deferral;
+    for (struct sql_references *at = *deferred_behind(session, deferral->checked); at;
+         at = at->next) {
         for (size_t i = 0; i < at->count; i++)
             TRY(settle_item(session, &at->items[i], error));
     }
-    free_list(&session->deferred);
+    deferral->checked = deferral->last;
+    if (!session->savepoints)
+        sql_references_go_back(session, (struct sql_deferral){.mode = deferral->mode});
     return STATUS_OK;
+}
+
+void sql_references_go_back(struct sql_session *session, struct sql_deferral to) {
+    free_list(deferred_behind(session, to.last));
+    session->deferral = to;
 }
 
 void sql_references_forget(struct sql_session *session) {
     free_list(&session->references);
-    free_list(&session->deferred);
-    session->constraints = CONSTRAINTS_AS_DECLARED;
+    sql_references_go_back(session, (struct sql_deferral){0});
 }

@@ -18,6 +18,15 @@
 struct sql_session;
 struct sql_references;
 
+/* SET CONSTRAINTS */
+enum constraints_mode { CONSTRAINTS_AS_DECLARED, CONSTRAINTS_IMMEDIATE, CONSTRAINTS_DEFERRED };
+
+/* How far a transaction has got with its deferred keys; a savepoint keeps a copy. */
+struct sql_deferral {
+    enum constraints_mode mode;
+    struct sql_references *last, *checked; /* in the session's list; NULL: none */
+};
+
 /* Of one statement that writes the table. NULL, which is fine below: no foreign key is
  * concerned. */
 enum status sql_references_new(struct sql_session *session, const struct sql_table *table,
@@ -39,6 +48,8 @@ enum status sql_references_refuse(const struct sql_clock *clock, const struct sq
                                   const struct sql_table *parent, const struct sql_foreign_key *key,
                                   bool from_parent, const struct sql_datum *values,
                                   struct sql_error *error);
+/* What was deferred since then is forgotten, and what was checked since then is due again. */
+void sql_references_go_back(struct sql_session *session, struct sql_deferral to);
 /* The transaction is over. */
 void sql_references_forget(struct sql_session *session);
 

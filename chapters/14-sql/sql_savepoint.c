@@ -14,6 +14,7 @@ struct sql_savepoint {
     txn_savepoint_id writes; /* 0: none was made before */
     const struct sql_setting_undo *settings;
     struct sql_modes modes;
+    struct sql_deferral deferral;
 };
 
 enum { SAVEPOINT_BYTES = sizeof(struct sql_savepoint) + SQL_NAME_MAX + 1 };
@@ -33,8 +34,10 @@ void sql_savepoints_forget(struct sql_session *session) {
 }
 
 void sql_savepoints_restart(struct sql_session *session) {
-    for (struct sql_savepoint *at = session->savepoints; at != NULL; at = at->older)
+    for (struct sql_savepoint *at = session->savepoints; at != NULL; at = at->older) {
         at->writes = 0;
+        at->deferral = (struct sql_deferral){0};
+    }
 }
 
 txn_savepoint_id sql_savepoint_latest(const struct sql_session *session) {
@@ -48,7 +51,8 @@ static enum status make(struct sql_session *session, const char *name, struct sq
     *savepoint = (struct sql_savepoint){.older = session->savepoints,
                                         .name = mem_strdup(name),
                                         .settings = session->setting_undo,
-                                        .modes = session->modes};
+                                        .modes = session->modes,
+                                        .deferral = session->deferral};
     if (session->txn != NULL) savepoint->writes = txn_savepoint(session->txn);
     session->savepoints = savepoint;
     session->savepoint_count++;
@@ -77,6 +81,7 @@ static enum status go_back(struct sql_session *session, unsigned later, struct s
     for (unsigned i = 0; i < later; i++)
         drop_latest(session);
     const struct sql_savepoint *savepoint = session->savepoints;
+    sql_references_go_back(session, savepoint->deferral);
     sql_portals_close_since(session, session->savepoint_count);
     sql_settings_go_back(session, savepoint->settings);
     session->modes = savepoint->modes;

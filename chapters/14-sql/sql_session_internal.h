@@ -46,9 +46,6 @@ struct sql_modes {
     bool read_only;
 };
 
-/* SET CONSTRAINTS */
-enum constraints_mode { CONSTRAINTS_AS_DECLARED, CONSTRAINTS_IMMEDIATE, CONSTRAINTS_DEFERRED };
-
 enum { SQL_SETTINGS_MAX = 40 };
 
 struct sql_session {
@@ -92,7 +89,7 @@ struct sql_session {
     struct sql_path path;
     struct sql_session_sequences sequences;
     struct sql_references *references, *deferred; /* to be settled now, and at the commit */
-    enum constraints_mode constraints;            /* of this transaction */
+    struct sql_deferral deferral;                 /* of this transaction */
 
     struct sql_prepared *prepared;
     struct sql_portal *portals;

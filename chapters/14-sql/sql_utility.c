@@ -339,7 +339,7 @@ static enum status execute(struct sql_session *session, const struct sql_executi
         return reset_variable(session, statement->variable, tag, error);
     case AST_SET_CONSTRAINTS:
         sql_set_tag(tag, "SET CONSTRAINTS");
-        session->constraints = statement->deferred ? CONSTRAINTS_DEFERRED : CONSTRAINTS_IMMEDIATE;
+        session->deferral.mode = statement->deferred ? CONSTRAINTS_DEFERRED : CONSTRAINTS_IMMEDIATE;
         return statement->deferred ? STATUS_OK : sql_references_settle_deferred(session, error);
     case AST_DISCARD:
         return discard(session, statement, tag, error);

@@ -260,6 +260,20 @@ SQL_TEST("3", 2, what_was_read_before_a_savepoint_was_gone_back_to_still_counts)
     client_close(&other);
 }
 
+static void make_deferred_key(struct client *client) {
+    run(client, "CREATE TABLE p (id int PRIMARY KEY); "
+                "CREATE TABLE c (p int REFERENCES p DEFERRABLE INITIALLY DEFERRED)");
+}
+
+SQL_TEST("3", 0, a_deferred_key_that_was_checked_behind_a_savepoint_is_due_again) {
+    make_deferred_key(client);
+    run(client, "BEGIN; INSERT INTO c VALUES (1); SAVEPOINT s; INSERT INTO p VALUES (1)");
+    run(client, "SET CONSTRAINTS ALL IMMEDIATE; ROLLBACK TO s");
+    assert_fails("23503", client, "COMMIT");
+    run(client, "BEGIN; SAVEPOINT s; SET CONSTRAINTS ALL IMMEDIATE; ROLLBACK TO s");
+    assert_answer("INSERT 0 1\n", client, "INSERT INTO c VALUES (1)"); /* deferred again */
+}
+
 SQL_TEST("3", 1, no_savepoint_saves_a_transaction_that_has_lost) {
     struct client other;
     client_open(&other, client->fixture);
