@@ -449,12 +449,40 @@ enum status sql_references_settle(struct sql_session *session, enum status statu
     return status;
 }
 
+static bool is_same_foreign_key(const struct sql_foreign_key *a, const struct sql_foreign_key *b) {
+    size_t size = a->column_count * sizeof(*a->column_ids);
+    return a->parent_id == b->parent_id && a->column_count == b->column_count &&
+           memcmp(a->column_ids, b->column_ids, size) == 0 &&
+           memcmp(a->parent_column_ids, b->parent_column_ids, size) == 0;
+}
+
+/* The transaction may have given tables and columns other names since, and their old ones to
+ * others. A key that it has dropped asks for nothing; one that it has made anew was checked. */
+static enum status settle_late(struct sql_session *session, struct reference item,
+                               struct sql_error *error) {
+    if (!session->catalog.changed) return settle_item(session, &item, error);
+    enum status status =
+        sql_catalog_view_find_id(&session->catalog, item.child->id, &item.child, error);
+    if (status != STATUS_OK) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    for (uint32_t k = 0; k < item.child->foreign_key_count; k++) {
+        if (!is_same_foreign_key(&item.child->foreign_keys[k], item.key)) continue;
+        TRY(find_other(session, item.parent->id, &item.parent, error));
+        return settle_item(session, &item, error);
+    }
+    return STATUS_OK;
+}
+
 enum status sql_references_settle_deferred(struct sql_session *session, struct sql_error *error) {
     struct sql_deferral *deferral = &session->deferral;
     for (struct sql_references *at = *deferred_behind(session, deferral->checked); at;
          at = at->next) {
-        for (size_t i = 0; i < at->count; i++)
-            TRY(settle_item(session, &at->items[i], error));
+        struct sql_catalog_pins *outer = session->catalog.pins;
+        enum status status = STATUS_OK;
+        session->catalog.pins = &at->pins;
+        for (size_t i = 0; i < at->count && status == STATUS_OK; i++)
+            status = settle_late(session, at->items[i], error);
+        session->catalog.pins = outer;
+        TRY(status);
     }
     deferral->checked = deferral->last;
     if (!session->savepoints)

@@ -3,6 +3,7 @@
 
 #include "co.h"
 #include "harness.h"
+#include "mem.h"
 #include "session_fixture.h"
 
 /* ---- tables ---------------------------------------------------------------------------------- */
@@ -272,6 +273,19 @@ SQL_TEST("3", 0, a_deferred_key_that_was_checked_behind_a_savepoint_is_due_again
     assert_fails("23503", client, "COMMIT");
     run(client, "BEGIN; SAVEPOINT s; SET CONSTRAINTS ALL IMMEDIATE; ROLLBACK TO s");
     assert_answer("INSERT 0 1\n", client, "INSERT INTO c VALUES (1)"); /* deferred again */
+}
+
+SQL_TEST("3", 0, a_deferred_key_follows_its_tables_and_columns_to_other_names) {
+    static const char *const changes[] = {
+        "ALTER TABLE c RENAME TO d; CREATE TABLE c (p int)",
+        "ALTER TABLE p RENAME TO q; CREATE TABLE p AS SELECT 1 AS id",
+        "ALTER TABLE c RENAME p TO q; ALTER TABLE c ADD p int"};
+    make_deferred_key(client);
+    for (size_t i = 0; i < ARRAY_LEN(changes); i++) {
+        run(client, "BEGIN; INSERT INTO c VALUES (1)");
+        run(client, changes[i]);
+        assert_fails("23503", client, "COMMIT");
+    }
 }
 
 SQL_TEST("3", 1, no_savepoint_saves_a_transaction_that_has_lost) {
