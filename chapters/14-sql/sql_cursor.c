@@ -72,6 +72,14 @@ enum status sql_execute_resolve(struct sql_session *session,
     struct sql_build build = {.arena = arena, .clock = &session->clock, .params_fixed = true};
     struct sql_prepared *prepared;
     TRY(find_prepared(session, named->name, &prepared, error));
+    /* The protocol prepares anything: also nothing, an EXECUTE of itself, or its own end. */
+    const struct ast_statement *inner = prepared->statement;
+    if (!inner || (inner->kind != AST_SELECT && inner->kind != AST_INSERT &&
+                   inner->kind != AST_UPDATE && inner->kind != AST_DELETE)) {
+        return sql_error_set(
+            error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+            "EXECUTE of other statements than queries and writes is not supported");
+    }
     size_t count = sql_prepared_parameter_count(prepared);
     if (count != named->args.count) {
         (void)sql_error_set(error, SQLSTATE_SYNTAX_ERROR,

@@ -568,6 +568,15 @@ SQL_TEST("5", 0, parameters_keep_their_types_when_a_column_gets_another) {
     assert_fails("42883", client, "EXECUTE get (7)");
 }
 
+SQL_TEST("5", 0, execute_runs_only_queries_and_writes) {
+    static const char *const texts[] = {"", "EXECUTE s", "DEALLOCATE ALL"};
+    for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
+        assert_non_null(prepare(client, "s", texts[i]));
+        assert_fails("0A000", client, "EXECUTE s");
+        sql_session_close_prepared(client->session, "s");
+    }
+}
+
 SQL_TEST("5", 0, statements_are_prepared_once_under_a_name) {
     assert_non_null(prepare(client, "p", "SELECT 1"));
     assert_null(prepare(client, "p", "SELECT 2"));
