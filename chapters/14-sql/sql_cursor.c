@@ -35,6 +35,7 @@ static enum status keep_inner(struct sql_session *session, const struct ast_stat
     uint32_t *oids = ARENA_ARRAY(&prepared->syntax, uint32_t, named->type_count + 1);
     TRY(sql_bind_types(&prepared->syntax, named->types, named->type_count, oids, error));
     prepared->statement = named->statement;
+    prepared->simple = whole->kind == AST_DECLARE; /* nobody would give it values */
     prepared->type_oids = oids;
     prepared->type_count = (uint32_t)named->type_count;
     return sql_prepared_bind(session, prepared, error);

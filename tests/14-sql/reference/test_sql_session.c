@@ -577,6 +577,10 @@ SQL_TEST("5", 0, execute_runs_only_queries_and_writes) {
     }
 }
 
+SQL_TEST("5", 0, a_cursor_has_no_parameters) {
+    assert_fails("42P02", client, "DECLARE c CURSOR WITH HOLD FOR SELECT $1::int");
+}
+
 SQL_TEST("5", 0, statements_are_prepared_once_under_a_name) {
     assert_non_null(prepare(client, "p", "SELECT 1"));
     assert_null(prepare(client, "p", "SELECT 2"));
