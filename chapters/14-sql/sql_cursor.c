@@ -271,6 +271,8 @@ enum status sql_named_command(struct sql_session *session,
         return declare(session, statement, error);
     case AST_CLOSE:
         sql_set_tag(tag, name == NULL ? "CLOSE CURSOR ALL" : "CLOSE CURSOR");
+        if (name && request->portal && strcmp(name, request->portal->name) == 0)
+            return sql_error_set(error, "24000", "cannot drop active portal \"%s\"", name);
         return close_cursor(session, name, error);
     default:
         return fetch(session, request, tag, error);

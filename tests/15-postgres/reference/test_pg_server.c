@@ -299,6 +299,17 @@ TEST("3", 0, suspended_portal_ends_with_the_transaction_that_a_later_statement_c
     end(&c);
 }
 
+TEST("3", 0, portal_cannot_close_itself) {
+    struct conversation c;
+    begin(&c);
+    pg_send_parse(&c.out, "", SQL("CLOSE p"), NULL, 0);
+    pg_send_bind(&c.out, "p", "", NULL, 0, PG_TEXT);
+    pg_send_execute(&c.out, "p", 0);
+    pg_send_sync(&c.out);
+    say(&c, "1\n2\nE 24000 cannot drop active portal \"p\"\nZ I\n");
+    end(&c);
+}
+
 TEST("3", 1, pipeline_up_to_sync_is_one_transaction) {
     struct conversation c;
     begin(&c);
