@@ -179,7 +179,8 @@ bool pg_value_next(struct slice *rest, bool *is_null, struct slice *value) {
 }
 
 uint16_t pg_format_at(struct slice formats, uint16_t count, uint16_t index) {
-    if (count == 0) return PG_TEXT;
+    /* A FETCH can meet a cursor with more columns than there were at its Bind. */
+    if (count != 1 && index >= count) return PG_TEXT;
     size_t at = count == 1 ? 0 : index;
     return load_u16be(formats.data + at * 2);
 }

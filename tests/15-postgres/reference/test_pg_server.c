@@ -310,6 +310,11 @@ TEST("3", 0, portal_cannot_close_itself) {
     end(&c);
 }
 
+TEST("3", 0, columns_beyond_the_formats_that_were_named_are_text) {
+    static const uint8_t formats[] = {0, PG_BINARY, 0, PG_BINARY, 0, PG_BINARY};
+    assert_int_equal(PG_TEXT, pg_format_at(slice_of(formats, 4), 2, 2));
+}
+
 TEST("3", 1, pipeline_up_to_sync_is_one_transaction) {
     struct conversation c;
     begin(&c);
