@@ -157,7 +157,7 @@ struct planned planner_join(struct planner *planner, struct planned a, struct pl
 /* Is it another one for each question? */
 bool planner_has_outer(struct sql_expr *expr);
 /* Does the condition ask a query that may be joined instead? */
-bool planner_can_unnest(const struct planner *planner, const struct sql_expr *expr);
+bool planner_can_unnest(const struct sql_expr *expr);
 /* Leaves the rows of `input` for which the condition is true. */
 enum status planner_unnest(struct planner *planner, const struct sql_expr *expr,
                            struct planned *input) MUST_CHECK;

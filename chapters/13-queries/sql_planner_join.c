@@ -272,11 +272,13 @@ static enum status plan_relation(struct planner *planner, uint32_t relation, str
 
 /* Conditions on one input that ask queries: these are joined with it once it is filtered. */
 static void mark_asking(struct planner *planner, relation_set input) {
-    for (uint32_t i = 0; i < planner->conjunct_count; i++) {
+    uint32_t relations = *planner->relation_total; /* each query becomes one more */
+    for (uint32_t i = 0; i < planner->conjunct_count && relations < PLANNER_RELATIONS_MAX; i++) {
         struct conjunct *conjunct = &planner->conjuncts[i];
         if (conjunct->used || conjunct->relations == 0 || (conjunct->relations & ~input) != 0)
             continue;
-        conjunct->asks = conjunct->used = planner_can_unnest(planner, conjunct->expr);
+        conjunct->asks = conjunct->used = planner_can_unnest(conjunct->expr);
+        relations += conjunct->asks;
     }
 }
 

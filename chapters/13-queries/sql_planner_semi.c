@@ -50,7 +50,7 @@ static bool stands_alone(const struct bound_relation *relation) {
     return !relation->last_rows && (relation->with->write || !relation->with->query->correlated);
 }
 
-bool planner_can_unnest(const struct planner *planner, const struct sql_expr *expr) {
+bool planner_can_unnest(const struct sql_expr *expr) {
     const struct sql_expr *part = asking_part(expr);
     if (part->kind != SQL_EXPR_SUBQUERY || part->subquery->kind == SQL_SUBQUERY_VALUE) return false;
     if (part->subquery->kind == SQL_SUBQUERY_ARRAY) return false;
@@ -66,7 +66,7 @@ bool planner_can_unnest(const struct planner *planner, const struct sql_expr *ex
         struct sql_expr *conjunct = query->from.conjuncts[i];
         plain = !planner_has_outer(conjunct) || sql_expr_walk(conjunct, find_query, NULL);
     }
-    return plain && *planner->relation_total < PLANNER_RELATIONS_MAX;
+    return plain;
 }
 
 /* An expression of the query as one over the block around it, where the query is a relation. */

@@ -6,6 +6,22 @@
 #include "mem.h"
 #include "session_fixture.h"
 
+/* `piece` may have a %d for its number. Valid until the next call. */
+static const char *repeated(const char *head, const char *piece, int count, const char *tail) {
+    static char text[1 << 20];
+    int len = snprintf(text, sizeof(text), "%s", head);
+    const char *mark = strstr(piece, "%d");
+    for (int i = 0; i < count; i++) {
+        size_t room = sizeof(text) - (size_t)len;
+        len += mark
+                   ? snprintf(text + len, room, "%.*s%d%s", (int)(mark - piece), piece, i, mark + 2)
+                   : snprintf(text + len, room, "%s", piece);
+        assert_true((size_t)len < sizeof(text));
+    }
+    snprintf(text + len, sizeof(text) - (size_t)len, "%s", tail);
+    return text;
+}
+
 /* ---- cancel ---------------------------------------------------------------------------------- */
 
 static void cancel_soon(void *arg) {
@@ -286,4 +302,11 @@ SQL_TEST("8", 0, views_of_deep_queries_are_refused_where_the_stack_would_end) {
         if (strstr(answer, "54001") != NULL) return;
     }
     fail_msg("no view was refused: %s", answer);
+}
+
+SQL_TEST("8", 0, more_subqueries_than_can_be_joined_are_asked_row_by_row) {
+    run(client, "CREATE TABLE t AS SELECT generate_series(1, 101) AS a");
+    assert_answer("count\n2\nSELECT 1\n", client,
+                  repeated("SELECT count(*) FROM t WHERE true",
+                           " AND EXISTS (SELECT FROM t u WHERE u.a = t.a + %d)", 100, ""));
 }
