@@ -300,6 +300,32 @@ static enum status bind_conditional(struct binder *binder, const struct ast_expr
     return bind_refuse_rows(binder, *out, "set-returning functions are not allowed in COALESCE");
 }
 
+/* Counts what has arguments, and more for many of them, until *left is used up. */
+static bool count_nodes(const struct sql_expr *expr, uint32_t *left) {
+    if (expr->arg_count == 0) return true;
+    uint32_t parts = 1 + expr->arg_count / 8;
+    if (*left < parts) return false;
+    *left -= parts;
+    for (uint32_t i = 0; i < expr->arg_count; i++) {
+        if (!count_nodes(expr->args[i], left)) return false;
+    }
+    return true;
+}
+
+/* Before anybody walks it. Only a whole expression uses up what the statement may have. */
+static enum status check_size(struct binder *binder, const struct sql_expr *expr, int position) {
+    enum { STEPS_A_PART = 20 };
+    uint32_t left = binder->nodes_left;
+    if (!count_nodes(expr, &left)) {
+        return sql_error_set_at(binder->error, position, SQLSTATE_STATEMENT_TOO_COMPLEX,
+                                "an expression has more than %d parts", BIND_NODES_MAX);
+    }
+    (void)pace_step(arena_pace(binder->arena),
+                    (uint64_t)(binder->nodes_left - left) * STEPS_A_PART);
+    if (binder->nesting == 0) binder->nodes_left = left;
+    return STATUS_OK;
+}
+
 static enum status bind_case(struct binder *binder, const struct ast_expr *expr,
                              struct sql_expr **out) {
     uint32_t count = (uint32_t)(expr->args.count / 2);
@@ -315,6 +341,7 @@ static enum status bind_case(struct binder *binder, const struct ast_expr *expr,
     if (expr->else_result != NULL) TRY(bind_expr(binder, expr->else_result, &otherwise));
     TRY(sql_build_case(binder->build, operand, whens, thens, count, otherwise, expr->position, out,
                        binder->error));
+    TRY(check_size(binder, *out, expr->position));
     return bind_refuse_rows(binder, *out, "set-returning functions are not allowed in CASE");
 }
 
@@ -418,17 +445,6 @@ static enum status bind_node(struct binder *binder, const struct ast_expr *expr,
     return bind_inner(binder, expr, out);
 }
 
-/* Counts what has arguments, until *left is used up. */
-static bool count_nodes(const struct sql_expr *expr, uint32_t *left) {
-    if (expr->arg_count == 0) return true;
-    if (*left == 0) return false;
-    (*left)--;
-    for (uint32_t i = 0; i < expr->arg_count; i++) {
-        if (!count_nodes(expr->args[i], left)) return false;
-    }
-    return true;
-}
-
 /* BETWEEN and CASE use an operand several times: nested in each other they make trees that are
  * exponentially larger than the text. Whoever walks a bound tree relies on this limit. */
 enum status bind_expr(struct binder *binder, const struct ast_expr *expr, struct sql_expr **out) {
@@ -439,10 +455,7 @@ enum status bind_expr(struct binder *binder, const struct ast_expr *expr, struct
     binder->nesting++;
     enum status status = bind_node(binder, expr, out);
     binder->nesting--;
-    if (status != STATUS_OK || binder->nesting > 0) return status;
-    if (count_nodes(*out, &binder->nodes_left)) return STATUS_OK;
-    return sql_error_set_at(binder->error, expr->position, SQLSTATE_STATEMENT_TOO_COMPLEX,
-                            "an expression has more than %d parts", BIND_NODES_MAX);
+    return status == STATUS_OK ? check_size(binder, *out, expr->position) : status;
 }
 
 enum status bind_expr_in(struct binder *binder, const struct ast_expr *expr, const char *clause,

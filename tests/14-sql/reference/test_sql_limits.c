@@ -310,3 +310,11 @@ SQL_TEST("8", 0, more_subqueries_than_can_be_joined_are_asked_row_by_row) {
                   repeated("SELECT count(*) FROM t WHERE true",
                            " AND EXISTS (SELECT FROM t u WHERE u.a = t.a + %d)", 100, ""));
 }
+
+SQL_TEST("8", 0, an_operand_that_doubles_at_every_level_is_refused_before_it_is_walked) {
+    char *head = mem_strdup(repeated("SELECT ", "CASE ", 40, "g"));
+    const char *script =
+        repeated(head, " WHEN 1 THEN 1 WHEN 2 THEN 2 END", 40, " FROM generate_series(1, 2) g");
+    mem_free(head);
+    assert_fails("54001", client, script);
+}
