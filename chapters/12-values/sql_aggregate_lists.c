@@ -18,7 +18,7 @@ static enum status keep(struct list_state *state, const struct sql_column *colum
         return sql_pace_check(arena_pace(arena), error);
     ARENA_GROW(arena, state->values, state->count);
     state->values[state->count++] = sql_datum_dup(arena, &value);
-    return STATUS_OK;
+    return sql_arena_check(arena, error);
 }
 
 static enum status keep_rows(void *const *states, const struct sql_column *const *args,
@@ -26,7 +26,7 @@ static enum status keep_rows(void *const *states, const struct sql_column *const
                              struct sql_error *error) {
     for (uint32_t i = 0; i < rows.count; i++)
         TRY(keep(states[i], args[0], sql_selected(rows, i), arena, error));
-    return sql_arena_check(arena, error);
+    return STATUS_OK;
 }
 
 static enum status keep_pairs(void *const *states, const struct sql_column *const *args,
@@ -39,7 +39,7 @@ static enum status keep_pairs(void *const *states, const struct sql_column *cons
         TRY(keep(states[i], args[0], sql_selected(rows, i), arena, error));
         TRY(keep(states[i], args[1], sql_selected(rows, i), arena, error));
     }
-    return sql_arena_check(arena, error);
+    return STATUS_OK;
 }
 
 AGGREGATE_FINISH(make_array) {

@@ -186,7 +186,11 @@ enum status sql_error_from_status(struct sql_error *error, enum status status) {
 }
 
 enum status sql_pace_check(const struct pace *pace, struct sql_error *error) {
-    return pace_stopped(pace) ? sql_error_from_status(error, pace->status) : STATUS_OK;
+    if (!pace_stopped(pace)) return STATUS_OK;
+    if (pace->status != STATUS_TOO_LARGE) return sql_error_from_status(error, pace->status);
+    (void)sql_error_set(error, SQLSTATE_OUT_OF_MEMORY, "out of memory");
+    sql_error_hint(error, "Ask for less at once, or raise statement_memory.");
+    return STATUS_INVALID;
 }
 
 enum status sql_error_too_deep(struct sql_error *error) {

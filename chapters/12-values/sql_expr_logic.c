@@ -109,6 +109,7 @@ static enum status make_members(struct sql_expr_state *state, struct sql_evaluat
         struct sql_datum item = sql_column_get(value, 0);
         struct sql_array list;
         item = sql_datum_dup(state->arena, &item);
+        TRY(sql_arena_check(state->arena, evaluation->error));
         TRY(sql_array_members(state->arena, &item, expr->args[0]->type, &list, evaluation->error));
         for (uint32_t j = 0; j < list.count; j++) {
             state->has_null_member |= list.elements[j].is_null;

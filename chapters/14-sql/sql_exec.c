@@ -139,7 +139,7 @@ enum status sql_exec_next_of(struct sql_node *node, struct sql_batch **out,
 enum status sql_exec_next(struct sql_exec *exec, struct sql_batch **out, struct sql_error *error) {
     TRY(sql_exec_next_of(exec->root, out, error));
     assert(*out == NULL || (*out)->selection.count > 0);
-    return STATUS_OK;
+    return sql_pace_check(arena_pace(&exec->arena), error); /* stopped work has any result */
 }
 
 void sql_exec_rescan_node(struct sql_node *node) {

@@ -110,8 +110,8 @@ static enum status all_values(struct sql_node *root, struct arena *arena, struct
                 sql_column_get(&batch->columns[0], sql_selected(batch->selection, i));
             ARENA_GROW(arena, values, count);
             values[count++] = sql_datum_dup(arena, &value);
+            TRY(sql_arena_check(arena, error));
         }
-        TRY(sql_arena_check(arena, error));
     }
     struct sql_array array = sql_array_of(root->plan->columns[0].type.type, values, count);
     return sql_array_close(arena, &array, out, error);

@@ -43,6 +43,21 @@ static struct sql_batch *chunk_with_room(struct sql_row_store *store) {
     return chunk;
 }
 
+/* Owners look at their budget after a batch, but a batch can name one long value a million times.
+ * Far beyond the budget the work is stopped (budget.h), and what is kept matters no more. */
+static bool may_copy(struct arena *arena, const struct sql_column *column, uint32_t row) {
+    enum { OVERDRAFT_BYTES = 64 << 20 };
+    struct pace *pace = arena_pace(arena);
+    if (!arena->over_budget || !pace) return true;
+    struct sql_datum value = sql_column_get(column, row);
+    const struct budget *spent = budget_exceeded(arena->budget, 0);
+    if (!spent || sql_datum_steps(&value) == 0) return true;
+    if (spent->used_bytes - spent->limit_bytes < OVERDRAFT_BYTES) return true;
+    pace->status = STATUS_TOO_LARGE;
+    pace->steps = PACE_STEPS;
+    return false;
+}
+
 uint32_t sql_row_store_append(struct sql_row_store *store, const struct sql_column *const *columns,
                               uint32_t count, uint32_t row) {
     assert(count <= store->column_count && store->row_count < SQL_ROW_NONE);
@@ -50,7 +65,10 @@ uint32_t sql_row_store_append(struct sql_row_store *store, const struct sql_colu
     uint32_t at = chunk->row_count;
     sql_batch_set_rows(chunk, at + 1);
     for (uint32_t c = 0; c < count; c++) {
-        sql_column_copy(&chunk->columns[c], at, columns[c], row, store->arena);
+        if (may_copy(store->arena, columns[c], row))
+            sql_column_copy(&chunk->columns[c], at, columns[c], row, store->arena);
+        else
+            sql_column_set_null(&chunk->columns[c], at);
     }
     return store->row_count++;
 }

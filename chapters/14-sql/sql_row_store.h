@@ -23,7 +23,7 @@ struct sql_row_store {
 void sql_row_store_init(struct sql_row_store *store, struct arena *arena,
                         const enum sql_type *types, uint32_t column_count);
 /* Appends a row: its values from `count` columns at `row`. Returns its number. count may be less
- * than column_count: the others are not set. */
+ * than column_count: the others are not set. Far beyond its budget it stops the arena's pace. */
 uint32_t sql_row_store_append(struct sql_row_store *store, const struct sql_column *const *columns,
                               uint32_t count, uint32_t row);
 

@@ -1,5 +1,6 @@
 /* test_sql_limits.c - what ends a statement: its client, its time, its memory. */
 #include <stdio.h>
+#include <sys/resource.h>
 
 #include "co.h"
 #include "harness.h"
@@ -256,6 +257,40 @@ SQL_TEST("8", 0, results_that_wait_for_their_client_count_for_the_node) {
     assert_non_null(strstr(run(client, "SELECT id, v FROM t ORDER BY v"), "SELECT 5000\n"));
     client_close(&other);
     assert_int_equal(0, memory_used(client));
+}
+
+static long peak_megabytes(void) {
+    struct rusage usage;
+    getrusage(RUSAGE_SELF, &usage);
+#ifdef __APPLE__
+    return usage.ru_maxrss >> 20;
+#else
+    return usage.ru_maxrss >> 10;
+#endif
+}
+
+/* It would take a gigabyte, and is refused long before it has. */
+static void assert_refused_early(struct client *client, const char *script) {
+    long before = peak_megabytes();
+    assert_answer_has("ERROR:  53200", client, script);
+    assert_in_range(peak_megabytes() - before, 0, 500);
+}
+
+SQL_TEST("8", 0, a_long_value_that_every_row_of_a_batch_has_is_not_copied_for_all_of_them) {
+    static const char *const scripts[] = {
+        "SELECT count(*) FROM (SELECT DISTINCT * FROM v) s",
+        "WITH w AS MATERIALIZED (SELECT * FROM v) SELECT max(x) FROM w",
+        "SELECT max(y) FROM (SELECT lag(x) OVER () AS y FROM v) s",
+        "SELECT count(*) FROM v a JOIN v b USING (x, g)",
+        "DECLARE c CURSOR WITH HOLD FOR SELECT * FROM v",
+        "SELECT array_agg(x) FROM v",
+        "SELECT ARRAY(SELECT x FROM v)",
+    };
+    run(client,
+        "CREATE VIEW v AS SELECT repeat('x', 1000000) x, g FROM generate_series(1, 1000) g");
+    run(client, "SET statement_memory = '8MB'");
+    for (size_t i = 0; i < ARRAY_LEN(scripts); i++)
+        assert_refused_early(client, scripts[i]);
 }
 
 /* ---- depth ----------------------------------------------------------------------------------- */
