@@ -296,7 +296,8 @@ SCALAR(regexp_substr) {
 /* ---- replacing ------------------------------------------------------------------------------- */
 
 /* \1 .. \9 are groups, \& the whole, \\ a backslash. */
-static void put_replacement(const struct search *search, struct slice with, struct buf *out) {
+static enum status put_replacement(const struct search *search, struct slice with,
+                                   struct buf *out) {
     for (size_t i = 0; i < with.len; i++) {
         uint8_t c = with.data[i];
         uint8_t what = c == '\\' && i + 1 < with.len ? with.data[i + 1] : 0;
@@ -305,12 +306,14 @@ static void put_replacement(const struct search *search, struct slice with, stru
             bool there =
                 group <= sql_regex_groups(search->regex) && search->match[group].start != SIZE_MAX;
             if (there) buf_append_slice(out, text_of(search, search->match[group]));
+            TRY(sql_text_may_grow(search->context->arena, out, search->error));
             i++;
             continue;
         }
         i += what == '\\';
         buf_append_byte(out, c);
     }
+    return STATUS_OK;
 }
 
 /* All matches if n is 0, else the n-th. */
@@ -321,7 +324,7 @@ static enum status replace(struct search *search, struct slice with, int64_t n, 
         if (search->match == NULL) break;
         if (n > 0 && i < n) continue;
         buf_append(out, search->text.data + done, search->match->start - done);
-        put_replacement(search, with, out);
+        TRY(put_replacement(search, with, out));
         done = search->match->end;
         TRY(sql_text_may_grow(search->context->arena, out, search->error));
         if (i == n) break;

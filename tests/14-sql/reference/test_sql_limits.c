@@ -293,6 +293,12 @@ SQL_TEST("8", 0, a_long_value_that_every_row_of_a_batch_has_is_not_copied_for_al
         assert_refused_early(client, scripts[i]);
 }
 
+SQL_TEST("8", 0, a_replacement_that_repeats_its_match_is_refused_while_it_grows) {
+    run(client, "SET statement_memory = '8MB'");
+    assert_refused_early(client,
+                         "SELECT regexp_replace(repeat('a', 100000), 'a+', repeat('\\&', 10000))");
+}
+
 /* ---- depth ----------------------------------------------------------------------------------- */
 
 /* Each text is short and flat; what it stands for is not. */
