@@ -19,6 +19,10 @@ void sql_batch_init(struct sql_batch *batch, struct arena *arena, const enum sql
                     uint32_t column_count, uint32_t capacity);
 /* Sets row_count and selects all of them. */
 void sql_batch_set_rows(struct sql_batch *batch, uint32_t row_count);
+/* 53200 if one row has more text than `budget` allows in all. Its columns may share one value; who
+ * makes a message or an entry of the row copies that for each. */
+enum status sql_batch_check_width(const struct sql_batch *batch, const struct budget *budget,
+                                  struct sql_error *error) MUST_CHECK;
 /* Rows that count. */
 static inline uint32_t sql_batch_rows(const struct sql_batch *batch) {
     return batch->selection.count;

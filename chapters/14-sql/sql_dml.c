@@ -63,6 +63,7 @@ static enum status insert_batch(struct dml *dml, struct sql_eval_context *contex
                                 const struct sql_batch *batch, struct sql_error *error) {
     sql_row_rules_take(&dml->inserted, batch, NULL);
     TRY(sql_row_rules_check(&dml->inserted, context, error));
+    TRY(sql_batch_check_width(&dml->inserted.rows, &dml->session->memory, error));
     if (dml->plan->conflict != NULL) return dml_insert_or(dml, context, batch, error);
     for (uint32_t i = 0; i < sql_batch_rows(batch); i++) {
         uint32_t at = sql_selected(batch->selection, i);
@@ -96,7 +97,8 @@ enum status dml_assign(struct dml *dml, struct sql_eval_context *context,
         TRY(sql_expr_eval(dml->states[a], context, batch, &result, error));
         dml->changed.rows.columns[dml->plan->assignments[a].column] = *result;
     }
-    return sql_row_rules_check(&dml->changed, context, error);
+    TRY(sql_row_rules_check(&dml->changed, context, error));
+    return sql_batch_check_width(&dml->changed.rows, &dml->session->memory, error);
 }
 
 enum status dml_replace(struct dml *dml, const struct sql_batch *batch, const uint32_t *places,

@@ -133,6 +133,7 @@ enum status sql_give_rows(struct sql_session *session, const struct sql_batch *b
     struct sql_batch shown = *batch;
     arena_init_from(&names, &session->memory);
     enum status status = sql_system_show(session, &names, &shown, error);
+    if (status == STATUS_OK) status = sql_batch_check_width(&shown, &session->memory, error);
     if (status == STATUS_OK) {
         session->gave_out = true;
         status = session->copy != NULL ? sql_copy_give(session, &shown, error)

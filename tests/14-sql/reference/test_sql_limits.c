@@ -299,6 +299,14 @@ SQL_TEST("8", 0, a_replacement_that_repeats_its_match_is_refused_while_it_grows)
                          "SELECT regexp_replace(repeat('a', 100000), 'a+', repeat('\\&', 10000))");
 }
 
+SQL_TEST("8", 0, a_row_that_has_one_long_value_in_many_columns_is_refused) {
+    const char *from = " FROM (SELECT repeat('x', 200000) AS x OFFSET 0) s";
+    run(client, repeated("CREATE TABLE t (c text", ", c%d text", 50, ")"));
+    sql_session_memory(client->session)->limit_bytes = 4 << 20;
+    assert_spent(client, "session", "", repeated("SELECT x", ", x", 50, from));
+    assert_spent(client, "session", "", repeated("INSERT INTO t SELECT x", ", x", 50, from));
+}
+
 /* ---- depth ----------------------------------------------------------------------------------- */
 
 /* Each text is short and flat; what it stands for is not. */
