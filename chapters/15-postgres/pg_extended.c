@@ -1,6 +1,7 @@
 /* pg_extended.c - the extended query protocol (PostgreSQL's manual, 55.2.3): Parse, Bind, Describe,
  * Execute, Close. What statements mean is the session's; when errors are reported is
  * pg_connection.c's. */
+#include "co.h"
 #include "mem.h"
 #include "pg_connection.h"
 
@@ -135,8 +136,16 @@ static enum status read_values(const struct pg_bind *bind, const struct sql_prep
             TRY(sql_datum_recv(arena, type, bytes, &values[i], error));
         else
             TRY(sql_datum_parse(arena, clock, type, bytes, &values[i], error));
+        TRY(sql_arena_check(arena, error));
     }
     return STATUS_OK;
+}
+
+/* The pace of a Bind, which only its memory ends. */
+static enum status let_others_run(void *arg) {
+    (void)arg;
+    enum status status = co_yield();
+    return status == STATUS_CANCELLED ? STATUS_OK : status;
 }
 
 static bool on_bind(struct pg_connection *connection, struct slice body, struct sql_error *error) {
@@ -148,7 +157,11 @@ static bool on_bind(struct pg_connection *connection, struct slice body, struct 
         !check_formats(bind.result_formats, bind.result_format_count, error))
         return false;
     struct arena arena;
-    arena_init(&arena, 0); /* bounded by the message that is in hand */
+    struct budget memory; /* an array or a document takes many times the bytes of its text */
+    struct pace pace = {.ask = let_others_run};
+    budget_init(&memory, "statement", 0, sql_session_memory(connection->session));
+    memory.pace = &pace;
+    arena_init_from(&arena, &memory);
     struct sql_datum *values = ARENA_ARRAY(&arena, struct sql_datum, (size_t)bind.value_count + 1);
     struct sql_portal *portal;
     enum status status =
@@ -157,6 +170,7 @@ static bool on_bind(struct pg_connection *connection, struct slice body, struct 
         status = sql_session_bind(connection->session, text(bind.portal), prepared, values, &portal,
                                   error);
     arena_deinit(&arena);
+    budget_deinit(&memory);
     if (status != STATUS_OK) return false;
     remember_formats(connection, &bind);
     pg_put_bind_complete(&connection->out);

@@ -595,6 +595,18 @@ TEST("4", 0, message_that_the_node_has_no_memory_for_is_dropped) {
     end(&c);
 }
 
+TEST("4", 0, values_of_a_bind_are_read_within_the_memory_of_the_session) {
+    struct conversation c;
+    begin(&c);
+    sql_server_memory(sql_solo_server(c.fixture.sql))->limit_bytes = 256 << 10;
+    struct slice values[] = {SQL("[1e131071, 1e131071, 1e131071, 1e131071]"), SQL("never read")};
+    pg_send_parse(&c.out, "", SQL("SELECT $1::jsonb, $2::int"), NULL, 0);
+    pg_send_bind(&c.out, "", "", values, 2, PG_TEXT);
+    pg_send_sync(&c.out);
+    say(&c, "1\nE 53200 out of memory\nZ I\n");
+    end(&c);
+}
+
 /* A Bind with as many result formats as the message can name. */
 static void send_bind_with_formats(struct buf *out, const char *portal, const char *statement) {
     buf_append_byte(out, 'B');
