@@ -57,6 +57,7 @@ struct sql_session {
     char *settings
         [SQL_SETTINGS_MAX]; /* by index into the table of sql_settings.c; NULL: the default */
     struct sql_setting_value *custom;
+    unsigned custom_count;
     struct sql_setting_undo *setting_undo; /* newest first */
     struct sql_savepoint *savepoints;      /* newest first */
     unsigned savepoint_count;

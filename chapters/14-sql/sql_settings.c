@@ -15,6 +15,8 @@
 #include "sql_settings.h"
 #include "sql_zones.h"
 
+enum { CUSTOM_MAX = 1000, TEXT_OVERHEAD_BYTES = 64 };
+
 struct setting {
     const char *name;
     const char *initial; /* NULL: it is the open transaction's */
@@ -208,16 +210,29 @@ static void changed(struct sql_session *session, int i) {
     session->sink->parameter(session->sink_arg, name, value);
 }
 
+/* A client chooses how many such texts there are, and how long: they count as its memory. */
+static char *keep_text(struct sql_session *session, const char *text) {
+    if (!text) return NULL;
+    budget_charge(&session->memory, strlen(text) + TEXT_OVERHEAD_BYTES);
+    return mem_strdup(text);
+}
+
+static void free_text(struct sql_session *session, char *text) {
+    if (text) budget_release(&session->memory, strlen(text) + TEXT_OVERHEAD_BYTES);
+    mem_free(text);
+}
+
 static void set_custom(struct sql_session *session, const char *name, const char *value) {
     struct sql_setting_value *custom = find_custom(session, name);
     if (custom == NULL) {
         custom = MEM_NEW(struct sql_setting_value);
-        custom->name = mem_strdup(name);
+        custom->name = keep_text(session, name);
+        session->custom_count++;
         custom->next = session->custom;
         session->custom = custom;
     }
-    mem_free(custom->value);
-    custom->value = mem_strdup(value);
+    free_text(session, custom->value);
+    custom->value = keep_text(session, value);
 }
 
 enum status sql_session_set(struct sql_session *session, const char *name, const char *value,
@@ -225,6 +240,11 @@ enum status sql_session_set(struct sql_session *session, const char *name, const
     char spelled[SQL_ZONE_SPELLED_MAX];
     int i = find(name);
     if (i < 0 && strchr(name, '.') != NULL) {
+        if (session->custom_count >= CUSTOM_MAX && !find_custom(session, name)) {
+            return sql_error_set(error, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                                 "a session can have at most %d settings of its own", CUSTOM_MAX);
+        }
+        TRY(sql_budget_check(&session->memory, strlen(name) + strlen(value), error));
         set_custom(session, name, value);
         return STATUS_OK;
     }
@@ -295,8 +315,8 @@ static void remember_one(struct sql_session *session, const char *name, const ch
                          bool local) {
     struct sql_setting_undo *undo = MEM_NEW(struct sql_setting_undo);
     *undo = (struct sql_setting_undo){.next = session->setting_undo,
-                                      .name = mem_strdup(name),
-                                      .value = value == NULL ? NULL : mem_strdup(value),
+                                      .name = keep_text(session, name),
+                                      .value = keep_text(session, value),
                                       .local = local};
     session->setting_undo = undo;
 }
@@ -316,8 +336,8 @@ void sql_settings_remember(struct sql_session *session, const char *name, bool l
 
 static void restore(struct sql_session *session, const struct sql_setting_undo *undo) {
     int i = find(undo->name);
-    if (i < 0) {
-        set_custom(session, undo->name, undo->value);
+    if (i < 0) { /* a SET that was refused has made none */
+        if (find_custom(session, undo->name)) set_custom(session, undo->name, undo->value);
         return;
     }
     mem_free(session->settings[i]);
@@ -328,8 +348,8 @@ static void restore(struct sql_session *session, const struct sql_setting_undo *
 static void pop_undo(struct sql_session *session) {
     struct sql_setting_undo *undo = session->setting_undo;
     session->setting_undo = undo->next;
-    mem_free(undo->name);
-    mem_free(undo->value);
+    free_text(session, undo->name);
+    free_text(session, undo->value);
     mem_free(undo);
 }
 
@@ -362,8 +382,8 @@ void sql_settings_deinit(struct sql_session *session) {
     while (session->custom != NULL) {
         struct sql_setting_value *value = session->custom;
         session->custom = value->next;
-        mem_free(value->name);
-        mem_free(value->value);
+        free_text(session, value->name);
+        free_text(session, value->value);
         mem_free(value);
     }
 }

@@ -237,6 +237,7 @@ static enum status set_setting(struct sql_session *session, const struct sql_dat
                                struct sql_error *error) {
     if (args[0].is_null) return sql_error_set(error, "22004", "SET requires parameter name");
     const char *name = arena_string(arena, args[0].text);
+    TRY(sql_budget_check(&session->memory, 0, error));
     sql_settings_remember(session, name, !args[2].is_null && args[2].boolean);
     TRY(args[1].is_null ? sql_settings_reset(session, name, error)
                         : sql_session_set(session, name, arena_string(arena, args[1].text), error));

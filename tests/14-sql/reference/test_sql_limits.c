@@ -307,6 +307,15 @@ SQL_TEST("8", 0, a_row_that_has_one_long_value_in_many_columns_is_refused) {
     assert_spent(client, "session", "", repeated("INSERT INTO t SELECT x", ", x", 50, from));
 }
 
+SQL_TEST("8", 0, settings_and_what_they_were_before_count) {
+    sql_session_memory(client->session)->limit_bytes = 4 << 20;
+    assert_spent(client, "session", "",
+                 "SELECT count(set_config('application_name', repeat('x', 100000), false) = '') "
+                 "FROM generate_series(1, 100) g, LATERAL (SELECT g OFFSET 0) s");
+    assert_int_equal(0, memory_used(client));
+    assert_answer_has("54000", client, repeated("", "SET my.s%d = 1;", 1001, ""));
+}
+
 /* ---- depth ----------------------------------------------------------------------------------- */
 
 /* Each text is short and flat; what it stands for is not. */
