@@ -299,6 +299,7 @@ struct sql_regex {
     struct sql_span *spans;
     uint32_t groups;
     bool shortest, refers_back;
+    size_t called_at; /* where in the text the last step ended */
 };
 
 static void *take_memory(size_t size_bytes, void *arena) {
@@ -307,11 +308,14 @@ static void *take_memory(size_t size_bytes, void *arena) {
 
 static void leave_memory(void *memory, void *arena) { (void)memory, (void)arena; }
 
-/* At every step of a match. */
-static int call_out(pcre2_callout_block *block, void *arena) {
+/* At every step of a match. One step, as `a*`, may have gone through all of the text. */
+static int call_out(pcre2_callout_block *block, void *arg) {
     enum { STEPS_A_CALL = 200 };
-    (void)block;
-    return pace_step(arena_pace(arena), STEPS_A_CALL) ? 0 : PCRE2_ERROR_CALLOUT;
+    struct sql_regex *regex = arg;
+    size_t at = block->current_position;
+    size_t passed = at > regex->called_at ? at - regex->called_at : 0;
+    regex->called_at = at;
+    return pace_step(arena_pace(regex->arena), STEPS_A_CALL + passed) ? 0 : PCRE2_ERROR_CALLOUT;
 }
 
 static enum status refuse(const struct sql_regex *regex, int code, struct sql_error *error) {
@@ -344,7 +348,7 @@ static enum status compile(struct sql_regex *regex, const struct translation *t)
     regex->context = pcre2_match_context_create(memory);
     regex->code = pcre2_compile(pattern.data, pattern.len, flags, &code, &offset, settings);
     if (regex->code == NULL || regex->context == NULL) return refuse(regex, code, t->error);
-    (void)pcre2_set_callout(regex->context, call_out, arena);
+    (void)pcre2_set_callout(regex->context, call_out, regex);
     regex->data = pcre2_match_data_create(regex->groups + 1, memory);
     return regex->data != NULL ? STATUS_OK : refuse(regex, PCRE2_ERROR_NOMEMORY, t->error);
 }

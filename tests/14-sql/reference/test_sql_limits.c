@@ -96,6 +96,7 @@ SQL_TEST("7", 0, a_long_function_lets_others_run_and_can_be_cancelled) {
         "SELECT repeat('9', 65000)::numeric * repeat('9', 65000)::numeric",
         "SELECT repeat('9', 130000)::numeric / repeat('7', 60000)::numeric",
         "SELECT repeat('9', 130000)::numeric % repeat('7', 60000)::numeric",
+        "SELECT regexp_replace(repeat('a', 300) || repeat('b', 200000), 'a(?=a*b*$)', '', 'g')",
         "SELECT sqrt(repeat('9', 130000)::numeric)",
         "SELECT 9.9 ^ 131000",
         "SELECT btrim(repeat('a', 100000), repeat('b', 100000) || 'a')",
