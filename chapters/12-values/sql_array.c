@@ -43,10 +43,24 @@ struct sql_array sql_array_of(enum sql_type element, struct sql_datum *elements,
                               .elements = elements};
 }
 
+/* 1e131071 is a few bytes until it is printed, and printing cannot fail. */
+static enum status check_digits(const struct arena *arena, const struct sql_array *array,
+                                struct sql_error *error) {
+    uint64_t digits = 0;
+    for (uint32_t i = 0; i < array->count; i++) {
+        const struct numeric *value = &array->elements[i].numeric;
+        if (array->elements[i].is_null) continue;
+        digits += value->scale;
+        if (value->weight > 0) digits += (uint64_t)value->weight * NUMERIC_BASE_DIGITS;
+    }
+    return sql_budget_check(arena->budget, digits, error);
+}
+
 enum status sql_array_close(struct arena *arena, const struct sql_array *array,
                             struct sql_datum *out, struct sql_error *error) {
     struct buf bytes = BUF_INIT;
     enum status status = STATUS_OK;
+    if (array->element == SQL_NUMERIC) TRY(check_digits(arena, array, error));
     put_u8(&bytes, (uint8_t)array->dimensions);
     for (uint32_t d = 0; d < array->dimensions; d++) {
         put_u32le(&bytes, array->lengths[d]);

@@ -317,6 +317,12 @@ SQL_TEST("8", 0, settings_and_what_they_were_before_count) {
     assert_answer_has("54000", client, repeated("", "SET my.s%d = 1;", 1001, ""));
 }
 
+SQL_TEST("8", 0, an_array_of_numbers_counts_with_the_digits_that_it_would_show) {
+    run(client, "SET statement_memory = '1MB'");
+    assert_spent(client, "statement", "",
+                 "SELECT cardinality(array_agg(1e131071)) FROM generate_series(1, 100)");
+}
+
 /* ---- depth ----------------------------------------------------------------------------------- */
 
 /* Each text is short and flat; what it stands for is not. */
