@@ -80,3 +80,9 @@ const struct bound_column *bound_statement_columns(struct arena *arena,
     *count = select->visible_count;
     return columns;
 }
+
+enum status bind_check_count(struct binder *binder, size_t count, const char *what) {
+    if (count <= BIND_LIST_MAX) return sql_arena_check(binder->arena, binder->error);
+    return sql_error_set(binder->error, SQLSTATE_STATEMENT_TOO_COMPLEX,
+                         "a statement can have at most %d %s", BIND_LIST_MAX, what);
+}

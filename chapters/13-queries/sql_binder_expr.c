@@ -455,7 +455,13 @@ enum status bind_expr(struct binder *binder, const struct ast_expr *expr, struct
     binder->nesting++;
     enum status status = bind_node(binder, expr, out);
     binder->nesting--;
-    return status == STATUS_OK ? check_size(binder, *out, expr->position) : status;
+    TRY(status);
+    bool gathers = (*out)->kind == SQL_EXPR_AGGREGATE || (*out)->kind == SQL_EXPR_WINDOW;
+    if (gathers) {
+        TRY(bind_check_count(binder, ++binder->gather_count, "aggregates and window functions"));
+        TRY(bind_check_count(binder, (*out)->arg_count, "keys in one call"));
+    }
+    return check_size(binder, *out, expr->position);
 }
 
 enum status bind_expr_in(struct binder *binder, const struct ast_expr *expr, const char *clause,

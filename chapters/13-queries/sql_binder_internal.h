@@ -40,6 +40,8 @@ struct block {
     const struct sql_table *target; /* of an INSERT: not in scope, but known to hints */
 };
 
+/* Of lists whose members are each compared with those before them. */
+enum { BIND_LIST_MAX = 4096 };
 enum { BIND_NODES_MAX = 1000000 }; /* in all expressions of a statement; leaves do not count */
 
 struct binder {
@@ -47,11 +49,12 @@ struct binder {
     struct arena *arena;
     const struct sql_catalog *catalog;
     struct sql_error *error;
-    struct block *block;  /* innermost */
-    uint32_t nesting;     /* calls of bind_expr under way */
-    uint32_t views;       /* that are being bound, one within the other */
-    uint32_t nodes_left;  /* of the statement's BIND_NODES_MAX */
-    uint32_t outer_count; /* values that queries are asked with */
+    struct block *block;   /* innermost */
+    uint32_t nesting;      /* calls of bind_expr under way */
+    uint32_t views;        /* that are being bound, one within the other */
+    uint32_t gather_count; /* aggregates and window functions so far */
+    uint32_t nodes_left;   /* of the statement's BIND_NODES_MAX */
+    uint32_t outer_count;  /* values that queries are asked with */
     uint32_t fickle_calls;
     struct sql_subquery **subqueries;
     uint32_t subquery_count;
@@ -62,6 +65,9 @@ struct binder {
     const struct ast_expr *json_arg; /* the last argument of a JSON function that was begun */
     bool writing;                    /* one of them is being bound */
 };
+
+/* 54001 if `count` of `what` are more than BIND_LIST_MAX; 53200 if they have not fitted. */
+enum status bind_check_count(struct binder *binder, size_t count, const char *what) MUST_CHECK;
 
 /* What relations and conditions are added to at this moment. */
 struct bound_from *bind_from_here(struct binder *binder);

@@ -201,6 +201,7 @@ enum status bind_from(struct binder *binder, struct ast_from *const *items, size
     for (size_t i = 0; i < count; i++) {
         struct scope item;
         struct scope joined;
+        TRY(bind_check_count(binder, count, "tables in FROM"));
         TRY(bind_from_item(binder, items[i], &item));
         TRY(scope_concat(binder, &all, &item, &joined));
         binder->block->scope = all = joined;

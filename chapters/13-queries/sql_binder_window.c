@@ -172,6 +172,7 @@ enum status bind_windows(struct binder *binder, const struct ast_select *select)
         const struct ast_window *window = select->windows[i];
         struct parts parts = {0};
         struct sql_window unused;
+        TRY(bind_check_count(binder, select->window_count, "windows"));
         for (size_t j = 0; j < i; j++) {
             if (strcmp(block->windows[j].name, window->name) == 0)
                 return sql_error_set_at(binder->error, window->position, SQLSTATE_WINDOWING_ERROR,

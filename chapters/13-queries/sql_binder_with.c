@@ -140,6 +140,7 @@ enum status bind_with(struct binder *binder, const struct ast_with *with) {
                                      .position = item->position,
                                      .home = binder->block,
                                      .materialized = item->materialized};
+        TRY(bind_check_count(binder, with->count, "queries in WITH"));
         TRY(check_name(binder, with, i));
         TRY(bind_item(binder, item, bound));
     }

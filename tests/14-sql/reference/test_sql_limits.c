@@ -383,3 +383,17 @@ SQL_TEST("8", 0, an_operand_that_doubles_at_every_level_is_refused_before_it_is_
     mem_free(head);
     assert_fails("54001", client, script);
 }
+
+SQL_TEST("8", 0, lists_that_take_the_square_of_their_length_are_limited) {
+    static const char *const lists[][3] = {
+        {"WITH q AS (SELECT)", ", q%d AS (SELECT)", " SELECT"},
+        {"SELECT WINDOW w AS ()", ", w%d AS ()", ""},
+        {"SELECT FROM t", ", t t%d", ""},
+        {"SELECT ARRAY[0", ", sum(a + %d)", "] FROM t"},
+        {"SELECT rank() OVER (PARTITION BY a", ", a + %d", ") FROM t"}};
+    run(client, "CREATE TABLE t (a int)");
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+        assert_answer_has("54001: a statement can have at most 4096", client,
+                          repeated(lists[i][0], lists[i][1], 5000, lists[i][2]));
+    }
+}
