@@ -11,6 +11,7 @@
 #include "sql_datetime.h"
 #include "sql_parser.h"
 #include "sql_system_internal.h"
+#include "sql_transaction.h"
 
 static const struct system_schema *const system_schemas[] = {&system_relations, &system_sequences,
                                                              &system_types,     &system_server,
@@ -278,6 +279,10 @@ static enum status read_catalog(struct sql_system *system, struct sql_error *err
     struct system_relation *relations = NULL;
     struct system_constraint *constraints = NULL;
     struct sql_catalog_tables stored;
+    if (!session->txn) { /* for rows of a statement that is committed, and must not be repeated */
+        sql_transaction(session);
+        session->gave_out = true;
+    }
     TRY(sql_catalog_read_all(&session->catalog, &system->arena, &stored, error));
     if (shapes->shapes == NULL) make_shapes(shapes);
     for (size_t i = 0; i < shapes->count; i++)

@@ -581,6 +581,13 @@ SQL_TEST("5", 0, a_cursor_has_no_parameters) {
     assert_fails("42P02", client, "DECLARE c CURSOR WITH HOLD FOR SELECT $1::int");
 }
 
+SQL_TEST("5", 0, names_of_objects_that_a_committed_write_returns_are_shown) {
+    run(client, "CREATE TABLE t (a int)");
+    assert_answer("a\npg_class\nINSERT 0 1\n", client,
+                  "INSERT INTO t VALUES (1259) RETURNING a::regclass");
+    assert_answer("count\n1\nSELECT 1\n", client, "SELECT count(*) FROM t");
+}
+
 SQL_TEST("5", 0, statements_are_prepared_once_under_a_name) {
     assert_non_null(prepare(client, "p", "SELECT 1"));
     assert_null(prepare(client, "p", "SELECT 2"));
