@@ -241,6 +241,8 @@ enum status sql_evaluate_cast(struct sql_expr_state *state, struct sql_evaluatio
 enum status sql_evaluate(struct sql_expr_state *state, struct sql_evaluation *evaluation,
                          struct sql_selection rows, const struct sql_column **out) {
     const struct sql_expr *expr = state->expr;
+    /* Each node takes room for a batch when it is first evaluated. */
+    if (state->arena->over_budget) TRY(sql_arena_check(state->arena, evaluation->error));
     switch (expr->kind) {
     case SQL_EXPR_CONST:
     case SQL_EXPR_PARAM:

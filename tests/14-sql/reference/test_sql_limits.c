@@ -323,6 +323,12 @@ SQL_TEST("8", 0, an_array_of_numbers_counts_with_the_digits_that_it_would_show) 
                  "SELECT cardinality(array_agg(1e131071)) FROM generate_series(1, 100)");
 }
 
+SQL_TEST("8", 0, an_expression_of_many_parts_is_refused_before_each_has_room_for_a_batch) {
+    run(client, "SET statement_memory = '200MB'");
+    assert_refused_early(client, repeated("SELECT true", " AND g+g+g+g > 0", 40000,
+                                          " FROM generate_series(1, 1024) g"));
+}
+
 /* ---- depth ----------------------------------------------------------------------------------- */
 
 /* Each text is short and flat; what it stands for is not. */
