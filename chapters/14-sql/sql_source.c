@@ -210,6 +210,7 @@ static enum status get_points(struct source_cursor *cursor, uint32_t count,
         put_prefix(&cursor->start, cursor->scan, take_span(cursor));
         if (reads_rows(cursor->scan)) sql_shard_key(cursor->scan->table, &cursor->start);
         cursor->keys[i] = arena_dup_slice(&cursor->arena, buf_slice(&cursor->start));
+        TRY(sql_arena_check(&cursor->arena, error));
     }
     TRY(get_rows(cursor, count, scan_flags(cursor), &cursor->arena, &found, error));
     *page = (struct sql_row_page){cursor->keys, cursor->values, keep_found(cursor, found, count)};

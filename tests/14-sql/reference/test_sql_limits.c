@@ -329,6 +329,13 @@ SQL_TEST("8", 0, an_expression_of_many_parts_is_refused_before_each_has_room_for
                                           " FROM generate_series(1, 1024) g"));
 }
 
+SQL_TEST("8", 0, keys_that_share_a_long_value_are_refused_while_they_are_made) {
+    run(client, "CREATE TABLE t (a text, b int, PRIMARY KEY (a, b)); SET statement_memory = '8MB'");
+    assert_refused_early(
+        client,
+        repeated("SELECT FROM t WHERE a = repeat('x', 500000) AND b IN (-1", ", %d", 1000, ")"));
+}
+
 /* ---- depth ----------------------------------------------------------------------------------- */
 
 /* Each text is short and flat; what it stands for is not. */
