@@ -32,6 +32,7 @@ struct sql_advisory {
     struct co *co;
     struct env_timer timer;
     struct advisory_lock *locks;
+    size_t count;
 };
 
 /* ---- the row --------------------------------------------------------------------------------- */
@@ -103,6 +104,7 @@ static void forget(struct sql_advisory *advisory, struct advisory_lock *lock) {
     while (*at != lock)
         at = &(*at)->next;
     *at = lock->next;
+    advisory->count--;
     mem_free(lock);
 }
 
@@ -136,9 +138,7 @@ static void keep(struct sql_advisory *advisory, const struct request *request,
 
 /* Sessions add and drop locks whenever this waits. */
 static void renew(struct sql_advisory *advisory, const struct request *request) {
-    size_t count = 0;
-    for (struct advisory_lock *lock = advisory->locks; lock != NULL; lock = lock->next)
-        count++;
+    size_t count = advisory->count;
     for (size_t i = 0; i < count && !co_cancelled(advisory->co); i++) {
         struct advisory_lock *lock = advisory->locks;
         for (size_t n = 0; n < i && lock != NULL; n++)
@@ -251,6 +251,10 @@ static enum status take(struct sql_session *session, const struct advisory_lock 
         if (co_sleep(session->server->options.env, PAUSE_MIN_NS) != STATUS_OK)
             return sql_error_from_status(error, STATUS_CANCELLED);
     }
+    if (!lock && advisory->count >= SQL_ADVISORY_LOCKS_MAX) {
+        return sql_error_set(error, SQLSTATE_OUT_OF_MEMORY,
+                             "a node can keep at most %d advisory locks", SQL_ADVISORY_LOCKS_MAX);
+    }
     if (lock == NULL) {
         struct advisory_lock new = *wanted;
         new.owner = session->advisory_owner;
@@ -261,6 +265,7 @@ static enum status take(struct sql_session *session, const struct advisory_lock 
         *lock = new;
         lock->next = advisory->locks;
         advisory->locks = lock;
+        advisory->count++;
     }
     lock->session = session;
     lock->count[(wish & SQL_LOCK_TRANSACTION) != 0]++;

@@ -16,6 +16,8 @@
 #include "sql_session_internal.h"
 
 #define SQL_ADVISORY_LEASE_NS (15 * NS_PER_S)
+/* Of a node: it renews them one by one, in a third of their lease. More: 53200. */
+enum { SQL_ADVISORY_LOCKS_MAX = 1000 };
 
 /* The keeper of a node's locks: renews them and lets them go. */
 void sql_advisory_start(struct sql_server *server);

@@ -336,6 +336,11 @@ SQL_TEST("8", 0, keys_that_share_a_long_value_are_refused_while_they_are_made) {
         repeated("SELECT FROM t WHERE a = repeat('x', 500000) AND b IN (-1", ", %d", 1000, ")"));
 }
 
+SQL_TEST("8", 0, a_node_takes_no_more_advisory_locks_than_it_can_renew) {
+    assert_answer_has("53200: a node can keep at most 1000 advisory locks", client,
+                      "SELECT count(pg_try_advisory_lock(g)) FROM generate_series(1, 1001) g");
+}
+
 /* ---- depth ----------------------------------------------------------------------------------- */
 
 /* Each text is short and flat; what it stands for is not. */
