@@ -275,8 +275,9 @@ static const struct sql_cast casts[] = {
     {SQL_BOOL, SQL_VARCHAR, ASSIGNMENT, bool_to_text},
     {SQL_BPCHAR, SQL_TEXT, IMPLICIT, without_blanks},
     {SQL_BPCHAR, SQL_VARCHAR, IMPLICIT, without_blanks},
-    {SQL_TEXT, SQL_BPCHAR, IMPLICIT, NULL},
-    {SQL_VARCHAR, SQL_BPCHAR, IMPLICIT, NULL},
+    /* Not without a function: the text stays, but its order and its key are others. */
+    {SQL_TEXT, SQL_BPCHAR, IMPLICIT, fit_text},
+    {SQL_VARCHAR, SQL_BPCHAR, IMPLICIT, fit_text},
     {SQL_JSON, SQL_JSONB, ASSIGNMENT, parse_from_text},
     {SQL_JSONB, SQL_BOOL, EXPLICIT, sql_json_to_scalar},
     {SQL_JSONB, SQL_INT2, EXPLICIT, sql_json_to_scalar},

@@ -72,3 +72,12 @@ DROP SEQUENCE x_numbers;
 DROP TABLE x_same;
 SELECT relname FROM pg_class WHERE relname LIKE 'x\_same%';
 DROP TABLE x_stone;
+-- Compared with a char(n), a varchar's blanks do not count; in its index they do.
+CREATE TABLE x_padded (id int PRIMARY KEY, v varchar(5));
+CREATE INDEX ON x_padded (v);
+INSERT INTO x_padded VALUES (1, 'a'), (2, 'a '), (3, 'b');
+SELECT id FROM x_padded WHERE v = 'a'::char(3) ORDER BY id;
+SELECT id FROM x_padded WHERE v > 'a'::char(1) ORDER BY id;
+ALTER TABLE x_padded ALTER v TYPE bpchar;
+SELECT id FROM x_padded WHERE v = 'a' ORDER BY id;
+DROP TABLE x_padded;
