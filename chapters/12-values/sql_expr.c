@@ -88,10 +88,14 @@ uint32_t sql_expr_cost(const struct sql_expr *expr) {
 
 /* ---- equality ------------------------------------------------------------------------------- */
 
-/* Not `=`: 1.0 and 1.00 are different constants, because they print differently. */
+/* Not `=`: 1.0 and 1.00 are different constants, because they print differently; a month and
+ * 30 days, because they lead to different dates. */
 static bool same_constant(const struct sql_datum *a, const struct sql_datum *b) {
     if (a->is_null || b->is_null) return a->is_null && b->is_null;
+    if (sql_type_storage(a->type) == SQL_STORE_BYTES) return slice_equal(a->text, b->text);
     if (sql_datum_compare(a, b) != 0) return false;
+    if (a->type == SQL_INTERVAL)
+        return a->interval.months == b->interval.months && a->interval.days == b->interval.days;
     return a->type != SQL_NUMERIC || a->numeric.scale == b->numeric.scale;
 }
 

@@ -23,3 +23,7 @@ SELECT json_agg(at ORDER BY id), jsonb_agg(ARRAY[at] ORDER BY id), jsonb_object_
 SELECT json_agg(at) OVER (ORDER BY id), json_build_object(at, 1, at::timestamp, 2) FROM shift WHERE id < 3 ORDER BY id;
 SELECT count(*) FROM shift WHERE to_jsonb(at) = '"2023-06-30T18:30:00-04:00"';
 CREATE INDEX ON shift (to_jsonb(at));
+SET TIME ZONE 'America/New_York';
+SELECT max(t + interval '1 day'), max(t + interval '24 hours') FROM (VALUES (timestamptz '2024-03-09 12:00')) v (t);
+SELECT max(t + interval '1 month'), max(t + interval '30 days') FROM (VALUES (date '2024-01-01')) v (t);
+SELECT max(a || '{1.0}'), max(a || '{1}') FROM (VALUES (ARRAY[0.5])) v (a);
