@@ -55,10 +55,17 @@ static bool is_at_fixed_zone(const struct sql_expr *call) {
            time_zone_abbreviation(zone->constant.text, &east_seconds);
 }
 
+/* concat and its kin take any type, and need a clock where a cast to text would. */
+static bool prints_by_clock(const struct sql_expr *call) {
+    for (uint32_t i = 0; i < call->arg_count && call->call.function->result == SQL_TEXT; i++)
+        if (sql_cast_needs_clock(call->args[i]->type, SQL_TEXT)) return true;
+    return false;
+}
+
 bool sql_expr_node_is_immutable(const struct sql_expr *expr) {
     if (expr->kind == SQL_EXPR_CAST) return !sql_cast_needs_clock(expr->args[0]->type, expr->type);
-    return expr->kind != SQL_EXPR_CALL || expr->call.function->volatility == SQL_IMMUTABLE ||
-           is_at_fixed_zone(expr);
+    if (expr->kind != SQL_EXPR_CALL || is_at_fixed_zone(expr)) return true;
+    return expr->call.function->volatility == SQL_IMMUTABLE && !prints_by_clock(expr);
 }
 
 /* The same value in every evaluation: no columns, params, aggregates, volatile or stable calls. */
