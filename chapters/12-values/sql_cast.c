@@ -147,8 +147,8 @@ static enum status name_object(struct sql_eval_context *context, const struct sq
     return sql_object_ask(context->objects, SQL_ASK_NAME, from, 1, context->arena, out, error);
 }
 
-static enum status print_to_text(struct sql_eval_context *context, const struct sql_datum *from,
-                                 struct sql_datum *out, struct sql_error *error) {
+enum status sql_print_to_text(struct sql_eval_context *context, const struct sql_datum *from,
+                              struct sql_datum *out, struct sql_error *error) {
     if (sql_type_is_object(from->type)) {
         TRY(name_object(context, from, out, error));
         if (!out->is_null) return STATUS_OK;
@@ -319,7 +319,7 @@ static const struct sql_cast casts[] = {
 };
 
 /* Every other type prints into a string type by assignment, and is parsed from one explicitly. */
-static const struct sql_cast to_text = {SQL_ANY, SQL_TEXT, ASSIGNMENT, print_to_text};
+static const struct sql_cast to_text = {SQL_ANY, SQL_TEXT, ASSIGNMENT, sql_print_to_text};
 static const struct sql_cast from_text = {SQL_TEXT, SQL_ANY, EXPLICIT, parse_from_text};
 
 #undef IMPLICIT

@@ -332,7 +332,11 @@ SCALAR(to_string) {
     struct buf text = BUF_INIT;
     out->is_null = args[0].is_null || args[1].is_null;
     if (out->is_null) return STATUS_OK;
-    TRY(open(context, &args[0], &array, error));
+    struct sql_datum elements = args[0];
+    if (sql_type_is_object(sql_type_element(elements.type)))
+        TRY(sql_cast_datum(context, &args[0], SQL_TYPED(SQL_ARRAY(SQL_TEXT)), SQL_CAST_EXPLICIT,
+                           &elements, error));
+    TRY(open(context, &elements, &array, error));
     enum status status = STATUS_OK;
     bool any = false;
     for (uint32_t i = 0; i < array.count && status == STATUS_OK; i++) {

@@ -33,10 +33,10 @@ SCALAR(quote_ident) {
 
 static enum status quote(struct sql_eval_context *context, const struct sql_datum *value,
                          struct sql_datum *out, struct sql_error *error) {
-    struct buf plain = BUF_INIT, text = BUF_INIT;
-    sql_datum_print(value, context->clock, &plain);
-    put_literal(buf_slice(&plain), &text);
-    buf_deinit(&plain);
+    struct sql_datum plain;
+    struct buf text = BUF_INIT;
+    TRY(sql_cast_datum(context, value, SQL_TYPED(SQL_TEXT), SQL_CAST_EXPLICIT, &plain, error));
+    put_literal(plain.text, &text);
     return sql_text_take(context, &text, STATUS_OK, out, error);
 }
 
@@ -120,8 +120,7 @@ static enum status read_width(struct format *f, int64_t *out) {
 
 static enum status print_value(struct format *f, uint8_t type, const struct sql_datum *value,
                                struct buf *text) {
-    struct buf plain = BUF_INIT;
-    enum status status = STATUS_OK;
+    struct sql_datum plain = {.type = SQL_TEXT};
     if (value->is_null && type == 'I')
         return sql_error_set(f->error, SQLSTATE_NULL_VALUE_NOT_ALLOWED,
                              "null values cannot be formatted as an SQL identifier");
@@ -129,15 +128,13 @@ static enum status print_value(struct format *f, uint8_t type, const struct sql_
         buf_append_string(text, type == 'L' ? "NULL" : "");
         return STATUS_OK;
     }
-    sql_datum_print(value, f->context->clock, &plain);
-    if (type == 'I')
-        status = put_identifier(f->context, buf_slice(&plain), text, f->error);
-    else if (type == 'L')
-        put_literal(buf_slice(&plain), text);
+    TRY(sql_print_to_text(f->context, value, &plain, f->error));
+    if (type == 'I') return put_identifier(f->context, plain.text, text, f->error);
+    if (type == 'L')
+        put_literal(plain.text, text);
     else
-        buf_append_slice(text, buf_slice(&plain));
-    buf_deinit(&plain);
-    return status;
+        buf_append_slice(text, plain.text);
+    return STATUS_OK;
 }
 
 /* What stands behind a %. */

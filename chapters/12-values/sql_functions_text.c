@@ -87,14 +87,10 @@ static enum status concatenate_values(struct sql_eval_context *context,
     uint32_t count = 0;
     for (uint32_t i = 0; i < arg_count; i++) {
         if (args[i].is_null) continue;
-        texts[count] = args[i].text;
-        if (!sql_type_is_string(args[i].type)) {
-            struct buf text = BUF_INIT;
-            sql_datum_print(&args[i], context->clock, &text);
-            texts[count] = arena_dup_slice(context->arena, buf_slice(&text));
-            buf_deinit(&text);
-        }
-        count++;
+        struct sql_datum shown = sql_datum_text(SQL_TEXT, args[i].text);
+        if (!sql_type_is_string(args[i].type))
+            TRY(sql_print_to_text(context, &args[i], &shown, error));
+        texts[count++] = shown.text;
     }
     return join(context, texts, count, separator, out, error);
 }

@@ -92,6 +92,9 @@ enum status sql_put_json_name(struct arena *arena, const struct sql_clock *clock
 /* A result of out->type, json or jsonb, that was put together in `text`, as sql_text_take. */
 enum status sql_take_json(struct arena *arena, struct buf *text, enum status status,
                           struct sql_datum *out, struct sql_error *error) MUST_CHECK;
+/* A cast: to the text that a client sees, which of a regclass is a name. */
+enum status sql_print_to_text(struct sql_eval_context *context, const struct sql_datum *from,
+                              struct sql_datum *out, struct sql_error *error) MUST_CHECK;
 /* A cast: from jsonb to a boolean or a number. */
 enum status sql_json_to_scalar(struct sql_eval_context *context, const struct sql_datum *from,
                                struct sql_datum *out, struct sql_error *error) MUST_CHECK;

@@ -35,3 +35,6 @@ SELECT percentile_cont(NULL) WITHIN GROUP (ORDER BY x), mode() WITHIN GROUP (ORD
 SELECT percentile_cont(0.5, x) FROM (VALUES (5)) t (x);
 SELECT stddev(x), stddev_pop(x), variance(x) FROM generate_series(1, 9000, 7) x;
 SELECT stddev(x), stddev(x * 0), stddev(x + 'NaN') FROM (VALUES (1.5), (-20000.25)) t (x);
+CREATE TABLE named (v text PRIMARY KEY);
+SELECT format('DROP TABLE %s; %L', 'named'::regclass, 'int'::regtype), concat('named'::regclass, true);
+SELECT quote_literal('named'::regclass), quote_literal(true), array_to_string(ARRAY['named'::regclass], ',');
