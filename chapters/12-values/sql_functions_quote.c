@@ -206,10 +206,10 @@ SCALAR(count_others) {
 /* ---- the table ------------------------------------------------------------------------------ */
 
 #define T SQL_TEXT
-#define MANY_ROW(spelled, to, function, count, ...)                                                \
+#define MANY_ROW(spelled, to, function, how_volatile, count, ...)                                  \
     {                                                                                              \
         .name = (spelled), .result = (to), .arg_count = (count), .args = {__VA_ARGS__},            \
-        .variadic = true, .not_strict = true, .scalar = (function)                                 \
+        .variadic = true, .not_strict = true, .volatility = (how_volatile), .scalar = (function)   \
     }
 
 static const struct sql_function functions[] = {
@@ -224,9 +224,9 @@ static const struct sql_function functions[] = {
     LAX_ROW("quote_nullable", T, quote_nullable, T),
     LAX_ROW("quote_nullable", T, quote_nullable, SQL_ANYELEMENT),
     LAX_ROW("format", T, format, T),
-    MANY_ROW("format", T, format, 2, T, SQL_ANY),
-    MANY_ROW("num_nulls", SQL_INT4, count_nulls, 1, SQL_ANY),
-    MANY_ROW("num_nonnulls", SQL_INT4, count_others, 1, SQL_ANY),
+    MANY_ROW("format", T, format, SQL_STABLE, 2, T, SQL_ANY),
+    MANY_ROW("num_nulls", SQL_INT4, count_nulls, SQL_IMMUTABLE, 1, SQL_ANY),
+    MANY_ROW("num_nonnulls", SQL_INT4, count_others, SQL_IMMUTABLE, 1, SQL_ANY),
 };
 
 const struct sql_function_table sql_functions_quote = {functions, ARRAY_LEN(functions)};

@@ -38,3 +38,6 @@ SELECT stddev(x), stddev(x * 0), stddev(x + 'NaN') FROM (VALUES (1.5), (-20000.2
 CREATE TABLE named (v text PRIMARY KEY);
 SELECT format('DROP TABLE %s; %L', 'named'::regclass, 'int'::regtype), concat('named'::regclass, true);
 SELECT quote_literal('named'::regclass), quote_literal(true), array_to_string(ARRAY['named'::regclass], ',');
+INSERT INTO named VALUES ('a'), ('B');
+SELECT v FROM named WHERE format('%I', v) <> v;
+DROP TABLE named;
