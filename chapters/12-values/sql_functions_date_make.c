@@ -62,13 +62,30 @@ static enum status make_clock(const struct sql_datum *args, int64_t *out, struct
 SCALAR(make_date) { return make_day(args, &out->integer, error); }
 SCALAR(make_time) { return make_clock(args, &out->integer, error); }
 
+/* '+02' is east of Greenwich here, as in a literal; behind AT TIME ZONE it is west. */
+static enum status find_zone(struct sql_eval_context *context, struct slice name,
+                             struct time_zone *room, const struct time_zone **out,
+                             struct sql_error *error) {
+    if (name.len == 0 || (name.data[0] != '+' && name.data[0] != '-'))
+        return sql_zone_find(context->clock, name, room, out, error);
+    struct sql_input input = {context->arena, NULL, SQL_TYPED(SQL_TIME)};
+    struct sql_moment moment;
+    const char *text =
+        arena_printf(context->arena, "00:00%.*s", sql_shown_bytes(name), (const char *)name.data);
+    if (sql_moment_read(&input, slice_of_string(text), &moment, error) != STATUS_OK)
+        return sql_zone_error(name, error);
+    *room = (struct time_zone){.has_rule = true, .east_seconds = {moment.east_seconds}};
+    *out = room;
+    return STATUS_OK;
+}
+
 SCALAR(make_timestamp) {
     struct time_zone room;
     const struct time_zone *zone = sql_clock_zone(context->clock);
     int64_t day, time;
     TRY(make_day(args, &day, error));
     TRY(make_clock(args + 3, &time, error));
-    if (arg_count == 7) TRY(sql_zone_find(context->clock, args[6].text, &room, &zone, error));
+    if (arg_count == 7) TRY(find_zone(context, args[6].text, &room, &zone, error));
     bool overflow = __builtin_mul_overflow(day, US_PER_DAY, &out->integer);
     overflow |= __builtin_add_overflow(out->integer, time, &out->integer);
     if (overflow || !calendar_holds(out->integer))

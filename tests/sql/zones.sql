@@ -33,3 +33,4 @@ SELECT id FROM stamp WHERE at || '' LIKE '2024-01-30%';
 SELECT min(concat(at)), min(array_to_string(ARRAY[at], ',')) FROM stamp;
 SELECT 'at ' || timestamptz '2024-01-31 03:00Z', quote_literal(timestamptz '2024-01-31 03:00Z');
 CREATE INDEX ON stamp ((at || ''));
+SELECT make_timestamptz(2024, 1, 2, 3, 4, 5, z) FROM unnest(ARRAY['+02', '-0330', '+05:30', 'UTC+2']) z;
