@@ -234,6 +234,7 @@ static enum status read_span(struct sql_eval_context *context, const struct sql_
                              struct sql_datum span[2], struct sql_error *error) {
     span[0] = args[0];
     span[1] = args[1];
+    if (args[1].type == SQL_INTERVAL && args[0].is_null) span[1] = args[0];
     if (args[1].type == SQL_INTERVAL && !args[0].is_null && !args[1].is_null) {
         span[1] = args[0];
         if (args[0].type == SQL_TIME)
