@@ -2,6 +2,7 @@
  *
  * A 9 or a 0 in the template is a place for a digit: where there is none, a 9 leaves it blank. All
  * that is no pattern stands for itself. */
+#include <math.h>
 #include <string.h>
 #include <strings.h>
 
@@ -203,7 +204,11 @@ SCALAR(number_to_char) {
     if (args[0].type == SQL_FLOAT8) value = numeric_from_double(context->arena, args[0].float8);
     bool special = numeric_is_special(&value);
     struct numeric rounded = numeric_round(context->arena, &value, (int32_t) template.fraction);
-    numeric_print(special ? &numeric_zero : &rounded, &number);
+    /* A float is rounded once, unless more digits are wanted than it has. */
+    if (args[0].type == SQL_FLOAT8 && fabs(args[0].float8) * pow(10, template.fraction) < 1e15)
+        buf_printf(&number, "%.*f", (int)template.fraction, args[0].float8);
+    else
+        numeric_print(special ? &numeric_zero : &rounded, &number);
     struct digits digits = digits_of(&template, buf_slice(&number));
     digits.overflow |= special;
     struct slice rest = template.text, part;

@@ -41,3 +41,4 @@ SELECT quote_literal('named'::regclass), quote_literal(true), array_to_string(AR
 INSERT INTO named VALUES ('a'), ('B');
 SELECT v FROM named WHERE format('%I', v) <> v;
 DROP TABLE named;
+SELECT to_char(2.675::float8, '0.00'), to_char(2.5::float8, '9'), to_char(-0.001::float8, '0.00'), to_char(2.675, '0.00');
