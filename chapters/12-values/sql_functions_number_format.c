@@ -8,21 +8,33 @@
 
 #include "sql_registry.h"
 
-enum place { DIGIT, POINT, GROUP, SIGN, MINUS, PLUS, EITHER_SIGN, ANGLES, ORDINAL, NOT_OURS, TEXT };
+enum place {
+    DIGIT,
+    POINT,
+    GROUP,
+    SIGN,
+    MINUS,
+    PLUS,
+    EITHER_SIGN,
+    ANGLES,
+    ORDINAL,
+    NO_FILL,
+    NOT_OURS,
+    TEXT
+};
 
 /* Longer names first. */
 static const struct {
     const char *name;
     enum place place;
 } places[] = {
-    {"EEEE", NOT_OURS}, {"MI", MINUS},   {"PL", PLUS},     {"SG", EITHER_SIGN},
-    {"PR", ANGLES},     {"TH", ORDINAL}, {"RN", NOT_OURS}, {"V", NOT_OURS},
-    {"L", NOT_OURS},    {"S", SIGN},     {"9", DIGIT},     {"0", DIGIT},
-    {".", POINT},       {"D", POINT},    {",", GROUP},     {"G", GROUP},
+    {"EEEE", NOT_OURS}, {"MI", MINUS},    {"PL", PLUS},    {"SG", EITHER_SIGN}, {"PR", ANGLES},
+    {"TH", ORDINAL},    {"RN", NOT_OURS}, {"V", NOT_OURS}, {"L", NOT_OURS},     {"S", SIGN},
+    {"9", DIGIT},       {"0", DIGIT},     {".", POINT},    {"D", POINT},        {",", GROUP},
+    {"G", GROUP},       {"FM", NO_FILL},
 };
 
 struct template {
-    struct slice text;        /* without FM */
     bool filled;              /* no FM: blanks where nothing is */
     uint32_t whole, fraction; /* places before and behind the point */
     uint32_t zero;            /* the first place for a 0 before the point; `whole`: none */
@@ -58,11 +70,6 @@ static enum status read_template(struct slice text, struct template *out, struct
     if (text.len > TEMPLATE_BYTES_MAX)
         return sql_error_set(error, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                              "a template can have at most %d bytes", TEMPLATE_BYTES_MAX);
-    if (text.len >= 2 && strncasecmp((const char *)text.data, "FM", 2) == 0) {
-        text = slice_from(text, 2);
-        out->filled = false;
-    }
-    out->text = text;
     while (text.len > 0) {
         struct slice part;
         enum place place = next_place(&text, &part);
@@ -72,6 +79,7 @@ static enum status read_template(struct slice text, struct template *out, struct
                                  (const char *)part.data);
         if (place == POINT && out->has_point)
             return sql_error_set(error, SQLSTATE_SYNTAX_ERROR, "multiple decimal points");
+        out->filled &= place != NO_FILL;
         out->has_point |= place == POINT;
         if (place >= SIGN && place <= ANGLES && place != PLUS) out->sign = place;
         if (place == SIGN) out->sign_last = out->whole > 0;
@@ -173,6 +181,8 @@ static void put_place(struct digits *digits, enum place place, struct slice text
         for (size_t i = 0; i < 2; i++)
             buf_append_byte(out, (uint8_t)((endings[number][i] & ~0x20) | (text.data[i] & 0x20)));
         return;
+    case NO_FILL:
+        return;
     default:
         buf_append_slice(out, text);
     }
@@ -211,7 +221,7 @@ SCALAR(number_to_char) {
         numeric_print(special ? &numeric_zero : &rounded, &number);
     struct digits digits = digits_of(&template, buf_slice(&number));
     digits.overflow |= special;
-    struct slice rest = template.text, part;
+    struct slice rest = args[1].text, part;
     while (rest.len > 0 && !numeric_is_nan(&value)) {
         enum place place = next_place(&rest, &part);
         put_place(&digits, place, part, &text);

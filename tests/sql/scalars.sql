@@ -42,3 +42,4 @@ INSERT INTO named VALUES ('a'), ('B');
 SELECT v FROM named WHERE format('%I', v) <> v;
 DROP TABLE named;
 SELECT to_char(2.675::float8, '0.00'), to_char(2.5::float8, '9'), to_char(-0.001::float8, '0.00'), to_char(2.675, '0.00');
+SELECT to_char(1234.5, '$FM9,999.00'), to_char(12.5, '999.99FM'), to_char(12.5, '"FM"999.99');
