@@ -154,7 +154,7 @@ static bool next_part(struct slice *rest, struct part *out) {
         len = end == NULL ? rest->len - 1 : (size_t)(end - rest->data) - 1;
         skipped = end == NULL ? 1 : 2;
         out->quoted = true;
-    } else if (rest->data[0] == '\\' && rest->len > 1) {
+    } else if (rest->data[0] == '\\' && rest->len > 1 && rest->data[1] == '"') {
         skipped = 1;
         out->quoted = true;
     }

@@ -146,3 +146,4 @@ select id, local_end from event order by local_end desc nulls last;
 update event set born = at, local = born, lasts = time '01:00' where id = 2 returning born, local, local_end;
 update event set at = 1700000000;
 SELECT (NULL::timestamp, interval '1 hour') OVERLAPS (timestamp '1999-01-01', timestamp '2001-01-01');
+SELECT to_char(date '2024-01-30', 'YYYY\MM\DD'), to_char(date '2024-01-30', '\"YYYY\"');
