@@ -192,6 +192,7 @@ static enum outcome take_parts(struct scan *scan, uint32_t fields) {
         }
         outcome = take_part(scan, fields);
         if (outcome != GOOD) return outcome;
+        (void)scan_take(&scan->rest, ',');
         scan->rest = scan_blanks(scan->rest);
     }
     return outcome;

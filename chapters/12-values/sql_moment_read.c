@@ -309,7 +309,7 @@ static enum outcome take_parts(struct scan *scan) {
         } else {
             bool attached = scan->rest.data > scan->start && scan->rest.data[-1] != ' ';
             scan->rest = slice_from(scan->rest, 1);
-            if (sign && attached && (scan->seen & TIME) == 0) return BAD_SYNTAX;
+            if (c == '-' && attached && (scan->seen & TIME) == 0) return BAD_SYNTAX;
             if (sign) outcome = take_displacement(scan, c == '-');
         }
     }

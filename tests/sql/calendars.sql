@@ -147,3 +147,5 @@ update event set born = at, local = born, lasts = time '01:00' where id = 2 retu
 update event set at = 1700000000;
 SELECT (NULL::timestamp, interval '1 hour') OVERLAPS (timestamp '1999-01-01', timestamp '2001-01-01');
 SELECT to_char(date '2024-01-30', 'YYYY\MM\DD'), to_char(date '2024-01-30', '\"YYYY\"');
+SELECT interval '1 day, 2:03:04', interval '-1 day, 23:00:00', interval '1 year, 2 months';
+SELECT date '2024-01-02+05:00', timestamptz '2024-01-02+02' AT TIME ZONE 'UTC';
