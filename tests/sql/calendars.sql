@@ -149,3 +149,4 @@ SELECT (NULL::timestamp, interval '1 hour') OVERLAPS (timestamp '1999-01-01', ti
 SELECT to_char(date '2024-01-30', 'YYYY\MM\DD'), to_char(date '2024-01-30', '\"YYYY\"');
 SELECT interval '1 day, 2:03:04', interval '-1 day, 23:00:00', interval '1 year, 2 months';
 SELECT date '2024-01-02+05:00', timestamptz '2024-01-02+02' AT TIME ZONE 'UTC';
+SELECT to_timestamp(x) AT TIME ZONE 'UTC' FROM unnest('{1704164645.1234574, 1704164645.0000014, 405.51600460964045}'::float8[]) x;
