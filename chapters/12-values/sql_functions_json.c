@@ -40,6 +40,13 @@ static enum status follow(struct sql_eval_context *context, const struct sql_dat
     return give(at, as_text, out);
 }
 
+/* A scalar of jsonb counts as an array of one. */
+static const struct json *element_of(const struct json *top, const struct sql_datum *args) {
+    bool scalar = args[0].type == SQL_JSONB && top->kind < JSON_ARRAY;
+    if (scalar && (args[1].integer == 0 || args[1].integer == -1)) return top;
+    return json_element(top, args[1].integer);
+}
+
 /* -> and #> and json_extract_path, and their other halves. */
 #define PARTS(member, element, path, extract, as_text)                                             \
     SCALAR(member) {                                                                               \
@@ -50,7 +57,7 @@ static enum status follow(struct sql_eval_context *context, const struct sql_dat
     SCALAR(element) {                                                                              \
         struct json *top;                                                                          \
         TRY(parse(context, &args[0], &top, error));                                                \
-        return give(json_element(top, args[1].integer), as_text, out);                             \
+        return give(element_of(top, args), as_text, out);                                          \
     }                                                                                              \
     SCALAR(path) {                                                                                 \
         struct sql_array names;                                                                    \

@@ -25,3 +25,4 @@ SELECT * FROM json_each_text('{"b": "x", "a": null}');
 SELECT * FROM jsonb_array_elements('{}');
 SELECT * FROM jsonb_each('[]');
 DROP TABLE events;
+SELECT '"a"'::jsonb ->> 0, '1.5'::jsonb -> -1, '1'::jsonb -> 1, '{"a": 1}'::jsonb -> 0, '"a"'::json ->> 0, '"a"'::jsonb #> '{0}';
