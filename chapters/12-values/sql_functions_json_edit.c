@@ -191,8 +191,8 @@ static enum status edit_path(struct sql_eval_context *context, const struct sql_
     struct sql_array names;
     struct json *top, *value = NULL;
     struct json **place = NULL;
-    bool there = true;
     TRY(json_parse(context->arena, args[0].text, &top, error));
+    bool there = top->count > 0 || edit > REPLACE;
     TRY(refuse_scalar(top, edit == REMOVE ? "delete path in" : "set path in", error));
     TRY(sql_array_open(context->arena, &args[1], &names, error));
     if (edit != REMOVE) TRY(json_parse(context->arena, args[2].text, &value, error));

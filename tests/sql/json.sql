@@ -26,3 +26,4 @@ SELECT * FROM jsonb_array_elements('{}');
 SELECT * FROM jsonb_each('[]');
 DROP TABLE events;
 SELECT '"a"'::jsonb ->> 0, '1.5'::jsonb -> -1, '1'::jsonb -> 1, '{"a": 1}'::jsonb -> 0, '"a"'::json ->> 0, '"a"'::jsonb #> '{0}';
+SELECT '[]'::jsonb #- '{a}', jsonb_set('[]', '{a}', '1', false), jsonb_set('[]', '{0}', '1');
