@@ -164,14 +164,19 @@ SCALAR(width_bucket) {
     const struct numeric *value = &args[0].numeric, *low = &args[1].numeric;
     const struct numeric *high = &args[2].numeric;
     int direction = numeric_compare(high, low);
+    bool nan = numeric_is_nan(value) || numeric_is_nan(low) || numeric_is_nan(high);
+    bool endless = numeric_is_special(low) || numeric_is_special(high);
     const char *wrong = args[3].integer <= 0 ? "count must be greater than zero"
+                        : nan                ? "operand, lower bound, and upper bound cannot be NaN"
+                        : endless            ? "lower and upper bounds must be finite"
                         : direction == 0     ? "lower bound cannot equal upper bound"
                                              : NULL;
     if (wrong != NULL) return sql_error_set(error, "2201G", "%s", wrong);
     out->integer = 0;
     if (numeric_compare(value, low) * direction < 0) return STATUS_OK;
     out->integer = args[3].integer + 1;
-    if (numeric_compare(value, high) * direction >= 0) return STATUS_OK;
+    if (numeric_compare(value, high) * direction >= 0)
+        return out->integer <= INT32_MAX ? STATUS_OK : sql_integer_range_error(SQL_INT4, error);
     struct sql_datum parts[2] = {{.type = SQL_NUMERIC}, {.type = SQL_NUMERIC}};
     struct numeric count = numeric_from_int64(arena, args[3].integer), way;
     TRY(sql_numeric_status(numeric_sub(arena, value, low, &way), DIVISION, error));

@@ -28,6 +28,13 @@ ROWS(integer_series) {
 }
 
 ROWS(numeric_series) {
+    static const char *const names[] = {"start value", "stop value", "step size"};
+    for (uint32_t i = 0; i < rows->arg_count; i++) {
+        if (numeric_is_special(&rows->args[i].numeric))
+            return sql_error_set(error, SQLSTATE_INVALID_PARAMETER_VALUE, "%s cannot be %s",
+                                 names[i],
+                                 numeric_is_nan(&rows->args[i].numeric) ? "NaN" : "infinity");
+    }
     struct arena *arena = context->arena;
     struct numeric step =
         rows->arg_count > 2 ? rows->args[2].numeric : numeric_from_int64(arena, 1);

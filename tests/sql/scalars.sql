@@ -43,3 +43,8 @@ SELECT v FROM named WHERE format('%I', v) <> v;
 DROP TABLE named;
 SELECT to_char(2.675::float8, '0.00'), to_char(2.5::float8, '9'), to_char(-0.001::float8, '0.00'), to_char(2.675, '0.00');
 SELECT to_char(1234.5, '$FM9,999.00'), to_char(12.5, '999.99FM'), to_char(12.5, '"FM"999.99');
+SELECT generate_series(1, 'Infinity'::numeric) LIMIT 3;
+SELECT generate_series('NaN'::numeric, 'NaN') LIMIT 3;
+SELECT width_bucket('NaN'::float8, 0, 1, 10);
+SELECT width_bucket(0.5, 0, 'Infinity', 10);
+SELECT width_bucket(2.0, 0, 1, 2147483647);
