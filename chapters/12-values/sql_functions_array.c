@@ -420,6 +420,7 @@ static const struct sql_function functions[] = {
      .result = T,
      .arg_count = 2,
      .args = {T, T},
+     .not_strict = true,
      .rows = string_to_table},
     LAX_ROW("string_to_array", SQL_ARRAY(T), from_string, T, T),
     LAX_ROW("string_to_array", SQL_ARRAY(T), from_string, T, T, T),

@@ -34,3 +34,4 @@ DROP TABLE stones, keyed;
 SELECT ARRAY(SELECT x * 2 FROM generate_series(1, 4) x WHERE x <> 2 ORDER BY x DESC), ARRAY(SELECT 1 WHERE false);
 SELECT g, ARRAY(SELECT x FROM generate_series(1, 3) x WHERE x >= g) FROM generate_series(2, 4) g ORDER BY g;
 SELECT ARRAY(SELECT 1, 2);
+SELECT string_to_table('añb', NULL), string_to_table(NULL, ',');
