@@ -254,6 +254,7 @@ static enum status nth_part(struct search *search, int64_t n, int64_t group,
                             const struct sql_span **out) {
     *out = NULL;
     TRY(find_nth(search, n));
+    if (group == 1 && sql_regex_groups(search->regex) == 0) group = 0;
     if (search->match == NULL || group > sql_regex_groups(search->regex)) return STATUS_OK;
     if (search->match[group].start != SIZE_MAX) *out = &search->match[group];
     return STATUS_OK;
