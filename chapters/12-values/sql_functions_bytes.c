@@ -1,4 +1,5 @@
 /* sql_functions_bytes.c - bytea: its operators and functions, and its encodings as text. */
+#include "sql_datetime.h"
 #include "sql_registry.h"
 
 /* ---- parts ---------------------------------------------------------------------------------- */
@@ -172,21 +173,21 @@ static void put_escaped(struct slice bytes, struct buf *out) {
 }
 
 static const struct encoding {
-    const char *name;
+    const char *name; /* between blanks */
     void (*put)(struct slice bytes, struct buf *out);
     enum status (*read)(struct arena *arena, struct slice text, struct slice *out,
                         struct sql_error *error);
 } encodings[] = {
-    {"hex", sql_put_hex, sql_read_hex},
-    {"base64", put_base64, read_base64},
-    {"escape", put_escaped, sql_read_escaped},
+    {" hex ", sql_put_hex, sql_read_hex},
+    {" base64 ", put_base64, read_base64},
+    {" escape ", put_escaped, sql_read_escaped},
 };
 
 static enum status find_encoding(struct slice name, const struct encoding **out,
                                  struct sql_error *error) {
     for (size_t i = 0; i < ARRAY_LEN(encodings); i++) {
         *out = &encodings[i];
-        if (slice_equal(name, slice_of_string(encodings[i].name))) return STATUS_OK;
+        if (sql_is_among(name, encodings[i].name)) return STATUS_OK;
     }
     return sql_error_set(error, SQLSTATE_INVALID_PARAMETER_VALUE, "unrecognized encoding: \"%.*s\"",
                          (int)name.len, (const char *)name.data);
