@@ -273,6 +273,7 @@ static const struct sql_cast casts[] = {
     {SQL_BOOL, SQL_INT4, EXPLICIT, bool_to_integer},
     {SQL_BOOL, SQL_TEXT, ASSIGNMENT, bool_to_text},
     {SQL_BOOL, SQL_VARCHAR, ASSIGNMENT, bool_to_text},
+    {SQL_BOOL, SQL_BPCHAR, ASSIGNMENT, bool_to_text},
     {SQL_BPCHAR, SQL_TEXT, IMPLICIT, without_blanks},
     {SQL_BPCHAR, SQL_VARCHAR, IMPLICIT, without_blanks},
     /* Not without a function: the text stays, but its order and its key are others. */
