@@ -124,6 +124,9 @@ static const struct {
     {"decimal", SQL_NUMERIC},
     {"dec", SQL_NUMERIC},
     {"character varying", SQL_VARCHAR},
+    {"time without time zone", SQL_TIME},
+    {"timestamp without time zone", SQL_TIMESTAMP},
+    {"timestamp with time zone", SQL_TIMESTAMPTZ},
     {"real", SQL_FLOAT4},
     {"character", SQL_BPCHAR},
     {"regprocedure", SQL_REGPROC}, /* for psql; without the types of the arguments */

@@ -51,3 +51,4 @@ SELECT width_bucket(2.0, 0, 1, 2147483647);
 SELECT regexp_substr('a1', '\d', 1, 1, '', 1), regexp_instr('a1', '\d', 1, 1, 0, '', 1), regexp_substr('a1', '\d', 1, 1, '', 2);
 SELECT encode('ab', 'HEX'), decode('YWI=', 'Base64');
 SELECT true::char(5), false::char(3);
+SELECT 'timestamp with time zone'::regtype, 'timestamp without time zone'::regtype, to_regtype('time without time zone');
