@@ -16,6 +16,7 @@ void sql_error_clear(struct sql_error *error) {
     error->detail[0] = 0;
     error->hint[0] = 0;
     error->context[0] = 0;
+    error->table[0] = error->column[0] = error->constraint[0] = 0;
     error->row = 0;
 }
 
@@ -118,6 +119,14 @@ void sql_error_context(struct sql_error *error, const char *format, ...) {
     va_start(args, format);
     format_into(error->context, format, args);
     va_end(args);
+}
+
+void sql_error_blame(struct sql_error *error, const char *table, const char *column,
+                     const char *constraint) {
+    if (!error) return;
+    (void)snprintf(error->table, sizeof(error->table), "%s", table);
+    (void)snprintf(error->column, sizeof(error->column), "%s", column);
+    (void)snprintf(error->constraint, sizeof(error->constraint), "%s", constraint);
 }
 
 void sql_error_locate(struct sql_error *error, int position) {

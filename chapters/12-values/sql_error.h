@@ -16,7 +16,7 @@
 #include "slice.h"
 #include "status.h"
 
-enum { SQL_MESSAGE_MAX = 512 };
+enum { SQL_MESSAGE_MAX = 512, SQL_CULPRIT_MAX = 64 };
 
 struct sql_error {
     char sqlstate[6];              /* five characters and a NUL; "" when nothing was set */
@@ -27,6 +27,8 @@ struct sql_error {
     char hint[SQL_MESSAGE_MAX];    /* "" when there is none */
     /* where it was, if not in the statement; "" when there is none */
     char context[SQL_MESSAGE_MAX];
+    /* What a row has violated, for programs that would otherwise parse the message; or "". */
+    char table[SQL_CULPRIT_MAX], column[SQL_CULPRIT_MAX], constraint[SQL_CULPRIT_MAX];
 };
 
 /* SQLSTATEs by their condition names in PostgreSQL's appendix A. */
@@ -114,6 +116,8 @@ enum status sql_error_set_at(struct sql_error *error, int position, const char *
 void sql_error_detail(struct sql_error *error, const char *format, ...) PRINTF_LIKE(2, 3);
 void sql_error_hint(struct sql_error *error, const char *format, ...) PRINTF_LIKE(2, 3);
 void sql_error_context(struct sql_error *error, const char *format, ...) PRINTF_LIKE(2, 3);
+void sql_error_blame(struct sql_error *error, const char *table, const char *column,
+                     const char *constraint);
 /* Sets the position if there is none yet: the innermost expression knows best. */
 void sql_error_locate(struct sql_error *error, int position);
 

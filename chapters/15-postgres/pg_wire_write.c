@@ -153,6 +153,9 @@ static void put_report(struct buf *out, char type, const char *severity,
     if (report->detail[0]) put_field(out, 'D', report->detail);
     if (report->hint[0]) put_field(out, 'H', report->hint);
     if (report->context[0]) put_field(out, 'W', report->context);
+    if (report->table[0]) put_field(out, 't', report->table);
+    if (report->column[0]) put_field(out, 'c', report->column);
+    if (report->constraint[0]) put_field(out, 'n', report->constraint);
     if (report->position > 0) {
         char position[16];
         (void)snprintf(position, sizeof position, "%d", report->position);

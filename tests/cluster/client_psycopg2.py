@@ -45,6 +45,17 @@ with a.cursor() as cursor:
     assert error.pgcode == "23505"
     expect(psycopg2.errors.InFailedSqlTransaction, lambda: cursor.execute("SELECT 1"))
 a.rollback()
+
+# Frameworks turn a violated constraint into a message for the user by its name.
+for row, column, constraint in [("(1, 1, 1)", None, "parts_pkey"), ("(2, NULL, 1)", "size", None),
+                                ("(2, 0, 1)", None, "parts_size_check"), ("(2, 1, 9)", None, "parts_whole_fkey")]:
+    with a.cursor() as cursor:
+        cursor.execute("CREATE TABLE parts (id int PRIMARY KEY, size int NOT NULL CHECK (size > 0), whole int REFERENCES parts)")
+        cursor.execute("INSERT INTO parts VALUES (1, 1, NULL)")
+        said = expect(psycopg2.IntegrityError, lambda: cursor.execute(f"INSERT INTO parts VALUES {row}")).diag
+        assert (said.table_name, said.column_name, said.constraint_name) == ("parts", column, constraint), row
+    a.rollback()
+
 with a.cursor() as cursor:
     cursor.execute("DELETE FROM things")
     assert cursor.rowcount == 53, cursor.rowcount
