@@ -79,9 +79,16 @@ static void add_line(struct drop *drop, const char *what, const struct sql_table
     }
 }
 
+/* The table at `place` may lose more yet. */
+static enum status change(struct drop *drop, size_t place, const struct sql_table *changed) {
+    drop->all.items[place] = arena_dup(drop->ddl->arena, changed, sizeof(*changed));
+    return sql_catalog_change_table(drop->ddl->catalog, changed, drop->ddl->error);
+}
+
 /* Defaults that take values from a sequence go with it; the column stays. */
-static enum status drop_defaults(struct drop *drop, const struct sql_table *table,
+static enum status drop_defaults(struct drop *drop, size_t place,
                                  const struct sql_table *sequence) {
+    const struct sql_table *table = drop->all.items[place];
     struct arena *arena = drop->ddl->arena;
     struct sql_table_column *columns =
         arena_dup(arena, table->columns, table->column_count * sizeof *columns);
@@ -99,12 +106,13 @@ static enum status drop_defaults(struct drop *drop, const struct sql_table *tabl
     struct sql_table changed = *table;
     changed.columns = columns;
     if (!drop->cascade || drop->line_count == before) return STATUS_OK;
-    return sql_catalog_change_table(drop->ddl->catalog, &changed, drop->ddl->error);
+    return change(drop, place, &changed);
 }
 
 /* So do foreign keys to a table. */
-static enum status drop_foreign_keys(struct drop *drop, const struct sql_table *child,
+static enum status drop_foreign_keys(struct drop *drop, size_t place,
                                      const struct sql_table *parent) {
+    const struct sql_table *child = drop->all.items[place];
     struct arena *arena = drop->ddl->arena;
     struct sql_foreign_key *keys =
         ARENA_ARRAY(arena, struct sql_foreign_key, child->foreign_key_count);
@@ -121,7 +129,7 @@ static enum status drop_foreign_keys(struct drop *drop, const struct sql_table *
                  parent);
     }
     if (!drop->cascade || changed.foreign_key_count == child->foreign_key_count) return STATUS_OK;
-    return sql_catalog_change_table(drop->ddl->catalog, &changed, drop->ddl->error);
+    return change(drop, place, &changed);
 }
 
 /* Everything that needs the doomed one at `place` is doomed too, or loses what needs it. */
@@ -136,9 +144,9 @@ static enum status follow(struct drop *drop, size_t place) {
             drop->doomed[i] = true;
             TRY(follow(drop, i));
         } else if (gone->kind == AST_SEQUENCE) {
-            TRY(drop_defaults(drop, other, gone));
+            TRY(drop_defaults(drop, i, gone));
         } else if (gone->kind == AST_TABLE) {
-            TRY(drop_foreign_keys(drop, other, gone));
+            TRY(drop_foreign_keys(drop, i, gone));
         }
     }
     return STATUS_OK;
