@@ -37,6 +37,14 @@ bool dml_mark_written(struct dml *dml, struct slice key) {
     return sql_row_set_add(&dml->written->keys, &dml->written->index, &columns, 0, &number);
 }
 
+bool dml_was_written(struct dml *dml, struct slice key) {
+    struct sql_datum datum = sql_datum_text(SQL_TEXT, key);
+    struct sql_column column;
+    const struct sql_column *columns = &column;
+    sql_column_init_constant(&column, &dml->scratch, &datum);
+    return sql_row_set_find(&dml->written->keys, &dml->written->index, &columns, 0) != SQL_ROW_NONE;
+}
+
 void dml_keys_init(struct dml_keys *keys, struct arena *arena) {
     static const enum sql_type text = SQL_TEXT;
     sql_row_store_init(&keys->keys, arena, &text, 1);

@@ -166,10 +166,13 @@ static enum status refuse_second(struct dml *dml, const struct slice *wanted,
     return STATUS_INVALID;
 }
 
-/* False: an earlier row of this statement has taken what the new one wants. */
+/* False: an earlier row of this statement has taken what the new one wants, which then takes
+ * nothing. */
 static bool mark_wanted(struct dml *dml, const struct slice *wanted) {
     for (uint32_t a = 0; a < dml->plan->conflict->index_count; a++)
-        if (wanted[a].len > 0 && !dml_mark_written(dml, wanted[a])) return false;
+        if (wanted[a].len > 0 && dml_was_written(dml, wanted[a])) return false;
+    for (uint32_t a = 0; a < dml->plan->conflict->index_count; a++)
+        if (wanted[a].len > 0) (void)dml_mark_written(dml, wanted[a]);
     return true;
 }
 

@@ -56,6 +56,7 @@ typedef enum status (*take_batch)(struct dml *dml, struct sql_eval_context *cont
 
 /* False: this row was written before. */
 bool dml_mark_written(struct dml *dml, struct slice key);
+bool dml_was_written(struct dml *dml, struct slice key);
 /* Row `at` of the input was written, as dml->row. */
 void dml_count(struct dml *dml, uint32_t at);
 /* Row `at` of those to be inserted, with a hidden key of its own if it has one: to dml->row. */

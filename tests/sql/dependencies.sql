@@ -9,3 +9,7 @@ drop table p, q cascade;
 insert into c (x, y) values (1, 1);
 select * from c;
 drop table c;
+-- A row that is skipped for its second key leaves its first one free.
+create table t (a int primary key, b int unique);
+insert into t values (1, 1), (2, 1), (2, 2) on conflict do nothing returning *;
+drop table t;
