@@ -57,7 +57,9 @@ enum status sql_portals_refuse_use(const struct sql_session *session, const stru
                 command, table->name);
         }
     }
-    return STATUS_OK;
+    if (!sql_references_wait(session, table->id)) return STATUS_OK;
+    return sql_error_set(error, "55006", "cannot %s \"%s\" because it has pending trigger events",
+                         command, table->name);
 }
 
 void sql_portals_hold(struct sql_session *session) {

@@ -32,7 +32,8 @@ enum sql_portals {
     SQL_PORTALS_COMMIT     /* all but those that are to outlive it */
 };
 void sql_portals_close(struct sql_session *session, enum sql_portals which);
-/* 55006 if an open cursor reads the table, which `command` would change under it. */
+/* 55006 if an open cursor reads the table, which `command` would change under it, or if writes to
+ * it wait for a deferred key. */
 enum status sql_portals_refuse_use(const struct sql_session *session, const struct sql_table *table,
                                    const char *command, struct arena *arena,
                                    struct sql_error *error) MUST_CHECK;

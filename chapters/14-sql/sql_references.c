@@ -491,6 +491,16 @@ enum status sql_references_settle_deferred(struct sql_session *session, struct s
     return STATUS_OK;
 }
 
+bool sql_references_wait(const struct sql_session *session, uint64_t table_id) {
+    const struct sql_references *checked = session->deferral.checked;
+    const struct sql_references *at = checked ? checked->next : session->deferred;
+    for (; at; at = at->next) {
+        const struct reference *any = &at->items[0]; /* all are of one written table */
+        if ((any->from_parent ? any->parent : any->child)->id == table_id) return true;
+    }
+    return false;
+}
+
 void sql_references_go_back(struct sql_session *session, struct sql_deferral to) {
     free_list(deferred_behind(session, to.last));
     session->deferral = to;

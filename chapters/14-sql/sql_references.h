@@ -43,6 +43,8 @@ enum status sql_references_settle(struct sql_session *session, enum status statu
 /* What was deferred: before the commit, or by SET CONSTRAINTS. 23503. */
 enum status sql_references_settle_deferred(struct sql_session *session,
                                            struct sql_error *error) MUST_CHECK;
+/* Is something deferred that was written to this table? */
+bool sql_references_wait(const struct sql_session *session, uint64_t table_id);
 /* 23503 for a key: `values` are those of its columns. from_parent: the parent was written. */
 enum status sql_references_refuse(const struct sql_clock *clock, const struct sql_table *child,
                                   const struct sql_table *parent, const struct sql_foreign_key *key,
