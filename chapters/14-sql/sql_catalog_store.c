@@ -505,24 +505,27 @@ enum status sql_catalog_create_table(struct sql_catalog_view *view, struct sql_t
     return write_table(view, table, error);
 }
 
-enum status sql_catalog_change_table(struct sql_catalog_view *view, const struct sql_table *table,
-                                     struct sql_error *error) {
+static void raise_fence(struct sql_catalog_view *view, const struct sql_table *table) {
     uint8_t prefix[TABLE_PREFIX_BYTES];
-    struct sql_table changed = *table;
     struct sql_catalog_entry *cached = cache_find_id(view->cache, table->id);
     if (cached != NULL) pin(&view->used, cached); /* to be forgotten, however it was found */
-    changed.version++;
     txn_raise_fence(view->txn, table_prefix(table, prefix));
+}
+
+enum status sql_catalog_change_table(struct sql_catalog_view *view, const struct sql_table *table,
+                                     struct sql_error *error) {
+    struct sql_table changed = *table;
+    changed.version++;
+    raise_fence(view, table);
     return write_table(view, &changed, error);
 }
 
 enum status sql_catalog_new_storage(struct sql_catalog_view *view, const struct sql_table *table,
                                     struct sql_error *error) {
-    uint8_t prefix[TABLE_PREFIX_BYTES];
     struct sql_table changed = *table;
     changed.version++;
     TRY(sql_catalog_new_id(view, &changed.storage_id, error));
-    txn_raise_fence(view->txn, table_prefix(table, prefix));
+    raise_fence(view, table);
     TRY(sql_catalog_note_dropped(view, (struct sql_catalog_name){sql_table_storage(table), 0},
                                  error));
     return write_table(view, &changed, error);
@@ -530,8 +533,7 @@ enum status sql_catalog_new_storage(struct sql_catalog_view *view, const struct 
 
 enum status sql_catalog_drop_table(struct sql_catalog_view *view, const struct sql_table *table,
                                    struct sql_error *error) {
-    uint8_t prefix[TABLE_PREFIX_BYTES];
-    txn_raise_fence(view->txn, table_prefix(table, prefix));
+    raise_fence(view, table);
     TRY(write_by_id(view, KEY_TABLE, table->id, NULL, error));
     if (sql_placement_is_special(table))
         TRY(sql_placement_write(view->txn, &(struct sql_table){.id = table->id}, error));

@@ -64,3 +64,17 @@ set constraints all immediate;
 drop table c;
 commit;
 drop table p;
+-- What CASCADE has dropped is not taken for what gets its name.
+create table log (a int);
+create table t (a int);
+create view v as select * from t;
+select * from v;
+drop table t cascade;
+create table t (a int);
+create view v as select * from t;
+begin;
+select * from log;
+select * from v;
+commit;
+drop view v;
+drop table t, log;
