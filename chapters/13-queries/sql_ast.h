@@ -406,7 +406,7 @@ struct ast_create_index {
 };
 
 struct ast_drop_index {
-    bool concurrently, if_exists;
+    bool concurrently, if_exists, cascade;
     struct ast_relation *relations;
     size_t relation_count;
 };

@@ -263,7 +263,7 @@ static enum status drop_foreign_keys(struct alter *alter, const char *name, uint
     return sql_catalog_view_read_id(ddl->catalog, before->id, &alter->table, ddl->error);
 }
 
-/* Others refer to the columns of this index, or to this column. */
+/* Others refer to this column. */
 static enum status refuse_referred(struct alter *alter, const char *what, uint32_t column_id) {
     struct ddl *ddl = alter->ddl;
     const struct sql_table *table = alter->table;
@@ -325,9 +325,6 @@ static enum status drop_constraint(struct alter *alter) {
     for (uint32_t i = 0; i < table->index_count; i++) {
         const struct sql_index *index = &table->indexes[i];
         if (!index->constraint || strcmp(index->name, name) != 0) continue;
-        const char *what = arena_printf(ddl->arena, "constraint %s", name);
-        uint32_t first = index->columns[0].column;
-        TRY(refuse_referred(alter, what, table->columns[first].id));
         if (i == 0) return alter_drop_key(alter);
         TRY(sql_catalog_drop_index(ddl->catalog, table, i, ddl->arena, ddl->error));
         return sql_catalog_view_read_id(ddl->catalog, table->id, &alter->table, ddl->error);

@@ -154,13 +154,18 @@ const struct sql_job_kind sql_job_create_index = {"CREATE INDEX", pass, publish,
 /* ---- DROP INDEX ------------------------------------------------------------------------------ */
 
 static enum status drop_from(struct sql_session *session, const struct sql_table *table,
-                             uint32_t id, struct arena *arena, struct sql_error *error) {
+                             uint32_t id, bool cascade, struct arena *arena,
+                             struct sql_error *error) {
     uint32_t i = 0;
     while (table->indexes[i].id != id)
         i++;
     const char *name = table->indexes[i].name;
-    if (!table->indexes[i].constraint)
-        return sql_catalog_drop_index(&session->catalog, table, i, arena, error);
+    if (!table->indexes[i].constraint) {
+        enum status status = sql_catalog_drop_index(&session->catalog, table, i, arena, error);
+        if (status != STATUS_INVALID || !cascade) return status;
+        return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                             "CASCADE to what depends on an index is not supported");
+    }
     (void)sql_error_set(error, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
                         "cannot drop index %s because constraint %s on table %s requires it", name,
                         name, table->name);
@@ -169,13 +174,14 @@ static enum status drop_from(struct sql_session *session, const struct sql_table
 }
 
 static enum status drop_one(struct sql_session *session, const struct ast_relation *name,
-                            bool if_exists, struct arena *arena, struct sql_error *error) {
+                            const struct ast_drop_index *drop, struct arena *arena,
+                            struct sql_error *error) {
     struct sql_catalog_pins pins = {0};
     struct sql_catalog_name what;
     const struct sql_table *table;
     enum status status =
         sql_catalog_read_name(&session->catalog, name->schema, name->name, &what, error);
-    if (status == STATUS_NOT_FOUND && if_exists) {
+    if (status == STATUS_NOT_FOUND && drop->if_exists) {
         sql_notice_skip(session, "00000", "index", name->name, "does not exist");
         return STATUS_OK;
     }
@@ -193,7 +199,8 @@ static enum status drop_one(struct sql_session *session, const struct ast_relati
     session->catalog.pins = &pins;
     status = sql_catalog_view_read_id(&session->catalog, what.table_id, &table, error);
     session->catalog.pins = NULL;
-    if (status == STATUS_OK) status = drop_from(session, table, what.index_id, arena, error);
+    if (status == STATUS_OK)
+        status = drop_from(session, table, what.index_id, drop->cascade, arena, error);
     sql_catalog_pins_release(&pins);
     return status;
 }
@@ -202,6 +209,6 @@ enum status sql_drop_index(struct sql_session *session, const struct ast_drop_in
                            bool last, struct arena *arena, struct sql_error *error) {
     TRY(check_concurrently(session, drop->concurrently, last, "DROP", error));
     for (size_t i = 0; i < drop->relation_count; i++)
-        TRY(drop_one(session, &drop->relations[i], drop->if_exists, arena, error));
+        TRY(drop_one(session, &drop->relations[i], drop, arena, error));
     return STATUS_OK;
 }

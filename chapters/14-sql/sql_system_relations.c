@@ -260,20 +260,10 @@ static const char *join_ids(struct arena *arena, const uint32_t *ids, uint32_t c
     return arena_printf(arena, "{%s}", joined);
 }
 
-/* The unique index that a foreign key relies on: it has the same columns, in any order. */
 static uint32_t referenced_index(const struct sql_table *parent,
                                  const struct sql_foreign_key *key) {
-    for (uint32_t i = 0; i < parent->index_count; i++) {
-        const struct sql_index *index = &parent->indexes[i];
-        uint32_t found = 0;
-        for (uint32_t c = 0; c < index->column_count; c++) {
-            for (uint32_t k = 0; k < key->column_count; k++)
-                found += column_number(parent, &index->columns[c]) == key->parent_column_ids[k];
-        }
-        if (index->unique && index->column_count == key->column_count && found == key->column_count)
-            return system_index_oid(parent->id, index->id);
-    }
-    return 0;
+    const struct sql_index *index = sql_catalog_referred_index(parent, key, NULL);
+    return index ? system_index_oid(parent->id, index->id) : 0;
 }
 
 static void add_foreign_key(struct system_rows *rows, const struct system_constraint *constraint) {

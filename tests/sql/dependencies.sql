@@ -78,3 +78,18 @@ select * from v;
 commit;
 drop view v;
 drop table t, log;
+-- A foreign key holds on to its unique index, and to no other.
+create table p (a int, b int, c int primary key, d int, unique (c, b));
+create unique index p_a on p (a) include (d);
+create table c (x int references p (a), y int references p);
+drop index p_a;
+alter table p drop constraint p_pkey;
+alter table p drop constraint p_c_b_key;
+\set VERBOSITY sqlstate
+alter table p drop column d;
+\set VERBOSITY verbose
+create unique index p_a_again on p (a);
+drop index p_a_again;
+drop table c;
+drop index p_a cascade;
+drop table p;
