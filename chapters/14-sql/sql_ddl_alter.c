@@ -314,7 +314,7 @@ static enum status drop_column(struct alter *alter) {
     alter->table = &rest;
     TRY(alter_describe(alter, &bound));
     TRY(alter_save(alter, bound->table));
-    return ddl_drop_owned(ddl, alter->table->id, column_id);
+    return ddl_drop_owned(ddl, alter->table->id, column_id, alter->action->cascade);
 }
 
 static enum status drop_constraint(struct alter *alter) {

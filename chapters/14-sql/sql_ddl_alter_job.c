@@ -218,8 +218,8 @@ static enum status publish(struct sql_job_slice *slice, struct sql_error *error)
 
 static enum status drop_if(bool is_new, struct alter *alter, enum ast_alter_kind kind,
                            const char *name) {
-    return is_new ? alter_act(alter, &(struct ast_alter_action){.kind = kind, .name = name})
-                  : STATUS_OK;
+    struct ast_alter_action drop = {.kind = kind, .name = name, .cascade = true};
+    return is_new ? alter_act(alter, &drop) : STATUS_OK;
 }
 
 /* Within one transaction all becomes public, and is dropped as a client would drop it. */

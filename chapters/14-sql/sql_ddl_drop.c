@@ -33,6 +33,22 @@ static enum status refuse_kind(struct drop *drop, const char *name, const struct
     return STATUS_INVALID;
 }
 
+static enum status refuse_identity(struct ddl *ddl, const struct sql_table *sequence) {
+    const struct sql_table *owner;
+    TRY(sql_catalog_view_read_id(ddl->catalog, sequence->owner_id, &owner, ddl->error));
+    for (uint32_t c = 0; c < owner->column_count; c++) {
+        const struct sql_table_column *column = &owner->columns[c];
+        if (column->sequence_id != sequence->id || column->generation < AST_IDENTITY) continue;
+        (void)sql_error_set(ddl->error, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
+                            "cannot drop sequence %s because column %s of table %s requires it",
+                            sequence->name, column->name, owner->name);
+        sql_error_hint(ddl->error, "You can drop column %s of table %s instead.", column->name,
+                       owner->name);
+        return STATUS_INVALID;
+    }
+    return STATUS_OK;
+}
+
 static enum status doom_named(struct drop *drop, const struct ast_drop *statement,
                               const struct ast_relation *relation) {
     struct ddl *ddl = drop->ddl;
@@ -62,6 +78,7 @@ static enum status doom_named(struct drop *drop, const struct ast_drop *statemen
     if (!index) TRY(status);
     if (index || table->kind != statement->kind)
         return refuse_kind(drop, relation->name, table, statement->kind);
+    if (table->owner_id != 0) TRY(refuse_identity(ddl, table));
     for (size_t i = 0; i < drop->all.count; i++)
         drop->doomed[i] |= drop->all.items[i]->id == table->id;
     return STATUS_OK;
@@ -199,14 +216,12 @@ static void tell_dependents(struct drop *drop) {
         drop->ddl->session->sink->notice(drop->ddl->session->sink_arg, SQL_NOTICE, &notice);
 }
 
-static enum status drop_all(struct drop *drop, const struct ast_drop *statement) {
+static enum status drop_doomed(struct drop *drop) {
     struct ddl *ddl = drop->ddl;
-    for (size_t i = 0; i < statement->relation_count; i++)
-        TRY(doom_named(drop, statement, &statement->relations[i]));
     bool *named = arena_dup(ddl->arena, drop->doomed, drop->all.count * sizeof *named);
     for (size_t i = 0; i < drop->all.count; i++) {
         if (!named[i]) continue;
-        if (statement->kind == AST_SCHEMA) TRY(follow_schema(drop, drop->all.items[i]));
+        if (drop->all.items[i]->kind == AST_SCHEMA) TRY(follow_schema(drop, drop->all.items[i]));
         TRY(follow(drop, i));
         if (drop->line_count > 0 && !drop->cascade)
             return refuse_dependents(drop, drop->all.items[i]);
@@ -229,18 +244,22 @@ enum status ddl_drop(struct ddl *ddl) {
     struct drop drop = {.ddl = ddl, .cascade = statement->cascade};
     TRY(ddl_find_all(ddl, &drop.all));
     drop.doomed = ARENA_ARRAY(ddl->arena, bool, drop.all.count);
-    enum status status = drop_all(&drop, statement);
+    for (size_t i = 0; i < statement->relation_count; i++)
+        TRY(doom_named(&drop, statement, &statement->relations[i]));
+    enum status status = drop_doomed(&drop);
     buf_deinit(&drop.lines);
     return status;
 }
 
-enum status ddl_drop_owned(struct ddl *ddl, uint64_t table_id, uint32_t column_id) {
-    struct sql_catalog_tables all;
-    TRY(ddl_find_all(ddl, &all));
-    for (size_t i = 0; i < all.count; i++) {
-        const struct sql_table *table = all.items[i];
-        if (table->owner_id != table_id || table->owner_column_id != column_id) continue;
-        TRY(sql_catalog_drop_table(ddl->catalog, table, ddl->error));
+enum status ddl_drop_owned(struct ddl *ddl, uint64_t table_id, uint32_t column_id, bool cascade) {
+    struct drop drop = {.ddl = ddl, .cascade = cascade};
+    TRY(ddl_find_all(ddl, &drop.all));
+    drop.doomed = ARENA_ARRAY(ddl->arena, bool, drop.all.count);
+    for (size_t i = 0; i < drop.all.count; i++) {
+        const struct sql_table *table = drop.all.items[i];
+        drop.doomed[i] = table->owner_id == table_id && table->owner_column_id == column_id;
     }
-    return STATUS_OK;
+    enum status status = drop_doomed(&drop);
+    buf_deinit(&drop.lines);
+    return status;
 }

@@ -48,8 +48,9 @@ const char *ddl_kind_name(enum ast_relation_kind kind);
  * them by their ids, so that both may be called something else later. */
 enum status ddl_create_column_sequences(struct ddl *ddl, const struct bound_create_table *bound,
                                         const struct sql_table *table) MUST_CHECK;
-/* Drops the sequences that go with a column. */
-enum status ddl_drop_owned(struct ddl *ddl, uint64_t table_id, uint32_t column_id) MUST_CHECK;
+/* Drops the sequences that go with a column. 2BP01 if others need them, unless `cascade`. */
+enum status ddl_drop_owned(struct ddl *ddl, uint64_t table_id, uint32_t column_id,
+                           bool cascade) MUST_CHECK;
 
 /* A table's foreign keys were `before` and are `after`; NULL: there is no such table. The tables
  * that they refer to list it accordingly. */
