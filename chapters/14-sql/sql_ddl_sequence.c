@@ -48,7 +48,6 @@ enum status ddl_create_sequence(struct ddl *ddl) {
 enum status ddl_alter_sequence(struct ddl *ddl) {
     const struct ast_sequence *alter = ddl->statement->sequence;
     const struct sql_table *table = NULL;
-    struct sql_sequence sequence;
     enum status status = ddl_find(ddl, &alter->relation, &table);
     if (status == STATUS_NOT_FOUND && alter->if_exists) {
         ddl_notice_skip(ddl, "00000", "relation", alter->relation.name, "does not exist");
@@ -63,9 +62,7 @@ enum status ddl_alter_sequence(struct ddl *ddl) {
         return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a sequence",
                              table->name);
     }
-    TRY(sql_sequence_read(ddl->session->txn, table->id, TXN_FOR_UPDATE, &sequence, ddl->error));
-    TRY(sql_sequence_apply(&alter->options, &sequence, ddl->error));
-    TRY(sql_sequence_write(ddl->session, table->id, &sequence, ddl->error));
+    TRY(sql_sequence_alter(ddl->session, table->id, &alter->options, ddl->error));
     if (!alter->options.owned_written) return STATUS_OK;
     struct sql_table changed = *table;
     TRY(set_owner(ddl, &alter->options, &changed));

@@ -51,12 +51,9 @@ static enum status restart_sequences(struct truncation *truncation) {
     struct sql_catalog_tables all;
     TRY(ddl_find_all(ddl, &all));
     for (size_t i = 0; i < all.count; i++) {
-        struct sql_sequence sequence;
         const struct sql_table *table = all.items[i];
         if (table->kind != AST_SEQUENCE || !is_listed(truncation, table->owner_id)) continue;
-        TRY(sql_sequence_read(ddl->session->txn, table->id, 0, &sequence, ddl->error));
-        TRY(sql_sequence_apply(&restart, &sequence, ddl->error));
-        TRY(sql_sequence_write(ddl->session, table->id, &sequence, ddl->error));
+        TRY(sql_sequence_alter(ddl->session, table->id, &restart, ddl->error));
     }
     return STATUS_OK;
 }

@@ -153,6 +153,16 @@ enum status sql_sequence_write(struct sql_session *session, uint64_t id,
     return write_row(sql_transaction(session), id, sequence, error);
 }
 
+enum status sql_sequence_alter(struct sql_session *session, uint64_t id,
+                               const struct ast_sequence_options *options,
+                               struct sql_error *error) {
+    struct sql_sequence sequence;
+    remembered(session, id)->own = true;
+    TRY(sql_sequence_read(sql_transaction(session), id, TXN_FOR_UPDATE, &sequence, error));
+    TRY(sql_sequence_apply(options, &sequence, error));
+    return sql_sequence_write(session, id, &sequence, error);
+}
+
 /* ---- taking values --------------------------------------------------------------------------- */
 
 /* Finds the sequence's name, and what the session remembers of it. An OID may be that of any table:

@@ -12,6 +12,7 @@
 #ifndef CAIRN_SQL_SEQUENCES_H
 #define CAIRN_SQL_SEQUENCES_H
 
+#include "sql_binder.h"
 #include "sql_sequence.h"
 #include "txn.h"
 
@@ -24,7 +25,7 @@ struct sql_session_sequences {
         uint64_t id;
         char name[64]; /* "" until it is known to be a sequence */
         bool known;    /* last is what currval answers */
-        bool own;      /* written by this transaction */
+        bool own;      /* written or locked by this transaction */
         int64_t last;  /* that it got */
         uint64_t kept; /* it may go on so many times, in steps of */
         int64_t increment;
@@ -47,6 +48,10 @@ enum status sql_sequence_read(struct txn *txn, uint64_t id, unsigned flags,
 /* With the session's transaction. */
 enum status sql_sequence_write(struct sql_session *session, uint64_t id,
                                const struct sql_sequence *sequence,
+                               struct sql_error *error) MUST_CHECK;
+/* Likewise; it holds the row's lock from then on, also if the options are refused. */
+enum status sql_sequence_alter(struct sql_session *session, uint64_t id,
+                               const struct ast_sequence_options *options,
                                struct sql_error *error) MUST_CHECK;
 
 #endif

@@ -104,3 +104,18 @@ insert into c (x) values (1) returning *;
 alter table p drop column a cascade, drop column b;
 insert into c (x) values (2) returning *;
 drop table p, c;
+-- A transaction is not in its own way at a sequence.
+create table t (a serial, b int);
+begin;
+insert into t (b) values (1);
+truncate t restart identity;
+insert into t (b) values (2);
+commit;
+begin;
+savepoint s;
+alter sequence t_a_seq increment 0;
+rollback to s;
+insert into t (b) values (3);
+commit;
+select * from t order by a;
+drop table t;
