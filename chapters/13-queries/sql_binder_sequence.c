@@ -14,17 +14,21 @@ static enum status set_type(const struct ast_type *written, struct sql_sequence 
 }
 
 /* A bound: as written; else as it is; else as far as the type goes. */
+static int64_t lowest(enum sql_type type) {
+    return type == SQL_INT2 ? INT16_MIN : type == SQL_INT4 ? INT32_MIN : INT64_MIN;
+}
+
+static int64_t highest(enum sql_type type) { return -(lowest(type) + 1); }
+
 static enum status set_bound(const struct ast_sequence_number *written, const char *name, bool keep,
                              int64_t otherwise, enum sql_type type, int64_t *bound,
                              struct sql_error *error) {
-    int64_t low = type == SQL_INT2 ? INT16_MIN : type == SQL_INT4 ? INT32_MIN : INT64_MIN;
-    int64_t high = type == SQL_INT2 ? INT16_MAX : type == SQL_INT4 ? INT32_MAX : INT64_MAX;
     if (written->written && !written->none) {
         *bound = written->value;
     } else if (written->written || !keep) {
         *bound = otherwise;
     }
-    if (*bound >= low && *bound <= high) return STATUS_OK;
+    if (*bound >= lowest(type) && *bound <= highest(type)) return STATUS_OK;
     return sql_error_set(error, SQLSTATE_INVALID_PARAMETER_VALUE,
                          "%s (%" PRId64 ") is out of range for sequence data type %s", name, *bound,
                          sql_type_info(type)->format_name);
@@ -34,11 +38,10 @@ static enum status set_bounds(const struct ast_sequence_options *options, bool k
                               struct sql_sequence *sequence, struct sql_error *error) {
     bool up = sequence->increment > 0;
     enum sql_type type = sequence->type;
-    int64_t low = type == SQL_INT2 ? INT16_MIN : type == SQL_INT4 ? INT32_MIN : INT64_MIN;
-    TRY(set_bound(&options->maximum, "MAXVALUE", keep, up ? -(low + 1) : -1, type,
+    TRY(set_bound(&options->maximum, "MAXVALUE", keep, up ? highest(type) : -1, type,
                   &sequence->maximum, error));
-    TRY(set_bound(&options->minimum, "MINVALUE", keep, up ? 1 : low, type, &sequence->minimum,
-                  error));
+    TRY(set_bound(&options->minimum, "MINVALUE", keep, up ? 1 : lowest(type), type,
+                  &sequence->minimum, error));
     if (sequence->minimum < sequence->maximum) return STATUS_OK;
     return sql_error_set(error, SQLSTATE_INVALID_PARAMETER_VALUE,
                          "MINVALUE (%" PRId64 ") must be less than MAXVALUE (%" PRId64 ")",
@@ -83,7 +86,9 @@ enum status sql_sequence_apply(const struct ast_sequence_options *options,
         return sql_error_set(error, SQLSTATE_INVALID_PARAMETER_VALUE, "INCREMENT must not be zero");
     }
     if (options->cycle.written) sequence->cycle = !options->cycle.none;
-    TRY(set_bounds(options, exists && type == sequence->type, sequence, error));
+    if (sequence->maximum == highest(type)) sequence->maximum = highest(sequence->type);
+    if (sequence->minimum == lowest(type)) sequence->minimum = lowest(sequence->type);
+    TRY(set_bounds(options, exists, sequence, error));
     TRY(set_places(options, exists, sequence, error));
     if (options->cache.written || !exists) {
         sequence->cache = options->cache.written ? options->cache.value : 1;

@@ -119,3 +119,8 @@ insert into t (b) values (3);
 commit;
 select * from t order by a;
 drop table t;
+-- Bounds of its own stay with a sequence that gets another type.
+create sequence s as int minvalue 5 maxvalue 6 cycle;
+alter sequence s as bigint;
+select nextval('s') from generate_series(1, 3);
+drop sequence s;
