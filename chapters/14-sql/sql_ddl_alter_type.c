@@ -101,6 +101,11 @@ enum status alter_set_type(struct alter *alter) {
                          alter->action->name, alter->table->columns[i].name);
         return STATUS_UNSUPPORTED;
     }
+    const struct sql_table_column *column = &alter->table->columns[place];
+    if (column->generation >= AST_IDENTITY) { /* it counts in the type of its column */
+        struct ast_sequence_options options = {.type = alter->action->column.type};
+        TRY(sql_sequence_alter(ddl->session, column->sequence_id, &options, ddl->error));
+    }
     relabel(alter, bound->table, place);
     if (!converts) return alter_save(alter, bound->table);
     for (uint32_t i = 0; i < alter->table->index_count; i++) {

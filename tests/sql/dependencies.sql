@@ -124,3 +124,13 @@ create sequence s as int minvalue 5 maxvalue 6 cycle;
 alter sequence s as bigint;
 select nextval('s') from generate_series(1, 3);
 drop sequence s;
+-- The sequence of an identity has the type of its column.
+create table t (a int generated always as identity, b int);
+insert into t (b) values (1);
+alter table t alter a type bigint;
+select setval('t_a_seq', 4000000000);
+insert into t (b) values (2) returning *;
+\set VERBOSITY sqlstate
+alter table t alter a type numeric;
+\set VERBOSITY verbose
+drop table t;
