@@ -11,6 +11,9 @@ static bool only_relabels(struct sql_typed from, struct sql_typed to) {
     bool wider = to.typmod == -1 || to.typmod == from.typmod ||
                  (to.type == SQL_VARCHAR && from.typmod != -1 && to.typmod > from.typmod);
     if (from.type == to.type) return wider;
+    /* Values are padded, and keys lose their blanks. */
+    if ((sql_type_is_array(to.type) ? sql_type_element(to.type) : to.type) == SQL_BPCHAR)
+        return false;
     return wider && cast != NULL && cast->function == NULL &&
            sql_type_storage(from.type) == sql_type_storage(to.type);
 }

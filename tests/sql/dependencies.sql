@@ -134,3 +134,13 @@ insert into t (b) values (2) returning *;
 alter table t alter a type numeric;
 \set VERBOSITY verbose
 drop table t;
+-- To a char, blanks at the end mean nothing.
+create table t (a varchar(3) unique);
+insert into t values ('a'), ('a '), ('b ');
+\set VERBOSITY sqlstate
+alter table t alter a type char(3);
+\set VERBOSITY verbose
+delete from t where a = 'a ';
+alter table t alter a type char(3);
+select a, octet_length(a) from t where a = 'b';
+drop table t;
