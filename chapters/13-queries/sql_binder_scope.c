@@ -199,7 +199,10 @@ enum status bind_table(struct binder *binder, const struct ast_relation *relatio
     enum status status = binder->catalog->find_table(binder->catalog->context, relation->schema,
                                                      relation->name, out, binder->error);
     if (status == STATUS_OK) {
-        if (binder->build->expansions != NULL && relation->schema == NULL)
+        struct sql_expansions *expansions = binder->build->expansions;
+        if (expansions == NULL) return STATUS_OK;
+        BIND_APPEND(binder, expansions->tables, expansions->table_count, (*out)->id);
+        if (relation->schema == NULL)
             note(binder, relation->position, 0,
                  arena_printf(binder->arena, "%s.", sql_quote_name(binder->arena, (*out)->schema)));
         return STATUS_OK;

@@ -21,6 +21,8 @@ struct sql_expansion {
 struct sql_expansions {
     struct sql_expansion *items;
     size_t count;
+    uint64_t *tables; /* the ids of those that the text names */
+    size_t table_count;
 };
 
 void sql_expansions_add(struct arena *arena, struct sql_expansions *expansions,

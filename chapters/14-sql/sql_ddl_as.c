@@ -12,12 +12,14 @@
 
 /* A view counts for the tables that it reads itself. */
 static void take_uses(struct ddl *ddl, const struct sql_catalog_tables *found,
-                      struct sql_table *table) {
+                      const struct sql_expansions *named, struct sql_table *table) {
     uint64_t *uses = ARENA_ARRAY(ddl->arena, uint64_t, found->count);
     for (size_t i = 0; i < found->count; i++) {
         bool through_view = false;
         for (size_t v = 0; v < found->count; v++)
             through_view |= sql_table_uses(found->items[v], found->items[i]->id);
+        for (size_t n = 0; n < named->table_count; n++)
+            through_view &= named->tables[n] != found->items[i]->id;
         if (!through_view) uses[table->use_count++] = found->items[i]->id;
     }
     table->uses = uses;
@@ -103,7 +105,7 @@ static enum status describe_query(struct ddl *ddl, const struct ast_create_as *c
     if (status == STATUS_OK) {
         struct sql_catalog_tables found = sql_catalog_pinned(&prepared->pins, ddl->arena);
         take_columns(ddl, prepared, table, &columns);
-        take_uses(ddl, &found, table);
+        take_uses(ddl, &found, &expansions, table);
         status = name_columns(ddl, create, table, columns);
     } else if (ddl->error->position > 0) {
         ddl->error->position += create->query_position - 1;

@@ -144,3 +144,15 @@ delete from t where a = 'a ';
 alter table t alter a type char(3);
 select a, octet_length(a) from t where a = 'b';
 drop table t;
+-- A view reads a table both itself and through another one.
+create table t (a int, b int);
+create view v as select a from t;
+create view w as select t.b from t, v;
+\set VERBOSITY sqlstate
+alter table t drop column b;
+create or replace view v as select 1 as a;
+drop table t;
+\set VERBOSITY verbose
+select * from w;
+drop view w, v;
+drop table t;
