@@ -119,6 +119,9 @@ void note_star(struct binder *binder, const struct ast_expr *star,
 void note_groups(struct binder *binder, int position, uint32_t first);
 struct sql_expr *scope_column_expr(struct binder *binder, const struct scope_column *column,
                                    int position);
+/* The same for a column that was found by its name. */
+struct sql_expr *scope_named_expr(struct binder *binder, const struct scope_column *column,
+                                  int position);
 /* Index of a visible column of `table`, 42703 'column "x" of relation "t" does not exist'. */
 enum status bind_target_column(struct binder *binder, const struct sql_table *table,
                                const char *name, int position, uint32_t *out) MUST_CHECK;

@@ -3,6 +3,7 @@
  * A scope lists the columns that an unqualified name may mean, in the order of `*`, and the
  * relations that a qualifier may name. JOIN ... ON sees what its two sides bring; everything else
  * sees what the whole FROM brings. */
+#include "codec.h"
 #include "sql_binder_internal.h"
 #include "sql_lexer.h"
 
@@ -320,6 +321,19 @@ struct sql_expr *scope_column_expr(struct binder *binder, const struct scope_col
                             bound->name, position);
 }
 
+struct sql_expr *scope_named_expr(struct binder *binder, const struct scope_column *column,
+                                  int position) {
+    struct sql_expansions *expansions = binder->build->expansions;
+    if (expansions != NULL && column->merged == NULL) {
+        const struct bound_column *bound =
+            &relation_at(binder, column->relation)->columns[column->index];
+        uint64_t what[] = {column->relation, bound->table_id, bound->column_id, bound->type.type,
+                           (uint64_t)bound->type.typmod};
+        expansions->meaning = checksum64(slice_of(what, sizeof(what)), expansions->meaning);
+    }
+    return scope_column_expr(binder, column, position);
+}
+
 /* What every table has beside its columns: its OID. NULL, as its key, where an outer join met no
  * row. */
 static enum status bind_tableoid(struct binder *binder, uint32_t number, int position,
@@ -373,7 +387,7 @@ static enum status bind_qualified(struct binder *binder, const struct ast_expr *
     if (found == 0 && is_tableoid(binder, name, number))
         return bind_tableoid(binder, number, name->position, out);
     if (found == 0) return missing_column(binder, name);
-    *out = scope_column_expr(binder, &column, name->position);
+    *out = scope_named_expr(binder, &column, name->position);
     return STATUS_OK;
 }
 
@@ -394,7 +408,7 @@ static enum status bind_unqualified(struct binder *binder, const struct ast_expr
         is_tableoid(binder, name, scope->relations[0]))
         return bind_tableoid(binder, scope->relations[0], name->position, out);
     if (column == NULL) return STATUS_NOT_FOUND;
-    *out = scope_column_expr(binder, column, name->position);
+    *out = scope_named_expr(binder, column, name->position);
     return STATUS_OK;
 }
 

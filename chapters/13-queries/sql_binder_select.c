@@ -96,8 +96,8 @@ static enum status bind_using(struct binder *binder, enum ast_join join,
         }
         TRY(using_column(binder, left, name, "left", &at_left));
         TRY(using_column(binder, right, name, "right", &at_right));
-        struct sql_expr *sides[2] = {scope_column_expr(binder, &left->columns[at_left], 0),
-                                     scope_column_expr(binder, &right->columns[at_right], 0)};
+        struct sql_expr *sides[2] = {scope_named_expr(binder, &left->columns[at_left], 0),
+                                     scope_named_expr(binder, &right->columns[at_right], 0)};
         TRY(using_condition(binder, sides, list));
         merged[at_left] = merged[left->column_count + at_right] = true;
         columns[count].name = name;

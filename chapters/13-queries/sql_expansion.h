@@ -23,6 +23,7 @@ struct sql_expansions {
     size_t count;
     uint64_t *tables; /* the ids of those that the text names */
     size_t table_count;
+    uint64_t meaning; /* a hash of the columns that its names stand for, and of their types */
 };
 
 void sql_expansions_add(struct arena *arena, struct sql_expansions *expansions,

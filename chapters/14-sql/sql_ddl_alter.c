@@ -362,20 +362,43 @@ static enum status set_options(struct alter *alter) {
     return alter_rewrite(alter, &changed, UINT32_MAX, NULL);
 }
 
+/* Those that the action may concern. */
+static enum status find_views(struct alter *alter, struct sql_catalog_tables *views) {
+    struct sql_catalog_tables all;
+    enum ast_alter_kind kind = alter->action->kind;
+    *views = (struct sql_catalog_tables){0};
+    if (kind != AST_ADD_COLUMN && kind != AST_DROP_COLUMN && kind != AST_SET_TYPE &&
+        kind != AST_RENAME_TABLE && kind != AST_RENAME_COLUMN)
+        return STATUS_OK;
+    TRY(ddl_find_all(alter->ddl, &all));
+    views->items = all.items;
+    for (size_t i = 0; i < all.count; i++)
+        if (sql_table_uses(all.items[i], alter->table->id))
+            views->items[views->count++] = all.items[i];
+    return STATUS_OK;
+}
+
+enum status alter_note_views(struct alter *alter) {
+    struct sql_catalog_tables views;
+    TRY(find_views(alter, &views));
+    alter->meanings = ARENA_ARRAY(alter->ddl->arena, uint64_t, views.count);
+    for (size_t i = 0; i < views.count; i++)
+        TRY(ddl_check_view(alter->ddl, views.items[i], &alter->meanings[i]));
+    return STATUS_OK;
+}
+
 /* Views are kept as text. One that would no longer yield what it did stands in the way of the
  * change. */
 enum status alter_check_views(struct alter *alter) {
     struct ddl *ddl = alter->ddl;
-    struct sql_catalog_tables all;
+    struct sql_catalog_tables views;
     enum ast_alter_kind kind = alter->action->kind;
-    if (kind != AST_ADD_COLUMN && kind != AST_DROP_COLUMN && kind != AST_SET_TYPE &&
-        kind != AST_RENAME_TABLE && kind != AST_RENAME_COLUMN)
-        return STATUS_OK;
-    TRY(ddl_find_all(ddl, &all));
-    for (size_t i = 0; i < all.count; i++) {
-        const struct sql_table *view = all.items[i];
-        if (!sql_table_uses(view, alter->table->id)) continue;
-        enum status status = ddl_check_view(ddl, view);
+    TRY(find_views(alter, &views));
+    for (size_t i = 0; i < views.count; i++) {
+        const struct sql_table *view = views.items[i];
+        uint64_t meaning;
+        enum status status = ddl_check_view(ddl, view, &meaning);
+        if (status == STATUS_OK && meaning != alter->meanings[i]) status = STATUS_INVALID;
         if (status == STATUS_OK) continue;
         if (status != STATUS_INVALID) return status;
         if (kind == AST_SET_TYPE) {
@@ -458,7 +481,9 @@ enum status ddl_alter_table(struct ddl *ddl) {
         TRY(sql_portals_refuse_use(ddl->session, before, "ALTER TABLE", ddl->arena, ddl->error));
     if (alter_may_be_online(&alter)) alter.mode = ALTER_ONLINE;
     for (size_t i = 0; i < statement->action_count; i++) {
-        status = alter_act(&alter, &statement->actions[i]);
+        alter.action = &statement->actions[i];
+        TRY(alter_note_views(&alter));
+        status = alter_act(&alter, alter.action);
         if (status == STATUS_OK) status = alter_check_views(&alter);
         if (status == STATUS_INVALID && alter.action->cascade &&
             strcmp(ddl->error->sqlstate, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST) == 0) {

@@ -17,6 +17,7 @@ struct alter {
     const struct ast_alter_action *action;
     const struct sql_table *table; /* as it is now */
     enum alter_mode mode;
+    uint64_t *meanings; /* of the views that read the table, before the action */
 };
 
 /* Stores another description and reads it back, with its expressions bound. */
@@ -57,7 +58,8 @@ enum status alter_by_job(struct alter *alter, const struct sql_table *before) MU
 /* ---- actions --------------------------------------------------------------------------------- */
 
 enum status alter_act(struct alter *alter, const struct ast_alter_action *action) MUST_CHECK;
-/* 2BP01 or 0A000 if the action has changed the meaning of a view. */
+/* Before the action, and after it: 2BP01 or 0A000 if it has changed the meaning of a view. */
+enum status alter_note_views(struct alter *alter) MUST_CHECK;
 enum status alter_check_views(struct alter *alter) MUST_CHECK;
 enum status alter_set_type(struct alter *alter) MUST_CHECK;
 enum status alter_rename_table(struct alter *alter) MUST_CHECK;

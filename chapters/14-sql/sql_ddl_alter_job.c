@@ -212,6 +212,7 @@ static enum status publish(struct sql_job_slice *slice, struct sql_error *error)
     static const struct ast_alter_action added = {.kind = AST_ADD_COLUMN};
     struct ddl ddl = ddl_of(slice, error);
     struct alter alter = {.ddl = &ddl, .table = slice->table, .action = &added};
+    TRY(alter_note_views(&alter));
     TRY(save_states(&alter, slice->table));
     return alter_check_views(&alter);
 }

@@ -83,7 +83,7 @@ static enum status write_out(struct ddl *ddl, const char *query, struct sql_expa
 
 /* Binds the query, as it would be if a client asked it. */
 static enum status describe_query(struct ddl *ddl, const struct ast_create_as *create,
-                                  struct sql_table *table) {
+                                  struct sql_table *table, uint64_t *meaning) {
     struct ast_script script;
     struct sql_expansions expansions = {0};
     struct sql_table_column *columns;
@@ -112,6 +112,7 @@ static enum status describe_query(struct ddl *ddl, const struct ast_create_as *c
     }
     if (status == STATUS_OK && create->kind == AST_VIEW)
         status = write_out(ddl, create->query, &expansions, &table->query);
+    if (meaning) *meaning = expansions.meaning;
     ddl->catalog->pins = outer;
     sql_prepared_release(prepared);
     return status;
@@ -189,14 +190,14 @@ static enum status settle_schema(struct ddl *ddl, const struct ast_create_as *cr
     return STATUS_OK;
 }
 
-enum status ddl_check_view(struct ddl *ddl, const struct sql_table *view) {
+enum status ddl_check_view(struct ddl *ddl, const struct sql_table *view, uint64_t *meaning) {
     const char **names = ARENA_ARRAY(ddl->arena, const char *, view->column_count);
     struct ast_create_as again = {
         .kind = AST_TABLE, .query = view->query, .columns = {names, NULL, view->column_count - 1}};
     struct sql_table now = {0};
     for (uint32_t i = 0; i + 1 < view->column_count; i++)
         names[i] = view->columns[i].name;
-    TRY(describe_query(ddl, &again, &now));
+    TRY(describe_query(ddl, &again, &now, meaning));
     return check_replaced(ddl, view, &now);
 }
 
@@ -228,10 +229,10 @@ enum status ddl_create_as(struct ddl *ddl) {
     if (create->kind == AST_TABLE)
         TRY(ddl_check_free(ddl, table.schema, table.name, create->if_not_exists, &is_free));
     if (!is_free) return STATUS_OK;
-    TRY(describe_query(ddl, create, &table));
+    TRY(describe_query(ddl, create, &table, NULL));
     if (create->kind == AST_VIEW) {
         TRY(settle_schema(ddl, create, &table));
-        TRY(ddl_check_view(ddl, &table)); /* names that `*` stands for may not be clear */
+        TRY(ddl_check_view(ddl, &table, NULL)); /* names that `*` stands for may not be clear */
     }
     return create->kind == AST_VIEW ? create_view(ddl, create, &table)
                                     : create_table(ddl, create, &table);

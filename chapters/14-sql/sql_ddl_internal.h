@@ -60,8 +60,10 @@ enum status ddl_tell_parents(struct ddl *ddl, const struct sql_table *before,
 enum status ddl_check_foreign_key(struct ddl *ddl, const struct sql_table *table,
                                   const struct sql_foreign_key *key) MUST_CHECK;
 
-/* STATUS_INVALID if the view's query can no longer be asked, or yields something else. */
-enum status ddl_check_view(struct ddl *ddl, const struct sql_table *view) MUST_CHECK;
+/* STATUS_INVALID if the view's query can no longer be asked, or yields something else. `meaning`:
+ * as in sql_expansion.h; may be NULL. */
+enum status ddl_check_view(struct ddl *ddl, const struct sql_table *view,
+                           uint64_t *meaning) MUST_CHECK;
 
 /* ---- statements ------------------------------------------------------------------------------ */
 

@@ -156,3 +156,19 @@ drop table t;
 select * from w;
 drop view w, v;
 drop table t;
+-- The names in a view go on meaning the same columns, of the same types.
+create table t (a int, b int);
+create table u (b int, c int);
+insert into t values (3, 1);
+insert into u values (2, 2);
+create view v as select 1 as one from t where a / 2 = 1 and not exists (select from u where b = 1);
+create view w as select to_json(t) as j from t;
+alter table t alter a type numeric;
+\set VERBOSITY sqlstate
+alter table u drop column b;
+\set VERBOSITY verbose
+alter table u drop column c, add column d int;
+alter table t add column e int;
+select * from v, w;
+drop view v, w;
+drop table t, u;
