@@ -368,7 +368,7 @@ static enum status find_views(struct alter *alter, struct sql_catalog_tables *vi
     enum ast_alter_kind kind = alter->action->kind;
     *views = (struct sql_catalog_tables){0};
     if (kind != AST_ADD_COLUMN && kind != AST_DROP_COLUMN && kind != AST_SET_TYPE &&
-        kind != AST_RENAME_TABLE && kind != AST_RENAME_COLUMN)
+        kind != AST_RENAME_TABLE && kind != AST_RENAME_COLUMN && kind != AST_DROP_CONSTRAINT)
         return STATUS_OK;
     TRY(ddl_find_all(alter->ddl, &all));
     views->items = all.items;
@@ -406,6 +406,15 @@ enum status alter_check_views(struct alter *alter) {
                                 "cannot alter type of a column used by a view or rule");
             sql_error_detail(ddl->error, "rule _RETURN on view %s depends on column \"%s\"",
                              view->name, alter->action->name);
+            return STATUS_INVALID;
+        }
+        if (kind == AST_DROP_CONSTRAINT) {
+            const char *what = arena_printf(ddl->arena, "constraint %s on table %s",
+                                            alter->action->name, alter->table->name);
+            (void)sql_error_set(ddl->error, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
+                                "cannot drop %s because other objects depend on it", what);
+            sql_error_detail(ddl->error, "view %s depends on %s", view->name, what);
+            sql_error_hint(ddl->error, "Use DROP ... CASCADE to drop the dependent objects too.");
             return STATUS_INVALID;
         }
         if (kind != AST_DROP_COLUMN) {

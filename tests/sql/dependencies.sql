@@ -172,3 +172,10 @@ alter table t add column e int;
 select * from v, w;
 drop view v, w;
 drop table t, u;
+-- A view groups by a key, and shows what cannot be grouped by.
+create table t (a int primary key, j json);
+create view v as select a, j from t group by a;
+alter table t drop constraint t_pkey;
+select * from v;
+drop view v;
+drop table t;
