@@ -88,10 +88,35 @@ static enum status convert(struct alter *alter, struct sql_table *changed, uint3
     return check_rules(alter);
 }
 
+static bool mentions(const struct ast_expr *expr, const char *column) {
+    if (!expr) return false;
+    bool found = expr->kind == AST_COLUMN && strcmp(expr->name, column) == 0;
+    for (size_t i = 0; i < expr->args.count; i++)
+        found |= mentions(expr->args.items[i], column);
+    if (expr->kind != AST_CASE) return found;
+    return found || mentions(expr->operand, column) || mentions(expr->else_result, column);
+}
+
+/* USING means the values that the statement found, and earlier actions may have replaced them. */
+static enum status refuse_converted(struct alter *alter) {
+    struct ddl *ddl = alter->ddl;
+    const struct ast_alter_action *earlier = ddl->statement->alter_table->actions;
+    for (; earlier < alter->action; earlier++) {
+        if (earlier->kind != AST_SET_TYPE ||
+            !mentions(alter->action->column.default_value, earlier->name))
+            continue;
+        return sql_error_set(
+            ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+            "USING a column whose type the same statement changes is not supported");
+    }
+    return STATUS_OK;
+}
+
 enum status alter_set_type(struct alter *alter) {
     struct bound_create_table *bound;
     struct ddl *ddl = alter->ddl;
     TRY(alter_describe(alter, &bound));
+    TRY(refuse_converted(alter));
     uint32_t place = (uint32_t)sql_table_find_column(alter->table, alter->action->name);
     bool converts =
         alter->action->column.default_value != NULL ||

@@ -179,3 +179,9 @@ alter table t drop constraint t_pkey;
 select * from v;
 drop view v;
 drop table t;
+-- Each USING of a statement sees the old values.
+create table t (a int, b int, c int);
+insert into t values (1, 2, 3);
+alter table t alter a type bigint using a + b, alter b type text using b + c;
+select * from t;
+drop table t;
