@@ -103,7 +103,8 @@ enum status alter_add_key(struct alter *alter, const struct sql_index *index) {
     changed.key = key;
     changed.key_count = index->column_count;
     changed.key_name = index->name;
-    TRY(sql_catalog_name_index(ddl->catalog, &changed, index, ddl->error));
+    struct sql_index primary = {.id = SQL_PRIMARY_INDEX_ID, .name = index->name};
+    TRY(sql_catalog_name_index(ddl->catalog, &changed, &primary, ddl->error));
     return alter_rewrite(alter, &changed, UINT32_MAX, NULL);
 }
 

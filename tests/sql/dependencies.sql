@@ -185,3 +185,11 @@ insert into t values (1, 2, 3);
 alter table t alter a type bigint using a + b, alter b type text using b + c;
 select * from t;
 drop table t;
+-- The name of a key that was added later is that of an index.
+create table t (a int, b int unique);
+alter table t add constraint k primary key (a);
+drop index k;
+alter index k rename to t_key;
+insert into t values (1, 1), (1, 2);
+select 't_key'::regclass = indexrelid from pg_index where indrelid = 't'::regclass and indisprimary;
+drop table t;
