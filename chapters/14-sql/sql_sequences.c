@@ -97,7 +97,8 @@ enum status sql_sequence_read(struct txn *txn, uint64_t id, unsigned flags,
     struct error lower = {.status = STATUS_OK};
     struct buf key = row_key(id);
     struct buf value = BUF_INIT;
-    enum status status = txn_get(txn, buf_slice(&key), flags, &value, &lower);
+    enum status status = flags ? txn_get(txn, buf_slice(&key), flags, &value, &lower)
+                               : txn_peek(txn, buf_slice(&key), &value, &lower);
     if (status == STATUS_OK) status = decode(buf_slice(&key), buf_slice(&value), out, &lower);
     buf_deinit(&key);
     buf_deinit(&value);

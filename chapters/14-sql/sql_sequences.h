@@ -42,7 +42,8 @@ void sql_sequences_end_transaction(struct sql_session *session);
 
 /* How a table is described that is a sequence; but for its name, its id and its owner. */
 void sql_sequence_describe(struct sql_table *table);
-/* Of a sequence with this id. */
+/* Of a sequence with this id. Without flags the read is not validated: the transaction's own
+ * nextval would contradict it. */
 enum status sql_sequence_read(struct txn *txn, uint64_t id, unsigned flags,
                               struct sql_sequence *out, struct sql_error *error) MUST_CHECK;
 /* With the session's transaction. */

@@ -193,3 +193,15 @@ alter index k rename to t_key;
 insert into t values (1, 1), (1, 2);
 select 't_key'::regclass = indexrelid from pg_index where indrelid = 't'::regclass and indisprimary;
 drop table t;
+-- Who has looked at the sequences may still draw from them.
+create table t (a serial, b int);
+begin;
+select sequence_name from information_schema.sequences;
+insert into t (b) values (1);
+commit;
+select * from t;
+begin;
+create sequence s increment 2;
+select increment_by from pg_sequences where sequencename = 's';
+rollback;
+drop table t;
