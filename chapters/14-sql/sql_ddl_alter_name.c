@@ -28,11 +28,20 @@ static bool is_taken(const struct sql_table *table, const char *name) {
     return taken;
 }
 
+static enum status refuse_taken(struct alter *alter) {
+    const char *name = alter->action->new_name;
+    if (!is_taken(alter->table, name)) return STATUS_OK;
+    return sql_error_set(alter->ddl->error, "42710",
+                         "constraint \"%s\" for relation \"%s\" already exists", name,
+                         alter->table->name);
+}
+
 static enum status rename_index(struct alter *alter, uint32_t place) {
     struct sql_table changed = *alter->table;
     struct sql_index *indexes =
         arena_dup(alter->ddl->arena, changed.indexes, changed.index_count * sizeof *indexes);
     TRY(give_name(alter, indexes[place].name, indexes[place].id));
+    if (indexes[place].constraint) TRY(refuse_taken(alter));
     indexes[place].name = alter->action->new_name;
     changed.indexes = indexes;
     if (place == 0) changed.key_name = alter->action->new_name;
@@ -69,11 +78,7 @@ enum status alter_rename_constraint(struct alter *alter) {
                              "constraint \"%s\" for table \"%s\" does not exist", name,
                              changed.name);
     }
-    if (is_taken(alter->table, new_name)) {
-        return sql_error_set(ddl->error, "42710",
-                             "constraint \"%s\" for relation \"%s\" already exists", new_name,
-                             changed.name);
-    }
+    TRY(refuse_taken(alter));
     for (uint32_t i = 0; i < changed.check_count; i++) {
         if (strcmp(checks[i].name, name) == 0) checks[i].name = new_name;
     }

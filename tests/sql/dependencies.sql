@@ -205,3 +205,10 @@ create sequence s increment 2;
 select increment_by from pg_sequences where sequencename = 's';
 rollback;
 drop table t;
+-- No two constraints of a table have one name.
+create table t (a int primary key constraint k check (a > 0));
+\set VERBOSITY sqlstate
+alter table t rename constraint t_pkey to k;
+alter index t_pkey rename to k;
+\set VERBOSITY verbose
+drop table t;
