@@ -255,6 +255,8 @@ struct raft_range raft_stored(const struct raft *raft) {
 }
 
 static void finish_leader(struct raft *raft, struct raft_update *update) {
+    update->deadline_ns = UINT64_MAX;
+    if (raft_may_forget_its_term(raft)) return; /* RAFT_EVENT_PERSISTED will come */
     raft_begin_read_round(raft, update);
     raft_begin_lease_round(raft);
     raft_hand_over(raft, update);
@@ -263,7 +265,6 @@ static void finish_leader(struct raft *raft, struct raft_update *update) {
     raft_send_appends(raft, update);
     const uint64_t deadlines[] = {raft_send_deadline(raft), raft_commit_deadline(raft),
                                   raft_quorum_deadline(raft), raft_transfer_deadline(raft)};
-    update->deadline_ns = UINT64_MAX;
     for (size_t i = 0; i < ARRAY_LEN(deadlines); i++)
         if (deadlines[i] < update->deadline_ns) update->deadline_ns = deadlines[i];
 }

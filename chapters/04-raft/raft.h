@@ -19,7 +19,8 @@
  * of indexes, and the shell supplies the bytes.
  *
  * Invariants (Raft, Figure 3), checked by raft_check_invariants or by the simulator across nodes
- *  1. Election safety: at most one leader in a term.
+ *  1. Election safety: at most one leader in a term. (The only voter of a group wins before its
+ *     term is durable. Until then it sends and commits nothing, and a crash undoes its victory.)
  *  2. Leader append-only: a leader never overwrites or deletes entries of its log.
  *  3. Log matching: entries with equal index and term are equal, and so is all before them.
  *  4. Leader completeness: a committed entry is in the log of every later leader.

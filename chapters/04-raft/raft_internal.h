@@ -173,6 +173,8 @@ enum status raft_on_vote_reply(struct raft *, const struct raft_message *, struc
 /* End of a turn: what of term and vote is new goes into the update, and messages that promise
  * something wait for it. */
 void raft_keep_promises(struct raft *raft, struct raft_update *update);
+/* Leader: it has elected itself, and no entry of its term is durable yet. It must send nothing. */
+bool raft_may_forget_its_term(const struct raft *raft);
 /* Follower: answers that the log equals the leader's up to `match`. */
 void raft_accept(struct raft *raft, const struct raft_message *message, uint64_t match,
                  struct raft_update *update);

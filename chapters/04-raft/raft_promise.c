@@ -45,6 +45,18 @@ void raft_keep_promises(struct raft *raft, struct raft_update *update) {
         if (promises_vote(&update->messages[i].message)) update->messages[i].after_persist = true;
 }
 
+static uint64_t nothing(const struct progress *peer) {
+    (void)peer;
+    return 0;
+}
+
+/* Others vote for a candidate only when its own vote is durable. The only voter has asked nobody:
+ * after a crash it could lead the same term again, with other entries than its learners have. */
+bool raft_may_forget_its_term(const struct raft *raft) {
+    return !raft_log_has(&raft->log, raft->durable.index, raft->term) &&
+           raft_quorum_reached(&raft->quorum, 1, nothing) == 1;
+}
+
 /* ---- entries -------------------------------------------------------------------------------- */
 
 /* A report may name entries that were cut since, and even entries that were cut and then came back

@@ -279,7 +279,7 @@ static bool start(struct stage *stage, struct actor *actor) {
     return true;
 }
 
-static bool crash(struct actor *actor) {
+static bool crash(struct stage *stage, struct actor *actor) {
     if (!actor->up) return false;
     while (actor->writes)
         write_free(take_write(actor));
@@ -287,6 +287,7 @@ static bool crash(struct actor *actor) {
     raft_update_deinit(&actor->update);
     actor->raft = NULL;
     actor->up = false;
+    stage_forget_unseen_leader(stage, actor);
     return true;
 }
 
@@ -386,7 +387,7 @@ static bool play(struct stage *stage, const struct act *act) {
     struct actor *actor = &stage->actors[act->node];
     if (act->kind == ACT_START) return start(stage, actor);
     if (!actor->up) return false;
-    if (act->kind == ACT_CRASH) return crash(actor);
+    if (act->kind == ACT_CRASH) return crash(stage, actor);
     if (act->kind == ACT_SYNC) {
         if (!actor->writes) return false;
         end_write(stage, actor);
@@ -425,7 +426,7 @@ struct stage *stage_new(const struct history *history) {
 
 void stage_free(struct stage *stage) {
     for (uint64_t id = 1; id <= stage->setting.nodes; id++)
-        crash(&stage->actors[id]);
+        crash(stage, &stage->actors[id]);
     for (size_t i = 0; i < stage->letter_count; i++) {
         mem_free(stage->letters[i].entries);
         mem_free(stage->letters[i].changes);

@@ -43,6 +43,23 @@ void stage_check_vote(struct stage *stage, const struct raft_message *message) {
     *vote = candidate;
 }
 
+static bool has_sent_append(const struct stage *stage, uint64_t node, uint64_t term) {
+    for (size_t i = 0; i < stage->letter_count; i++) {
+        const struct raft_message *message = &stage->letters[i].message;
+        if (message->type == RAFT_MESSAGE_APPEND && message->from == node && message->term == term)
+            return true;
+    }
+    return false;
+}
+
+/* The only voter wins at once. If neither its disk nor anybody else has heard of that, it never
+ * happened. */
+void stage_forget_unseen_leader(struct stage *stage, const struct actor *actor) {
+    for (uint64_t term = actor->disk.hard_state.term + 1; term < STAGE_TERMS_MAX; term++)
+        if (stage->leaders[term] == actor->id && !has_sent_append(stage, actor->id, term))
+            stage->leaders[term] = 0;
+}
+
 /* A leader may lack the entry, or hold one of its own in that place. */
 static void tell_incomplete(struct stage *stage, const struct actor *leader, uint64_t index,
                             const struct raft_entry *own) {

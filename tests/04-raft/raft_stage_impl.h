@@ -92,6 +92,8 @@ void stage_break(struct stage *stage, enum promise promise, const char *format, 
 void stage_check(struct stage *stage, struct actor *actor);
 /* Before a message leaves. */
 void stage_check_vote(struct stage *stage, const struct raft_message *message);
+/* After a crash. */
+void stage_forget_unseen_leader(struct stage *stage, const struct actor *actor);
 void stage_check_applied(struct stage *stage, const struct actor *actor, uint64_t index);
 void stage_check_read(struct stage *stage, const struct actor *actor,
                       const struct raft_read_ready *read);

@@ -90,6 +90,7 @@ static enum status step(struct world *world, struct node *node, struct raft_even
 static void send(struct world *world, struct node *node, const struct raft_message *message) {
     bool cut = ((world->side_mask >> message->from) & 1) != ((world->side_mask >> message->to) & 1);
     world->counts.messages++;
+    if (message->type == RAFT_MESSAGE_APPEND) CHECK(world, message->term <= node->hard_state.term);
     struct raft_entry *entries = NULL;
     if (message->type == RAFT_MESSAGE_APPEND && message->entry_count > 0) {
         entries = mem_alloc(message->entry_count * sizeof(*entries));
@@ -548,6 +549,9 @@ void world_crash(struct world *world, uint64_t id) {
     raft_update_deinit(&node->update);
     node->raft = NULL;
     node->up = node->syncing = node->touched = false;
+    /* The only voter may have led a term that its disk has not seen, and so nobody else has. */
+    for (uint64_t term = node->hard_state.term + 1; term <= node->seen.term; term++)
+        if (world->leaders[term] == id) world->leaders[term] = 0;
     if (chance(world, 300)) node->staged_index = 0;
     world->counts.crashes++;
 }

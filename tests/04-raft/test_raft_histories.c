@@ -96,3 +96,12 @@ TEST("9", 0, what_is_committed_stays_while_the_members_change) {
     every_promise_is_kept(
         "9", &(struct search_options){REPLICATION | BIT(ACT_CHANGE), APPENDS, .plain = true}, 1000);
 }
+
+/* In this history a node becomes the only voter, leads, and loses power before its disk knows. */
+TEST("9", 0, a_term_that_the_only_voter_forgets_has_reached_nobody) {
+    struct search_options options = {REPLICATION | BIT(ACT_CHANGE), APPENDS, .plain = true};
+    struct finding finding = search_seeds(489861, 1, &options);
+    if (finding.verdict.broken == PROMISE_KEPT) return;
+    tell(&finding, "9");
+    fail();
+}

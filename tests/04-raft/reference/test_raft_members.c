@@ -18,6 +18,20 @@ TEST("8", 0, a_learner_gets_entries_but_its_copy_commits_nothing) {
     fixture_free(&f);
 }
 
+TEST("8", 0, the_only_voter_tells_its_learners_nothing_of_a_term_that_it_may_forget) {
+    struct fixture f = member_of("1 2l");
+    lose_patience(&f);
+    assert_role(&f, RAFT_LEADER, 2);
+    assert_int_equal(0, fixture_count(&f, RAFT_MESSAGE_APPEND));
+    lose_patience(&f);
+    assert_int_equal(0, f.update.message_count);
+    assert_true(f.update.deadline_ns > f.now_ns);
+    fixture_persisted(&f);
+    next_turn(&f);
+    assert_int_equal(2, fixture_sent(&f, RAFT_MESSAGE_APPEND, 2)->term);
+    fixture_free(&f);
+}
+
 TEST("8", 0, the_vote_of_a_learner_elects_nobody) {
     struct fixture f = member_of("1 2 3 4l 5l");
     lose_patience(&f);
