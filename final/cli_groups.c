@@ -55,15 +55,14 @@ static struct cli_group see_group(const struct gathering *all, struct cli_share 
     struct cli_group group = {
         .id = best->group, .commit = best->commit_index, .voters = best->n_voters};
     bool is_range = group.id != CAIRN_CLOCK_GROUP;
+    size_t leader = all->count;
     for (size_t i = 0; i < all->count; i++)
         if (all->said[i] && all->said[i]->term > group.term) group.term = all->said[i]->term;
     for (size_t i = 0; i < all->count; i++) {
         const GroupStatus *said = all->said[i];
         if (!said) continue;
         uint64_t node_id = all->nodes[i]->node_id;
-        bool leads = said->leader == node_id && said->term == group.term;
-        if (leads) group.leader = node_id;
-        shares[i].leads += is_range && leads;
+        if (said->leader == node_id && said->term == group.term) leader = i;
         if (!is_voter(best, node_id)) continue;
         uint64_t lag = group.commit > said->applied_index ? group.commit - said->applied_index : 0;
         group.voters_up++;
@@ -71,6 +70,10 @@ static struct cli_group see_group(const struct gathering *all, struct cli_share 
         if (lag > group.lag) group.lag = lag;
         if (lag > shares[i].lag) shares[i].lag = lag;
     }
+    /* A leader that sleeps does not notice that its majority is gone. */
+    if (leader == all->count || group.voters_up <= group.voters / 2) return group;
+    group.leader = all->nodes[leader]->node_id;
+    shares[leader].leads += is_range;
     return group;
 }
 

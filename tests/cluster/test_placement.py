@@ -98,6 +98,17 @@ def the_status_tells_of_all_ranges_wherever_they_are_and_whichever_node_is_asked
         await_status("but only 1 of the 3 that hold group", "3 ranges: 1 without a leader, 3 with too few replicas up\n")
 
 
+@test
+def a_leader_that_sleeps_through_the_loss_of_its_majority_is_not_shown_as_one():
+    with Cluster() as cluster:
+        leader = cluster.leader()
+        time.sleep(1)  # idle ranges fall asleep; one that is awake stands down by itself
+        for node in cluster.nodes:
+            if node is not leader:
+                node.kill()
+        within(cluster.cairn("status")[1], "2 ranges: 2 without a leader")
+
+
 class Writer(threading.Thread):
     """Counts up in the rows of the table, one after the other, and notes what it was told."""
 
