@@ -279,8 +279,9 @@ SQL_TEST("3", 0, a_deferred_key_follows_its_tables_and_columns_to_other_names) {
     static const char *const changes[] = {
         "ALTER TABLE c RENAME TO d; CREATE TABLE c (p int)",
         "ALTER TABLE p RENAME TO q; CREATE TABLE p AS SELECT 1 AS id",
-        "ALTER TABLE c RENAME p TO q; ALTER TABLE c ADD p int"};
+        "ALTER TABLE c RENAME p TO q; ALTER TABLE c RENAME spare TO p"};
     make_deferred_key(client);
+    run(client, "ALTER TABLE c ADD spare int");
     for (size_t i = 0; i < ARRAY_LEN(changes); i++) {
         run(client, "BEGIN; INSERT INTO c VALUES (1)");
         run(client, changes[i]);
