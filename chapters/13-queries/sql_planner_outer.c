@@ -27,8 +27,8 @@ static bool is_null_with(const struct sql_expr *expr, relation_set nulls) {
     case SQL_EXPR_CAST:
     case SQL_EXPR_NOT:
         return is_null_with(expr->args[0], nulls);
-    case SQL_EXPR_IN: /* the list has at least one item */
-        return is_null_with(expr->args[0], nulls);
+    case SQL_EXPR_IN: /* a list has at least one item; an array may have none */
+        return !expr->quantified.test && is_null_with(expr->args[0], nulls);
     default:
         return false;
     }
@@ -47,7 +47,8 @@ static bool rejects(const struct sql_expr *expr, relation_set nulls) {
     if (expr->kind == SQL_EXPR_IS_NULL) {
         return expr->negated && is_null_with(expr->args[0], nulls);
     }
-    if ((expr->kind == SQL_EXPR_IS_TRUE || expr->kind == SQL_EXPR_IS_FALSE) && !expr->negated) {
+    bool tests_truth = expr->kind == SQL_EXPR_IS_TRUE || expr->kind == SQL_EXPR_IS_FALSE;
+    if ((tests_truth || expr->kind == SQL_EXPR_IN) && !expr->negated) {
         return is_null_with(expr->args[0], nulls);
     }
     if (!conjunction && expr->kind != SQL_EXPR_OR) return is_null_with(expr, nulls);
