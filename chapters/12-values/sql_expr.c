@@ -38,6 +38,23 @@ bool sql_expr_is_runtime_constant(const struct sql_expr *expr) {
     return true;
 }
 
+static bool has_no_outer(const struct sql_expr *expr) {
+    for (uint32_t i = 0; i < expr->arg_count; i++)
+        if (!has_no_outer(expr->args[i])) return false;
+    return expr->kind != SQL_EXPR_OUTER && expr->kind != SQL_EXPR_WINDOW;
+}
+
+bool sql_expr_is_fixed(const struct sql_expr *expr) {
+    return sql_expr_is_runtime_constant(expr) && has_no_outer(expr);
+}
+
+bool sql_expr_is_membership(const struct sql_expr *expr) {
+    const struct sql_expr *test = expr->quantified.test;
+    return strcmp(test->call.function->name, expr->negated ? "<>" : "=") == 0 &&
+           sql_expr_strip_relabel(test->args[0])->kind == SQL_EXPR_COLUMN &&
+           sql_expr_strip_relabel(test->args[1])->kind == SQL_EXPR_COLUMN;
+}
+
 bool sql_expr_is_volatile(const struct sql_expr *expr) {
     if (expr->kind == SQL_EXPR_CALL && expr->call.function->volatility == SQL_VOLATILE) return true;
     for (uint32_t i = 0; i < expr->arg_count; i++) {

@@ -37,7 +37,7 @@ enum sql_expr_kind {
     SQL_EXPR_GREATEST,
     SQL_EXPR_LEAST,
     /* args[0] IN (args[1..]), all of one type; `negated`: NOT IN. What = ANY (array) asks, too:
-     * then args[1] is the array. */
+     * then args[1] is the array, a fixed one, and quantified.test is there. */
     SQL_EXPR_IN,
     SQL_EXPR_QUANTIFIED, /* args[0] op ANY (args[1]), an array; `negated`: ALL */
     SQL_EXPR_OUTER,      /* in a query within an expression: a value that it was asked with */
@@ -156,6 +156,10 @@ bool sql_expr_walk(struct sql_expr *expr, bool (*visit)(void *arg, struct sql_ex
 /* No columns and no aggregates: known before the first row is read (params may occur, and values
  * that the query was asked with). */
 bool sql_expr_is_runtime_constant(const struct sql_expr *expr);
+/* The same without such values: it is one value for a whole execution. */
+bool sql_expr_is_fixed(const struct sql_expr *expr);
+/* Of a QUANTIFIED: is it = ANY or <> ALL, over values that compare as they are? */
+bool sql_expr_is_membership(const struct sql_expr *expr);
 /* A call of a function that returns rows: an operator calls it, not the evaluator. */
 bool sql_expr_returns_rows(const struct sql_expr *expr);
 /* Does it call a function that may answer otherwise each time? */

@@ -99,7 +99,8 @@ enum status sql_evaluate_distinct(struct sql_expr_state *state, struct sql_evalu
 
 static int compare_members(const void *a, const void *b) { return sql_datum_compare(a, b); }
 
-/* A list of constants and parameters is sorted once; then each row is a binary search. */
+/* A list of constants and parameters, or an array, is sorted once; then each row is a binary
+ * search. */
 static enum status make_members(struct sql_expr_state *state, struct sql_evaluation *evaluation) {
     const struct sql_expr *expr = state->expr;
     for (uint32_t i = 1; i < expr->arg_count; i++) {
@@ -182,7 +183,7 @@ enum status sql_evaluate_in(struct sql_expr_state *state, struct sql_evaluation 
     struct sql_column *column = sql_evaluate_into(state, evaluation);
     *out = column;
     bool constant = true;
-    for (uint32_t i = 1; i < expr->arg_count && constant; i++) {
+    for (uint32_t i = 1; i < expr->arg_count && constant && !expr->quantified.test; i++) {
         enum sql_expr_kind kind = sql_expr_strip_relabel(expr->args[i])->kind;
         constant = kind == SQL_EXPR_CONST || kind == SQL_EXPR_PARAM;
     }

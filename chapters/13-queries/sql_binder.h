@@ -132,6 +132,7 @@ struct bound_select {
     uint32_t outer_count;
     bool fickle;     /* calls functions that have another result each time */
     bool correlated; /* has an OUTER, perhaps one that the enclosing block has too */
+    bool tests_any;  /* made of x op ANY (query): its output is the test, its relation the query */
     struct bound_relation *relations;
     uint32_t relation_count;
     struct bound_from from;

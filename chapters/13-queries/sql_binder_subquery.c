@@ -148,6 +148,7 @@ enum status bind_subquery(struct binder *binder, const struct ast_expr *expr,
     block->select->visible_count = 1;
     binder->block = around;
     enum sql_subquery_kind kind = expr->kind == AST_BINARY ? SQL_SUBQUERY_VALUE : SQL_SUBQUERY_ANY;
+    block->select->tests_any = kind == SQL_SUBQUERY_ANY;
     *out = ask(binder, kind, block->select, SQL_TYPED(SQL_BOOL), expr->position);
     if (expr->kind != AST_ALL && !expr->negated) return STATUS_OK;
     return sql_build_not(binder->build, *out, expr->position, out, binder->error);

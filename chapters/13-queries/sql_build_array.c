@@ -58,17 +58,6 @@ enum status sql_build_subscript(struct sql_build *build, struct sql_expr **args,
 
 /* ---- ANY and ALL ---------------------------------------------------------------------------- */
 
-/* x = ANY (array) asks what x IN (...) asks, if the list is known before the first row. */
-static bool is_membership(const struct sql_expr *expr) {
-    const struct sql_expr *test = expr->quantified.test;
-    const struct sql_expr *list = sql_expr_strip_relabel(expr->args[1]);
-    if (strcmp(test->call.function->name, expr->negated ? "<>" : "=") != 0) return false;
-    for (uint32_t i = 0; i < 2; i++) {
-        if (sql_expr_strip_relabel(test->args[i])->kind != SQL_EXPR_COLUMN) return false;
-    }
-    return list->kind == SQL_EXPR_CONST || list->kind == SQL_EXPR_PARAM;
-}
-
 enum status sql_build_quantified(struct sql_build *build, struct slice op, struct sql_expr *left,
                                  struct sql_expr *array, bool all, int position,
                                  struct sql_expr **out, struct sql_error *error) {
@@ -95,7 +84,8 @@ enum status sql_build_quantified(struct sql_build *build, struct slice op, struc
     expr->negated = all;
     expr->args[0] = left;
     expr->args[1] = array;
-    if (is_membership(expr)) expr->kind = SQL_EXPR_IN;
+    /* x = ANY (array) asks what x IN (...) asks, if the list is known before the first row. */
+    if (sql_expr_is_membership(expr) && sql_expr_is_fixed(array)) expr->kind = SQL_EXPR_IN;
     *out = expr;
     return STATUS_OK;
 }

@@ -115,7 +115,7 @@ static void print_node_name(const struct sql_plan *plan, struct buf *out) {
         return;
     case SQL_PLAN_SHARED:
         if (plan->shared.name == NULL)
-            buf_append_string(out, "Materialize");
+            buf_append_string(out, plan->shared.keys.count > 0 ? "Hash" : "Materialize");
         else
             buf_printf(out, "%s Scan on %s", plan->shared.last_rows ? "WorkTable" : "CTE",
                        plan->shared.name);
@@ -264,7 +264,7 @@ static void add_join_details(struct explain *explain, uint32_t indent,
             explain_expr(join->left_keys[i], &left, &text);
             buf_append_string(&text, " = ");
             explain_expr(join->right_keys[i], &right, &text);
-            buf_append_byte(&text, ')');
+            buf_append_string(&text, join->nulls_meet_all ? ") IS NOT FALSE" : ")");
         }
         if (join->key_count > 1) buf_append_byte(&text, ')');
         add_line(explain, indent, &text);
@@ -322,6 +322,10 @@ static void add_details(struct explain *explain, uint32_t indent, const struct s
         break;
     case SQL_PLAN_SORT:
         add_sort_details(explain, indent, plan);
+        break;
+    case SQL_PLAN_SHARED:
+        add_expr_list(explain, indent, "Hash Key", plan->shared.keys.columns,
+                      plan->shared.keys.count, plan);
         break;
     case SQL_PLAN_ROWS:
         add_expr_list(explain, indent, "Function Call", plan->functions.calls,

@@ -222,6 +222,7 @@ struct sql_plan_join {
     struct sql_expr **right_keys; /* over the right input; of the same types, pairwise */
     uint32_t key_count;
     struct sql_expr *condition; /* the rest, over left and right columns; or NULL */
+    bool nulls_meet_all;        /* of NOT IN: a row whose one key is NULL meets every row */
     struct sql_expr **asked;    /* APPLY: values over the left input, and which OUTER each is */
     const uint32_t *slots;
     uint32_t asked_count;
@@ -276,10 +277,19 @@ struct sql_shared {
     bool gathered;         /* sql_gather.h has been here */
 };
 
+/* A reader may leave out the rows whose `columns` are not equal to its `values`. */
+struct sql_shared_keys {
+    struct sql_expr **columns; /* over a row */
+    struct sql_expr **values;  /* runtime constants that hash as these do, pairwise */
+    uint32_t count;            /* 0: it gives all rows */
+    bool nulls_meet_all;       /* it may not if there is a NULL on either side */
+};
+
 struct sql_plan_shared {
     struct sql_shared *query;
     const char *name; /* that WITH gave it; or NULL */
     bool last_rows;   /* within `step`: only the rows found last */
+    struct sql_shared_keys keys;
 };
 
 /* ---- the tree ------------------------------------------------------------------------------- */

@@ -1,4 +1,4 @@
-/* sql_planner_derive.c - conditions that follow from others by way of equal columns.
+/* sql_planner_derive.c - conditions that follow from others: by equal columns, or from an OR.
  *
  * From t.a = u.x and t.a < 5 follows u.x < 5, which may bound the scan of u (SQL:1999 calls such
  * columns equivalent). Conjuncts that are at hand together are those of inner joins, so that an
@@ -14,6 +14,31 @@ void planner_add_conjunct(struct planner *planner, struct sql_expr *expr) {
         (struct conjunct){.expr = expr, .relations = planner_relations(expr)};
 }
 
+static bool is_known(const struct planner *planner, const struct sql_expr *expr) {
+    for (uint32_t i = 0; i < planner->conjunct_count; i++) {
+        if (sql_expr_equal(planner->conjuncts[i].expr, expr)) return true;
+    }
+    return false;
+}
+
+static bool is_part_of(const struct sql_expr *part, const struct sql_expr *whole) {
+    for (uint32_t i = 0; whole->kind == SQL_EXPR_AND && i < whole->arg_count; i++)
+        if (is_part_of(part, whole->args[i])) return true;
+    return sql_expr_equal(part, whole);
+}
+
+/* From (a = b AND p) OR (a = b AND q) follows a = b, which may be a key or a bound. `part` is of
+ * the first arm. */
+static void add_common(struct planner *planner, const struct sql_expr *either,
+                       struct sql_expr *part) {
+    for (uint32_t i = 0; part->kind == SQL_EXPR_AND && i < part->arg_count && i < DERIVED_MAX; i++)
+        add_common(planner, either, part->args[i]);
+    if (!planner_is_hashable(part) || sql_expr_is_volatile(part)) return;
+    for (uint32_t i = 1; i < either->arg_count; i++)
+        if (!is_part_of(part, either->args[i])) return;
+    if (!is_known(planner, part)) planner_add_conjunct(planner, part);
+}
+
 /* Folding may turn one conjunct into several (or none). */
 static void add_parts(struct planner *planner, struct sql_expr *expr) {
     bool constant = expr->kind == SQL_EXPR_CONST;
@@ -22,6 +47,7 @@ static void add_parts(struct planner *planner, struct sql_expr *expr) {
         add_parts(planner, expr->args[i]);
     if (expr->kind == SQL_EXPR_AND || truth) return;
     if (constant) planner->never = true;
+    if (expr->kind == SQL_EXPR_OR) add_common(planner, expr, expr->args[0]);
     planner_add_conjunct(planner, expr);
 }
 
@@ -56,13 +82,6 @@ static int compared_column(const struct sql_expr *expr) {
         }
     }
     return in && column != 0 ? -1 : column;
-}
-
-static bool is_known(const struct planner *planner, const struct sql_expr *expr) {
-    for (uint32_t i = 0; i < planner->conjunct_count; i++) {
-        if (sql_expr_equal(planner->conjuncts[i].expr, expr)) return true;
-    }
-    return false;
 }
 
 /* The condition about `from`, said of `to`. */

@@ -98,3 +98,10 @@ const char *planner_operator(const struct sql_expr *expr) {
     if (expr->kind != SQL_EXPR_CALL || !expr->call.is_operator || expr->arg_count != 2) return NULL;
     return expr->call.function->name;
 }
+
+bool planner_is_hashable(const struct sql_expr *expr) {
+    const char *op = planner_operator(expr);
+    if (!op || strcmp(op, "=") != 0) return false;
+    enum sql_type left = expr->args[0]->type, right = expr->args[1]->type;
+    return left == right || (sql_type_is_integer(left) && sql_type_is_integer(right));
+}

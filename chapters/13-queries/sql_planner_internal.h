@@ -73,6 +73,8 @@ struct sql_expr *planner_column(struct planner *planner, const struct sql_plan *
 const struct sql_expr *planner_strip(const struct sql_expr *expr);
 /* "=", "<"... if it is a call of that operator, else NULL. */
 const char *planner_operator(const struct sql_expr *expr);
+/* Is it an equality whose sides have the same hash whenever it is true? */
+bool planner_is_hashable(const struct sql_expr *expr);
 
 /* ---- nodes ---------------------------------------------------------------------------------- */
 
@@ -140,6 +142,8 @@ void planner_apply(struct planner *planner, const struct planned *left, const st
                    struct planned *out);
 /* The same rows, kept for those who ask again. */
 struct sql_plan *planner_share(struct planner *planner, struct sql_plan *plan);
+/* The same for the only input of a block, found by its conditions (sql_planner_steady.c). */
+void planner_keep(struct planner *planner, struct planned *input);
 /* A reference to a query that WITH names. */
 enum status planner_with(struct planner *planner, const struct bound_relation *relation,
                          struct sql_plan **out) MUST_CHECK;
@@ -156,6 +160,8 @@ struct planned planner_join(struct planner *planner, struct planned a, struct pl
 
 /* Is it another one for each question? */
 bool planner_has_outer(struct sql_expr *expr);
+/* Has it the same rows whoever asks? */
+bool planner_stands_alone(const struct bound_relation *relation);
 /* Does the condition ask a query that may be joined instead? */
 bool planner_can_unnest(const struct sql_expr *expr);
 /* Leaves the rows of `input` for which the condition is true. */

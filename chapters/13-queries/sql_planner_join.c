@@ -293,15 +293,14 @@ static enum status join_asked(struct planner *planner, struct planned *input) {
 
 /* A query that is asked again and again reads what does not depend on the question once. */
 static void keep_steady(struct planner *planner, uint32_t relation, struct planned *input) {
-    const struct bound_relation *bound = &planner->select->relations[relation];
     bool steady = planner->select->correlated && !planner->select->fickle &&
-                  (bound->kind == BOUND_TABLE ||
-                   (bound->kind == BOUND_SUBQUERY && !bound->subquery->correlated));
+                  planner_stands_alone(&planner->select->relations[relation]);
     for (uint32_t i = 0; i < planner->conjunct_count && steady; i++) /* what became a bound */
         steady = !planner->conjuncts[i].used || !planner_has_outer(planner->conjuncts[i].expr);
     if (!steady) return;
     struct sql_expr *condition = take_conditions(planner, input, true);
-    input->plan = planner_share(planner, planner_filter(planner, input->plan, condition));
+    input->plan = planner_filter(planner, input->plan, condition);
+    planner_keep(planner, input);
 }
 
 /* Each input by itself, with the conditions that speak of it alone. */

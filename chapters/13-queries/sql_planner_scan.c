@@ -55,7 +55,8 @@ static bool match_comparison(struct planner *planner, const struct sql_expr *exp
 
 static bool match_in(const struct sql_expr *expr, const struct sql_expr *indexed,
                      struct key_term *out) {
-    if (expr->kind != SQL_EXPR_IN || expr->negated) return false;
+    bool any = expr->kind == SQL_EXPR_QUANTIFIED && sql_expr_is_membership(expr);
+    if ((expr->kind != SQL_EXPR_IN && !any) || expr->negated) return false;
     if (!sql_expr_equal(planner_strip(expr->args[0]), indexed)) return false;
     for (uint32_t i = 1; i < expr->arg_count; i++) {
         if (!is_key_value(expr->args[i], indexed->type)) return false;

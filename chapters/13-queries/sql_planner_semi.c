@@ -43,8 +43,7 @@ static bool find_rows(void *arg, struct sql_expr *node) {
     return !sql_expr_returns_rows(node);
 }
 
-/* Whether it has the same rows whoever asks. The others could not be read once for all. */
-static bool stands_alone(const struct bound_relation *relation) {
+bool planner_stands_alone(const struct bound_relation *relation) {
     if (relation->kind == BOUND_SUBQUERY) return !relation->subquery->correlated;
     if (relation->kind != BOUND_WITH) return relation->kind == BOUND_TABLE;
     return !relation->last_rows && (relation->with->write || !relation->with->query->correlated);
@@ -55,11 +54,14 @@ bool planner_can_unnest(const struct sql_expr *expr) {
     if (part->kind != SQL_EXPR_SUBQUERY || part->subquery->kind == SQL_SUBQUERY_VALUE) return false;
     if (part->subquery->kind == SQL_SUBQUERY_ARRAY) return false;
     const struct bound_select *query = part->subquery->query;
+    /* NOT IN of rows: no join could hash them, for their NULLs; sql_planner_steady.c can. */
+    if (part != expr && query->tests_any && query->outputs[0].expr->kind == SQL_EXPR_AND)
+        return false;
     bool plain = query->relation_count > 0 && !query->grouped && query->offset == NULL &&
                  query->lock_count == 0 && query->from.join_count == 0 &&
                  is_at_least_one(query->limit);
     for (uint32_t i = 0; i < query->relation_count && plain; i++)
-        plain = stands_alone(&query->relations[i]);
+        plain = planner_stands_alone(&query->relations[i]);
     for (uint32_t i = 0; i < query->output_count && plain; i++) /* it may return no row */
         plain = sql_expr_walk(query->outputs[i].expr, find_rows, NULL);
     for (uint32_t i = 0; i < query->from.conjunct_count && plain; i++) {
@@ -150,6 +152,27 @@ static bool is_keyed(const struct planner *planner, uint32_t relation) {
     return true;
 }
 
+/* NOT IN was joined on "(a = b) IS NOT FALSE": that is the key of a hash join that knows about
+ * NULLs (Bellamkonda et al. 2009: null-aware anti join). */
+static void hash_with_nulls(struct planner *planner, const struct planned *around,
+                            const struct planned *query, struct sql_plan *plan) {
+    if (planner->conjunct_count != 1 || plan->kind != SQL_PLAN_NESTED_LOOP) return;
+    const struct sql_expr *condition = planner->conjuncts[0].expr;
+    if (condition->kind != SQL_EXPR_IS_FALSE || !planner_is_hashable(condition->args[0])) return;
+    struct sql_expr **sides = condition->args[0]->args;
+    struct sql_expr **keys = ARENA_ARRAY(planner->arena, struct sql_expr *, 2);
+    keys[0] = planner_remap(planner, sides[0], around);
+    keys[1] = planner_remap(planner, sides[1], query);
+    bool swapped = plan->join.kind == SQL_JOIN_RIGHT_ANTI;
+    plan->kind = SQL_PLAN_HASH_JOIN;
+    plan->join = (struct sql_plan_join){.kind = plan->join.kind,
+                                        .left_keys = &keys[swapped],
+                                        .right_keys = &keys[!swapped],
+                                        .key_count = 1,
+                                        .nulls_meet_all = true};
+    planner_estimate(plan);
+}
+
 enum status planner_unnest(struct planner *around, const struct sql_expr *expr,
                            struct planned *input) {
     struct planner *planner = planner_below(around);
@@ -168,6 +191,8 @@ enum status planner_unnest(struct planner *around, const struct sql_expr *expr,
         query.plan = planner_distinct(planner, query.plan);
         kind = SQL_JOIN_INNER;
     }
-    *input = planner_join(planner, *input, query, kind);
+    struct planned joined = planner_join(planner, *input, query, kind);
+    if (negated && unnest.query->tests_any) hash_with_nulls(planner, input, &query, joined.plan);
+    *input = joined;
     return STATUS_OK;
 }

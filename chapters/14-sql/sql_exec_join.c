@@ -63,6 +63,9 @@ struct join_state {
     uint32_t right_next;    /* the next that may have to come out alone */
     struct sql_batch alone; /* rows that met none */
     uint32_t alone_capacity;
+    struct {
+        bool row, null;
+    } seen[2]; /* by side, where NULLs meet all: any row, one whose key is NULL */
 };
 
 static enum status join_init(struct sql_node *node, struct sql_error *error) {
@@ -107,6 +110,7 @@ static void join_rescan(struct sql_node *node) {
     struct join_state *state = node->state;
     sql_partitions_reset(&state->parts);
     state->right_ended = false;
+    memset(state->seen, 0, sizeof(state->seen));
     begin_build(node);
 }
 
@@ -117,6 +121,21 @@ static bool has_null(const struct sql_column *const *columns, uint32_t count, ui
         if (sql_column_is_null(columns[c], row)) return true;
     }
     return false;
+}
+
+/* A side has been seen whole before the first row of the other one comes out alone. */
+static void note_nulls(struct sql_node *node, enum sql_side side) {
+    struct join_state *state = node->state;
+    const struct sql_keyed_rows *rows = &state->parts.sides[side];
+    for (uint32_t i = 0; node->plan->join.nulls_meet_all && i < sql_batch_rows(&rows->batch); i++) {
+        state->seen[side].row = true;
+        state->seen[side].null |= has_null(rows->keys, 1, sql_selected(rows->batch.selection, i));
+    }
+}
+
+static bool meets_by_null(const struct join_state *state, enum sql_side other,
+                          const struct sql_column *key, uint32_t row) {
+    return state->seen[other].null || sql_column_is_null(key, row);
 }
 
 /* Has the left side read what the kept rows ask for. */
@@ -153,6 +172,7 @@ static bool is_redundant(const struct sql_node *node, uint32_t row, uint64_t has
 static enum status take_rows(struct sql_node *node, enum sql_side side, struct sql_error *error) {
     struct join_state *state = node->state;
     const struct sql_keyed_rows *rows = &state->parts.sides[side];
+    note_nulls(node, side);
     for (uint32_t i = 0; i < sql_batch_rows(&rows->batch); i++) {
         uint32_t row = sql_selected(rows->batch.selection, i);
         bool null = has_null(rows->keys, rows->key_count, row);
@@ -226,6 +246,7 @@ static enum status build(struct sql_node *node, struct sql_error *error) {
 static enum status pull_left(struct sql_node *node, struct sql_error *error) {
     struct join_state *state = node->state;
     TRY(sql_partitions_pull(&state->parts, SQL_LEFT, &state->left, error));
+    if (state->left) note_nulls(node, SQL_LEFT);
     state->left_next = 0;
     state->chunk = 0;
     if (state->keeps_left) memset(state->left_met, 0, SQL_BATCH_ROWS);
@@ -380,9 +401,11 @@ static void left_alone(struct sql_node *node) {
     struct join_state *state = node->state;
     make_alone(node, state->left->selection.count);
     for (uint32_t i = 0; i < state->left->selection.count; i++) {
+        uint32_t row = sql_selected(state->left->selection, i);
         if (state->left_met[i] != (state->output.left == MET_ROWS)) continue;
-        put_alone(node, state->left->columns, sql_selected(state->left->selection, i), 0,
-                  node->plan->left->column_count);
+        if (state->seen[SQL_RIGHT].row && meets_by_null(state, SQL_RIGHT, state->keys[0], row))
+            continue;
+        put_alone(node, state->left->columns, row, 0, node->plan->left->column_count);
     }
 }
 
@@ -395,8 +418,11 @@ static void right_alone(struct sql_node *node) {
     while (state->right_next < state->store.row_count && state->alone.row_count < SQL_BATCH_ROWS) {
         uint32_t number = state->right_next++;
         if (state->right_met[number] != (state->output.right == MET_ROWS)) continue;
-        put_alone(node, sql_row_store_chunk(&state->store, number)->columns,
-                  number % SQL_BATCH_ROWS, left_count, node->plan->right->column_count);
+        const struct sql_column *columns = sql_row_store_chunk(&state->store, number)->columns;
+        uint32_t row = number % SQL_BATCH_ROWS, count = node->plan->right->column_count;
+        if (state->seen[SQL_LEFT].row && meets_by_null(state, SQL_LEFT, &columns[count], row))
+            continue;
+        put_alone(node, columns, row, left_count, count);
     }
 }
 

@@ -2,7 +2,11 @@
  *
  * All rows are kept in one store, readers have places in it. Of a recursive query the rows found
  * last are a part of the store: its step reads them and adds what it makes of them, until it adds
- * nothing. */
+ * nothing.
+ *
+ * A reader with keys links the kept rows of equal hash, oldest first. Of the rows that were kept
+ * when it began it gives only those of one such chain, and then all that come new. */
+#include "mem.h"
 #include "sql_exec_internal.h"
 
 struct sql_shared_state {
@@ -21,7 +25,18 @@ struct sql_shared_state {
 struct reader_state {
     struct sql_shared_state *shared;
     uint32_t next; /* row of the store */
+
+    /* with keys; what grows is in the node's memory */
+    struct sql_expr_state **columns, **values;
+    const struct sql_column **keys;
+    struct sql_row_index index;
+    struct link {
+        uint32_t oldest, newer;
+    } * links;          /* by row that is in the index */
+    uint32_t chains[2]; /* the next rows to give: of equal hash, with a NULL */
 };
+
+static const uint64_t NULL_HASH = 1; /* of any keys with a NULL, and of no others */
 
 static void start_over(const struct sql_plan *plan, struct sql_shared_state *shared) {
     arena_reset(&shared->memory);
@@ -56,7 +71,13 @@ static enum status find_shared(struct sql_exec *exec, const struct sql_shared *p
 
 static enum status reader_init(struct sql_node *node, struct sql_error *error) {
     struct reader_state *state = ARENA_NEW(&node->exec->arena, struct reader_state);
+    const struct sql_shared_keys *keys = &node->plan->shared.keys;
     node->state = state;
+    state->columns = sql_exec_exprs(node->exec, keys->columns, keys->count);
+    state->values = sql_exec_exprs(node->exec, keys->values, keys->count);
+    state->keys = ARENA_ARRAY(&node->exec->arena, const struct sql_column *, keys->count + 1);
+    state->chains[0] = state->chains[1] = SQL_ROW_NONE;
+    sql_row_index_init(&state->index, &node->memory);
     return find_shared(node->exec, node->plan->shared.query, &state->shared, error);
 }
 
@@ -103,12 +124,91 @@ static enum status add_rows(struct sql_node *node, struct sql_error *error) {
     return sql_exec_pause(node, input->selection.count, error);
 }
 
+/* ---- by keys --------------------------------------------------------------------------------- */
+
+static enum status compute_keys(struct sql_node *node, struct sql_expr_state **exprs,
+                                const struct sql_batch *rows, struct sql_error *error) {
+    struct reader_state *state = node->state;
+    arena_reset(&node->scratch);
+    for (uint32_t k = 0; k < node->plan->shared.keys.count; k++)
+        TRY(sql_expr_eval(exprs[k], &node->context, rows, &state->keys[k], error));
+    return STATUS_OK;
+}
+
+static uint64_t hash_keys(const struct sql_node *node, uint32_t row) {
+    const struct reader_state *state = node->state;
+    uint32_t count = node->plan->shared.keys.count;
+    for (uint32_t k = 0; k < count; k++)
+        if (sql_column_is_null(state->keys[k], row)) return NULL_HASH;
+    uint64_t hash = sql_row_hash(state->keys, count, row);
+    return hash == NULL_HASH ? 0 : hash;
+}
+
+/* The rows of one chunk that are not in the index yet. */
+static enum status link_chunk(struct sql_node *node, struct sql_error *error) {
+    struct reader_state *state = node->state;
+    const struct sql_batch *chunk = sql_row_store_chunk(&state->shared->store, state->index.count);
+    TRY(compute_keys(node, state->columns, chunk, error));
+    for (uint32_t row = state->index.count % SQL_BATCH_ROWS; row < chunk->row_count; row++) {
+        uint64_t hash = hash_keys(node, row);
+        uint32_t number = state->index.count, newest = sql_row_index_first(&state->index, hash);
+        ARENA_GROW(&node->memory, state->links, number);
+        state->links[number] = (struct link){number, SQL_ROW_NONE};
+        if (newest != SQL_ROW_NONE) {
+            state->links[number].oldest = state->links[newest].oldest;
+            state->links[newest].newer = number;
+        }
+        sql_row_index_add(&state->index, number, hash);
+    }
+    TRY(sql_exec_check_memory(node, error));
+    return sql_exec_pause(node, chunk->row_count, error);
+}
+
+static uint32_t chain_of(const struct reader_state *state, uint64_t hash) {
+    uint32_t newest = sql_row_index_first(&state->index, hash);
+    return newest == SQL_ROW_NONE ? newest : state->links[newest].oldest;
+}
+
+/* Goes past the kept rows, and notes which of them are to be given. */
+static enum status find_chains(struct sql_node *node, struct sql_error *error) {
+    struct reader_state *state = node->state;
+    bool nulls_meet_all = node->plan->shared.keys.nulls_meet_all;
+    while (state->index.count < state->shared->store.row_count)
+        TRY(link_chunk(node, error));
+    TRY(compute_keys(node, state->values, NULL, error));
+    uint64_t hash = hash_keys(node, 0);
+    if (hash == NULL_HASH && nulls_meet_all) return STATUS_OK;
+    if (hash != NULL_HASH) state->chains[0] = chain_of(state, hash);
+    if (nulls_meet_all) state->chains[1] = chain_of(state, NULL_HASH);
+    state->next = state->index.count;
+    return STATUS_OK;
+}
+
+/* As much of a chain as lies in one chunk. */
+static struct sql_batch *follow_chain(struct sql_node *node, uint32_t *number) {
+    const struct reader_state *state = node->state;
+    uint16_t *rows = sql_exec_rows(node);
+    uint32_t count = 0, chunk = *number / SQL_BATCH_ROWS;
+    node->batch = *sql_row_store_chunk(&state->shared->store, *number);
+    for (; *number / SQL_BATCH_ROWS == chunk; *number = state->links[*number].newer)
+        rows[count++] = *number % SQL_BATCH_ROWS;
+    node->batch.selection = (struct sql_selection){rows, count};
+    return &node->batch;
+}
+
+/* ---- reading --------------------------------------------------------------------------------- */
+
 static enum status reader_next(struct sql_node *node, struct sql_batch **out,
                                struct sql_error *error) {
     struct reader_state *state = node->state;
     struct sql_shared_state *shared = state->shared;
     bool last = node->plan->shared.last_rows;
     *out = NULL;
+    if (node->plan->shared.keys.count > 0 && state->next == 0 && shared->store.row_count > 0)
+        TRY(find_chains(node, error));
+    for (size_t i = 0; i < ARRAY_LEN(state->chains) && !*out; i++)
+        if (state->chains[i] != SQL_ROW_NONE) *out = follow_chain(node, &state->chains[i]);
+    if (*out) return sql_exec_pause(node, sql_batch_rows(*out), error);
     if (last && state->next < shared->last_first) state->next = shared->last_first;
     while (!last && state->next == shared->store.row_count && shared->source != NULL)
         TRY(add_rows(node, error));
@@ -132,6 +232,7 @@ static void reader_rescan(struct sql_node *node) {
     struct reader_state *state = node->state;
     const struct sql_shared *plan = node->plan->shared.query;
     state->next = 0;
+    state->chains[0] = state->chains[1] = SQL_ROW_NONE;
     if (!plan->correlated || node->plan->shared.last_rows) return;
     start_over(plan->first, state->shared);
     sql_exec_rescan_node(state->shared->first);

@@ -149,7 +149,9 @@ class Query:
             (4, lambda: f"NOT ({self.test()})"),
             (3, lambda: f"({self.test()}) IS {maybe_not}{self.pick('TRUE', 'FALSE', 'NULL')}"),
             (9, lambda: f"({self.test()} {self.pick('AND', 'OR', 'OR')} {self.test()})"),
+            (1, lambda: "({0} AND {1} OR {2} AND {0})".format(f"{self.column()} = {self.column()}", self.test(), self.test())),
             (self.nesting(6), lambda: f"{maybe_not}EXISTS ({self.inner().subquery(1)})"),
+            (self.nesting(1), lambda: f"{self.column()} {self.pick('= ANY', '<> ALL')} (ARRAY({self.inner().subquery(1)}))"),
             (self.nesting(2), lambda: f"{self.pair()} {maybe_not}IN ({self.inner().subquery(2)})"),
             (self.nesting(7), lambda: f"{self.number()} {self.quantifier()} ({self.inner().subquery(1)})"))
 

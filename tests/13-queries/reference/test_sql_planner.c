@@ -222,9 +222,23 @@ TEST("4", 1, what_on_says_of_the_side_kept_stays_at_the_join) {
 }
 
 TEST("4", 1, a_row_that_may_be_in_a_list_is_not_certainly_outside) {
-    assert_string_equal("Nested Loop Anti Join|Join Filter: ((t.a = ANY_subquery.a) IS NOT "
-                        "FALSE)|Seq Scan on t|Seq Scan on v",
-                        explain("select * from t where a not in (select a from v)"));
+    assert_string_equal(
+        "Hash Anti Join|Hash Cond: (t.a = ANY_subquery.a) IS NOT FALSE|Seq Scan on t|Seq Scan on v",
+        explain("select * from t where a not in (select a from v)"));
+}
+
+TEST("4", 0, what_all_arms_of_an_or_say_is_a_key) {
+    assert_non_null(
+        strstr(explain("select * from t, v where t.a = v.a and d or k = 'x' and t.a = v.a"),
+               "Hash Cond: (t.a = v.a)"));
+}
+
+TEST("4", 0, an_array_that_is_computed_bounds_a_scan) {
+    assert_non_null(strstr(explain("select * from t where a = any (array(select a from v))"),
+                           "Index Scan using t_pkey"));
+    assert_non_null(
+        strstr(explain("select * from v, lateral (select * from t where a = any (array[v.a])) l"),
+               "Index Scan using t_pkey"));
 }
 
 TEST("4", 1, queries_in_conditions_become_joins) {

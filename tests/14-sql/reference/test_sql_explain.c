@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "harness.h"
+#include "mem.h"
 #include "session_fixture.h"
 #include "sql_prepare.h"
 
@@ -21,6 +22,24 @@ SQL_TEST("7", 0, a_subplan_shows_its_loops_and_its_rows_per_loop) {
                   client,
                   COUNTED
                   "SELECT id FROM t a WHERE id < 10 AND (SELECT v FROM t WHERE id = a.id) > 0");
+}
+
+SQL_TEST("7", 0, a_subplan_without_an_index_looks_only_at_rows_of_the_value_asked_for) {
+    static const char *const tests[] = {"(SELECT count(*) FROM u WHERE x = id) = 1",
+                                        "id IN (SELECT x FROM u) OR id < 0",
+                                        "(id, id) NOT IN (SELECT x, x FROM u)"};
+    char query[256];
+    fill_thousands(client);
+    run(client, "CREATE TABLE u AS SELECT id AS x FROM t");
+    for (size_t i = 0; i < ARRAY_LEN(tests); i++) {
+        unsigned rows, loops;
+        snprintf(query, sizeof(query), COUNTED "SELECT count(*) FROM t WHERE %s", tests[i]);
+        const char *line = strstr(run(client, query), "Hash (actual");
+        assert_non_null(line);
+        assert_int_equal(2, sscanf(line, "Hash (actual rows=%u loops=%u", &rows, &loops));
+        assert_in_range(loops, 1000, 10000);
+        assert_in_range(rows, 1, 3);
+    }
 }
 
 SQL_TEST("7", 0, what_did_not_run_here_says_why) {
