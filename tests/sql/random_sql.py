@@ -252,7 +252,12 @@ class Query:
 
     def windowed(self, width):
         source = self.source()
-        return f"SELECT {', '.join([self.column() for _ in range(width - 1)] + [self.window()])} FROM {source}"
+        columns, call = [self.column() for _ in range(width - 1)], self.window()
+        # PostgreSQL 15 stops a bare rank or count where a condition on it fails, and does not
+        # begin anew if that condition compares with another outer row.
+        if call.startswith(("rank", "dense_rank", "count")):
+            call += " + 0"
+        return f"SELECT {', '.join(columns + [call])} FROM {source}"
 
     def multiplied(self, width):
         source = self.source()

@@ -60,3 +60,8 @@ select count(*) from (select g, count(*) over (order by g/10 range between 100 p
 select min(s), max(s), sum(s) from (select count(*) over (order by g/10 range between 100 preceding and 99 following exclude ties) s from generate_series(0,4999) g) t;
 select sum(f), sum(l), sum(n) from (select first_value(g) over w f, last_value(g) over w l, nth_value(g, 3) over w n from generate_series(1,3000) g window w as (order by g groups between 1030 preceding and 7 following exclude current row)) t;
 SELECT a, sum(a) OVER (ROWS 1 PRECEDING) FROM (VALUES (1), (2), (3)) AS t (a);
+-- A rank that is compared with an outer row. Without "+ 0" PostgreSQL 15 repeats its first answer.
+create table ranked (a int primary key);
+insert into ranked values (0), (1), (2), (3);
+select a, exists (select from ranked, (select rank() over () + 0 from ranked) q(y) where o.a > q.y) from ranked o order by a;
+drop table ranked;
