@@ -95,6 +95,11 @@ enum status sql_check_reference(struct arena *arena, const char *name,
     return STATUS_INVALID;
 }
 
+const char *sql_reference_cast(enum sql_type child, enum sql_type parent) {
+    if (child == parent || !sql_find_cast(child, parent, SQL_CAST_IMPLICIT)) return "";
+    return parent == SQL_FLOAT4 ? "::float4" : parent == SQL_BPCHAR ? "::bpchar" : "";
+}
+
 /* No action may write to a generated column. */
 static enum status check_generated(struct binder *binder, const struct sql_foreign_key *key) {
     bool on_update = key->on_update != AST_NO_ACTION && key->on_update != AST_RESTRICT;

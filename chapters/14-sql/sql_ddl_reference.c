@@ -64,8 +64,9 @@ enum status ddl_check_foreign_key(struct ddl *ddl, const struct sql_table *table
         const char *and = i > 0 ? " AND " : "";
         columns = arena_printf(ddl->arena, "%s%sc.%s", columns, i > 0 ? ", " : "", child_column);
         present = arena_printf(ddl->arena, "%s%sc.%s IS NOT NULL", present, and, child_column);
-        equal = arena_printf(ddl->arena, "%s%sp.%s = c.%s", equal, and,
-                             sql_quote_name(ddl->arena, other->name), child_column);
+        equal = arena_printf(ddl->arena, "%s%sp.%s = c.%s%s", equal, and,
+                             sql_quote_name(ddl->arena, other->name), child_column,
+                             sql_reference_cast(child->type.type, other->type.type));
     }
     inner.text = arena_printf(
         ddl->arena,

@@ -212,6 +212,10 @@ static struct sql_datum key_value(const struct reference *item, uint32_t row, ui
     return sql_column_get(sql_row_store_column(&item->rows, row, column), row % SQL_BATCH_ROWS);
 }
 
+static enum sql_type column_type(const struct sql_table *table, uint32_t id) {
+    return table->columns[place_of(table, id)].type.type;
+}
+
 /* "a" = $1 AND "b" = $2, or "a" IN ($1, $2, ...): the rows of a table that have these keys. */
 static const char *condition(struct question *question, bool of_parent) {
     const struct sql_foreign_key *key = question->item->key;
@@ -220,9 +224,13 @@ static const char *condition(struct question *question, bool of_parent) {
     struct arena *arena = &question->arena;
     struct buf text = BUF_INIT;
     for (uint32_t c = 0; c < key->column_count; c++) {
-        buf_printf(&text, "%s%s IN (", c > 0 ? " AND " : "", name_column(arena, table, ids[c]));
+        const char *cast =
+            sql_reference_cast(column_type(question->item->child, key->column_ids[c]),
+                               column_type(question->item->parent, key->parent_column_ids[c]));
+        buf_printf(&text, "%s%s%s IN (", c > 0 ? " AND " : "", name_column(arena, table, ids[c]),
+                   of_parent ? "" : cast);
         for (uint32_t i = 0; i < question->count; i++)
-            buf_printf(&text, "%s$%u", i > 0 ? ", " : "", i * key->column_count + c + 1);
+            buf_printf(&text, "%s$%u%s", i > 0 ? ", " : "", i * key->column_count + c + 1, cast);
         buf_append_byte(&text, ')');
     }
     const char *copy = arena_string(arena, buf_slice(&text));

@@ -197,3 +197,19 @@ alter table code drop constraint code_n_key;
 \set VERBOSITY verbose
 insert into strict values (404);
 insert into strict values (405);
+-- A child's value is compared as one of its parent's type.
+create table reals (r real primary key, c char(3) unique);
+create table others (n numeric references reals, i int references reals on delete cascade, t text references reals (c) on update set null);
+insert into reals values (0.1, 'a'), (0.2, 'b'), (16777216, 'c'), (1, 'd');
+insert into others (n) values (0.1), (0.2);
+insert into others (n) values (0.1);
+insert into others (n) values (0.3);
+insert into others (i, t) values (16777217, null), (null, 'd ');
+delete from reals where c = 'a';
+delete from reals where c in ('a', 'b');
+delete from reals where c = 'c';
+delete from reals where c = 'd';
+update reals set c = 'e' where c = 'd';
+alter table others add foreign key (n) references reals;
+select * from others order by n;
+drop table others, reals;
