@@ -3,6 +3,7 @@
 
 #include "buf.h"
 #include "mem.h"
+#include "row_codec.h"
 #include "sql_binder.h"
 #include "sql_ddl.h"
 #include "sql_inner.h"
@@ -148,12 +149,24 @@ static bool has_null(const struct reference *item, const struct sql_datum *row) 
     return false;
 }
 
+/* 1.0 and 1.00 are equal, but children have to follow from one to the other. */
+static bool is_identical(const struct sql_datum *a, const struct sql_datum *b) {
+    struct buf first = BUF_INIT, second = BUF_INIT;
+    sql_datum_send(a, &first);
+    sql_datum_send(b, &second);
+    bool identical = slice_equal(buf_slice(&first), buf_slice(&second));
+    buf_deinit(&first);
+    buf_deinit(&second);
+    return identical;
+}
+
 static bool same_key(const struct reference *item, const struct sql_datum *a,
                      const struct sql_datum *b) {
     for (uint32_t i = 0; i < item->key->column_count; i++) {
         const struct sql_datum *x = &a[item->places[i]];
         const struct sql_datum *y = &b[item->places[i]];
         if (x->is_null || y->is_null || sql_datum_compare(x, y) != 0) return false;
+        if (item->from_parent && row_key_may_lose(x->type) && !is_identical(x, y)) return false;
     }
     return true;
 }

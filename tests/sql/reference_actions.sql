@@ -213,3 +213,16 @@ update reals set c = 'e' where c = 'd';
 alter table others add foreign key (n) references reals;
 select * from others order by n;
 drop table others, reals;
+-- A key that is equal to what it was, but not the same, has changed.
+create table scaled (n numeric primary key, i interval unique);
+create table follows (n numeric references scaled on update cascade, i interval references scaled (i) on update set null);
+create table stays (n numeric references scaled);
+insert into scaled values (1.0, '1 day'), (2.0, '2 days');
+insert into follows select * from scaled;
+insert into stays values (1.0);
+update scaled set n = round(n, 2), i = interval '24 hours' * n;
+select * from follows, stays order by 1;
+alter table stays add foreign key (n) references scaled on update restrict;
+update scaled set n = n;
+update scaled set n = round(n, 3);
+drop table stays, follows, scaled;
