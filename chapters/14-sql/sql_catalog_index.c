@@ -46,35 +46,38 @@ enum status sql_catalog_add_index(struct sql_catalog_view *view, const struct sq
     return sql_catalog_change_table(view, changed, error);
 }
 
+static bool index_serves(const struct sql_table *parent, const struct sql_index *index,
+                         const struct sql_foreign_key *key) {
+    uint32_t found = 0;
+    if (!index->unique || index->predicate || index->state != SQL_PUBLIC) return false;
+    for (uint32_t c = 0; c < index->column_count && !index->columns[c].expression; c++) {
+        for (uint32_t k = 0; k < key->column_count; k++)
+            found += parent->columns[index->columns[c].column].id == key->parent_column_ids[k];
+    }
+    return index->column_count == key->column_count && found == key->column_count;
+}
+
 const struct sql_index *sql_catalog_referred_index(const struct sql_table *parent,
                                                    const struct sql_foreign_key *key,
                                                    const struct sql_index *except) {
     for (uint32_t i = 0; i < parent->index_count; i++) {
         const struct sql_index *index = &parent->indexes[i];
-        uint32_t found = 0;
-        if (index == except || !index->unique || index->predicate || index->state != SQL_PUBLIC)
-            continue;
-        for (uint32_t c = 0; c < index->column_count && !index->columns[c].expression; c++) {
-            for (uint32_t k = 0; k < key->column_count; k++)
-                found += parent->columns[index->columns[c].column].id == key->parent_column_ids[k];
-        }
-        if (index->column_count == key->column_count && found == key->column_count) return index;
+        if (index != except && index_serves(parent, index, key)) return index;
     }
     return NULL;
 }
 
 enum status sql_catalog_refuse_referred(struct sql_catalog_view *view,
                                         const struct sql_table *table,
-                                        const struct sql_index *index, struct arena *arena,
-                                        struct sql_error *error) {
+                                        const struct sql_index *index, bool cascade,
+                                        struct arena *arena, struct sql_error *error) {
     for (uint32_t i = 0; i < table->referrer_count; i++) {
         struct sql_table child = {0};
         TRY(sql_catalog_read_uncached(view->txn, table->referrers[i], arena, &child, error));
         for (uint32_t k = 0; k < child.foreign_key_count; k++) {
             const struct sql_foreign_key *key = &child.foreign_keys[k];
-            if (key->parent_id != table->id ||
-                sql_catalog_referred_index(table, key, NULL) != index ||
-                sql_catalog_referred_index(table, key, index))
+            if (key->parent_id != table->id || !index_serves(table, index, key) ||
+                (!cascade && sql_catalog_referred_index(table, key, index)))
                 continue;
             const char *what = index->constraint ? arena_printf(arena, "constraint %s on table %s",
                                                                 index->name, table->name)
@@ -91,11 +94,12 @@ enum status sql_catalog_refuse_referred(struct sql_catalog_view *view,
 }
 
 enum status sql_catalog_drop_index(struct sql_catalog_view *view, const struct sql_table *table,
-                                   uint32_t index, struct arena *arena, struct sql_error *error) {
+                                   uint32_t index, bool cascade, struct arena *arena,
+                                   struct sql_error *error) {
     struct sql_index *indexes = ARENA_ARRAY(arena, struct sql_index, table->index_count);
     struct sql_table changed = *table;
     const struct sql_index *gone = &table->indexes[index];
-    TRY(sql_catalog_refuse_referred(view, table, gone, arena, error));
+    TRY(sql_catalog_refuse_referred(view, table, gone, cascade, arena, error));
     changed.index_count = 0;
     changed.indexes = indexes;
     for (uint32_t i = 0; i < table->index_count; i++) {

@@ -140,17 +140,18 @@ enum status sql_catalog_add_index(struct sql_catalog_view *view, const struct sq
                                   const struct sql_index *index, struct arena *arena,
                                   struct sql_table *changed, struct sql_error *error) MUST_CHECK;
 enum status sql_catalog_drop_index(struct sql_catalog_view *view, const struct sql_table *table,
-                                   uint32_t index, struct arena *arena,
+                                   uint32_t index, bool cascade, struct arena *arena,
                                    struct sql_error *error) MUST_CHECK;
 /* The first unique index, other than `except`, on which the key can rely; NULL: none. */
 const struct sql_index *sql_catalog_referred_index(const struct sql_table *parent,
                                                    const struct sql_foreign_key *key,
                                                    const struct sql_index *except);
-/* 2BP01 if a foreign key would be left without one. sql_catalog_drop_index asks this itself. */
+/* 2BP01 if a foreign key would be left without one; with `cascade` also if it has another, since
+ * the client may count on its going too. sql_catalog_drop_index asks this itself. */
 enum status sql_catalog_refuse_referred(struct sql_catalog_view *view,
                                         const struct sql_table *table,
-                                        const struct sql_index *index, struct arena *arena,
-                                        struct sql_error *error) MUST_CHECK;
+                                        const struct sql_index *index, bool cascade,
+                                        struct arena *arena, struct sql_error *error) MUST_CHECK;
 /* Gives an index its name, or all of a new table theirs: 42P07. Takes away those of one that
  * goes. */
 enum status sql_catalog_name_index(struct sql_catalog_view *view, const struct sql_table *table,

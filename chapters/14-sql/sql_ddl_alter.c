@@ -219,7 +219,8 @@ static enum status drop_indexes(struct alter *alter, uint32_t place) {
     struct ddl *ddl = alter->ddl;
     for (uint32_t i = alter->table->index_count - 1; i > 0; i--) {
         if (!alter_index_uses(&alter->table->indexes[i], place)) continue;
-        TRY(sql_catalog_drop_index(ddl->catalog, alter->table, i, ddl->arena, ddl->error));
+        TRY(sql_catalog_drop_index(ddl->catalog, alter->table, i, alter->action->cascade,
+                                   ddl->arena, ddl->error));
         TRY(sql_catalog_view_read_id(ddl->catalog, alter->table->id, &alter->table, ddl->error));
     }
     return STATUS_OK;
@@ -326,7 +327,8 @@ static enum status drop_constraint(struct alter *alter) {
         const struct sql_index *index = &table->indexes[i];
         if (!index->constraint || strcmp(index->name, name) != 0) continue;
         if (i == 0) return alter_drop_key(alter);
-        TRY(sql_catalog_drop_index(ddl->catalog, table, i, ddl->arena, ddl->error));
+        TRY(sql_catalog_drop_index(ddl->catalog, table, i, alter->action->cascade, ddl->arena,
+                                   ddl->error));
         return sql_catalog_view_read_id(ddl->catalog, table->id, &alter->table, ddl->error);
     }
     if (sql_table_find_foreign_key(table, name) >= 0) return drop_foreign_keys(alter, name, 0);

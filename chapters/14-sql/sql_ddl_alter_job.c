@@ -239,7 +239,7 @@ static enum status retract(struct sql_job_slice *slice, struct sql_error *error)
     }
     for (uint32_t i = table->index_count; i-- > 0;) {
         if (!is_new_unique(&table->indexes[i])) continue;
-        TRY(sql_catalog_drop_index(ddl.catalog, alter.table, i, ddl.arena, error));
+        TRY(sql_catalog_drop_index(ddl.catalog, alter.table, i, false, ddl.arena, error));
         TRY(sql_catalog_view_read_id(ddl.catalog, table->id, &alter.table, error));
     }
     for (uint32_t i = table->column_count; i-- > 0;) {

@@ -145,8 +145,8 @@ static enum status publish(struct sql_job_slice *slice, struct sql_error *error)
 static enum status give_up(struct sql_job_slice *slice, struct sql_error *error) {
     uint32_t index;
     TRY(find_built(slice, &index));
-    return sql_catalog_drop_index(&slice->session->catalog, slice->table, index, slice->arena,
-                                  error);
+    return sql_catalog_drop_index(&slice->session->catalog, slice->table, index, false,
+                                  slice->arena, error);
 }
 
 const struct sql_job_kind sql_job_create_index = {"CREATE INDEX", pass, publish, give_up};
@@ -161,7 +161,8 @@ static enum status drop_from(struct sql_session *session, const struct sql_table
         i++;
     const char *name = table->indexes[i].name;
     if (!table->indexes[i].constraint) {
-        enum status status = sql_catalog_drop_index(&session->catalog, table, i, arena, error);
+        enum status status =
+            sql_catalog_drop_index(&session->catalog, table, i, cascade, arena, error);
         if (status != STATUS_INVALID || !cascade) return status;
         return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "CASCADE to what depends on an index is not supported");

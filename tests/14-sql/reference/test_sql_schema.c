@@ -213,6 +213,18 @@ SQL_TEST("4", 0, children_are_not_gathered_under_one_key_when_their_parents_move
     assert_answer("UPDATE 2\n", client, "UPDATE p SET id = id - 1");
 }
 
+SQL_TEST("4", 0, cascade_does_not_leave_a_foreign_key_to_another_index_without_a_word) {
+    (void)run(
+        client,
+        "CREATE TABLE p (id int CONSTRAINT k UNIQUE); CREATE TABLE c (id int REFERENCES p (id))");
+    (void)run(client, "CREATE UNIQUE INDEX i ON p (id)");
+    (void)run(client, "ALTER TABLE p ADD PRIMARY KEY (id)");
+    assert_fails("0A000", client, "ALTER TABLE p DROP CONSTRAINT k CASCADE");
+    assert_fails("0A000", client, "ALTER TABLE p DROP CONSTRAINT p_pkey CASCADE");
+    assert_fails("0A000", client, "DROP INDEX i CASCADE");
+    assert_answer("DROP INDEX\n", client, "DROP INDEX i");
+}
+
 /* ---- temporary tables ------------------------------------------------------------------------ */
 
 SQL_TEST("4", 0, a_temporary_table_is_its_sessions_and_goes_with_it) {
