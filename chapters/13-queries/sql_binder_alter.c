@@ -231,7 +231,6 @@ static enum status drop_check(struct alter *alter) {
 struct mentions {
     const char *name;
     int *positions;
-    bool *qualified; /* t.name: the position is that of t */
     size_t count;
 };
 
@@ -239,8 +238,6 @@ static void find_mentions(struct arena *arena, const struct ast_expr *expr, stru
     if (expr == NULL) return;
     if (expr->kind == AST_COLUMN && strcmp(expr->name, out->name) == 0) {
         ARENA_GROW(arena, out->positions, out->count);
-        out->qualified = arena_grow(arena, out->qualified, out->count, sizeof(bool));
-        out->qualified[out->count] = expr->table != NULL;
         out->positions[out->count++] = expr->position;
     }
     for (size_t i = 0; i < expr->args.count; i++)
@@ -268,8 +265,6 @@ static enum status rename_in(struct alter *alter, const char **text) {
         TRY(sql_lexer_next(&lexer, &token, alter->binder->error));
         for (size_t i = 0; i < mentions.count; i++) {
             if (mentions.positions[i] != token.position || token.kind == TOKEN_END) continue;
-            for (int skip = mentions.qualified[i] ? 2 : 0; skip > 0; skip--)
-                TRY(sql_lexer_next(&lexer, &token, alter->binder->error));
             out =
                 arena_printf(arena, "%s%.*s%s", out, (int)(token.source.data - copied),
                              (const char *)copied, sql_quote_name(arena, alter->action->new_name));

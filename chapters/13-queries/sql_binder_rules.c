@@ -23,7 +23,7 @@ enum status bind_over_row(struct binder *binder, const struct sql_table *table,
 
 enum status bind_kept_text(const struct binder *binder, const struct sql_table *table,
                            struct slice written, const char **out) {
-    struct sql_expansions expansions = {0};
+    struct sql_expansions expansions = {.of_rule = true};
     struct sql_build build = *binder->build;
     struct binder again = *binder;
     struct ast_expr *parsed = NULL;

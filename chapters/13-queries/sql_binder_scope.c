@@ -177,6 +177,13 @@ void note_star(struct binder *binder, const struct ast_expr *star,
     buf_deinit(&text);
 }
 
+/* The rules of a table must hold under another name: t.a is kept as a. */
+static void note_qualified(struct binder *binder, const struct ast_expr *name) {
+    const struct sql_expansions *expansions = binder->build->expansions;
+    if (!expansions || !expansions->of_rule) return;
+    note(binder, name->position, name->schema ? 5 : 3, sql_quote_name(binder->arena, name->name));
+}
+
 /* A view must hold without the key: a dump makes keys last. */
 void note_groups(struct binder *binder, int position, uint32_t first) {
     const struct bound_select *select = binder->block->select;
@@ -371,6 +378,7 @@ static enum status bind_qualified(struct binder *binder, const struct ast_expr *
                                   struct sql_expr **out) {
     uint32_t number = 0;
     TRY(find_relation(binder, name, &number));
+    note_qualified(binder, name);
     const struct bound_relation *relation = relation_at(binder, number);
     struct scope_column column = {.relation = number};
     size_t found = 0;

@@ -35,7 +35,8 @@ enum status sql_expand(struct arena *arena, struct slice text, struct sql_expans
         for (int i = 1; i < next->tokens; i++)
             TRY(sql_lexer_next(&lexer, &token, error));
         bool is_short = token.kind == TOKEN_STRING || slice_equal(token.source, SLICE_LITERAL("*"));
-        if (next->tokens > 0 && !is_short) continue;
+        bool is_qualified = expansions->of_rule && next->tokens > 1;
+        if (next->tokens > 0 && !is_short && !is_qualified) continue;
         buf_append(out, copied, (size_t)(begin - copied));
         buf_append_string(out, next->text);
         copied = next->tokens > 0 ? token.source.data + token.source.len : begin;

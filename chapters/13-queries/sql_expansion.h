@@ -13,7 +13,7 @@
 
 struct sql_expansion {
     int position;
-    int tokens; /* that it takes the place of, the last `*` or a string; 0: it goes before them */
+    int tokens; /* of what it takes the place of: `t.*`, `t.a`, a string; 0: it goes before them */
     const char *text;
 };
 
@@ -24,6 +24,7 @@ struct sql_expansions {
     uint64_t *tables; /* the ids of those that the text names */
     size_t table_count;
     uint64_t meaning; /* a hash of the columns that its names stand for, and of their types */
+    bool of_rule;     /* the text speaks of one table's row, and is kept with that table */
 };
 
 void sql_expansions_add(struct arena *arena, struct sql_expansions *expansions,

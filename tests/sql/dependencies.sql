@@ -212,3 +212,14 @@ alter table t rename constraint t_pkey to k;
 alter index t_pkey rename to k;
 \set VERBOSITY verbose
 drop table t;
+-- Rules that name their table outlive its name.
+create table t (a int check (t.a > 0), "order" int, g int generated always as (t.a + t.order) stored, check (public.t.order < 9));
+create unique index t_sum on t ((t.a + 1)) where t . "order" > 0;
+alter table t rename to u;
+alter table u rename a to b;
+alter table u rename "order" to c;
+insert into u values (1, 1) returning *;
+insert into u values (0, 1);
+insert into u values (2, 9);
+insert into u values (1, 2);
+drop table u;
