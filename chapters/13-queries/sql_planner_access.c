@@ -300,7 +300,8 @@ struct planned planner_scan(struct planner *planner, uint32_t relation, bool for
     struct planned out = best.scan;
     planner->needed[relation] = best.access.needed;
     scan_columns(planner, relation, &out);
-    out.plan->scan.loose = (planner->loose >> relation & 1) != 0;
+    /* A sequence changes outside of transactions, even by the reader's own nextval. */
+    out.plan->scan.loose = (planner->loose >> relation & 1) != 0 || table->kind == AST_SEQUENCE;
     if (for_write && best.access.index != &table->indexes[0])
         out.plan->scan.recheck = recheck(planner, &best.access, &out);
     for (uint32_t i = 0; i < planner->conjunct_count; i++)

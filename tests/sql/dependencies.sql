@@ -223,3 +223,15 @@ insert into u values (0, 1);
 insert into u values (2, 9);
 insert into u values (1, 2);
 drop table u;
+-- Who has read a sequence as a table may still draw from it.
+create table t (a serial, b int);
+begin;
+select last_value, is_called from t_a_seq;
+insert into t (b) values (1);
+commit;
+begin;
+select max(last_value) from t_a_seq;
+insert into t (b) select last_value from t_a_seq;
+commit;
+select * from t order by a;
+drop table t;
