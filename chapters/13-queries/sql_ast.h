@@ -237,7 +237,6 @@ struct ast_select {
     size_t from_count;
     struct ast_expr *where;
     struct ast_exprs group_by;
-    int group_position; /* where that list begins */
     struct ast_expr *having;
     struct ast_window **windows;
     size_t window_count;

@@ -273,6 +273,7 @@ static enum status check_grouped(struct binder *binder, struct sql_expr *expr, b
     if (expr->kind == SQL_EXPR_AGGREGATE || is_group(select, expr)) return STATUS_OK;
     if (expr->kind == SQL_EXPR_COLUMN) {
         if (follows_from_key(select, expr)) {
+            if (binder->build->expansions) binder->build->expansions->needs_keys = true;
             BIND_APPEND(binder, select->groups, select->group_count, expr);
             return STATUS_OK;
         }

@@ -115,8 +115,6 @@ enum status scope_star(struct binder *binder, const struct ast_expr *star,
 /* For who wants the text with them written out (sql_expansion.h). */
 void note_star(struct binder *binder, const struct ast_expr *star,
                const struct scope_column *columns, size_t count);
-/* The same of the groups from `first` on, which follow from a primary key. */
-void note_groups(struct binder *binder, int position, uint32_t first);
 struct sql_expr *scope_column_expr(struct binder *binder, const struct scope_column *column,
                                    int position);
 /* The same for a column that was found by its name. */

@@ -184,22 +184,6 @@ static void note_qualified(struct binder *binder, const struct ast_expr *name) {
     note(binder, name->position, name->schema ? 5 : 3, sql_quote_name(binder->arena, name->name));
 }
 
-/* A view must hold without the key: a dump makes keys last. */
-void note_groups(struct binder *binder, int position, uint32_t first) {
-    const struct bound_select *select = binder->block->select;
-    const char *text = "";
-    if (binder->build->expansions == NULL || first == select->group_count) return;
-    for (uint32_t i = first; i < select->group_count; i++) {
-        const struct sql_expr *group = select->groups[i];
-        const struct bound_relation *relation = &select->relations[group->column.relation];
-        if (group->type == SQL_JSON) continue; /* cannot be named there */
-        text = arena_printf(
-            binder->arena, "%s%s.%s, ", text, sql_quote_name(binder->arena, relation->name),
-            sql_quote_name(binder->arena, relation->columns[group->column.index].name));
-    }
-    note(binder, position, 0, text);
-}
-
 /* ---- tables --------------------------------------------------------------------------------- */
 
 enum status bind_table(struct binder *binder, const struct ast_relation *relation,

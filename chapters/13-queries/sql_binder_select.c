@@ -382,10 +382,7 @@ static enum status bind_query(struct binder *binder, const struct ast_select *se
     TRY(bind_distinct(binder, select));
     TRY(bind_limits(binder, select));
     if ((flags & SELECT_KEEP_UNKNOWN) == 0) TRY(bind_settle_outputs(binder));
-    uint32_t written = bound->group_count;
-    TRY(bind_check_groups(binder));
-    note_groups(binder, select->group_position, written);
-    return STATUS_OK;
+    return bind_check_groups(binder);
 }
 
 static enum status bind_values(struct binder *binder, const struct ast_select *select) {

@@ -113,6 +113,7 @@ struct sql_table {
     double rows;                          /* when it was analyzed; 0: it never was */
     const char *query;                    /* of a view: SELECT ...; NULL: it is a table */
     bool renames;                         /* a view's columns are not named by its query */
+    bool needs_keys;                      /* its GROUP BY relies on primary keys */
     const struct sql_table_check *checks; /* by name */
     uint32_t check_count;
     const struct sql_foreign_key *foreign_keys;

@@ -24,6 +24,7 @@ struct sql_expansions {
     uint64_t *tables; /* the ids of those that the text names */
     size_t table_count;
     uint64_t meaning; /* a hash of the columns that its names stand for, and of their types */
+    bool needs_keys;  /* it shows columns that follow from a primary key in its GROUP BY */
     bool of_rule;     /* the text speaks of one table's row, and is kept with that table */
 };
 

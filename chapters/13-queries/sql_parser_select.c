@@ -301,7 +301,6 @@ static void group_clause(struct parser *parser, struct ast_select *select) {
     if (empty || parser_at(parser, KW_GROUPING)) {
         parser_refuse(parser, parser_position(parser), "GROUPING SETS is");
     }
-    select->group_position = parser_position(parser);
     select->group_by = parser_expr_list(parser);
 }
 

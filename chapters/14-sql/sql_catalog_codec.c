@@ -132,6 +132,7 @@ void sql_table_encode(const struct sql_table *table, struct buf *out) {
     wire.kind = table->kind;
     wire.query = text_of(table->query);
     wire.renames = table->renames;
+    wire.needs_keys = table->needs_keys;
     wire.comment = text_of(table->comment);
     wire.n_uses = table->use_count;
     wire.uses = (uint64_t *)(uintptr_t)table->uses;
@@ -327,6 +328,7 @@ static bool copy_table(const TableDescriptor *wire, struct arena *arena, struct 
     table->kind = (enum ast_relation_kind)wire->kind;
     table->query = text_or_null(wire->query, arena);
     table->renames = wire->renames;
+    table->needs_keys = wire->needs_keys;
     table->comment = text_or_null(wire->comment, arena);
     table->uses = arena_dup(arena, wire->uses, wire->n_uses * sizeof *wire->uses);
     table->use_count = (uint32_t)wire->n_uses;

@@ -112,6 +112,7 @@ static enum status describe_query(struct ddl *ddl, const struct ast_create_as *c
     }
     if (status == STATUS_OK && create->kind == AST_VIEW)
         status = write_out(ddl, create->query, &expansions, &table->query);
+    table->needs_keys = create->kind == AST_VIEW && expansions.needs_keys;
     if (meaning) *meaning = expansions.meaning;
     ddl->catalog->pins = outer;
     sql_prepared_release(prepared);

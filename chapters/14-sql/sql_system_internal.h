@@ -12,7 +12,9 @@ enum {
     OID_PG_CATALOG = 11,
     OID_PG_CLASS = 1259,
     OID_PG_ATTRDEF = 2604,
+    OID_PG_CONSTRAINT = 2606,
     OID_PG_NAMESPACE = 2615,
+    OID_PG_REWRITE = 2618,
     OID_TRIGGER = 2279, /* a type that psql asks about */
     OID_PUBLIC = 2200,
     OID_INFORMATION_SCHEMA = 13000,

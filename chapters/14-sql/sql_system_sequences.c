@@ -47,10 +47,29 @@ static void add_dependency(struct system_rows *rows, uint32_t class, uint32_t oi
         number(column_id), text(type));
 }
 
+/* A dump makes keys last. It leaves a view's query until then if the view has a rule that depends
+ * on one. The rule has the OID of its view. */
+static void list_rules(struct system_rows *rows) {
+    for (size_t i = 0; i < rows->system->relation_count; i++) {
+        const struct system_relation *view = &rows->system->relations[i];
+        if (view->table->needs_keys) ROW(rows, number(view->oid), number(view->oid));
+    }
+}
+
+static void add_needed_keys(struct system_rows *rows, const struct sql_table *view) {
+    for (uint32_t i = 0; i < view->use_count; i++) {
+        uint32_t key = system_index_oid(view->uses[i], SQL_PRIMARY_INDEX_ID);
+        if (!system_find_constraint(rows->system, key)) continue;
+        ROW(rows, number(OID_PG_REWRITE), number(sql_table_oid(view->id)),
+            number(OID_PG_CONSTRAINT), number(key), number(0), text("n"));
+    }
+}
+
 static void add_dependencies(struct system_rows *rows, const struct sql_table *table) {
     uint32_t oid = sql_table_oid(table->id);
     for (uint32_t i = 0; i < table->use_count; i++)
         add_dependency(rows, OID_PG_CLASS, oid, table->uses[i], 0, "n");
+    if (table->needs_keys) add_needed_keys(rows, table);
     for (uint32_t i = 0; i < table->column_count && table->columns[i].state == SQL_PUBLIC; i++) {
         const struct sql_table_column *column = &table->columns[i];
         if (column->sequence_id == 0 || column->generation != AST_DEFAULTED) continue;
@@ -108,6 +127,10 @@ static const struct system_table tables[] = {
      "classid oid, objid, objsubid int4=0, refclassid oid, refobjid, refobjsubid int4, "
      "deptype char",
      list_dependencies},
+    {OID_PG_REWRITE, "pg_rewrite",
+     "oid oid, rulename name=_RETURN, ev_class oid, ev_type char=1, ev_enabled=O, "
+     "is_instead bool=t, ev_qual pg_node_tree=NULL, ev_action=NULL",
+     list_rules},
 };
 
 const struct system_schema system_sequences = {"pg_catalog", tables, ARRAY_LEN(tables)};

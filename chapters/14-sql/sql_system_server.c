@@ -170,10 +170,6 @@ static const struct system_table tables[] = {
      "rngtypid oid, rngsubtype, rngmultitypid, rngcollation, rngsubopc, rngcanonical regproc, "
      "rngsubdiff",
      NULL},
-    {2618, "pg_rewrite",
-     "oid oid, rulename name, ev_class oid, ev_type char, ev_enabled, is_instead bool, "
-     "ev_qual pg_node_tree, ev_action",
-     NULL},
     {3596, "pg_seclabel", "objoid oid, classoid, objsubid int4, provider text, label", NULL},
     {2396, "pg_shdescription", "objoid oid, classoid, description text", NULL},
     {3592, "pg_shseclabel", "objoid oid, classoid, provider text, label", NULL},

@@ -235,3 +235,9 @@ insert into t (b) select last_value from t_a_seq;
 commit;
 select * from t order by a;
 drop table t;
+-- A view needs the key that it groups by, whatever it shows.
+create table t (a int primary key, b int);
+create view v as select b from t group by a;
+alter table t drop constraint t_pkey;
+drop view v;
+drop table t;

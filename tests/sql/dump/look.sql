@@ -9,6 +9,7 @@ SELECT * FROM copied ORDER BY b;
 SELECT * FROM weights ORDER BY place;
 SELECT * FROM "Far away".best;
 SELECT * FROM bosses;
+SELECT * FROM noted, all_noted;
 SELECT * FROM chain ORDER BY id;
 SELECT oid::regclass::text, relkind, obj_description(oid, 'pg_class') FROM pg_class WHERE relnamespace IN (SELECT oid FROM pg_namespace WHERE nspname IN ('public', 'Far away')) ORDER BY 1;
 SELECT obj_description(oid, 'pg_namespace'), col_description('"Far away"."Stone"'::regclass, 5) FROM pg_namespace WHERE nspname = 'Far away';

@@ -74,6 +74,10 @@ CREATE VIEW "Far away".best AS SELECT *, rank() OVER (ORDER BY total DESC) FROM 
     WHERE EXISTS (SELECT 1 FROM pair WHERE a < total) ORDER BY (SELECT max(a) FROM pair), place;
 CREATE VIEW bosses AS SELECT q.name, count(*) FROM quarry q JOIN quarry under ON under.boss = q.id
     GROUP BY q.id HAVING q.kind = 'open';
+CREATE TABLE notes (id int PRIMARY KEY, body json);
+INSERT INTO notes VALUES (1, '{"a":  1}');
+CREATE VIEW noted (id, body, whole) AS SELECT id, body, row_to_json(n) FROM notes n GROUP BY id;
+CREATE VIEW all_noted AS SELECT whole FROM noted;
 CREATE VIEW chain AS WITH RECURSIVE up AS (
     SELECT id, 0 AS level FROM quarry WHERE boss IS NULL
     UNION ALL SELECT q.id, level + 1 FROM quarry q JOIN up ON q.boss = up.id) SELECT * FROM up;
