@@ -344,6 +344,7 @@ static const struct sql_aggregate aggregates[] = {
     EXTREMES(SQL_TIMESTAMP),
     EXTREMES(SQL_TIMESTAMPTZ),
     EXTREMES(SQL_INTERVAL),
+    EXTREMES(SQL_OID),
     ROW("bool_and", SQL_BOOL, SQL_BOOL, bool_state, bool_note, bool_all),
     ROW("every", SQL_BOOL, SQL_BOOL, bool_state, bool_note, bool_all),
     ROW("bool_or", SQL_BOOL, SQL_BOOL, bool_state, bool_note, bool_some),

@@ -85,6 +85,12 @@ SCALAR(to_object) {
     return out->is_null ? STATUS_OK : status;
 }
 
+SCALAR(get_named_view) {
+    struct sql_datum view = {.type = SQL_REGCLASS};
+    TRY(sql_object_ask(context->objects, SQL_ASK_OID, args, 1, context->arena, &view, error));
+    return sql_object_ask(context->objects, SQL_ASK_VIEW, &view, 1, context->arena, out, error);
+}
+
 SCALAR(format_type) {
     enum sql_type type;
     out->is_null = args[0].is_null;
@@ -127,6 +133,8 @@ static const struct sql_function functions[] = {
     ROW("pg_get_constraintdef", SQL_TEXT, get_constraint, SQL_OID, SQL_BOOL),
     ROW("pg_get_viewdef", SQL_TEXT, get_view, SQL_OID),
     ROW("pg_get_viewdef", SQL_TEXT, get_view, SQL_OID, SQL_BOOL),
+    ROW("pg_get_viewdef", SQL_TEXT, get_named_view, SQL_TEXT),
+    ROW("pg_get_viewdef", SQL_TEXT, get_named_view, SQL_TEXT, SQL_BOOL),
     ROW("pg_get_expr", SQL_TEXT, get_expr, SQL_NODE_TREE, SQL_OID),
     ROW("pg_get_expr", SQL_TEXT, get_expr, SQL_NODE_TREE, SQL_OID, SQL_BOOL),
     ROW("[]", SQL_CHAR, name_character, SQL_NAME, SQL_INT4),

@@ -57,3 +57,11 @@ CREATE TABLE z(a int, b int);
 CREATE VIEW zb AS SELECT b FROM z;
 \set VERBOSITY terse
 ALTER TABLE z DROP b;
+-- A view may be asked for by its name.
+\set VERBOSITY verbose
+CREATE VIEW by_name AS SELECT 1 AS one;
+SELECT pg_get_viewdef('by_name') = pg_get_viewdef('by_name'::regclass), pg_get_viewdef('public.by_name'::text, true);
+SELECT pg_get_viewdef('z') IS NULL;
+SELECT pg_get_viewdef('nosuch');
+-- OIDs have an order, without a sign.
+select min(o), max(o), pg_typeof(max(o)) from (values (7::oid), (4000000000::oid), (null)) v(o);
