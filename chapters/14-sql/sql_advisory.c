@@ -24,6 +24,7 @@ struct advisory_lock {
     uint64_t class, key;         /* class 0: one number, 1: two */
     bool shared;
     bool leaving;      /* its entry is being deleted */
+    bool visited;      /* by the search for a deadlock */
     unsigned count[2]; /* how often the session has it, and how often its transaction */
 };
 
@@ -218,12 +219,38 @@ static struct advisory_lock *find(const struct sql_session *session,
     return lock;
 }
 
+/* Does `waiter` wait for a lock of `goal`, itself or through other sessions of this node? */
+static bool waits_for(const struct sql_session *waiter, const struct sql_session *goal) {
+    const struct advisory_lock *wanted = waiter->advisory_wanted;
+    struct advisory_lock *lock = wanted ? waiter->server->advisory->locks : NULL;
+    for (; lock; lock = lock->next) {
+        if (lock->visited || !lock->session || lock->session == waiter ||
+            lock->class != wanted->class || lock->key != wanted->key ||
+            (lock->shared && wanted->shared))
+            continue;
+        lock->visited = true;
+        if (lock->session == goal || waits_for(lock->session, goal)) return true;
+    }
+    return false;
+}
+
+/* Only a new wait can close a cycle, so one search at its beginning is enough. */
+static enum status begin_wait(struct sql_session *session, const struct advisory_lock *wanted,
+                              struct sql_error *error) {
+    session->advisory_wanted = wanted;
+    for (struct advisory_lock *lock = session->server->advisory->locks; lock; lock = lock->next)
+        lock->visited = false;
+    if (!waits_for(session, session)) return STATUS_OK;
+    return sql_error_set(error, SQLSTATE_DEADLOCK_DETECTED, "deadlock detected");
+}
+
 /* Waits for others unless it is to `try`. *got: it has it. */
 static enum status acquire(struct sql_session *session, struct advisory_lock *lock, bool try,
                            bool *got, struct sql_error *error) {
     struct sql_server *server = session->server;
     struct error lower = {.status = STATUS_OK};
     bool found;
+    if (!try) TRY(begin_wait(session, lock, error));
     for (unsigned attempts = 0;; attempts++) {
         sql_statement_go_on(session);
         enum status status = change(server, &session->request, lock, HAVE, &found, &lower);
@@ -260,6 +287,7 @@ static enum status take(struct sql_session *session, const struct advisory_lock 
         new.owner = session->advisory_owner;
         enum status status = acquire(session, &new, (wish & SQL_LOCK_TRY) != 0, got, error);
         env_timer_stop(&session->lock_timer);
+        session->advisory_wanted = NULL;
         if (status != STATUS_OK || !*got) return status;
         lock = mem_alloc(sizeof *lock);
         *lock = new;

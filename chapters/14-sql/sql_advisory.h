@@ -7,7 +7,8 @@
  *
  * Each node moves the moments of its sessions' locks on as long as it lives, so those of a node
  * that has died are free after SQL_ADVISORY_LEASE_NS, and no sooner. (Row locks would not do: a
- * leader keeps them in memory.) Who waits looks again and again; nobody finds out about a deadlock.
+ * leader keeps them in memory.) Who waits looks again and again. A deadlock is found (40P01) only
+ * if all its waits are for advisory locks, on one node.
  *
  * A node that has been cut off for as long has lost its locks, and says so in its log. */
 #ifndef CAIRN_SQL_ADVISORY_H

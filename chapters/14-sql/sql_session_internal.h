@@ -85,7 +85,8 @@ struct sql_session {
     struct sql_changes changes;     /* of this transaction */
 
     uint64_t advisory_owner; /* names the session in its advisory locks; 0: it had none */
-    struct sql_copy *copy;   /* of the running statement, if it is a COPY */
+    const struct advisory_lock *advisory_wanted; /* that it waits for; or NULL */
+    struct sql_copy *copy;                       /* of the running statement, if it is a COPY */
 
     struct sql_path path;
     struct sql_session_sequences sequences;

@@ -201,3 +201,40 @@ SQL_TEST("2", 0, an_advisory_lock_of_a_transaction_ends_with_it) {
     run(&other, "SELECT pg_advisory_lock(1)");
     client_close(&other);
 }
+
+struct ring {
+    struct fixture fixture;
+    int joined, holding, refused;
+};
+
+enum { RING_SESSIONS = 3 };
+
+static void lock_own_and_next(void *arg) {
+    struct ring *ring = arg;
+    struct client client;
+    char script[64];
+    int own = ring->joined++;
+    client_open(&client, &ring->fixture);
+    (void)snprintf(script, sizeof(script), "SELECT pg_advisory_lock_shared(%d)", own);
+    run(&client, script);
+    for (ring->holding++; ring->holding < RING_SESSIONS;)
+        assert_status(STATUS_OK, co_sleep(ring->fixture.env, NS_PER_MS));
+    (void)snprintf(script, sizeof(script), "SELECT pg_advisory_lock(%d)",
+                   (own + 1) % RING_SESSIONS);
+    const char *answer = run(&client, script);
+    if (strstr(answer, "40P01"))
+        ring->refused++;
+    else
+        assert_non_null(strstr(answer, "SELECT 1"));
+    client_close(&client);
+}
+
+TEST("2", 0, of_sessions_that_wait_for_each_others_advisory_locks_one_is_refused) {
+    struct ring ring = {0};
+    fixture_start(&ring.fixture);
+    for (int i = 0; i < RING_SESSIONS; i++)
+        fixture_spawn(&ring.fixture, lock_own_and_next, &ring);
+    fixture_run(&ring.fixture);
+    assert_true(ring.refused == 1);
+    fixture_stop(&ring.fixture);
+}
