@@ -246,6 +246,12 @@ static enum status fill(const struct sql_function *function, const enum sql_type
                                  "could not determine polymorphic type because input has type "
                                  "unknown");
     }
+    for (uint32_t i = 0; i < arg_count && sql_type_is_array(element); i++) {
+        if (is_any_array(arg_of(function, i)))
+            return sql_error_set(error, SQLSTATE_UNDEFINED_OBJECT,
+                                 "could not find array type for data type %s",
+                                 sql_type_info(element)->format_name);
+    }
     if (element == SQL_UNKNOWN) element = SQL_TEXT;
     out->function = function;
     out->result = actual_type(function->result, SQL_UNKNOWN, element);

@@ -35,3 +35,6 @@ SELECT ARRAY(SELECT x * 2 FROM generate_series(1, 4) x WHERE x <> 2 ORDER BY x D
 SELECT g, ARRAY(SELECT x FROM generate_series(1, 3) x WHERE x >= g) FROM generate_series(2, 4) g ORDER BY g;
 SELECT ARRAY(SELECT 1, 2);
 SELECT string_to_table('añb', NULL), string_to_table(NULL, ',');
+-- There is no type for an array of arrays.
+SELECT width_bucket(ARRAY[1], '{}');
+SELECT array_append(NULL, ARRAY[1]);
