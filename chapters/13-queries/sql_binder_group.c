@@ -230,6 +230,11 @@ enum status bind_groups(struct binder *binder, const struct ast_select *select) 
             return sql_error_set_at(binder->error, aggregate->position, SQLSTATE_GROUPING_ERROR,
                                     "aggregate functions are not allowed in GROUP BY");
         }
+        const struct sql_expr *window = bound_find(expr, SQL_EXPR_WINDOW);
+        if (window) {
+            return sql_error_set_at(binder->error, window->position, "42P20",
+                                    "window functions are not allowed in GROUP BY");
+        }
         TRY(bind_check_comparable(binder, expr, false));
         bool repeated = false;
         for (uint32_t j = 0; j < bound->group_count; j++) {

@@ -65,3 +65,6 @@ create table ranked (a int primary key);
 insert into ranked values (0), (1), (2), (3);
 select a, exists (select from ranked, (select rank() over () + 0 from ranked) q(y) where o.a > q.y) from ranked o order by a;
 drop table ranked;
+-- GROUP BY reaches a window function through the output.
+SELECT count(*) OVER () GROUP BY 1;
+SELECT 1 + rank() OVER () AS n GROUP BY n;
