@@ -63,8 +63,15 @@ static enum status convert(struct binder *binder, struct bound_set *set,
     for (uint32_t i = 0; i < set->count; i++) {
         for (uint32_t c = 0; c < count; c++) {
             struct sql_expr **value = &set->values[i][c];
+            const struct sql_expr *own = *value;
             TRY(sql_build_coerce(binder->build, *value, columns[c].type, SQL_CAST_IMPLICIT, value,
                                  binder->error));
+            if (!*value) {
+                return sql_error_set_at(binder->error, own->position, SQLSTATE_CANNOT_COERCE,
+                                        "%s could not convert type %s to %s", set_names[set->kind],
+                                        sql_type_info(own->type)->format_name,
+                                        sql_type_info(columns[c].type.type)->format_name);
+            }
             struct bound_output *output = &set->queries[i]->outputs[c];
             if (output->expr == NULL || output->expr->type != SQL_UNKNOWN) continue;
             TRY(sql_build_output(binder->build, output->expr, &output->expr, binder->error));

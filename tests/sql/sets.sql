@@ -51,3 +51,7 @@ SELECT * FROM ((t JOIN u USING (id)) AS j JOIN (VALUES (1)) AS v(id) USING (id))
 SELECT * FROM ((SELECT 1));
 SELECT * FROM (t);
 SELECT * FROM ((t));
+-- Types of one category that cannot be converted to each other.
+SELECT ARRAY[1] UNION SELECT ARRAY['a'];
+SELECT time '1:00' EXCEPT SELECT date '2020-01-01';
+WITH RECURSIVE r AS (SELECT '1'::jsonb UNION ALL SELECT ''::bytea FROM r) SELECT * FROM r;
