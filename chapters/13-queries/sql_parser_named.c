@@ -15,10 +15,13 @@ static const struct ast_statement *inner(struct parser *parser, bool writes) {
     bool fits = parser_at_select(parser, 0) || parser_at_self(parser, '(') ||
                 (writes && (parser_at(parser, KW_INSERT) || parser_at(parser, KW_UPDATE) ||
                             parser_at(parser, KW_DELETE)));
+    int position = parser_position(parser);
     uint32_t outer_params = parser->param_count;
     parser->param_count = 0;
     if (!fits) parser_syntax_error(parser);
     struct ast_statement *statement = parser_statement(parser);
+    if (!writes && statement->kind != AST_SELECT) /* it began with WITH */
+        parser_error(parser, position, SQLSTATE_SYNTAX_ERROR, "a cursor must be for a query");
     statement->param_count = parser->param_count;
     parser->param_count = outer_params;
     return statement;

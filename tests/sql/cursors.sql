@@ -47,3 +47,6 @@ begin; vacuum k; rollback;
 begin; analyze k; rollback;
 select set_config('application_name', 'q', false), current_setting('application_name');
 select current_setting('nosuch'); select current_setting('nosuch', true);
+-- A write is no query, also behind a WITH.
+\set VERBOSITY sqlstate
+declare w cursor with hold for with q as (select 1) delete from k returning a;
