@@ -269,6 +269,7 @@ const struct system_relation *system_find_relation(const struct sql_system *syst
 
 const struct system_constraint *system_find_constraint(const struct sql_system *system,
                                                        uint32_t oid) {
+    if (!system->constraints) return NULL;
     return bsearch(&oid, system->constraints, system->constraint_count,
                    sizeof(*system->constraints), compare_oids);
 }

@@ -674,3 +674,7 @@ SQL_TEST("6", 0, system_columns_are_refused_by_name) {
     assert_fails("0A000", client, "INSERT INTO t VALUES (1) RETURNING xmax = 0");
     assert_fails("0A000", client, "SELECT t.ctid FROM t");
 }
+
+SQL_TEST("8", 0, a_constraint_can_be_asked_for_where_there_is_none) {
+    assert_answer("n\nt\nSELECT 1\n", client, "SELECT pg_get_constraintdef(1) IS NULL AS n");
+}
