@@ -118,6 +118,8 @@ char sql_session_transaction_status(const struct sql_session *session);
  * custom settings and accepted. Never suspends. */
 enum status sql_session_set(struct sql_session *session, const char *name, const char *value,
                             struct sql_error *error) MUST_CHECK;
+/* Once, after the startup packet: the settings as they are now are what RESET goes back to. */
+void sql_session_keep_settings(struct sql_session *session);
 /* For what the connection holds on the session's behalf: messages, results on their way. */
 struct budget *sql_session_memory(struct sql_session *session);
 /* By which values are read and shown. */

@@ -56,6 +56,7 @@ struct sql_session {
     char *user, *database;
     char *settings
         [SQL_SETTINGS_MAX]; /* by index into the table of sql_settings.c; NULL: the default */
+    char *first_settings[SQL_SETTINGS_MAX]; /* likewise, for RESET */
     struct sql_setting_value *custom;
     unsigned custom_count;
     struct sql_setting_undo *setting_undo; /* newest first */

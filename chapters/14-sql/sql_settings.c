@@ -29,6 +29,7 @@ struct sql_setting_value {
     struct sql_setting_value *next; /* custom settings only */
     char *name;
     char *value;
+    char *first; /* for RESET; NULL: empty */
 };
 
 static const struct setting settings[] = {
@@ -235,6 +236,13 @@ static void set_custom(struct sql_session *session, const char *name, const char
     custom->value = keep_text(session, value);
 }
 
+/* NULL: the default. */
+static void put_back(struct sql_session *session, int i, const char *value) {
+    mem_free(session->settings[i]);
+    session->settings[i] = value ? mem_strdup(value) : NULL;
+    changed(session, i);
+}
+
 enum status sql_session_set(struct sql_session *session, const char *name, const char *value,
                             struct sql_error *error) {
     char spelled[SQL_ZONE_SPELLED_MAX];
@@ -273,11 +281,23 @@ const char *sql_session_show(const struct sql_session *session, const char *name
     return custom == NULL ? NULL : custom->value;
 }
 
+void sql_session_keep_settings(struct sql_session *session) {
+    for (size_t i = 0; i < ARRAY_LEN(settings); i++)
+        session->first_settings[i] = keep_text(session, session->settings[i]);
+    for (struct sql_setting_value *at = session->custom; at; at = at->next)
+        at->first = keep_text(session, at->value);
+}
+
+static void reset_custom(struct sql_session *session, struct sql_setting_value *custom) {
+    free_text(session, custom->value);
+    custom->value = keep_text(session, custom->first ? custom->first : "");
+}
+
 enum status sql_settings_reset(struct sql_session *session, const char *name,
                                struct sql_error *error) {
     int i = find(name);
     if (i < 0 && find_custom(session, name) != NULL) {
-        set_custom(session, name, "");
+        reset_custom(session, find_custom(session, name));
         return STATUS_OK;
     }
     if (i < 0) return sql_settings_unknown(name, error);
@@ -285,21 +305,16 @@ enum status sql_settings_reset(struct sql_session *session, const char *name,
         return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "parameter \"%s\" cannot be reset", settings[i].name);
     }
-    mem_free(session->settings[i]);
-    session->settings[i] = NULL;
-    changed(session, i);
+    put_back(session, i, session->first_settings[i]);
     return STATUS_OK;
 }
 
 void sql_settings_reset_all(struct sql_session *session) {
     for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
-        if (session->settings[i] == NULL) continue;
-        mem_free(session->settings[i]);
-        session->settings[i] = NULL;
-        changed(session, (int)i);
+        if (session->settings[i]) put_back(session, (int)i, session->first_settings[i]);
     }
-    for (const struct sql_setting_value *at = session->custom; at != NULL; at = at->next)
-        set_custom(session, at->name, "");
+    for (struct sql_setting_value *at = session->custom; at != NULL; at = at->next)
+        reset_custom(session, at);
 }
 
 /* ---- transactions --------------------------------------------------------------------------- */
@@ -340,9 +355,7 @@ static void restore(struct sql_session *session, const struct sql_setting_undo *
         if (find_custom(session, undo->name)) set_custom(session, undo->name, undo->value);
         return;
     }
-    mem_free(session->settings[i]);
-    session->settings[i] = undo->value == NULL ? NULL : mem_strdup(undo->value);
-    changed(session, i);
+    put_back(session, i, undo->value);
 }
 
 static void pop_undo(struct sql_session *session) {
@@ -377,13 +390,16 @@ void sql_settings_end_transaction(struct sql_session *session, bool committed) {
 void sql_settings_deinit(struct sql_session *session) {
     while (session->setting_undo != NULL)
         pop_undo(session);
-    for (size_t i = 0; i < ARRAY_LEN(settings); i++)
+    for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
         mem_free(session->settings[i]);
+        free_text(session, session->first_settings[i]);
+    }
     while (session->custom != NULL) {
         struct sql_setting_value *value = session->custom;
         session->custom = value->next;
         free_text(session, value->name);
         free_text(session, value->value);
+        free_text(session, value->first);
         mem_free(value);
     }
 }

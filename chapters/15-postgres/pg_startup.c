@@ -189,6 +189,7 @@ static bool open_session(struct pg_connection *connection, const struct pg_start
                                           &pg_sink, connection);
     if (apply_parameters(connection, startup, error) != STATUS_OK) return false;
     if (who.options && apply_options(connection, who.options, error) != STATUS_OK) return false;
+    sql_session_keep_settings(connection->session);
     report_parameters(connection, who.user);
     connection->pid = sql_session_pid(connection->session);
     pg_put_backend_key(&connection->out, connection->pid, connection->cancel_key);

@@ -391,6 +391,24 @@ TEST("1", 0, bytes_behind_an_encryption_request_are_refused) {
 
 static bool is_ready(void *peer) { return ((struct pg_peer *)peer)->ready_count > 0; }
 
+TEST("1", 0, reset_goes_back_to_the_settings_of_the_startup_packet) {
+    static const char *const settings[] = {"search_path", "shop", "options", "-c my.tenant=7",
+                                           NULL};
+    struct conversation c;
+    dial_raw(&c);
+    pg_send_startup(&c.out, "bob", "shop", settings);
+    pg_peer_send(&c.peer, &c.out);
+    pg_fixture_run(&c.fixture, is_ready, &c.peer);
+    c.peer.ready_count = 0;
+    buf_clear(&c.peer.transcript);
+    pg_peer_query(&c.peer, "SET search_path = a; RESET search_path; SHOW search_path",
+                  "C SET\nC RESET\nT search_path:25\nD shop\nC SHOW\nZ I\n");
+    pg_peer_query(&c.peer, "SET my.tenant = 8; RESET ALL; SHOW search_path; SHOW my.tenant",
+                  "C SET\nC RESET\nT search_path:25\nD shop\nC SHOW\n"
+                  "T my.tenant:25\nD 7\nC SHOW\nZ I\n");
+    end(&c);
+}
+
 TEST("1", 0, newer_minor_version_is_negotiated_down) {
     struct conversation c;
     dial_raw(&c);
