@@ -314,16 +314,19 @@ static bool count_nodes(const struct sql_expr *expr, uint32_t *left) {
 
 /* Before anybody walks it. Only a whole expression uses up what the statement may have. */
 static enum status check_size(struct binder *binder, const struct sql_expr *expr, int position) {
-    enum { STEPS_A_PART = 20 };
+    enum { STEPS_A_PART = 20, BYTES_A_PART = 400 };
     uint32_t left = binder->nodes_left;
     if (!count_nodes(expr, &left)) {
         return sql_error_set_at(binder->error, position, SQLSTATE_STATEMENT_TOO_COMPLEX,
                                 "an expression has more than %d parts", BIND_NODES_MAX);
     }
-    (void)pace_step(arena_pace(binder->arena),
-                    (uint64_t)(binder->nodes_left - left) * STEPS_A_PART);
-    if (binder->nesting == 0) binder->nodes_left = left;
-    return STATUS_OK;
+    uint64_t parts = binder->nodes_left - left;
+    (void)pace_step(arena_pace(binder->arena), parts * STEPS_A_PART);
+    if (binder->nesting > 0) return STATUS_OK;
+    binder->nodes_left = left;
+    /* An operand that is used twice lies here once, but has its state twice when it is
+     * evaluated. */
+    return sql_budget_check(binder->arena->budget, parts * BYTES_A_PART, binder->error);
 }
 
 static enum status bind_case(struct binder *binder, const struct ast_expr *expr,

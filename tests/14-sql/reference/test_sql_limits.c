@@ -277,6 +277,15 @@ static void assert_refused_early(struct client *client, const char *script) {
     assert_in_range(peak_megabytes() - before, 0, 500);
 }
 
+SQL_TEST("8", 0, an_expression_whose_parts_do_not_fit_is_refused_before_they_get_states) {
+    char *head = mem_strdup(repeated("SELECT ", "CASE ", 18, "g"));
+    const char *script =
+        repeated(head, " WHEN 1 THEN 1 WHEN 2 THEN 2 END", 18, " FROM generate_series(1, 2) g");
+    mem_free(head);
+    run(client, "SET statement_memory = '128MB'");
+    assert_refused_early(client, script);
+}
+
 SQL_TEST("8", 0, a_long_value_that_every_row_of_a_batch_has_is_not_copied_for_all_of_them) {
     static const char *const scripts[] = {
         "SELECT count(*) FROM (SELECT DISTINCT * FROM v) s",
