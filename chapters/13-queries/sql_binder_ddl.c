@@ -355,6 +355,9 @@ enum status bind_constraints(struct binder *binder, const struct ast_create_tabl
                              struct sql_table *table) {
     for (size_t i = 0; i < create->constraint_count; i++) {
         const struct ast_constraint *constraint = &create->constraints[i];
+        /* To find it a name, each earlier one may be tried and compared with all. */
+        (void)pace_step(arena_pace(binder->arena), (uint64_t)i * i);
+        TRY(sql_arena_check(binder->arena, binder->error));
         TRY(check_name(binder, constraint, table));
         if (constraint->kind == AST_CHECK) {
             TRY(bind_check(binder, constraint, table));

@@ -424,3 +424,9 @@ SQL_TEST("8", 0, lists_that_take_the_square_of_their_length_are_limited) {
                           repeated(lists[i][0], lists[i][1], 5000, lists[i][2]));
     }
 }
+
+SQL_TEST("7", 0, naming_many_constraints_lets_others_run_and_can_be_cancelled) {
+    run(client, "CREATE TABLE p (a int PRIMARY KEY)");
+    assert_gives_way(client, repeated("CREATE TABLE t (a int", ", CHECK (a > 0)", 1000, ")"));
+    assert_gives_way(client, repeated("CREATE TABLE t (a int", " REFERENCES p", 1000, ")"));
+}
