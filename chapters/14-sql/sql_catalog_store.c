@@ -84,6 +84,13 @@ struct sql_catalog_tables sql_catalog_pinned(const struct sql_catalog_pins *pins
     return tables;
 }
 
+uint64_t sql_catalog_pinned_bytes(const struct sql_catalog_pins *pins) {
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < pins->count; i++)
+        bytes += pins->entries[i]->arena.used_bytes;
+    return bytes;
+}
+
 void sql_catalog_pins_release(struct sql_catalog_pins *pins) {
     for (size_t i = 0; i < pins->count; i++)
         entry_release(pins->entries[i]);

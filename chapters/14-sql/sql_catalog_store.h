@@ -53,6 +53,8 @@ struct sql_catalog_tables;
 /* What is pinned. */
 struct sql_catalog_tables sql_catalog_pinned(const struct sql_catalog_pins *pins,
                                              struct arena *arena);
+/* The memory that it takes, which is of no budget. */
+uint64_t sql_catalog_pinned_bytes(const struct sql_catalog_pins *pins);
 void sql_catalog_pins_release(struct sql_catalog_pins *pins);
 
 /* Embedded in its owner. */

@@ -463,6 +463,14 @@ enum status alter_act(struct alter *alter, const struct ast_alter_action *action
     return forget_position(alter, actions[action->kind](alter));
 }
 
+/* Every action reads the table's descriptor anew, and the earlier ones stay. */
+static enum status check_descriptors(struct ddl *ddl) {
+    uint64_t bytes = sql_catalog_pinned_bytes(ddl->catalog->pins);
+    (void)pace_step(arena_pace(ddl->arena), bytes);
+    TRY(sql_arena_check(ddl->arena, ddl->error));
+    return sql_budget_check(&ddl->session->memory, bytes, ddl->error);
+}
+
 enum status ddl_alter_table(struct ddl *ddl) {
     const struct ast_alter_table *statement = ddl->statement->alter_table;
     struct alter alter = {.ddl = ddl};
@@ -492,6 +500,7 @@ enum status ddl_alter_table(struct ddl *ddl) {
         TRY(sql_portals_refuse_use(ddl->session, before, "ALTER TABLE", ddl->arena, ddl->error));
     if (alter_may_be_online(&alter)) alter.mode = ALTER_ONLINE;
     for (size_t i = 0; i < statement->action_count; i++) {
+        if (i > 0) TRY(check_descriptors(ddl));
         alter.action = &statement->actions[i];
         TRY(alter_note_views(&alter));
         status = alter_act(&alter, alter.action);

@@ -430,3 +430,11 @@ SQL_TEST("7", 0, naming_many_constraints_lets_others_run_and_can_be_cancelled) {
     assert_gives_way(client, repeated("CREATE TABLE t (a int", ", CHECK (a > 0)", 1000, ")"));
     assert_gives_way(client, repeated("CREATE TABLE t (a int", " REFERENCES p", 1000, ")"));
 }
+
+SQL_TEST("8", 0, the_descriptors_between_the_actions_of_an_alter_table_count) {
+    run(client, "CREATE TABLE t (a int)");
+    node_memory(client)->limit_bytes = memory_used(client) + (16 << 20);
+    assert_fails(
+        "53200", client,
+        repeated("ALTER TABLE t ADD b int", ", ADD CONSTRAINT c%d CHECK (a > 0)", 300, ""));
+}
