@@ -362,7 +362,9 @@ static enum status power_fraction(struct arena *arena, const struct numeric *val
     int32_t scale =
         larger(NUMERIC_MIN_SIGNIFICANT_DIGITS - places, larger(value->scale, exponent->scale));
     scale = clamp(scale, 0, NUMERIC_MAX_DISPLAY_SCALE);
-    int32_t ln_scale = larger(scale + places - weight + 8, 0) + larger(exponent->weight, 0) * 4;
+    int32_t ln_scale = larger(scale + places - weight + 8, 0);
+    /* Only with a value of 1 does an exponent of any size get here. */
+    if (!numeric_is_zero(&ln)) ln_scale += larger(exponent->weight, 0) * 4;
     ln = ln_finite(&scratch, value, ln_scale);
     product = numeric_mul_scale(&scratch, &ln, exponent, ln_scale);
     return deliver(&scratch, arena, exp_finite(&scratch, &product, scale), out);
