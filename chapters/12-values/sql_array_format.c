@@ -364,10 +364,14 @@ enum status sql_array_recv(const struct sql_input *input, struct slice bytes, st
     if (count == 0) array.dimensions = 0;
     array.count = reader_ok(&reader) ? (uint32_t)count : 0;
     TRY(recv_elements(input->arena, &reader, &array, error));
-    if (reader_done(&reader)) return sql_array_close(input->arena, &array, out, error);
-    return sql_error_set(error, SQLSTATE_INVALID_BINARY_REPRESENTATION,
-                         "incorrect binary data format for type %s",
-                         sql_type_info(input->type.type)->format_name);
+    if (!reader_done(&reader)) {
+        return sql_error_set(error, SQLSTATE_INVALID_BINARY_REPRESENTATION,
+                             "incorrect binary data format for type %s",
+                             sql_type_info(input->type.type)->format_name);
+    }
+    TRY(sql_array_close(input->arena, &array, out, error));
+    out->type = input->type.type; /* it may be a vector */
+    return STATUS_OK;
 }
 
 /* ---- order ---------------------------------------------------------------------------------- */

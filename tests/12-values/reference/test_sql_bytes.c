@@ -36,6 +36,7 @@ static const struct {
     {SQL_ARRAY(SQL_NUMERIC), "{1.50,NaN,-0.001}"},
     {SQL_ARRAY(SQL_BOOL), "{t,f}"},
     {SQL_ARRAY(SQL_BYTEA), "{\"\\\\x00ff\"}"},
+    {SQL_OIDVECTOR, "23 25"},
     {SQL_JSONB, "{\"a\": [1, 2.50, null, {\"b\": \"x\\n\\\"\"}], \"bb\": true}"},
     {SQL_JSON, " [1 , {\"a\":2}]"},
     {SQL_UUID, "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11"},
