@@ -61,6 +61,11 @@ enum status sql_array_close(struct arena *arena, const struct sql_array *array,
     struct buf bytes = BUF_INIT;
     enum status status = STATUS_OK;
     if (array->element == SQL_NUMERIC) TRY(check_digits(arena, array, error));
+    for (uint32_t d = 0; d < array->dimensions; d++) {
+        if ((int64_t)array->first[d] + array->lengths[d] > INT32_MAX)
+            return sql_error_set(error, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                                 "array lower bound is too large: %d", array->first[d]);
+    }
     put_u8(&bytes, (uint8_t)array->dimensions);
     for (uint32_t d = 0; d < array->dimensions; d++) {
         put_u32le(&bytes, array->lengths[d]);

@@ -38,3 +38,4 @@ SELECT string_to_table('añb', NULL), string_to_table(NULL, ',');
 -- There is no type for an array of arrays.
 SELECT width_bucket(ARRAY[1], '{}');
 SELECT array_append(NULL, ARRAY[1]);
+SELECT '[2147483646:2147483646]={1}'::int[] || ARRAY[2, 3];
