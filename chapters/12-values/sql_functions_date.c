@@ -238,7 +238,7 @@ static enum status read_span(struct sql_eval_context *context, const struct sql_
     if (args[1].type == SQL_INTERVAL && !args[0].is_null && !args[1].is_null) {
         span[1] = args[0];
         if (args[0].type == SQL_TIME)
-            span[1].integer = floor_modulo(args[0].integer + args[1].interval.us, US_PER_DAY);
+            TRY(time_plus(context, args, 2, &span[1], error));
         else
             TRY(sql_add_interval(context->clock, &args[0], args[1].interval, &span[1], error));
     }

@@ -678,3 +678,9 @@ SQL_TEST("6", 0, system_columns_are_refused_by_name) {
 SQL_TEST("8", 0, a_constraint_can_be_asked_for_where_there_is_none) {
     assert_answer("n\nt\nSELECT 1\n", client, "SELECT pg_get_constraintdef(1) IS NULL AS n");
 }
+
+SQL_TEST("8", 0, a_span_of_time_goes_round_the_clock_however_long_it_is) {
+    assert_answer("o\nt\nSELECT 1\n", client,
+                  "SELECT (time '23:00', interval '2562047788 hours') OVERLAPS "
+                  "(time '04:00', time '05:00') AS o");
+}
