@@ -45,7 +45,7 @@ enum status sql_date_convert(struct sql_eval_context *context, const struct sql_
                    : out->type == SQL_TIMESTAMPTZ
                        ? sql_from_local(sql_clock_zone(context->clock), us)
                        : us;
-    return STATUS_OK;
+    return calendar_holds(out->integer) ? STATUS_OK : out_of_range("timestamp", error);
 }
 
 enum status sql_time_to_interval(UNUSED struct sql_eval_context *context,
@@ -290,15 +290,6 @@ SCALAR(clock_time) {
     return STATUS_OK;
 }
 
-/* Moment AT TIME ZONE zone: what a clock there shows; or, of such a clock, the moment. */
-static void at_zone(const struct time_zone *zone, const struct sql_datum *moment,
-                    struct sql_datum *out) {
-    int64_t us = moment->integer;
-    out->integer = sql_is_infinite(moment->type, us) ? us
-                   : moment->type == SQL_TIMESTAMPTZ ? sql_to_local(zone, us)
-                                                     : sql_from_local(zone, us);
-}
-
 enum status sql_zone_find(const struct sql_clock *clock, struct slice name, struct time_zone *room,
                           const struct time_zone **out, struct sql_error *error) {
     int32_t east_seconds;
@@ -311,12 +302,16 @@ enum status sql_zone_find(const struct sql_clock *clock, struct slice name, stru
     return *out != NULL ? STATUS_OK : sql_zone_error(name, error);
 }
 
+/* Moment AT TIME ZONE zone: what a clock there shows; or, of such a clock, the moment. */
 SCALAR(at_named_zone) {
     struct time_zone room;
     const struct time_zone *zone;
     TRY(sql_zone_find(context->clock, args[0].text, &room, &zone, error));
-    at_zone(zone, &args[1], out);
-    return STATUS_OK;
+    int64_t us = out->integer = args[1].integer;
+    if (sql_is_infinite(args[1].type, us)) return STATUS_OK;
+    out->integer =
+        args[1].type == SQL_TIMESTAMPTZ ? sql_to_local(zone, us) : sql_from_local(zone, us);
+    return calendar_holds(out->integer) ? STATUS_OK : out_of_range("timestamp", error);
 }
 
 SCALAR(at_interval) {
@@ -330,10 +325,9 @@ SCALAR(at_interval) {
         buf_deinit(&text);
         return STATUS_INVALID;
     }
-    const struct time_zone zone = {.has_rule = true,
-                                   .east_seconds = {(int32_t)(east.us / US_PER_SECOND)}};
-    at_zone(&zone, &args[1], out);
-    return STATUS_OK;
+    east.us = east.us / US_PER_SECOND *
+              (args[1].type == SQL_TIMESTAMPTZ ? US_PER_SECOND : -US_PER_SECOND);
+    return sql_add_interval(NULL, &args[1], east, out, error);
 }
 
 /* ---- the table ------------------------------------------------------------------------------ */

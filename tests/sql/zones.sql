@@ -34,3 +34,9 @@ SELECT min(concat(at)), min(array_to_string(ARRAY[at], ',')) FROM stamp;
 SELECT 'at ' || timestamptz '2024-01-31 03:00Z', quote_literal(timestamptz '2024-01-31 03:00Z');
 CREATE INDEX ON stamp ((at || ''));
 SELECT make_timestamptz(2024, 1, 2, 3, 4, 5, z) FROM unnest(ARRAY['+02', '-0330', '+05:30', 'UTC+2']) z;
+-- A zone does not lead out of the calendar.
+SET TIME ZONE 'America/New_York';
+SELECT timestamptz '294276-12-31 20:00Z' AT TIME ZONE interval '500000 hours';
+SELECT timestamptz '294276-12-31 20:00Z' AT TIME ZONE 'Asia/Tokyo';
+SELECT timestamp '294276-12-31 20:00' AT TIME ZONE 'America/New_York';
+SELECT timestamp '294276-12-31 20:00'::timestamptz;
