@@ -70,6 +70,16 @@ static bool can_lock_in_scan(const struct planner *planner, const struct planned
             (scan->scan.points && input->sorted));
 }
 
+/* Workers that take the next job of a queue need no full batch of candidates, only some more than
+ * they will lock: others may hold the first. */
+static void fetch_few(struct planner *planner, struct sql_plan *plan) {
+    enum { SPARE_ROWS = 32 };
+    struct sql_build build = {.arena = planner->arena};
+    if (plan->kind != SQL_PLAN_SCAN || !planner->select->limit || planner->select->offset) return;
+    plan->scan.limit = planner->select->limit;
+    plan->scan.offset = sql_build_const(&build, sql_datum_int(SQL_INT8, SPARE_ROWS), 0);
+}
+
 enum status planner_locked(struct planner *planner, struct bound_from *from,
                            struct sql_plan **out) {
     const struct bound_select *select = planner->select;
@@ -97,6 +107,7 @@ enum status planner_locked(struct planner *planner, struct bound_from *from,
     if (select->order_count > 0 && !input.sorted) {
         plan = planner_sort_input(planner, plan, outputs, false);
     }
+    fetch_few(planner, plan);
     if (can_lock_in_scan(planner, &input)) {
         input.plan->scan.for_write = true;
     } else {

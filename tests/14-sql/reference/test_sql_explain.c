@@ -42,6 +42,15 @@ SQL_TEST("7", 0, a_subplan_without_an_index_looks_only_at_rows_of_the_value_aske
     }
 }
 
+SQL_TEST("7", 0, who_takes_one_job_of_a_queue_reads_a_few_and_goes_on_if_need_be) {
+    fill_thousands(client);
+    assert_answer_has("on t (actual rows=33 loops=1)", client,
+                      COUNTED "SELECT id FROM t ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED");
+    assert_answer(
+        "id\n4000\nSELECT 1\n", client,
+        "SELECT id FROM t WHERE id / 4000 = 1 ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED");
+}
+
 SQL_TEST("7", 0, what_did_not_run_here_says_why) {
     fill_thousands(client);
     assert_answer_has("on t (never executed)\n", client,
