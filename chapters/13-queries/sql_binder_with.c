@@ -91,20 +91,10 @@ static enum status bind_write(struct binder *binder, const struct ast_with_item 
     return bind_with_columns(binder, with, columns, count);
 }
 
-/* How often the recursive queries that are being bound have been referred to. */
-static uint32_t open_references(const struct bound_with *with) {
-    uint32_t count = 0;
-    for (; with != NULL; with = with->next)
-        count += with->complete ? 0 : with->references;
-    return count;
-}
-
 static enum status bind_item(struct binder *binder, const struct ast_with_item *item,
                              struct bound_with *with) {
     if (item->write != NULL) return bind_write(binder, item, with);
     bool recursive = item->recursive;
-    const struct bound_with *older = binder->withs;
-    uint32_t references = open_references(older);
     if (recursive) {
         with->next = binder->withs;
         binder->withs = with;
@@ -112,8 +102,6 @@ static enum status bind_item(struct binder *binder, const struct ast_with_item *
     }
     TRY(bind_select(binder, item->query, SELECT_IN_FROM, &with->query));
     binder->recursive = NULL;
-    /* If it reads what a recursion around it found last, it has other rows at every step. */
-    with->query->correlated |= open_references(older) > references;
     struct bound_relation all = bound_subquery_relation(binder, with->query, with->name);
     with->recursive = with->references > 0;
     if (with->recursive) TRY(check_recursive(binder, with, item->query, all.columns));
@@ -153,6 +141,14 @@ static bool is_within_expression(const struct binder *binder, const struct bound
         if (!block->in_from) return true;
     }
     return false;
+}
+
+/* Whoever reads what a recursion found last, or a query that uses an outer row, has other rows each
+ * time, too. The recursive query as a whole has not. */
+static void mark_readers(struct binder *binder, const struct bound_with *with) {
+    if (with->complete && (with->write || !with->query->correlated)) return;
+    for (struct block *block = binder->block; block != with->home; block = block->around)
+        block->select->correlated |= with->complete || block->around != with->home;
 }
 
 enum status bind_with_reference(struct binder *binder, const struct ast_from *from,
@@ -197,6 +193,7 @@ enum status bind_with_reference(struct binder *binder, const struct ast_from *fr
                                 "a WITH query that uses an outer query's columns is not supported "
                                 "in a subquery");
     }
+    mark_readers(binder, with);
     *out = (struct bound_relation){.kind = BOUND_WITH,
                                    .name = from->alias != NULL ? from->alias : with->name,
                                    .with = with,
