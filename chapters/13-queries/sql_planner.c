@@ -430,7 +430,8 @@ enum status sql_plan_statement(struct arena *arena, const struct bound_statement
         with->shared = (struct sql_shared){.first = plan, .all = true};
     }
     TRY(plan_kind(arena, statement, out, error));
-    for (uint32_t i = 0; i < statement->subquery_count; i++) {
+    /* Outer queries first: only then is it known which of those within them are joined. */
+    for (uint32_t i = statement->subquery_count; i-- > 0;) {
         struct sql_subquery *subquery = statement->subqueries[i];
         if (subquery->joined) continue;
         struct sql_plan *plan = NULL;
