@@ -368,6 +368,7 @@ enum status planner_select(struct arena *arena, const struct bound_select *selec
     struct planner *planner = ARENA_NEW(arena, struct planner);
     struct bound_select *folded = ARENA_NEW(arena, struct bound_select);
     fold_limits(arena, select, folded);
+    TRY(planner_merge(arena, folded, error));
     TRY(planner_init(planner, arena, folded, error));
     if (select->rows != NULL) {
         *out = plan_values(planner);

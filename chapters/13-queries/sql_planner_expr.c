@@ -49,6 +49,31 @@ struct sql_expr *planner_remap(struct planner *planner, const struct sql_expr *e
     return copy;
 }
 
+static void substitute_in(struct arena *arena, struct sql_expr **place, uint32_t relation,
+                          const struct bound_output *outputs) {
+    struct sql_expr *expr = *place;
+    if (expr->kind == SQL_EXPR_COLUMN && expr->column.relation == relation)
+        *place = sql_expr_copy(arena, outputs[expr->column.index].expr);
+    for (uint32_t i = 0; i < expr->arg_count; i++)
+        substitute_in(arena, &expr->args[i], relation, outputs);
+    if (expr->kind == SQL_EXPR_AGGREGATE && expr->aggregate.filter)
+        substitute_in(arena, &expr->aggregate.filter, relation, outputs);
+}
+
+struct sql_expr *planner_substitute(struct arena *arena, const struct sql_expr *expr,
+                                    uint32_t relation, const struct bound_output *outputs) {
+    struct sql_expr *copy = sql_expr_copy(arena, expr);
+    substitute_in(arena, &copy, relation, outputs);
+    return copy;
+}
+
+size_t planner_size(const struct sql_expr *expr) {
+    size_t size = 1;
+    for (uint32_t i = 0; i < expr->arg_count; i++)
+        size += planner_size(expr->args[i]);
+    return size;
+}
+
 struct sql_expr *planner_conjunction(struct planner *planner, struct sql_expr **list,
                                      uint32_t count) {
     if (count == 0) return NULL;

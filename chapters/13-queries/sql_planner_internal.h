@@ -63,6 +63,11 @@ void planner_need(struct planner *planner, const struct sql_expr *expr);
  * twice. */
 struct sql_expr *planner_remap(struct planner *planner, const struct sql_expr *expr,
                                const struct planned *input);
+/* A copy in which the columns of `relation` are replaced by what a query computes for them. */
+struct sql_expr *planner_substitute(struct arena *arena, const struct sql_expr *expr,
+                                    uint32_t relation, const struct bound_output *outputs);
+/* Its nodes. */
+size_t planner_size(const struct sql_expr *expr);
 /* NULL if there is none, the expression itself if there is one, else an AND. */
 struct sql_expr *planner_conjunction(struct planner *planner, struct sql_expr **list,
                                      uint32_t count);
@@ -156,8 +161,26 @@ struct sql_plan *planner_output_rows(struct planner *planner, struct sql_plan *i
 struct planned planner_join(struct planner *planner, struct planned a, struct planned b,
                             enum sql_join_kind kind);
 
+/* ---- queries in FROM: views, subqueries, WITH ------------------------------------------------ */
+
+/* Only small outputs are substituted: x + x for x, in query after query, would double each time. */
+enum { PLANNER_SMALL_NODES = 100 };
+
+/* The query of a relation, if nobody else reads its rows and they need not all be made; or NULL. */
+const struct bound_select *planner_own_query(const struct bound_relation *relation);
+/* Makes those that only join and filter a part of the block (sql_planner_merge.c). What `select`
+ * points to is left as it is. */
+enum status planner_merge(struct arena *arena, struct bound_select *select,
+                          struct sql_error *error) MUST_CHECK;
+/* The relation with the conjuncts that may sink into it, which are used then, and without the
+ * outputs that are not needed (sql_planner_sink.c). */
+const struct bound_relation *planner_narrow(struct planner *planner, uint32_t relation);
+
 /* ---- queries within conditions (sql_planner_semi.c) ------------------------------------------ */
 
+/* Does it ask a query? Does it call a function that returns rows? */
+bool planner_has_query(struct sql_expr *expr);
+bool planner_has_rows(struct sql_expr *expr);
 /* Is it another one for each question? */
 bool planner_has_outer(struct sql_expr *expr);
 /* Has it the same rows whoever asks? */
@@ -171,6 +194,8 @@ enum status planner_unnest(struct planner *planner, const struct sql_expr *expr,
 /* ---- outer joins (sql_planner_outer.c) ------------------------------------------------------- */
 
 relation_set planner_from_relations(const struct bound_from *from);
+/* Is it NULL whenever all of its columns are? */
+bool planner_keeps_nulls(const struct sql_expr *expr);
 /* Makes those outer joins of `from` inner that the conditions at hand allow. */
 void planner_make_inner(struct planner *planner, struct bound_from *from);
 /* One that is an outer join. */

@@ -28,7 +28,7 @@ static struct sql_plan *add_mark(struct planner *planner, struct sql_plan *input
 
 /* A relation that is no table: what it yields has a plan of its own. */
 static enum status plan_subquery(struct planner *planner, uint32_t relation, struct planned *out) {
-    const struct bound_relation *bound = &planner->select->relations[relation];
+    const struct bound_relation *bound = planner_narrow(planner, relation);
     *out = (struct planned){.relations = (relation_set)1 << relation};
     if (bound->kind == BOUND_SET) {
         TRY(planner_set(planner, bound->set, &out->plan));

@@ -65,6 +65,8 @@ static bool any_rejects(const struct planner *planner, relation_set nulls) {
     return false;
 }
 
+bool planner_keeps_nulls(const struct sql_expr *expr) { return is_null_with(expr, UINT64_MAX); }
+
 /* ---- outer joins that are inner ------------------------------------------------------------- */
 
 relation_set planner_from_relations(const struct bound_from *from) {

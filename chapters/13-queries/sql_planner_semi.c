@@ -71,6 +71,10 @@ bool planner_can_unnest(const struct sql_expr *expr) {
     return plain;
 }
 
+bool planner_has_query(struct sql_expr *expr) { return !sql_expr_walk(expr, find_query, NULL); }
+
+bool planner_has_rows(struct sql_expr *expr) { return !sql_expr_walk(expr, find_rows, NULL); }
+
 /* An expression of the query as one over the block around it, where the query is a relation. */
 static struct sql_expr *lift(struct unnest *unnest, const struct sql_expr *expr) {
     struct arena *arena = unnest->planner->arena;

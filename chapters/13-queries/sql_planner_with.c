@@ -39,10 +39,21 @@ static enum status plan_recursive(const struct planner *reader, struct bound_wit
     return STATUS_OK;
 }
 
+static bool is_inline(const struct bound_with *with) {
+    return !with->write && with->references == 1 && !with->materialized && !with->recursive;
+}
+
+/* A WITH query with volatile calls makes them for all of its rows, as in PostgreSQL. */
+const struct bound_select *planner_own_query(const struct bound_relation *relation) {
+    if (relation->kind == BOUND_SUBQUERY) return relation->subquery;
+    if (relation->kind != BOUND_WITH || !is_inline(relation->with)) return NULL;
+    return relation->with->query->fickle ? NULL : relation->with->query;
+}
+
 enum status planner_with(struct planner *planner, const struct bound_relation *relation,
                          struct sql_plan **out) {
     struct bound_with *with = relation->with;
-    if (with->write == NULL && with->references == 1 && !with->materialized && !with->recursive) {
+    if (is_inline(with)) {
         return planner_select(planner->arena, with->query, out, planner->error);
     }
     if (with->shared.first == NULL && with->recursive) TRY(plan_recursive(planner, with));

@@ -70,6 +70,38 @@ TEST("3.1", 1, a_second_comparison_on_the_same_side_stays_a_filter) {
                 BY_KEY "(id < $1); Filter: (id <= $2)");
 }
 
+/* ---- through queries in FROM ----------------------------------------------------------------- */
+
+TEST("3.1", 0, a_query_that_only_filters_is_merged_into_its_block) {
+    expect_plan("",
+                "select n from (select id n, name from stone where id > 5) q order by n limit 3",
+                "Limit; " BY_KEY "(id > 5)");
+    expect_plan("", "with q as (select * from stone) select * from q where id = 5",
+                BY_KEY "(id = 5)");
+}
+
+TEST("3.1", 0, a_condition_on_what_rows_are_grouped_by_bounds_the_scan) {
+    expect_plan("", "select * from (select id, count(*) from stone group by id) q where id > $1",
+                "HashAggregate; Group Key: id; " BY_KEY "(id > $1)");
+}
+
+/* PostgreSQL 15 lets it sink, and counts 1.0 without 1.00. */
+TEST("3.1", 0, a_condition_that_tells_equal_values_apart_stays_above_their_group) {
+    expect_plan(
+        "", "select * from (select distinct name::numeric n from stone) q where n::text = '1.0'",
+        "Filter; Filter: ((n)::text = '1.0'::text); Unique; Seq Scan on stone");
+}
+
+TEST("3.1", 0, a_condition_on_a_union_bounds_each_of_its_scans) {
+    expect_plan("", "select * from (table stone union all table stone) q where id = 5",
+                "Append; " BY_KEY "(stone.id = 5); " BY_KEY "(stone.id = 5)");
+}
+
+TEST("3.1", 0, an_output_that_nobody_uses_is_not_read) {
+    expect_plan(BY_NAME, "select name from (select * from stone where name = 'a' limit 3) q",
+                "Limit; Index Only Scan using by_name on stone; Index Cond: (name = 'a'::text)");
+}
+
 /* ---- the choice ------------------------------------------------------------------------------ */
 
 TEST("3.2", 4, an_index_is_read_if_the_conditions_narrow_it) {

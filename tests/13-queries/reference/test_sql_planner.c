@@ -223,7 +223,7 @@ TEST("4", 1, what_on_says_of_the_side_kept_stays_at_the_join) {
 
 TEST("4", 1, a_row_that_may_be_in_a_list_is_not_certainly_outside) {
     assert_string_equal(
-        "Hash Anti Join|Hash Cond: (t.a = ANY_subquery.a) IS NOT FALSE|Seq Scan on t|Seq Scan on v",
+        "Hash Anti Join|Hash Cond: (t.a = v.a) IS NOT FALSE|Seq Scan on t|Seq Scan on v",
         explain("select * from t where a not in (select a from v)"));
 }
 

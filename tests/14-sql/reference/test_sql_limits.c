@@ -291,7 +291,7 @@ SQL_TEST("8", 0, a_long_value_that_every_row_of_a_batch_has_is_not_copied_for_al
         "SELECT count(*) FROM (SELECT DISTINCT * FROM v) s",
         "WITH w AS MATERIALIZED (SELECT * FROM v) SELECT max(x) FROM w",
         "SELECT max(y) FROM (SELECT lag(x) OVER () AS y FROM v) s",
-        "SELECT count(*) FROM v a JOIN v b USING (x, g)",
+        "SELECT count(*) FROM (TABLE v OFFSET 0) a JOIN (TABLE v OFFSET 0) b USING (x, g)",
         "DECLARE c CURSOR WITH HOLD FOR SELECT * FROM v",
         "SELECT array_agg(x) FROM v",
         "SELECT ARRAY(SELECT x FROM v)",

@@ -1,0 +1,159 @@
+/* sql_planner_sink.c - a query in FROM that keeps its own plan is asked for no more than is wanted.
+ *
+ * A condition on its columns becomes one of its WHERE, where it may bound a scan, and an output
+ * that nobody uses becomes NULL (PostgreSQL's qual_is_pushdown_safe and
+ * remove_unused_subquery_outputs). A query that takes rows together (groups, DISTINCT, partitions
+ * of windows, UNION) must lose all rows that belong together or none. So the condition may speak
+ * only of what they have in common, and may only compare that: 1.0 and 1.00 are one group, though
+ * their texts differ. */
+#include "sql_planner_internal.h"
+
+enum { COPIED_NODES_MAX = 20000 }; /* of one condition, for all queries of a set operation */
+
+/* ---- conditions ------------------------------------------------------------------------------ */
+
+/* Is it made of =, <, IN and the like, of columns and of what is known beforehand? */
+static bool only_compares(const struct sql_expr *expr) {
+    if (planner_strip(expr)->kind == SQL_EXPR_COLUMN || sql_expr_is_runtime_constant(expr))
+        return true;
+    enum sql_expr_kind kind = expr->kind;
+    const char *op = planner_operator(expr);
+    bool compares = kind == SQL_EXPR_AND || kind == SQL_EXPR_OR || kind == SQL_EXPR_NOT ||
+                    kind == SQL_EXPR_IS_NULL || kind == SQL_EXPR_IN ||
+                    (op && strstr("<= >= <>", op)) ||
+                    (kind == SQL_EXPR_QUANTIFIED && only_compares(expr->quantified.test));
+    for (uint32_t i = 0; i < expr->arg_count && compares; i++)
+        compares = only_compares(expr->args[i]);
+    return compares;
+}
+
+static bool is_among(const struct sql_expr *value, struct sql_expr *const *list, uint32_t count) {
+    for (uint32_t i = 0; i < count; i++)
+        if (sql_expr_equal(list[i], value)) return true;
+    return false;
+}
+
+static bool partitions_by(void *value, struct sql_expr *node) {
+    return node->kind != SQL_EXPR_WINDOW ||
+           is_among(value, node->args + node->window.arg_count, node->window.over->partition_count);
+}
+
+static bool is_in_distinct_on(const struct bound_select *query, uint32_t output) {
+    for (uint32_t i = 0; i < query->distinct_on_count; i++)
+        if (query->distinct_on[i] == output) return true;
+    return false;
+}
+
+/* May it be computed once more, or elsewhere? A query that is asked with nothing runs but once. */
+static bool is_repeatable(void *arg, struct sql_expr *node) {
+    (void)arg;
+    if (node->kind == SQL_EXPR_SUBQUERY) return node->arg_count == 0;
+    return node->kind != SQL_EXPR_CALL ||
+           (node->call.function->volatility != SQL_VOLATILE && !sql_expr_returns_rows(node));
+}
+
+struct sinking {
+    const struct bound_select *query;
+    bool small; /* the condition */
+};
+
+/* May a condition on this column be tested before the query does more than join? */
+static bool is_known_early(void *arg, struct sql_expr *node) {
+    const struct sinking *sinking = arg;
+    const struct bound_select *query = sinking->query;
+    if (node->kind != SQL_EXPR_COLUMN) return true;
+    if (node->column.index >= query->visible_count) return false; /* bound_relation.marked */
+    struct sql_expr *value = query->outputs[node->column.index].expr;
+    if (query->grouped && !is_among(value, query->groups, query->group_count)) return false;
+    if (query->distinct_on_count > 0 && !is_in_distinct_on(query, node->column.index)) return false;
+    for (uint32_t i = 0; query->windowed && i < query->output_count; i++)
+        if (!sql_expr_walk(query->outputs[i].expr, partitions_by, value)) return false;
+    if (planner_strip(value)->kind == SQL_EXPR_COLUMN) return true;
+    return sinking->small && planner_size(value) <= PLANNER_SMALL_NODES &&
+           sql_expr_walk(value, is_repeatable, NULL);
+}
+
+/* `condition` is over the query's columns, as those of `relation`. False if it must stay above. */
+static bool sink_into_query(struct arena *arena, struct bound_select *query,
+                            struct sql_expr *condition, uint32_t relation) {
+    struct sinking sinking = {query, planner_size(condition) <= PLANNER_SMALL_NODES};
+    bool together = query->grouped || query->windowed || query->distinct;
+    if (query->rows || query->limit || query->offset || query->lock_count > 0) return false;
+    if (together && !only_compares(condition)) return false;
+    if (!sql_expr_walk(condition, is_known_early, &sinking)) return false;
+    struct bound_from *from = &query->from;
+    ARENA_GROW(arena, from->conjuncts, from->conjunct_count);
+    from->conjuncts[from->conjunct_count++] =
+        planner_substitute(arena, condition, relation, query->outputs);
+    query->correlated |= planner_has_outer(condition);
+    return true;
+}
+
+/* Into each query that takes it. False if one does not: then it is tested above as well. */
+static bool sink_into_set(struct arena *arena, struct bound_set *set, struct sql_expr *condition,
+                          uint32_t relation) {
+    bool appends = set->kind == AST_UNION && set->all, all = true;
+    if (set->kind == AST_EXCEPT || (!appends && !only_compares(condition))) return false;
+    if (planner_size(condition) * set->count > COPIED_NODES_MAX) return false;
+    uint32_t width = set->queries[0]->visible_count;
+    struct bound_output *values = ARENA_ARRAY(arena, struct bound_output, width);
+    for (uint32_t i = 0; i < set->count; i++) {
+        for (uint32_t c = 0; c < width; c++)
+            values[c].expr = set->values[i][c];
+        struct sql_expr *own = planner_substitute(arena, condition, relation, values);
+        all &= sink_into_query(arena, set->queries[i], own, 0);
+    }
+    return all;
+}
+
+/* ---- outputs --------------------------------------------------------------------------------- */
+
+static void drop_outputs(struct arena *arena, struct bound_select *query, const bool *needed) {
+    struct sql_build build = {.arena = arena};
+    if (query->rows || query->fickle || (query->distinct && query->distinct_on_count == 0)) return;
+    query->outputs =
+        arena_dup(arena, query->outputs, sizeof(*query->outputs) * query->output_count);
+    for (uint32_t i = 0; i < query->visible_count; i++) {
+        struct sql_expr **value = &query->outputs[i].expr;
+        bool used = needed[i] || is_in_distinct_on(query, i) || planner_has_rows(*value);
+        for (uint32_t k = 0; k < query->order_count; k++)
+            used |= query->order[k].column == i;
+        if (!used) *value = sql_build_const(&build, sql_datum_null((*value)->type), 0);
+    }
+}
+
+/* ---- a relation ------------------------------------------------------------------------------ */
+
+static struct bound_set *copy_set(struct arena *arena, const struct bound_set *old) {
+    struct bound_set *set = arena_dup(arena, old, sizeof(*set));
+    set->queries = ARENA_ARRAY(arena, struct bound_select *, set->count);
+    for (uint32_t i = 0; i < set->count; i++)
+        set->queries[i] = arena_dup(arena, old->queries[i], sizeof(*old->queries[i]));
+    return set;
+}
+
+const struct bound_relation *planner_narrow(struct planner *planner, uint32_t relation) {
+    struct arena *arena = planner->arena;
+    const struct bound_relation *whole = &planner->select->relations[relation];
+    const struct bound_select *own = planner_own_query(whole);
+    struct bound_select *query = own ? arena_dup(arena, own, sizeof(*own)) : NULL;
+    struct bound_set *set = whole->kind == BOUND_SET ? copy_set(arena, whole->set) : NULL;
+    if (!query && !set) return whole;
+    for (uint32_t i = 0; i < planner->conjunct_count; i++) {
+        struct conjunct *conjunct = &planner->conjuncts[i];
+        if (conjunct->used || (conjunct->relations >> relation & 1) == 0) continue;
+        if (conjunct->relations == (relation_set)1 << relation &&
+            sql_expr_walk(conjunct->expr, is_repeatable, NULL))
+            conjunct->used = query ? sink_into_query(arena, query, conjunct->expr, relation)
+                                   : sink_into_set(arena, set, conjunct->expr, relation);
+        if (!conjunct->used) planner_need(planner, conjunct->expr);
+    }
+    if (query) drop_outputs(arena, query, planner->needed[relation]);
+    for (uint32_t i = 0; set && set->kind == AST_UNION && set->all && i < set->count; i++)
+        drop_outputs(arena, set->queries[i], planner->needed[relation]);
+    struct bound_relation *narrow = arena_dup(arena, whole, sizeof(*whole));
+    narrow->kind = query ? BOUND_SUBQUERY : BOUND_SET;
+    narrow->subquery = query;
+    narrow->set = set;
+    return narrow;
+}
