@@ -45,7 +45,7 @@ enum status sql_date_convert(struct sql_eval_context *context, const struct sql_
                    : out->type == SQL_TIMESTAMPTZ
                        ? sql_from_local(sql_clock_zone(context->clock), us)
                        : us;
-    return calendar_holds(out->integer) ? STATUS_OK : out_of_range("timestamp", error);
+    return STATUS_OK;
 }
 
 enum status sql_time_to_interval(UNUSED struct sql_eval_context *context,
@@ -309,6 +309,7 @@ SCALAR(at_named_zone) {
     TRY(sql_zone_find(context->clock, args[0].text, &room, &zone, error));
     int64_t us = out->integer = args[1].integer;
     if (sql_is_infinite(args[1].type, us)) return STATUS_OK;
+    if (!calendar_holds(us)) return out_of_range("timestamp", error); /* a cast may leave it */
     out->integer =
         args[1].type == SQL_TIMESTAMPTZ ? sql_to_local(zone, us) : sql_from_local(zone, us);
     return calendar_holds(out->integer) ? STATUS_OK : out_of_range("timestamp", error);

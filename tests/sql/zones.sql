@@ -39,4 +39,4 @@ SET TIME ZONE 'America/New_York';
 SELECT timestamptz '294276-12-31 20:00Z' AT TIME ZONE interval '500000 hours';
 SELECT timestamptz '294276-12-31 20:00Z' AT TIME ZONE 'Asia/Tokyo';
 SELECT timestamp '294276-12-31 20:00' AT TIME ZONE 'America/New_York';
-SELECT timestamp '294276-12-31 20:00'::timestamptz;
+SELECT timestamp '294276-12-31 20:00' > now();
