@@ -343,6 +343,7 @@ enum status sql_result_unpack(struct slice bytes, struct arena *arena, struct sq
                               struct sql_error *error) {
     const ProgramResult *wire =
         (const ProgramResult *)rpc_unpack(&program_result__descriptor, bytes, arena);
+    if (!wire) TRY(sql_budget_check(arena->budget, bytes.len + sizeof(*wire), error));
     if (wire != NULL && strlen(wire->sqlstate) == 5) return take_error(wire, error);
     bool valid = wire != NULL && wire->row_count <= SQL_BATCH_ROWS;
     struct reader reader = reader_of(valid ? rpc_slice(wire->values) : SLICE_EMPTY);

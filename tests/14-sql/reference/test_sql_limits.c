@@ -438,3 +438,14 @@ SQL_TEST("8", 0, the_descriptors_between_the_actions_of_an_alter_table_count) {
         "53200", client,
         repeated("ALTER TABLE t ADD b int", ", ADD CONSTRAINT c%d CHECK (a > 0)", 300, ""));
 }
+
+SQL_TEST("8", 0, results_of_a_range_that_do_not_fit_are_not_called_malformed) {
+    run(client,
+        "CREATE TABLE t AS SELECT g, repeat('ab', 200) AS s FROM generate_series(1, 3000) g");
+    for (int kilobytes = 128; kilobytes < 1024; kilobytes += 64) {
+        char script[100];
+        snprintf(script, sizeof(script), "SET statement_memory = '%dkB'", kilobytes);
+        run(client, script);
+        assert_null(strstr(run(client, "SELECT g, s FROM t WHERE s = s || ''"), "XX000"));
+    }
+}
