@@ -338,20 +338,22 @@ void sql_system_forget(struct sql_session *session) {
 
 static bool may_add(struct system_rows *rows) {
     enum { STEPS_A_ROW = 1000 };
-    return pace_step(arena_pace(&rows->system->arena), STEPS_A_ROW) &&
-           budget_exceeded(rows->system->arena.budget, 0) == NULL;
+    struct arena *arena = &rows->system->arena;
+    if (rows->status == STATUS_OK) rows->status = sql_budget_check(arena->budget, 0, rows->error);
+    return rows->status == STATUS_OK && pace_step(arena_pace(arena), STEPS_A_ROW);
 }
 
 /* Integers and texts take the column's type as they are; an array comes as a text. */
-static struct sql_datum to_type(struct arena *arena, struct sql_datum value, enum sql_type type) {
-    struct sql_error error;
+static struct sql_datum to_type(struct system_rows *rows, struct sql_datum value,
+                                enum sql_type type) {
     if (value.is_null || !sql_type_is_array(type)) {
         value.type = type;
         return value;
     }
-    enum status status = sql_datum_parse(arena, NULL, SQL_TYPED(type), value.text, &value, &error);
-    assert(status == STATUS_OK);
-    return value;
+    if (rows->status == STATUS_OK)
+        rows->status = sql_datum_parse(&rows->system->arena, NULL, SQL_TYPED(type), value.text,
+                                       &value, rows->error);
+    return rows->status == STATUS_OK ? value : sql_datum_null(type);
 }
 
 void system_add_row(struct system_rows *rows, const struct sql_datum *values, size_t count) {
@@ -359,16 +361,16 @@ void system_add_row(struct system_rows *rows, const struct sql_datum *values, si
     struct arena *arena = &rows->system->arena;
     uint32_t visible = table->column_count - 1;
     uint32_t row = rows->page.count;
-    struct row_field *fields = mem_zalloc(sizeof(*fields) * visible);
     struct sql_datum key = number(row);
     struct buf bytes = BUF_INIT;
     size_t given = 0;
     if (!may_add(rows)) return; /* whoever made the cursor finds out why */
+    struct row_field *fields = mem_zalloc(sizeof(*fields) * visible);
     for (uint32_t c = 0; c < visible; c++) {
         bool constant = rows->constants[c].type != SQL_UNKNOWN;
         fields[c].column_id = c + 1;
         fields[c].value = constant ? rows->constants[c]
-                                   : to_type(arena, values[given++], table->columns[c].type.type);
+                                   : to_type(rows, values[given++], table->columns[c].type.type);
     }
     assert(given == count);
     ARENA_GROW(arena, rows->keys, row);

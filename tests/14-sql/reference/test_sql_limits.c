@@ -449,3 +449,14 @@ SQL_TEST("8", 0, results_of_a_range_that_do_not_fit_are_not_called_malformed) {
         assert_null(strstr(run(client, "SELECT g, s FROM t WHERE s = s || ''"), "XX000"));
     }
 }
+
+SQL_TEST("8", 0, memory_may_end_at_any_row_of_the_catalog) {
+    const char *script = "SELECT count(proargtypes) FROM pg_proc";
+    char *whole = mem_strdup(run(client, script));
+    for (uint64_t kilobytes = 1; kilobytes < 400; kilobytes++) {
+        node_memory(client)->limit_bytes = memory_used(client) + (kilobytes << 10);
+        const char *answer = run(client, script);
+        if (!strstr(answer, "53200")) assert_string_equal(whole, answer);
+    }
+    mem_free(whole);
+}
