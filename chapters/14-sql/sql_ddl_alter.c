@@ -400,6 +400,8 @@ enum status alter_check_views(struct alter *alter) {
         const struct sql_table *view = views.items[i];
         uint64_t meaning;
         enum status status = ddl_check_view(ddl, view, &meaning);
+        if (status != STATUS_OK && strcmp(ddl->error->sqlstate, SQLSTATE_OUT_OF_MEMORY) == 0)
+            return status;
         if (status == STATUS_OK && meaning != alter->meanings[i]) status = STATUS_INVALID;
         if (status == STATUS_OK) continue;
         if (status != STATUS_INVALID) return status;

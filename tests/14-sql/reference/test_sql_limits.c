@@ -460,3 +460,20 @@ SQL_TEST("8", 0, memory_may_end_at_any_row_of_the_catalog) {
     }
     mem_free(whole);
 }
+
+/* With ever more memory the answer is anything but `wrong`, and in the end `tag`. */
+static void assert_never(struct client *client, const char *wrong, const char *script,
+                         const char *tag) {
+    for (uint64_t room_bytes = 256;; room_bytes += 256) {
+        assert_true(room_bytes < 4 << 20);
+        node_memory(client)->limit_bytes = memory_used(client) + room_bytes;
+        const char *answer = run(client, script);
+        assert_null(strstr(answer, wrong));
+        if (strcmp(answer, tag) == 0) return;
+    }
+}
+
+SQL_TEST("8", 0, a_view_is_not_blamed_when_memory_ends_while_it_is_checked) {
+    run(client, "CREATE TABLE t (a int, b int); CREATE VIEW v AS SELECT a + 1 AS a FROM t");
+    assert_never(client, "2BP01", "ALTER TABLE t DROP b", "ALTER TABLE\n");
+}
