@@ -112,12 +112,15 @@ struct worker {
     uint64_t max_rows;
     enum outcome outcome;
     struct sql_error why; /* it is to be taken back, or was; no SQLSTATE: it goes well */
+    /* A step's descriptors. Of no budget: a job that lacks memory is read to be taken back. */
+    struct arena read;
 };
 
-static enum status load(struct sql_job_slice *slice, uint64_t id, JobDescriptor **job,
+static enum status load(struct worker *worker, struct sql_job_slice *slice, JobDescriptor **job,
                         struct sql_error *error) {
     struct error lower = {.status = STATUS_NOT_FOUND};
-    enum status status = read_job(sql_transaction(slice->session), id, slice->arena, job, &lower);
+    enum status status =
+        read_job(sql_transaction(slice->session), worker->id, &worker->read, job, &lower);
     return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
 }
 
@@ -149,8 +152,8 @@ static enum status walk_on(struct sql_job_slice *slice, JobDescriptor *job, uint
 }
 
 /* If no row needed a write, a new transaction notes the progress: the rows may change meanwhile. */
-static enum status work(const struct worker *worker, struct sql_job_slice *slice,
-                        JobDescriptor *job, struct sql_error *error) {
+static enum status work(struct worker *worker, struct sql_job_slice *slice, JobDescriptor *job,
+                        struct sql_error *error) {
     struct sql_session *session = slice->session;
     const JobDescriptor before = *job;
     JobDescriptor *stored = NULL;
@@ -161,7 +164,7 @@ static enum status work(const struct worker *worker, struct sql_job_slice *slice
     TRY(walk_on(slice, job, worker->max_rows, error));
     if (txn_has_writes(session->txn)) return STATUS_OK;
     sql_transaction_rollback(session);
-    TRY(load(slice, job->id, &stored, error));
+    TRY(load(worker, slice, &stored, error));
     bool overtaken = stored->finished || stored->pass != before.pass || stored->rows != before.rows;
     return overtaken ? sql_error_from_status(error, STATUS_CONFLICT) : STATUS_OK;
 }
@@ -188,7 +191,7 @@ static enum status step(struct worker *worker, struct sql_job_slice *slice,
     struct sql_session *session = slice->session;
     struct error lower = {.status = STATUS_OK};
     JobDescriptor *job = NULL;
-    TRY(load(slice, worker->id, &job, error));
+    TRY(load(worker, slice, &job, error));
     bool elsewhere = job->node_id != worker->server->options.node_id;
     if (worker->adopted && elsewhere && is_leased(worker->server, job)) {
         worker->outcome = JOB_LOST;
@@ -215,11 +218,13 @@ static enum status run_step(struct worker *worker, struct sql_error *error) {
     struct arena arena;
     struct sql_job_slice slice = {.session = session, .arena = &arena};
     arena_init_from(&arena, &session->memory);
+    arena_init(&worker->read, 0);
     sql_statement_begin(session);
     session->request.cancel = worker->cancel;
     session->catalog.pins = &pins;
     enum status status = sql_statement_end(session, step(worker, &slice, error), error);
     sql_catalog_pins_release(&pins);
+    arena_deinit(&worker->read);
     arena_deinit(&arena);
     sql_session_free(session);
     return status;

@@ -477,3 +477,8 @@ SQL_TEST("8", 0, a_view_is_not_blamed_when_memory_ends_while_it_is_checked) {
     run(client, "CREATE TABLE t (a int, b int); CREATE VIEW v AS SELECT a + 1 AS a FROM t");
     assert_never(client, "2BP01", "ALTER TABLE t DROP b", "ALTER TABLE\n");
 }
+
+SQL_TEST("8", 0, a_job_is_not_called_damaged_when_memory_ends_while_it_is_read) {
+    run(client, "CREATE TABLE t (a int)");
+    assert_never(client, "XX001", "CREATE INDEX ON t (a)", "CREATE INDEX\n");
+}
