@@ -35,6 +35,7 @@ enum status sql_read_hex(struct arena *arena, struct slice text, struct slice *o
         room[digits / 2] = (uint8_t)(room[digits / 2] << 4 | value);
         digits++;
     }
+    TRY(sql_pace_check(arena_pace(arena), error));
     if (digits % 2 != 0)
         return sql_error_set(error, SQLSTATE_INVALID_PARAMETER_VALUE,
                              "invalid hexadecimal data: odd number of digits");

@@ -6,6 +6,7 @@
 #include "row_codec.h"
 #include "sql_json.h"
 #include "sql_regex.h"
+#include "sql_text.h"
 
 enum { ROUNDS = 3000 };
 
@@ -168,4 +169,21 @@ TEST("1", 4, no_pattern_goes_on_when_it_is_stopped) {
         arena_deinit(&arena);
         budget_deinit(&budget);
     }
+}
+
+static enum status cancel(void *arg) {
+    (void)arg;
+    return STATUS_CANCELLED;
+}
+
+TEST("1", 0, a_cancel_between_two_hexadecimal_digits_is_no_mistake_in_them) {
+    struct pace pace = {.ask = cancel, .steps = PACE_STEPS - 2};
+    struct budget memory = {.pace = &pace};
+    struct arena arena;
+    struct slice bytes;
+    struct sql_error error;
+    arena_init_from(&arena, &memory);
+    assert_status(STATUS_CANCELLED, sql_read_hex(&arena, slice_of_string("00ff"), &bytes, &error));
+    arena_deinit(&arena);
+    budget_deinit(&memory);
 }
