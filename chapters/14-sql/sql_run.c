@@ -48,6 +48,13 @@ static const struct sql_plan *reading_part(const struct sql_plan *plan) {
     return sql_plan_writes(plan->kind) ? plan->left : plan;
 }
 
+/* Is there one source of rows at most? Its scan is open before the first row is written. */
+static bool has_one_source(const struct sql_plan *plan) {
+    while (plan->left && !plan->right)
+        plan = plan->left;
+    return !plan->right && plan->kind != SQL_PLAN_SHARED;
+}
+
 enum status sql_run_start(struct sql_session *session, const struct sql_execution_request *request,
                           struct sql_run **out, struct sql_error *error) {
     struct sql_run *run = sql_run_kept(request->memory, NULL, 0);
@@ -57,8 +64,9 @@ enum status sql_run_start(struct sql_session *session, const struct sql_executio
     const struct bound_statement *bound = request->prepared->bound;
     const struct sql_plan *first = request->prepared->plan;
     if (bound->write_count > 0) first = bound->writes[0]->shared.first;
-    /* A subquery may be asked for the first time when its statement has written some rows. */
-    if (bound->write_count > 0 || (sql_plan_writes(first->kind) && bound->subquery_count > 0)) {
+    /* A subquery, or a second scan, may begin when its statement has written some rows. */
+    bool reads_late = bound->subquery_count > 0 || !has_one_source(first);
+    if (bound->write_count > 0 || (sql_plan_writes(first->kind) && reads_late)) {
         run->since = txn_savepoint(run->source.txn);
         run->source.since = &run->since;
     }
