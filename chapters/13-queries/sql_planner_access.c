@@ -216,6 +216,17 @@ static struct sql_expr *recheck(struct planner *planner, const struct access *ac
     return planner_conjunction(planner, list, count);
 }
 
+/* The conditions on this table alone that the bounds leave to a filter. */
+static struct sql_expr *left_over(struct planner *planner, const struct access *access) {
+    struct sql_expr **list =
+        ARENA_ARRAY(planner->arena, struct sql_expr *, planner->conjunct_count);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < planner->conjunct_count; i++) {
+        if (planner_is_available(planner, access, i)) list[count++] = planner->conjuncts[i].expr;
+    }
+    return planner_conjunction(planner, list, count);
+}
+
 /* One way to the rows; after try_index also its scan, but for the columns, and what it costs. */
 struct candidate {
     struct access access;
@@ -253,7 +264,8 @@ static void try_index(struct planner *planner, struct candidate *candidate, bool
     planner_estimate(out.plan);
     candidate->scan = out;
     candidate->cost = order_matters(planner->select)
-                          ? planner_ordered_cost(out.plan, out.sorted, planner->select)
+                          ? planner_ordered_cost(out.plan, left_over(planner, access), out.sorted,
+                                                 planner->select)
                           : out.plan->cost;
 }
 

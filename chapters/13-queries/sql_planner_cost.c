@@ -18,6 +18,8 @@ static const double FETCH_COST = 1.0;    /* one more key or range to ask for */
 static const double BUILD_COST = 0.02;   /* a row put into a hash table */
 static const double LOOKUP_COST = 0.015; /* a row fetched by an entry, one of many */
 static const double SORT_COST = 0.01;
+static const double PAGE_ROWS = 20;    /* a LIMIT that is not known yet */
+static const double WALK_CAUTION = 10; /* the rows that a filter keeps may all lie at the far end */
 
 static const size_t POINTS_MAX = 16384;
 
@@ -61,32 +63,57 @@ static const struct sql_column_statistics *statistics_of(const struct sql_plan_s
     return column->expression != NULL ? NULL : scan->table->columns[column->column].statistics;
 }
 
-/* A comparison of a column with a constant says something, all else is guessed. */
+/* Of what a filter compares. A scan that has no columns yet speaks of the table's. */
+static const struct sql_column_statistics *statistics_for(const struct sql_plan_scan *scan,
+                                                          const struct sql_expr *expr) {
+    if (expr->kind != SQL_EXPR_COLUMN) return NULL;
+    uint32_t column = scan->columns ? scan->columns[expr->column.index] : expr->column.index;
+    return scan->table->columns[column].statistics;
+}
+
+/* The upper end that a part of the filter sets to `side`; or NULL. */
+static const struct sql_expr *upper_end(const struct sql_expr *filter,
+                                        const struct sql_expr *side) {
+    for (uint32_t i = 0; filter->kind == SQL_EXPR_AND && i < filter->arg_count; i++) {
+        struct comparison other = planner_comparison(filter->args[i]);
+        if (other.op[0] == '<' && sql_expr_equal(other.side, side)) return other.value;
+    }
+    return NULL;
+}
+
+/* As the same condition would count in bounds. A lower end counts among the rows that its upper end
+ * lets through: the two are far from independent. */
+static double comparison_fraction(const struct sql_plan_scan *scan, struct comparison test) {
+    if (test.op[0] == 0) return FILTER_FRACTION;
+    const struct sql_column_statistics *column = statistics_for(scan, test.side);
+    if (test.op[0] == '=') return equal_fraction(column, test.value);
+    if (test.op[0] == '<') return range_fraction(column, NULL, test.value);
+    const struct sql_expr *high = upper_end(scan->filter, test.side);
+    return range_fraction(column, test.value, high) /
+           (high ? range_fraction(column, NULL, high) : 1);
+}
+
 static double condition_fraction(const struct sql_plan_scan *scan, const struct sql_expr *expr) {
-    const char *op = planner_operator(expr);
-    const struct sql_expr *column = op == NULL ? NULL : planner_strip(expr->args[0]);
-    if (column == NULL || column->kind != SQL_EXPR_COLUMN || known(expr->args[1]) == NULL)
-        return FILTER_FRACTION;
-    const struct sql_column_statistics *statistics =
-        scan->table->columns[scan->columns[column->column.index]].statistics;
-    if (statistics == NULL) return FILTER_FRACTION;
-    if (strcmp(op, "=") == 0) return equal_fraction(statistics, expr->args[1]);
-    if (strcmp(op, "<") == 0 || strcmp(op, "<=") == 0)
-        return range_fraction(statistics, NULL, expr->args[1]);
-    if (strcmp(op, ">") == 0 || strcmp(op, ">=") == 0)
-        return range_fraction(statistics, expr->args[1], NULL);
-    return FILTER_FRACTION;
+    double fraction = expr->kind == SQL_EXPR_AND ? 1 : 0;
+    if (expr->kind == SQL_EXPR_AND) {
+        for (uint32_t i = 0; i < expr->arg_count; i++)
+            fraction *= condition_fraction(scan, expr->args[i]);
+    } else if (expr->kind == SQL_EXPR_OR) {
+        for (uint32_t i = 0; i < expr->arg_count; i++)
+            fraction += (1 - fraction) * condition_fraction(scan, expr->args[i]);
+    } else if (expr->kind == SQL_EXPR_IN && !expr->negated) {
+        for (uint32_t i = 1; i < expr->arg_count; i++)
+            fraction +=
+                equal_fraction(statistics_for(scan, planner_strip(expr->args[0])), expr->args[i]);
+    } else {
+        fraction = comparison_fraction(scan, planner_comparison(expr));
+    }
+    return fraction < 1 ? fraction : 1;
 }
 
 static double filter_fraction(const struct sql_plan_scan *scan) {
-    const struct sql_expr *filter = scan->filter;
-    if (filter == NULL) return 1;
-    if (scan->table->rows == 0) return FILTER_FRACTION;
-    if (filter->kind != SQL_EXPR_AND) return condition_fraction(scan, filter);
-    double fraction = 1;
-    for (uint32_t i = 0; i < filter->arg_count; i++)
-        fraction *= condition_fraction(scan, filter->args[i]);
-    return fraction;
+    if (scan->filter == NULL) return 1;
+    return scan->table->rows == 0 ? FILTER_FRACTION : condition_fraction(scan, scan->filter);
 }
 
 /* ---- operators ------------------------------------------------------------------------------- */
@@ -162,10 +189,23 @@ static double limit_rows(const struct sql_expr *limit, double rows) {
     return count < rows ? count : rows;
 }
 
-double planner_ordered_cost(const struct sql_plan *scan, bool sorted,
+/* What share of its `rows` a scan in the block's order reads until the LIMIT is reached, if its
+ * filter keeps `kept` of them. */
+static double share_read(double rows, double kept, const struct bound_select *select) {
+    if (!select->limit) return 1;
+    double wanted = known(select->limit) ? limit_rows(select->limit, rows) : PAGE_ROWS;
+    if (known(select->offset)) wanted += limit_rows(select->offset, rows);
+    double read = wanted * (1 + WALK_CAUTION * (rows - kept) / kept);
+    return read < rows ? read / rows : 1;
+}
+
+double planner_ordered_cost(const struct sql_plan *plan, struct sql_expr *filter, bool sorted,
                             const struct bound_select *select) {
-    if (!sorted) return scan->cost + SORT_COST * scan->rows;
-    return FETCH_COST + scan->cost * limit_rows(select->limit, scan->rows) / scan->rows;
+    struct sql_plan_scan scan = plan->scan;
+    scan.filter = filter;
+    double kept = at_least_one(plan->rows * (filter ? condition_fraction(&scan, filter) : 1));
+    if (!sorted) return plan->cost + SORT_COST * kept;
+    return FETCH_COST + (plan->cost - FETCH_COST) * share_read(plan->rows, kept, select);
 }
 
 void planner_estimate(struct sql_plan *plan) {

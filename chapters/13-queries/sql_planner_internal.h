@@ -54,6 +54,13 @@ struct access {
     bool *needed; /* by column of the table: asked for by what is not taken, or above */
 };
 
+/* `side op value`, however it was written: the value is a runtime constant. */
+struct comparison {
+    const char *op; /* "=", "<", "<=", ">", ">="; "": the expression is something else */
+    const struct sql_expr *side; /* stripped */
+    struct sql_expr *value;
+};
+
 /* ---- expressions ---------------------------------------------------------------------------- */
 
 relation_set planner_relations(const struct sql_expr *expr);
@@ -80,6 +87,7 @@ const struct sql_expr *planner_strip(const struct sql_expr *expr);
 const char *planner_operator(const struct sql_expr *expr);
 /* Is it an equality whose sides have the same hash whenever it is true? */
 bool planner_is_hashable(const struct sql_expr *expr);
+struct comparison planner_comparison(const struct sql_expr *expr);
 
 /* ---- nodes ---------------------------------------------------------------------------------- */
 
@@ -125,6 +133,8 @@ void planner_look_up(struct planner *planner, struct sql_plan *join);
 /* Do the index's entries have this column of the table? */
 bool planner_index_has(const struct sql_table *table, const struct sql_index *index,
                        uint32_t column);
+/* Is conjunct `i` still free, and does it speak of this relation alone? */
+bool planner_is_available(const struct planner *planner, const struct access *access, uint32_t i);
 /* What part of access->index is to be read (sql_planner_scan.c). */
 void planner_find_bounds(struct planner *planner, struct access *access);
 /* Plans a query. */
@@ -231,8 +241,8 @@ void planner_estimate(struct sql_plan *plan);
 double planner_join_rows(const struct sql_plan *left, const struct sql_plan *right,
                          uint32_t key_count);
 /* What it costs to have the rows of a scan in the block's order, as many as its LIMIT lets
- * through. */
-double planner_ordered_cost(const struct sql_plan *scan, bool sorted,
+ * through. `filter`, over the table's columns, is still to be tested; or NULL. */
+double planner_ordered_cost(const struct sql_plan *scan, struct sql_expr *filter, bool sorted,
                             const struct bound_select *select);
 /* Of a join whose left side would be this scan. Sets what the scan itself costs, and its rows. */
 double planner_lookup_cost(const struct sql_plan *join, struct sql_plan *scan);

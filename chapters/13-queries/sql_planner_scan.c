@@ -38,18 +38,23 @@ static bool is_comparison(const char *op) {
            strcmp(op, ">") == 0 || strcmp(op, ">=") == 0;
 }
 
+struct comparison planner_comparison(const struct sql_expr *expr) {
+    const char *op = planner_operator(expr);
+    if (!op || !is_comparison(op)) return (struct comparison){.op = ""};
+    if (sql_expr_is_runtime_constant(expr->args[1]))
+        return (struct comparison){op, planner_strip(expr->args[0]), expr->args[1]};
+    if (!sql_expr_is_runtime_constant(expr->args[0])) return (struct comparison){.op = ""};
+    return (struct comparison){mirrored(op), planner_strip(expr->args[1]), expr->args[0]};
+}
+
 static bool match_comparison(struct planner *planner, const struct sql_expr *expr,
                              const struct sql_expr *indexed, struct key_term *out) {
-    const char *op = planner_operator(expr);
-    if (op == NULL || !is_comparison(op)) return false;
-    bool first = sql_expr_equal(planner_strip(expr->args[0]), indexed);
-    struct sql_expr *value = expr->args[first ? 1 : 0];
-    if (!first && !sql_expr_equal(planner_strip(expr->args[1]), indexed)) return false;
-    if (!is_key_value(value, indexed->type)) return false;
-    if (!first) op = mirrored(op);
-    *out = (struct key_term){.op = op, .count = 1};
+    struct comparison test = planner_comparison(expr);
+    if (test.op[0] == 0 || !sql_expr_equal(test.side, indexed)) return false;
+    if (!is_key_value(test.value, indexed->type)) return false;
+    *out = (struct key_term){.op = test.op, .count = 1};
     out->args = ARENA_ARRAY(planner->arena, struct sql_expr *, 1);
-    out->args[0] = value;
+    out->args[0] = test.value;
     return true;
 }
 
@@ -95,8 +100,7 @@ static bool match(struct planner *planner, const struct sql_expr *expr,
            match_or(planner, expr, indexed, out);
 }
 
-/* Is it still free, and does it speak of this relation alone? */
-static bool is_available(const struct planner *planner, const struct access *access, uint32_t i) {
+bool planner_is_available(const struct planner *planner, const struct access *access, uint32_t i) {
     const struct conjunct *conjunct = &planner->conjuncts[i];
     return !conjunct->used && !access->taken[i] &&
            conjunct->relations == (relation_set)1 << access->relation;
@@ -109,7 +113,7 @@ static uint32_t find_equality(struct planner *planner, const struct access *acce
     uint32_t best = UINT32_MAX;
     for (uint32_t i = 0; i < planner->conjunct_count; i++) {
         struct key_term term;
-        if (!is_available(planner, access, i)) continue;
+        if (!planner_is_available(planner, access, i)) continue;
         if (!match(planner, planner->conjuncts[i].expr, indexed, &term)) continue;
         if (strcmp(term.op, "=") != 0 || (best != UINT32_MAX && term.count >= out->count)) continue;
         best = i;
@@ -138,7 +142,7 @@ static void find_range(struct planner *planner, struct access *access,
                        const struct sql_expr *indexed) {
     for (uint32_t i = 0; i < planner->conjunct_count; i++) {
         struct key_term term;
-        if (!is_available(planner, access, i)) continue;
+        if (!planner_is_available(planner, access, i)) continue;
         if (!match_comparison(planner, planner->conjuncts[i].expr, indexed, &term)) continue;
         if (term.op[0] != '=')
             access->taken[i] = take_bound(&access->bounds, term.op, term.args[0]);

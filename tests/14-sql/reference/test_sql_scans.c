@@ -1,0 +1,60 @@
+/* test_sql_scans.c - everyday queries read few rows of a table, with statistics and without. That
+ * their answers are right is the matter of tests/sql/scans.sql. */
+#include <stdio.h>
+#include <string.h>
+
+#include "harness.h"
+#include "session_fixture.h"
+
+/* 5,000 rows; `few` has ten values, `many` has 2,500, `rare` is NULL but once in a thousand. */
+static void fill(struct client *client) {
+    run(client, "CREATE TABLE t (id int PRIMARY KEY, few int, many int, at int, plain int, s text, "
+                "rare int); CREATE INDEX by_few ON t (few, at); CREATE INDEX by_many ON t (many);"
+                "CREATE INDEX by_at ON t (at); CREATE INDEX by_s ON t (s);"
+                "CREATE INDEX by_rare ON t (rare)");
+    assert_answer("INSERT 0 5000\n", client,
+                  "INSERT INTO t SELECT i, i % 10, nullif(i / 2, 7), i, i, 'n' || i, "
+                  "CASE WHEN i % 1000 = 0 THEN i END FROM generate_series(0, 4999) i");
+}
+
+static void expect(struct client *client, const char *query, const char *part) {
+    char text[400];
+    snprintf(text, sizeof(text), "EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF) %s", query);
+    assert_answer_has(part, client, text);
+}
+
+static void with_and_without_statistics(struct client *client, void (*check)(struct client *)) {
+    fill(client);
+    check(client);
+    run(client, "ANALYZE t");
+    check(client);
+}
+
+/* ---- the index of the order, or that of a condition ------------------------------------------ */
+
+static void check_rare_rows(struct client *client) {
+    expect(client, "SELECT * FROM t WHERE many = 13 ORDER BY id DESC LIMIT 1", "using by_many");
+    expect(client, "SELECT * FROM t WHERE 13 = many ORDER BY at LIMIT 1", "using by_many");
+    expect(client, "SELECT * FROM t WHERE many IN (13, 14) ORDER BY at LIMIT 1", "using by_many");
+    expect(client, "SELECT * FROM t WHERE many = 1 OR many = 2 ORDER BY at LIMIT 1",
+           "using by_many");
+    expect(client, "SELECT (SELECT s FROM t WHERE many = x ORDER BY at LIMIT 1) FROM abs(13) x",
+           "using by_many");
+    expect(client, "SELECT * FROM t WHERE many = (SELECT 13) ORDER BY id LIMIT 1", "using by_many");
+}
+
+SQL_TEST("8", 0, rare_rows_are_not_sought_along_the_index_of_the_order) {
+    with_and_without_statistics(client, check_rare_rows);
+    expect(client, "SELECT * FROM t WHERE at BETWEEN 2500 AND 2510 ORDER BY id LIMIT 5",
+           "using by_at");
+}
+
+static void check_common_rows(struct client *client) {
+    expect(client, "SELECT * FROM t WHERE many > 13 ORDER BY at LIMIT 5", "using by_at");
+    expect(client, "SELECT * FROM t ORDER BY at LIMIT (SELECT 5) OFFSET 5",
+           "using by_at on t (actual rows=10 ");
+}
+
+SQL_TEST("8", 0, common_rows_are_sought_along_the_index_of_the_order) {
+    with_and_without_statistics(client, check_common_rows);
+}
