@@ -36,7 +36,8 @@ static void add_line(struct explain *explain, uint32_t indent, struct buf *text)
 /* ---- what a node is called ------------------------------------------------------------------ */
 
 static bool reads_part(const struct sql_plan_scan *scan) {
-    return scan->bounds.equal_count > 0 || scan->bounds.low != NULL || scan->bounds.high != NULL;
+    return scan->bounds.equal_count > 0 || scan->bounds.low != NULL || scan->bounds.high != NULL ||
+           scan->bounds.not_null;
 }
 
 static void print_scan_name(const struct sql_plan_scan *scan, struct buf *out) {
@@ -183,6 +184,13 @@ static void print_bound(const struct explain *explain, const struct sql_plan_sca
     buf_append_string(out, any ? "))" : ")");
 }
 
+static void print_test(const struct explain *explain, const struct sql_plan_scan *scan, uint32_t i,
+                       const char *test, struct buf *out) {
+    buf_append_string(out, i > 0 ? " AND (" : "(");
+    print_key_name(explain, scan, i, out);
+    buf_printf(out, " %s)", test);
+}
+
 static void print_values(const struct explain *explain, const struct sql_plan_scan *scan,
                          uint32_t i, bool *first, struct buf *out) {
     enum { SHOWN_MAX = 10 };
@@ -228,7 +236,8 @@ static void add_scan_details(struct explain *explain, uint32_t indent,
     if (reads_part(scan)) {
         struct buf text = BUF_INIT;
         bool first = true;
-        uint32_t terms = bounds->equal_count + (bounds->low != NULL) + (bounds->high != NULL);
+        uint32_t terms =
+            bounds->equal_count + (bounds->low != NULL) + (bounds->high != NULL) + bounds->not_null;
         buf_printf(&text, "Index Cond: %s", terms > 1 ? "(" : "");
         for (uint32_t i = 0; i < bounds->equal_count; i++) {
             print_values(explain, scan, i, &first, &text);
@@ -237,6 +246,7 @@ static void add_scan_details(struct explain *explain, uint32_t indent,
                     bounds->low, &first, &text);
         print_bound(explain, scan, bounds->equal_count, bounds->high_inclusive ? "<=" : "<",
                     bounds->high, &first, &text);
+        if (bounds->not_null) print_test(explain, scan, bounds->equal_count, "IS NOT NULL", &text);
         if (terms > 1) buf_append_byte(&text, ')');
         add_line(explain, indent, &text);
     }

@@ -102,6 +102,7 @@ struct sql_scan_bounds {
     bool low_inclusive;
     struct sql_expr *high; /* NULL: to the end */
     bool high_inclusive;
+    bool not_null; /* in place of `low` and `high`: any value but NULL */
 };
 
 struct sql_plan_join;

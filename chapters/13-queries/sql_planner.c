@@ -142,6 +142,16 @@ static void collect_aggregates(struct planner *planner, struct sql_expr *expr,
     list->items[list->count++] = expr;
 }
 
+static struct aggregates aggregates_of(struct planner *planner) {
+    const struct bound_select *select = planner->select;
+    struct aggregates aggregates = {0};
+    if (!select->grouped) return aggregates;
+    for (uint32_t i = 0; i < select->output_count; i++)
+        collect_aggregates(planner, select->outputs[i].expr, &aggregates);
+    if (select->having) collect_aggregates(planner, select->having, &aggregates);
+    return aggregates;
+}
+
 /* What stands above the grouping, over the columns of the AGGREGATE node. */
 static struct sql_expr *above_groups(struct planner *planner, const struct sql_expr *expr,
                                      const struct aggregates *aggregates,
@@ -201,14 +211,8 @@ static struct sql_expr **plan_groups(struct planner *planner, const struct plann
     const struct bound_select *select = planner->select;
     struct sql_expr **outputs =
         ARENA_ARRAY(planner->arena, struct sql_expr *, select->output_count + 1);
-    struct aggregates aggregates = {0};
-    if (select->grouped) {
-        for (uint32_t i = 0; i < select->output_count; i++) {
-            collect_aggregates(planner, select->outputs[i].expr, &aggregates);
-        }
-        if (select->having != NULL) collect_aggregates(planner, select->having, &aggregates);
-        *plan = aggregate_node(planner, input, &aggregates);
-    }
+    struct aggregates aggregates = aggregates_of(planner);
+    if (select->grouped) *plan = aggregate_node(planner, input, &aggregates);
     const struct sql_plan *groups = *plan;
     for (uint32_t i = 0; i < select->output_count; i++) {
         const struct sql_expr *expr = select->outputs[i].expr;
@@ -376,7 +380,9 @@ enum status planner_select(struct arena *arena, const struct bound_select *selec
     }
     struct planned input = {0};
     if (folded->lock_count > 0) return planner_locked(planner, &folded->from, out);
-    TRY(planner_joins(planner, &folded->from, &input));
+    struct aggregates aggregates = aggregates_of(planner);
+    TRY(planner_extremes(planner, aggregates.items, aggregates.count, &input));
+    if (!input.plan) TRY(planner_joins(planner, &folded->from, &input));
     struct sql_plan *plan = input.plan;
     struct sql_expr **outputs = plan_groups(planner, &input, &plan);
     if (folded->windowed) plan = planner_windows(planner, plan, outputs, folded->output_count);

@@ -148,18 +148,21 @@ static uint32_t orderings(struct planner *planner, const struct access *access,
                           struct ordering **out) {
     const struct sql_table *table = planner->select->relations[access->relation].table;
     const struct sql_index *index = access->index;
+    const struct sql_scan_bounds *bounds = &access->bounds;
+    uint32_t bounded = bounds->equal_count + (bounds->low || bounds->high || bounds->not_null);
     bool rows = index == &table->indexes[0];
     uint32_t count = 0;
     *out = ARENA_ARRAY(planner->arena, struct ordering, index->column_count + table->key_count);
     for (uint32_t i = 0; i < index->column_count; i++) {
         const struct sql_index_column *column = &index->columns[i];
-        (*out)[count++] = (struct ordering){
-            .expr = access->indexed[i],
-            .fixed = i < access->bounds.equal_count &&
-                     is_one_value(&access->bounds.equal[i], access->indexed[i]),
-            .descending = column->descending,
-            .nulls_first = column->nulls_first,
-            .not_null = column->expression == NULL && table->columns[column->column].not_null};
+        (*out)[count++] =
+            (struct ordering){.expr = access->indexed[i],
+                              .fixed = i < access->bounds.equal_count &&
+                                       is_one_value(&access->bounds.equal[i], access->indexed[i]),
+                              .descending = column->descending,
+                              .nulls_first = column->nulls_first,
+                              .not_null = i < bounded || (column->expression == NULL &&
+                                                          table->columns[column->column].not_null)};
     }
     for (uint32_t i = 0; !rows && i < table->key_count; i++) {
         (*out)[count++] = (struct ordering){
@@ -199,6 +202,15 @@ static bool is_sorted(struct planner *planner, const struct access *access, bool
         if (++at == count) return true; /* nothing is left to be ordered */
     }
     return true;
+}
+
+/* Is the column behind the equalities the one whose NULLs nobody wants? */
+static bool may_skip_nulls(const struct planner *planner, const struct access *access) {
+    const struct sql_scan_bounds *bounds = &access->bounds;
+    if (!planner->skips_nulls || bounds->low || bounds->high) return false;
+    return bounds->equal_count < access->index->column_count &&
+           sql_expr_equal(access->indexed[bounds->equal_count],
+                          planner_strip(planner->select->outputs[0].expr));
 }
 
 /* ---- the choice ------------------------------------------------------------------------------ */
@@ -248,6 +260,7 @@ static void try_index(struct planner *planner, struct candidate *candidate, bool
     struct sql_plan_scan *scan = &out.plan->scan;
     access->indexed = indexed_exprs(planner, access->relation, access->index);
     planner_find_bounds(planner, access);
+    access->bounds.not_null = may_skip_nulls(planner, access);
     access->needed = needed_columns(planner, access);
     scan->table = relation->table;
     scan->index = access->index;
@@ -319,4 +332,13 @@ struct planned planner_scan(struct planner *planner, uint32_t relation, bool for
     for (uint32_t i = 0; i < planner->conjunct_count; i++)
         planner->conjuncts[i].used |= best.access.taken[i];
     return out;
+}
+
+struct planner *planner_again(const struct planner *planner, uint32_t relation,
+                              const struct bound_select *select) {
+    struct planner *again = planner_below(planner);
+    size_t size_bytes = sizeof(bool) * select->relations[relation].column_count;
+    again->select = select;
+    again->needed[relation] = arena_dup(planner->arena, planner->needed[relation], size_bytes);
+    return again;
 }

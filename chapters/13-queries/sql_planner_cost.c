@@ -208,6 +208,14 @@ double planner_ordered_cost(const struct sql_plan *plan, struct sql_expr *filter
     return FETCH_COST + (plan->cost - FETCH_COST) * share_read(plan->rows, kept, select);
 }
 
+bool planner_stops_early(const struct sql_plan *scan, const struct bound_select *select) {
+    struct sql_plan whole = *scan;
+    whole.scan.filter = NULL;
+    estimate_scan(&whole);
+    double fraction = scan->scan.filter ? condition_fraction(&scan->scan, scan->scan.filter) : 1;
+    return share_read(whole.rows, at_least_one(whole.rows * fraction), select) < 1;
+}
+
 void planner_estimate(struct sql_plan *plan) {
     const struct sql_plan *input = plan->left;
     if (input != NULL) {

@@ -105,6 +105,17 @@ struct sql_expr *planner_column(struct planner *planner, const struct sql_plan *
     return expr;
 }
 
+/* Queries of the other kinds may become joins, and a query is planned but once. */
+static bool is_plain(void *arg, struct sql_expr *node) {
+    (void)arg;
+    return node->kind != SQL_EXPR_SUBQUERY ||
+           (node->subquery->kind == SQL_SUBQUERY_VALUE && !node->subquery->fickle);
+}
+
+bool planner_may_repeat(struct sql_expr *expr) {
+    return !sql_expr_is_volatile(expr) && sql_expr_walk(expr, is_plain, NULL);
+}
+
 const struct sql_expr *planner_strip(const struct sql_expr *expr) {
     while (expr->kind == SQL_EXPR_CAST) {
         const struct sql_expr *arg = expr->args[0];

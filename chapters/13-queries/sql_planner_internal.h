@@ -40,6 +40,7 @@ struct planner {
     bool never;               /* a conjunct is false whatever the rows: there are none */
     relation_set loose;       /* what is read of these need not be true any more at the commit */
     uint32_t *relation_total; /* numbers used, those of unnested queries too */
+    bool skips_nulls;         /* rows whose first output is NULL may be left out */
     bool writes;              /* the rows of relation 0 will be written */
     bool *needed[PLANNER_RELATIONS_MAX]; /* per relation and column: does anything above use it? */
 };
@@ -88,6 +89,8 @@ const char *planner_operator(const struct sql_expr *expr);
 /* Is it an equality whose sides have the same hash whenever it is true? */
 bool planner_is_hashable(const struct sql_expr *expr);
 struct comparison planner_comparison(const struct sql_expr *expr);
+/* May the condition be planned, and tested, more than once? */
+bool planner_may_repeat(struct sql_expr *expr);
 
 /* ---- nodes ---------------------------------------------------------------------------------- */
 
@@ -127,6 +130,13 @@ enum status planner_init(struct planner *planner, struct arena *arena,
 /* A scan of a table, through the cheapest of its indexes (sql_planner_access.c): takes the
  * conjuncts that it can express as bounds. `for_write`: its rows will be written. */
 struct planned planner_scan(struct planner *planner, uint32_t relation, bool for_write);
+/* A planner for one more scan of a table: no conjuncts, and needed columns of its own. */
+struct planner *planner_again(const struct planner *planner, uint32_t relation,
+                              const struct bound_select *select);
+/* If the block's aggregates are all min() and max() that indexes answer, the rows that do
+ * (sql_planner_extreme.c). Otherwise `out` is left as it is. */
+enum status planner_extremes(struct planner *planner, struct sql_expr **calls, uint32_t count,
+                             struct planned *out) MUST_CHECK;
 /* Makes a hash join look up its left rows by an index, if that is cheaper
  * (sql_planner_lookup.c). */
 void planner_look_up(struct planner *planner, struct sql_plan *join);
@@ -148,6 +158,9 @@ enum status planner_joins(struct planner *planner, struct bound_from *from,
 /* UNION and the like. */
 enum status planner_set(struct planner *planner, const struct bound_set *set,
                         struct sql_plan **out) MUST_CHECK;
+/* The rows of `left`, which may be NULL, then those of `right`. */
+struct sql_plan *planner_append(struct planner *planner, struct sql_plan *left,
+                                struct sql_plan *right);
 /* LATERAL: must the input wait until more of `others` is joined? */
 bool planner_waits(const struct planned *input, relation_set others, relation_set joined);
 /* Is it asked with values of `by`? */
@@ -244,6 +257,8 @@ double planner_join_rows(const struct sql_plan *left, const struct sql_plan *rig
  * through. `filter`, over the table's columns, is still to be tested; or NULL. */
 double planner_ordered_cost(const struct sql_plan *scan, struct sql_expr *filter, bool sorted,
                             const struct bound_select *select);
+/* Does a scan in the block's order reach the LIMIT before its end? */
+bool planner_stops_early(const struct sql_plan *scan, const struct bound_select *select);
 /* Of a join whose left side would be this scan. Sets what the scan itself costs, and its rows. */
 double planner_lookup_cost(const struct sql_plan *join, struct sql_plan *scan);
 /* May a list of `count` values for the next key column multiply `points` spans? */

@@ -15,6 +15,11 @@ static struct sql_plan *combine(struct planner *planner, enum sql_plan_kind kind
     return plan;
 }
 
+struct sql_plan *planner_append(struct planner *planner, struct sql_plan *left,
+                                struct sql_plan *right) {
+    return left ? combine(planner, SQL_PLAN_APPEND, true, left, right) : right;
+}
+
 static struct sql_plan *balance(struct planner *planner, enum sql_plan_kind kind, bool all,
                                 struct sql_plan **plans, uint32_t count) {
     if (count == 1) return plans[0];

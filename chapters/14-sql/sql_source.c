@@ -68,7 +68,7 @@ static void put_range(struct source_cursor *cursor, const struct sql_span *span)
     const struct sql_plan_scan *scan = cursor->scan;
     put_prefix(&cursor->start, scan, span);
     put_prefix(&cursor->end, scan, span);
-    if (scan->bounds.low == NULL && scan->bounds.high == NULL) {
+    if (scan->bounds.low == NULL && scan->bounds.high == NULL && !scan->bounds.not_null) {
         to_prefix_end(&cursor->end);
         return;
     }

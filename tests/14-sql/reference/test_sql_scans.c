@@ -58,3 +58,22 @@ static void check_common_rows(struct client *client) {
 SQL_TEST("8", 0, common_rows_are_sought_along_the_index_of_the_order) {
     with_and_without_statistics(client, check_common_rows);
 }
+
+/* ---- min and max ----------------------------------------------------------------------------- */
+
+static void check_extremes(struct client *client) {
+    expect(client, "SELECT coalesce(max(id), 0) FROM t",
+           "Backward using t_pkey on t (actual rows=1 ");
+    expect(client, "SELECT min(rare), max(rare) FROM t", "Scan using by_rare on t (actual rows=1 ");
+    expect(client, "SELECT min(at), max(rare) FROM t",
+           "Backward using by_rare on t (actual rows=1 ");
+    expect(client, "SELECT max(at) FROM t WHERE few = 5",
+           "Backward using by_few on t (actual rows=1 ");
+    expect(client, "SELECT (SELECT max(at) FROM t WHERE at < x) FROM abs(4000) x",
+           "Backward using by_at on t (actual rows=1 ");
+    expect(client, "SELECT max(at) FROM t WHERE many = 13", "using by_many");
+}
+
+SQL_TEST("8", 0, min_and_max_read_one_entry_each) {
+    with_and_without_statistics(client, check_extremes);
+}

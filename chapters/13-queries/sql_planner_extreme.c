@@ -1,0 +1,67 @@
+/* sql_planner_extreme.c - min() and max() from the ends of an index.
+ *
+ * max(x) is the x of the first row of ORDER BY x DESC NULLS LAST, and an index may give that row at
+ * once (PostgreSQL's planagg.c). If each aggregate of a block can have its row so, these few rows
+ * take the place of the table. The aggregates run over them as they would over all: each finds its
+ * own extreme among them, and the others' rows do no harm. */
+#include "sql_planner_internal.h"
+
+static bool is_extreme(const struct sql_expr *call) {
+    const char *name = call->aggregate.aggregate->name;
+    return (strcmp(name, "min") == 0 || strcmp(name, "max") == 0) && call->arg_count == 1 &&
+           !call->aggregate.filter;
+}
+
+static bool may_apply(const struct bound_select *select, struct sql_expr **calls, uint32_t count) {
+    bool may = count > 0 && select->group_count == 0 && select->relation_count == 1 &&
+               select->relations[0].kind == BOUND_TABLE;
+    for (uint32_t i = 0; i < count && may; i++)
+        may = is_extreme(calls[i]);
+    for (uint32_t i = 0; i < select->from.conjunct_count && may; i++)
+        may = planner_may_repeat(select->from.conjuncts[i]);
+    return may;
+}
+
+/* SELECT x FROM ... WHERE ... ORDER BY x LIMIT 1 */
+static struct bound_select *first_row_query(struct planner *planner, const struct sql_expr *call) {
+    struct sql_build build = {.arena = planner->arena};
+    struct bound_select *query = ARENA_NEW(planner->arena, struct bound_select);
+    *query = (struct bound_select){.correlated = planner->select->correlated,
+                                   .relations = planner->select->relations,
+                                   .relation_count = 1,
+                                   .from = planner->select->from,
+                                   .outputs = ARENA_NEW(planner->arena, struct bound_output),
+                                   .output_count = 1,
+                                   .order = ARENA_NEW(planner->arena, struct sql_sort_key),
+                                   .order_count = 1,
+                                   .limit = sql_build_const(&build, sql_datum_int(SQL_INT8, 1), 0)};
+    query->outputs->expr = call->args[0];
+    query->order->descending = strcmp(call->aggregate.aggregate->name, "max") == 0;
+    return query;
+}
+
+enum status planner_extremes(struct planner *planner, struct sql_expr **calls, uint32_t count,
+                             struct planned *out) {
+    struct planned all = {0};
+    if (!may_apply(planner->select, calls, count)) return STATUS_OK;
+    /* all scans have its columns */
+    struct planner *common = planner_again(planner, 0, planner->select);
+    for (uint32_t i = 0; i < planner->select->from.conjunct_count; i++)
+        planner_need(common, planner->select->from.conjuncts[i]);
+    for (uint32_t i = 0; i < count; i++) {
+        struct bound_select *query = first_row_query(planner, calls[i]);
+        struct planner *own = planner_again(common, 0, query);
+        struct planned first = {0};
+        own->skips_nulls = true;
+        /* the same columns in each scan */
+        TRY(planner_joins(own, &query->from, &first));
+        if (!first.sorted || first.plan->kind != SQL_PLAN_SCAN ||
+            !planner_stops_early(first.plan, query))
+            return STATUS_OK;
+        first.plan = planner_append(planner, all.plan, planner_limit(own, first.plan, first.plan));
+        all = first;
+    }
+    *out = all;
+    out->sorted = false;
+    return STATUS_OK;
+}
