@@ -10,6 +10,7 @@
 static const double TABLE_ROWS = 1000;
 static const double EQUAL_FRACTION = 0.005;
 static const double RANGE_FRACTION = 1.0 / 3.0;
+static const double LIKE_FRACTION = 0.005;
 static const double FILTER_FRACTION = 1.0 / 3.0;
 static const double GROUP_FRACTION = 0.2;
 static const double FUNCTION_ROWS = 100;
@@ -105,6 +106,8 @@ static double condition_fraction(const struct sql_plan_scan *scan, const struct 
         for (uint32_t i = 1; i < expr->arg_count; i++)
             fraction +=
                 equal_fraction(statistics_for(scan, planner_strip(expr->args[0])), expr->args[i]);
+    } else if (planner_operator(expr) && strcmp(planner_operator(expr), "~~") == 0) {
+        fraction = LIKE_FRACTION;
     } else {
         fraction = comparison_fraction(scan, planner_comparison(expr));
     }

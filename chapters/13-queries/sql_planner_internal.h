@@ -147,6 +147,10 @@ bool planner_index_has(const struct sql_table *table, const struct sql_index *in
 bool planner_is_available(const struct planner *planner, const struct access *access, uint32_t i);
 /* What part of access->index is to be read (sql_planner_scan.c). */
 void planner_find_bounds(struct planner *planner, struct access *access);
+/* A value that `side` is at least (`low`) or at most wherever `expr` is true; or NULL
+ * (sql_planner_ends.c). */
+struct sql_expr *planner_implied_end(struct planner *planner, const struct sql_expr *expr,
+                                     const struct sql_expr *side, bool low);
 /* Plans a query. */
 enum status planner_select(struct arena *arena, const struct bound_select *select,
                            struct sql_plan **out, struct sql_error *error) MUST_CHECK;

@@ -138,6 +138,15 @@ static bool take_bound(struct sql_scan_bounds *bounds, const char *op, struct sq
     return true;
 }
 
+/* An end that only follows from a condition, for a side that has none. */
+static void take_implied(struct planner *planner, struct access *access,
+                         const struct sql_expr *expr, bool low) {
+    const struct sql_expr *indexed = access->indexed[access->bounds.equal_count];
+    struct sql_expr *end = planner_implied_end(planner, expr, indexed, low);
+    if (end && is_key_value(end, indexed->type))
+        (void)take_bound(&access->bounds, low ? ">=" : "<=", end);
+}
+
 static void find_range(struct planner *planner, struct access *access,
                        const struct sql_expr *indexed) {
     for (uint32_t i = 0; i < planner->conjunct_count; i++) {
@@ -146,6 +155,11 @@ static void find_range(struct planner *planner, struct access *access,
         if (!match_comparison(planner, planner->conjuncts[i].expr, indexed, &term)) continue;
         if (term.op[0] != '=')
             access->taken[i] = take_bound(&access->bounds, term.op, term.args[0]);
+    }
+    for (uint32_t i = 0; i < planner->conjunct_count; i++) {
+        if (!planner_is_available(planner, access, i)) continue;
+        take_implied(planner, access, planner->conjuncts[i].expr, true);
+        take_implied(planner, access, planner->conjuncts[i].expr, false);
     }
 }
 

@@ -77,3 +77,18 @@ static void check_extremes(struct client *client) {
 SQL_TEST("8", 0, min_and_max_read_one_entry_each) {
     with_and_without_statistics(client, check_extremes);
 }
+
+/* ---- bounds ---------------------------------------------------------------------------------- */
+
+static void check_prefixes(struct client *client) {
+    expect(client, "SELECT * FROM t WHERE s LIKE 'n123%'", "using by_s on t (actual rows=11 ");
+    expect(client, "SELECT * FROM t WHERE s LIKE 'n123%' ORDER BY at LIMIT 1", "using by_s");
+    expect(client, "SELECT * FROM t WHERE s LIKE 'n\\_1_2'",
+           "((s >= 'n_1'::text) AND (s <= 'n_2'::text))");
+    expect(client, "SELECT * FROM t WHERE s LIKE 'a\xC3\xBF%'", "(s <= 'b'::text)");
+    expect(client, "SELECT * FROM t WHERE s LIKE '%123'", "Seq Scan");
+}
+
+SQL_TEST("8", 0, the_plain_beginning_of_a_pattern_bounds_a_scan) {
+    with_and_without_statistics(client, check_prefixes);
+}

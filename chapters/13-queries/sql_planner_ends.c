@@ -1,0 +1,50 @@
+/* sql_planner_ends.c - ends that a condition sets to a column without being a comparison with it.
+ *
+ *   s LIKE 'abc%'                  s >= 'abc' and s <= 'abd': texts are in the order of their bytes
+ *
+ * Such an end lets through more than the condition does, which therefore stays a filter
+ * (PostgreSQL's "lossy" index conditions, like_support.c). */
+#include "sql_planner_internal.h"
+
+/* What every text that matches begins with; in the arena. */
+static size_t like_prefix(struct arena *arena, struct slice pattern, uint8_t **out) {
+    size_t len = 0;
+    *out = arena_alloc(arena, pattern.len + 1);
+    for (size_t i = 0; i < pattern.len && pattern.data[i] != '%' && pattern.data[i] != '_'; i++) {
+        if (pattern.data[i] == '\\' && ++i == pattern.len) break;
+        (*out)[len++] = pattern.data[i];
+    }
+    return len;
+}
+
+/* Makes the text greater than all that begin with it. A character whose last byte cannot grow in
+ * UTF-8 is dropped. Returns the new length; 0: there is no such text. */
+static size_t text_behind(uint8_t *text, size_t len) {
+    while (len > 0 && (text[len - 1] == 0x7F || text[len - 1] == 0xBF)) {
+        do
+            len--;
+        while (len > 0 && (text[len] & 0xC0) == 0x80);
+    }
+    if (len > 0) text[len - 1]++;
+    return len;
+}
+
+/* Not of char(n), which is matched with its blanks and ordered without them. */
+static struct sql_expr *like_end(struct planner *planner, const struct sql_expr *like,
+                                 const struct sql_expr *side, bool low) {
+    struct sql_build build = {.arena = planner->arena};
+    const struct sql_expr *text = like->args[0], *pattern = like->args[1];
+    uint8_t *prefix;
+    if (text->type != SQL_TEXT || !sql_expr_equal(planner_strip(text), side)) return NULL;
+    if (pattern->kind != SQL_EXPR_CONST || pattern->constant.is_null) return NULL;
+    size_t len = like_prefix(planner->arena, pattern->constant.text, &prefix);
+    if (!low) len = text_behind(prefix, len);
+    if (len == 0) return NULL;
+    return sql_build_const(&build, sql_datum_text(SQL_TEXT, slice_of(prefix, len)), 0);
+}
+
+struct sql_expr *planner_implied_end(struct planner *planner, const struct sql_expr *expr,
+                                     const struct sql_expr *side, bool low) {
+    const char *op = planner_operator(expr);
+    return op && strcmp(op, "~~") == 0 ? like_end(planner, expr, side, low) : NULL;
+}
