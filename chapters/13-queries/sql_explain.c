@@ -196,6 +196,11 @@ static void print_values(const struct explain *explain, const struct sql_plan_sc
     enum { SHOWN_MAX = 10 };
     const struct sql_key_values *list = &scan->bounds.equal[i];
     struct explain_scope none = {.qualify = false};
+    if (list->is_null) {
+        print_test(explain, scan, i, "IS NULL", out);
+        *first = false;
+        return;
+    }
     if (list->count == 1) {
         print_bound(explain, scan, i, "=", list->values[0], first, out);
         return;

@@ -93,6 +93,7 @@ struct sql_subquery {
 struct sql_key_values {
     uint32_t count; /* at least 1 */
     struct sql_expr **values;
+    bool is_null; /* IS NULL: the one value is a NULL that is looked for */
 };
 
 struct sql_scan_bounds {

@@ -269,6 +269,8 @@ static void try_index(struct planner *planner, struct candidate *candidate, bool
     scan->bounds = access->bounds;
     scan->points =
         access->index->unique && access->bounds.equal_count == access->index->column_count;
+    for (uint32_t i = 0; i < access->bounds.equal_count; i++) /* NULLs are not unique */
+        scan->points &= !access->bounds.equal[i].is_null;
     scan->index_only = access->index != &relation->table->indexes[0] && !for_write &&
                        is_covered(relation->table, access);
     if (order_matters(planner->select)) out.sorted = is_sorted(planner, access, &scan->reverse);

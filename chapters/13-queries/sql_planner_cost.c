@@ -45,6 +45,10 @@ static double equal_fraction(const struct sql_column_statistics *column,
     return column == NULL ? EQUAL_FRACTION : sql_statistics_equal(column, known(value));
 }
 
+static double null_fraction(const struct sql_column_statistics *column) {
+    return column ? column->nulls : FILTER_FRACTION;
+}
+
 /* low, high: NULL where there is none. */
 static double range_fraction(const struct sql_column_statistics *column, const struct sql_expr *low,
                              const struct sql_expr *high) {
@@ -106,6 +110,8 @@ static double condition_fraction(const struct sql_plan_scan *scan, const struct 
         for (uint32_t i = 1; i < expr->arg_count; i++)
             fraction +=
                 equal_fraction(statistics_for(scan, planner_strip(expr->args[0])), expr->args[i]);
+    } else if (expr->kind == SQL_EXPR_IS_NULL && !expr->negated) {
+        fraction = null_fraction(statistics_for(scan, planner_strip(expr->args[0])));
     } else if (planner_operator(expr) && strcmp(planner_operator(expr), "~~") == 0) {
         fraction = LIKE_FRACTION;
     } else {
@@ -130,6 +136,7 @@ static void estimate_scan(struct sql_plan *plan) {
         double fraction = 0;
         for (uint32_t v = 0; v < bounds->equal[i].count; v++)
             fraction += equal_fraction(statistics_of(scan, i), bounds->equal[i].values[v]);
+        if (bounds->equal[i].is_null) fraction = null_fraction(statistics_of(scan, i));
         spans *= (double)bounds->equal[i].count;
         rows *= fraction;
     }

@@ -11,6 +11,7 @@ struct key_term {
     const char *op;         /* "=", "<", "<=", ">", ">="; "=" for IN and OR too */
     struct sql_expr **args; /* the values */
     uint32_t count;
+    bool is_null;
 };
 
 /* Can a value of this expression be found in the column's key order? Casts of the column were
@@ -94,10 +95,22 @@ static bool match_or(struct planner *planner, const struct sql_expr *expr,
     return true;
 }
 
+/* Entries with a NULL are neighbours like those with any other value. */
+static bool match_null(struct planner *planner, const struct sql_expr *expr,
+                       const struct sql_expr *indexed, struct key_term *out) {
+    struct sql_build build = {.arena = planner->arena};
+    if (expr->kind != SQL_EXPR_IS_NULL || expr->negated) return false;
+    if (!sql_expr_equal(planner_strip(expr->args[0]), indexed)) return false;
+    *out = (struct key_term){.op = "=", .count = 1, .is_null = true};
+    out->args = ARENA_ARRAY(planner->arena, struct sql_expr *, 1);
+    out->args[0] = sql_build_const(&build, sql_datum_null(indexed->type), 0);
+    return true;
+}
+
 static bool match(struct planner *planner, const struct sql_expr *expr,
                   const struct sql_expr *indexed, struct key_term *out) {
     return match_comparison(planner, expr, indexed, out) || match_in(expr, indexed, out) ||
-           match_or(planner, expr, indexed, out);
+           match_or(planner, expr, indexed, out) || match_null(planner, expr, indexed, out);
 }
 
 bool planner_is_available(const struct planner *planner, const struct access *access, uint32_t i) {
@@ -180,7 +193,7 @@ void planner_find_bounds(struct planner *planner, struct access *access) {
         }
         access->taken[conjunct] = true;
         points *= term.count;
-        equal[bounds->equal_count++] =
-            (struct sql_key_values){.count = term.count, .values = term.args};
+        equal[bounds->equal_count++] = (struct sql_key_values){
+            .count = term.count, .values = term.args, .is_null = term.is_null};
     }
 }

@@ -44,7 +44,8 @@ static enum status compute_list(struct arena *arena, const struct sql_key_values
         TRY(sql_array_members(arena, &item, column->type.type, &members, error));
         for (uint32_t j = 0; j < members.count; j++) {
             struct sql_datum value = members.elements[j];
-            if (value.is_null || fit_type(&value, column->type.type) != FIT_OK) continue;
+            if (value.is_null ? !list->is_null : fit_type(&value, column->type.type) != FIT_OK)
+                continue;
             ARENA_GROW(arena, out->values, out->count);
             out->values[out->count++] = value;
         }

@@ -92,3 +92,13 @@ static void check_prefixes(struct client *client) {
 SQL_TEST("8", 0, the_plain_beginning_of_a_pattern_bounds_a_scan) {
     with_and_without_statistics(client, check_prefixes);
 }
+
+SQL_TEST("8", 0, nulls_are_found_by_an_index_unless_they_are_known_to_be_common) {
+    fill(client);
+    expect(client, "SELECT * FROM t WHERE many IS NULL", "using by_many on t (actual rows=2 ");
+    expect(client, "SELECT * FROM t WHERE rare IS NULL AND s = 'n7'", "using by_s");
+    run(client, "ANALYZE t");
+    expect(client, "SELECT * FROM t WHERE many IS NULL ORDER BY at LIMIT 1",
+           "Cond: (many IS NULL)");
+    expect(client, "SELECT * FROM t WHERE rare IS NULL", "Seq Scan");
+}
