@@ -103,6 +103,9 @@ struct sql_scan_bounds {
     bool low_inclusive;
     struct sql_expr *high; /* NULL: to the end */
     bool high_inclusive;
+    /* Where the column equals `low` or `high`, no entry is wanted whose next column is beyond
+     * these; or NULL. */
+    struct sql_expr *low_next, *high_next;
     bool not_null; /* in place of `low` and `high`: any value but NULL */
 };
 

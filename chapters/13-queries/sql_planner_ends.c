@@ -1,6 +1,7 @@
 /* sql_planner_ends.c - ends that a condition sets to a column without being a comparison with it.
  *
  *   s LIKE 'abc%'                  s >= 'abc' and s <= 'abd': texts are in the order of their bytes
+ *   a > 5 OR (a = 5 AND b > 7)     a >= 5: paging by key
  *
  * Such an end lets through more than the condition does, which therefore stays a filter
  * (PostgreSQL's "lossy" index conditions, like_support.c). */
@@ -46,5 +47,18 @@ static struct sql_expr *like_end(struct planner *planner, const struct sql_expr 
 struct sql_expr *planner_implied_end(struct planner *planner, const struct sql_expr *expr,
                                      const struct sql_expr *side, bool low) {
     const char *op = planner_operator(expr);
-    return op && strcmp(op, "~~") == 0 ? like_end(planner, expr, side, low) : NULL;
+    struct sql_expr *end = NULL;
+    if (op && strcmp(op, "~~") == 0) return like_end(planner, expr, side, low);
+    for (uint32_t i = 0; expr->kind == SQL_EXPR_AND && i < expr->arg_count && !end; i++)
+        end = planner_implied_end(planner, expr->args[i], side, low);
+    for (uint32_t i = 0; expr->kind == SQL_EXPR_OR && i < expr->arg_count; i++) {
+        struct sql_expr *own = planner_implied_end(planner, expr->args[i], side, low);
+        if (!own || (end && !sql_expr_equal(own, end))) return NULL;
+        end = own;
+    }
+    struct comparison test = planner_comparison(expr);
+    bool limits = test.op[0] == '=' || test.op[0] == (low ? '>' : '<');
+    if (!limits || !sql_expr_equal(test.side, side)) return end;
+    /* A scan that has taken no condition with an OUTER is read once for all who ask. */
+    return planner_has_outer(test.value) ? NULL : test.value;
 }

@@ -160,6 +160,27 @@ static void take_implied(struct planner *planner, struct access *access,
         (void)take_bound(&access->bounds, low ? ">=" : "<=", end);
 }
 
+/* a > 5 OR (... AND b > 7): among the entries at the end a = 5, b has an end too. */
+static void take_next(struct planner *planner, struct access *access, const struct sql_expr *expr) {
+    struct sql_scan_bounds *bounds = &access->bounds;
+    const struct sql_index_column *columns = access->index->columns;
+    uint32_t at = bounds->equal_count;
+    if (expr->kind != SQL_EXPR_OR || expr->arg_count != 2) return;
+    if (at + 1 == access->index->column_count ||
+        columns[at].descending != columns[at + 1].descending)
+        return;
+    struct comparison beyond = planner_comparison(expr->args[0]);
+    bool low = strcmp(beyond.op, ">") == 0;
+    const struct sql_expr *end = low ? bounds->low : bounds->high;
+    if (!end || (!low && strcmp(beyond.op, "<") != 0)) return;
+    if (!sql_expr_equal(beyond.side, access->indexed[at]) || !sql_expr_equal(beyond.value, end))
+        return;
+    struct sql_expr *next =
+        planner_implied_end(planner, expr->args[1], access->indexed[at + 1], low);
+    if (next && is_key_value(next, access->indexed[at + 1]->type))
+        *(low ? &bounds->low_next : &bounds->high_next) = next;
+}
+
 static void find_range(struct planner *planner, struct access *access,
                        const struct sql_expr *indexed) {
     for (uint32_t i = 0; i < planner->conjunct_count; i++) {
@@ -173,6 +194,7 @@ static void find_range(struct planner *planner, struct access *access,
         if (!planner_is_available(planner, access, i)) continue;
         take_implied(planner, access, planner->conjuncts[i].expr, true);
         take_implied(planner, access, planner->conjuncts[i].expr, false);
+        take_next(planner, access, planner->conjuncts[i].expr);
     }
 }
 

@@ -89,6 +89,19 @@ static enum status compute_range(struct arena *arena, const struct sql_scan_boun
     return STATUS_OK;
 }
 
+/* An end of the column behind the range. One that cannot be a key is none. */
+static enum status compute_next(struct arena *arena, const struct sql_plan_scan *scan,
+                                const struct sql_expr *end, struct sql_eval_context *context,
+                                const struct sql_datum **out, struct sql_error *error) {
+    struct sql_datum value;
+    if (!end) return STATUS_OK;
+    enum sql_type type = scan->index->columns[scan->bounds.equal_count + 1].type.type;
+    TRY(sql_expr_eval_datum(end, context, &value, error));
+    if (!value.is_null && fit_type(&value, type) == FIT_OK)
+        *out = arena_dup(arena, &value, sizeof(value));
+    return STATUS_OK;
+}
+
 /* The product of the lists, each with the same range behind it. */
 static void expand(struct arena *arena, const struct value_list *lists, uint32_t list_count,
                    const struct sql_span *pattern, size_t total, struct sql_span **out) {
@@ -128,6 +141,8 @@ enum status sql_spans_compute(struct arena *arena, const struct sql_plan_scan *s
     if (bounds->low != NULL || bounds->high != NULL) {
         TRY(compute_range(arena, bounds, scan->index->columns[bounds->equal_count].type.type,
                           context, &pattern, &empty, error));
+        TRY(compute_next(arena, scan, bounds->low_next, context, &pattern.low_next, error));
+        TRY(compute_next(arena, scan, bounds->high_next, context, &pattern.high_next, error));
     }
     *count = empty ? 0 : total;
     *out = NULL;

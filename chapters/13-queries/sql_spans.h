@@ -18,6 +18,7 @@ struct sql_span {
     const struct sql_datum *low;
     const struct sql_datum *high;
     bool low_inclusive, high_inclusive;
+    const struct sql_datum *low_next, *high_next; /* as in the bounds: only spare work */
 };
 
 /* In the order of the index, disjoint; count 0: nothing can match. Values of text live

@@ -63,6 +63,14 @@ static void to_prefix_end(struct buf *out) {
     buf_deinit(&end);
 }
 
+/* Behind the value of an inclusive end, that of the next column, if there is one. */
+static void put_next(struct buf *out, const struct sql_plan_scan *scan, const struct sql_span *span,
+                     bool low) {
+    const struct sql_datum *next = low ? span->low_next : span->high_next;
+    if (next && (low ? span->low_inclusive : span->high_inclusive))
+        row_key_put_ordered(out, next, order_of(scan, span->prefix_count + 1));
+}
+
 /* [start, end) holds the keys of the span and no others. */
 static void put_range(struct source_cursor *cursor, const struct sql_span *span) {
     const struct sql_plan_scan *scan = cursor->scan;
@@ -77,6 +85,7 @@ static void put_range(struct source_cursor *cursor, const struct sql_span *span)
     const struct sql_datum *last = order.descending ? span->low : span->high;
     if (first != NULL) {
         row_key_put_ordered(&cursor->start, first, order);
+        put_next(&cursor->start, scan, span, !order.descending);
         bool inclusive = order.descending ? span->high_inclusive : span->low_inclusive;
         if (!inclusive) to_prefix_end(&cursor->start);
     } else {
@@ -84,6 +93,7 @@ static void put_range(struct source_cursor *cursor, const struct sql_span *span)
     }
     if (last != NULL) {
         row_key_put_ordered(&cursor->end, last, order);
+        put_next(&cursor->end, scan, span, order.descending);
     } else {
         row_key_put_not_null(&cursor->end, order);
     }

@@ -102,3 +102,18 @@ SQL_TEST("8", 0, nulls_are_found_by_an_index_unless_they_are_known_to_be_common)
            "Cond: (many IS NULL)");
     expect(client, "SELECT * FROM t WHERE rare IS NULL", "Seq Scan");
 }
+
+static void check_pages(struct client *client) {
+    const char *only_the_pair = "Rows Removed by Filter: 1\n";
+    expect(client, "SELECT id FROM t WHERE (few, at) > (5, 4005) ORDER BY few, at LIMIT 5",
+           only_the_pair);
+    expect(client, "SELECT id FROM t WHERE (few, at) < (5, 15) ORDER BY few DESC, at DESC LIMIT 5",
+           only_the_pair);
+    expect(client,
+           "SELECT id FROM t WHERE few > 5 OR (few = 5 AND at > 4005) ORDER BY few, at LIMIT 5",
+           only_the_pair);
+}
+
+SQL_TEST("8", 0, a_page_begins_at_the_pair_where_the_last_one_ended) {
+    with_and_without_statistics(client, check_pages);
+}
