@@ -21,6 +21,7 @@ static const double LOOKUP_COST = 0.015; /* a row fetched by an entry, one of ma
 static const double SORT_COST = 0.01;
 static const double PAGE_ROWS = 20;    /* a LIMIT that is not known yet */
 static const double WALK_CAUTION = 10; /* the rows that a filter keeps may all lie at the far end */
+static const double JOINED_ARMS_COST = 20; /* at most: a join cannot look rows up in an OR's arms */
 
 static const size_t POINTS_MAX = 16384;
 
@@ -224,6 +225,14 @@ bool planner_stops_early(const struct sql_plan *scan, const struct bound_select 
     estimate_scan(&whole);
     double fraction = scan->scan.filter ? condition_fraction(&scan->scan, scan->scan.filter) : 1;
     return share_read(whole.rows, at_least_one(whole.rows * fraction), select) < 1;
+}
+
+bool planner_worth_arms(const struct sql_plan *arms, const struct planned *scan,
+                        struct sql_expr *either, const struct bound_select *select) {
+    if (select->relation_count > 1 && arms->cost > JOINED_ARMS_COST) return false;
+    if (!scan->sorted) return arms->cost < scan->plan->cost;
+    return arms->cost + SORT_COST * arms->rows <
+           planner_ordered_cost(scan->plan, either, true, select);
 }
 
 void planner_estimate(struct sql_plan *plan) {

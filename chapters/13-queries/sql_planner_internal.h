@@ -130,6 +130,9 @@ enum status planner_init(struct planner *planner, struct arena *arena,
 /* A scan of a table, through the cheapest of its indexes (sql_planner_access.c): takes the
  * conjuncts that it can express as bounds. `for_write`: its rows will be written. */
 struct planned planner_scan(struct planner *planner, uint32_t relation, bool for_write);
+/* Puts a scan for each arm of an OR in the place of `scan`, which has no filter yet, if that is
+ * cheaper (sql_planner_arms.c). */
+void planner_try_arms(struct planner *planner, uint32_t relation, struct planned *scan);
 /* A planner for one more scan of a table: no conjuncts, and needed columns of its own. */
 struct planner *planner_again(const struct planner *planner, uint32_t relation,
                               const struct bound_select *select);
@@ -263,6 +266,9 @@ double planner_ordered_cost(const struct sql_plan *scan, struct sql_expr *filter
                             const struct bound_select *select);
 /* Does a scan in the block's order reach the LIMIT before its end? */
 bool planner_stops_early(const struct sql_plan *scan, const struct bound_select *select);
+/* Are the scans of its arms better than one scan that is filtered by the OR? */
+bool planner_worth_arms(const struct sql_plan *arms, const struct planned *scan,
+                        struct sql_expr *either, const struct bound_select *select);
 /* Of a join whose left side would be this scan. Sets what the scan itself costs, and its rows. */
 double planner_lookup_cost(const struct sql_plan *join, struct sql_plan *scan);
 /* May a list of `count` values for the next key column multiply `points` spans? */

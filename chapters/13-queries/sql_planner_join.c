@@ -265,6 +265,7 @@ struct planner *planner_below(const struct planner *planner) {
 static enum status plan_relation(struct planner *planner, uint32_t relation, struct planned *out) {
     if (planner->select->relations[relation].kind == BOUND_TABLE) {
         *out = planner_scan(planner, relation, planner->writes && relation == 0);
+        planner_try_arms(planner, relation, out);
         return STATUS_OK;
     }
     return plan_subquery(planner, relation, out);

@@ -117,3 +117,19 @@ static void check_pages(struct client *client) {
 SQL_TEST("8", 0, a_page_begins_at_the_pair_where_the_last_one_ended) {
     with_and_without_statistics(client, check_pages);
 }
+
+/* ---- OR -------------------------------------------------------------------------------------- */
+
+static void check_arms(struct client *client) {
+    expect(client, "SELECT * FROM t WHERE id = 5 OR s = 'n7'", "Append (actual rows=2 ");
+    expect(client, "SELECT * FROM t WHERE id = 7 OR s = 'n7' OR many = 3",
+           "Append (actual rows=2 ");
+    expect(client, "SELECT * FROM t WHERE id = 5 OR s = 'n7' ORDER BY at LIMIT 9", "Append");
+    expect(client, "SELECT * FROM t WHERE id = 5 OR plain = 7", "Seq Scan");
+    expect(client, "SELECT * FROM t WHERE id = 5 OR (s = 'n7' AND random() < 0.5)", "Seq Scan");
+    expect(client, "UPDATE t SET plain = 0 WHERE id = 5 OR s = 'n7'", "Seq Scan");
+}
+
+SQL_TEST("8", 0, each_arm_of_an_or_is_read_by_its_own_index) {
+    with_and_without_statistics(client, check_arms);
+}

@@ -1,0 +1,80 @@
+/* sql_planner_arms.c - an OR whose arms have an index each.
+ *
+ *   WHERE id = 5 OR name = 'flint'      the rows with id = 5, then those with name = 'flint' of
+ *                                       which id = 5 is not true
+ *
+ * No row comes twice, so that nothing has to be remembered (Oracle's "OR expansion"; PostgreSQL
+ * unites bitmaps instead). Not for rows that are to be written: one that somebody else moves from a
+ * later arm to an earlier one would be missed by both. */
+#include "sql_planner_internal.h"
+
+enum { ARMS_MAX = 8 };
+
+/* (arm 0 OR ... OR arm count - 1) IS NOT TRUE */
+static struct sql_expr *none_of(struct arena *arena, const struct sql_expr *either,
+                                uint32_t count) {
+    struct sql_expr *first = arena_dup(arena, either, sizeof(*either));
+    struct sql_expr *test = ARENA_NEW(arena, struct sql_expr);
+    first->arg_count = count;
+    *test = (struct sql_expr){
+        .kind = SQL_EXPR_IS_TRUE, .type = SQL_BOOL, .typmod = -1, .negated = true, .arg_count = 1};
+    test->args = count > 1 ? arena_dup(arena, &first, sizeof(first)) : either->args;
+    return test;
+}
+
+/* The scan for the conjuncts of `planner`. Its filter tests them in their order, as the OR would:
+ * an arm may fail for the rows of an earlier one. */
+static struct planned scan_arm(struct planner *planner, uint32_t relation) {
+    struct planned out = planner_scan(planner, relation, false);
+    struct sql_expr **list =
+        ARENA_ARRAY(planner->arena, struct sql_expr *, planner->conjunct_count);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < planner->conjunct_count; i++) {
+        const struct conjunct *conjunct = &planner->conjuncts[i];
+        if (!conjunct->used) list[count++] = planner_remap(planner, conjunct->expr, &out);
+    }
+    struct sql_expr *filter = planner_conjunction(planner, list, count);
+    if (count > 1) filter->args = list;
+    out.plan = planner_filter(planner, out.plan, filter);
+    return out;
+}
+
+/* What the one scan had as bounds holds for each arm. All have the same columns. */
+static struct planned scan_arms(struct planner *planner, uint32_t relation,
+                                const struct sql_expr *either) {
+    struct bound_select *unordered = arena_dup(planner->arena, planner->select, sizeof(*unordered));
+    struct planned all = {0};
+    unordered->order_count = 0;
+    for (uint32_t arm = 0; arm < either->arg_count; arm++) {
+        struct planner *own = planner_again(planner, relation, unordered);
+        for (uint32_t i = 0; i < planner->conjunct_count; i++) {
+            const struct conjunct *conjunct = &planner->conjuncts[i];
+            if (!conjunct->used || conjunct->relations != (relation_set)1 << relation) continue;
+            planner_add_conjunct(own, conjunct->expr);
+            planner_need(own, conjunct->expr);
+        }
+        if (arm > 0) planner_add_conjunct(own, none_of(planner->arena, either, arm));
+        planner_add_folded(own, either->args[arm]);
+        struct sql_plan *before = all.plan;
+        all = scan_arm(own, relation);
+        all.plan = planner_append(planner, before, all.plan);
+    }
+    return all;
+}
+
+void planner_try_arms(struct planner *planner, uint32_t relation, struct planned *scan) {
+    for (uint32_t i = 0; i < planner->conjunct_count && !scan->plan->scan.for_write; i++) {
+        struct conjunct *conjunct = &planner->conjuncts[i];
+        struct sql_expr *either = conjunct->expr;
+        if (conjunct->used || conjunct->relations != scan->relations) continue;
+        if (either->kind != SQL_EXPR_OR || either->arg_count > ARMS_MAX) continue;
+        if (!planner_may_repeat(either)) continue;
+        struct planned arms = scan_arms(planner, relation, either);
+        if (!planner_worth_arms(arms.plan, scan, planner_remap(planner, either, scan),
+                                planner->select))
+            continue;
+        conjunct->used = true;
+        *scan = arms;
+        return;
+    }
+}
