@@ -155,6 +155,21 @@ class Query:
             (self.nesting(2), lambda: f"{self.pair()} {maybe_not}IN ({self.inner().subquery(2)})"),
             (self.nesting(7), lambda: f"{self.number()} {self.quantifier()} ({self.inner().subquery(1)})"))
 
+    def narrow_test(self):
+        """One that an index may serve."""
+        first, second = self.own_column(), self.own_column()
+        known = [self.pick(*self.outer)[0] + "::int" if self.outer and self.chance(0.4) else self.constant() for _ in "12"]
+        known = [self.constant() if ".s::" in k else k for k in known]
+        op = self.pick("<", ">")
+        return self.make(
+            (6, lambda: f"{first} {self.comparison()} {known[0]}"),
+            (1, lambda: f"{first} IN ({known[0]}, {known[1]})"),
+            (2, lambda: f"{first} IS NULL"),
+            (2, lambda: f"{self.column(True)} LIKE '{self.pick('a%', 'b', 'b_%', 'c%')}'"),
+            (2, lambda: f"({first}, {second}) {op}{self.pick('', '=')} ({known[0]}, {known[1]})"),
+            (2, lambda: f"({first} {op} {known[0]} OR {first} = {known[0]} AND {second} {self.comparison()} {known[1]})"),
+            (4, lambda: f"({self.narrow_test()} {self.pick('AND', 'OR', 'OR', 'OR')} {self.narrow_test()})"))
+
     def quantifier(self):
         return self.pick("IN", "NOT IN", f"{self.comparison()} ANY", f"{self.comparison()} ALL")
 
@@ -250,6 +265,15 @@ class Query:
         having = f" HAVING {self.pick(self.aggregate(), *keys)} {self.comparison()} 1" if self.chance(0.3) else ""
         return f"SELECT {', '.join(outputs)} FROM {source}{group}{having}"
 
+    def narrow(self, width):
+        """Of one table: its rows, the first of them, or their extremes."""
+        source = self.base_table(self.pick(*TABLES))
+        source += " WHERE " + " AND ".join(["true"] + [self.narrow_test() for _ in range(self.pick(0, 1, 1, 1, 2))])
+        columns = [self.own_column() for _ in range(width)]
+        if self.chance(0.3):
+            return "SELECT " + ", ".join(f"{self.pick('min', 'max')}({c})" for c in columns) + f" FROM {source}"
+        return f"(SELECT {', '.join(columns)} FROM {source}{self.pick('', self.by_all(width) + ' LIMIT 3')})"
+
     def windowed(self, width):
         source = self.source()
         columns, call = [self.column() for _ in range(width - 1)], self.window()
@@ -289,6 +313,7 @@ class Query:
             (3, lambda: f"({self.plain(width, 'SELECT DISTINCT ON (1)')}{self.by_all(width)})"),
             (10, lambda: f"({self.first_rows(width)})"),
             (14, lambda: self.grouped(width)),
+            (12, lambda: self.narrow(width)),
             (5, lambda: self.windowed(width)),
             (3, lambda: self.joined_using(width)),
             (2, lambda: self.multiplied(width)),
