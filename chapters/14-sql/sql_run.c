@@ -48,11 +48,14 @@ static const struct sql_plan *reading_part(const struct sql_plan *plan) {
     return sql_plan_writes(plan->kind) ? plan->left : plan;
 }
 
-/* Is there one source of rows at most? Its scan is open before the first row is written. */
-static bool has_one_source(const struct sql_plan *plan) {
-    while (plan->left && !plan->right)
-        plan = plan->left;
-    return !plan->right && plan->kind != SQL_PLAN_SHARED;
+static void hide_later_writes(struct sql_run *run) {
+    if (run->source.since) return;
+    run->since = txn_savepoint(run->source.txn);
+    run->source.since = &run->since;
+}
+
+static bool has_two_inputs(const struct sql_plan *plan) {
+    return plan && (plan->right || plan->kind == SQL_PLAN_SHARED || has_two_inputs(plan->left));
 }
 
 enum status sql_run_start(struct sql_session *session, const struct sql_execution_request *request,
@@ -64,12 +67,10 @@ enum status sql_run_start(struct sql_session *session, const struct sql_executio
     const struct bound_statement *bound = request->prepared->bound;
     const struct sql_plan *first = request->prepared->plan;
     if (bound->write_count > 0) first = bound->writes[0]->shared.first;
-    /* A subquery, or a second scan, may begin when its statement has written some rows. */
-    bool reads_late = bound->subquery_count > 0 || !has_one_source(first);
-    if (bound->write_count > 0 || (sql_plan_writes(first->kind) && reads_late)) {
-        run->since = txn_savepoint(run->source.txn);
-        run->source.since = &run->since;
-    }
+    /* A subquery, or a second input, may begin to read when its statement has written some rows. */
+    if (bound->write_count > 0 ||
+        (sql_plan_writes(first->kind) && (bound->subquery_count > 0 || has_two_inputs(first))))
+        hide_later_writes(run);
     struct sql_eval_context context = sql_run_eval_context(session, request, NULL);
     struct sql_exec_options options = {.plan = reading_part(first),
                                        .source = &run->rows,
@@ -203,7 +204,9 @@ struct sql_subqueries *sql_run_subqueries(struct sql_run *run) {
 }
 
 void sql_run_suspend(struct sql_run *run) {
-    if (run->exec != NULL) run->moment = txn_read_timestamp(run->source.txn);
+    if (!run->exec) return;
+    run->moment = txn_read_timestamp(run->source.txn);
+    hide_later_writes(run);
 }
 
 void sql_run_resume(struct sql_run *run) {
