@@ -115,6 +115,7 @@ struct sql_eval_context {
     struct arena *arena; /* results: text, digits; whoever consumes the batch resets it */
     /* what a function keeps in `arena` from row to row; NULL before the first */
     void *kept;
+    const struct sql_batch *row; /* the one that sql_expr_eval_datum sees; may be NULL */
     /* For version(), current_database(), current_schema(), current_user. NULL: empty text. */
     const char *version, *database, *schema, *user;
     const struct sql_clock *clock; /* may be NULL */
@@ -143,7 +144,8 @@ enum status sql_expr_eval(struct sql_expr_state *state, struct sql_eval_context 
 enum status sql_expr_filter(struct sql_expr_state *state, struct sql_eval_context *context,
                             struct sql_batch *batch, uint16_t *rows,
                             struct sql_error *error) MUST_CHECK;
-/* One value of an expression without columns: defaults, LIMIT, VALUES, bounds of scans. */
+/* One value of an expression without columns but those of context->row: defaults, LIMIT, VALUES,
+ * bounds of scans. */
 enum status sql_expr_eval_datum(const struct sql_expr *expr, struct sql_eval_context *context,
                                 struct sql_datum *out, struct sql_error *error) MUST_CHECK;
 

@@ -324,7 +324,7 @@ enum status sql_expr_eval_datum(const struct sql_expr *expr, struct sql_eval_con
     }
     const struct sql_column *column;
     struct sql_expr_state *state = sql_expr_state_new(context->arena, expr);
-    TRY(sql_expr_eval(state, context, NULL, &column, error));
+    TRY(sql_expr_eval(state, context, context->row, &column, error));
     *out = sql_column_get(column, 0);
     return STATUS_OK;
 }

@@ -43,7 +43,7 @@ static bool reads_part(const struct sql_plan_scan *scan) {
 static void print_scan_name(const struct sql_plan_scan *scan, struct buf *out) {
     const char *name = scan->index->name;
     bool rows = scan->index == &scan->table->indexes[0];
-    if (!rows || reads_part(scan) || scan->reverse || scan->lookup != NULL) {
+    if (!rows || reads_part(scan) || scan->reverse) {
         buf_printf(out, "Index%s Scan%s using %s", scan->index_only ? " Only" : "",
                    scan->reverse ? " Backward" : "", name != NULL ? name : scan->table->name);
     } else {
@@ -65,13 +65,12 @@ static const char *const join_names[] = {
 };
 
 /* PostgreSQL has the rows that ask on the left. */
-static const struct sql_plan_lookup *lookup_of(const struct sql_plan *plan) {
-    bool may = plan->kind == SQL_PLAN_HASH_JOIN && plan->left->kind == SQL_PLAN_SCAN;
-    return may ? plan->left->scan.lookup : NULL;
+static bool right_side_asks(const struct sql_plan *plan) {
+    return plan->kind == SQL_PLAN_HASH_JOIN && plan->join.looked_up > 0;
 }
 
 static void print_join_name(const struct sql_plan *plan, struct buf *out) {
-    if (lookup_of(plan) != NULL)
+    if (right_side_asks(plan))
         buf_printf(out, "Nested Loop%s", plan->join.kind == SQL_JOIN_RIGHT ? " Left Join" : "");
     else if (plan->kind == SQL_PLAN_HASH_JOIN)
         buf_printf(out, "Hash%s Join", join_names[plan->join.kind]);
@@ -169,7 +168,7 @@ static void print_key_name(const struct explain *explain, const struct sql_plan_
 static void print_bound(const struct explain *explain, const struct sql_plan_scan *scan, uint32_t i,
                         const char *op, const struct sql_expr *value, bool *first,
                         struct buf *out) {
-    struct explain_scope none = {.qualify = false};
+    struct explain_scope asking = {.left = scan->lookup, .qualify = explain->qualify};
     if (value == NULL) return;
     if (!*first) buf_append_string(out, " AND ");
     *first = false;
@@ -180,7 +179,7 @@ static void print_bound(const struct explain *explain, const struct sql_plan_sca
         column->bound ? column->bound->type : scan->table->columns[column->column].type.type;
     bool any = sql_type_is_array(value->type) && !sql_type_is_array(key);
     buf_printf(out, any ? " %s ANY (" : " %s ", op);
-    explain_expr(value, &none, out);
+    explain_expr(value, &asking, out);
     buf_append_string(out, any ? "))" : ")");
 }
 
@@ -195,12 +194,12 @@ static void print_values(const struct explain *explain, const struct sql_plan_sc
                          uint32_t i, bool *first, struct buf *out) {
     enum { SHOWN_MAX = 10 };
     const struct sql_key_values *list = &scan->bounds.equal[i];
-    struct explain_scope none = {.qualify = false};
     if (list->is_null) {
         print_test(explain, scan, i, "IS NULL", out);
         *first = false;
         return;
     }
+    struct explain_scope asking = {.left = scan->lookup, .qualify = explain->qualify};
     if (list->count == 1) {
         print_bound(explain, scan, i, "=", list->values[0], first, out);
         return;
@@ -212,26 +211,10 @@ static void print_values(const struct explain *explain, const struct sql_plan_sc
     buf_append_string(out, " IN (");
     for (uint32_t j = 0; j < list->count && j < SHOWN_MAX; j++) {
         if (j > 0) buf_append_string(out, ", ");
-        explain_expr(list->values[j], &none, out);
+        explain_expr(list->values[j], &asking, out);
     }
     if (list->count > SHOWN_MAX) buf_printf(out, ", ... %u more", list->count - SHOWN_MAX);
     buf_append_string(out, "))");
-}
-
-static void add_lookup(struct explain *explain, uint32_t indent, const struct sql_plan_scan *scan) {
-    const struct sql_plan_lookup *lookup = scan->lookup;
-    struct explain_scope asking = {.left = lookup->from, .qualify = explain->qualify};
-    struct buf text = BUF_INIT;
-    buf_printf(&text, "Index Cond: %s", lookup->key_count > 1 ? "(" : "");
-    for (uint32_t i = 0; i < lookup->key_count; i++) {
-        buf_append_string(&text, i > 0 ? " AND (" : "(");
-        print_key_name(explain, scan, i, &text);
-        buf_append_string(&text, " = ");
-        explain_expr(lookup->join->right_keys[lookup->keys[i]], &asking, &text);
-        buf_append_byte(&text, ')');
-    }
-    if (lookup->key_count > 1) buf_append_byte(&text, ')');
-    add_line(explain, indent, &text);
 }
 
 static void add_scan_details(struct explain *explain, uint32_t indent,
@@ -255,7 +238,6 @@ static void add_scan_details(struct explain *explain, uint32_t indent,
         if (terms > 1) buf_append_byte(&text, ')');
         add_line(explain, indent, &text);
     }
-    if (scan->lookup != NULL) add_lookup(explain, indent, scan);
     unsigned shards = sql_index_shards(scan->table, scan->index);
     if (shards > 0 && !scan->points)
         add_text(explain, indent, arena_printf(explain->arena, "Hash Shards: all %u", shards));
@@ -269,10 +251,9 @@ static void add_join_details(struct explain *explain, uint32_t indent,
     struct explain_scope left = {.left = plan->left, .qualify = explain->qualify};
     struct explain_scope right = {.left = plan->right, .qualify = explain->qualify};
     struct explain_scope both = {plan->left, plan->right, explain->qualify, EXPLAIN_PLAN};
-    const struct sql_plan_lookup *lookup = lookup_of(plan);
-    if (join->key_count > (lookup != NULL ? lookup->key_count : 0)) {
+    if (join->key_count > join->looked_up) {
         struct buf text = BUF_INIT;
-        buf_printf(&text, "%s: %s", lookup != NULL ? "Join Filter" : "Hash Cond",
+        buf_printf(&text, "%s: %s", join->looked_up > 0 ? "Join Filter" : "Hash Cond",
                    join->key_count > 1 ? "(" : "");
         for (uint32_t i = 0; i < join->key_count; i++) {
             buf_append_string(&text, i > 0 ? " AND (" : "(");
@@ -418,7 +399,7 @@ static void add_plan(struct explain *explain, uint32_t level, const struct sql_p
 
 /* Those of a long UNION are a tree: shown as one list. */
 static void add_inputs(struct explain *explain, uint32_t level, const struct sql_plan *plan) {
-    bool asks = lookup_of(plan) != NULL;
+    bool asks = right_side_asks(plan);
     const struct sql_plan *inputs[2] = {asks ? plan->right : plan->left,
                                         asks ? plan->left : plan->right};
     if (plan->kind == SQL_PLAN_SHARED && plan->shared.name == NULL)

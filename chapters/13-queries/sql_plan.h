@@ -109,16 +109,7 @@ struct sql_scan_bounds {
     bool not_null; /* in place of `low` and `high`: any value but NULL */
 };
 
-struct sql_plan_join;
-
-/* A scan on the left side of a hash join reads only what its right rows ask for, a batch of these
- * after the other: entries that begin with values of the join's right keys. */
-struct sql_plan_lookup {
-    const struct sql_plan_join *join;
-    const struct sql_plan *from; /* the right side */
-    const uint32_t *keys;        /* for each of the first columns of the index: a right key */
-    uint32_t key_count;
-};
+struct bound_relation;
 
 struct sql_plan_scan {
     const struct sql_table *table;
@@ -133,7 +124,12 @@ struct sql_plan_scan {
     bool points;             /* every column of a unique index is in bounds.equal: gets, no scans */
     bool for_write;          /* the rows will be updated or deleted: lock them, read the latest */
     bool loose;              /* what is read need not be true any more when it is committed */
-    const struct sql_plan_lookup *lookup; /* instead of bounds; or NULL */
+    /* The other side of a join; or NULL. The bounds are over its columns, and computed for each of
+     * its rows. */
+    const struct sql_plan *lookup;
+    /* To plan it again: the item of FROM, and what the bounds say of it, or NULL. */
+    const struct bound_relation *relation;
+    struct sql_expr *bounded;
     /* What the bounds say, over the output: the latest version of a row that an entry led to may
      * not meet it any more. NULL: they are the same. */
     struct sql_expr *recheck;
@@ -231,6 +227,10 @@ struct sql_plan_join {
     struct sql_expr **asked;    /* APPLY: values over the left input, and which OUTER each is */
     const uint32_t *slots;
     uint32_t asked_count;
+    /* So many of the conditions are bounds of a lookup too: of the scan at the bottom of an APPLY's
+     * right side, or of a hash join's left side, which a batch of right rows asks at a time. */
+    uint32_t looked_up;
+    bool in_order; /* of such a hash join: each right row meets one at most, and keeps its place */
 };
 
 /* Output: the columns of the input, those of each call, and perhaps a number from 1. A call that is

@@ -383,6 +383,7 @@ enum status planner_select(struct arena *arena, const struct bound_select *selec
     struct aggregates aggregates = aggregates_of(planner);
     TRY(planner_extremes(planner, aggregates.items, aggregates.count, &input));
     if (!input.plan) TRY(planner_joins(planner, &folded->from, &input));
+    planner_choose_page(planner, &input);
     struct sql_plan *plan = input.plan;
     struct sql_expr **outputs = plan_groups(planner, &input, &plan);
     if (folded->windowed) plan = planner_windows(planner, plan, outputs, folded->output_count);

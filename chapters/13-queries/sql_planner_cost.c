@@ -19,9 +19,13 @@ static const double FETCH_COST = 1.0;    /* one more key or range to ask for */
 static const double BUILD_COST = 0.02;   /* a row put into a hash table */
 static const double LOOKUP_COST = 0.015; /* a row fetched by an entry, one of many */
 static const double SORT_COST = 0.01;
-static const double PAGE_ROWS = 20;    /* a LIMIT that is not known yet */
 static const double WALK_CAUTION = 10; /* the rows that a filter keeps may all lie at the far end */
 static const double JOINED_ARMS_COST = 20; /* at most: a join cannot look rows up in an OR's arms */
+static const double PAIR_COST = 0.0001;    /* tested in a nested loop */
+static const double BAND_FRACTION = 0.01;  /* of what two unrelated ends would leave */
+static const double PAGE_ROWS = 50;        /* a LIMIT or OFFSET that is not known yet */
+static const double PAGE_DOUBT = 0.02;     /* of the rows that a filter is thought to let pass */
+static const double PAGE_RISK = 0.01;      /* that a page is not full before all is read */
 
 static const size_t POINTS_MAX = 16384;
 
@@ -176,12 +180,16 @@ static void estimate_join(struct sql_plan *plan) {
         plan->rows = plan->right->rows;
 }
 
-double planner_lookup_cost(const struct sql_plan *join, struct sql_plan *scan) {
-    double asked = join->right->rows;
-    double found = table_rows(scan->scan.table);
-    for (uint32_t i = 0; i < scan->scan.lookup->key_count; i++)
-        found *= equal_fraction(statistics_of(&scan->scan, i), NULL);
-    found = asked * (scan->scan.points ? 1 : at_least_one(found));
+unsigned planner_asked_ends(const struct sql_plan_scan *scan) {
+    const struct sql_expr *low = scan->bounds.low, *high = scan->bounds.high;
+    return (low && planner_relations(low) ? 1U : 0) + (high && planner_relations(high) ? 1U : 0);
+}
+
+void planner_estimate_lookup(struct sql_plan *scan, bool batched) {
+    double asked = batched ? scan->scan.lookup->rows : 1;
+    double found = scan->rows;
+    if (planner_asked_ends(&scan->scan) == 2) found = at_least_one(found * BAND_FRACTION);
+    found *= asked;
     double trips = scan->scan.points ? 1 + asked / SQL_BATCH_ROWS : asked;
     unsigned shards = sql_index_shards(scan->scan.table, scan->scan.index);
     if (!scan->scan.points && shards > 0) trips *= shards;
@@ -189,8 +197,47 @@ double planner_lookup_cost(const struct sql_plan *join, struct sql_plan *scan) {
     scan->cost = FETCH_COST * trips + (ROW_COST + LOOKUP_COST) * found;
     if (scan->scan.index != &scan->scan.table->indexes[0] && !scan->scan.index_only)
         scan->cost += FETCH_COST + LOOKUP_COST * found;
-    double now = join->left->cost + ROW_COST * join->left->rows;
-    return join->cost - now + scan->cost + ROW_COST * scan->rows;
+}
+
+void planner_estimate_lookups(struct sql_plan *join, const struct sql_plan *found) {
+    const struct sql_plan *left = join->left;
+    double cost = found->cost + ROW_COST * found->rows;
+    if (join->kind == SQL_PLAN_HASH_JOIN) {
+        join->cost += cost - (left->cost + ROW_COST * left->rows);
+        return;
+    }
+    join->cost = left->cost + left->rows * cost;
+    if (join->rows > left->rows * found->rows) join->rows = left->rows * found->rows;
+}
+
+/* The estimate of a nested loop counts each pair as a row; most are only tested. */
+bool planner_worth_lookups(const struct sql_plan *join, const struct sql_plan *other) {
+    if (other->kind != SQL_PLAN_NESTED_LOOP) return join->cost < other->cost;
+    double pairs = other->left->rows * other->right->rows;
+    return join->cost < other->cost - (ROW_COST - PAIR_COST) * pairs;
+}
+
+/* A whole unique key is taken to be a foreign key: each row has a partner. */
+void planner_estimate_page(struct sql_plan *join, const struct sql_plan *outer,
+                           const struct sql_plan *inner, enum sql_join_kind kind) {
+    double met = join->join.in_order ? outer->rows * inner->rows / table_rows(inner->scan.table)
+                                     : planner_join_rows(outer, inner, 1);
+    join->rows = kind == SQL_JOIN_LEFT ? outer->rows : at_least_one(met);
+}
+
+static double page_rows(const struct sql_expr *count) {
+    return !count ? 0 : known(count) ? (double)count->constant.integer : PAGE_ROWS;
+}
+
+int64_t planner_page_rows(const struct page *page, const struct bound_select *select) {
+    const struct sql_plan *plan = page->joined.plan, *other = page->instead_of;
+    double share = at_least_one(page_rows(select->limit) + page_rows(select->offset)) / plan->rows;
+    for (uint32_t i = 0; i < page->doubts; i++)
+        share /= PAGE_DOUBT;
+    double all = other->cost + (select->order_count > 0 ? SORT_COST * other->rows : 0);
+    if (share >= 1 || plan->cost * (share + PAGE_RISK) >= all) return 0;
+    double rows = PAGE_ROWS + share * page->driver->rows;
+    return rows < SQL_BATCH_ROWS ? (int64_t)rows : SQL_BATCH_ROWS;
 }
 
 /* The value of a LIMIT if it is known now. */

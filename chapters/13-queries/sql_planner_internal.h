@@ -20,7 +20,17 @@ struct planned {
     relation_set relations;
     struct bound_outer *outer; /* values of other relations that it is still to be asked with */
     uint32_t outer_count;
-    bool sorted; /* the rows come in the order that the block wants */
+    bool sorted;       /* the rows come in the order that the block wants */
+    struct page *page; /* or NULL */
+};
+
+/* Another plan for the same rows, in the order that the block wants, and soon at its first ones. */
+struct page {
+    struct planned joined;
+    struct sql_plan *driver;           /* the scan whose rows look up all others */
+    const struct sql_plan *instead_of; /* what is built upon that plan does not have the page */
+    /* filters that may let far fewer rows pass than is thought */
+    uint32_t doubts;
 };
 
 /* A condition of the block. */
@@ -140,9 +150,6 @@ struct planner *planner_again(const struct planner *planner, uint32_t relation,
  * (sql_planner_extreme.c). Otherwise `out` is left as it is. */
 enum status planner_extremes(struct planner *planner, struct sql_expr **calls, uint32_t count,
                              struct planned *out) MUST_CHECK;
-/* Makes a hash join look up its left rows by an index, if that is cheaper
- * (sql_planner_lookup.c). */
-void planner_look_up(struct planner *planner, struct sql_plan *join);
 /* Do the index's entries have this column of the table? */
 bool planner_index_has(const struct sql_table *table, const struct sql_index *index,
                        uint32_t column);
@@ -190,6 +197,45 @@ struct sql_plan *planner_output_rows(struct planner *planner, struct sql_plan *i
 /* Joins two inputs on the conditions at hand. */
 struct planned planner_join(struct planner *planner, struct planned a, struct planned b,
                             enum sql_join_kind kind);
+/* The same with the sides as they are given, and without lookups. `hashed`: on keys, if any. */
+struct planned planner_pair(struct planner *planner, struct planned left, struct planned right,
+                            enum sql_join_kind kind, bool hashed);
+/* What a join is called whose sides have changed places. */
+enum sql_join_kind planner_mirrored(enum sql_join_kind kind);
+/* The join in which the rows of `outer` look up those of `inner` (sql_planner_lookup.c); without a
+ * plan if no index serves. `in_order`: they keep theirs. */
+struct planned planner_look_up(struct planner *planner, struct planned outer, struct planned inner,
+                               enum sql_join_kind kind, bool in_order);
+
+/* ---- a table, planned again (sql_planner_again.c) -------------------------------------------- */
+
+/* May it be computed more or less often without anybody noticing? NULL may. */
+bool planner_is_steady(struct sql_expr *expr);
+/* Keeps in a scan that was just planned what is needed for that. */
+void planner_note_scan(struct planner *planner, uint32_t relation, struct sql_plan *plan);
+/* The scan at the bottom, if a condition on the plan's rows may as well be tested there. */
+struct sql_plan *planner_scan_below(struct sql_plan *plan);
+/* A planner for the input's table alone, as relation 0; NULL if it is not that simple. */
+struct planner *planner_reopen(const struct planner *planner, const struct planned *input);
+/* An expression about the input as one for that planner. */
+struct sql_expr *planner_of_table(struct planner *table, const struct sql_expr *expr,
+                                  const struct planned *input);
+/* The conjuncts that `table` has may become bounds; those of the old scan do, or are the filter,
+ * which the estimates leave out. `asked`: by many rows. May have no plan. */
+struct planned planner_scan_again(struct planner *table, const struct planned *input, bool asked);
+/* A copy of the plan with the new scan at its bottom. */
+struct sql_plan *planner_replace_scan(struct planner *planner, const struct sql_plan *plan,
+                                      struct sql_plan *scan);
+
+/* ---- the first rows of a join (sql_planner_page.c) ------------------------------------------- */
+
+/* The input's page, or one that its table drives; or NULL. */
+struct page *planner_page_of(struct planner *planner, const struct planned *input);
+/* With one more input; NULL if there is no page, or no index for that input. */
+struct page *planner_page_join(struct planner *planner, const struct page *page,
+                               struct planned inner, enum sql_join_kind kind);
+/* Puts its page in the place of the block's whole join, if that is cheaper. */
+void planner_choose_page(struct planner *planner, struct planned *input);
 
 /* ---- queries in FROM: views, subqueries, WITH ------------------------------------------------ */
 
@@ -269,8 +315,19 @@ bool planner_stops_early(const struct sql_plan *scan, const struct bound_select 
 /* Are the scans of its arms better than one scan that is filtered by the OR? */
 bool planner_worth_arms(const struct sql_plan *arms, const struct planned *scan,
                         struct sql_expr *either, const struct bound_select *select);
-/* Of a join whose left side would be this scan. Sets what the scan itself costs, and its rows. */
-double planner_lookup_cost(const struct sql_plan *join, struct sql_plan *scan);
+/* How many ends of a lookup's range depend on the row that asks. */
+unsigned planner_asked_ends(const struct sql_plan_scan *scan);
+/* Of a scan with a lookup: for all rows that ask if they do so in batches, else for one. */
+void planner_estimate_lookup(struct sql_plan *scan, bool batched);
+/* Of a join in which `found` is about to take the place of the side that is looked up. */
+void planner_estimate_lookups(struct sql_plan *join, const struct sql_plan *found);
+/* Is the join with lookups to be preferred? */
+bool planner_worth_lookups(const struct sql_plan *join, const struct sql_plan *other);
+/* The rows of a join of a page; `inner` is the scan as it was without the lookup. */
+void planner_estimate_page(struct sql_plan *join, const struct sql_plan *outer,
+                           const struct sql_plan *inner, enum sql_join_kind kind);
+/* How many rows the driver should read at a time; 0: the page is not worth it. */
+int64_t planner_page_rows(const struct page *page, const struct bound_select *select);
 /* May a list of `count` values for the next key column multiply `points` spans? */
 bool planner_worth_points(size_t points, size_t count);
 

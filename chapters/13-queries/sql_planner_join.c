@@ -165,25 +165,52 @@ static const enum sql_join_kind mirrored[] = {
     [SQL_JOIN_ANTI] = SQL_JOIN_RIGHT_ANTI,
 };
 
-struct planned planner_join(struct planner *planner, struct planned a, struct planned b,
-                            enum sql_join_kind kind) {
-    bool lateral = planner_asks(&b, &a);
-    bool swap = lateral ? false : planner_asks(&a, &b) || a.plan->rows < b.plan->rows;
-    struct planned left = swap ? b : a;
-    struct planned right = swap ? a : b;
+enum sql_join_kind planner_mirrored(enum sql_join_kind kind) { return mirrored[kind]; }
+
+struct planned planner_pair(struct planner *planner, struct planned left, struct planned right,
+                            enum sql_join_kind kind, bool hashed) {
     struct planned out = {0};
     out.plan = planner_node(planner, SQL_PLAN_NESTED_LOOP, left.plan, right.plan);
-    out.plan->join.kind = swap ? mirrored[kind] : kind;
+    out.plan->join.kind = kind;
     concat_columns(planner, &left, &right, &out);
     planner_apply(planner, &left, &right, &out);
     if (out.plan->join.asked_count > 0)
         out.plan->kind = SQL_PLAN_APPLY;
-    else
+    else if (hashed)
         take_keys(planner, &left, &right, &out.plan->join);
     if (out.plan->join.key_count > 0) out.plan->kind = SQL_PLAN_HASH_JOIN;
     out.plan->join.condition = take_conditions(planner, &out, false);
     planner_estimate(out.plan);
-    planner_look_up(planner, out.plan);
+    return out;
+}
+
+/* For a plan that may be thrown away: it uses up conditions of its own. */
+static struct planner *on_trial(const struct planner *planner) {
+    struct planner *trial = arena_dup(planner->arena, planner, sizeof(*planner));
+    trial->conjuncts = arena_dup(planner->arena, planner->conjuncts,
+                                 planner->conjunct_count * sizeof(*planner->conjuncts));
+    return trial;
+}
+
+static struct planned join_cheapest(struct planner *planner, struct planned a, struct planned b,
+                                    enum sql_join_kind kind) {
+    bool lateral = planner_asks(&b, &a);
+    bool swap = lateral ? false : planner_asks(&a, &b) || a.plan->rows < b.plan->rows;
+    struct planned lookups[2] = {planner_look_up(on_trial(planner), a, b, kind, false)};
+    if (kind == SQL_JOIN_INNER) lookups[1] = planner_look_up(on_trial(planner), b, a, kind, false);
+    struct planned out = swap ? planner_pair(planner, b, a, mirrored[kind], true)
+                              : planner_pair(planner, a, b, kind, true);
+    for (int i = 0; i < 2; i++)
+        if (lookups[i].plan && planner_worth_lookups(lookups[i].plan, out.plan)) out = lookups[i];
+    return out;
+}
+
+struct planned planner_join(struct planner *planner, struct planned a, struct planned b,
+                            enum sql_join_kind kind) {
+    struct page *page = planner_page_join(on_trial(planner), planner_page_of(planner, &a), b, kind);
+    struct planned out = join_cheapest(planner, a, b, kind);
+    out.page = page;
+    if (page) page->instead_of = out.plan;
     return out;
 }
 
@@ -226,6 +253,26 @@ static struct planned take(struct planned *inputs, uint32_t *count, uint32_t i) 
     return taken;
 }
 
+/* All inputs joined for their first rows, beginning with the first one that can drive the others;
+ * or NULL. */
+static struct page *join_for_page(struct planner *planner, relation_set all,
+                                  const struct planned *inputs, uint32_t count) {
+    for (uint32_t driver = 0; driver < count; driver++) {
+        struct page *page = planner_page_of(planner, &inputs[driver]);
+        if (!page) continue;
+        struct planner *trial = on_trial(planner);
+        struct planned *others = arena_dup(planner->arena, inputs, count * sizeof(*inputs));
+        uint32_t left = count;
+        (void)take(others, &left, driver);
+        while (page && left > 0) {
+            uint32_t next = choose(trial, all, &page->joined, others, left);
+            page = planner_page_join(trial, page, take(others, &left, next), SQL_JOIN_INNER);
+        }
+        if (page) return page;
+    }
+    return NULL;
+}
+
 /* ---- everything in FROM --------------------------------------------------------------------- */
 
 /* No rows, but with the columns that the part above wants. */
@@ -265,6 +312,7 @@ struct planner *planner_below(const struct planner *planner) {
 static enum status plan_relation(struct planner *planner, uint32_t relation, struct planned *out) {
     if (planner->select->relations[relation].kind == BOUND_TABLE) {
         *out = planner_scan(planner, relation, planner->writes && relation == 0);
+        planner_note_scan(planner, relation, out->plan);
         planner_try_arms(planner, relation, out);
         return STATUS_OK;
     }
@@ -355,10 +403,15 @@ enum status planner_joins(struct planner *above, struct bound_from *from, struct
         if (smallest == UINT32_MAX || inputs[i].plan->rows < inputs[smallest].plan->rows)
             smallest = i;
     }
+    struct page *page = count > 1 ? join_for_page(planner, all, inputs, count) : NULL;
     *out = take(inputs, &count, smallest);
     while (count > 0) {
         uint32_t next = choose(planner, all, out, inputs, count);
-        *out = planner_join(planner, *out, take(inputs, &count, next), SQL_JOIN_INNER);
+        *out = join_cheapest(planner, *out, take(inputs, &count, next), SQL_JOIN_INNER);
+    }
+    if (page) {
+        page->instead_of = out->plan;
+        out->page = page;
     }
     return STATUS_OK;
 }

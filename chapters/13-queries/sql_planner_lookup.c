@@ -1,70 +1,100 @@
 /* sql_planner_lookup.c - joins that look rows up by an index instead of reading a whole table.
  *
- * What others call an index nested loop, but a batch of outer rows at a time: their keys become one
- * list of places to read, and what is found there meets them as in any hash join. */
+ * What others call an index nested loop. For one row of the other side, the join's conditions
+ * compare the table with constants: the table is planned again with these among its own, and what
+ * became a bound is computed from each row that asks (Selinger et al. 1979). The join still tests
+ * all of its conditions.
+ *
+ * If only equalities became bounds, a batch of rows asks at a time, and what is found meets them as
+ * in any hash join. Otherwise an APPLY asks for one row after the other. */
 #include "sql_planner_internal.h"
 
-/* The column of the table that a join key is, or UINT32_MAX. */
-static uint32_t key_column(const struct sql_plan_scan *scan, const struct sql_expr *key) {
-    key = planner_strip(key);
-    return key->kind == SQL_EXPR_COLUMN ? scan->columns[key->column.index] : UINT32_MAX;
+/* A node among the conditions that stands for a value of the asking rows. */
+struct stand_in {
+    struct sql_expr *node, *value;
+};
+
+struct lookup {
+    struct planner *table; /* see planner_reopen */
+    const struct planned *outer, *inner;
+    struct stand_in *stand_ins;
+    uint32_t stand_in_count;
+};
+
+/* A condition of the join as one of the table alone. */
+static struct sql_expr *for_one_row(struct lookup *lookup, const struct sql_expr *expr) {
+    struct planner *planner = lookup->table;
+    relation_set relations = planner_relations(expr);
+    if ((relations & lookup->outer->relations) == 0)
+        return planner_of_table(planner, expr, lookup->inner);
+    struct sql_expr *copy = arena_dup(planner->arena, expr, sizeof(*expr));
+    if ((relations & lookup->inner->relations) == 0) {
+        *copy = (struct sql_expr){
+            .kind = SQL_EXPR_OUTER, .type = expr->type, .typmod = -1, .outer = UINT32_MAX};
+        ARENA_GROW(planner->arena, lookup->stand_ins, lookup->stand_in_count);
+        lookup->stand_ins[lookup->stand_in_count++] =
+            (struct stand_in){copy, planner_remap(planner, expr, lookup->outer)};
+        return copy;
+    }
+    copy->args = ARENA_ARRAY(planner->arena, struct sql_expr *, expr->arg_count + 1);
+    for (uint32_t i = 0; i < expr->arg_count; i++)
+        copy->args[i] = for_one_row(lookup, expr->args[i]);
+    return copy;
 }
 
-/* Which right key says what column `i` of the index is; UINT32_MAX: none. */
-static uint32_t find_key(const struct sql_plan_join *join, const struct sql_plan_scan *scan,
-                         const struct sql_index *index, uint32_t i) {
-    if (index->columns[i].expression != NULL) return UINT32_MAX;
-    for (uint32_t k = 0; k < join->key_count; k++) {
-        if (key_column(scan, join->left_keys[k]) == index->columns[i].column) return k;
+static void offer_conditions(const struct planner *planner, struct lookup *lookup) {
+    relation_set outer = lookup->outer->relations, inner = lookup->inner->relations;
+    for (uint32_t i = 0; i < planner->conjunct_count; i++) {
+        const struct conjunct *conjunct = &planner->conjuncts[i];
+        relation_set of = conjunct->relations;
+        bool joins = (of & outer) != 0 && (of & inner) != 0 && (of & ~(outer | inner)) == 0;
+        if (joins && !conjunct->used && planner_is_steady(conjunct->expr))
+            planner_add_conjunct(lookup->table, for_one_row(lookup, conjunct->expr));
     }
-    return UINT32_MAX;
 }
 
-static bool has_all_columns(const struct sql_plan *scan, const struct sql_index *index) {
-    for (uint32_t c = 0; c < scan->column_count; c++) {
-        if (!planner_index_has(scan->scan.table, index, scan->scan.columns[c])) return false;
+/* The scan, if `*taken` of the join's conditions became its bounds. `*equal`: equalities alone. */
+static struct sql_plan *plan_lookup(struct lookup *lookup, uint32_t *taken, bool *equal) {
+    struct planner *table = lookup->table;
+    uint32_t offered = table->conjunct_count;
+    struct sql_plan *scan =
+        offered > 0 ? planner_scan_again(table, lookup->inner, true).plan : NULL;
+    for (uint32_t i = 0; scan && i < offered; i++) {
+        if (!table->conjuncts[i].used) continue;
+        const char *op = planner_operator(table->conjuncts[i].expr);
+        *equal &= op && strcmp(op, "=") == 0;
+        (*taken)++;
     }
-    return true;
+    if (*taken == 0) return NULL;
+    for (uint32_t i = 0; i < lookup->stand_in_count; i++)
+        *lookup->stand_ins[i].node = *lookup->stand_ins[i].value;
+    scan->scan.lookup = lookup->outer->plan;
+    unsigned ends = planner_asked_ends(&scan->scan);
+    *equal &= ends == 0;
+    return ends == 1 && *taken == 1 ? NULL : scan; /* half of the table for each row */
 }
 
-/* The same scan by that index; NULL if the join does not ask for its first column. */
-static struct sql_plan *look_up_by(struct planner *planner, const struct sql_plan *join,
-                                   const struct sql_index *index) {
-    struct sql_plan *plan = arena_dup(planner->arena, join->left, sizeof(*plan));
-    struct sql_plan_scan *scan = &plan->scan;
-    struct sql_plan_lookup *lookup = ARENA_NEW(planner->arena, struct sql_plan_lookup);
-    uint32_t *keys = ARENA_ARRAY(planner->arena, uint32_t, index->column_count);
-    *lookup = (struct sql_plan_lookup){.join = &join->join, .from = join->right, .keys = keys};
-    while (lookup->key_count < index->column_count) {
-        uint32_t key = find_key(&join->join, scan, index, lookup->key_count);
-        if (key == UINT32_MAX) break;
-        keys[lookup->key_count++] = key;
-    }
-    scan->index = index;
-    scan->lookup = lookup;
-    scan->points = index->unique && lookup->key_count == index->column_count;
-    scan->index_only = index != &scan->table->indexes[0] && has_all_columns(plan, index);
-    return lookup->key_count > 0 ? plan : NULL;
-}
-
-void planner_look_up(struct planner *planner, struct sql_plan *join) {
-    const struct sql_plan *whole = join->left;
-    const struct sql_scan_bounds *bounds = &whole->scan.bounds;
-    bool keeps_left = join->join.kind == SQL_JOIN_LEFT || join->join.kind == SQL_JOIN_FULL ||
-                      join->join.kind == SQL_JOIN_SEMI || join->join.kind == SQL_JOIN_ANTI;
-    if (join->kind != SQL_PLAN_HASH_JOIN || keeps_left || whole->kind != SQL_PLAN_SCAN) return;
-    bool once = join->right->kind == SQL_PLAN_DISTINCT; /* else rows might be written twice */
-    if ((whole->scan.for_write && !once) || bounds->equal_count > 0 || bounds->low != NULL ||
-        bounds->high != NULL || whole->scan.index->predicate != NULL)
-        return;
-    for (uint32_t i = 0; i < whole->scan.table->index_count; i++) {
-        const struct sql_index *index = &whole->scan.table->indexes[i];
-        if (index->state != SQL_PUBLIC || index->predicate != NULL) continue;
-        struct sql_plan *scan = look_up_by(planner, join, index);
-        if (scan == NULL) continue;
-        double cost = planner_lookup_cost(join, scan);
-        if (cost >= join->cost) continue;
-        join->left = scan;
-        join->cost = cost;
-    }
+struct planned planner_look_up(struct planner *planner, struct planned outer, struct planned inner,
+                               enum sql_join_kind kind, bool in_order) {
+    struct lookup lookup = {planner_reopen(planner, &inner), &outer, &inner, NULL, 0};
+    if (!lookup.table || kind == SQL_JOIN_FULL || outer.outer_count + inner.outer_count > 0)
+        return (struct planned){0};
+    offer_conditions(planner, &lookup);
+    uint32_t taken = 0;
+    bool equal = true;
+    struct sql_plan *scan = plan_lookup(&lookup, &taken, &equal);
+    if (!scan) return (struct planned){0};
+    /* A batch can be put in order again if each of its rows meets one at most. */
+    bool batched = equal && (!in_order || scan->scan.points);
+    planner_estimate_lookup(scan, batched);
+    struct sql_plan *found = planner_replace_scan(planner, inner.plan, scan);
+    struct planned out = batched ? planner_pair(planner, inner, outer, planner_mirrored(kind), true)
+                                 : planner_pair(planner, outer, inner, kind, false);
+    struct sql_plan *join = out.plan;
+    join->kind = batched ? SQL_PLAN_HASH_JOIN : SQL_PLAN_APPLY;
+    join->join.looked_up = taken;
+    join->join.in_order = in_order && batched;
+    planner_estimate_lookups(join, found);
+    *(batched ? &join->left : &join->right) = found;
+    return out;
 }

@@ -156,30 +156,19 @@ static int compare_places(const void *a, const void *b) {
     const struct sql_span *x = a;
     const struct sql_span *y = b;
     int order = 0;
-    for (uint32_t i = 0; i < x->prefix_count && order == 0; i++)
-        order = sql_datum_compare(&x->prefix[i], &y->prefix[i]);
+    for (uint32_t i = 0; i < x->prefix_count && order == 0; i++) {
+        order = x->prefix[i].is_null - y->prefix[i].is_null;
+        if (order == 0 && !x->prefix[i].is_null)
+            order = sql_datum_compare(&x->prefix[i], &y->prefix[i]);
+    }
     return order;
 }
 
-void sql_spans_of_rows(struct arena *arena, const struct sql_plan_scan *scan,
-                       struct sql_datum *rows, size_t count, struct sql_span **out,
-                       size_t *span_count) {
-    uint32_t width = scan->lookup->key_count;
-    struct sql_span *spans = ARENA_ARRAY(arena, struct sql_span, count + 1);
-    size_t fitting = 0;
+size_t sql_spans_merge(struct sql_span *spans, size_t count) {
+    size_t kept = 0;
+    if (count > 1) qsort(spans, count, sizeof(*spans), compare_places);
     for (size_t i = 0; i < count; i++) {
-        struct sql_datum *row = rows + i * width;
-        bool fits = true;
-        for (uint32_t c = 0; c < width && fits; c++)
-            fits =
-                !row[c].is_null && fit_type(&row[c], scan->index->columns[c].type.type) == FIT_OK;
-        if (fits) spans[fitting++] = (struct sql_span){.prefix = row, .prefix_count = width};
+        if (i == 0 || compare_places(&spans[kept - 1], &spans[i]) != 0) spans[kept++] = spans[i];
     }
-    if (fitting > 1) qsort(spans, fitting, sizeof(*spans), compare_places);
-    *span_count = 0;
-    for (size_t i = 0; i < fitting; i++) {
-        if (i > 0 && compare_places(&spans[*span_count - 1], &spans[i]) == 0) continue;
-        spans[(*span_count)++] = spans[i];
-    }
-    *out = spans;
+    return kept;
 }

@@ -27,10 +27,8 @@ enum status sql_spans_compute(struct arena *arena, const struct sql_plan_scan *s
                               struct sql_eval_context *context, struct sql_span **out,
                               size_t *count, struct sql_error *error) MUST_CHECK;
 
-/* Of a lookup: `rows` are values for the scan's lookup keys, `count` times, of types that compare
- * with the index's columns. Each place once; what cannot match is left out. Changes the values. */
-void sql_spans_of_rows(struct arena *arena, const struct sql_plan_scan *scan,
-                       struct sql_datum *rows, size_t count, struct sql_span **out,
-                       size_t *span_count);
+/* Of a lookup: the spans of several rows, which differ in their prefixes alone. Sorts them and
+ * leaves each place once; returns how many that are. */
+size_t sql_spans_merge(struct sql_span *spans, size_t count);
 
 #endif

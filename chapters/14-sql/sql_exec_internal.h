@@ -83,9 +83,10 @@ void sql_exec_init_pairs(struct sql_node *node, const enum sql_type *types);
 void sql_exec_pair(struct sql_node *node, const struct sql_batch *left, uint32_t left_row,
                    const struct sql_batch *right);
 
-/* Begins a scan that has a lookup: `rows` are values of its keys, `count` times. They are changed,
- * and must live until it begins again. */
-void sql_exec_look_up(struct sql_node *scan, struct sql_datum *rows, size_t count);
+/* Begins anew a side of a join whose scan has a lookup, for the rows of the other side that are
+ * selected. They must live until it begins again. */
+enum status sql_exec_look_up(struct sql_node *side, const struct sql_column *columns,
+                             struct sql_selection rows, struct sql_error *error) MUST_CHECK;
 /* A scan that has not begun reads from this cursor, and closes it. */
 void sql_exec_scan_from(struct sql_node *scan, void *cursor);
 /* Counts rows of work; every so often others run, and it may turn out that the statement is no

@@ -18,7 +18,7 @@ enum join_phase {
 };
 
 /* Which rows of a side come out by themselves. */
-enum side_rows { NO_ROWS, UNMET_ROWS, MET_ROWS };
+enum side_rows { NO_ROWS, UNMET_ROWS, MET_ROWS, ALL_ROWS };
 
 struct join_output {
     bool pairs;
@@ -44,14 +44,14 @@ struct join_state {
     bool divisible;     /* the kept rows have more than one hash */
     uint64_t null_rows; /* seen so far: they have a NULL key */
     struct sql_expr_state *condition;
-    const struct sql_column **keys;       /* of the left rows at hand */
-    struct sql_batch *left;               /* the left rows at hand; NULL: get more */
-    uint32_t left_next;                   /* in its selection */
-    uint32_t match;                       /* hash: the right row to pair next */
-    uint32_t chunk;                       /* nested loop: the right chunk to pair next */
-    enum sql_type *types;                 /* of the output */
-    const struct sql_plan_lookup *lookup; /* the left rows are looked up; or NULL */
-    bool right_ended;                     /* else more batches of it follow */
+    const struct sql_column **keys; /* of the left rows at hand */
+    struct sql_batch *left;         /* the left rows at hand; NULL: get more */
+    uint32_t left_next;             /* in its selection */
+    uint32_t match;                 /* hash: the right row to pair next */
+    uint32_t chunk;                 /* nested loop: the right chunk to pair next */
+    enum sql_type *types;           /* of the output */
+    bool lookup;                    /* the left rows are looked up */
+    bool right_ended;               /* else more batches of it follow */
 
     /* all but inner joins */
     struct join_output output;
@@ -65,7 +65,8 @@ struct join_state {
     uint32_t alone_capacity;
     struct {
         bool row, null;
-    } seen[2]; /* by side, where NULLs meet all: any row, one whose key is NULL */
+    } seen[2];                 /* by side, where NULLs meet all: any row, one whose key is NULL */
+    struct sql_batch partners; /* in order: the left row that each right one has met */
 };
 
 static enum status join_init(struct sql_node *node, struct sql_error *error) {
@@ -84,11 +85,14 @@ static enum status join_init(struct sql_node *node, struct sql_error *error) {
     state->keys = state->parts.sides[SQL_LEFT].keys;
     state->types = sql_exec_types(node->exec, plan);
     state->match = SQL_ROW_NONE;
-    if (plan->left->kind == SQL_PLAN_SCAN) state->lookup = plan->left->scan.lookup;
+    state->lookup = plan->join.looked_up > 0;
     state->output = outputs[plan->join.kind];
+    if (plan->join.in_order) /* the right rows come out by themselves, with their partners */
+        state->output =
+            (struct join_output){.right = plan->join.kind == SQL_JOIN_RIGHT ? ALL_ROWS : MET_ROWS};
     state->keeps_left = state->output.left != NO_ROWS;
     state->keeps_right = state->output.right != NO_ROWS;
-    if (plan->join.kind != SQL_JOIN_INNER) {
+    if (state->keeps_left || state->keeps_right) {
         state->pair_left = ARENA_ARRAY(arena, uint16_t, SQL_BATCH_ROWS);
         state->pair_right = ARENA_ARRAY(arena, uint32_t, SQL_BATCH_ROWS);
         state->left_met = ARENA_ARRAY(arena, uint8_t, SQL_BATCH_ROWS);
@@ -139,21 +143,14 @@ static bool meets_by_null(const struct join_state *state, enum sql_side other,
 }
 
 /* Has the left side read what the kept rows ask for. */
-static void look_up(struct sql_node *node) {
-    const struct join_state *state = node->state;
-    const struct sql_plan_lookup *lookup = state->lookup;
-    size_t count = state->store.row_count;
-    struct sql_datum *rows =
-        ARENA_ARRAY(&node->memory, struct sql_datum, count * lookup->key_count + 1);
-    struct sql_datum *next = rows;
-    for (uint32_t row = 0; row < count; row++) {
-        for (uint32_t k = 0; k < lookup->key_count; k++) {
-            uint32_t column = node->plan->right->column_count + lookup->keys[k];
-            *next++ = sql_column_get(sql_row_store_column(&state->store, row, column),
-                                     row % SQL_BATCH_ROWS);
-        }
-    }
-    sql_exec_look_up(node->left, rows, count);
+static enum status look_up(struct sql_node *node, struct sql_error *error) {
+    struct join_state *state = node->state;
+    if (state->store.row_count == 0) return STATUS_OK;
+    if (node->plan->join.in_order)
+        sql_batch_init(&state->partners, &node->memory, state->types,
+                       node->plan->left->column_count, state->store.row_count);
+    const struct sql_batch *rows = state->store.chunks[0];
+    return sql_exec_look_up(node->left, rows->columns, rows->selection, error);
 }
 
 /* Where the only question is whether a key is there, one right row of each key will do. */
@@ -230,12 +227,12 @@ static enum status build(struct sql_node *node, struct sql_error *error) {
         state->right_ended = input == NULL;
         if (input == NULL) break;
         TRY(take_rows(node, SQL_RIGHT, error));
-        if (state->lookup != NULL && state->store.row_count > 0) break;
+        if (state->lookup && state->store.row_count > 0) break;
         if (state->divisible) TRY(sql_partitions_check(&state->parts, error));
         if (state->parts.split) return spill_all(node, error);
     }
     state->phase = state->store.row_count == 0 && !state->keeps_left ? JOIN_DONE : JOIN_PULL;
-    if (state->lookup != NULL) look_up(node);
+    if (state->lookup) TRY(look_up(node, error));
     if (state->keeps_right)
         state->right_met = arena_zalloc(&node->memory, (size_t)state->store.row_count + 1);
     state->right_next = 0;
@@ -367,6 +364,9 @@ static enum status apply_condition(struct sql_node *node, struct sql_error *erro
         uint32_t row = sql_selected(node->batch.selection, i);
         state->left_met[state->pair_left[row]] = 1;
         if (state->keeps_right) state->right_met[state->pair_right[row]] = 1;
+        for (uint32_t c = 0; c < state->partners.column_count; c++)
+            sql_column_copy(&state->partners.columns[c], state->pair_right[row],
+                            &node->batch.columns[c], row, &node->memory);
     }
     return sql_exec_check_memory(node, error);
 }
@@ -417,12 +417,16 @@ static void right_alone(struct sql_node *node) {
                state->store.row_count < SQL_BATCH_ROWS ? state->store.row_count : SQL_BATCH_ROWS);
     while (state->right_next < state->store.row_count && state->alone.row_count < SQL_BATCH_ROWS) {
         uint32_t number = state->right_next++;
-        if (state->right_met[number] != (state->output.right == MET_ROWS)) continue;
+        bool met = state->right_met[number];
+        if (state->output.right == (met ? UNMET_ROWS : MET_ROWS)) continue;
         const struct sql_column *columns = sql_row_store_chunk(&state->store, number)->columns;
         uint32_t row = number % SQL_BATCH_ROWS, count = node->plan->right->column_count;
         if (state->seen[SQL_LEFT].row && meets_by_null(state, SQL_LEFT, &columns[count], row))
             continue;
         put_alone(node, columns, row, left_count, count);
+        for (uint32_t c = 0; met && c < state->partners.column_count; c++)
+            sql_column_copy(&state->alone.columns[c], state->alone.row_count - 1,
+                            &state->partners.columns[c], number, NULL);
     }
 }
 

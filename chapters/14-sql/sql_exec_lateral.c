@@ -1,5 +1,5 @@
-/* sql_exec_lateral.c - what is computed anew for each row: the plan behind LATERAL, and functions
- * that return rows. */
+/* sql_exec_lateral.c - what is computed anew for each row: the plan behind LATERAL, a lookup,
+ * and functions that return rows. */
 #include "sql_exec_internal.h"
 
 /* ---- apply ----------------------------------------------------------------------------------- */
@@ -13,7 +13,7 @@ struct apply_state {
     uint32_t left_next;     /* in its selection */
     bool asking;            /* the right rows of that row are being read */
     bool met;               /* it has met one */
-    struct sql_batch alone; /* of a LEFT JOIN: a row that met none */
+    struct sql_batch alone; /* a left row that comes out by itself */
 };
 
 static enum status apply_init(struct sql_node *node, struct sql_error *error) {
@@ -51,23 +51,30 @@ static enum status pull_left(struct sql_node *node, struct sql_error *error) {
     return STATUS_OK;
 }
 
-static void ask(struct sql_node *node, uint32_t row) {
+static enum status ask(struct sql_node *node, uint32_t row, struct sql_error *error) {
     struct apply_state *state = node->state;
     for (uint32_t i = 0; i < node->plan->join.asked_count; i++) {
         struct sql_datum value = sql_column_get(state->values[i], row);
         sql_exec_set_outer(node->exec, node->plan->join.slots[i], &value);
     }
-    sql_exec_rescan_node(node->right);
     state->asking = true;
     state->met = false;
+    uint16_t one = (uint16_t)row;
+    if (node->plan->join.looked_up > 0)
+        return sql_exec_look_up(node->right, state->left->columns, (struct sql_selection){&one, 1},
+                                error);
+    sql_exec_rescan_node(node->right);
+    return STATUS_OK;
 }
 
 /* The next right rows for left row `row`; or the row alone, behind them, if it must come out. */
 static enum status answer(struct sql_node *node, uint32_t row, struct sql_batch **out,
                           struct sql_error *error) {
     struct apply_state *state = node->state;
-    struct sql_batch *right;
-    TRY(sql_exec_pull(node, node->right, &right, error));
+    enum sql_join_kind kind = node->plan->join.kind;
+    bool pairs = kind == SQL_JOIN_INNER || kind == SQL_JOIN_LEFT;
+    struct sql_batch *right = NULL;
+    if (pairs || !state->met) TRY(sql_exec_pull(node, node->right, &right, error));
     if (right != NULL) {
         sql_exec_pair(node, state->left, row, right);
         if (state->condition != NULL) {
@@ -75,12 +82,12 @@ static enum status answer(struct sql_node *node, uint32_t row, struct sql_batch 
                                 error));
         }
         state->met |= node->batch.selection.count > 0;
-        *out = &node->batch;
+        if (pairs) *out = &node->batch;
         return sql_exec_check_memory(node, error);
     }
     state->asking = false;
     state->left_next++;
-    if (state->met || node->plan->join.kind == SQL_JOIN_INNER) return STATUS_OK;
+    if (kind == SQL_JOIN_INNER || state->met != (kind == SQL_JOIN_SEMI)) return STATUS_OK;
     for (uint32_t c = 0; c < node->plan->column_count; c++) {
         if (c < node->plan->left->column_count)
             sql_column_copy(&state->alone.columns[c], 0, &state->left->columns[c], row, NULL);
@@ -103,7 +110,7 @@ static enum status apply_next(struct sql_node *node, struct sql_batch **out,
             if (state->left == NULL) return STATUS_OK;
         }
         uint32_t row = sql_selected(state->left->selection, state->left_next);
-        if (!state->asking) ask(node, row);
+        if (!state->asking) TRY(ask(node, row, error));
         TRY(answer(node, row, out, error));
         TRY(sql_exec_pause(node, 1, error));
     }

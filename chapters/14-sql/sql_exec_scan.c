@@ -10,7 +10,8 @@ struct scan_state {
     enum sql_type *types;
     struct sql_span *spans;
     size_t span_count;
-    void *cursor; /* NULL: not open */
+    struct sql_batch asking; /* of a lookup: one row of the other side */
+    void *cursor;            /* NULL: not open */
     bool done;
 };
 
@@ -26,6 +27,10 @@ static enum status scan_init(struct sql_node *node, struct sql_error *error) {
                            plan->scan.columns, plan->column_count);
     if (plan->scan.recheck != NULL) state->recheck = sql_expr_state_new(arena, plan->scan.recheck);
     if (plan->scan.filter != NULL) state->filter = sql_expr_state_new(arena, plan->scan.filter);
+    const struct sql_plan *other = plan->scan.lookup;
+    if (other)
+        sql_batch_init(&state->asking, arena, sql_exec_types(node->exec, other),
+                       other->column_count, 1);
     node->batch.column_count = plan->column_count;
     node->state = state;
     return STATUS_OK;
@@ -103,11 +108,38 @@ static void scan_rescan(struct sql_node *node) {
     state->done = false;
 }
 
-void sql_exec_look_up(struct sql_node *node, struct sql_datum *rows, size_t count) {
+/* Adds the spans that one row asks for. */
+static enum status add_spans(struct sql_node *node, const struct sql_column *columns, uint32_t row,
+                             struct sql_error *error) {
     struct scan_state *state = node->state;
-    scan_rescan(node);
-    sql_spans_of_rows(&node->memory, &node->plan->scan, rows, count, &state->spans,
-                      &state->span_count);
+    struct sql_eval_context context = node->context;
+    struct sql_span *spans;
+    size_t count;
+    context.arena = &node->memory;
+    context.row = &state->asking;
+    for (uint32_t c = 0; c < state->asking.column_count; c++)
+        sql_column_copy(&state->asking.columns[c], 0, &columns[c], row, NULL);
+    sql_batch_set_rows(&state->asking, 1);
+    TRY(sql_spans_compute(&node->memory, &node->plan->scan, &context, &spans, &count, error));
+    for (size_t i = 0; i < count; i++) {
+        ARENA_GROW(&node->memory, state->spans, state->span_count);
+        state->spans[state->span_count++] = spans[i];
+    }
+    return sql_exec_check_memory(node, error);
+}
+
+enum status sql_exec_look_up(struct sql_node *side, const struct sql_column *columns,
+                             struct sql_selection rows, struct sql_error *error) {
+    sql_exec_rescan_node(side);
+    while (side->left)
+        side = side->left;
+    struct scan_state *state = side->state;
+    state->spans = NULL;
+    state->span_count = 0;
+    for (uint32_t i = 0; i < rows.count; i++)
+        TRY(add_spans(side, columns, sql_selected(rows, i), error));
+    if (rows.count > 1) state->span_count = sql_spans_merge(state->spans, state->span_count);
+    return STATUS_OK;
 }
 
 void sql_exec_scan_from(struct sql_node *node, void *cursor) {

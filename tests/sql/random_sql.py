@@ -257,6 +257,36 @@ class Query:
         query = self.pick(self.plain, self.plain, self.grouped, self.windowed, self.combined)(width)
         return f"{query}{self.by_all(width)} LIMIT {self.rng.randrange(5)}{self.pick('', '', ' OFFSET 1')}"
 
+    def link(self, name):
+        """A table, and a condition by which an index may find its rows for those that are there already."""
+        x, y, text = self.own_column(), self.number(), self.column(True)
+        table = self.base_table(name)
+        alias = table.split()[1]
+        one, other = (f"{alias}.{self.pick(*(c for c in TABLES[name][:n] if c != 's'))}" for n in (2, 4))
+        return table, self.pick(
+            f"{one} = {x}", f"{one} = {x}", f"{other} = {y}", f"{one} = {x} AND {other} {self.comparison()} {y}",
+            f"{one} IN ({x}, {y})", f"{one} = ANY (ARRAY[{x}, {y}])", f"{other} BETWEEN {x} AND {y}", f"{one} + 1 = {x}",
+            f"{one} = {x} AND {other} {self.comparison()} {self.constant()}",
+            f"{alias}.s = {text}" if "s" in TABLES[name] else f"{one} = {x} AND {self.test()}")
+
+    def page(self, width):
+        """The first rows of a join, by a column of its first table."""
+        source, key, tests = self.base_table(self.pick(*TABLES)), self.own_column(), ["true"]
+        if self.chance(0.3):
+            tests.append(f"{self.own_column()} {self.comparison()} {self.constant()}")
+        for _ in range(self.pick(1, 1, 2, 3)):
+            before = list(self.scope)
+            table, on = self.link(self.pick(*TABLES))
+            if self.chance(0.25):
+                self.scope = before
+                tests.append(f"{self.pick('', '', 'NOT ')}EXISTS (SELECT FROM {table} WHERE {on})")
+            else:
+                source += f" {self.pick('JOIN', 'LEFT JOIN')} {table} ON {on}"
+        if self.chance(0.2):
+            tests.append(self.test())
+        return (f"(SELECT {', '.join([key] + [self.number() for _ in range(width - 1)])} FROM {source} WHERE "
+                f"{' AND '.join(tests)} ORDER BY 1{self.direction()} FETCH FIRST {self.rng.randrange(7)} ROWS WITH TIES)")
+
     def grouped(self, width):
         source = self.source()
         keys = [self.own_column() + self.pick("", "", " % 2") for _ in range(self.rng.randint(0, 2))]
@@ -312,6 +342,7 @@ class Query:
             (6, lambda: self.plain(width, "SELECT DISTINCT")),
             (3, lambda: f"({self.plain(width, 'SELECT DISTINCT ON (1)')}{self.by_all(width)})"),
             (10, lambda: f"({self.first_rows(width)})"),
+            (10, lambda: self.page(width)),
             (14, lambda: self.grouped(width)),
             (12, lambda: self.narrow(width)),
             (5, lambda: self.windowed(width)),
@@ -347,7 +378,11 @@ class Query:
         target = self.base_table(name)
         change = self.pick(f"a = {self.number()}", f"a = {self.number()}", "id = id + 1000")
         other = self.base_table("v") if self.chance(0.3) else ""
-        rest = f"{self.where()} RETURNING {target.split()[1]}.*"
+        where = self.where()
+        if other and self.chance(0.5):
+            where += f"{' AND' if where else ' WHERE'} {self.scope[self.rng.randrange(2)][0]} = {self.scope[-1][0]}"
+            where += f" AND {self.scope[-3][0]} = {self.constant()}"
+        rest = f"{where} RETURNING {target.split()[1]}.*"
         if self.chance(0.3):
             return f"DELETE FROM {target}{other and ' USING ' + other}{rest}"
         return f"UPDATE {target} SET {change}{other and ' FROM ' + other}{rest}"

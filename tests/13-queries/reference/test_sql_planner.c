@@ -182,6 +182,62 @@ TEST("4", 1, few_rows_look_up_what_they_join) {
                                 "where t.a = 1"));
 }
 
+static void expect_in_plan(const char *part, bool there, const char *text) {
+    const char *plan = explain(text);
+    if ((strstr(plan, part) != NULL) != there)
+        fail_msg("%s\nmust%s have %s: %s", text, there ? "" : " not", part, plan);
+}
+
+TEST("4", 1, rows_that_are_written_are_looked_up_too) {
+    expect_in_plan("Index Cond: (t.a = s.n)", true,
+                   "update t set c = 1 from s where a = n and name = 'x'");
+    expect_in_plan("Index Cond: (t.a = s.n)", true,
+                   "delete from t using s where a = n and name = 'x'");
+}
+
+TEST("4", 1, a_lookup_uses_what_else_is_known_of_the_table) {
+    expect_in_plan("Index Cond: (t.a = s.n)|Filter: (t.a > 0)", true,
+                   "select * from t, s where a = n and name = 'x' and a > 0");
+    expect_in_plan("Index Cond: ((u.x = 7) AND (u.y = s.n))", true,
+                   "select * from u, s where y = n and name = 'x' and x = 7");
+    expect_in_plan("Index Cond: (lower(s) = t.b)", true,
+                   "select * from t, w where lower(s) = t.b and a = 1 and w.b > 5");
+    expect_in_plan("w_lower_idx", false, "select * from t, w where lower(s) = t.b and a = 1");
+}
+
+TEST("4", 1, lists_and_bands_are_looked_up_row_by_row) {
+    expect_in_plan("Index Cond: (t.a IN (w.b, w.c))", true,
+                   "select * from t, w where a in (w.b, w.c) and id = 1");
+    expect_in_plan("Index Cond: ((t.a >= w.b) AND (t.a <= w.c))", true,
+                   "select * from t, w where a between w.b and w.c and id = 1");
+    expect_in_plan("Index Cond: (t.a", false, "select * from t, w where a > w.b and id = 1");
+    expect_in_plan("Index Cond: (t.a", false,
+                   "select * from t, w where a = w.b + (random() * 9)::int and id = 1");
+}
+
+TEST("4", 1, the_first_page_of_a_join_needs_no_sort) {
+    assert_string_equal("Limit|Nested Loop Left Join|Index Scan Backward using w_pkey on w|"
+                        "Index Scan using t_pkey on t|Index Cond: (t.a = w.c)",
+                        explain("select * from w left join t on a = w.c order by id desc limit 9"));
+    expect_in_plan("Sort", false,
+                   "select * from t join w on w.b = a join s on name = w.s order by a limit 5");
+    expect_in_plan("Sort", false,
+                   "select * from t where exists (select from u where x = a) order by a limit 5");
+    expect_in_plan("Index Cond: (t.a = v.a)", true, "select * from v join t using (a) limit 5");
+}
+
+TEST("4", 1, a_page_is_sorted_if_no_table_can_drive_it) {
+    static const char *const queries[] = {
+        "select * from w left join t on a = w.c order by a limit 5",
+        "select * from w full join t on a = w.c order by id limit 5",
+        "select * from w join u on x = w.c order by id, y limit 5",
+        "select * from w join t on a = w.c where t.b like '%x%' order by id limit 5",
+        "select * from w join t on a = w.c order by id limit 5000",
+        "select * from w join v on a = w.c order by id limit 5"};
+    for (size_t i = 0; i < sizeof(queries) / sizeof(*queries); i++)
+        expect_in_plan("Sort", true, queries[i]);
+}
+
 TEST("4", 1, equalities_between_tables_become_hash_joins) {
     assert_string_equal("Hash Join|Hash Cond: (t.a = v.a)|Seq Scan on t|Seq Scan on v",
                         explain("select * from t join v using (a)"));
