@@ -29,8 +29,8 @@ static struct sql_expr *for_one_row(struct lookup *lookup, const struct sql_expr
         return planner_of_table(planner, expr, lookup->inner);
     struct sql_expr *copy = arena_dup(planner->arena, expr, sizeof(*expr));
     if ((relations & lookup->inner->relations) == 0) {
-        *copy = (struct sql_expr){
-            .kind = SQL_EXPR_OUTER, .type = expr->type, .typmod = -1, .outer = UINT32_MAX};
+        *copy = (struct sql_expr){.kind = SQL_EXPR_OUTER, .type = expr->type, .typmod = -1};
+        copy->outer = UINT32_MAX - lookup->stand_in_count; /* no two must look equal */
         ARENA_GROW(planner->arena, lookup->stand_ins, lookup->stand_in_count);
         lookup->stand_ins[lookup->stand_in_count++] =
             (struct stand_in){copy, planner_remap(planner, expr, lookup->outer)};

@@ -68,3 +68,10 @@ analyze chain;
 insert into chain select n from generate_series(1, 2100) n left join chain c on c.id = n - 1500 where c.id is null or n <= 1500;
 insert into chain select id + 5000 from chain where id between 1 and 3 union all select id + 5000 from chain where id > 2098;
 select count(*), max(id) from chain;
+-- Two values of the row that asks are not taken for each other.
+CREATE TABLE pairs (x int, y int, PRIMARY KEY (x, y));
+INSERT INTO pairs SELECT i / 10, i % 10 FROM generate_series(0, 29999) i;
+CREATE TABLE ends (id int PRIMARY KEY, p int, q int);
+INSERT INTO ends VALUES (1, 5, 3);
+ANALYZE pairs, ends;
+SELECT count(*) FROM ends JOIN pairs ON x >= p AND x <= p + 1 AND (x > q OR y > 7);
