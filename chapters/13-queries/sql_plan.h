@@ -222,6 +222,7 @@ struct sql_plan_join {
     struct sql_expr **left_keys;  /* over the left input; none for a NESTED_LOOP */
     struct sql_expr **right_keys; /* over the right input; of the same types, pairwise */
     uint32_t key_count;
+    double key_values;          /* how many different ones they have: an estimate */
     struct sql_expr *condition; /* the rest, over left and right columns; or NULL */
     bool nulls_meet_all;        /* of NOT IN: a row whose one key is NULL meets every row */
     struct sql_expr **asked;    /* APPLY: values over the left input, and which OUTER each is */

@@ -155,11 +155,41 @@ static void estimate_scan(struct sql_plan *plan) {
     plan->rows = at_least_one(rows * filter_fraction(scan));
 }
 
+struct key_estimate {
+    double values, rows; /* of a whole table: what filters leave of them is taken to be any */
+};
+
+static double larger(double a, double b) { return a > b ? a : b; }
+
+static double smaller(double a, double b) { return a < b ? a : b; }
+
+/* One side of a key. Of what is no column of an analyzed table, each row is taken to differ. */
+static struct key_estimate estimate_key(const struct planner *planner, const struct sql_expr *side,
+                                        const struct sql_plan *input) {
+    struct key_estimate unknown = {input->rows, input->rows};
+    side = planner_strip(side);
+    if (side->kind != SQL_EXPR_COLUMN || side->column.relation >= planner->select->relation_count)
+        return unknown;
+    const struct bound_relation *relation = &planner->select->relations[side->column.relation];
+    const struct sql_column_statistics *column =
+        relation->kind == BOUND_TABLE ? relation->table->columns[side->column.index].statistics
+                                      : NULL;
+    return column ? (struct key_estimate){column->distinct, table_rows(relation->table)} : unknown;
+}
+
+/* The side with fewer values is taken to have only such as the other has. Several keys multiply,
+ * but not beyond the rows of the smaller table: they may be its primary key. */
+double planner_key_values(const struct planner *planner, double so_far, const struct sql_expr *a,
+                          const struct sql_plan *left, const struct sql_expr *b,
+                          const struct sql_plan *right) {
+    struct key_estimate x = estimate_key(planner, a, left), y = estimate_key(planner, b, right);
+    double values = larger(x.values, y.values);
+    return larger(larger(so_far, values), smaller(so_far * values, smaller(x.rows, y.rows)));
+}
+
 double planner_join_rows(const struct sql_plan *left, const struct sql_plan *right,
-                         uint32_t key_count) {
-    double larger = left->rows > right->rows ? left->rows : right->rows;
-    double rows = left->rows * right->rows;
-    return at_least_one(key_count > 0 ? rows / larger : rows);
+                         double key_values) {
+    return at_least_one(left->rows * right->rows / at_least_one(key_values));
 }
 
 static bool keeps_left(enum sql_join_kind kind) {
@@ -171,10 +201,15 @@ static bool keeps_right(enum sql_join_kind kind) {
 }
 
 static void estimate_join(struct sql_plan *plan) {
-    double pairs = planner_join_rows(plan->left, plan->right, plan->join.key_count);
+    double pairs = planner_join_rows(plan->left, plan->right, plan->join.key_values);
     plan->cost = plan->left->cost + plan->right->cost + BUILD_COST * plan->right->rows;
     plan->cost += ROW_COST * (plan->join.key_count > 0 ? plan->left->rows : 0) + ROW_COST * pairs;
     plan->rows = plan->join.condition != NULL ? at_least_one(pairs * FILTER_FRACTION) : pairs;
+    enum sql_join_kind kind = plan->join.kind;
+    if (kind == SQL_JOIN_SEMI || kind == SQL_JOIN_ANTI)
+        plan->rows = smaller(plan->rows, plan->left->rows);
+    if (kind == SQL_JOIN_RIGHT_SEMI || kind == SQL_JOIN_RIGHT_ANTI)
+        plan->rows = smaller(plan->rows, plan->right->rows);
     if (keeps_left(plan->join.kind) && plan->rows < plan->left->rows) plan->rows = plan->left->rows;
     if (keeps_right(plan->join.kind) && plan->rows < plan->right->rows)
         plan->rows = plan->right->rows;
@@ -221,7 +256,7 @@ bool planner_worth_lookups(const struct sql_plan *join, const struct sql_plan *o
 void planner_estimate_page(struct sql_plan *join, const struct sql_plan *outer,
                            const struct sql_plan *inner, enum sql_join_kind kind) {
     double met = join->join.in_order ? outer->rows * inner->rows / table_rows(inner->scan.table)
-                                     : planner_join_rows(outer, inner, 1);
+                                     : smaller(outer->rows, inner->rows);
     join->rows = kind == SQL_JOIN_LEFT ? outer->rows : at_least_one(met);
 }
 

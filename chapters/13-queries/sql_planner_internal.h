@@ -303,9 +303,13 @@ void planner_derive(struct planner *planner);
 
 /* Fills in plan->rows and plan->cost from those of the inputs. */
 void planner_estimate(struct sql_plan *plan);
+/* How many different values a join's keys have with one more, a = b; `so_far` is 0 at first. */
+double planner_key_values(const struct planner *planner, double so_far, const struct sql_expr *a,
+                          const struct sql_plan *left, const struct sql_expr *b,
+                          const struct sql_plan *right);
 /* Rows that a join of the two would yield. */
 double planner_join_rows(const struct sql_plan *left, const struct sql_plan *right,
-                         uint32_t key_count);
+                         double key_values);
 /* What it costs to have the rows of a scan in the block's order, as many as its LIMIT lets
  * through. `filter`, over the table's columns, is still to be tested; or NULL. */
 double planner_ordered_cost(const struct sql_plan *scan, struct sql_expr *filter, bool sorted,

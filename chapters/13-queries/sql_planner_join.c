@@ -152,6 +152,8 @@ static void take_keys(struct planner *planner, const struct planned *left,
         struct sql_expr *left_key = planner_remap(planner, a, left);
         struct sql_expr *right_key = planner_remap(planner, b, right);
         if (!unify_keys(planner, &left_key, &right_key)) continue;
+        join->key_values =
+            planner_key_values(planner, join->key_values, a, left->plan, b, right->plan);
         join->left_keys[join->key_count] = left_key;
         join->right_keys[join->key_count++] = right_key;
         conjunct->used = true;
@@ -224,6 +226,17 @@ static uint32_t count_keys(const struct planner *planner, relation_set left, rel
     return count;
 }
 
+static double joined_rows(const struct planner *planner, const struct planned *left,
+                          const struct planned *right) {
+    double values = 0;
+    for (uint32_t i = 0; i < planner->conjunct_count; i++) {
+        const struct sql_expr *a = NULL, *b = NULL;
+        if (is_join_key(&planner->conjuncts[i], left->relations, right->relations, &a, &b))
+            values = planner_key_values(planner, values, a, left->plan, b, right->plan);
+    }
+    return planner_join_rows(left->plan, right->plan, values);
+}
+
 /* Which of the inputs to add next. `all`: what they and those joined already are. */
 static uint32_t choose(const struct planner *planner, relation_set all,
                        const struct planned *joined, const struct planned *inputs, uint32_t count) {
@@ -233,7 +246,7 @@ static uint32_t choose(const struct planner *planner, relation_set all,
     for (uint32_t i = 0; i < count; i++) {
         if (planner_waits(&inputs[i], all, joined->relations)) continue;
         uint32_t keys = count_keys(planner, joined->relations, inputs[i].relations);
-        double rows = planner_join_rows(joined->plan, inputs[i].plan, keys);
+        double rows = joined_rows(planner, joined, &inputs[i]);
         bool connects = keys > 0 && best_keys == 0;
         bool alike = (keys > 0) == (best_keys > 0);
         bool first = best == UINT32_MAX;

@@ -173,6 +173,7 @@ static void hash_with_nulls(struct planner *planner, const struct planned *aroun
                                         .left_keys = &keys[swapped],
                                         .right_keys = &keys[!swapped],
                                         .key_count = 1,
+                                        .key_values = plan->left->rows,
                                         .nulls_meet_all = true};
     planner_estimate(plan);
 }

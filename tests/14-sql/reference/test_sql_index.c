@@ -219,6 +219,13 @@ SQL_TEST("8", 0, a_table_that_was_analyzed_is_read_by_what_its_rows_are_like) {
     assert_fails("42P01", client, "ANALYZE t, nowhere");
 }
 
+SQL_TEST("8", 0, a_join_with_a_small_table_is_not_taken_to_be_small) {
+    fill_thousands(client);
+    run(client, "CREATE TABLE day AS SELECT generate_series(0, 6) AS v");
+    run(client, "ANALYZE");
+    assert_non_null(strstr(plan(client, "SELECT * FROM t JOIN day USING (v)"), "rows=5000"));
+}
+
 /* ---- two sessions ---------------------------------------------------------------------------- */
 
 static void open_other(struct client *client, struct client *other) {
