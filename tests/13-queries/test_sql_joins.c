@@ -173,7 +173,7 @@ TEST("2.4", 2, a_condition_on_one_table_is_tested_before_the_join) {
 
 TEST("2.4", 2, a_condition_on_two_tables_waits_for_the_second_and_not_for_a_third) {
     expect_plan(
-        "select 1 from stone, found, quarry where grams = day and id < day and place > quarry",
+        "select 1 from stone, found, quarry where grams = day and id <> day and place > quarry",
         "((found hash stone)? loop quarry)?",
         "each condition must be tested at the first join that has its tables");
 }
