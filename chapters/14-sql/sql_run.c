@@ -58,6 +58,15 @@ static bool has_two_inputs(const struct sql_plan *plan) {
     return plan && (plan->right || plan->kind == SQL_PLAN_SHARED || has_two_inputs(plan->left));
 }
 
+/* A subquery, or a second input, may begin to read when its statement has written some rows; and
+ * ON CONFLICT may change a row that an index is still to lead to. */
+static bool may_meet_own_writes(const struct bound_statement *bound, const struct sql_plan *plan) {
+    if (bound->write_count > 0) return true;
+    if (!sql_plan_writes(plan->kind)) return false;
+    return bound->subquery_count > 0 || has_two_inputs(plan) ||
+           (plan->write.conflict && plan->write.conflict->update);
+}
+
 enum status sql_run_start(struct sql_session *session, const struct sql_execution_request *request,
                           struct sql_run **out, struct sql_error *error) {
     struct sql_run *run = sql_run_kept(request->memory, NULL, 0);
@@ -67,10 +76,7 @@ enum status sql_run_start(struct sql_session *session, const struct sql_executio
     const struct bound_statement *bound = request->prepared->bound;
     const struct sql_plan *first = request->prepared->plan;
     if (bound->write_count > 0) first = bound->writes[0]->shared.first;
-    /* A subquery, or a second input, may begin to read when its statement has written some rows. */
-    if (bound->write_count > 0 ||
-        (sql_plan_writes(first->kind) && (bound->subquery_count > 0 || has_two_inputs(first))))
-        hide_later_writes(run);
+    if (may_meet_own_writes(bound, first)) hide_later_writes(run);
     struct sql_eval_context context = sql_run_eval_context(session, request, NULL);
     struct sql_exec_options options = {.plan = reading_part(first),
                                        .source = &run->rows,

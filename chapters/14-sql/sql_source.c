@@ -144,7 +144,7 @@ static enum status look_back(struct source_cursor *cursor, struct slice key, str
     struct txn_scan scan = {.start = key,
                             .end = slice_of(end, key.len + 1),
                             .flags = scan_flags(cursor),
-                            .savepoint = cursor->source->since};
+                            .savepoint = &cursor->opened};
     if (!txn_has_written(cursor->source->txn, scan.start, scan.end)) return STATUS_OK;
     struct txn_cursor *at = txn_scan_open(cursor->source->txn, &scan);
     enum status status = txn_scan_next(at, &row, &count, &lower);
@@ -162,7 +162,9 @@ static enum status get_rows(struct source_cursor *cursor, uint32_t count, unsign
     enum status status =
         txn_get_many(cursor->source->txn, cursor->keys, count, flags, arena, found, &lower);
     TRY(lower_error(error, status, &lower));
-    for (uint32_t i = 0; cursor->source->since != NULL && i < count; i++)
+    /* The statement may have written rows since it was given the first page of points. */
+    bool late = cursor->source->since || (cursor->scan->points && cursor->next_span > count);
+    for (uint32_t i = 0; late && i < count; i++)
         TRY(look_back(cursor, cursor->keys[i], arena, &found[i], error));
     return STATUS_OK;
 }

@@ -15,3 +15,17 @@ BEGIN;
 INSERT INTO h SELECT i + 10000, h.x FROM generate_series(1, 3000) i LEFT JOIN h ON h.id = i + 8000;
 SELECT count(x) FROM h;
 ROLLBACK;
+-- Nor by keys that it asks for after its first page of them.
+SELECT array_agg(i) AS keys FROM generate_series(1, 9000) i \gset
+BEGIN;
+\set ECHO none
+INSERT INTO h SELECT id + 3000, x FROM h WHERE id = ANY (:'keys');
+\set ECHO queries
+SELECT count(*) FROM h;
+ROLLBACK;
+-- Nor in a row that an index leads to after ON CONFLICT has changed it.
+CREATE TABLE c (id int PRIMARY KEY, x int, n int);
+CREATE INDEX ON c (x);
+INSERT INTO c SELECT i, 1, 0 FROM generate_series(1, 3000) i;
+INSERT INTO c SELECT id + 1500, 2, n FROM c WHERE x = 1 ON CONFLICT (id) DO UPDATE SET n = excluded.n + 1;
+SELECT count(*), sum(n) FROM c;
