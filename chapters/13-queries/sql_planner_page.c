@@ -17,8 +17,9 @@ static bool can_drive(const struct bound_select *select, const struct planned *i
     for (uint32_t i = 0; i < select->output_count; i++)
         if (!sql_expr_walk(select->outputs[i].expr, find_rows, NULL)) return false;
     for (uint32_t i = 0; i < select->order_count; i++) {
-        const struct sql_expr *key = select->outputs[select->order[i].column].expr;
-        if ((planner_relations(key) & ~input->relations) != 0) return false;
+        struct sql_expr *key = select->outputs[select->order[i].column].expr;
+        if ((planner_relations(key) & ~input->relations) != 0 || !planner_is_steady(key))
+            return false;
     }
     for (const struct sql_plan *plan = input->plan; plan; plan = plan->left)
         if (plan->kind == SQL_PLAN_DISTINCT) return false; /* it keeps no order if it spills */

@@ -75,3 +75,11 @@ CREATE TABLE ends (id int PRIMARY KEY, p int, q int);
 INSERT INTO ends VALUES (1, 5, 3);
 ANALYZE pairs, ends;
 SELECT count(*) FROM ends JOIN pairs ON x >= p AND x <= p + 1 AND (x > q OR y > 7);
+-- An order that is left to chance among the partners of one row is not that of an index.
+CREATE TABLE owners (id int PRIMARY KEY);
+CREATE TABLE owned (id int PRIMARY KEY, owner int);
+CREATE INDEX ON owned (owner);
+INSERT INTO owners SELECT generate_series(0, 999);
+INSERT INTO owned SELECT i, i / 10 FROM generate_series(0, 9999) i;
+ANALYZE owners, owned;
+SELECT count(DISTINCT (SELECT d.id + i * 0 FROM owners o JOIN owned d ON d.owner = o.id ORDER BY o.id, random() LIMIT 1)) > 1 FROM generate_series(1, 20) i;
