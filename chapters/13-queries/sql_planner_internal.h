@@ -278,6 +278,8 @@ void planner_make_inner(struct planner *planner, struct bound_from *from);
 enum status planner_outer_join(struct planner *planner, struct bound_join *join,
                                struct planned *out) MUST_CHECK;
 
+/* Does the condition speak of a column that may have changed by the time its row is locked? */
+bool planner_must_retest(const struct planner *planner, struct sql_expr *expr);
 /* A block whose rows are locked (sql_planner_lock.c). */
 enum status planner_locked(struct planner *planner, struct bound_from *from,
                            struct sql_plan **out) MUST_CHECK;

@@ -339,6 +339,7 @@ static void mark_asking(struct planner *planner, relation_set input) {
         struct conjunct *conjunct = &planner->conjuncts[i];
         if (conjunct->used || conjunct->relations == 0 || (conjunct->relations & ~input) != 0)
             continue;
+        if (planner_must_retest(planner, conjunct->expr)) continue;
         conjunct->asks = conjunct->used = planner_can_unnest(conjunct->expr);
         relations += conjunct->asks;
     }

@@ -50,13 +50,42 @@ static struct sql_plan *lock_node(struct planner *planner, const struct planned 
     return plan;
 }
 
-/* All conditions that no outer join stands above: true of each row as it is in the end. */
+static bool stays_as_read(void *block, struct sql_expr *node) {
+    const struct bound_select *select = block;
+    for (uint32_t i = 0; node->kind == SQL_EXPR_COLUMN && i < select->lock_count; i++) {
+        if (select->locks[i].relation != node->column.relation) continue;
+        const struct sql_table *table = select->relations[node->column.relation].table;
+        for (uint32_t k = 0; k < table->key_count; k++)
+            if (table->key[k] == node->column.index) return true;
+        return false;
+    }
+    return true;
+}
+
+bool planner_must_retest(const struct planner *planner, struct sql_expr *expr) {
+    return !sql_expr_walk(expr, stays_as_read, (void *)planner->select);
+}
+
+static bool is_not_joined(void *arg, struct sql_expr *node) {
+    (void)arg;
+    return node->kind != SQL_EXPR_SUBQUERY || !node->subquery->joined;
+}
+
+/* All conditions that no outer join stands above: true of each row as it is in the end. A query
+ * that became a join cannot be asked, and need not be. */
 static struct sql_expr *conditions(struct planner *planner, struct sql_expr *const *conjuncts,
                                    uint32_t count, const struct planned *input) {
-    struct sql_expr **list = ARENA_ARRAY(planner->arena, struct sql_expr *, count + 1);
+    struct planner *parts = planner_below(planner);
     for (uint32_t i = 0; i < count; i++)
-        list[i] = sql_expr_fold(planner->arena, planner_remap(planner, conjuncts[i], input));
-    return planner_conjunction(planner, list, count);
+        planner_add_folded(parts, planner_remap(planner, conjuncts[i], input));
+    struct sql_expr **list =
+        ARENA_ARRAY(planner->arena, struct sql_expr *, parts->conjunct_count + 1);
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < parts->conjunct_count; i++) {
+        struct sql_expr *part = parts->conjuncts[i].expr;
+        if (sql_expr_walk(part, is_not_joined, NULL)) list[kept++] = part;
+    }
+    return planner_conjunction(planner, list, kept);
 }
 
 /* A query that looks for rows by nothing but their keys, and wants them all, locks as it reads. */
