@@ -369,6 +369,7 @@ static void fold_limits(struct arena *arena, const struct bound_select *select,
 enum status planner_select(struct arena *arena, const struct bound_select *select,
                            struct sql_plan **out, struct sql_error *error) {
     TRY(sql_stack_check(error));
+    TRY(sql_arena_check(arena, error));
     struct planner *planner = ARENA_NEW(arena, struct planner);
     struct bound_select *folded = ARENA_NEW(arena, struct bound_select);
     fold_limits(arena, select, folded);

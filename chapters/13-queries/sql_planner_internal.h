@@ -241,6 +241,7 @@ void planner_choose_page(struct planner *planner, struct planned *input);
 
 /* Only small outputs are substituted: x + x for x, in query after query, would double each time. */
 enum { PLANNER_SMALL_NODES = 100 };
+enum { PLANNER_COPIED_NODES = 20000 }; /* at most, to merge one query or to sink one condition */
 
 /* The query of a relation, if nobody else reads its rows and they need not all be made; or NULL. */
 const struct bound_select *planner_own_query(const struct bound_relation *relation);
@@ -250,7 +251,8 @@ enum status planner_merge(struct arena *arena, struct bound_select *select,
                           struct sql_error *error) MUST_CHECK;
 /* The relation with the conjuncts that may sink into it, which are used then, and without the
  * outputs that are not needed (sql_planner_sink.c). */
-const struct bound_relation *planner_narrow(struct planner *planner, uint32_t relation);
+enum status planner_narrow(struct planner *planner, uint32_t relation,
+                           const struct bound_relation **out) MUST_CHECK;
 
 /* ---- queries within conditions (sql_planner_semi.c) ------------------------------------------ */
 

@@ -28,7 +28,8 @@ static struct sql_plan *add_mark(struct planner *planner, struct sql_plan *input
 
 /* A relation that is no table: what it yields has a plan of its own. */
 static enum status plan_subquery(struct planner *planner, uint32_t relation, struct planned *out) {
-    const struct bound_relation *bound = planner_narrow(planner, relation);
+    const struct bound_relation *bound = NULL;
+    TRY(planner_narrow(planner, relation, &bound));
     *out = (struct planned){.relations = (relation_set)1 << relation};
     if (bound->kind == BOUND_SET) {
         TRY(planner_set(planner, bound->set, &out->plan));
@@ -270,9 +271,11 @@ static struct planned take(struct planned *inputs, uint32_t *count, uint32_t i) 
  * or NULL. */
 static struct page *join_for_page(struct planner *planner, relation_set all,
                                   const struct planned *inputs, uint32_t count) {
-    for (uint32_t driver = 0; driver < count; driver++) {
+    enum { TRIES_MAX = 8 }; /* each takes as long as planning the whole join */
+    for (uint32_t driver = 0, tries = 0; driver < count && tries < TRIES_MAX; driver++) {
         struct page *page = planner_page_of(planner, &inputs[driver]);
         if (!page) continue;
+        tries++;
         struct planner *trial = on_trial(planner);
         struct planned *others = arena_dup(planner->arena, inputs, count * sizeof(*inputs));
         uint32_t left = count;

@@ -18,6 +18,7 @@ struct merge {
     bool *seen;                       /* by output: the block uses it */
     bool fills_nulls; /* one that is used may be a value where all columns are NULL */
     bool nullable;    /* an outer join may put NULLs in the place of its rows */
+    size_t copied;    /* nodes that the block grows by */
     bool refused;
 };
 
@@ -36,8 +37,10 @@ static bool visit_column(void *arg, struct sql_expr *node) {
     if (!merge->query || node->column.relation != merge->relation) return true;
     struct sql_expr *value = merge->query->outputs[node->column.index].expr;
     bool *seen = &merge->seen[node->column.index];
-    merge->refused |=
-        planner_size(value) > PLANNER_SMALL_NODES || (*seen && planner_has_query(value));
+    size_t size = planner_size(value);
+    merge->copied += size - 1;
+    merge->refused |= size > PLANNER_SMALL_NODES || merge->copied > PLANNER_COPIED_NODES ||
+                      (*seen && planner_has_query(value));
     merge->fills_nulls |= !planner_keeps_nulls(value);
     *seen = true;
     return !merge->refused;

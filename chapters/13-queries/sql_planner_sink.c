@@ -8,8 +8,6 @@
  * their texts differ. */
 #include "sql_planner_internal.h"
 
-enum { COPIED_NODES_MAX = 20000 }; /* of one condition, for all queries of a set operation */
-
 /* ---- conditions ------------------------------------------------------------------------------ */
 
 /* Is it made of =, <, IN and the like, of columns and of what is known beforehand? */
@@ -94,7 +92,7 @@ static bool sink_into_set(struct arena *arena, struct bound_set *set, struct sql
                           uint32_t relation) {
     bool appends = set->kind == AST_UNION && set->all, all = true;
     if (set->kind == AST_EXCEPT || (!appends && !only_compares(condition))) return false;
-    if (planner_size(condition) * set->count > COPIED_NODES_MAX) return false;
+    if (planner_size(condition) * set->count > PLANNER_COPIED_NODES) return false;
     uint32_t width = set->queries[0]->visible_count;
     struct bound_output *values = ARENA_ARRAY(arena, struct bound_output, width);
     for (uint32_t i = 0; i < set->count; i++) {
@@ -132,13 +130,15 @@ static struct bound_set *copy_set(struct arena *arena, const struct bound_set *o
     return set;
 }
 
-const struct bound_relation *planner_narrow(struct planner *planner, uint32_t relation) {
+enum status planner_narrow(struct planner *planner, uint32_t relation,
+                           const struct bound_relation **out) {
     struct arena *arena = planner->arena;
     const struct bound_relation *whole = &planner->select->relations[relation];
     const struct bound_select *own = planner_own_query(whole);
     struct bound_select *query = own ? arena_dup(arena, own, sizeof(*own)) : NULL;
     struct bound_set *set = whole->kind == BOUND_SET ? copy_set(arena, whole->set) : NULL;
-    if (!query && !set) return whole;
+    *out = whole;
+    if (!query && !set) return STATUS_OK;
     for (uint32_t i = 0; i < planner->conjunct_count; i++) {
         struct conjunct *conjunct = &planner->conjuncts[i];
         if (conjunct->used || (conjunct->relations >> relation & 1) == 0) continue;
@@ -147,6 +147,7 @@ const struct bound_relation *planner_narrow(struct planner *planner, uint32_t re
             conjunct->used = query ? sink_into_query(arena, query, conjunct->expr, relation)
                                    : sink_into_set(arena, set, conjunct->expr, relation);
         if (!conjunct->used) planner_need(planner, conjunct->expr);
+        TRY(sql_arena_check(arena, planner->error));
     }
     if (query) drop_outputs(arena, query, planner->needed[relation]);
     for (uint32_t i = 0; set && set->kind == AST_UNION && set->all && i < set->count; i++)
@@ -155,5 +156,6 @@ const struct bound_relation *planner_narrow(struct planner *planner, uint32_t re
     narrow->kind = query ? BOUND_SUBQUERY : BOUND_SET;
     narrow->subquery = query;
     narrow->set = set;
-    return narrow;
+    *out = narrow;
+    return STATUS_OK;
 }
