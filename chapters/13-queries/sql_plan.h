@@ -11,7 +11,7 @@
  *  2. No expression holds an aggregate; an AGGREGATE node computes them, the nodes above it refer
  *     to its columns.
  *  3. What a scan's `bounds` say is guaranteed by whoever reads the spans; the conditions that the
- *     bounds express exactly are in no filter any more.
+ *     bounds express exactly are in no filter any more (a join tests again what it looked up by).
  *  4. A scan gives rows in the order of its index; sorting by a prefix of that costs nothing, so a
  *     SORT stands only where the order is not there yet.
  *
@@ -41,7 +41,7 @@ enum sql_plan_kind {
     SQL_PLAN_LOCK,        /* the rows of `left` once those of a table are locked: FOR UPDATE */
     SQL_PLAN_HASH_JOIN,   /* rows with equal keys; `right` is the side to build from */
     SQL_PLAN_NESTED_LOOP, /* rows that meet a condition; `right` is read once and kept */
-    SQL_PLAN_APPLY,       /* `right` is asked anew for each row of `left`: LATERAL */
+    SQL_PLAN_APPLY,       /* `right` is asked anew for each row of `left`: LATERAL, lookups */
     SQL_PLAN_ROWS,        /* for each row of `left` the rows that functions return, side by side */
     SQL_PLAN_SHARED,      /* the rows of a query that others read too: WITH */
     SQL_PLAN_APPEND,      /* the rows of `left`, then those of `right` */
@@ -49,7 +49,7 @@ enum sql_plan_kind {
     SQL_PLAN_EXCEPT,      /* the rows of `left` that `right` has not */
     SQL_PLAN_GATHER,      /* the rows that `left` has at each range of its one table */
     SQL_PLAN_INSERT,      /* writes the rows of `left` */
-    SQL_PLAN_UPDATE,      /* `left` is a SCAN, perhaps below a FILTER */
+    SQL_PLAN_UPDATE,      /* `left` has the rows of a SCAN, perhaps filtered and joined */
     SQL_PLAN_DELETE       /* the same */
 };
 
@@ -87,9 +87,10 @@ struct sql_subquery {
  * Nothing at all (all zero): the whole table.
  *
  * The values are runtime constants (no columns: literals, parameters, calls of these) of the key
- * column's type or, for integer columns, of any integer type: they are evaluated once, when the
- * execution starts. The executor does not look in here: it calls sql_spans_compute (sql_spans.h),
- * which evaluates them, drops what cannot match (NULL, out of range), sorts and removes doubles. */
+ * column's type or, for integer columns, of any integer type: they are evaluated when the scan
+ * begins (those of a lookup for each row that asks). The executor does not look in here: it calls
+ * sql_spans_compute (sql_spans.h), which evaluates them, drops what cannot match (NULL, out of
+ * range), sorts and removes doubles. */
 struct sql_key_values {
     uint32_t count; /* at least 1 */
     struct sql_expr **values;
@@ -104,7 +105,7 @@ struct sql_scan_bounds {
     struct sql_expr *high; /* NULL: to the end */
     bool high_inclusive;
     /* Where the column equals `low` or `high`, no entry is wanted whose next column is beyond
-     * these; or NULL. */
+     * these: (a, b) > (5, 7) begins at b = 7 among those with a = 5. Or NULL. */
     struct sql_expr *low_next, *high_next;
     bool not_null; /* in place of `low` and `high`: any value but NULL */
 };

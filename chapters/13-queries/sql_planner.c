@@ -89,6 +89,23 @@ enum status planner_init(struct planner *planner, struct arena *arena,
     return STATUS_OK;
 }
 
+struct planner *planner_below(const struct planner *planner) {
+    struct planner *below = arena_dup(planner->arena, planner, sizeof(*planner));
+    below->conjuncts = NULL;
+    below->conjunct_count = 0;
+    below->never = false;
+    return below;
+}
+
+struct planner *planner_fork(const struct planner *planner, uint32_t relation,
+                             const struct bound_select *select) {
+    struct planner *fork = planner_below(planner);
+    size_t size_bytes = sizeof(bool) * select->relations[relation].column_count;
+    fork->select = select;
+    fork->needed[relation] = arena_dup(planner->arena, planner->needed[relation], size_bytes);
+    return fork;
+}
+
 /* ---- VALUES --------------------------------------------------------------------------------- */
 
 void planner_outputs(struct planner *planner, const struct bound_select *select,

@@ -335,12 +335,3 @@ struct planned planner_scan(struct planner *planner, uint32_t relation, bool for
         planner->conjuncts[i].used |= best.access.taken[i];
     return out;
 }
-
-struct planner *planner_again(const struct planner *planner, uint32_t relation,
-                              const struct bound_select *select) {
-    struct planner *again = planner_below(planner);
-    size_t size_bytes = sizeof(bool) * select->relations[relation].column_count;
-    again->select = select;
-    again->needed[relation] = arena_dup(planner->arena, planner->needed[relation], size_bytes);
-    return again;
-}

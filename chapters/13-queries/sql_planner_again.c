@@ -6,15 +6,6 @@
  * one; the second has the same columns. */
 #include "sql_planner_internal.h"
 
-static bool find_fickle(void *arg, struct sql_expr *node) {
-    (void)arg;
-    return node->kind != SQL_EXPR_SUBQUERY || !node->subquery->fickle;
-}
-
-bool planner_is_steady(struct sql_expr *expr) {
-    return !expr || (!sql_expr_is_volatile(expr) && sql_expr_walk(expr, find_fickle, NULL));
-}
-
 void planner_note_scan(struct planner *planner, uint32_t relation, struct sql_plan *plan) {
     if (plan->kind != SQL_PLAN_SCAN) return;
     struct sql_expr **list =
@@ -30,14 +21,15 @@ void planner_note_scan(struct planner *planner, uint32_t relation, struct sql_pl
 }
 
 struct sql_plan *planner_scan_below(struct sql_plan *plan) {
-    if (plan->kind == SQL_PLAN_SCAN)
-        return planner_is_steady(plan->scan.filter) && planner_is_steady(plan->scan.bounded) ? plan
-                                                                                             : NULL;
+    if (plan->kind == SQL_PLAN_SCAN) {
+        bool may = planner_may_repeat(plan->scan.filter) && planner_may_repeat(plan->scan.bounded);
+        return may ? plan : NULL;
+    }
     if (plan->kind == SQL_PLAN_DISTINCT && plan->distinct.key_count == 0)
         return planner_scan_below(plan->left);
     if (plan->kind != SQL_PLAN_PROJECT) return NULL;
     for (uint32_t i = 0; i < plan->column_count; i++)
-        if (!planner_is_steady(plan->project.exprs[i])) return NULL;
+        if (!planner_may_repeat(plan->project.exprs[i])) return NULL;
     return planner_scan_below(plan->left);
 }
 
@@ -104,9 +96,8 @@ struct planned planner_scan_again(struct planner *table, const struct planned *i
             list[count++] = planner_remap(table, conjunct->expr, &out);
     }
     out.plan->scan.recheck = NULL; /* the filter has it all */
-    out.plan->scan.filter = planner_conjunction(table, list, count);
     /* What was a bound comes first: the others may fail for rows that it kept from them. */
-    if (count > 1) out.plan->scan.filter->args = list;
+    out.plan->scan.filter = planner_and(table, list, count);
     return out;
 }
 

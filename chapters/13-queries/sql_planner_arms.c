@@ -33,9 +33,7 @@ static struct planned scan_arm(struct planner *planner, uint32_t relation) {
         const struct conjunct *conjunct = &planner->conjuncts[i];
         if (!conjunct->used) list[count++] = planner_remap(planner, conjunct->expr, &out);
     }
-    struct sql_expr *filter = planner_conjunction(planner, list, count);
-    if (count > 1) filter->args = list;
-    out.plan = planner_filter(planner, out.plan, filter);
+    out.plan = planner_filter(planner, out.plan, planner_and(planner, list, count));
     return out;
 }
 
@@ -46,7 +44,7 @@ static struct planned scan_arms(struct planner *planner, uint32_t relation,
     struct planned all = {0};
     unordered->order_count = 0;
     for (uint32_t arm = 0; arm < either->arg_count; arm++) {
-        struct planner *own = planner_again(planner, relation, unordered);
+        struct planner *own = planner_fork(planner, relation, unordered);
         for (uint32_t i = 0; i < planner->conjunct_count; i++) {
             const struct conjunct *conjunct = &planner->conjuncts[i];
             if (!conjunct->used || conjunct->relations != (relation_set)1 << relation) continue;
@@ -68,7 +66,7 @@ void planner_try_arms(struct planner *planner, uint32_t relation, struct planned
         struct sql_expr *either = conjunct->expr;
         if (conjunct->used || conjunct->relations != scan->relations) continue;
         if (either->kind != SQL_EXPR_OR || either->arg_count > ARMS_MAX) continue;
-        if (!planner_may_repeat(either)) continue;
+        if (!planner_may_copy(either)) continue;
         struct planned arms = scan_arms(planner, relation, either);
         if (!planner_worth_arms(arms.plan, scan, planner_remap(planner, either, scan),
                                 planner->select))

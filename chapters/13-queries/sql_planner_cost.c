@@ -31,6 +31,10 @@ static const size_t POINTS_MAX = 16384;
 
 bool planner_worth_points(size_t points, size_t count) { return points * count <= POINTS_MAX; }
 
+static double larger(double a, double b) { return a > b ? a : b; }
+
+static double smaller(double a, double b) { return a < b ? a : b; }
+
 static double at_least_one(double rows) { return rows < 1 ? 1 : rows; }
 
 /* ---- what conditions let through ------------------------------------------------------------ */
@@ -63,7 +67,7 @@ static double range_fraction(const struct sql_column_statistics *column, const s
     double below = high != NULL ? sql_statistics_below(column, known(high)) : 1 - column->nulls;
     double above = low != NULL ? sql_statistics_below(column, known(low)) : 0;
     double least = 1 / (2 * column->distinct + 1);
-    return below - above > least ? below - above : least;
+    return larger(below - above, least);
 }
 
 /* Of a column of an index; NULL: nothing is known. */
@@ -122,7 +126,7 @@ static double condition_fraction(const struct sql_plan_scan *scan, const struct 
     } else {
         fraction = comparison_fraction(scan, planner_comparison(expr));
     }
-    return fraction < 1 ? fraction : 1;
+    return smaller(fraction, 1);
 }
 
 static double filter_fraction(const struct sql_plan_scan *scan) {
@@ -145,7 +149,7 @@ static void estimate_scan(struct sql_plan *plan) {
         spans *= (double)bounds->equal[i].count;
         rows *= fraction;
     }
-    rows = scan->points ? spans : rows < spans ? spans : rows;
+    rows = scan->points ? spans : larger(rows, spans);
     if (bounds->low != NULL || bounds->high != NULL)
         rows *= range_fraction(statistics_of(scan, bounds->equal_count), bounds->low, bounds->high);
     rows = at_least_one(rows);
@@ -158,10 +162,6 @@ static void estimate_scan(struct sql_plan *plan) {
 struct key_estimate {
     double values, rows; /* of a whole table: what filters leave of them is taken to be any */
 };
-
-static double larger(double a, double b) { return a > b ? a : b; }
-
-static double smaller(double a, double b) { return a < b ? a : b; }
 
 /* One side of a key. Of what is no column of an analyzed table, each row is taken to differ. */
 static struct key_estimate estimate_key(const struct planner *planner, const struct sql_expr *side,
@@ -192,14 +192,6 @@ double planner_join_rows(const struct sql_plan *left, const struct sql_plan *rig
     return at_least_one(left->rows * right->rows / at_least_one(key_values));
 }
 
-static bool keeps_left(enum sql_join_kind kind) {
-    return kind == SQL_JOIN_LEFT || kind == SQL_JOIN_FULL;
-}
-
-static bool keeps_right(enum sql_join_kind kind) {
-    return kind == SQL_JOIN_RIGHT || kind == SQL_JOIN_FULL;
-}
-
 static void estimate_join(struct sql_plan *plan) {
     double pairs = planner_join_rows(plan->left, plan->right, plan->join.key_values);
     plan->cost = plan->left->cost + plan->right->cost + BUILD_COST * plan->right->rows;
@@ -210,9 +202,10 @@ static void estimate_join(struct sql_plan *plan) {
         plan->rows = smaller(plan->rows, plan->left->rows);
     if (kind == SQL_JOIN_RIGHT_SEMI || kind == SQL_JOIN_RIGHT_ANTI)
         plan->rows = smaller(plan->rows, plan->right->rows);
-    if (keeps_left(plan->join.kind) && plan->rows < plan->left->rows) plan->rows = plan->left->rows;
-    if (keeps_right(plan->join.kind) && plan->rows < plan->right->rows)
-        plan->rows = plan->right->rows;
+    if (kind == SQL_JOIN_LEFT || kind == SQL_JOIN_FULL)
+        plan->rows = larger(plan->rows, plan->left->rows);
+    if (kind == SQL_JOIN_RIGHT || kind == SQL_JOIN_FULL)
+        plan->rows = larger(plan->rows, plan->right->rows);
 }
 
 unsigned planner_asked_ends(const struct sql_plan_scan *scan) {
@@ -242,7 +235,7 @@ void planner_estimate_lookups(struct sql_plan *join, const struct sql_plan *foun
         return;
     }
     join->cost = left->cost + left->rows * cost;
-    if (join->rows > left->rows * found->rows) join->rows = left->rows * found->rows;
+    join->rows = smaller(join->rows, left->rows * found->rows);
 }
 
 /* The estimate of a nested loop counts each pair as a row; most are only tested. */
@@ -277,9 +270,7 @@ int64_t planner_page_rows(const struct page *page, const struct bound_select *se
 
 /* The value of a LIMIT if it is known now. */
 static double limit_rows(const struct sql_expr *limit, double rows) {
-    if (limit == NULL || limit->kind != SQL_EXPR_CONST || limit->constant.is_null) return rows;
-    double count = (double)limit->constant.integer;
-    return count < rows ? count : rows;
+    return known(limit) ? smaller((double)limit->constant.integer, rows) : rows;
 }
 
 /* What share of its `rows` a scan in the block's order reads until the LIMIT is reached, if its

@@ -74,21 +74,25 @@ size_t planner_size(const struct sql_expr *expr) {
     return size;
 }
 
-struct sql_expr *planner_conjunction(struct planner *planner, struct sql_expr **list,
-                                     uint32_t count) {
+struct sql_expr *planner_and(struct planner *planner, struct sql_expr **list, uint32_t count) {
     if (count == 0) return NULL;
     if (count == 1) return list[0];
     struct sql_expr *both = ARENA_NEW(planner->arena, struct sql_expr);
     *both =
         (struct sql_expr){.kind = SQL_EXPR_AND, .type = SQL_BOOL, .typmod = -1, .arg_count = count};
-    both->args = ARENA_ARRAY(planner->arena, struct sql_expr *, count);
-    /* Cheap conditions first, equal ones as written: PostgreSQL's order_qual_clauses. It is seen
-     * when a condition fails for rows that another one drops. */
-    for (uint32_t i = 0; i < count; i++) {
+    both->args = arena_dup(planner->arena, list, count * sizeof(*list));
+    return both;
+}
+
+/* Equally cheap ones stay as written: PostgreSQL's order_qual_clauses. The order is seen when a
+ * condition fails for rows that another one drops. */
+struct sql_expr *planner_conjunction(struct planner *planner, struct sql_expr **list,
+                                     uint32_t count) {
+    struct sql_expr *both = planner_and(planner, list, count);
+    for (uint32_t i = 1; i < count; i++) {
         uint32_t at = i;
-        for (; at > 0 && sql_expr_cost(both->args[at - 1]) > sql_expr_cost(list[i]); at--) {
+        for (; at > 0 && sql_expr_cost(both->args[at - 1]) > sql_expr_cost(list[i]); at--)
             both->args[at] = both->args[at - 1];
-        }
         both->args[at] = list[i];
     }
     return both;
@@ -105,15 +109,49 @@ struct sql_expr *planner_column(struct planner *planner, const struct sql_plan *
     return expr;
 }
 
-/* Queries of the other kinds may become joins, and a query is planned but once. */
-static bool is_plain(void *arg, struct sql_expr *node) {
+struct sql_expr *planner_row_count(struct planner *planner, int64_t count) {
+    struct sql_build build = {.arena = planner->arena};
+    return sql_build_const(&build, sql_datum_int(SQL_INT8, count), 0);
+}
+
+/* ---- what an expression is, and what is in it ------------------------------------------------ */
+
+static bool is_other_kind(void *kind, struct sql_expr *node) {
+    return node->kind != *(enum sql_expr_kind *)kind;
+}
+
+static bool has_kind(struct sql_expr *expr, enum sql_expr_kind kind) {
+    return !sql_expr_walk(expr, is_other_kind, &kind);
+}
+
+bool planner_has_outer(struct sql_expr *expr) { return has_kind(expr, SQL_EXPR_OUTER); }
+
+bool planner_has_query(struct sql_expr *expr) { return has_kind(expr, SQL_EXPR_SUBQUERY); }
+
+static bool is_one_value(void *arg, struct sql_expr *node) {
     (void)arg;
-    return node->kind != SQL_EXPR_SUBQUERY ||
-           (node->subquery->kind == SQL_SUBQUERY_VALUE && !node->subquery->fickle);
+    return !sql_expr_returns_rows(node);
+}
+
+bool planner_has_rows(struct sql_expr *expr) { return !sql_expr_walk(expr, is_one_value, NULL); }
+
+static bool answers_alike(void *arg, struct sql_expr *node) {
+    (void)arg;
+    return node->kind != SQL_EXPR_SUBQUERY || !node->subquery->fickle;
 }
 
 bool planner_may_repeat(struct sql_expr *expr) {
-    return !sql_expr_is_volatile(expr) && sql_expr_walk(expr, is_plain, NULL);
+    return !expr || (!sql_expr_is_volatile(expr) && sql_expr_walk(expr, answers_alike, NULL));
+}
+
+static bool asks_with_nothing(void *arg, struct sql_expr *node) {
+    (void)arg;
+    return node->kind != SQL_EXPR_SUBQUERY || node->arg_count == 0;
+}
+
+bool planner_may_copy(struct sql_expr *expr) {
+    return planner_may_repeat(expr) && !planner_has_rows(expr) &&
+           sql_expr_walk(expr, asks_with_nothing, NULL);
 }
 
 const struct sql_expr *planner_strip(const struct sql_expr *expr) {

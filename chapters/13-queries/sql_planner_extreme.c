@@ -18,13 +18,12 @@ static bool may_apply(const struct bound_select *select, struct sql_expr **calls
     for (uint32_t i = 0; i < count && may; i++)
         may = is_extreme(calls[i]);
     for (uint32_t i = 0; i < select->from.conjunct_count && may; i++)
-        may = planner_may_repeat(select->from.conjuncts[i]);
+        may = planner_may_copy(select->from.conjuncts[i]);
     return may;
 }
 
 /* SELECT x FROM ... WHERE ... ORDER BY x LIMIT 1 */
 static struct bound_select *first_row_query(struct planner *planner, const struct sql_expr *call) {
-    struct sql_build build = {.arena = planner->arena};
     struct bound_select *query = ARENA_NEW(planner->arena, struct bound_select);
     *query = (struct bound_select){.correlated = planner->select->correlated,
                                    .relations = planner->select->relations,
@@ -34,7 +33,7 @@ static struct bound_select *first_row_query(struct planner *planner, const struc
                                    .output_count = 1,
                                    .order = ARENA_NEW(planner->arena, struct sql_sort_key),
                                    .order_count = 1,
-                                   .limit = sql_build_const(&build, sql_datum_int(SQL_INT8, 1), 0)};
+                                   .limit = planner_row_count(planner, 1)};
     query->outputs->expr = call->args[0];
     query->order->descending = strcmp(call->aggregate.aggregate->name, "max") == 0;
     return query;
@@ -44,16 +43,15 @@ enum status planner_extremes(struct planner *planner, struct sql_expr **calls, u
                              struct planned *out) {
     struct planned all = {0};
     if (!may_apply(planner->select, calls, count)) return STATUS_OK;
-    /* all scans have its columns */
-    struct planner *common = planner_again(planner, 0, planner->select);
+    /* The scans are appended, so each has all columns that any of them needs. */
+    struct planner *common = planner_fork(planner, 0, planner->select);
     for (uint32_t i = 0; i < planner->select->from.conjunct_count; i++)
         planner_need(common, planner->select->from.conjuncts[i]);
     for (uint32_t i = 0; i < count; i++) {
         struct bound_select *query = first_row_query(planner, calls[i]);
-        struct planner *own = planner_again(common, 0, query);
+        struct planner *own = planner_fork(common, 0, query);
         struct planned first = {0};
         own->skips_nulls = true;
-        /* the same columns in each scan */
         TRY(planner_joins(own, &query->from, &first));
         if (!first.sorted || first.plan->kind != SQL_PLAN_SCAN ||
             !planner_stops_early(first.plan, query))

@@ -24,13 +24,12 @@ struct planned {
     struct page *page; /* or NULL */
 };
 
-/* Another plan for the same rows, in the order that the block wants, and soon at its first ones. */
+/* A second plan for a join: it gives the first rows soon, in the order that the block wants. */
 struct page {
     struct planned joined;
     struct sql_plan *driver;           /* the scan whose rows look up all others */
-    const struct sql_plan *instead_of; /* what is built upon that plan does not have the page */
-    /* filters that may let far fewer rows pass than is thought */
-    uint32_t doubts;
+    const struct sql_plan *instead_of; /* the whole join: the page has the same rows as this plan */
+    uint32_t doubts;                   /* filters that may let far fewer rows pass than estimated */
 };
 
 /* A condition of the block. */
@@ -72,7 +71,52 @@ struct comparison {
     struct sql_expr *value;
 };
 
-/* ---- expressions ---------------------------------------------------------------------------- */
+/* ---- a block, and its nodes (sql_planner.c, _window.c, _set.c) ------------------------------- */
+
+/* Plans a query. */
+enum status planner_select(struct arena *arena, const struct bound_select *select,
+                           struct sql_plan **out, struct sql_error *error) MUST_CHECK;
+/* A planner without conjuncts that knows which columns the block needs above its joins. */
+enum status planner_init(struct planner *planner, struct arena *arena,
+                         const struct bound_select *select, struct sql_error *error) MUST_CHECK;
+/* The same planner with no conjuncts: each side of an outer join has its own, and so has its ON. */
+struct planner *planner_below(const struct planner *planner);
+/* The same for one more scan of a table, in `select`, with its own copy of `needed`. */
+struct planner *planner_fork(const struct planner *planner, uint32_t relation,
+                             const struct bound_select *select);
+struct sql_plan *planner_node(struct planner *planner, enum sql_plan_kind kind,
+                              struct sql_plan *left, struct sql_plan *right);
+/* The condition as a FILTER, or as (part of) the filter of a scan. NULL: the input as it is. */
+struct sql_plan *planner_filter(struct planner *planner, struct sql_plan *input,
+                                struct sql_expr *condition);
+/* The rows of `input`, each once. */
+struct sql_plan *planner_distinct(struct planner *planner, struct sql_plan *input);
+/* The block's first `count` outputs, computed by `exprs`; the input itself if that is what it
+ * has. */
+struct sql_plan *planner_project(struct planner *planner, struct sql_plan *input,
+                                 struct sql_expr **exprs, uint32_t count);
+/* Gives a plan the columns of the block's first `count` outputs. */
+void planner_outputs(struct planner *planner, const struct bound_select *select,
+                     struct sql_plan *plan, uint32_t count);
+/* ORDER BY before the select list, `outputs`, is computed: behind the columns of the input come the
+ * values that are sorted by. `limited`: only rows that LIMIT lets through are needed. */
+struct sql_plan *planner_sort_input(struct planner *planner, struct sql_plan *input,
+                                    struct sql_expr *const *outputs, bool limited);
+/* The block's LIMIT and OFFSET. `scan`: what feeds the rows one by one up to here, to be told how
+ * many will do; or NULL. */
+struct sql_plan *planner_limit(struct planner *planner, struct sql_plan *input,
+                               struct sql_plan *scan);
+/* Computes what `exprs`, over the input, have OVER windows, and puts columns in their place. */
+struct sql_plan *planner_windows(struct planner *planner, struct sql_plan *input,
+                                 struct sql_expr **exprs, uint32_t count);
+/* UNION and the like. */
+enum status planner_set(struct planner *planner, const struct bound_set *set,
+                        struct sql_plan **out) MUST_CHECK;
+/* The rows of `left`, which may be NULL, then those of `right`. */
+struct sql_plan *planner_append(struct planner *planner, struct sql_plan *left,
+                                struct sql_plan *right);
+
+/* ---- expressions (sql_planner_expr.c) -------------------------------------------------------- */
 
 relation_set planner_relations(const struct sql_expr *expr);
 /* Marks the columns that an expression uses in planner->needed. */
@@ -84,116 +128,71 @@ struct sql_expr *planner_remap(struct planner *planner, const struct sql_expr *e
 /* A copy in which the columns of `relation` are replaced by what a query computes for them. */
 struct sql_expr *planner_substitute(struct arena *arena, const struct sql_expr *expr,
                                     uint32_t relation, const struct bound_output *outputs);
-/* Its nodes. */
+/* How many nodes it has. */
 size_t planner_size(const struct sql_expr *expr);
 /* NULL if there is none, the expression itself if there is one, else an AND. */
+struct sql_expr *planner_and(struct planner *planner, struct sql_expr **list, uint32_t count);
+/* The same with the cheap conditions first. */
 struct sql_expr *planner_conjunction(struct planner *planner, struct sql_expr **list,
                                      uint32_t count);
 /* A column of a plan's output. */
 struct sql_expr *planner_column(struct planner *planner, const struct sql_plan *plan,
                                 uint32_t index);
+/* A constant for LIMIT or OFFSET. */
+struct sql_expr *planner_row_count(struct planner *planner, int64_t count);
+/* Is there in it a value of an outer row? A query? A call of a function that returns rows? */
+bool planner_has_outer(struct sql_expr *expr);
+bool planner_has_query(struct sql_expr *expr);
+bool planner_has_rows(struct sql_expr *expr);
+/* May it be computed more or less often without anybody noticing? NULL may. */
+bool planner_may_repeat(struct sql_expr *expr);
+/* May it also stand in several places of a plan? Not if it asks a query with values: that might
+ * become a join in one of them, and a query is planned only once. */
+bool planner_may_copy(struct sql_expr *expr);
 /* Below casts that change nothing in the order of values: relabels, wider integers. */
 const struct sql_expr *planner_strip(const struct sql_expr *expr);
 /* "=", "<"... if it is a call of that operator, else NULL. */
 const char *planner_operator(const struct sql_expr *expr);
 /* Is it an equality whose sides have the same hash whenever it is true? */
 bool planner_is_hashable(const struct sql_expr *expr);
-struct comparison planner_comparison(const struct sql_expr *expr);
-/* May the condition be planned, and tested, more than once? */
-bool planner_may_repeat(struct sql_expr *expr);
 
-/* ---- nodes ---------------------------------------------------------------------------------- */
+/* ---- conditions (sql_planner_derive.c) ------------------------------------------------------- */
 
-struct sql_plan *planner_node(struct planner *planner, enum sql_plan_kind kind,
-                              struct sql_plan *left, struct sql_plan *right);
-/* The condition as a FILTER, or as (part of) the filter of a scan. NULL: the input as it is. */
-struct sql_plan *planner_filter(struct planner *planner, struct sql_plan *input,
-                                struct sql_expr *condition);
+void planner_add_conjunct(struct planner *planner, struct sql_expr *expr);
+/* Folds it first, which may make several conjuncts of one, or none. */
+void planner_add_folded(struct planner *planner, struct sql_expr *expr);
+/* Adds what follows from equalities: t.a = u.x AND t.a = 5 gives u.x = 5. */
+void planner_derive(struct planner *planner);
 
-/* Gives a plan the columns of the block's first `count` outputs. */
-void planner_outputs(struct planner *planner, const struct bound_select *select,
-                     struct sql_plan *plan, uint32_t count);
+/* ---- one table (sql_planner_access.c, _scan.c, _ends.c, _arms.c, _extreme.c) ----------------- */
 
-/* Computes what `exprs`, over the input, have OVER windows, and puts columns in their place. */
-struct sql_plan *planner_windows(struct planner *planner, struct sql_plan *input,
-                                 struct sql_expr **exprs, uint32_t count);
-/* The rows of `input`, each once. */
-struct sql_plan *planner_distinct(struct planner *planner, struct sql_plan *input);
-/* The block's first `count` outputs, computed by `exprs`; the input itself if that is what it
- * has. */
-struct sql_plan *planner_project(struct planner *planner, struct sql_plan *input,
-                                 struct sql_expr **exprs, uint32_t count);
-/* ORDER BY before the select list, `outputs`, is computed: behind the columns of the input come the
- * values that are sorted by. `limited`: only rows that LIMIT lets through are needed. */
-struct sql_plan *planner_sort_input(struct planner *planner, struct sql_plan *input,
-                                    struct sql_expr *const *outputs, bool limited);
-/* The block's LIMIT and OFFSET. `scan`: what feeds the rows one by one up to here, to be told how
- * many will do; or NULL. */
-struct sql_plan *planner_limit(struct planner *planner, struct sql_plan *input,
-                               struct sql_plan *scan);
-
-/* ---- parts ---------------------------------------------------------------------------------- */
-
-/* Folds and classifies the block's conditions. */
-enum status planner_init(struct planner *planner, struct arena *arena,
-                         const struct bound_select *select, struct sql_error *error) MUST_CHECK;
-/* A scan of a table, through the cheapest of its indexes (sql_planner_access.c): takes the
- * conjuncts that it can express as bounds. `for_write`: its rows will be written. */
+/* A scan of a table, through the cheapest of its indexes: takes the conjuncts that it can express
+ * as bounds. `for_write`: its rows will be written. */
 struct planned planner_scan(struct planner *planner, uint32_t relation, bool for_write);
-/* Puts a scan for each arm of an OR in the place of `scan`, which has no filter yet, if that is
- * cheaper (sql_planner_arms.c). */
-void planner_try_arms(struct planner *planner, uint32_t relation, struct planned *scan);
-/* A planner for one more scan of a table: no conjuncts, and needed columns of its own. */
-struct planner *planner_again(const struct planner *planner, uint32_t relation,
-                              const struct bound_select *select);
-/* If the block's aggregates are all min() and max() that indexes answer, the rows that do
- * (sql_planner_extreme.c). Otherwise `out` is left as it is. */
-enum status planner_extremes(struct planner *planner, struct sql_expr **calls, uint32_t count,
-                             struct planned *out) MUST_CHECK;
 /* Do the index's entries have this column of the table? */
 bool planner_index_has(const struct sql_table *table, const struct sql_index *index,
                        uint32_t column);
+struct comparison planner_comparison(const struct sql_expr *expr);
 /* Is conjunct `i` still free, and does it speak of this relation alone? */
 bool planner_is_available(const struct planner *planner, const struct access *access, uint32_t i);
-/* What part of access->index is to be read (sql_planner_scan.c). */
+/* What part of access->index is to be read. */
 void planner_find_bounds(struct planner *planner, struct access *access);
-/* A value that `side` is at least (`low`) or at most wherever `expr` is true; or NULL
- * (sql_planner_ends.c). */
+/* A value that `side` is at least (`low`) or at most wherever `expr` is true; or NULL. */
 struct sql_expr *planner_implied_end(struct planner *planner, const struct sql_expr *expr,
                                      const struct sql_expr *side, bool low);
-/* Plans a query. */
-enum status planner_select(struct arena *arena, const struct bound_select *select,
-                           struct sql_plan **out, struct sql_error *error) MUST_CHECK;
-/* The same planner with no conjuncts: each side of an outer join has its own, and so has its ON. */
-struct planner *planner_below(const struct planner *planner);
+/* Puts a scan for each arm of an OR in the place of `scan`, which has no filter yet, if that is
+ * cheaper. */
+void planner_try_arms(struct planner *planner, uint32_t relation, struct planned *scan);
+/* If the block's aggregates are all min() and max() that indexes answer, the rows that do.
+ * Otherwise `out` is left as it is. */
+enum status planner_extremes(struct planner *planner, struct sql_expr **calls, uint32_t count,
+                             struct planned *out) MUST_CHECK;
+
+/* ---- joins (sql_planner_join.c, _lookup.c) --------------------------------------------------- */
+
 /* FROM and WHERE, or one side of an outer join: everything in it joined. `from` is used up. */
 enum status planner_joins(struct planner *planner, struct bound_from *from,
                           struct planned *out) MUST_CHECK;
-/* UNION and the like. */
-enum status planner_set(struct planner *planner, const struct bound_set *set,
-                        struct sql_plan **out) MUST_CHECK;
-/* The rows of `left`, which may be NULL, then those of `right`. */
-struct sql_plan *planner_append(struct planner *planner, struct sql_plan *left,
-                                struct sql_plan *right);
-/* LATERAL: must the input wait until more of `others` is joined? */
-bool planner_waits(const struct planned *input, relation_set others, relation_set joined);
-/* Is it asked with values of `by`? */
-bool planner_asks(const struct planned *input, const struct planned *by);
-/* Makes out->plan, a join of the two, hand over what `right` is asked with. */
-void planner_apply(struct planner *planner, const struct planned *left, const struct planned *right,
-                   struct planned *out);
-/* The same rows, kept for those who ask again. */
-struct sql_plan *planner_share(struct planner *planner, struct sql_plan *plan);
-/* The same for the only input of a block, found by its conditions (sql_planner_steady.c). */
-void planner_keep(struct planner *planner, struct planned *input);
-/* A reference to a query that WITH names. */
-enum status planner_with(struct planner *planner, const struct bound_relation *relation,
-                         struct sql_plan **out) MUST_CHECK;
-/* Functions in FROM. */
-struct sql_plan *planner_functions(struct planner *planner, const struct bound_relation *relation);
-/* Functions that return rows in the select list: computed below, and columns in `outputs`. */
-struct sql_plan *planner_output_rows(struct planner *planner, struct sql_plan *input,
-                                     struct sql_expr **outputs, uint32_t output_count);
 /* Joins two inputs on the conditions at hand. */
 struct planned planner_join(struct planner *planner, struct planned a, struct planned b,
                             enum sql_join_kind kind);
@@ -202,16 +201,25 @@ struct planned planner_pair(struct planner *planner, struct planned left, struct
                             enum sql_join_kind kind, bool hashed);
 /* What a join is called whose sides have changed places. */
 enum sql_join_kind planner_mirrored(enum sql_join_kind kind);
-/* The join in which the rows of `outer` look up those of `inner` (sql_planner_lookup.c); without a
- * plan if no index serves. `in_order`: they keep theirs. */
+/* The join in which the rows of `outer` look up those of `inner`; without a plan if no index
+ * serves. `in_order`: they keep theirs. */
 struct planned planner_look_up(struct planner *planner, struct planned outer, struct planned inner,
                                enum sql_join_kind kind, bool in_order);
 
+/* ---- outer joins (sql_planner_outer.c) ------------------------------------------------------- */
+
+relation_set planner_from_relations(const struct bound_from *from);
+/* Is it NULL whenever all of its columns are? */
+bool planner_keeps_nulls(const struct sql_expr *expr);
+/* Makes those outer joins of `from` inner that the conditions at hand allow. */
+void planner_make_inner(struct planner *planner, struct bound_from *from);
+/* Plans one that stays an outer join. */
+enum status planner_outer_join(struct planner *planner, struct bound_join *join,
+                               struct planned *out) MUST_CHECK;
+
 /* ---- a table, planned again (sql_planner_again.c) -------------------------------------------- */
 
-/* May it be computed more or less often without anybody noticing? NULL may. */
-bool planner_is_steady(struct sql_expr *expr);
-/* Keeps in a scan that was just planned what is needed for that. */
+/* Keeps in a scan that was just planned what is needed to plan it again. */
 void planner_note_scan(struct planner *planner, uint32_t relation, struct sql_plan *plan);
 /* The scan at the bottom, if a condition on the plan's rows may as well be tested there. */
 struct sql_plan *planner_scan_below(struct sql_plan *plan);
@@ -220,8 +228,9 @@ struct planner *planner_reopen(const struct planner *planner, const struct plann
 /* An expression about the input as one for that planner. */
 struct sql_expr *planner_of_table(struct planner *table, const struct sql_expr *expr,
                                   const struct planned *input);
-/* The conjuncts that `table` has may become bounds; those of the old scan do, or are the filter,
- * which the estimates leave out. `asked`: by many rows. May have no plan. */
+/* Plans the table with the conjuncts of `table` and the conditions of its old scan. The former may
+ * become bounds; the latter become bounds or the filter, which the estimates leave out. `asked`: it
+ * is looked up by many rows. May have no plan. */
 struct planned planner_scan_again(struct planner *table, const struct planned *input, bool asked);
 /* A copy of the plan with the new scan at its bottom. */
 struct sql_plan *planner_replace_scan(struct planner *planner, const struct sql_plan *plan,
@@ -237,7 +246,22 @@ struct page *planner_page_join(struct planner *planner, const struct page *page,
 /* Puts its page in the place of the block's whole join, if that is cheaper. */
 void planner_choose_page(struct planner *planner, struct planned *input);
 
-/* ---- queries in FROM: views, subqueries, WITH ------------------------------------------------ */
+/* ---- LATERAL, and functions that return rows (sql_planner_lateral.c) ------------------------- */
+
+/* Must the input wait until more of `others` is joined? */
+bool planner_waits(const struct planned *input, relation_set others, relation_set joined);
+/* Is it asked with values of `by`? */
+bool planner_asks(const struct planned *input, const struct planned *by);
+/* Makes out->plan, a join of the two, hand over what `right` is asked with. */
+void planner_apply(struct planner *planner, const struct planned *left, const struct planned *right,
+                   struct planned *out);
+/* Functions in FROM. */
+struct sql_plan *planner_functions(struct planner *planner, const struct bound_relation *relation);
+/* Functions that return rows in the select list: computed below, and columns in `outputs`. */
+struct sql_plan *planner_output_rows(struct planner *planner, struct sql_plan *input,
+                                     struct sql_expr **outputs, uint32_t output_count);
+
+/* ---- queries in FROM (sql_planner_merge.c, _sink.c, _with.c, _steady.c) ---------------------- */
 
 /* Only small outputs are substituted: x + x for x, in query after query, would double each time. */
 enum { PLANNER_SMALL_NODES = 100 };
@@ -245,23 +269,25 @@ enum { PLANNER_COPIED_NODES = 20000 }; /* at most, to merge one query or to sink
 
 /* The query of a relation, if nobody else reads its rows and they need not all be made; or NULL. */
 const struct bound_select *planner_own_query(const struct bound_relation *relation);
-/* Makes those that only join and filter a part of the block (sql_planner_merge.c). What `select`
- * points to is left as it is. */
+/* Makes the queries that only join and filter a part of the block. What `select` points to is left
+ * as it is. */
 enum status planner_merge(struct arena *arena, struct bound_select *select,
                           struct sql_error *error) MUST_CHECK;
 /* The relation with the conjuncts that may sink into it, which are used then, and without the
- * outputs that are not needed (sql_planner_sink.c). */
+ * outputs that are not needed. */
 enum status planner_narrow(struct planner *planner, uint32_t relation,
                            const struct bound_relation **out) MUST_CHECK;
+/* A reference to a query that WITH names. */
+enum status planner_with(struct planner *planner, const struct bound_relation *relation,
+                         struct sql_plan **out) MUST_CHECK;
+/* The same rows, kept for those who ask again. */
+struct sql_plan *planner_share(struct planner *planner, struct sql_plan *plan);
+/* Makes the only input of a block such kept rows, found by its equalities. */
+void planner_keep(struct planner *planner, struct planned *input);
 
 /* ---- queries within conditions (sql_planner_semi.c) ------------------------------------------ */
 
-/* Does it ask a query? Does it call a function that returns rows? */
-bool planner_has_query(struct sql_expr *expr);
-bool planner_has_rows(struct sql_expr *expr);
-/* Is it another one for each question? */
-bool planner_has_outer(struct sql_expr *expr);
-/* Has it the same rows whoever asks? */
+/* Has the relation the same rows, whatever outer row asks? */
 bool planner_stands_alone(const struct bound_relation *relation);
 /* Does the condition ask a query that may be joined instead? */
 bool planner_can_unnest(const struct sql_expr *expr);
@@ -269,25 +295,13 @@ bool planner_can_unnest(const struct sql_expr *expr);
 enum status planner_unnest(struct planner *planner, const struct sql_expr *expr,
                            struct planned *input) MUST_CHECK;
 
-/* ---- outer joins (sql_planner_outer.c) ------------------------------------------------------- */
+/* ---- locks and writes (sql_planner_lock.c, _write.c) ----------------------------------------- */
 
-relation_set planner_from_relations(const struct bound_from *from);
-/* Is it NULL whenever all of its columns are? */
-bool planner_keeps_nulls(const struct sql_expr *expr);
-/* Makes those outer joins of `from` inner that the conditions at hand allow. */
-void planner_make_inner(struct planner *planner, struct bound_from *from);
-/* One that is an outer join. */
-enum status planner_outer_join(struct planner *planner, struct bound_join *join,
-                               struct planned *out) MUST_CHECK;
-
-/* Does the condition speak of a column that may have changed by the time its row is locked? */
-bool planner_must_retest(const struct planner *planner, struct sql_expr *expr);
-/* A block whose rows are locked (sql_planner_lock.c). */
+/* A block whose rows are locked. */
 enum status planner_locked(struct planner *planner, struct bound_from *from,
                            struct sql_plan **out) MUST_CHECK;
-
-/* ---- statements that write (sql_planner_write.c) -------------------------------------------- */
-
+/* Does the condition speak of a column that may have changed by the time its row is locked? */
+bool planner_must_retest(const struct planner *planner, struct sql_expr *expr);
 enum status planner_insert(struct arena *arena, const struct bound_insert *insert,
                            struct sql_plan **out, struct sql_error *error) MUST_CHECK;
 enum status planner_update(struct arena *arena, const struct bound_update *update,
@@ -295,25 +309,12 @@ enum status planner_update(struct arena *arena, const struct bound_update *updat
 enum status planner_delete(struct arena *arena, const struct bound_delete *delete_,
                            struct sql_plan **out, struct sql_error *error) MUST_CHECK;
 
-/* ---- conditions (sql_planner_derive.c) ------------------------------------------------------- */
-
-void planner_add_conjunct(struct planner *planner, struct sql_expr *expr);
-/* Folds it first, which may make several conjuncts of one, or none. */
-void planner_add_folded(struct planner *planner, struct sql_expr *expr);
-/* Adds what follows from equalities: t.a = u.x AND t.a = 5 gives u.x = 5. */
-void planner_derive(struct planner *planner);
-
 /* ---- costs (sql_planner_cost.c): the only place with numbers in it --------------------------- */
 
 /* Fills in plan->rows and plan->cost from those of the inputs. */
 void planner_estimate(struct sql_plan *plan);
-/* How many different values a join's keys have with one more, a = b; `so_far` is 0 at first. */
-double planner_key_values(const struct planner *planner, double so_far, const struct sql_expr *a,
-                          const struct sql_plan *left, const struct sql_expr *b,
-                          const struct sql_plan *right);
-/* Rows that a join of the two would yield. */
-double planner_join_rows(const struct sql_plan *left, const struct sql_plan *right,
-                         double key_values);
+/* May a list of `count` values for the next key column multiply `points` spans? */
+bool planner_worth_points(size_t points, size_t count);
 /* What it costs to have the rows of a scan in the block's order, as many as its LIMIT lets
  * through. `filter`, over the table's columns, is still to be tested; or NULL. */
 double planner_ordered_cost(const struct sql_plan *scan, struct sql_expr *filter, bool sorted,
@@ -323,6 +324,13 @@ bool planner_stops_early(const struct sql_plan *scan, const struct bound_select 
 /* Are the scans of its arms better than one scan that is filtered by the OR? */
 bool planner_worth_arms(const struct sql_plan *arms, const struct planned *scan,
                         struct sql_expr *either, const struct bound_select *select);
+/* How many different values a join's keys have with one more, a = b; `so_far` is 0 at first. */
+double planner_key_values(const struct planner *planner, double so_far, const struct sql_expr *a,
+                          const struct sql_plan *left, const struct sql_expr *b,
+                          const struct sql_plan *right);
+/* Rows that a join of the two would yield. */
+double planner_join_rows(const struct sql_plan *left, const struct sql_plan *right,
+                         double key_values);
 /* How many ends of a lookup's range depend on the row that asks. */
 unsigned planner_asked_ends(const struct sql_plan_scan *scan);
 /* Of a scan with a lookup: for all rows that ask if they do so in batches, else for one. */
@@ -336,7 +344,5 @@ void planner_estimate_page(struct sql_plan *join, const struct sql_plan *outer,
                            const struct sql_plan *inner, enum sql_join_kind kind);
 /* How many rows the driver should read at a time; 0: the page is not worth it. */
 int64_t planner_page_rows(const struct page *page, const struct bound_select *select);
-/* May a list of `count` values for the next key column multiply `points` spans? */
-bool planner_worth_points(size_t points, size_t count);
 
 #endif

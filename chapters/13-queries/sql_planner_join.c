@@ -4,6 +4,8 @@
  * Greedy: begin with the smallest input, then always add the one that makes the smallest result,
  * those connected by an equality before others. A condition is tested as soon as all it speaks of
  * is there: an equality between what was joined and what is added is a key of a hash join.
+ * Each join may look rows up instead (sql_planner_lookup.c), and under a LIMIT the inputs are
+ * joined a second time, for their first rows (sql_planner_page.c).
  *
  * Invariants (1 is the binder's: a name means one column, of the innermost query that has one)
  *  2. Every condition is tested once, at the lowest node that has all the tables it speaks of.
@@ -161,14 +163,14 @@ static void take_keys(struct planner *planner, const struct planned *left,
     }
 }
 
-/* The smaller side is the right one, which is kept in memory. */
-static const enum sql_join_kind mirrored[] = {
-    [SQL_JOIN_INNER] = SQL_JOIN_INNER,     [SQL_JOIN_LEFT] = SQL_JOIN_RIGHT,
-    [SQL_JOIN_FULL] = SQL_JOIN_FULL,       [SQL_JOIN_SEMI] = SQL_JOIN_RIGHT_SEMI,
-    [SQL_JOIN_ANTI] = SQL_JOIN_RIGHT_ANTI,
-};
-
-enum sql_join_kind planner_mirrored(enum sql_join_kind kind) { return mirrored[kind]; }
+enum sql_join_kind planner_mirrored(enum sql_join_kind kind) {
+    static const enum sql_join_kind mirrored[] = {
+        [SQL_JOIN_INNER] = SQL_JOIN_INNER,     [SQL_JOIN_LEFT] = SQL_JOIN_RIGHT,
+        [SQL_JOIN_FULL] = SQL_JOIN_FULL,       [SQL_JOIN_SEMI] = SQL_JOIN_RIGHT_SEMI,
+        [SQL_JOIN_ANTI] = SQL_JOIN_RIGHT_ANTI,
+    };
+    return mirrored[kind];
+}
 
 struct planned planner_pair(struct planner *planner, struct planned left, struct planned right,
                             enum sql_join_kind kind, bool hashed) {
@@ -195,13 +197,15 @@ static struct planner *on_trial(const struct planner *planner) {
     return trial;
 }
 
+/* Both inputs are read whole, with the smaller one on the right, where it is kept in memory; unless
+ * it is cheaper that the rows of one look up those of the other. */
 static struct planned join_cheapest(struct planner *planner, struct planned a, struct planned b,
                                     enum sql_join_kind kind) {
     bool lateral = planner_asks(&b, &a);
     bool swap = lateral ? false : planner_asks(&a, &b) || a.plan->rows < b.plan->rows;
     struct planned lookups[2] = {planner_look_up(on_trial(planner), a, b, kind, false)};
     if (kind == SQL_JOIN_INNER) lookups[1] = planner_look_up(on_trial(planner), b, a, kind, false);
-    struct planned out = swap ? planner_pair(planner, b, a, mirrored[kind], true)
+    struct planned out = swap ? planner_pair(planner, b, a, planner_mirrored(kind), true)
                               : planner_pair(planner, a, b, kind, true);
     for (int i = 0; i < 2; i++)
         if (lookups[i].plan && planner_worth_lookups(lookups[i].plan, out.plan)) out = lookups[i];
@@ -315,14 +319,6 @@ static void plan_never(struct planner *planner, relation_set relations, struct p
     planner_estimate(plan);
     out->plan = plan;
     out->relations = relations;
-}
-
-struct planner *planner_below(const struct planner *planner) {
-    struct planner *below = arena_dup(planner->arena, planner, sizeof(*planner));
-    below->conjuncts = NULL;
-    below->conjunct_count = 0;
-    below->never = false;
-    return below;
 }
 
 static enum status plan_relation(struct planner *planner, uint32_t relation, struct planned *out) {

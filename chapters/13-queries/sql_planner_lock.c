@@ -103,10 +103,9 @@ static bool can_lock_in_scan(const struct planner *planner, const struct planned
  * they will lock: others may hold the first. */
 static void fetch_few(struct planner *planner, struct sql_plan *plan) {
     enum { SPARE_ROWS = 32 };
-    struct sql_build build = {.arena = planner->arena};
     if (plan->kind != SQL_PLAN_SCAN || !planner->select->limit || planner->select->offset) return;
     plan->scan.limit = planner->select->limit;
-    plan->scan.offset = sql_build_const(&build, sql_datum_int(SQL_INT8, SPARE_ROWS), 0);
+    plan->scan.offset = planner_row_count(planner, SPARE_ROWS);
 }
 
 enum status planner_locked(struct planner *planner, struct bound_from *from,

@@ -48,7 +48,7 @@ static void offer_conditions(const struct planner *planner, struct lookup *looku
         const struct conjunct *conjunct = &planner->conjuncts[i];
         relation_set of = conjunct->relations;
         bool joins = (of & outer) != 0 && (of & inner) != 0 && (of & ~(outer | inner)) == 0;
-        if (joins && !conjunct->used && planner_is_steady(conjunct->expr))
+        if (joins && !conjunct->used && planner_may_repeat(conjunct->expr))
             planner_add_conjunct(lookup->table, for_one_row(lookup, conjunct->expr));
     }
 }

@@ -142,10 +142,10 @@ __attribute__((noinline)) static void merge_query(struct arena *arena, struct bo
     select->relation_count = count;
 }
 
-/* A block that is asked again and again for all rows of one query had better keep these. */
 enum status planner_merge(struct arena *arena, struct bound_select *select,
                           struct sql_error *error) {
     uint32_t count = select->relation_count;
+    /* Asked again and again for all rows of one query, a block had better keep these. */
     bool keeps = select->correlated && count == 1 && select->from.conjunct_count == 0;
     if (keeps || count > MERGED_RELATIONS_MAX || !may_change(select)) return STATUS_OK;
     TRY(sql_stack_check(error));

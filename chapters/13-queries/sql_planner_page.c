@@ -6,19 +6,14 @@
  * 1997; the "interesting orders" of Selinger et al. 1979). */
 #include "sql_planner_internal.h"
 
-static bool find_rows(void *arg, struct sql_expr *node) {
-    (void)arg;
-    return !sql_expr_returns_rows(node);
-}
-
 /* Are the first rows of the block those of the join, and is their order one of `input`? */
 static bool can_drive(const struct bound_select *select, const struct planned *input) {
     if (!select->limit || select->grouped || select->windowed || select->distinct) return false;
     for (uint32_t i = 0; i < select->output_count; i++)
-        if (!sql_expr_walk(select->outputs[i].expr, find_rows, NULL)) return false;
+        if (planner_has_rows(select->outputs[i].expr)) return false;
     for (uint32_t i = 0; i < select->order_count; i++) {
         struct sql_expr *key = select->outputs[select->order[i].column].expr;
-        if ((planner_relations(key) & ~input->relations) != 0 || !planner_is_steady(key))
+        if ((planner_relations(key) & ~input->relations) != 0 || !planner_may_repeat(key))
             return false;
     }
     for (const struct sql_plan *plan = input->plan; plan; plan = plan->left)
@@ -46,17 +41,12 @@ static struct sql_plan *scan_in_order(struct planner *planner, const struct plan
     return scan.sorted || select->order_count == 0 ? scan.plan : NULL;
 }
 
-static struct sql_expr *row_count(struct planner *planner, int64_t count) {
-    struct sql_build build = {.arena = planner->arena};
-    return sql_build_const(&build, sql_datum_int(SQL_INT8, count), 0);
-}
-
 struct page *planner_page_of(struct planner *planner, const struct planned *input) {
     if (input->page && input->page->instead_of == input->plan) return input->page;
     if (input->outer_count > 0 || !can_drive(planner->select, input)) return NULL;
     struct page page = {.joined = *input, .driver = scan_in_order(planner, input, NULL)};
     bool best = page.driver != NULL; /* the index that is best anyway has the order */
-    if (!best) page.driver = scan_in_order(planner, input, row_count(planner, 1));
+    if (!best) page.driver = scan_in_order(planner, input, planner_row_count(planner, 1));
     if (!page.driver) return NULL;
     const struct sql_plan *old = planner_scan_below(input->plan);
     page.doubts = !best && old->scan.bounded;
@@ -65,7 +55,7 @@ struct page *planner_page_of(struct planner *planner, const struct planned *inpu
     return arena_dup(planner->arena, &page, sizeof(page));
 }
 
-static bool find_pattern(void *arg, struct sql_expr *node) {
+static bool is_no_pattern(void *arg, struct sql_expr *node) {
     (void)arg;
     const char *op = planner_operator(node);
     return !op || op[0] != '~';
@@ -75,8 +65,8 @@ struct page *planner_page_join(struct planner *planner, const struct page *page,
                                struct planned inner, enum sql_join_kind kind) {
     const struct sql_plan *old = page ? planner_scan_below(inner.plan) : NULL;
     if (!old) return NULL;
-    /* Who seeks rows without a partner, or by LIKE, mostly finds few, and reads to the end. */
-    bool searches = old->scan.filter && !sql_expr_walk(old->scan.filter, find_pattern, NULL);
+    /* A search by pattern, or for rows without a partner, mostly finds too few to end early. */
+    bool searches = old->scan.filter && !sql_expr_walk(old->scan.filter, is_no_pattern, NULL);
     if (kind == SQL_JOIN_ANTI || (searches && kind != SQL_JOIN_LEFT)) return NULL;
     struct page next = *page;
     next.joined = planner_look_up(planner, page->joined, inner, kind, true);
@@ -94,7 +84,7 @@ void planner_choose_page(struct planner *planner, struct planned *input) {
     if (!page || page->instead_of != input->plan) return;
     int64_t rows = planner_page_rows(page, planner->select);
     if (rows == 0) return;
-    if (!page->driver->scan.filter) page->driver->scan.limit = row_count(planner, rows);
+    if (!page->driver->scan.filter) page->driver->scan.limit = planner_row_count(planner, rows);
     *input = page->joined;
     input->sorted = true;
 }

@@ -16,18 +16,6 @@ struct unnest {
     struct bound_select *query;
 };
 
-static bool find_outer(void *arg, struct sql_expr *node) {
-    (void)arg;
-    return node->kind != SQL_EXPR_OUTER;
-}
-
-bool planner_has_outer(struct sql_expr *expr) { return !sql_expr_walk(expr, find_outer, NULL); }
-
-static bool find_query(void *arg, struct sql_expr *node) {
-    (void)arg;
-    return node->kind != SQL_EXPR_SUBQUERY;
-}
-
 static const struct sql_expr *asking_part(const struct sql_expr *expr) {
     return expr->kind == SQL_EXPR_NOT ? expr->args[0] : expr;
 }
@@ -36,11 +24,6 @@ static bool is_at_least_one(const struct sql_expr *limit) {
     if (limit != NULL) limit = planner_strip(limit);
     return limit == NULL || (limit->kind == SQL_EXPR_CONST && !limit->constant.is_null &&
                              limit->constant.integer > 0);
-}
-
-static bool find_rows(void *arg, struct sql_expr *node) {
-    (void)arg;
-    return !sql_expr_returns_rows(node);
 }
 
 bool planner_stands_alone(const struct bound_relation *relation) {
@@ -63,17 +46,13 @@ bool planner_can_unnest(const struct sql_expr *expr) {
     for (uint32_t i = 0; i < query->relation_count && plain; i++)
         plain = planner_stands_alone(&query->relations[i]);
     for (uint32_t i = 0; i < query->output_count && plain; i++) /* it may return no row */
-        plain = sql_expr_walk(query->outputs[i].expr, find_rows, NULL);
+        plain = !planner_has_rows(query->outputs[i].expr);
     for (uint32_t i = 0; i < query->from.conjunct_count && plain; i++) {
         struct sql_expr *conjunct = query->from.conjuncts[i];
-        plain = !planner_has_outer(conjunct) || sql_expr_walk(conjunct, find_query, NULL);
+        plain = !planner_has_outer(conjunct) || !planner_has_query(conjunct);
     }
     return plain;
 }
-
-bool planner_has_query(struct sql_expr *expr) { return !sql_expr_walk(expr, find_query, NULL); }
-
-bool planner_has_rows(struct sql_expr *expr) { return !sql_expr_walk(expr, find_rows, NULL); }
 
 /* An expression of the query as one over the block around it, where the query is a relation. */
 static struct sql_expr *lift(struct unnest *unnest, const struct sql_expr *expr) {

@@ -42,14 +42,6 @@ static bool is_in_distinct_on(const struct bound_select *query, uint32_t output)
     return false;
 }
 
-/* May it be computed once more, or elsewhere? A query that is asked with nothing runs but once. */
-static bool is_repeatable(void *arg, struct sql_expr *node) {
-    (void)arg;
-    if (node->kind == SQL_EXPR_SUBQUERY) return node->arg_count == 0;
-    return node->kind != SQL_EXPR_CALL ||
-           (node->call.function->volatility != SQL_VOLATILE && !sql_expr_returns_rows(node));
-}
-
 struct sinking {
     const struct bound_select *query;
     bool small; /* the condition */
@@ -67,8 +59,7 @@ static bool is_known_early(void *arg, struct sql_expr *node) {
     for (uint32_t i = 0; query->windowed && i < query->output_count; i++)
         if (!sql_expr_walk(query->outputs[i].expr, partitions_by, value)) return false;
     if (planner_strip(value)->kind == SQL_EXPR_COLUMN) return true;
-    return sinking->small && planner_size(value) <= PLANNER_SMALL_NODES &&
-           sql_expr_walk(value, is_repeatable, NULL);
+    return sinking->small && planner_size(value) <= PLANNER_SMALL_NODES && planner_may_copy(value);
 }
 
 /* `condition` is over the query's columns, as those of `relation`. False if it must stay above. */
@@ -142,8 +133,7 @@ enum status planner_narrow(struct planner *planner, uint32_t relation,
     for (uint32_t i = 0; i < planner->conjunct_count; i++) {
         struct conjunct *conjunct = &planner->conjuncts[i];
         if (conjunct->used || (conjunct->relations >> relation & 1) == 0) continue;
-        if (conjunct->relations == (relation_set)1 << relation &&
-            sql_expr_walk(conjunct->expr, is_repeatable, NULL))
+        if (conjunct->relations == (relation_set)1 << relation && planner_may_copy(conjunct->expr))
             conjunct->used = query ? sink_into_query(arena, query, conjunct->expr, relation)
                                    : sink_into_set(arena, set, conjunct->expr, relation);
         if (!conjunct->used) planner_need(planner, conjunct->expr);

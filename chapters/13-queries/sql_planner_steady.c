@@ -3,8 +3,9 @@
  *   (SELECT max(v) FROM u WHERE u.x = t.a)      the kept rows of u whose x hashes as t.a does
  *   t.a IN (SELECT x FROM u)                    likewise, and those whose x is NULL
  *
- * The second is what PostgreSQL calls a hashed SubPlan. A hash only leaves rows out: the equalities
- * are still tested, where they would be without it. */
+ * Rows are "steady" if they are the same whatever values of an outer row the query is asked with.
+ * The second example is what PostgreSQL calls a hashed SubPlan. A hash only leaves rows out: the
+ * equalities are still tested, where they would be without it. */
 #include "sql_planner_internal.h"
 
 /* It is computed for all rows, also those that other conditions would drop: it must not fail. */
