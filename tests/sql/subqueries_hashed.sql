@@ -42,3 +42,9 @@ SELECT t.id FROM t LEFT JOIN u ON u.id = t.id + 4 WHERE NOT u.x = ANY ('{}') ORD
 -- What all arms of an OR say.
 SELECT t.id, u.id FROM t LEFT JOIN u ON (t.a = u.x AND u.id = 1) OR (t.b = 4 AND t.a = u.x) ORDER BY 1, 2;
 SELECT t.id, u.id FROM t JOIN u ON (t.a = u.x AND u.id = 1) OR (t.a = u.x AND u.id = 3) OR t.id = 6 ORDER BY 1, 2;
+-- A row that is locked is tested again, also by the queries that were joined to find it.
+SELECT id FROM t WHERE a IN (SELECT x FROM u) ORDER BY id FOR UPDATE;
+SELECT id FROM t WHERE a NOT IN (SELECT x FROM u WHERE x > 1) ORDER BY id FOR UPDATE;
+SELECT id FROM t WHERE NOT EXISTS (SELECT FROM u WHERE u.x = t.a) ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED;
+SELECT id FROM t WHERE id IN (SELECT x FROM u WHERE id IN (SELECT p.id FROM t p WHERE p.b > 2)) ORDER BY id FOR UPDATE;
+SELECT id FROM t WHERE id IN (SELECT n FROM (SELECT p.id AS n FROM t p LEFT JOIN u ON u.id = p.b WHERE u.x > 0) q) ORDER BY id FOR UPDATE;
