@@ -87,9 +87,10 @@ TEST("3.1", 0, a_condition_on_what_rows_are_grouped_by_bounds_the_scan) {
 
 /* PostgreSQL 15 lets it sink, and counts 1.0 without 1.00. */
 TEST("3.1", 0, a_condition_that_tells_equal_values_apart_stays_above_their_group) {
-    expect_plan(
-        "", "select * from (select distinct name::numeric n from stone) q where n::text = '1.0'",
-        "Filter; Filter: ((n)::text = '1.0'::text); Unique; Seq Scan on stone");
+    expect_plan("",
+                "select * from (select distinct name::numeric n from stone where id > 5) q "
+                "where n::text = '1.0'",
+                "Filter; Filter: ((n)::text = '1.0'::text); Unique; " BY_KEY "(id > 5)");
 }
 
 TEST("3.1", 0, a_condition_on_a_union_bounds_each_of_its_scans) {
