@@ -94,13 +94,8 @@ TEST("3.1", 0, a_condition_that_tells_equal_values_apart_stays_above_their_group
 }
 
 TEST("3.1", 0, a_condition_on_a_union_bounds_each_of_its_scans) {
-    expect_plan("", "select * from (table stone union all table stone) q where id = 5",
-                "Append; " BY_KEY "(stone.id = 5); " BY_KEY "(stone.id = 5)");
-}
-
-TEST("3.1", 0, an_output_that_nobody_uses_is_not_read) {
-    expect_plan(BY_NAME, "select name from (select * from stone where name = 'a' limit 3) q",
-                "Limit; Index Only Scan using by_name on stone; Index Cond: (name = 'a'::text)");
+    expect_plan("", "select * from (table stone union all table stone) q where id > 5",
+                "Append; " BY_KEY "(stone.id > 5); " BY_KEY "(stone.id > 5)");
 }
 
 /* ---- the choice ------------------------------------------------------------------------------ */
@@ -142,6 +137,11 @@ TEST("3.3", 3, one_column_that_the_entries_lack_makes_the_scan_fetch_rows) {
     expect_plan(BY_PLACE, "select day from stone where quarry = 7 and grams > 5",
                 "Index Scan using by_place on stone; Index Cond: (quarry = 7); "
                 "Filter: (grams > 5)");
+}
+
+TEST("3.3", 0, an_output_that_nobody_uses_is_not_read) {
+    expect_plan(BY_NAME, "select name from (select * from stone where name = 'a' limit 3) q",
+                "Limit; Index Only Scan using by_name on stone; Index Cond: (name = 'a'::text)");
 }
 
 TEST("3.3", 4, an_index_with_the_right_order_wins_for_the_first_few_rows) {
