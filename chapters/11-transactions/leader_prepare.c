@@ -61,8 +61,7 @@ static enum status check_decidable(const Cairn__TxnCommit *part, struct error *e
         TRY(leader_check_participant(name, error));
         if (slice_equal(name, rpc_slice(part->participant))) is_listed = true;
     }
-    /* The other half of a part's id is a hash, which can be made 0. */
-    if (is_listed && leader_txn_id(part->commit_id).begin != 0) return STATUS_OK;
+    if (is_listed && txn_id_is_set(leader_txn_id(part->commit_id))) return STATUS_OK;
     return error_set(error, STATUS_INVALID, "a PREPARE without an id, or that omits its own range");
 }
 

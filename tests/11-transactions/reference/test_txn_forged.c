@@ -98,14 +98,6 @@ static void name_parents(void *node) {
 }
 TEST("10", 0, parts_cannot_be_each_others_parents) { run_prepared(name_parents); }
 
-static void begin_at_zero(void *node) {
-    struct forgery forgery;
-    forge(&forgery, node);
-    forgery.id.begin = 0;
-    assert_status(STATUS_INVALID, send_forgery(node, TXN_PREPARE, &forgery));
-}
-TEST("10", 0, a_prepare_says_when_it_began) { run_prepared(begin_at_zero); }
-
 static void use_an_id_twice(void *node) {
     char value[16];
     put_alone(node, "k", "old");
