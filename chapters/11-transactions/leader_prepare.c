@@ -61,7 +61,9 @@ static enum status check_decidable(const Cairn__TxnCommit *part, struct error *e
         TRY(leader_check_participant(name, error));
         if (slice_equal(name, rpc_slice(part->participant))) is_listed = true;
     }
-    if (is_listed && txn_id_is_set(leader_txn_id(part->commit_id))) return STATUS_OK;
+    bool has_id =
+        txn_id_is_set(leader_txn_id(part->commit_id)) && txn_id_is_set(leader_id_of_part(part));
+    if (is_listed && has_id) return STATUS_OK;
     return error_set(error, STATUS_INVALID, "a PREPARE without an id, or that omits its own range");
 }
 
