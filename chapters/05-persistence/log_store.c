@@ -30,6 +30,7 @@ struct group_log {
     /* Replay: what lies before the first entry seen is behind a log start that a later record must
      * state. */
     bool start_is_guessed;
+    uint64_t stated_index, stated_term; /* replay: the log start in the group's last record */
     /* Among the groups that have entries, by the position of the first one. */
     struct group_log *older, *newer;
 };
@@ -320,6 +321,8 @@ static enum status replay_group(struct log_store *store, struct slice payload) {
     struct group_log *log = find_group(store, read.group);
     if (log == NULL) log = add_group(store, read.group);
     struct group_state *state = &log->state;
+    log->stated_index = read.log_start_index;
+    log->stated_term = read.log_start_term;
     if (read.replica != state->replica || read.standing != GROUP_LIVE) {
         replace_state(store, log, &read);
         return STATUS_OK;
@@ -401,13 +404,18 @@ static enum status replay(void *arg, uint64_t position, uint8_t type, struct sli
                      type, position);
 }
 
-static enum status check_replayed(const struct log_store *store, struct error *error) {
+/* A guess that is left may have come down to a log start that was stated earlier: a new leader has
+ * replaced all entries behind it. */
+static enum status settle_guesses(struct log_store *store, struct error *error) {
     for (size_t i = 0; i < store->group_count; i++) {
-        const struct group_log *log = store->groups[i];
+        struct group_log *log = store->groups[i];
         if (!log->start_is_guessed) continue;
-        return error_set(error, STATUS_CORRUPT,
-                         "group %" PRIu64 ": log entries before %" PRIu64 " are missing",
-                         log->state.group, log->state.log_start_index + 1);
+        if (log->state.log_start_index != log->stated_index)
+            return error_set(error, STATUS_CORRUPT,
+                             "group %" PRIu64 ": log entries before %" PRIu64 " are missing",
+                             log->state.group, log->state.log_start_index + 1);
+        log->state.log_start_term = log->stated_term;
+        log->start_is_guessed = false;
     }
     return STATUS_OK;
 }
@@ -432,7 +440,7 @@ enum status log_store_open(struct env *env, const char *dir, uint64_t segment_by
     struct wal_options options = {
         .segment_bytes = (size_t)segment_bytes, .on_loop = true, .metrics = metrics};
     enum status status = wal_open(env, dir, &options, replay, store, &store->wal, error);
-    if (status == STATUS_OK) status = check_replayed(store, error);
+    if (status == STATUS_OK) status = settle_guesses(store, error);
     if (status != STATUS_OK) {
         log_store_close(store);
         return status;

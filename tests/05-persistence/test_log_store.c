@@ -2,7 +2,9 @@
  * forgets no more than it may. */
 #include "log_store.h"
 
+#include <glob.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "env_fault.h"
 #include "env_uv.h"
@@ -175,14 +177,34 @@ static void append_many(struct fixture *f, uint64_t group, uint64_t first, uint6
 static void stop_env(void *arg) { env_stop(arg); }
 
 /* Compaction takes effect when its record is synced, which the loop reports. */
-static void run_until_synced(struct fixture *f) {
+static void run_a_moment(struct fixture *f) {
     struct env_timer timer = {0};
     env_timer_init(&timer, stop_env, f->machine);
-    while (log_store_synced(f->store) < log_store_end(f->store)) {
-        env_timer_start(f->machine, &timer, env_now_ns(f->machine) + NS_PER_MS);
-        env_run(f->machine);
-    }
+    env_timer_start(f->machine, &timer, env_now_ns(f->machine) + NS_PER_MS);
+    env_run(f->machine);
     env_timer_stop(&timer);
+}
+
+static void run_until_synced(struct fixture *f) {
+    while (log_store_synced(f->store) < log_store_end(f->store))
+        run_a_moment(f);
+}
+
+/* The files of segments that were given up go in the background, oldest first. */
+static void restart_without_old_segments(struct fixture *f) {
+    char pattern[600];
+    glob_t files = {0};
+    run_until_synced(f);
+    uint64_t start = log_store_end(f->store) - log_store_size_bytes(f->store), first;
+    snprintf(pattern, sizeof pattern, "%s/wal-*.seg", f->dir);
+    do {
+        run_a_moment(f);
+        assert_int_equal(0, glob(pattern, 0, NULL, &files));
+        first = strtoull(strrchr(files.gl_pathv[0], '-') + 1, NULL, 16);
+        globfree(&files);
+    } while (first < start);
+    log_store_close(f->store);
+    open_store(f);
 }
 
 TEST("1", 1, a_groups_purpose_is_known_after_its_first_records_are_gone) {
@@ -363,6 +385,25 @@ TEST("1", 2, replaced_entries_at_the_head_of_the_first_segment_kept_do_no_harm) 
         assert_int_equal(20, log_store_group(f.store, 1)->log_start_index);
         for (uint64_t i = 21; i <= 40; i++)
             assert_large(&f, i, 2);
+        teardown(&f);
+    }
+}
+
+/* Seed 3164 of the simulator. It is another group's compaction that drops the older segments. */
+TEST("1", 0, entries_may_be_replaced_down_to_a_log_start_that_was_stated_before) {
+    for (uint64_t last = 30; last < 36; last++) {
+        struct fixture f;
+        setup(&f);
+        create_group(&f, 1);
+        create_group(&f, 2);
+        append_large(&f, 1, last, 1);
+        log_store_compact(f.store, 1, 20, 1);
+        append(&f, 1, 21, 2, "another leader's");
+        log_store_compact(f.store, 2, 0, 0);
+        restart_without_old_segments(&f);
+        assert_int_equal(20, log_store_group(f.store, 1)->log_start_index);
+        assert_int_equal(1, log_store_group(f.store, 1)->log_start_term);
+        assert_entry(&f, 1, 21, 2, "another leader's");
         teardown(&f);
     }
 }

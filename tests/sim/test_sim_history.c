@@ -233,6 +233,7 @@ TEST("1", 0,
     for_each_seed(GROWING_SEEDS, run_growing);
     /* One history that is replayed may well have had neither. */
     if (histories_in_all > 1) assert_true(moves_in_all > 0 && merges_in_all > 0);
+    if (histories_in_all > 1) run_growing(3164); /* a sound log was taken to lack entries */
 }
 
 /* A gateway dies in a commit of many pieces, and then no leader stays for half a second. */
