@@ -16,9 +16,10 @@ enum status sql_catalog_put_dropped(struct txn *txn, const struct sql_catalog_dr
     struct buf key = BUF_INIT;
     struct buf value = BUF_INIT;
     put_key(&key, dropped->what);
-    if (dropped->since_ms != 0) {
+    if (dropped->since_ms != 0 || dropped->last_swept.len > 0) {
         put_u64le(&value, dropped->node_id);
         put_u64le(&value, dropped->since_ms);
+        buf_append_slice(&value, dropped->last_swept);
     }
     enum status status = txn_put(txn, buf_slice(&key), buf_slice(&value), error);
     buf_deinit(&key);
@@ -55,13 +56,15 @@ static enum status decode(const struct txn_row *row, struct sql_catalog_dropped 
     if (row->value.len > 0) {
         out->node_id = get_u64le(&value);
         out->since_ms = get_u64le(&value);
+        out->last_swept = get_raw(&value, value.len);
     }
     if (reader_done(&key) && reader_done(&value)) return STATUS_OK;
     return error_set(error, STATUS_CORRUPT, "the list of dropped tables is damaged");
 }
 
 enum status sql_catalog_first_dropped(struct txn *txn, sql_catalog_is_free *is_free, void *arg,
-                                      struct sql_catalog_dropped *out, struct error *error) {
+                                      struct arena *arena, struct sql_catalog_dropped *out,
+                                      struct error *error) {
     struct buf start = BUF_INIT;
     struct buf end = BUF_INIT;
     put_key(&start, (struct sql_catalog_name){0});
@@ -77,6 +80,7 @@ enum status sql_catalog_first_dropped(struct txn *txn, sql_catalog_is_free *is_f
         at_end = STATUS_BUSY;
         if (status == STATUS_OK) status = decode(&rows[0], out, error);
     } while (status == STATUS_OK && !is_free(arg, out));
+    if (status == STATUS_OK) out->last_swept = arena_dup_slice(arena, out->last_swept);
     txn_scan_close(cursor);
     buf_deinit(&start);
     buf_deinit(&end);

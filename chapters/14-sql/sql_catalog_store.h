@@ -182,6 +182,7 @@ struct sql_catalog_dropped {
     /* Not 0: a transaction of this node has begun to fill it then. If it commits the note goes, if
      * not, what it names. */
     uint64_t node_id, since_ms;
+    struct slice last_swept; /* the keys up to this one are deleted; empty: none yet */
 };
 enum status sql_catalog_note_dropped(struct sql_catalog_view *view, struct sql_catalog_name what,
                                      struct sql_error *error) MUST_CHECK;
@@ -189,10 +190,11 @@ enum status sql_catalog_put_dropped(struct txn *txn, const struct sql_catalog_dr
                                     struct error *error) MUST_CHECK;
 /* Has the transaction made or deleted such a note? */
 bool sql_catalog_was_noted(struct txn *txn, struct sql_catalog_name what);
-/* The first of those that may be deleted now. NOT_FOUND: nothing is noted. BUSY: none is free. */
+/* The first of those that may be deleted now; its key lies in the arena. NOT_FOUND: nothing is
+ * noted. BUSY: none is free. */
 typedef bool sql_catalog_is_free(void *arg, const struct sql_catalog_dropped *dropped);
 enum status sql_catalog_first_dropped(struct txn *txn, sql_catalog_is_free *is_free, void *arg,
-                                      struct sql_catalog_dropped *out,
+                                      struct arena *arena, struct sql_catalog_dropped *out,
                                       struct error *error) MUST_CHECK;
 /* It is deleted, or needed after all. NOT_FOUND if it is noted no more. */
 enum status sql_catalog_forget_dropped(struct txn *txn, struct sql_catalog_name what,

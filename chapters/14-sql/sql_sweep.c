@@ -7,6 +7,9 @@
  * catalog, and now and then, for what a node that has died left behind. Two nodes at work on one
  * table meet in a conflict, and one of them comes back later. The same coroutine adopts jobs.
  *
+ * The note says how far the sweep has come. A deleted row leaves a mark until old versions are
+ * collected, so a slice that began at the table's start would have to step over all earlier ones.
+ *
  * Reading the catalog wakes its Raft group. So a node that has found nothing looks again only
  * after its replica of the catalog has changed. */
 #include "sql_sweep.h"
@@ -16,7 +19,7 @@
 #include "sql_job.h"
 #include "sql_session_internal.h"
 
-enum { SLICE_ROWS = 1000, ABANDONED_MS = 24 * 3600 * 1000 };
+enum { SLICE_ROWS = 1000, PAUSE_FACTOR = 9, ABANDONED_MS = 24 * 3600 * 1000 };
 #define REST_NS (10 * NS_PER_S)
 #define WATCH_NS (1 * NS_PER_S) /* the rest while another node runs a job */
 #define SLICE_LIMIT_NS (10 * NS_PER_S)
@@ -26,7 +29,8 @@ struct sql_sweep {
     struct co *co;
     struct env_timer timer;
     bool wanted;
-    uint64_t clean_at; /* catalog_progress before the last look, if that found nothing; or 0 */
+    uint64_t clean_at;   /* catalog_progress before the last look, if that found nothing; or 0 */
+    uint64_t statements; /* that the node had run at the end of the last slice */
     struct counter *rows;
     uint64_t *removed; /* ids of nodes */
     size_t removed_count, removed_capacity;
@@ -34,15 +38,18 @@ struct sql_sweep {
 
 /* ---- one slice ------------------------------------------------------------------------------ */
 
-static enum status delete_rows(struct txn *txn, struct sql_catalog_name dropped, size_t *deleted,
-                               struct error *error) {
+/* Advances dropped->last_swept. */
+static enum status delete_rows(struct txn *txn, struct sql_catalog_dropped *dropped,
+                               struct arena *arena, size_t *deleted, struct error *error) {
+    struct sql_catalog_name what = dropped->what;
     struct buf start = BUF_INIT;
     struct buf end = BUF_INIT;
-    row_key_prefix(&start, dropped.table_id, dropped.index_id);
-    row_key_prefix(&end, dropped.table_id,
-                   dropped.index_id == 0 ? UINT32_MAX : dropped.index_id + 1);
-    struct txn_scan scan = {
-        .start = buf_slice(&start), .end = buf_slice(&end), .limit = SLICE_ROWS};
+    row_key_prefix(&start, what.table_id, what.index_id);
+    row_key_prefix(&end, what.table_id, what.index_id == 0 ? UINT32_MAX : what.index_id + 1);
+    struct txn_scan scan = {.start = dropped->last_swept.len > 0 ? dropped->last_swept
+                                                                 : buf_slice(&start),
+                            .end = buf_slice(&end),
+                            .limit = SLICE_ROWS};
     struct txn_cursor *cursor = txn_scan_open(txn, &scan);
     const struct txn_row *rows;
     size_t count;
@@ -53,6 +60,7 @@ static enum status delete_rows(struct txn *txn, struct sql_catalog_name dropped,
         status = txn_scan_next(cursor, &rows, &count, error);
         for (size_t i = 0; i < count && status == STATUS_OK; i++)
             status = txn_delete(txn, rows[i].key, error);
+        if (count > 0) dropped->last_swept = arena_dup_slice(arena, rows[count - 1].key);
         *deleted += count;
     } while (status == STATUS_OK && count > 0);
     txn_scan_close(cursor);
@@ -75,32 +83,45 @@ static bool is_free(void *arg, const struct sql_catalog_dropped *dropped) {
 
 /* Who commits what he has filled takes the note back: he fails if it was touched here. NOT_FOUND:
  * there is nothing to sweep. */
-static enum status sweep_slice(struct sql_server *server, struct txn *txn, size_t *deleted,
-                               struct error *error) {
+static enum status sweep_slice(struct sql_server *server, struct txn *txn, struct arena *arena,
+                               size_t *deleted, struct error *error) {
     struct sql_catalog_dropped dropped;
-    TRY(sql_catalog_first_dropped(txn, is_free, &server->options, &dropped, error));
-    TRY(delete_rows(txn, dropped.what, deleted, error));
-    bool rest = *deleted >= SLICE_ROWS;
-    if (!rest) TRY(sql_catalog_forget_dropped(txn, dropped.what, error));
-    if (rest && dropped.since_ms != 0) {
-        dropped.since_ms = 0;
+    TRY(sql_catalog_first_dropped(txn, is_free, &server->options, arena, &dropped, error));
+    TRY(delete_rows(txn, &dropped, arena, deleted, error));
+    dropped.since_ms = 0;
+    if (*deleted < SLICE_ROWS)
+        TRY(sql_catalog_forget_dropped(txn, dropped.what, error));
+    else
         TRY(sql_catalog_put_dropped(txn, &dropped, error));
-    }
     return txn_commit(txn, error);
+}
+
+/* While the node's clients are busy, nine tenths of the time are theirs. CANCELLED. */
+static enum status give_way(struct sql_sweep *sweep, uint64_t slice_ns) {
+    uint64_t before = sweep->statements;
+    sweep->statements = sweep->server->statements->value;
+    if (sweep->statements == before) return STATUS_OK;
+    uint64_t pause_ns = PAUSE_FACTOR * slice_ns;
+    return co_sleep(sweep->server->options.env, pause_ns < WATCH_NS ? pause_ns : WATCH_NS);
 }
 
 static enum status sweep_once(struct sql_sweep *sweep) {
     struct env *env = sweep->server->options.env;
-    struct request request = request_init(env_deadline_ns(env, SLICE_LIMIT_NS));
+    uint64_t since_ns = env_now_ns(env);
+    struct request request = request_init(since_ns + SLICE_LIMIT_NS);
     struct error error = {.status = STATUS_OK};
+    struct arena arena;
     size_t deleted = 0;
     request.priority = PRIORITY_LOW;
     struct txn *txn = txn_begin(sweep->server->options.txns, &request);
-    enum status status = sweep_slice(sweep->server, txn, &deleted, &error);
+    arena_init(&arena, 0);
+    enum status status = sweep_slice(sweep->server, txn, &arena, &deleted, &error);
+    arena_deinit(&arena);
     txn_free(txn);
-    if (status == STATUS_OK) counter_add(sweep->rows, deleted);
     if (status == STATUS_CORRUPT) log_error(env_log(env), "sql", "cannot sweep: %s", error.message);
-    return status;
+    TRY(status);
+    counter_add(sweep->rows, deleted);
+    return deleted < SLICE_ROWS ? STATUS_OK : give_way(sweep, env_now_ns(env) - since_ns);
 }
 
 /* ---- the coroutine -------------------------------------------------------------------------- */

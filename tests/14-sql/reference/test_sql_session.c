@@ -60,6 +60,27 @@ SQL_TEST("1", 0, the_rows_of_a_dropped_table_are_deleted_in_the_end) {
     assert_answer("id\n1\n2\nSELECT 2\n", client, "SELECT * FROM u");
 }
 
+/* How many commands it takes to sweep a table of so many rows away. */
+static uint64_t commands_to_sweep(struct client *client, unsigned rows) {
+    struct metrics *metrics = sql_solo_metrics(client->fixture->solo);
+    struct counter *swept = metrics_counter(metrics, "cairn_sql_swept_rows_total", "");
+    struct counter *commands = metrics_counter(metrics, "cairn_store_commands_total", "");
+    char fill[80];
+    snprintf(fill, sizeof(fill), "INSERT INTO t SELECT generate_series(1, %u)", rows);
+    run(client, "CREATE TABLE t (id int PRIMARY KEY)");
+    run(client, fill);
+    uint64_t goal = swept->value + rows, before = commands->value;
+    assert_answer("DROP TABLE\n", client, "DROP TABLE t");
+    while (swept->value < goal) /* the test's limit ends it */
+        assert_status(STATUS_OK, co_sleep(client->fixture->env, NS_PER_MS));
+    return commands->value - before;
+}
+
+SQL_TEST("1", 0, the_last_rows_of_a_dropped_table_cost_no_more_to_delete_than_the_first) {
+    uint64_t small = commands_to_sweep(client, 10000);
+    assert_in_range(commands_to_sweep(client, 40000), small, 4 * small);
+}
+
 SQL_TEST("1", 0, the_catalog_can_be_listed) {
     run(client, "CREATE TABLE b (x int); CREATE TABLE a (n numeric(5,2) DEFAULT 1 NOT NULL, k "
                 "varchar(3), PRIMARY KEY (k, n))");
