@@ -21,7 +21,8 @@
 
 enum { SLICE_ROWS = 1000, PAUSE_FACTOR = 9, ABANDONED_MS = 24 * 3600 * 1000 };
 #define REST_NS (10 * NS_PER_S)
-#define WATCH_NS (1 * NS_PER_S) /* the rest while another node runs a job */
+#define WATCH_NS (1 * NS_PER_S)     /* the rest while another node runs a job */
+#define PAUSE_MAX_NS (1 * NS_PER_S) /* between slices */
 #define SLICE_LIMIT_NS (10 * NS_PER_S)
 
 struct sql_sweep {
@@ -83,17 +84,33 @@ static bool is_free(void *arg, const struct sql_catalog_dropped *dropped) {
 
 /* Who commits what he has filled takes the note back: he fails if it was touched here. NOT_FOUND:
  * there is nothing to sweep. */
-static enum status sweep_slice(struct sql_server *server, struct txn *txn, struct arena *arena,
-                               size_t *deleted, struct error *error) {
+static enum status sweep_slice(struct sql_server *server, struct txn *txn, bool notes_progress,
+                               struct arena *arena, size_t *deleted, struct error *error) {
     struct sql_catalog_dropped dropped;
     TRY(sql_catalog_first_dropped(txn, is_free, &server->options, arena, &dropped, error));
     TRY(delete_rows(txn, &dropped, arena, deleted, error));
-    dropped.since_ms = 0;
-    if (*deleted < SLICE_ROWS)
+    if (*deleted < SLICE_ROWS) {
         TRY(sql_catalog_forget_dropped(txn, dropped.what, error));
-    else
+    } else if (notes_progress || dropped.since_ms != 0) {
+        dropped.since_ms = 0;
         TRY(sql_catalog_put_dropped(txn, &dropped, error));
+    }
     return txn_commit(txn, error);
+}
+
+static enum status try_slice(struct sql_server *server, bool notes_progress, size_t *deleted) {
+    struct env *env = server->options.env;
+    struct request request = request_init(env_deadline_ns(env, SLICE_LIMIT_NS));
+    struct error error = {.status = STATUS_OK};
+    struct arena arena;
+    request.priority = PRIORITY_LOW;
+    struct txn *txn = txn_begin(server->options.txns, &request);
+    arena_init(&arena, 0);
+    enum status status = sweep_slice(server, txn, notes_progress, &arena, deleted, &error);
+    arena_deinit(&arena);
+    txn_free(txn);
+    if (status == STATUS_CORRUPT) log_error(env_log(env), "sql", "cannot sweep: %s", error.message);
+    return status;
 }
 
 /* While the node's clients are busy, nine tenths of the time are theirs. CANCELLED. */
@@ -102,23 +119,16 @@ static enum status give_way(struct sql_sweep *sweep, uint64_t slice_ns) {
     sweep->statements = sweep->server->statements->value;
     if (sweep->statements == before) return STATUS_OK;
     uint64_t pause_ns = PAUSE_FACTOR * slice_ns;
-    return co_sleep(sweep->server->options.env, pause_ns < WATCH_NS ? pause_ns : WATCH_NS);
+    return co_sleep(sweep->server->options.env, pause_ns < PAUSE_MAX_NS ? pause_ns : PAUSE_MAX_NS);
 }
 
+/* A full disk takes deletions, but no note of them. */
 static enum status sweep_once(struct sql_sweep *sweep) {
     struct env *env = sweep->server->options.env;
     uint64_t since_ns = env_now_ns(env);
-    struct request request = request_init(since_ns + SLICE_LIMIT_NS);
-    struct error error = {.status = STATUS_OK};
-    struct arena arena;
     size_t deleted = 0;
-    request.priority = PRIORITY_LOW;
-    struct txn *txn = txn_begin(sweep->server->options.txns, &request);
-    arena_init(&arena, 0);
-    enum status status = sweep_slice(sweep->server, txn, &arena, &deleted, &error);
-    arena_deinit(&arena);
-    txn_free(txn);
-    if (status == STATUS_CORRUPT) log_error(env_log(env), "sql", "cannot sweep: %s", error.message);
+    enum status status = try_slice(sweep->server, true, &deleted);
+    if (status == STATUS_NO_SPACE) status = try_slice(sweep->server, false, &deleted);
     TRY(status);
     counter_add(sweep->rows, deleted);
     return deleted < SLICE_ROWS ? STATUS_OK : give_way(sweep, env_now_ns(env) - since_ns);

@@ -5,7 +5,8 @@ import time
 import pgwire
 from check import equal, say, test
 from processes import SLOW, until
-from test_bad_input import disk_full, unharmed
+from test_bad_input import Ballast, disk_full, unharmed
+from test_basic import metric
 
 RETENTION_S = 20
 
@@ -50,3 +51,19 @@ def delete_and_fill_again(cluster, _disks):
     until(f"room for {first * 3 // 4} new rows", as_many_again, 120 * SLOW, 0.5)
     say(f"room for {rows} new rows after {time.monotonic() - began:.1f} s")
     unharmed(cluster, pids)
+
+
+@test
+def a_table_that_is_dropped_on_a_full_disk_is_swept():
+    disk_full((250, 250, 250), drop_when_full)
+
+
+def drop_when_full(cluster, disks):
+    with cluster[1].connect(timeout_s=60 * SLOW) as connection:
+        connection.query("CREATE TABLE many (id int4 PRIMARY KEY)")
+        connection.query("INSERT INTO many SELECT generate_series(1, 2500)")  # three slices of a sweep
+        for disk in disks:
+            Ballast(disk, 60)  # less to fill
+        fill_up(cluster[1], 0)
+        connection.query("DROP TABLE many")
+    until("the rows are swept", lambda: sum(metric(node, "cairn_sql_swept_rows_total") for node in cluster.nodes) == 2500, 30 * SLOW, 0.2)
