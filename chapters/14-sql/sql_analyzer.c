@@ -5,6 +5,7 @@
 #include "sql_analyze.h"
 
 enum { TABLES_MAX = 1024, LEAST_ROWS = 50, TABLE_SHARE = 10, LOOKS_PER_WAIT = 6, REST_FACTOR = 9 };
+enum { INTERVAL_FACTOR = 10 }; /* between two analyses of a table, times what the first one took */
 #define SLICE_LIMIT_NS (10 * NS_PER_S)
 
 struct sql_table_changes {
@@ -12,6 +13,7 @@ struct sql_table_changes {
     uint64_t rows, enough_rows;
     uint64_t analyzed_rows; /* of a session: so many of the node's rows its ANALYZE has seen */
     uint64_t due_ns;        /* 0: there were not enough at the last look */
+    uint64_t not_before_ns; /* the last analysis is too recent until then */
 };
 
 struct sql_analyzer {
@@ -120,16 +122,21 @@ static void analyze_changed(struct sql_analyzer *analyzer, struct sql_table_chan
     struct pace pace = {.ask = rest_between_slices, .arg = analyzer};
     struct budget memory;
     struct arena arena;
+    struct env *env = analyzer->server->options.env;
+    uint64_t began_ns = env_now_ns(env);
     budget_init(&memory, "analysis", 0, &analyzer->server->memory);
     memory.pace = &pace;
     arena_init_from(&arena, &memory);
     enum status status = analyze_into(analyzer, changes.table_id, &arena);
     arena_deinit(&arena);
     budget_deinit(&memory);
-    if (status == STATUS_OK)
+    if (status == STATUS_OK) {
         counter_add(analyzer->analyzed, 1);
-    else if (status != STATUS_NOT_FOUND)
+        changes_of(&analyzer->changes, changes.table_id)->not_before_ns =
+            env_deadline_ns(env, INTERVAL_FACTOR * (env_now_ns(env) - began_ns));
+    } else if (status != STATUS_NOT_FOUND) {
         add_changes(&analyzer->changes, changes);
+    }
 }
 
 /* ---- the coroutine --------------------------------------------------------------------------- */
@@ -161,9 +168,10 @@ static void analyzer_run(void *arg) {
     while (co_sleep(env, wait_ns / LOOKS_PER_WAIT) == STATUS_OK) {
         for (size_t i = changes->count; i-- > 0;) { /* sessions only append or overwrite */
             struct sql_table_changes table = changes->tables[i];
-            if (table.rows < table.enough_rows) continue;
+            if (table.rows == 0 || table.rows < table.enough_rows) continue;
             if (table.due_ns == 0) changes->tables[i].due_ns = env_deadline_ns(env, wait_ns);
-            if (changes->tables[i].due_ns > env_now_ns(env)) continue;
+            uint64_t now_ns = env_now_ns(env);
+            if (now_ns < changes->tables[i].due_ns || now_ns < table.not_before_ns) continue;
             changes->tables[i] = changes->tables[--changes->count];
             analyze_changed(analyzer, table);
             if (co_cancelled(analyzer->co)) return;
