@@ -13,19 +13,21 @@ x	x	2
 copy c from stdin;
 1	x	22222.5
 \.
-copy c (a, nosuch) from stdin;
-copy c (a, a) from stdin;
-copy nosuch from stdin;
-copy c from stdin (format csv, header, nosuch 1);
-copy c from stdin (format xml);
-copy c from stdin (format csv, delimiter 'ab');
-copy c from stdin (delimiter 'a');
-copy c from stdin (quote 'a');
-copy c from stdin (force_quote *);
-copy c from stdin (format csv, force_quote *);
-copy c from stdin (format csv, force_not_null (x));
-copy c from stdin (format binary, delimiter 'a');
-copy c from stdin (format csv, null 'a,b');
+-- What is refused before any row is read goes by \copy: after a plain COPY, psql skips the script up to
+-- the next end of data from 15.19 on, and older ones do not.
+\copy c (a, nosuch) from '/dev/null'
+\copy c (a, a) from '/dev/null'
+\copy nosuch from '/dev/null'
+\copy c from '/dev/null' (format csv, header, nosuch 1)
+\copy c from '/dev/null' (format xml)
+\copy c from '/dev/null' (format csv, delimiter 'ab')
+\copy c from '/dev/null' (delimiter 'a')
+\copy c from '/dev/null' (quote 'a')
+\copy c from '/dev/null' (force_quote *)
+\copy c from '/dev/null' (format csv, force_quote *)
+\copy c from '/dev/null' (format csv, force_not_null (x))
+\copy c from '/dev/null' (format binary, delimiter 'a')
+\copy c from '/dev/null' (format csv, null 'a,b')
 copy c from stdin csv header delimiter ';' null 'NIL';
 a;b;n
 1;"x;""y""";1
@@ -41,7 +43,7 @@ copy (select a, b from c where a > 2) to stdout (header);
 copy (select 1, 'a	b\c
 d') to stdout;
 copy (delete from c where a = 4 returning a) to stdout;
-copy (select 1) from stdin;
+\copy (select 1) from '/dev/null'
 copy c from stdin where a > 1 and c.n is not null;
 10	a	1
 1	b	2
@@ -63,9 +65,9 @@ a
 \.
 copy c to stdout (header match);
 table c;
-copy c from stdin (format csv, format text);
+\copy c from '/dev/null' (format csv, format text)
 copy c to stdin;
 5	\101\x42\t\q\\	1
 \.
 copy (select b from c where a = 5) to stdout;
-copy c from stdin (null 'ab	');
+\copy c from '/dev/null' (null 'ab	')
