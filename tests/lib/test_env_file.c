@@ -53,6 +53,20 @@ TEST("1", 0, what_is_written_is_read_also_past_holes) {
     env_uv_free(env);
 }
 
+TEST("1", 0, a_large_write_arrives_whole) {
+    static uint8_t written[200003], content[sizeof(written) + 1];
+    for (size_t i = 0; i < sizeof(written); i++)
+        written[i] = (uint8_t)(i % 251);
+    start();
+    struct file *file = open_file("a", FILE_CREATE);
+    assert_ok(file_write_at(file, 7, slice_of(written, sizeof(written)), &error), &error);
+    size_t len;
+    assert_ok(file_read_at(file, 7, content, sizeof(content), &len, &error), &error);
+    assert_slice_equal(slice_of(written, sizeof(written)), slice_of(content, len));
+    file_close(file);
+    env_uv_free(env);
+}
+
 TEST("1", 0, open_modes_say_what_is_wrong_and_name_the_path) {
     start();
     struct file *file;
