@@ -57,8 +57,7 @@ static enum status prepare(struct sql_session *session, const struct ast_stateme
 static enum status deallocate(struct sql_session *session, const char *name,
                               struct sql_error *error) {
     struct sql_prepared *prepared;
-    while (name == NULL && session->prepared != NULL)
-        sql_session_close_prepared(session, session->prepared->name);
+    if (name == NULL) sql_prepared_close_all(session);
     if (name == NULL) return STATUS_OK;
     TRY(find_prepared(session, name, &prepared, error));
     sql_session_close_prepared(session, name);

@@ -8,6 +8,7 @@
 
 #include <string.h>
 
+#include "codec.h"
 #include "mem.h"
 #include "sql_cursor.h"
 #include "sql_gather.h"
@@ -226,22 +227,42 @@ enum status sql_prepared_bind(struct sql_session *session, struct sql_prepared *
 
 /* ---- the session's list ---------------------------------------------------------------------- */
 
+static uint64_t hash_of_name(const char *name) { return checksum64(slice_of_string(name), 0); }
+
+/* Every Bind looks one up. The hashes lie side by side, so no other statement is touched. */
+static struct sql_prepared_entry *find_entry(const struct sql_session *session, const char *name) {
+    uint64_t hash = hash_of_name(name);
+    for (unsigned i = 0; i < session->prepared_count; i++) {
+        struct sql_prepared_entry *entry = &session->prepared[i];
+        if (entry->name_hash == hash && strcmp(entry->prepared->name, name) == 0) return entry;
+    }
+    return NULL;
+}
+
 struct sql_prepared *sql_session_prepared(struct sql_session *session, const char *name) {
-    struct sql_prepared *prepared = session->prepared;
-    while (prepared != NULL && strcmp(prepared->name, name) != 0)
-        prepared = prepared->next;
-    return prepared;
+    struct sql_prepared_entry *entry = find_entry(session, name);
+    return entry ? entry->prepared : NULL;
+}
+
+void sql_prepared_add(struct sql_session *session, struct sql_prepared *prepared) {
+    size_t size_bytes = (session->prepared_count + 1) * sizeof(*session->prepared);
+    session->prepared = mem_realloc(session->prepared, size_bytes);
+    session->prepared[session->prepared_count++] =
+        (struct sql_prepared_entry){hash_of_name(prepared->name), prepared};
 }
 
 void sql_session_close_prepared(struct sql_session *session, const char *name) {
-    for (struct sql_prepared **at = &session->prepared; *at != NULL; at = &(*at)->next) {
-        if (strcmp((*at)->name, name) != 0) continue;
-        struct sql_prepared *prepared = *at;
-        *at = prepared->next;
-        session->prepared_count--;
-        sql_prepared_release(prepared);
-        return;
-    }
+    struct sql_prepared_entry *entry = find_entry(session, name);
+    if (!entry) return;
+    sql_prepared_release(entry->prepared);
+    *entry = session->prepared[--session->prepared_count];
+}
+
+void sql_prepared_close_all(struct sql_session *session) {
+    while (session->prepared_count > 0)
+        sql_prepared_release(session->prepared[--session->prepared_count].prepared);
+    mem_free(session->prepared);
+    session->prepared = NULL;
 }
 
 enum status sql_session_parse(struct sql_session *session, struct arena *arena, struct slice text,
@@ -301,12 +322,6 @@ enum status sql_prepared_check_name(struct sql_session *session, const char *nam
     if (session->prepared_count < SQL_PREPARED_MAX) return STATUS_OK;
     return sql_error_set(error, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                          "a session can have at most %d prepared statements", SQL_PREPARED_MAX);
-}
-
-void sql_prepared_add(struct sql_session *session, struct sql_prepared *prepared) {
-    prepared->next = session->prepared;
-    session->prepared = prepared;
-    session->prepared_count++;
 }
 
 enum status sql_session_prepare(struct sql_session *session, const char *name, struct slice text,

@@ -7,7 +7,6 @@
 #include "sql_session_internal.h"
 
 struct sql_prepared {
-    struct sql_prepared *next;
     unsigned references; /* the session's list, and portals */
     struct budget memory;
     struct arena syntax; /* name, text, tree and what is declared; outlives bindings */
@@ -36,6 +35,12 @@ struct sql_prepared {
     size_t column_count;
 };
 
+/* In a session's list, which is in no order. */
+struct sql_prepared_entry {
+    uint64_t name_hash;
+    struct sql_prepared *prepared;
+};
+
 /* sql_parse for a text of the client's, who is told of names that are too long. */
 enum status sql_session_parse(struct sql_session *session, struct arena *arena, struct slice text,
                               struct ast_script *out, struct sql_error *error) MUST_CHECK;
@@ -49,6 +54,8 @@ enum status sql_prepared_check_name(struct sql_session *session, const char *nam
                                     struct sql_error *error) MUST_CHECK;
 /* To the session's list, which takes over the reference. */
 void sql_prepared_add(struct sql_session *session, struct sql_prepared *prepared);
+/* Empties that list. A portal keeps its statement. */
+void sql_prepared_close_all(struct sql_session *session);
 /* Binds and plans for the session's transaction, unless that has been done for this catalog. 0A000
  * when a client was told other columns before. */
 enum status sql_prepared_bind(struct sql_session *session, struct sql_prepared *prepared,

@@ -124,8 +124,7 @@ void sql_session_free(struct sql_session *session) {
     sql_transaction_rollback(session);
     sql_portals_close(session, SQL_PORTALS_ALL);
     sql_advisory_end(session, SQL_ADVISORY_SESSION);
-    while (session->prepared != NULL)
-        sql_session_close_prepared(session, session->prepared->name);
+    sql_prepared_close_all(session);
     sql_sequences_forget(session);
     sql_path_deinit(session);
     env_timer_stop(&session->timeout);

@@ -94,7 +94,7 @@ struct sql_session {
     struct sql_references *references, *deferred; /* to be settled now, and at the commit */
     struct sql_deferral deferral;                 /* of this transaction */
 
-    struct sql_prepared *prepared;
+    struct sql_prepared_entry *prepared; /* an array */
     struct sql_portal *portals;
     unsigned prepared_count, portal_count;
 

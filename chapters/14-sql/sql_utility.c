@@ -277,8 +277,7 @@ static enum status discard(struct sql_session *session, const struct ast_stateme
                              "DISCARD ALL cannot run inside a transaction block");
     }
     sql_portals_close(session, SQL_PORTALS_DECLARED);
-    while (session->prepared != NULL)
-        sql_session_close_prepared(session, session->prepared->name);
+    sql_prepared_close_all(session);
     sql_settings_reset_all(session);
     sql_path_discard_temporary(session);
     sql_advisory_end(session, SQL_ADVISORY_UNLOCK_ALL);

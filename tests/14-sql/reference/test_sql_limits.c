@@ -203,6 +203,20 @@ SQL_TEST("8", 0, a_session_has_no_more_prepared_statements_than_can_be_looked_th
     assert_non_null(prepare(client, "", "")); /* the unnamed one has its place */
 }
 
+SQL_TEST("8", 0, closing_a_prepared_statement_leaves_all_others_as_they_were) {
+    static const char *const names[] = {"a", "b", "c", "d", "e"};
+    static const size_t closed_in_turn[] = {1, 4, 0, 2, 3};
+    struct sql_prepared *open[ARRAY_LEN(names)];
+    for (size_t i = 0; i < ARRAY_LEN(names); i++)
+        assert_non_null(open[i] = prepare(client, names[i], "SELECT 1"));
+    for (size_t turn = 0; turn < ARRAY_LEN(names); turn++) {
+        sql_session_close_prepared(client->session, names[closed_in_turn[turn]]);
+        open[closed_in_turn[turn]] = NULL;
+        for (size_t i = 0; i < ARRAY_LEN(names); i++)
+            assert_ptr_equal(open[i], sql_session_prepared(client->session, names[i]));
+    }
+}
+
 SQL_TEST("8", 0, prepared_statements_count_until_they_are_closed) {
     struct sql_error error = {0};
     struct sql_prepared *prepared;
