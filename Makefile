@@ -220,8 +220,10 @@ WHOLE      := $(FINAL_OBJ) $(call upto,OBJ,$(TOP))
 WHOLE_LIBS := $(call upto,PKG_LIBS,$(TOP)) $(PKG_LIBS.final)
 # What is run for its speed has RocksDB in it, where that can be (tests/lint/deps.sh says why).
 FAST_LIBS  := $(if $(ROCKSDB_STATIC),$(patsubst -lrocksdb,$(ROCKSDB_STATIC),$(WHOLE_LIBS)),$(WHOLE_LIBS))
+# The node has jemalloc (final/cairnd.c says why), unless a checker brings a malloc of its own.
+OWN_LIBS.cairnd := $(if $(VARIANT),,$(if $(filter Linux,$(MACHINE)),-ljemalloc))
 $(foreach p,$(patsubst final/%.c,%,$(FINAL_MAINS) $(BENCHES)),$(if $(call needed,$(p)),\
-  $(eval $(call program,$(p),$(call object,final/$(p).c) $(WHOLE),$(FAST_LIBS)))))
+  $(eval $(call program,$(p),$(call object,final/$(p).c) $(WHOLE),$(OWN_LIBS.$(p)) $(FAST_LIBS)))))
 # And the system's own linker lays it out, so that what is measured does not depend on which others there are.
 $(B)/cairnd: QUICK_LINKER :=
 $(B)/bench/%: QUICK_LINKER :=

@@ -17,6 +17,17 @@ enum { CACHE_SHARE = 4 };
 /* Of the same memory, for what statements hold: results, sorts, what is prepared. */
 enum { SQL_SHARE = 4 };
 
+/* jemalloc reads this when the process starts; MALLOC_CONF in the environment overrides it. A
+ * transaction touches a little memory in very many places, and on pages of 2 MiB the processor
+ * seldom has to look an address up. (Other processors may have far larger ones, and go without.)
+ * The rest keeps such pages from wasting memory: all threads share two heaps, and what is free goes
+ * back to the system even while the node is idle. */
+#ifdef __x86_64__
+const char *malloc_conf = "thp:always,metadata_thp:auto,narenas:2,background_thread:true";
+#else
+const char *malloc_conf = "narenas:2,background_thread:true";
+#endif
+
 struct address_list {
     const char *items[RAFT_MAX_VOTERS];
     size_t count;

@@ -23,6 +23,7 @@ lines() { [ $# -eq 0 ] || sed -e 's/#.*//' -e '/^[[:space:]]*$/d' "$@" | awk '!s
 present() {
     case $1 in
     tool:gdb) command -v gdb || [ "$(uname)" = Darwin ] ;; # which has lldb, and no gdb to install
+    header:jemalloc/*) [ "$(uname)" != Linux ] || echo '#include <jemalloc/jemalloc.h>' | "$CC" -E - ;; # used on Linux only
     tool:*) command -v "${1#tool:}" ;;
     header:*) printf '#include <%s>\n' "${1#header:}" | "$CC" -E - ;;
     file:*) [ -e "${1#file:}" ] ;;
@@ -75,6 +76,7 @@ translate() {
     pacman:clang-format | pacman:clang-tidy) echo clang ;;
     dnf:clang-format | dnf:clang-tidy) echo clang-tools-extra ;;
     brew:clang-format | brew:clang-tidy) echo llvm ;;
+    dnf:libjemalloc-dev) echo jemalloc-devel ;;
     *:libuv1-dev) echo libuv ;;
     dnf:*-dev) echo "${2%-dev}-devel" ;;
     *:lib*-dev) p=${2#lib}; echo "${p%-dev}" ;;
