@@ -10,11 +10,6 @@
 #include "env_uv_impl.h"
 #include "mem.h"
 
-/* Linux may cache a file in pieces (folios) as large as the writes that made it, and a sync looks
- * at every block of a piece that has changed. The log is zero-filled in bulk, and then synced after
- * every few hundred bytes. */
-enum { WRITE_BYTES_MAX = 64 * 1024 };
-
 struct posix_file {
     struct file base;
     int descriptor;
@@ -49,8 +44,7 @@ static void posix_close(struct file *base) {
 static enum status posix_write_at(struct file *file, uint64_t offset, struct slice data,
                                   struct error *error) {
     while (data.len > 0) {
-        size_t len = data.len < WRITE_BYTES_MAX ? data.len : WRITE_BYTES_MAX;
-        ssize_t written = pwrite(descriptor_of(file), data.data, len, (off_t)offset);
+        ssize_t written = pwrite(descriptor_of(file), data.data, data.len, (off_t)offset);
         if (written < 0 && errno == EINTR) continue;
         if (written < 0) return error_from_errno(error, "write", file->path);
         offset += (uint64_t)written;
