@@ -20,7 +20,7 @@ enum {
     WRITES_PER_TURN_DEFAULT = 1024,
     FEW_BYTES = 16
 };
-#define BARRIER_INTERVAL_NS NS_PER_MS
+#define READING_SLICE_NS NS_PER_MS
 #define REFUSAL_LOG_INTERVAL_NS (10 * NS_PER_S)
 
 /* ---- stepping -------------------------------------------------------------------------------- */
@@ -156,6 +156,7 @@ static void read_barrier(struct replicator *base, struct read_barrier *barrier) 
     struct replica *replica = from_base(base);
     barrier->id = ++replica->next_read_id;
     replica->barrier_ns = env_now_ns(replica->set->env);
+    replica->set->reading_end_ns = 0;
     struct raft_event event = {.type = RAFT_EVENT_READ, .read_id = barrier->id};
     enum status status = replica->leads ? STATUS_OK : STATUS_NOT_LEADER;
     if (status == STATUS_OK && replica->set->engine_full) status = STATUS_NO_SPACE;
@@ -168,14 +169,17 @@ static void read_barrier(struct replicator *base, struct read_barrier *barrier) 
     replica->barriers = barrier;
 }
 
-/* Once a millisecond a read takes a barrier although we have a lease. That tells Raft that the
- * group is in use, and it keeps a caller who reads key after key from holding the loop for
- * longer. */
+/* Now and then a read takes a barrier although we have a lease. Once for each heartbeat: that tells
+ * Raft that the group is in use. And when the reads of a turn have gone on for a slice: so a caller
+ * who reads key after key does not hold the loop. */
 static bool is_up_to_date(struct replicator *base) {
     const struct replica *replica = from_base(base);
-    uint64_t now_ns = env_now_ns(replica->set->env);
-    if (!replica->leads || replica->set->engine_full) return false;
-    if (now_ns - replica->barrier_ns >= BARRIER_INTERVAL_NS) return false;
+    struct replica_set *set = replica->set;
+    uint64_t now_ns = env_now_ns(set->env);
+    if (!replica->leads || set->engine_full) return false;
+    if (now_ns - replica->barrier_ns >= set->options.heartbeat_interval_ns) return false;
+    if (set->reading_end_ns == 0) set->reading_end_ns = now_ns + READING_SLICE_NS;
+    if (now_ns >= set->reading_end_ns) return false;
     return now_ns < raft_lease_end(replica->raft) &&
            raft_status(replica->raft).commit <= replica->applied;
 }

@@ -180,6 +180,7 @@ struct replica_set {
     struct deferred_answer *answers, **answers_tail;
     struct env_task answer_task, again_task;
     struct env_turn_hook raft_hook, apply_hook;
+    uint64_t reading_end_ns; /* of this turn's reads without a barrier; 0: there was none */
     struct env_timer flush_timer, retry_timer;
     struct arena arena;        /* of the message being received */
     struct buf scratch;        /* of the message being sent */

@@ -262,6 +262,7 @@ static void take_update(struct replica *replica) {
 
 void replica_turn_raft(void *arg) {
     struct replica_set *set = arg;
+    set->reading_end_ns = 0;
     for (int round = 0; set->touched != NULL && round < 8; round++) {
         struct replica *replica = set->touched;
         set->touched = NULL;

@@ -61,6 +61,18 @@ TEST("3", 0, a_leader_with_a_lease_spares_most_reads_the_barrier_but_not_all) {
     replica_cluster_stop(&cluster);
 }
 
+TEST("3", 0, a_caller_who_has_read_for_a_millisecond_in_one_turn_must_let_the_loop_go_on) {
+    struct replica_cluster cluster = {0};
+    struct reader_at reader = {0};
+    start_reading(&cluster, 3, &reader);
+    (void)is_up_to_date(&reader);
+    uint64_t end_ns = env_deadline_ns(reader.node->env, NS_PER_MS);
+    while (env_now_ns(reader.node->env) < end_ns)
+        continue;
+    assert_false(is_up_to_date(&reader));
+    replica_cluster_stop(&cluster);
+}
+
 TEST("3", 0, a_leader_whose_lease_has_run_out_spares_no_read_the_barrier) {
     struct replica_cluster cluster = {0};
     struct reader_at reader = {0};
