@@ -27,7 +27,9 @@ void *mem_zalloc(size_t size_bytes) {
     return check(calloc(1, size_bytes), size_bytes);
 }
 
+/* realloc and free take NULL, too, but jemalloc then leaves its fast path. */
 void *mem_realloc(void *memory, size_t size_bytes) {
+    if (memory == NULL) return mem_alloc(size_bytes);
     return check(realloc(memory, size_bytes > 0 ? size_bytes : 1), size_bytes);
 }
 
@@ -51,4 +53,6 @@ char *mem_printf(const char *format, ...) {
     return text;
 }
 
-void mem_free(void *memory) { free(memory); }
+void mem_free(void *memory) {
+    if (memory != NULL) free(memory);
+}

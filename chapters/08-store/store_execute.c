@@ -14,8 +14,8 @@ enum { MAX_REQUEST_BYTES = 256 * 1024 * 1024 /* payloads of all that are under w
 /* Signs of life always count; releases too, whatever the answer. */
 void operation_carry_out_effects(struct operation *operation) {
     struct store *store = operation->store;
-    uint64_t now_ns = env_now_ns(store->env);
     for (struct txn_effect *effect = operation->effects; effect != NULL; effect = effect->next) {
+        uint64_t now_ns = env_now_ns(store->env);
         if (effect->release)
             lock_table_release(store->locks, effect->txn, now_ns);
         else

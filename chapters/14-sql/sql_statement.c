@@ -3,7 +3,6 @@
  *
  * A statement that fails for a conflict is repeated from the beginning of its transaction as long
  * as the client has seen nothing of it: that is, when it is the transaction's first. */
-#include <inttypes.h>
 #include <stdio.h>
 
 #include "co.h"
@@ -219,6 +218,18 @@ static enum status give_run(struct sql_session *session,
     return status;
 }
 
+/* "SELECT 12". By hand: snprintf would be a fiftieth of the work of a point select. */
+static void set_tag(char *tag, const char *verb, uint64_t rows) {
+    char *at = stpcpy(tag, verb);
+    *at++ = ' ';
+    for (uint64_t rest = rows; rest >= 10; rest /= 10)
+        at++;
+    at[1] = '\0';
+    do
+        *at-- = (char)('0' + rows % 10);
+    while ((rows /= 10) > 0);
+}
+
 static enum status select_rows(struct sql_session *session,
                                const struct sql_execution_request *request, bool *suspended,
                                char *tag, struct sql_error *error) {
@@ -229,8 +240,7 @@ static enum status select_rows(struct sql_session *session,
     else
         sql_run_resume(run);
     TRY(give_run(session, request, run, &given, suspended, error));
-    snprintf(tag, SQL_TAG_MAX, "SELECT %" PRIu64,
-             given); /* of this Execute, as PostgreSQL counts */
+    set_tag(tag, "SELECT", given); /* of this Execute, as PostgreSQL counts */
     return STATUS_OK;
 }
 
@@ -273,7 +283,7 @@ static enum status write_rows(struct sql_session *session,
                        : request->prepared->plan->kind == SQL_PLAN_UPDATE ? "UPDATE"
                        : request->prepared->plan->kind == SQL_PLAN_DELETE ? "DELETE"
                                                                           : "SELECT";
-    snprintf(tag, SQL_TAG_MAX, "%s %" PRIu64, verb, rows);
+    set_tag(tag, verb, rows);
     if (explains) snprintf(tag, SQL_TAG_MAX, "EXPLAIN");
     return commit_last(session, request, error);
 }
