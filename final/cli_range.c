@@ -49,8 +49,8 @@ struct question {
 static enum status await_while_healthy(struct cli_ask *ask, const char *host, uint16_t port,
                                        struct error *error) {
     bool was_healthy = false;
+    struct error trouble;
     while (!ask->answered) {
-        struct error trouble;
         cli_pause_until(ask->env, HEALTH_INTERVAL_NS, &ask->answered);
         if (ask->answered) break;
         was_healthy = cli_ask_health(ask->env, host, port, NULL, &trouble) == STATUS_OK;
@@ -61,6 +61,10 @@ static enum status await_while_healthy(struct cli_ask *ask, const char *host, ui
     }
     if (was_healthy && ask->status == STATUS_DEADLINE)
         return error_set(error, STATUS_DEADLINE, "%s:%u did not finish in time", host, port);
+    /* A node that is well says UNAVAILABLE of another one. Nobody has a better reason to give. */
+    if (ask->status == STATUS_UNAVAILABLE &&
+        cli_ask_health(ask->env, host, port, NULL, &trouble) == STATUS_OK)
+        return error_set(error, STATUS_BUSY, "%s", ask->error.message);
     return cli_ask_await(ask, error);
 }
 
@@ -168,12 +172,12 @@ static void add_nodes(struct cli_table *table, Cairn__RangeDescriptor *range) {
     buf_deinit(&text);
 }
 
-static void add_report(struct cli_table *table, const Cairn__RangeReport *report) {
+static void add_report(struct cli_table *table, const Cairn__RangeReport *report, uint64_t leader) {
     cli_table_printf(table, "%" PRIu64, report->range->id);
     add_key(table, report->range->start);
     add_key(table, report->range->end);
-    if (report->leader != 0)
-        cli_table_printf(table, "%" PRIu64, report->leader);
+    if (leader != 0)
+        cli_table_printf(table, "%" PRIu64, leader);
     else
         cli_table_printf(table, "-");
     cli_table_printf(table, "%zu", report->range->n_replicas);
@@ -205,6 +209,16 @@ static bool is_outdated_by(const Cairn__RangeDescriptor *range,
            (left->end.len == 0 || slice_compare(rpc_slice(range->start), rpc_slice(left->end)) < 0);
 }
 
+/* Of the range of the first among these sorted reports; 0: none. A leader that sleeps does not
+ * notice that its majority is gone, so we count who has told of the range. */
+static uint64_t leader_of(Cairn__RangeReport *const *reports, size_t count) {
+    const Cairn__RangeDescriptor *range = reports[0]->range;
+    size_t told = 1;
+    while (told < count && reports[told]->range && reports[told]->range->id == range->id)
+        told++;
+    return told > range->n_replicas / 2 ? reports[0]->leader : 0;
+}
+
 static void print_reports(const Cairn__RangeReports *reports) {
     static const char *const header[] = {"range",    "from",  "to",   "leader",
                                          "replicas", "nodes", "size", "load"};
@@ -219,7 +233,8 @@ static void print_reports(const Cairn__RangeReports *reports) {
     const Cairn__RangeDescriptor *shown = NULL;
     for (size_t i = 0; i < reports->n_reports && reports->reports[i]->range; i++) {
         if (shown && is_outdated_by(reports->reports[i]->range, shown)) continue;
-        add_report(&table, reports->reports[i]);
+        add_report(&table, reports->reports[i],
+                   leader_of(reports->reports + i, reports->n_reports - i));
         shown = reports->reports[i]->range;
     }
     cli_table_render(&table, false, &out);

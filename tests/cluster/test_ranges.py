@@ -39,9 +39,12 @@ def people_cut_a_range_where_they_like():
         code, text = cluster.cairn("range", "merge", right["range"], "99")
         equal(1, code, text)
         within(text, "in the order of cairn range list")
-        cluster[2].kill()
         cluster[3].kill()
+        merge = ("range", "merge", left["range"], right["range"])
+        until("a merge is refused for the true reason", lambda: "node 3 does not answer" in cluster.cairn(*merge)[1])
+        cluster[2].kill()
         until("node 1 misses its leaders", lambda: page(cluster[1], "/health")[0] == 503)
+        equal({"-"}, {each["leader"] for each in cluster.ranges()}, "leaders without a majority")
         with socket.create_server(("127.0.0.1", cluster.port + 3)):  # a fourth node, which never answers
             began = time.monotonic()
             code, text = run_program([CAIRN, "range", "split", "/1", f"--port={cluster.port}", "--nodes=4"])
