@@ -223,10 +223,13 @@ int cli_cluster_restart(const struct cli_options *options) {
 
 static bool stop_all(const struct cli_options *options, struct env *env) {
     pid_t pids[CLI_NODES_MAX + 1];
+    bool any = false;
     for (unsigned node = 1; node <= options->nodes; node++) {
         pids[node] = cli_process_pid(options, node);
         if (pids[node] > 0) kill(pids[node], SIGTERM);
+        any = any || pids[node] > 0;
     }
+    if (!any) printf("no node of %s runs; for another cluster, give its --dir\n", options->dir);
     for (unsigned node = 1; node <= options->nodes; node++) {
         if (pids[node] == 0) continue;
         cli_process_await_end(options, env, node, pids[node]);

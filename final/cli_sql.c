@@ -101,6 +101,9 @@ static bool run(struct prompt *prompt, struct slice sql) {
         sql_client_query(prompt->client, sql, &handler, prompt, 0, &failed, &error);
     if (status != STATUS_OK) {
         fprintf(stderr, "cairn: %s; the next statement connects again\n", error.message);
+        fputs("cairn: the session's settings and its open transaction are gone; if it was about to "
+              "commit, look whether it has\n",
+              stderr);
         sql_client_close(prompt->client);
         prompt->client = NULL;
         return false;

@@ -175,6 +175,21 @@ static const char *sqlstate_of(enum status status) {
     return SQLSTATE_INTERNAL_ERROR;
 }
 
+/* What to do about it; NULL: the message says it. */
+static const char *hint_of(enum status status) {
+    switch (status) {
+    case STATUS_CONFLICT:
+    case STATUS_DEADLOCK:
+        return "The transaction might succeed if retried.";
+    case STATUS_UNKNOWN_OUTCOME:
+        return "The transaction may have been committed. Look before you repeat it.";
+    case STATUS_DEADLINE:
+        return "Another transaction holds a lock, or too many nodes are down: see cairn status.";
+    default:
+        return NULL;
+    }
+}
+
 enum status sql_error_from(struct sql_error *error, const struct error *lower) {
     const char *text = lower->message[0] != 0 ? lower->message : status_text(lower->status);
     if (strcmp(text, status_text(STATUS_OUTDATED)) == 0) {
@@ -186,6 +201,8 @@ enum status sql_error_from(struct sql_error *error, const struct error *lower) {
         return lower->status;
     }
     (void)sql_error_set(error, sqlstate_of(lower->status), "%s", text);
+    const char *hint = hint_of(lower->status);
+    if (hint != NULL) sql_error_hint(error, "%s", hint);
     return lower->status;
 }
 

@@ -83,6 +83,7 @@ def the_command_line_starts_stops_and_describes_a_cluster():
     equal(0, code, text)
     within(text, "node 1 stopped", "node 2 stopped", "node 3 stopped")
     equal([], cluster.pids(), "processes left over")
+    within(cairn("cluster", "stop")[1], "no node of", "--dir")
     code, text = cairn("cluster", "status")
     equal(1, code, text)
     within(text, "node 2 does not run")
