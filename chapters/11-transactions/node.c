@@ -134,6 +134,8 @@ static enum status run_in_txn(struct session *session, struct error *error) {
     if (verb_is(session, "insert", 2))
         return txn_put_absent(session->txn, words[2], words[3], TXN_IMMEDIATE, error);
     if (verb_is(session, "delete", 1)) return txn_delete(session->txn, words[2], error);
+    if (slice_equal(words[1], SLICE_LITERAL("begin")))
+        return error_set(error, STATUS_INVALID, "a level is serializable, snapshot or committed");
     return error_set(
         error, STATUS_INVALID,
         "no such command; a line begins with the name of a session, as in \"a put x 1\"; try help");
@@ -387,9 +389,14 @@ static void on_line(void *arg, struct slice *words, size_t count) {
     }
     bool is_order = count == 2 && (slice_equal(words[0], SLICE_LITERAL("split")) ||
                                    slice_equal(words[0], SLICE_LITERAL("probes")));
-    struct session *session = count > 1 && !is_order ? find_session(console, words[0]) : NULL;
-    if (!session) {
+    bool is_command = count > 1 && !is_order;
+    struct session *session = is_command ? find_session(console, words[0]) : NULL;
+    if (!is_command) {
         run_words(console, words, count);
+    } else if (!session) {
+        printf("no room for this name: there are %d sessions at most, with names of %zu letters\n",
+               MAX_SESSIONS, sizeof console->sessions[0].name - 1);
+        next_line(console);
     } else if (session->busy) {
         printf("%s: still waits\n", session->name);
         next_line(console);
