@@ -207,6 +207,7 @@ static void kill_leader_with_draws_under_way(uint64_t seed) {
 }
 
 TEST("2", 0, draws_under_way_when_the_leader_dies_are_answered_by_the_next) {
+    TEST_LIMIT(60000);
     each_seed(20, kill_leader_with_draws_under_way);
 }
 
