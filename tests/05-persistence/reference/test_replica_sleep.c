@@ -124,3 +124,14 @@ TEST("4", 0, a_leader_that_stops_in_its_sleep_hands_over) {
     replica_cluster_until(&cluster, somebody_else_leads, leader, "another leader");
     replica_cluster_stop(&cluster);
 }
+
+/* Its node lives on, and echoes the heartbeats of the others. That must not keep them asleep. */
+TEST("4", 0, a_leader_that_leaves_its_node_while_all_sleep_is_replaced) {
+    struct cluster_node *leader = start_and_sleep();
+    bool gone = false;
+    replica_destroy(leader->replica, set_flag, &gone);
+    leader->replica = NULL;
+    replica_cluster_until(&cluster, is_set, &gone, "the group to be gone");
+    replica_cluster_until(&cluster, somebody_else_leads, leader, "another leader");
+    replica_cluster_stop(&cluster);
+}
