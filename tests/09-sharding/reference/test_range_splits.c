@@ -2,7 +2,9 @@
  * every key is in one range, and is what its writers were told. */
 #include <stdlib.h>
 
+#include "codec.h"
 #include "harness.h"
+#include "latch.h"
 #include "mem.h"
 #include "range_commands.h"
 #include "ranges_world.h"
@@ -86,6 +88,19 @@ static void expect_success(void *arg, const struct store_result *result) {
     assert_ok(result->status, result->error);
 }
 
+/* At "30", into RANGE_ID_NEXT. It must succeed: nobody tries again. */
+static void split_once(struct store *store) {
+    struct request request = request_init(REQUEST_NO_DEADLINE);
+    request.principal = PRINCIPAL_NODE;
+    struct buf payload = BUF_INIT;
+    Cairn__RangeSplit split = CAIRN__RANGE_SPLIT__INIT;
+    split.key = rpc_bytes(SLICE_LITERAL("30"));
+    split.new_id = RANGE_ID_NEXT;
+    rpc_pack(&payload, &split.base);
+    store_execute(store, RANGE_SPLIT, buf_slice(&payload), &request, expect_success, NULL);
+    buf_deinit(&payload);
+}
+
 /* Else an old snapshot would read the new range without the versions that were collected. */
 TEST("3", 1, the_new_range_inherits_a_threshold_that_was_rising_when_the_split_came) {
     static const struct command raise = {.id = NODE_LET_GO + 1,
@@ -99,24 +114,18 @@ TEST("3", 1, the_new_range_inherits_a_threshold_that_was_rising_when_the_split_c
     uint64_t leader = leader_of(world, RANGE_ID_FIRST);
     struct store *store = ranges_find(ranges_of(world, leader), RANGE_ID_FIRST)->store;
     struct request request = request_init(REQUEST_NO_DEADLINE);
-    request.principal = PRINCIPAL_NODE;
-    struct buf payload = BUF_INIT, value = BUF_INIT;
-    Cairn__RangeSplit split = CAIRN__RANGE_SPLIT__INIT;
-    split.key = rpc_bytes(SLICE_LITERAL("30"));
-    split.new_id = RANGE_ID_NEXT;
-    rpc_pack(&payload, &split.base);
+    struct buf value = BUF_INIT;
     store_register(store, &raise);
 
     store_execute(store, raise.id, SLICE_EMPTY, &request, expect_success, NULL);
-    store_execute(store, RANGE_SPLIT, buf_slice(&payload), &request, expect_success, NULL);
+    split_once(store);
     sim_run(world->sim, NS_PER_S);
 
     uint8_t key[STORE_LOCAL_KEY_BYTES];
     assert_int_equal(2, ranges_count(ranges_of(world, leader)));
     assert_status(STATUS_OK, engine_get(ranges_node_engine(node_of(world, leader)), NULL,
-                                        store_local_key(split.new_id, 'v', key), 0, &value, NULL));
+                                        store_local_key(RANGE_ID_NEXT, 'v', key), 0, &value, NULL));
     assert_slice_equal(SLICE_LITERAL("raised"), buf_slice(&value));
-    buf_deinit(&payload);
     buf_deinit(&value);
     world_close(world);
 }
@@ -158,6 +167,29 @@ TEST("3", 0, a_split_finds_its_moment_among_transactions_that_come_and_go) {
     }
     assert_true(is_split(world));
     assert_status(STATUS_OK, world->surveyor.status);
+    world_close(world);
+}
+
+/* A decision that is applied early gives back its rows, and keeps only a read latch on a key of the
+ * range's own (store_early.c). A busy range always has such a one: a split that did not wait for
+ * it would be refused again and again. */
+TEST("3", 1, a_split_waits_for_a_decision_that_has_given_back_its_rows) {
+    struct world *world = MEM_NEW(struct world);
+    world_open(world, 2, 1);
+    assert_status(STATUS_OK, ask_and_wait(&world->clients[0], 1, 40, true));
+    uint64_t leader = leader_of(world, RANGE_ID_FIRST);
+    struct store *store = ranges_find(ranges_of(world, leader), RANGE_ID_FIRST)->store;
+    uint8_t key[STORE_LOCAL_KEY_BYTES];
+    struct latch borders = {
+        .span = span_point(STORE_SPACE_LOCAL, store_local_key(RANGE_ID_FIRST, 'h', key)),
+        .access = SPAN_READ};
+    store_hold(store, (struct txn_id){1, checksum64(SLICE_LITERAL("10"), 0)}, 0, 0, &borders, 1);
+
+    split_once(store);
+    assert_status(STATUS_OK, command_and_wait(&world->clients[0], leader, 10, NODE_LET_GO));
+    sim_run(world->sim, NS_PER_S);
+
+    assert_int_equal(2, ranges_count(ranges_of(world, leader)));
     world_close(world);
 }
 
