@@ -277,6 +277,36 @@ TEST("5", 0, a_page_ends_after_many_deleted_keys_and_can_go_on) {
     finish(&fixture);
 }
 
+/* Or an old snapshot would miss rows until the walk has ended, and for ever if it never does. */
+TEST("5", 0, the_past_is_refused_after_the_first_slice_of_a_long_collection) {
+    enum { ROWS = 5000 };
+    struct fixture fixture;
+    struct write_batch batch;
+    char name[8];
+    start(&fixture);
+    hlc_timestamp past = put(&fixture, "a", "old"), now = put(&fixture, "a", "new");
+    write_batch_init(&batch);
+    for (int i = 0; i < ROWS; i++) {
+        snprintf(name, sizeof(name), "k%04d", i % 10000);
+        mvcc_write_put(&batch, slice_of_string(name), now, SLICE_LITERAL("v"));
+    }
+    assert_status(STATUS_OK, engine_write(fixture.node.engine, &batch, NULL));
+    write_batch_deinit(&batch);
+
+    fixture.node.mvcc.threshold.allowed = now;
+    Cairn__KvCollect collect = CAIRN__KV_COLLECT__INIT;
+    assert_status(STATUS_OK, call(&fixture, MVCC_COLLECT, &collect.base));
+    const Cairn__KvCollectReply *reply =
+        (Cairn__KvCollectReply *)answer(&fixture, &cairn__kv_collect_reply__descriptor);
+    assert_true(reply->more);
+    assert_int_equal(1, reply->keys);
+
+    Cairn__KvScan scan = CAIRN__KV_SCAN__INIT;
+    scan.read_timestamp = past;
+    assert_status(STATUS_CONFLICT, call(&fixture, MVCC_SCAN, &scan.base));
+    finish(&fixture);
+}
+
 TEST("5", 0, versions_and_the_clock_survive_a_restart) {
     struct fixture fixture;
     start(&fixture);
