@@ -230,6 +230,42 @@ TEST("10", 2, a_new_leader_serves_nothing_that_an_earlier_one_has_prepared) {
     run_prepared(change_the_leader);
 }
 
+struct snapshot_watcher {
+    struct watcher watcher;
+    hlc_timestamp moment;
+};
+
+static void read_key_at(void *arg) {
+    struct snapshot_watcher *reader = arg;
+    struct watcher *watcher = &reader->watcher;
+    struct txn *txn = node_begin(watcher->node);
+    txn_isolate(txn, TXN_READ_COMMITTED);
+    txn_read_at(txn, reader->moment);
+    assert_status(STATUS_OK, get(txn, watcher->key, 0, watcher->value));
+    txn_free(txn);
+    watcher->done = true;
+}
+
+/* The ticket of this part may be the largest, and then it is that of the commit. */
+static void read_at_the_prepared_ticket(void *arg) {
+    struct node *node = arg;
+    put_alone(node, "k", "old");
+    struct part part = {.id = new_id(node), .writes = "k", .value = "new"};
+    hlc_timestamp ticket = prepare(node, &part).timestamp;
+    solo_replicator_depose(node->ranges->solo, false);
+    node_lead(node);
+    struct snapshot_watcher reader = {.watcher = {.node = node, .key = "k"}, .moment = ticket};
+    node_spawn(node, read_key_at, &reader);
+    rest(node);
+    assert_false(reader.watcher.done);
+    assert_status(STATUS_OK, decide(node, &part, ticket));
+    rest(node);
+    assert_string_equal("new", reader.watcher.value);
+}
+TEST("10", 2, a_new_leader_makes_a_snapshot_at_the_very_ticket_of_a_prepare_wait) {
+    run_prepared(read_at_the_prepared_ticket);
+}
+
 /* A write that got in now could lie below the common timestamp, unseen by the reader. */
 static void overwrite_what_was_read(void *arg) {
     struct node *node = arg;
