@@ -5,6 +5,8 @@
 #include "mem.h"
 #include "store_internal.h"
 
+enum { MAX_REDATINGS = 4 }; /* a stream of writes must not keep a locking read out for good */
+
 void declaration_add(struct evaluation *evaluation, struct span span, enum span_access access) {
     struct operation *operation = evaluation->operation;
     struct latch_guard *guard = &operation->guard;
@@ -79,6 +81,15 @@ bool evaluation_try_lock(struct evaluation *evaluation, struct txn_id txn, struc
     if (evaluation->rehearsal) return true;
     struct store *store = evaluation->operation->store;
     return lock_table_try(store->locks, txn, key, env_now_ns(store->env)) != STATUS_WOULD_BLOCK;
+}
+
+bool evaluation_redate(struct evaluation *evaluation) {
+    struct operation *operation = evaluation->operation;
+    assert(evaluation->command->kind == COMMAND_LOCK && !evaluation->rehearsal);
+    if (operation->redatings == MAX_REDATINGS) return false;
+    operation->redatings++;
+    operation->wants_later_ticket = true;
+    return true;
 }
 
 struct lock_table *evaluation_locks(const struct evaluation *evaluation) {

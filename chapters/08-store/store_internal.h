@@ -95,6 +95,8 @@ struct operation {
     struct wanted_lock *wanted, **wanted_end; /* by the last evaluation */
     struct txn_effect *effects;               /* of the last evaluation */
     struct lock_wait lock_wait;
+    bool wants_later_ticket; /* the last evaluation has called evaluation_redate */
+    unsigned redatings;      /* how many have */
 
     bool is_early;       /* store_early.c has applied its batch */
     unsigned lane_runs;  /* how often the engine said WOULD_BLOCK */

@@ -72,7 +72,7 @@ void operation_recycle(struct operation *operation) {
     operation->wanted = NULL;
     operation->effects = NULL;
     operation->is_early = false;
-    operation->lane_runs = 0;
+    operation->lane_runs = operation->redatings = 0;
     operation->stamp = 0;
     operation->guard.above = operation->guard.rank = 0;
     operation->ready_next = store->pool;

@@ -104,6 +104,7 @@ static enum status evaluate(struct operation *operation) {
     operation->effect = SLICE_EMPTY;
     operation->proposal.members = NULL;
     operation->stamp = 0;
+    operation->wants_later_ticket = false;
     evaluation->makes_room = evaluation->is_foregone = false;
     evaluation->refused = NULL;
     return evaluation->command->evaluate(evaluation, &operation->error);
@@ -121,6 +122,8 @@ void operation_evaluate(struct operation *operation) {
     enum status status = evaluate(operation);
     if (status == STATUS_WOULD_BLOCK)
         operation_go_to_lane(operation);
+    else if (status == STATUS_OK && operation->wants_later_ticket)
+        operation_date(operation);
     else if (status == STATUS_OK && operation->wanted != NULL)
         operation_take_locks(operation);
     else

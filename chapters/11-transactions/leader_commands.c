@@ -24,6 +24,25 @@ static void declare_newest(struct evaluation *evaluation) {
     evaluation->ticket = 0;
 }
 
+/* While a locking read waits with its ticket, for latches, a proof or the disk, the holder of the
+ * lock may commit above that ticket and let go. The read would lock a version that is no longer the
+ * newest, and its own commit would be refused. Where the ring cannot tell, that risk is taken. */
+static bool was_overtaken(struct evaluation *evaluation, struct span span) {
+    if (evaluation->rehearsal) return false;
+    struct leader_commands *commands = evaluation->command->context;
+    struct slice key;
+    recent_writes_enter_term(commands->recent, evaluation->term, evaluation->applied_timestamp);
+    return recent_writes_changed(commands->recent, &span, 1, evaluation->ticket, HLC_MAX, &key) ==
+           RECENT_CHANGED;
+}
+
+static bool any_key_was_overtaken(struct evaluation *evaluation, const Cairn__KvGet *get) {
+    for (size_t i = 0; i < get->n_keys; i++)
+        if (was_overtaken(evaluation, span_point(STORE_SPACE_DATA, rpc_slice(get->keys[i]))))
+            return true;
+    return false;
+}
+
 static enum status lock_get_declare(struct evaluation *evaluation, struct error *error) {
     TRY(leader_decode(evaluation, &cairn__txn_lock_get__descriptor, error));
     const Cairn__TxnLockGet *request = evaluation->decoded;
@@ -48,6 +67,8 @@ static enum status lock_get_evaluate(struct evaluation *evaluation, struct error
         if (!evaluation_lock(evaluation, txn, rpc_slice(request->get->keys[i]))) locked = false;
     }
     if (!locked) return STATUS_OK; /* and again when they are ours */
+    if (any_key_was_overtaken(evaluation, request->get) && evaluation_redate(evaluation))
+        return STATUS_OK;
     evaluation_touch(evaluation, txn);
     Cairn__KvGetReply reply;
     TRY(mvcc_evaluate_get_for_update(evaluation, commands->mvcc, request->get, &reply, error));
@@ -77,6 +98,7 @@ static enum status lock_free_evaluate(struct evaluation *evaluation, struct erro
     TRY(mvcc_fences_check(evaluation, commands->mvcc, get.fences, get.n_fences, evaluation->ticket,
                           error));
     TRY(mvcc_check_moment(evaluation, commands->mvcc, get.read_timestamp, error));
+    if (any_key_was_overtaken(evaluation, &get) && evaluation_redate(evaluation)) return STATUS_OK;
     get.keys = ARENA_ARRAY(evaluation->arena, ProtobufCBinaryData, get.n_keys);
     get.n_keys = 0;
     reply.locked = ARENA_ARRAY(evaluation->arena, uint32_t, request->get->n_keys);
@@ -114,6 +136,9 @@ static enum status lock_scan_evaluate(struct evaluation *evaluation, struct erro
     TRY(mvcc_fences_check(evaluation, commands->mvcc, request->scan->fences,
                           request->scan->n_fences, evaluation->ticket, error));
     TRY(mvcc_check_moment(evaluation, commands->mvcc, request->scan->read_timestamp, error));
+    struct span span = span_range(STORE_SPACE_DATA, rpc_slice(request->scan->start),
+                                  rpc_slice(request->scan->end));
+    if (was_overtaken(evaluation, span) && evaluation_redate(evaluation)) return STATUS_OK;
     TRY(mvcc_evaluate_scan(evaluation, evaluation->ticket, request->scan, &reply, error));
     for (size_t i = 0; i < reply.n_rows; i++)
         (void)evaluation_lock(evaluation, txn, rpc_slice(reply.rows[i]->key));

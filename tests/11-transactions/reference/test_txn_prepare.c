@@ -613,6 +613,25 @@ TEST("10", 0, a_locking_read_finds_what_another_leader_wrote_in_between) {
     run_prepared(lock_after_another_leader);
 }
 
+static void expect_k_new_for_update(void *node) { expect_for_update(node, "k", "new"); }
+
+/* The other range prepares after the reader has drawn its ticket, so the commit lies above it. */
+static void lock_between_two_prepares(void *arg) {
+    struct node *node = arg;
+    put_alone(node, "k", "old");
+    struct part left = {.id = new_id(node), .writes = "k", .value = "new"};
+    struct part right = {.range = 1, .id = left.id, .writes = "z", .value = "new", .other = "k"};
+    expect(PREPARED, prepare(node, &left));
+    node_spawn(node, expect_k_new_for_update, node);
+    rest(node);
+    hlc_timestamp timestamp = prepare(node, &right).timestamp;
+    assert_status(STATUS_OK, decide(node, &left, timestamp));
+    assert_status(STATUS_OK, decide(node, &right, timestamp));
+}
+TEST("10", 0, a_locking_read_finds_the_commit_that_it_has_waited_for) {
+    run_prepared(lock_between_two_prepares);
+}
+
 struct decider {
     struct node *node;
     const struct part *part;
