@@ -2,8 +2,11 @@
 #include "read_set.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "mem.h"
+
+enum { CLOSENESS_MAX = 16 }; /* bytes: more than name a table and its index */
 
 void read_set_init(struct read_set *set) {
     *set = (struct read_set){0};
@@ -59,6 +62,42 @@ static void join_neighbours(struct read_set *set) {
     set->count = kept;
 }
 
+/* How many bytes span i's start has in common with that of the next one. */
+static size_t closeness(const struct read_set *set, size_t i) {
+    struct slice a = set->spans[i].start, b = set->spans[i + 1].start;
+    size_t shared = 0;
+    while (shared < CLOSENESS_MAX && shared < a.len && shared < b.len &&
+           a.data[shared] == b.data[shared])
+        shared++;
+    return shared;
+}
+
+/* At least half of all neighbours are so close. */
+static size_t median_closeness(const struct read_set *set) {
+    size_t gaps[CLOSENESS_MAX + 1] = {0}, median = CLOSENESS_MAX;
+    for (size_t i = 0; i + 1 < set->count; i++)
+        gaps[closeness(set, i)]++;
+    for (size_t closer = gaps[median]; median > 0 && closer < set->count / 2;)
+        closer += gaps[--median];
+    return median;
+}
+
+/* The widest gaps stay open. That between two tables may hold all of a third, and while anybody
+ * writes there the transaction would be refused, at every attempt. */
+static void join_close_neighbours(struct read_set *set) {
+    size_t least = median_closeness(set), kept = 0;
+    for (size_t first = 0, last = 0; first < set->count; first = ++last) {
+        while (last + 1 < set->count && closeness(set, last) >= least)
+            last++;
+        struct read_set run = {set->spans + first, last - first + 1, 0, set->arena};
+        join_neighbours(&run);
+        set->arena = run.arena;
+        memmove(set->spans + kept, run.spans, run.count * sizeof(*run.spans));
+        kept += run.count;
+    }
+    set->count = kept;
+}
+
 /* Gives back the bytes of the keys that are no longer needed. */
 static void repack(struct read_set *set) {
     struct arena fresh;
@@ -80,7 +119,7 @@ static void halve(struct read_set *set) {
     repack(set);
     for (size_t before = SIZE_MAX; set->count < before && is_over_half_full(set); repack(set)) {
         before = set->count;
-        join_neighbours(set);
+        join_close_neighbours(set);
     }
 }
 

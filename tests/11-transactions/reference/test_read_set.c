@@ -34,6 +34,17 @@ TEST("1", 0, a_full_read_set_covers_all_that_was_added) {
     read_set_deinit(&set);
 }
 
+TEST("1", 0, a_full_read_set_leaves_the_gap_between_two_tables_open) {
+    struct read_set set;
+    char text[16];
+    read_set_init(&set);
+    read_set_add_key(&set, SLICE_LITERAL("a table"));
+    for (int i = 0; i < 8 * READ_SET_MAX; i++)
+        read_set_add_key(&set, slice_of(text, (size_t)snprintf(text, sizeof(text), "t%08d", i)));
+    assert_false(covers(&set, SLICE_LITERAL("busy table")));
+    read_set_deinit(&set);
+}
+
 TEST("1", 0, ranges_that_follow_on_become_one_in_either_direction) {
     struct read_set set;
     read_set_init(&set);
