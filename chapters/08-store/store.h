@@ -203,8 +203,9 @@ void evaluation_set_members(struct evaluation *evaluation,
 bool evaluation_lock(struct evaluation *evaluation, struct txn_id txn, struct slice key);
 /* The same without a wait: false if another transaction has it. */
 bool evaluation_try_lock(struct evaluation *evaluation, struct txn_id txn, struct slice key);
-/* evaluate, LOCK, unless it is a rehearsal: the ticket is stale. True: the reply is dropped, and the
- * store evaluates again with a later one. False: it has done so too often, and this one must do. */
+/* evaluate, LOCK, unless it is a rehearsal: the ticket is stale. True: the reply is dropped, and
+ * the store evaluates again with a later one. False: it has done so too often, and this one must
+ * do. */
 bool evaluation_redate(struct evaluation *evaluation);
 /* evaluate, LOCK, unless it is a rehearsal: the table itself, to see who waits for whom. */
 struct lock_table *evaluation_locks(const struct evaluation *evaluation);

@@ -89,7 +89,8 @@ static void join_close_neighbours(struct read_set *set) {
     for (size_t first = 0, last = 0; first < set->count; first = ++last) {
         while (last + 1 < set->count && closeness(set, last) >= least)
             last++;
-        struct read_set run = {set->spans + first, last - first + 1, 0, set->arena};
+        struct read_set run = {
+            .spans = set->spans + first, .count = last - first + 1, .arena = set->arena};
         join_neighbours(&run);
         set->arena = run.arena;
         memmove(set->spans + kept, run.spans, run.count * sizeof(*run.spans));
