@@ -29,8 +29,8 @@ void *mem_zalloc(size_t size_bytes) {
 
 /* realloc and free take NULL, too, but jemalloc then leaves its fast path. */
 void *mem_realloc(void *memory, size_t size_bytes) {
-    if (memory == NULL) return mem_alloc(size_bytes);
-    return check(realloc(memory, size_bytes > 0 ? size_bytes : 1), size_bytes);
+    size_t asked = size_bytes > 0 ? size_bytes : 1;
+    return check(memory == NULL ? malloc(asked) : realloc(memory, asked), size_bytes);
 }
 
 void *mem_dup(const void *data, size_t size_bytes) {
