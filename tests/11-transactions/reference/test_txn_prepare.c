@@ -613,23 +613,54 @@ TEST("10", 0, a_locking_read_finds_what_another_leader_wrote_in_between) {
     run_prepared(lock_after_another_leader);
 }
 
-static void expect_k_new_for_update(void *node) { expect_for_update(node, "k", "new"); }
-
 /* The other range prepares after the reader has drawn its ticket, so the commit lies above it. */
-static void lock_between_two_prepares(void *arg) {
-    struct node *node = arg;
+static void lock_between_two_prepares(struct node *node, void (*reader)(void *node)) {
     put_alone(node, "k", "old");
     struct part left = {.id = new_id(node), .writes = "k", .value = "new"};
     struct part right = {.range = 1, .id = left.id, .writes = "z", .value = "new", .other = "k"};
     expect(PREPARED, prepare(node, &left));
-    node_spawn(node, expect_k_new_for_update, node);
+    node_spawn(node, reader, node);
     rest(node);
     hlc_timestamp timestamp = prepare(node, &right).timestamp;
     assert_status(STATUS_OK, decide(node, &left, timestamp));
     assert_status(STATUS_OK, decide(node, &right, timestamp));
 }
+
+static void get_new_k(void *node) { expect_for_update(node, "k", "new"); }
+static void get_between_prepares(void *node) { lock_between_two_prepares(node, get_new_k); }
 TEST("10", 0, a_locking_read_finds_the_commit_that_it_has_waited_for) {
-    run_prepared(lock_between_two_prepares);
+    run_prepared(get_between_prepares);
+}
+
+static void scan_new_k(void *node) {
+    char rows[SCAN_TEXT_MAX];
+    struct txn_scan span = {
+        .start = SLICE_LITERAL("k"), .end = SLICE_LITERAL("l"), .flags = TXN_FOR_UPDATE};
+    struct txn *txn = node_begin(node);
+    assert_status(STATUS_OK, scan(txn, &span, rows));
+    assert_string_equal("k=new ", rows);
+    txn_free(txn);
+}
+static void scan_between_prepares(void *node) { lock_between_two_prepares(node, scan_new_k); }
+TEST("10", 0, a_locking_scan_finds_the_commit_that_it_has_waited_for) {
+    run_prepared(scan_between_prepares);
+}
+
+static void lock_free_new_k(void *node) {
+    struct slice key = SLICE_LITERAL("k");
+    struct txn_free_row found;
+    size_t tried;
+    struct arena arena;
+    arena_init(&arena, 0);
+    struct txn *txn = node_begin(node);
+    assert_status(STATUS_OK, txn_lock_free(txn, &key, 1, 1, &arena, &found, &tried, NULL));
+    assert_true(found.locked && slice_equal(SLICE_LITERAL("new"), found.row.value));
+    txn_free(txn);
+    arena_deinit(&arena);
+}
+static void skip_between_prepares(void *node) { lock_between_two_prepares(node, lock_free_new_k); }
+TEST("10", 0, a_read_that_skips_locked_rows_finds_the_commit_that_it_has_waited_for) {
+    run_prepared(skip_between_prepares);
 }
 
 struct decider {
