@@ -42,8 +42,9 @@ ProtobufCMessage *rpc_unpack(const ProtobufCMessageDescriptor *descriptor, struc
 }
 
 void rpc_pack_head(struct buf *out, const ProtobufCMessage *head) {
-    put_varint(out, protobuf_c_message_get_packed_size(head));
-    rpc_pack(out, head);
+    size_t size = protobuf_c_message_get_packed_size(head);
+    put_varint(out, size);
+    if (size > 0) protobuf_c_message_pack(head, buf_extend(out, size));
 }
 
 ProtobufCMessage *rpc_unpack_head(const ProtobufCMessageDescriptor *descriptor, struct slice bytes,
