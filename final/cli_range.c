@@ -18,7 +18,9 @@
 #define SPLIT_TIMEOUT_NS (30 * NS_PER_S)
 #define HEALTH_INTERVAL_NS (3 * NS_PER_S) /* longer than an election */
 #define HAND_OVER_NS (200 * NS_PER_MS)
-enum { MOVE_ROUNDS = 5 };
+#define TAKE_OVER_NS NS_PER_S /* after an election timeout a leader gives up on its heir */
+#define LOOK_INTERVAL_NS (10 * NS_PER_MS)
+enum { MOVE_ROUNDS = 5, TRANSFER_ROUNDS = 3 };
 
 bool cli_parse_number(const char *text, unsigned long max, unsigned long *out) {
     char *end;
@@ -35,7 +37,7 @@ static int weight_of(enum status status) {
     return status == STATUS_OK ? 4 : 3;
 }
 
-enum audience { FIRST_THAT_CAN, ALL_NODES };
+enum audience { FIRST_THAT_CAN, ALL_NODES, THE_HEIR /* of a transfer */ };
 
 struct question {
     uint32_t method;
@@ -79,6 +81,10 @@ static enum status check_target(const struct question *question, const struct cl
                      id);
 }
 
+static uint64_t heir_of(const struct question *transfer) {
+    return ((const Cairn__RangeTransfer *)transfer->message)->node_id;
+}
+
 /* Replies are appended: protobuf reads them as one message with the lists of all. */
 static enum status ask_nodes(struct rpc_context *rpc, const struct cli_options *options,
                              const struct question *question, struct buf *reply,
@@ -91,16 +97,17 @@ static enum status ask_nodes(struct rpc_context *rpc, const struct cli_options *
     if (best->status == STATUS_OK) best->status = check_target(question, &nodes, best);
     size_t count = best->status == STATUS_OK ? nodes.count : 0;
     if (question->message) rpc_pack(&payload, question->message);
-    for (size_t k = 0; k < count; k++) {
+    for (size_t k = 0, asked = 0; k < count; k++) {
         struct cli_ask ask;
         struct error error;
         char host[MEMBER_ADDRESS_MAX];
         uint16_t port;
+        if (question->audience == THE_HEIR && nodes.items[k].id != heir_of(question)) continue;
         if (address_parse(nodes.items[k].address, host, &port, &error) != STATUS_OK) continue;
         cli_tell_node(rpc, host, port, question->method, buf_slice(&payload), question->timeout_ns,
                       &ask);
         error.status = await_while_healthy(&ask, host, port, &error);
-        if (k == 0 || weight_of(error.status) > weight_of(best->status)) *best = error;
+        if (asked++ == 0 || weight_of(error.status) > weight_of(best->status)) *best = error;
         buf_append_slice(reply, buf_slice(&ask.reply));
         cli_asks_deinit(&ask, 1);
         bool is_final = weight_of(error.status) > weight_of(STATUS_NOT_LEADER);
@@ -109,6 +116,39 @@ static enum status ask_nodes(struct rpc_context *rpc, const struct cli_options *
     buf_deinit(&payload);
     arena_deinit(&arena);
     return best->status;
+}
+
+/* A leader whose own replica is to go hands over, perhaps to a node that we have asked. */
+static enum status ask_to_move(struct rpc_context *rpc, const struct cli_options *options,
+                               const struct question *move, struct buf *reply,
+                               struct error *error) {
+    enum status status = ask_nodes(rpc, options, move, reply, error);
+    for (int round = 1; status == STATUS_NOT_LEADER && round < MOVE_ROUNDS; round++) {
+        cli_pause(rpc->env, HAND_OVER_NS);
+        status = ask_nodes(rpc, options, move, reply, error);
+    }
+    return status;
+}
+
+/* A leader answers as soon as it begins to hand over, and stays if the heir does not take over.
+ * So we put the same question to the heir, which agrees only once it leads. */
+static enum status ask_to_transfer(struct rpc_context *rpc, const struct cli_options *options,
+                                   const struct question *transfer, struct buf *reply,
+                                   struct error *error) {
+    struct question to_heir = *transfer;
+    to_heir.audience = THE_HEIR;
+    for (int round = 0; round < TRANSFER_ROUNDS; round++) {
+        TRY(ask_nodes(rpc, options, transfer, reply, error));
+        uint64_t give_up_ns = env_now_ns(rpc->env) + TAKE_OVER_NS;
+        while (env_now_ns(rpc->env) < give_up_ns) {
+            if (ask_nodes(rpc, options, &to_heir, reply, error) == STATUS_OK) return STATUS_OK;
+            cli_pause(rpc->env, LOOK_INTERVAL_NS);
+        }
+    }
+    return error_set(error, STATUS_BUSY,
+                     "node %" PRIu64 " has not taken over range %" PRIu64
+                     ": it may be slow, or its disk full; see cairn status",
+                     heir_of(transfer), ((const Cairn__RangeTransfer *)transfer->message)->range);
 }
 
 /* A node says why it refuses. What to type next is for the command line to say. */
@@ -131,14 +171,13 @@ static int ask(const struct cli_options *options, const struct question *questio
     struct env *env = env_uv_new(&log);
     struct metrics *metrics = metrics_new();
     rpc_context_init(&rpc, env, metrics);
-    enum status status = ask_nodes(&rpc, options, question, reply, &error);
-    /* A leader whose own replica is to go hands over, perhaps to a node that we have asked. */
-    for (int round = 1; question->method == METHOD_RANGE_MOVE && status == STATUS_NOT_LEADER &&
-                        round < MOVE_ROUNDS;
-         round++) {
-        cli_pause(env, HAND_OVER_NS);
+    enum status status;
+    if (question->method == METHOD_RANGE_MOVE)
+        status = ask_to_move(&rpc, options, question, reply, &error);
+    else if (question->method == METHOD_RANGE_TRANSFER)
+        status = ask_to_transfer(&rpc, options, question, reply, &error);
+    else
         status = ask_nodes(&rpc, options, question, reply, &error);
-    }
     if (status != STATUS_OK) fprintf(stderr, "cairn: %s\n", error.message);
     advise(question->method, status);
     metrics_free(metrics);
@@ -341,7 +380,7 @@ int cli_range_transfer(const struct cli_options *options) {
                                 CLI_ANSWER_TIMEOUT_NS};
     struct buf reply = BUF_INIT;
     int exit_status = ask(options, &question, &reply);
-    if (exit_status == 0) printf("range %lu goes to node %lu\n", range, node);
+    if (exit_status == 0) printf("node %lu leads range %lu\n", node, range);
     buf_deinit(&reply);
     return exit_status;
 }

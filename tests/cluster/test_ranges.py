@@ -1,5 +1,6 @@
 """Ranges, as people see them: cut by hand and by size, while clients write and nodes are killed."""
 import os
+import signal
 import socket
 import time
 
@@ -106,3 +107,16 @@ def rows_count_with_their_full_size_and_the_list_shows_size_load_and_a_new_leade
         connection.query("SELECT id FROM t WHERE id = 4000 FOR UPDATE")
         within(cluster.cairn("range", "transfer", last["range"], last["leader"])[1], "row locks", "--force")
         within(cluster.cairn("range", "transfer", "x")[1], "two numbers")
+
+
+@test
+def a_transfer_succeeds_only_if_the_heir_has_taken_over():
+    with Cluster(flags=["--leaders-apart"]) as cluster:
+        tables = cluster.ranges()[-1]["range"]
+        for heir in ("2", "1"):
+            until("a transfer", lambda: cluster.cairn("range", "transfer", tables, heir)[0] == 0)
+            equal(heir, cluster.ranges()[-1]["leader"])
+        cluster[3].process.send_signal(signal.SIGSTOP)  # the leader has just heard from it, and begins to hand over
+        code, text = cluster.cairn("range", "transfer", tables, 3)
+        equal(1, code, text)
+        within(text, "node 3", f"range {tables}")
