@@ -116,8 +116,8 @@ SCALAR(to_timestamp) {
         out->integer = sql_infinity(SQL_TIMESTAMPTZ, seconds < 0);
         return STATUS_OK;
     }
-    double us =
-        rint((seconds + (double)(CALENDAR_UNIX_EPOCH * (US_PER_DAY / US_PER_SECOND))) * 1e6);
+    int64_t epoch_s = CALENDAR_UNIX_EPOCH * (US_PER_DAY / US_PER_SECOND);
+    double us = rint((seconds + (double)epoch_s) * 1e6);
     out->integer = fabs(us) < 0x1p63 ? (int64_t)us : INT64_MAX;
     if (calendar_holds(out->integer)) return STATUS_OK;
     return sql_error_set(error, SQLSTATE_DATETIME_FIELD_OVERFLOW, "timestamp out of range: \"%g\"",

@@ -13,7 +13,7 @@ static struct range_descriptor range(uint64_t id, uint64_t epoch, const char *st
                                      .start = slice_of_string(start),
                                      .end = slice_of_string(end),
                                      .epoch = epoch,
-                                     .replicas = {{1, 1}},
+                                     .replicas = {{.node_id = 1, .replica_id = 1}},
                                      .replica_count = 1};
 }
 

@@ -28,7 +28,7 @@ static void tell(struct range_kv *self, const struct node_range *range) {
                                           .epoch = range->epoch,
                                           .start = range->start,
                                           .end = range->end,
-                                          .replicas = {{1, 1}},
+                                          .replicas = {{.node_id = 1, .replica_id = 1}},
                                           .replica_count = 1};
     range_directory_put(self->routes.directory, &descriptor);
 }

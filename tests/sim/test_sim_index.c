@@ -86,8 +86,8 @@ static void compare(struct world *world) {
     buf_deinit(&entries);
 }
 
-static const char *const changes[] = {"ALTER TABLE t ADD n serial, ADD g int GENERATED ALWAYS AS "
-                                      "(v + id) STORED, ADD CONSTRAINT by_v UNIQUE (v, id)",
+static const char *const changes[] = {("ALTER TABLE t ADD n serial, ADD g int GENERATED ALWAYS AS "
+                                       "(v + id) STORED, ADD CONSTRAINT by_v UNIQUE (v, id)"),
                                       "CREATE INDEX by_v ON t (v)",
                                       "CREATE UNIQUE INDEX by_v ON t (v, id)"};
 

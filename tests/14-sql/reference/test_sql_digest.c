@@ -34,10 +34,10 @@ SQL_TEST("4", 0, the_same_comes_out_wherever_it_is_computed) {
         "SELECT count(*) FROM t WHERE v > (SELECT avg(v) FROM t)",
         "SELECT id, (SELECT count(*) FROM t b WHERE b.v = a.v AND b.id > 9) FROM t a WHERE id < 9",
         "SELECT count(DISTINCT v), string_agg(v::text, '') FROM t WHERE id < 20",
-        "WITH w AS (SELECT v, count(*) n FROM t GROUP BY v) SELECT a.v, b.n FROM w a JOIN w b "
-        "ON a.v = b.v + 1 ORDER BY 1",
-        "WITH RECURSIVE r AS (SELECT id FROM t WHERE v = 3 AND id < 60 UNION SELECT t.id FROM t, r "
-        "WHERE t.id = r.id * 2 AND t.v > 0) SELECT id FROM r ORDER BY id",
+        ("WITH w AS (SELECT v, count(*) n FROM t GROUP BY v) SELECT a.v, b.n FROM w a JOIN w b "
+         "ON a.v = b.v + 1 ORDER BY 1"),
+        ("WITH RECURSIVE r AS (SELECT id FROM t WHERE v = 3 AND id < 60 UNION "
+         "SELECT t.id FROM t, r WHERE t.id = r.id * 2 AND t.v > 0) SELECT id FROM r ORDER BY id"),
     };
     fill_thousands(client);
     run(client, "UPDATE t SET v = NULL WHERE id % 50 = 7");

@@ -41,8 +41,8 @@ SQL_TEST("1", 0, rows_of_all_shards_come_in_the_order_of_their_keys) {
                  "SELECT * FROM t WHERE a > 17 AND a <= 280 ORDER BY a, b LIMIT 5 OFFSET 900",
                  "SELECT * FROM t WHERE a IN (3, 299, 8) AND b < 'b3' ORDER BY a DESC, b DESC",
                  "SELECT v FROM t WHERE a = 7 AND b IN ('b1', 'none', 'b2')",
-                 "BEGIN; DELETE FROM t WHERE a = 1; INSERT INTO t VALUES (1, 'new', 0);"
-                 "SELECT * FROM t ORDER BY a, b LIMIT 9; SELECT count(*) FROM t; ROLLBACK");
+                 ("BEGIN; DELETE FROM t WHERE a = 1; INSERT INTO t VALUES (1, 'new', 0);"
+                  "SELECT * FROM t ORDER BY a, b LIMIT 9; SELECT count(*) FROM t; ROLLBACK"));
     assert_answer_has("Hash Shards: all 3", client, "EXPLAIN SELECT * FROM t WHERE a = 1");
     assert_null(strstr(run(client, "EXPLAIN SELECT * FROM t ORDER BY a LIMIT 1"), "Sort"));
 }
