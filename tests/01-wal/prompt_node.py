@@ -1,5 +1,6 @@
 """Drives a chapter's node through its prompt, as a person with a pipe would."""
 import os
+import random
 import shutil
 import signal
 import socket
@@ -9,15 +10,28 @@ import tempfile
 import traceback
 
 BUILD = os.environ.get("BUILD", os.path.join(os.path.dirname(__file__), "..", "..", "build"))
+STARTED = []  # the processes of the test that runs
+
+
+def start(command, **options):
+    """As subprocess.Popen. `run` kills the process before it removes the test's directory."""
+    STARTED.append(subprocess.Popen(command, **options))
+    return STARTED[-1]
+
+
+def kill_started():
+    while STARTED:
+        process = STARTED.pop()
+        process.kill()
+        process.wait()
 
 
 class Node:
     """A node on a data directory; `ask` sends a line and returns the answer's first line."""
 
     def __init__(self, chapter, *flags):
-        self.process = subprocess.Popen([os.path.join(BUILD, chapter, "node"), *flags],
-                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                                        stderr=subprocess.PIPE, text=True)
+        self.process = start([os.path.join(BUILD, chapter, "node"), *flags], text=True,
+                             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
 
     def send(self, line):
         self.process.stdin.write(line + "\n")
@@ -40,14 +54,15 @@ class Node:
         self.process.communicate()
 
 
+def is_listening(port):
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
 def free_ports(count):
-    sockets = [socket.socket() for _ in range(count)]
-    for each in sockets:
-        each.bind(("127.0.0.1", 0))
-    ports = [each.getsockname()[1] for each in sockets]
-    for each in sockets:
-        each.close()
-    return ports
+    """Below those that the system picks for connections: one of these could take the port of a node that is down."""
+    ports = (port for port in random.sample(range(23000, 30000), 100) if not is_listening(port))
+    return [next(ports) for _ in range(count)]
 
 
 def survives_kill(chapter, *flags):
@@ -76,6 +91,7 @@ def run(tests):
             print(f"FAIL {test.__name__}")
             traceback.print_exc()
         finally:
+            kill_started()
             subprocess.run(["chmod", "-R", "u+rwx", directory], check=False)
             shutil.rmtree(directory)
     result = os.environ.get("CAIRN_RESULT")

@@ -302,6 +302,14 @@ TEST("4.5", 1, crash_while_segments_come_and_go_in_the_background_keeps_what_was
 
 static void stop_loop(void *arg) { env_stop(arg); }
 
+static void run_for_a_moment(struct env *env) {
+    struct env_timer timer;
+    env_timer_init(&timer, stop_loop, env);
+    env_timer_start(env, &timer, env_now_ns(env) + 10 * NS_PER_MS);
+    env_run(env);
+    env_timer_stop(&timer);
+}
+
 TEST("3.5", 0, full_disk_under_a_log_on_the_loop_is_said_by_wal_writable_and_passes) {
     struct loop_world loop = {0};
     struct world *world = &loop.world;
@@ -318,10 +326,11 @@ TEST("3.5", 0, full_disk_under_a_log_on_the_loop_is_said_by_wal_writable_and_pas
     assert_ok(wal_append(world->wal, TYPE_RECORD, record(1, bytes), NULL, &world->error),
               &world->error);
     env_fault_clear(world->env);
-    struct env_timer timer;
-    env_timer_init(&timer, stop_loop, world->env);
-    env_timer_start(world->env, &timer, env_now_ns(world->env) + 1500 * NS_PER_MS);
-    env_run(world->env);
+    /* The log tries again after a second, and the disk may take its time. */
+    uint64_t give_up_ns = env_now_ns(world->env) + harness_limit_ms() / 2 * NS_PER_MS;
+    while (env_now_ns(world->env) < give_up_ns &&
+           (wal_writable(world->wal) != STATUS_OK || wal_synced(world->wal) <= 512))
+        run_for_a_moment(world->env);
     assert_status(STATUS_OK, wal_writable(world->wal));
     assert_true(wal_synced(world->wal) > 512);
     wal_close(world->wal);

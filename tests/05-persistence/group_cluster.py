@@ -2,8 +2,9 @@
 import os
 import signal
 import subprocess
+import time
 
-from prompt_node import BUILD, free_ports
+from prompt_node import BUILD, free_ports, is_listening, start
 
 LIMIT_S = 60  # for what a cluster does by itself: far more than it ever needs
 
@@ -27,9 +28,15 @@ class GroupCluster:
         return f"127.0.0.1:{self.ports[number]}"
 
     def start(self, number):
+        """Returns when the node listens: a client soon gives up on one that refuses connections."""
         with open(f"{self.directory}/{number + 1}.log", "a", encoding="utf-8") as log:
-            self.nodes[number] = subprocess.Popen([os.path.join(BUILD, self.chapter, "node"), *self.flags(number)],
-                                                  stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.nodes[number] = start([os.path.join(BUILD, self.chapter, "node"), *self.flags(number)],
+                                       stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        deadline = time.monotonic() + LIMIT_S
+        while not is_listening(self.ports[number]):
+            assert self.nodes[number].poll() is None, f"node {number + 1} has ended"
+            assert time.monotonic() < deadline, f"node {number + 1} does not listen"
+            time.sleep(0.005)
 
     def stop(self, number, how=signal.SIGKILL):
         self.nodes[number].send_signal(how)
