@@ -27,6 +27,7 @@ from concurrent.futures import ThreadPoolExecutor
 SUITE_LIMIT_S = float(os.environ.get("CAIRN_SUITE_LIMIT", "600"))
 UNDER = shlex.split(os.environ.get("CAIRN_UNDER", ""))
 SCRIPT_LIMIT_S = float(os.environ.get("CAIRN_SCRIPT_LIMIT", "1800"))
+SCREEN_LINES, RECALLED_LINES = 40, 12
 # Clusters whose timing matters, and scripts that fill every core by themselves.
 ALONE = ("tests/cluster/run", "tests/sql/run", "tests/exercises/run", "tests/lessons/run")
 
@@ -109,6 +110,7 @@ class Tally:
         self.build = build
         self.lock = threading.Lock()
         self.passed = self.failed = 0
+        self.failures = []
 
     def add(self, name, verdict, output, seconds):
         passed, failed, complaint = verdict
@@ -119,10 +121,17 @@ class Tally:
             print(f"{mark} {name:<44} {passed:>4} passed{f', {failed} failed' if failed else ''}"
                   f"  ({seconds:.1f} s)", flush=True)
             if failed:
-                print(output.rstrip("\n"))
-                if complaint:
-                    print(f"     {name} {complaint}")
-                sys.stdout.flush()
+                lines = output.splitlines() + ([f"     {name} {complaint}"] if complaint else [])
+                self.failures.append((name, lines))
+                print("\n".join(lines), flush=True)
+
+    def recall_failures(self):
+        """After a long run they have scrolled away, and a build server may keep only the end."""
+        for name, lines in self.failures:
+            first = next((number for number, line in enumerate(lines) if line.startswith("FAIL")), None)
+            print(f"failed above: {name}")
+            for line in lines[-RECALLED_LINES:] if first is None else lines[first:first + RECALLED_LINES]:
+                print(f"    | {line}")
 
 
 def declared(path):
@@ -176,6 +185,8 @@ def main():
         with ThreadPoolExecutor(max_workers=os.cpu_count() or 1) as pool:
             list(pool.map(in_turn, [beside] + [[job] for job in jobs if job[2]]))
         in_turn([job for job in jobs if not job[2] and job not in beside])
+    if len(jobs) > SCREEN_LINES:
+        tally.recall_failures()
     if tally.passed + tally.failed == 0:
         print("no test was found")
     print(f"{tally.passed} passed, {tally.failed} failed")
