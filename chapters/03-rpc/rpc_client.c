@@ -52,6 +52,7 @@ struct rpc_client {
     struct error last_error;
     struct env_timer pause;
     unsigned failures; /* in a row */
+    bool dialled_anew; /* during these failures */
     struct prng prng;
 
     uint64_t last_id;
@@ -339,6 +340,7 @@ static void on_ready(void *arg, const struct rpc_identity *peer) {
     struct rpc_client *client = arg;
     client->state = CLIENT_READY;
     client->failures = 0;
+    client->dialled_anew = false;
     client->peer = *peer;
     client->last_error = (struct error){0};
     while (client->queued.first) {
@@ -424,6 +426,28 @@ void rpc_client_move(struct rpc_client *client, const char *host, uint16_t port)
     set_address(client, host, port);
     client->failures = 0;
     env_timer_start(env, &client->pause, env_now_ns(env));
+}
+
+static void shorten_pause(struct rpc_client *client) {
+    struct env *env = client->context->env;
+    uint64_t soon_ns = env_now_ns(env) + client->options.backoff_min_ns;
+    if (soon_ns < client->pause.deadline_ns) env_timer_start(env, &client->pause, soon_ns);
+}
+
+/* A machine that is off does not refuse, so the dial under way may wait for its timeout. But it may
+ * as well be a good one on a slow network, and that must get its chance: hence only once. */
+static void dial_anew(struct rpc_client *client) {
+    client->dialled_anew = true;
+    rpc_link_close(client->link);
+    client->link = NULL;
+    dial(client);
+}
+
+void rpc_client_hurry(struct rpc_client *client) {
+    if (env_timer_started(&client->pause))
+        shorten_pause(client);
+    else if (client->state == CLIENT_DIALLING && client->failures > 0 && !client->dialled_anew)
+        dial_anew(client);
 }
 
 /* ---- lifetime ------------------------------------------------------------------------------- */

@@ -48,6 +48,11 @@ void rpc_client_free(struct rpc_client *client);
  * dialled. `host` NULL: it is nowhere, and nothing is dialled. */
 void rpc_client_move(struct rpc_client *client, const char *host, uint16_t port);
 
+/* There are signs that the peer is back. A pause ends after backoff_min_ns at the latest, and a
+ * dial that has had no answer begins anew, once between two connections. May be called at any
+ * rate. */
+void rpc_client_hurry(struct rpc_client *client);
+
 bool rpc_client_connected(const struct rpc_client *client);
 /* The peer's handshake; NULL unless connected. Valid until the loop's next step. */
 const struct rpc_identity *rpc_client_peer(const struct rpc_client *client);
