@@ -162,6 +162,7 @@ struct raft_event {
     /* To a follower that sleeps: when its leader's node was last heard of. 0: nobody vouches for
      * it. */
     uint64_t vouched_ns;
+    uint64_t uptime_ns; /* BORN: for how long this node has run since its last start, at least */
     struct {
         const struct raft_configuration *wanted; /* as for raft_configuration_towards */
         uint32_t size_bytes;                     /* of the entry's payload, if it has one */

@@ -7,6 +7,11 @@
  * stands begins a later one. So one member may lead it without an election, and no client notices
  * that there is a new group.
  *
+ * A member that was away is born late, and if the leader has died meanwhile the group may be
+ * waiting for its vote. That must not cost an election timeout: this group's log may hold the next
+ * split, whose group waits in turn. So the newborn may vote at once, and a pre-candidate asks it at
+ * once.
+ *
  * Invariants
  *  1. At most one member is ever told to lead from birth, once. After a restart it is a follower
  *     like the others: it may have sent entries of term 1 that it does not remember.
@@ -25,11 +30,23 @@ static void say_that_we_are_here(struct raft *raft, struct raft_update *update) 
     }
 }
 
-/* raft_step sees a new leader, and lets it begin. */
+/* A leader counts the newborn's word as an answer. To a pre-candidate it means one more voter. */
+bool raft_hear_newborn(struct raft *raft, const struct raft_message *message,
+                       struct raft_update *update) {
+    (void)update;
+    bool is_newborn = !message->reject && message->log_index == 0;
+    if (is_newborn && raft->role == RAFT_PRE_CANDIDATE) raft->election_deadline_ns = raft->now_ns;
+    return false;
+}
+
+/* raft_step sees a new leader, and lets it begin. Only before the node's start can we have promised
+ * anything (raft_pre_vote.c): a crash may have made it forget that we were born. */
 enum status raft_on_born(struct raft *raft, const struct raft_event *event,
                          struct raft_update *update) {
     assert(raft->role == RAFT_FOLLOWER && raft->vote == 0 && raft->log.count == 0);
     assert(raft->term == raft->log.start_term && raft->commit == raft->log.start_index);
+    assert(event->uptime_ns <= raft->now_ns);
+    raft->heard_ns = raft->now_ns - event->uptime_ns;
     if (event->ok) {
         raft->role = RAFT_LEADER;
         raft->leader = raft->vote = raft->node_id;

@@ -302,6 +302,7 @@ enum status raft_on_sleep_reply(struct raft *, const struct raft_message *, stru
 
 /* ---- raft_birth.c --------------------------------------------------------------------------- */
 
+bool raft_hear_newborn(struct raft *, const struct raft_message *, struct raft_update *);
 enum status raft_on_born(struct raft *, const struct raft_event *, struct raft_update *);
 enum status raft_on_committed(struct raft *, const struct raft_event *, struct raft_update *);
 

@@ -331,6 +331,7 @@ struct replica_set *replica_set_new(const struct replica_set_options *options) {
     struct replica_set *set = MEM_NEW(struct replica_set);
     set->options = *options;
     set->env = options->env;
+    set->started_ns = env_now_ns(set->env);
     if (set->options.flush_log_bytes == 0) set->options.flush_log_bytes = FLUSH_LOG_BYTES_DEFAULT;
     if (set->options.keep_log_bytes == 0) set->options.keep_log_bytes = KEEP_LOG_BYTES_DEFAULT;
     if (set->options.writes_per_turn == 0) set->options.writes_per_turn = WRITES_PER_TURN_DEFAULT;

@@ -30,7 +30,8 @@ void replica_put_birth(uint64_t group, struct write_batch *batch) {
 }
 
 void replica_begin(struct replica *replica, bool leads) {
-    struct raft_event event = {.type = RAFT_EVENT_BORN, .ok = leads};
+    uint64_t uptime_ns = env_now_ns(replica->set->env) - replica->set->started_ns;
+    struct raft_event event = {.type = RAFT_EVENT_BORN, .ok = leads, .uptime_ns = uptime_ns};
     if (replica_step(replica, &event, NULL) != STATUS_OK) assert(false);
     replica_check_leadership(replica); /* clients are waiting */
 }

@@ -166,6 +166,7 @@ struct deferred_answer {
 struct replica_set {
     struct replica_set_options options;
     struct env *env;
+    uint64_t started_ns;
     struct replica *replicas; /* all, for the start and the end */
     struct group_map by_group;
     struct replica *touched;        /* to be finished at the end of this turn */

@@ -260,6 +260,47 @@ TEST("3", 0, a_node_that_was_away_gets_the_old_range_and_the_new_one_by_snapshot
     world_close(world);
 }
 
+/* Node 3 is down, and has missed eight splits, each of the range that the one before has made. */
+static struct world *open_with_a_chain_missed(uint64_t seed) {
+    struct world *world = MEM_NEW(struct world);
+    world_open_with_spares(world, seed, 1, 1);
+    assert_status(STATUS_OK, ask_and_wait(&world->clients[0], 1, 0, true));
+    crash(world, 3);
+    sim_run(world->sim, 3 * NS_PER_S); /* the others dial it less and less often */
+    for (int key = 5; key <= 40; key += 5)
+        assert_status(STATUS_OK, split_and_wait(world, 1, key));
+    return world;
+}
+
+static bool has_the_chain(void *world) {
+    return ranges_of(world, 3) && ranges_count(ranges_of(world, 3)) == 9;
+}
+
+/* With odd seeds there are heartbeats between the nodes, as in the database. */
+TEST("3", 0, a_node_that_returns_catches_up_without_waiting_to_be_dialled_again) {
+    for (uint64_t seed = 1; seed <= 9; seed += 2) {
+        struct world *world = open_with_a_chain_missed(seed);
+        start_node(world, 3);
+        assert_true(sim_run_until(world->sim, has_the_chain, world, 250 * NS_PER_MS));
+        world_close(world);
+    }
+}
+
+/* Node 3 learns of each range only when the one before has a leader, and none can elect one without
+ * it. An election timeout for each would make four seconds. */
+TEST("3", 0, a_node_that_has_missed_a_chain_of_splits_does_not_prolong_a_failover) {
+    for (uint64_t seed = 1; seed <= 10; seed++) {
+        struct world *world = open_with_a_chain_missed(seed);
+        crash(world, leader_of(world, RANGE_ID_FIRST));
+        start_node(world, 3);
+        assert_true(sim_run_until(world->sim, has_the_chain, world, 1200 * NS_PER_MS));
+        ask(&world->clients[0], 3, KEYS - 1, false, 300 * NS_PER_MS);
+        assert_true(sim_run_until(world->sim, is_done, &world->clients[0], NS_PER_S));
+        assert_status(STATUS_OK, world->clients[0].status);
+        world_close(world);
+    }
+}
+
 /* ---- on bad days ----------------------------------------------------------------------------- */
 
 static void split_now_and_then(struct world *world) {
