@@ -123,6 +123,10 @@ uint64_t env_deadline_ns(struct env *env, uint64_t duration_ns) {
     return duration_ns < UINT64_MAX - now ? now + duration_ns : UINT64_MAX;
 }
 
+uint64_t env_next_period_ns(struct env *env, uint64_t period_ns) {
+    return (env_now_ns(env) / period_ns + 1) * period_ns;
+}
+
 uint64_t env_wall_ns(struct env *env) { return env->ops->wall_ns(env); }
 
 void env_random(struct env *env, const char *component, struct prng *out) {

@@ -39,6 +39,9 @@ struct dir_lock;
 uint64_t env_now_ns(struct env *env);
 /* env_now_ns + duration_ns, or UINT64_MAX where that would overflow ("for ever"). */
 uint64_t env_deadline_ns(struct env *env, uint64_t duration_ns);
+/* The next multiple of period_ns (> 0) after now. For chores that recur: those whose periods divide
+ * each other then share a turn, and to wake up is most of what an idle node does. */
+uint64_t env_next_period_ns(struct env *env, uint64_t period_ns);
 /* Since 1970; may jump either way. For hlc and for people. */
 uint64_t env_wall_ns(struct env *env);
 

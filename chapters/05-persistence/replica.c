@@ -303,7 +303,7 @@ static void flush_timer_fired(void *arg) {
     replica_set_maybe_flush(set);
     replica_set_give_way(set);
     replica_set_repeat_farewells(set);
-    env_timer_start(set->env, &set->flush_timer, env_now_ns(set->env) + NS_PER_S);
+    env_timer_start(set->env, &set->flush_timer, env_next_period_ns(set->env, NS_PER_S));
 }
 
 /* Its turn has an end like any other, and the lists say what is left to do. */

@@ -189,7 +189,7 @@ static void beat(void *arg) {
         if (++node->missed > patience && node->state == WATCH_VOUCHES) node->state = WATCH_SILENT;
         if (due_list(node) != NULL) begin_to_wake(set);
     }
-    env_timer_start(set->env, &set->watch.beat_timer, env_now_ns(set->env) + interval_ns);
+    env_timer_start(set->env, &set->watch.beat_timer, env_next_period_ns(set->env, interval_ns));
 }
 
 static void note_life(struct replica_set *set, struct watched_node *node, uint64_t life) {

@@ -89,7 +89,8 @@ static void look(void *arg) {
         log_info(env_log(colocation->env), "colocation",
                  "gives leaderships to the clock's leader heir=%" PRIu64 " groups=%zu",
                  colocation->home, moves);
-    env_timer_start(colocation->env, &colocation->timer, now_ns + LOOK_INTERVAL_NS);
+    env_timer_start(colocation->env, &colocation->timer,
+                    env_next_period_ns(colocation->env, LOOK_INTERVAL_NS));
 }
 
 void colocation_set_gate(struct colocation *colocation, bool (*allows)(void *arg, uint64_t node_id),

@@ -170,7 +170,7 @@ static void look(void *arg) {
     struct env *env = splitter->options.env;
     if (splitter->state == LOAD_SPLITTER_WATCHES) keep_watch(splitter);
     if (splitter->state == LOAD_SPLITTER_WAITS) watch_next_busy_range(splitter);
-    env_timer_start(env, &splitter->look, env_deadline_ns(env, LOOK_INTERVAL_NS));
+    env_timer_start(env, &splitter->look, env_next_period_ns(env, LOOK_INTERVAL_NS));
 }
 
 /* ---- life ----------------------------------------------------------------------------------- */

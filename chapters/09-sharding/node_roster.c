@@ -160,7 +160,7 @@ static void keep_contacts(struct node_roster *roster) {
 static void look(void *arg) {
     struct node_roster *roster = arg;
     keep_contacts(roster);
-    env_timer_start(roster->env, &roster->look, env_deadline_ns(roster->env, LOOK_INTERVAL_NS));
+    env_timer_start(roster->env, &roster->look, env_next_period_ns(roster->env, LOOK_INTERVAL_NS));
 }
 
 /* ---- the registry --------------------------------------------------------------------------- */

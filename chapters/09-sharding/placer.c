@@ -404,7 +404,8 @@ static void look(void *arg) {
         end_round(placer, placer_steps_drop_plan(placer->steps));
     if (placer->state == PLACER_WAITS) begin_round_if_due(placer);
     watch_registry(placer);
-    env_timer_start(placer->options.env, &placer->look, now_ns + LOOK_INTERVAL_NS);
+    env_timer_start(placer->options.env, &placer->look,
+                    env_next_period_ns(placer->options.env, LOOK_INTERVAL_NS));
 }
 
 /* ---- life ----------------------------------------------------------------------------------- */

@@ -68,7 +68,8 @@ static void publish_news(void *arg) {
         agenda_add(range, CHORE_PUBLISH); /* the call may fail */
     }
     if (page->count == 0) {
-        schedule(publisher, &publisher->publish, LOOK_INTERVAL_NS);
+        env_timer_start(publisher->env, &publisher->publish.timer,
+                        env_next_period_ns(publisher->env, LOOK_INTERVAL_NS));
         return;
     }
     buf_clear(&publisher->publish.payload);

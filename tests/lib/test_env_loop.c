@@ -70,6 +70,14 @@ TEST("1", 0, a_timer_never_fires_early) {
     finish("");
 }
 
+TEST("1", 0, the_next_period_begins_at_a_multiple_and_within_one_period) {
+    start();
+    uint64_t before = env_now_ns(env), next = env_next_period_ns(env, 50 * NS_PER_MS);
+    assert_int_equal(0, next % (50 * NS_PER_MS));
+    assert_true(before < next && next <= env_now_ns(env) + 50 * NS_PER_MS);
+    finish("");
+}
+
 TEST("1", 0, a_stopped_timer_does_not_fire_and_a_restarted_one_fires_once) {
     start();
     struct env_timer stopped, restarted, last;
