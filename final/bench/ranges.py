@@ -66,14 +66,13 @@ def commit(cluster, _options):
     print(f"median of two rows in one range {one:.0f} us, in two ranges {two:.0f} us: {two / one:.2f} times")
 
 
-def watch_idle(cluster, seconds):
-    time.sleep(10)
+def watch_idle(cluster, when, seconds):
     messages, before = counter(cluster, "raft_messages_sent"), [cpu_s(node) for node in cluster.nodes]
     time.sleep(seconds)
     shares = [f"{(cpu_s(node) - then) / seconds:.2%}" for node, then in zip(cluster.nodes, before)]
     messages = counter(cluster, "raft_messages_sent") - messages
     memory = [memory_kib(node) for node in cluster.nodes]
-    print(f"{len(cluster.ranges())} ranges: {messages / seconds:.0f} messages a second, of a core {', '.join(shares)}, "
+    print(f"{len(cluster.ranges())} ranges, {when}: {messages / seconds:.0f} messages a second, of a core {', '.join(shares)}, "
           f"memory {', '.join(f'{kib >> 10} MiB' for kib in memory)}")
     return memory
 
@@ -88,11 +87,14 @@ def idle(cluster, options):
 
     with cluster[1].connect() as connection:
         connection.query(f"INSERT INTO t SELECT id, '' FROM generate_series(1, {options.ranges}) id")
-    few = watch_idle(cluster, 10)
+    time.sleep(10)
+    few = watch_idle(cluster, "soon after the last write", 10)
     for key in range(3, options.ranges + 1):
         until("a split", lambda: cluster.cairn("range", "split", f"/101/1/{key}")[0] == 0)
     leader = await_leaders_together(cluster)
-    many = watch_idle(cluster, 60)
+    time.sleep(10)
+    watch_idle(cluster, "in the first minute", 60)  # each new range still has to look at its records, which wakes the clock
+    many = watch_idle(cluster, "in the next two", 120)
     print("a range takes", ", ".join(f"{(now - then) / options.ranges:.1f} KiB" for now, then in zip(many, few)))
     report_count("while they sleep", leader)
     with leader.connect(timeout_s=300) as connection:
