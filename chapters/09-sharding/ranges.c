@@ -219,6 +219,8 @@ struct kv_ranges *ranges_routes(struct ranges *ranges) {
 
 size_t ranges_count(const struct ranges *ranges) { return ranges->count; }
 
+bool ranges_are_erasing(const struct ranges *ranges) { return ranges->erasing != NULL; }
+
 const struct local_range *ranges_at(const struct ranges *ranges, size_t i) {
     return &ranges->all[i]->seen;
 }

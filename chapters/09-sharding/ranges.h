@@ -99,6 +99,8 @@ struct local_range {
 };
 
 size_t ranges_count(const struct ranges *ranges);
+/* A replica that has gone, and is no longer counted, still has keys in the engine. */
+bool ranges_are_erasing(const struct ranges *ranges);
 /* Ascending by id. */
 const struct local_range *ranges_at(const struct ranges *ranges, size_t i);
 /* NULL: this node has no replica of it. */

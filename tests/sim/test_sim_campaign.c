@@ -77,11 +77,12 @@ TEST("1", 0, histories_that_once_went_wrong_go_right) {
     }
 }
 
-/* A PREPARE was refused, and that was recorded, by a range from which a split had taken its key. */
-TEST("1", 0, a_history_that_once_went_wrong_among_hundreds_of_ranges_goes_right) {
+TEST("1", 0, histories_that_once_went_wrong_among_small_ranges_go_right) {
     TEST_LIMIT(600000);
     setenv("CAIRN_RANGE_SIZE", "256", 1);
+    /* a refusal of a PREPARE is recorded by a range from which a split has taken its key */
     run(7);
+    run(13); /* it ends in the middle of a merge */
 }
 
 TEST("1", 0, the_same_seed_gives_the_same_campaign) {
