@@ -127,7 +127,7 @@ static bool on_message(struct pg_connection *connection, const struct pg_message
 static void converse(struct pg_connection *connection) {
     struct sql_error error;
     sql_error_clear(&error);
-    for (unsigned count = 1;; count++) {
+    for (;;) {
         struct pg_message message;
         enum status status = pg_read_message(connection, &message, &error);
         if (status == STATUS_CLOSED) return;
@@ -140,8 +140,10 @@ static void converse(struct pg_connection *connection) {
         }
         if (pg_write_some(connection) == STATUS_CLOSED) return;
         if (!connection->at_work && connection->farewell.sqlstate[0]) return;
+        if (++connection->in_a_row < MESSAGES_PER_SLICE) continue;
+        connection->in_a_row = 0;
         /* CANCELLED: a cancel request that came too late. */
-        if (count % MESSAGES_PER_SLICE == 0 && co_yield() != STATUS_OK) continue;
+        if (co_yield() != STATUS_OK) continue;
     }
 }
 

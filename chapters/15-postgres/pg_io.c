@@ -106,6 +106,7 @@ static enum status await_input(struct pg_connection *connection, size_t have, si
         /* CANCELLED: a cancel request that came between two statements has nothing to end. */
         if (co_await() != STATUS_OK) continue;
     }
+    connection->in_a_row = 0;
     connection->awaiting = PG_AWAIT_NOTHING;
     if (!connection->stream || connection->ending) return STATUS_CLOSED;
     return stopped(connection) ? STATUS_CANCELLED : STATUS_OK;

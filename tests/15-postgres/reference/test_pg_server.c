@@ -703,3 +703,47 @@ TEST("4", 4, client_that_does_not_read_holds_up_nobody_else) {
     pg_peer_deinit(&other);
     end(&c);
 }
+
+struct first_answers {
+    const struct pg_peer *peer;
+    size_t count;
+};
+
+static bool note_first_answers(void *arg) {
+    struct first_answers *first = arg;
+    first->count = first->peer->ready_count;
+    return first->count > 0;
+}
+
+/* Sends so many queries at once. Returns how many are answered before the server first lets
+ * anybody else run. */
+static size_t answered_in_one_turn(struct conversation *c, size_t query_count) {
+    struct buf expected = BUF_INIT;
+    for (size_t i = 0; i < query_count; i++) {
+        pg_send_query(&c->out, SQL(""));
+        buf_append_string(&expected, "I\nZ I\n");
+    }
+    pg_peer_send(&c->peer, &c->out);
+    struct first_answers first = {.peer = &c->peer};
+    pg_fixture_run(&c->fixture, note_first_answers, &first);
+    buf_append_byte(&expected, 0);
+    pg_peer_expect(&c->peer, (const char *)expected.data);
+    buf_deinit(&expected);
+    return first.count;
+}
+
+TEST("4", 0, a_long_pipeline_lets_others_run) {
+    struct conversation c;
+    begin(&c);
+    assert_in_range(answered_in_one_turn(&c, 500), 1, 100);
+    end(&c);
+}
+
+/* It may hold locks that others wait for. */
+TEST("4", 0, a_client_that_waits_for_its_answers_is_never_put_off) {
+    struct conversation c;
+    begin(&c);
+    for (int i = 0; i < 100; i++)
+        assert_int_equal(5, answered_in_one_turn(&c, 5));
+    end(&c);
+}
