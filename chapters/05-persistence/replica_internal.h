@@ -88,6 +88,7 @@ struct node_watch {
 };
 
 struct node_pace {
+    uint64_t beat_ns;    /* our last heartbeat */
     uint64_t late_beats; /* in a row */
     uint64_t behind_until_ns;
     unsigned heartbeats, elections; /* ticks that are left until refill_ns */
@@ -310,7 +311,7 @@ bool replica_set_hears(const struct replica_set *set, uint64_t node_id);
 
 /* replica_pace.c */
 /* The node sends its heartbeat now. */
-void replica_pace_note_beat(struct replica_set *set, uint64_t due_ns);
+void replica_pace_note_beat(struct replica_set *set);
 bool replica_pace_is_behind(const struct replica_set *set);
 /* Its timer has fired. True: the node has no time for that now, and the timer is set anew. */
 bool replica_pace_defers_tick(struct replica *replica);

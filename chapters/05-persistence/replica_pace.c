@@ -19,11 +19,13 @@ enum { HEARTBEAT_TICKS = 32, ELECTION_TICKS = 4 };
 enum { LATE_BEATS = 3 };
 
 /* The node's own heartbeat (replica_sleep.c) shows how long the turns of the loop have become. It
- * is late when the next one would be due already. */
-void replica_pace_note_beat(struct replica_set *set, uint64_t due_ns) {
+ * is late two intervals after the one before. Its timer is no measure: after a late one that is due
+ * early. */
+void replica_pace_note_beat(struct replica_set *set) {
     struct node_pace *pace = &set->pace;
     uint64_t now_ns = env_now_ns(set->env);
-    bool is_late = now_ns > due_ns + set->options.heartbeat_interval_ns;
+    bool is_late = now_ns - pace->beat_ns > 2 * set->options.heartbeat_interval_ns;
+    pace->beat_ns = now_ns;
     pace->late_beats = is_late ? pace->late_beats + 1 : 0;
     if (pace->late_beats >= LATE_BEATS || (is_late && replica_pace_is_behind(set)))
         pace->behind_until_ns = now_ns + 4 * set->options.election_timeout_ns;

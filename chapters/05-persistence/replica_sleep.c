@@ -180,7 +180,7 @@ static void beat(void *arg) {
     struct replica_set *set = arg;
     uint64_t interval_ns = set->options.heartbeat_interval_ns;
     uint64_t patience = (set->options.election_timeout_ns + interval_ns - 1) / interval_ns;
-    replica_pace_note_beat(set, set->watch.beat_timer.deadline_ns);
+    replica_pace_note_beat(set);
     forget_unshared(set);
     if (set->watch.nodes == NULL) return;
     for (struct watched_node *node = set->watch.nodes; node != NULL; node = node->next) {

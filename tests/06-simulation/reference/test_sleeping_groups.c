@@ -7,8 +7,10 @@
 #include <stdlib.h>
 
 #include "codec.h"
+#include "env_sim_impl.h"
 #include "many_groups.h"
 #include "mem.h"
+#include "replica_internal.h"
 #include "sim_fixture.h"
 
 enum { NODES = 3, GROUPS = 40, CLIENTS = 4 };
@@ -295,4 +297,33 @@ TEST("4", 0, slow_nodes_come_to_rest_after_one_of_them_was_away) {
     sim_run(world->sim, NS_PER_S);
     power_on(world, 1);
     expect_rest(world);
+}
+
+struct delay {
+    struct sim_machine *machine;
+    uint64_t turn_ns;
+};
+
+static void dawdle(void *arg) {
+    const struct delay *delay = arg;
+    delay->machine->busy_until_ns += delay->turn_ns;
+}
+
+/* Whether node 1 takes itself for behind after three seconds in which each turn takes so long. */
+static bool is_behind_after(struct world *world, uint64_t turn_ns) {
+    struct delay delay = {world->sim->machines[1], turn_ns};
+    struct env_turn_hook hook = {.callback = dawdle, .arg = &delay};
+    env_turn_hook_add(sim_env(world->sim, 1), &hook);
+    sim_run(world->sim, 3 * NS_PER_S);
+    env_turn_hook_remove(sim_env(world->sim, 1), &hook);
+    return replica_pace_is_behind(replica_at(world, 1, 1)->set);
+}
+
+TEST("4", 0, a_node_is_behind_only_while_its_turns_take_two_heartbeat_intervals) {
+    struct world *world = new_world(1, 1);
+    sim_run(world->sim, 3 * NS_PER_S);
+    assert_false(is_behind_after(world, 90 * NS_PER_MS));
+    assert_true(is_behind_after(world, 120 * NS_PER_MS));
+    assert_false(is_behind_after(world, 60 * NS_PER_MS));
+    free_world(world);
 }
