@@ -70,19 +70,22 @@ static enum status await_while_healthy(struct cli_ask *ask, const char *host, ui
     return cli_ask_await(ask, error);
 }
 
-/* A leader would hand its range over, and then wait in vain for a node that does not exist. */
+static uint64_t heir_of(const struct question *transfer) {
+    return ((const Cairn__RangeTransfer *)transfer->message)->node_id;
+}
+
+/* A leader would hand its range over, and then wait in vain for a node that does not exist. And an
+ * heir that is not on the list cannot be asked, which must not pass for its consent. */
 static enum status check_target(const struct question *question, const struct cli_nodes *nodes,
                                 struct error *error) {
-    if (question->method != METHOD_RANGE_MOVE) return STATUS_OK;
-    uint64_t id = ((const Cairn__RangeMove *)question->message)->add_node;
+    bool moves = question->method == METHOD_RANGE_MOVE;
+    if (!moves && question->audience != THE_HEIR) return STATUS_OK;
+    uint64_t id =
+        moves ? ((const Cairn__RangeMove *)question->message)->add_node : heir_of(question);
     for (size_t i = 0; i < nodes->count; i++)
         if (nodes->items[i].id == id) return STATUS_OK;
     return error_set(error, STATUS_NOT_FOUND, "there is no node %" PRIu64 "; see cairn node list",
                      id);
-}
-
-static uint64_t heir_of(const struct question *transfer) {
-    return ((const Cairn__RangeTransfer *)transfer->message)->node_id;
 }
 
 /* Replies are appended: protobuf reads them as one message with the lists of all. */

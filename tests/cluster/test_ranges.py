@@ -1,7 +1,9 @@
 """Ranges, as people see them: cut by hand and by size, while clients write and nodes are killed."""
+import contextlib
 import os
 import signal
 import socket
+import threading
 import time
 
 from check import equal, say, test, within
@@ -120,3 +122,36 @@ def a_transfer_succeeds_only_if_the_heir_has_taken_over():
         code, text = cluster.cairn("range", "transfer", tables, 3)
         equal(1, code, text)
         within(text, "node 3", f"range {tables}")
+
+
+def answer_as_before(listener, port):
+    """Passes the first connection on to the node at `port`, and gives all later ones the answer that this one got."""
+    said = []
+    while True:
+        try:
+            client = listener.accept()[0]
+        except OSError:
+            return
+        with client, socket.create_connection(("127.0.0.1", port)) as node, contextlib.suppress(ConnectionError):
+            for turn in range(2):  # the handshake, and one call
+                question = client.recv(65536)
+                if turn == len(said):
+                    node.sendall(question)
+                    said.append(node.recv(65536))
+                client.sendall(said[turn])
+            client.recv(1)
+
+
+@test
+def a_transfer_does_not_take_an_heir_for_the_leader_without_having_asked_it():
+    with Cluster(flags=["--placed-by-hand", "--leaders-apart"]) as cluster, socket.create_server(("127.0.0.1", cluster.port + 4)) as stale:
+        threading.Thread(target=answer_as_before, args=(stale, cluster.port), daemon=True).start()
+        tables = cluster.ranges()[-1]["range"]
+        cluster.leader()
+        transfer = [CAIRN, "range", "transfer", f"--port={cluster.port + 4}", "--nodes=1", tables, 4]
+        within(run_program(transfer)[1], "there is no node 4")  # from now on the list of nodes is this one
+        cluster.add()
+        equal(0, cluster.cairn("range", "move", tables, cluster.leader().number % 3 + 1, 4)[0])
+        cluster[4].process.send_signal(signal.SIGSTOP)
+        code, text = run_program(transfer)
+        equal(1, code, text)
