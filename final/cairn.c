@@ -111,6 +111,7 @@ static int parse_flags(int argc, char **argv, struct cli_options *options) {
             pass_on(&flags[index], optarg, options);
             break;
         case 'c':
+            if (options->sql) return usage_error("%s", "give -c once, with ; between statements");
             options->sql = optarg;
             break;
         case 'f':
@@ -129,27 +130,28 @@ static int parse_flags(int argc, char **argv, struct cli_options *options) {
 
 struct command {
     const char *name, *action; /* "cluster", "start" */
+    int arguments_max;
     int (*run)(const struct cli_options *options);
 };
 
 static const struct command commands[] = {
-    {"cluster", "start", cli_cluster_start},
-    {"cluster", "add", cli_cluster_add},
-    {"cluster", "restart", cli_cluster_restart},
-    {"cluster", "stop", cli_cluster_stop},
-    {"cluster", "status", cli_cluster_status},
-    {"cluster", "wait", cli_cluster_wait},
-    {"sql", NULL, cli_sql},
-    {"status", NULL, cli_status},
-    {"node", "list", cli_node_list},
-    {"node", "drain", cli_node_drain},
-    {"node", "remove", cli_node_remove},
-    {"node", "resume", cli_node_resume},
-    {"range", "list", cli_range_list},
-    {"range", "split", cli_range_split},
-    {"range", "transfer", cli_range_transfer},
-    {"range", "merge", cli_range_merge},
-    {"range", "move", cli_range_move},
+    {"cluster", "start", 0, cli_cluster_start},
+    {"cluster", "add", 0, cli_cluster_add},
+    {"cluster", "restart", 0, cli_cluster_restart},
+    {"cluster", "stop", 0, cli_cluster_stop},
+    {"cluster", "status", 0, cli_cluster_status},
+    {"cluster", "wait", 0, cli_cluster_wait},
+    {"sql", NULL, 0, cli_sql},
+    {"status", NULL, 0, cli_status},
+    {"node", "list", 0, cli_node_list},
+    {"node", "drain", 1, cli_node_drain},
+    {"node", "remove", 1, cli_node_remove},
+    {"node", "resume", 1, cli_node_resume},
+    {"range", "list", 0, cli_range_list},
+    {"range", "split", 1, cli_range_split},
+    {"range", "transfer", 2, cli_range_transfer},
+    {"range", "merge", 2, cli_range_merge},
+    {"range", "move", 3, cli_range_move},
 };
 
 static int refuse_command(const char *name) {
@@ -184,7 +186,10 @@ int main(int argc, char **argv) {
         bool matches = command->action == NULL
                            ? action == NULL
                            : action != NULL && strcmp(command->action, action) == 0;
-        if (matches) return command->run(&options);
+        if (!matches) continue;
+        int end = optind + 2 + command->arguments_max;
+        if (end < argc) return usage_error("unexpected argument \"%s\"", argv[end]);
+        return command->run(&options);
     }
     return refuse_command(name);
 }

@@ -20,7 +20,7 @@
 #define HAND_OVER_NS (200 * NS_PER_MS)
 #define TAKE_OVER_NS NS_PER_S /* after an election timeout a leader gives up on its heir */
 #define LOOK_INTERVAL_NS (10 * NS_PER_MS)
-enum { MOVE_ROUNDS = 5, TRANSFER_ROUNDS = 3 };
+enum { LEADER_ROUNDS = 5, TRANSFER_ROUNDS = 3 };
 
 bool cli_parse_number(const char *text, unsigned long max, unsigned long *out) {
     char *end;
@@ -121,14 +121,15 @@ static enum status ask_nodes(struct rpc_context *rpc, const struct cli_options *
     return best->status;
 }
 
-/* A leader whose own replica is to go hands over, perhaps to a node that we have asked. */
-static enum status ask_to_move(struct rpc_context *rpc, const struct cli_options *options,
-                               const struct question *move, struct buf *reply,
-                               struct error *error) {
-    enum status status = ask_nodes(rpc, options, move, reply, error);
-    for (int round = 1; status == STATUS_NOT_LEADER && round < MOVE_ROUNDS; round++) {
+/* The range may be changing hands, perhaps to a node that we have asked already: a leader whose own
+ * replica is to go hands over, and so does one that is called back to the clock's node. */
+static enum status ask_leader(struct rpc_context *rpc, const struct cli_options *options,
+                              const struct question *question, struct buf *reply,
+                              struct error *error) {
+    enum status status = ask_nodes(rpc, options, question, reply, error);
+    for (int round = 1; status == STATUS_NOT_LEADER && round < LEADER_ROUNDS; round++) {
         cli_pause(rpc->env, HAND_OVER_NS);
-        status = ask_nodes(rpc, options, move, reply, error);
+        status = ask_nodes(rpc, options, question, reply, error);
     }
     return status;
 }
@@ -141,7 +142,7 @@ static enum status ask_to_transfer(struct rpc_context *rpc, const struct cli_opt
     struct question to_heir = *transfer;
     to_heir.audience = THE_HEIR;
     for (int round = 0; round < TRANSFER_ROUNDS; round++) {
-        TRY(ask_nodes(rpc, options, transfer, reply, error));
+        TRY(ask_leader(rpc, options, transfer, reply, error));
         uint64_t give_up_ns = env_now_ns(rpc->env) + TAKE_OVER_NS;
         while (env_now_ns(rpc->env) < give_up_ns) {
             if (ask_nodes(rpc, options, &to_heir, reply, error) == STATUS_OK) return STATUS_OK;
@@ -176,7 +177,7 @@ static int ask(const struct cli_options *options, const struct question *questio
     rpc_context_init(&rpc, env, metrics);
     enum status status;
     if (question->method == METHOD_RANGE_MOVE)
-        status = ask_to_move(&rpc, options, question, reply, &error);
+        status = ask_leader(&rpc, options, question, reply, &error);
     else if (question->method == METHOD_RANGE_TRANSFER)
         status = ask_to_transfer(&rpc, options, question, reply, &error);
     else

@@ -37,6 +37,11 @@ def people_cut_a_range_where_they_like():
             within(text, "cairn: ")
         for words in (["range"], ["range", "foo"]):
             within(cluster.cairn(*words)[1], "range takes one of: list split transfer")
+        for words in (["range", "split", f"/{FIRST_TABLE}/1/8", "9"], ["range", "transfer", left["range"], 1, 9], ["range", "list", 9]):
+            code, text = cluster.cairn(*words)
+            equal(2, code, text)
+            within(text, 'unexpected argument "9"')
+        within(cluster.cairn("sql", "-c", "SELECT 1", "-c", "SELECT 2")[1], "give -c once")
         within(cluster.cairn("status")[1], "replicas up")
         equal("1,2,3", right["nodes"])
         code, text = cluster.cairn("range", "merge", right["range"], "99")
