@@ -67,3 +67,14 @@ TEST("8", 0, the_birth_of_another_makes_a_pre_candidate_ask_again_but_no_followe
     assert_int_equal(2, pre_votes_after_birth_of_another(&f));
     fixture_free(&f);
 }
+
+/* The votes are on their way: to begin again would throw them away. */
+TEST("8", 0, the_birth_of_another_does_not_cost_a_candidate_its_election) {
+    struct fixture f = newborn(1000 * MS);
+    struct raft_message vote = {.type = RAFT_MESSAGE_VOTE_REPLY, .from = 3, .term = 2};
+    fixture_become_candidate(&f);
+    assert_int_equal(0, pre_votes_after_birth_of_another(&f));
+    assert_status(STATUS_OK, fixture_receive(&f, vote));
+    assert_role(&f, RAFT_LEADER, 2);
+    fixture_free(&f);
+}
