@@ -5,7 +5,7 @@ import time
 import pgwire
 from check import equal, say, test
 from processes import SLOW, until
-from test_bad_input import Ballast, disk_full, unharmed
+from test_bad_input import MIB, Ballast, disk_full, unharmed
 from test_basic import metric
 
 RETENTION_S = 20
@@ -67,3 +67,21 @@ def drop_when_full(cluster, disks):
         fill_up(cluster[1], 0)
         connection.query("DROP TABLE many")
     until("the rows are swept", lambda: sum(metric(node, "cairn_sql_swept_rows_total") for node in cluster.nodes) == 2500, 30 * SLOW, 0.2)
+
+
+@test
+def a_transfer_to_a_node_without_room_is_not_reported_as_done():
+    disk_full((None, None, 250), a_transfer_to_a_node_without_room, flags=["--leaders-apart"])
+
+
+def a_transfer_to_a_node_without_room(cluster, disks):
+    """Node 3 answers and keeps up, so the leader begins to hand over whenever it is asked. But it declines to lead."""
+    tables = cluster.ranges()[-1]["range"]
+    until("node 1 leads", lambda: cluster.cairn("range", "transfer", tables, 1)[0] == 0)
+    room = os.statvfs(disks[2])
+    Ballast(disks[2], room.f_bavail * room.f_frsize // MIB - 8)  # less is left than an engine keeps in reserve
+
+    def refused():  # until node 3 has looked at its disk it takes over, and then gives way again
+        code, text = cluster.cairn("range", "transfer", tables, 3)
+        return code == 1 and f"node 3 has not taken over range {tables}" in text
+    until("the transfer is refused", refused)
