@@ -479,14 +479,16 @@ static void check_node(struct campaign *campaign, struct sim_client *client, uin
 }
 
 /* Of its i-th range; 0: it is not that far, or its engine may hold more than the index says: a
- * leader applies decisions early, and what a merge has left of a range is erased a little later. */
+ * leader applies decisions early, a committed batch may be written in portions, and what a merge
+ * has left of a range is erased a little later. */
 static uint64_t applied_at(const struct campaign *campaign, uint64_t node, size_t i) {
     struct cairn_node *running = sim_node(campaign->cluster->sim, node);
     struct ranges *ranges = running ? cairn_node_ranges(running) : NULL;
     if (ranges == NULL || ranges_count(ranges) <= i || ranges_are_erasing(ranges)) return 0;
     const struct local_range *range = ranges_at(ranges, i);
     if (store_status(range->store).undecided > 0) return 0;
-    return replica_raft_status(range->replica).applied;
+    struct raft_status raft = replica_raft_status(range->replica);
+    return raft.applied == raft.commit ? raft.applied : 0;
 }
 
 static bool all_applied(void *arg) {

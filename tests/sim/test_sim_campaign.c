@@ -66,6 +66,7 @@ TEST("1", 0, clients_never_see_what_faults_do_underneath) {
 /* Each history here has gone wrong once, and has something that few others have. */
 static const uint64_t kept_seeds[] = {
     3,   /* the states of all groups outgrow a segment of the log */
+    194, /* it ends between two portions of a batch */
     196, /* a node stops while its sweeper is about to commit */
 };
 
