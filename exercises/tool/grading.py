@@ -16,7 +16,7 @@ from chapter import BUILD, ROOT, read, write
 from overlay import CORES, plain_environment
 
 LIMIT_MS, LIMIT_FACTOR = 2000, 20  # of a test: the factor times what the reference takes; at least this
-PATIENCE = 0.7         # the part of its limit after which a red test may only have been too slow
+PATIENCE = 0.7         # the part of its limit after which a red test may only have been too slow: below harness_patience_ms
 PATIENT_MS = 30000     # a limit that no test of the reference reaches, however busy the machine is
 CHECKED_FACTOR = 4     # slower when memory is checked
 HUNG_MAX = 6           # so many that did not end: the others need not be waited for

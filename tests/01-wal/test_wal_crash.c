@@ -327,7 +327,7 @@ TEST("3.5", 0, full_disk_under_a_log_on_the_loop_is_said_by_wal_writable_and_pas
               &world->error);
     env_fault_clear(world->env);
     /* The log tries again after a second, and the disk may take its time. */
-    uint64_t give_up_ns = env_now_ns(world->env) + harness_limit_ms() / 2 * NS_PER_MS;
+    uint64_t give_up_ns = env_now_ns(world->env) + harness_patience_ms() * NS_PER_MS;
     while (env_now_ns(world->env) < give_up_ns &&
            (wal_writable(world->wal) != STATUS_OK || wal_synced(world->wal) <= 512))
         run_for_a_moment(world->env);

@@ -112,7 +112,7 @@ void fixture_await(struct fixture *fixture, bool (*until)(void *arg), void *arg,
     if (until(arg)) return;
     fixture->until = until;
     fixture->until_arg = arg;
-    uint64_t patience_ns = harness_limit_ms() * NS_PER_MS / 4 * 3;
+    uint64_t patience_ns = harness_patience_ms() * NS_PER_MS;
     env_timer_start(fixture->env, &fixture->guard, env_now_ns(fixture->env) + patience_ns);
     env_run(fixture->env);
     env_timer_stop(&fixture->guard);

@@ -110,8 +110,9 @@ void harness_limit(unsigned limit_ms) {
     if (harness.report) harness.report->limit_ms = limit_scaled(limit_ms);
 }
 
-unsigned harness_limit_ms(void) {
-    return harness.report ? harness.report->limit_ms : limit_scaled(DEFAULT_LIMIT_MS);
+unsigned harness_patience_ms(void) {
+    unsigned limit_ms = harness.report ? harness.report->limit_ms : limit_scaled(DEFAULT_LIMIT_MS);
+    return limit_ms / 4 * 3;
 }
 
 bool harness_sanitized(void) { return slowed_down; }

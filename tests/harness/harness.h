@@ -62,8 +62,9 @@ void harness_register(struct harness_test *test);
 /* First statement of a test that needs more (or wants less) time than the default. */
 #define TEST_LIMIT(limit_ms) harness_limit((limit_ms))
 void harness_limit(unsigned limit_ms);
-/* The limit in force: who waits for something gives up before it, and says for what. */
-unsigned harness_limit_ms(void);
+/* How long a test may wait for something. It is less than the limit in force, so that the test can
+ * say what has not come, and so close to it that the grader tries again with more time. */
+unsigned harness_patience_ms(void);
 
 /* A fresh, empty directory (absolute path, valid until the test ends). Removed if the test
  * passes; kept, and named, if it fails. */
