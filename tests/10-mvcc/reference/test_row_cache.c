@@ -252,7 +252,9 @@ TEST("5", 0, the_past_and_the_present_do_not_get_each_others_rows) {
 static void expect_a_write_beside_a_page_to_be_seen(unsigned others) {
     struct fixture fixture;
     start_with_digester(&fixture);
-    struct listing slow = {.timestamp = write_key(&fixture, "a", "1"), .page_rows = 100};
+    hlc_timestamp first = write_key(&fixture, "a", "1");
+    /* The two pages do not overlap, or the one that ends first would keep the other one out. */
+    struct listing slow = {.end = "x", .timestamp = first, .page_rows = 100};
     struct listing other = {.start = "x", .page_rows = 100},
                    again = {.start = "a", .page_rows = 100};
     Cairn__KvScan scan = request_of(&slow), elsewhere = request_of(&other);

@@ -2,6 +2,8 @@
 #include <stdio.h>
 
 #include "harness.h"
+#include "leader_internal.h"
+#include "rpc.h"
 #include "txn_fixture.h"
 
 /* Runs the body of a test as one coroutine on a fresh node. */
@@ -407,6 +409,30 @@ TXN_TEST("6", 0, the_write_buffer_has_a_limit) {
     assert_status(STATUS_TOO_LARGE, status);
     assert_int_equal(4, writes); /* the fourth would be over 64 MiB with its key */
     txn_free(txn);
+}
+
+/* ---- on a lane ------------------------------------------------------------------------------ */
+
+/* The recent writes belong to the loop. Two threads in them would go wrong only now and then. */
+TEST("6", 0, a_rehearsed_commit_leaves_the_recent_writes_alone) {
+    struct leader_commands commands = {.recent = recent_writes_new(8)};
+    struct command command = {.context = &commands};
+    struct write_batch batch;
+    struct evaluation rehearsal = {
+        .command = &command, .term = 1, .batch = &batch, .rehearsal = true};
+    Cairn__TxnWrite write = CAIRN__TXN_WRITE__INIT, *writes[] = {&write};
+    Cairn__TxnCommit commit = CAIRN__TXN_COMMIT__INIT;
+    write.key = rpc_bytes(SLICE_LITERAL("k"));
+    commit.writes = writes;
+    commit.n_writes = ARRAY_LEN(writes);
+    write_batch_init(&batch);
+
+    leader_write_all(&rehearsal, &commit, 100);
+
+    assert_true(write_batch_encoded(&batch).len > 0);
+    assert_int_equal(0, recent_writes_newest(commands.recent, SLICE_LITERAL("k")));
+    write_batch_deinit(&batch);
+    recent_writes_free(commands.recent);
 }
 
 /* ---- a node that stops ---------------------------------------------------------------------- */
