@@ -12,6 +12,7 @@ struct bench {
     const char *rest;    /* what it has not given yet */
     uint32_t asked;      /* how often it was asked */
     bool ended;
+    bool runs_out_of_memory; /* at the second batch: at the first, expressions would notice */
     uint16_t selected[SQL_BATCH_ROWS];
     struct sql_plan *plan;
     struct buf rows;
@@ -28,6 +29,7 @@ static enum status give_batch(void *context, struct arena *arena, struct sql_bat
     (void)arena, (void)error;
     if (b->ended) fail_bench(b, "%s", "asks its input again after the input has said NULL");
     b->asked++;
+    if (b->runs_out_of_memory && b->asked == 2) b->f.memory.limit_bytes = 1;
     for (bool hidden = false; *b->rest && *b->rest != ']';) {
         char *end;
         if (strchr("[( )", *b->rest)) {
@@ -171,9 +173,9 @@ TEST("1.1", 0, an_error_in_a_projection_ends_the_statement) {
 
 TEST("1.1", 3, a_projection_ends_a_statement_that_is_over_its_memory) {
     struct bench b;
-    begin(&b, "SELECT a * 10, with a budget of one byte", "[1 2]");
+    begin(&b, "SELECT a * 10, over its budget at the second batch", "[1 2] [3 4]");
     project(&b, a_with(&b, "*", 10), NULL);
-    b.f.memory.limit_bytes = 1;
+    b.runs_out_of_memory = true;
     expect_error(&b, "out of memory");
     end(&b);
 }
@@ -215,9 +217,9 @@ TEST("1.2", 5, a_filter_protects_the_division_above_it) {
 
 TEST("1.2", 3, a_filter_ends_a_statement_that_is_over_its_memory) {
     struct bench b;
-    begin(&b, "SELECT a WHERE a > 4, with a budget of one byte", "[1 2]");
+    begin(&b, "SELECT a WHERE a > 4, over its budget at the second batch", "[1 2] [3 4]");
     filter(&b, a_with(&b, ">", 4));
-    b.f.memory.limit_bytes = 1;
+    b.runs_out_of_memory = true;
     expect_error(&b, "out of memory");
     end(&b);
 }
