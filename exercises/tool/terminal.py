@@ -97,7 +97,9 @@ class Terminal:
         self.read_up_to = 0  # the row where what no fence has shown begins
         self.pid, self.fd = pty.fork()
         if self.pid == 0:
-            signal.signal(signal.SIGCHLD, signal.SIG_DFL)
+            # A run in the background ignores SIGINT and SIGQUIT, and would pass that on: ^C would do nothing.
+            for number in (signal.SIGCHLD, signal.SIGINT, signal.SIGQUIT):
+                signal.signal(number, signal.SIG_DFL)
             os.chdir(directory)
             environment = dict(environment, PS1=MARK + SHELL, PS2=MARK + MORE)
             os.execvpe("bash", ["bash", "--norc", "--noprofile", "--noediting"], environment)
