@@ -1,8 +1,8 @@
 # The only build file. `make help` lists what it does.
 #
 # Nothing is listed by hand: a chapter is a directory chapters/NN-name, its sources are the *.c and
-# *.proto in it and the texts in its embed/, its libraries stand in its file `deps`. Two rules keep
-# the layers apart:
+# *.proto in it and in its sub-folders, and the texts in any embed/. Its libraries stand in its file
+# `deps`. The database does not link a chapter's demo/. Two rules keep the layers apart:
 #   - a source of chapter N is compiled with an include path of lib/ and chapters 1..N only;
 #   - every program is linked from an explicit list of objects (never an archive), and chapter N's
 #     programs list the objects of lib/ and chapters 1..N only.
@@ -84,7 +84,7 @@ space := $(subst ,, )
 # ---- what there is -------------------------------------------------------------------------------
 
 CHAPTERS    := $(sort $(notdir $(patsubst %/,%,$(wildcard chapters/[0-9][0-9]-*/))))
-FINAL_MAINS := $(wildcard final/cairnd.c final/cairn.c)
+FINAL_MAINS := $(wildcard final/server/cairnd.c final/cli/cairn.c)
 BENCHES     := $(wildcard final/bench/*.c)
 # tests/NN-name; its reference/ has white-box suites, which are never graded, its model/ a protocol
 # as a game that is played to the end.
@@ -124,27 +124,34 @@ build/deps.mk: build/deps.files tests/lint/deps.sh $(DEPS_FILES)
 object    = $(patsubst %.c,$(B)/obj/%.o,$(1))
 generated = $(patsubst %.proto,build/gen/$(1)/%.pb-c.$(3),$(notdir $(2)))
 
+# $(call sources,directory,pattern): the matching files in a layer's root and sub-folders.
+sources   = $(sort $(wildcard $(1)/$(2) $(1)/*/$(2)))
+folders   = $(sort $(patsubst %/,%,$(dir $(1))))
+
 # $(call layer,name,directory,sources,layers below)
 define layer
-PROTO.$(1)   := $$(wildcard $(2)/*.proto)
-EMBED.$(1)   := $$(patsubst $(2)/embed/%,build/gen/$(1)/%.c,$$(sort $$(wildcard $(2)/embed/*)))
+PROTO.$(1)   := $$(call sources,$(2),*.proto)
+TEXTS.$(1)   := $$(call sources,$(2),embed/*)
+EMBED.$(1)   := $$(patsubst %,build/gen/$(1)/%.c,$$(notdir $$(TEXTS.$(1))))
 OBJ.$(1)     := $$(call object,$(3) $$(patsubst build/%,%,$$(call generated,$(1),$$(PROTO.$(1)),c) $$(EMBED.$(1))))
+DEMO.$(1)    := $$(call object,$$(wildcard $(2)/demo/*.c) $$(patsubst build/%,%,$$(call generated,$(1),$$(wildcard $(2)/demo/*.proto),c)))
 GEN_H.$(1)   := $$(call generated,$(1),$$(PROTO.$(1)),h)
 UPTO.$(1)    := $(4) $(1)
-QUOTE.$(1)   := -iquote $(2) $$(if $$(PROTO.$(1)),-iquote build/gen/$(1))
+QUOTE.$(1)   := $$(addprefix -iquote ,$$(call folders,$$(call sources,$(2),*.h))) $$(if $$(PROTO.$(1)),-iquote build/gen/$(1))
 all_of.$(1)   = $$(strip $$(foreach l,$$(UPTO.$(1)),$$($$(2).$$(l))))
-PROTO_PATH.$(1) := $(2)
+PROTO_PATH.$(1) := $$(call folders,$$(PROTO.$(1)))
 endef
 upto = $(strip $(foreach l,$(UPTO.$(2)),$($(1).$(l))))
 
 $(eval $(call layer,lib,lib,$(sort $(wildcard lib/*.c)),))
 LAYERS := lib
 $(foreach c,$(CHAPTERS),\
-  $(eval $(call layer,$(c),chapters/$(c),$(filter-out %/node.c,$(sort $(wildcard chapters/$(c)/*.c))),$(LAYERS)))\
+  $(eval $(call layer,$(c),chapters/$(c),$(filter-out %/node.c,$(call sources,chapters/$(c),*.c)),$(LAYERS)))\
   $(eval LAYERS += $(c)))
 
 TOP         := $(lastword $(LAYERS))
-FINAL_OBJ   := $(call object,$(filter-out $(FINAL_MAINS),$(sort $(wildcard final/*.c))))
+FINAL_OBJ   := $(call object,$(filter-out $(FINAL_MAINS) $(BENCHES),$(call sources,final,*.c)))
+QUOTE.final := $(addprefix -iquote ,$(call folders,$(call sources,final,*.h)))
 HARNESS_OBJ := $(call object,$(wildcard tests/harness/harness.c))
 
 # ---- compiling -----------------------------------------------------------------------------------
@@ -155,8 +162,8 @@ COMPILE.$(1) := $(CC) $(BASE) $(STRICT) $(3) $(call upto,QUOTE,$(2)) $(call upto
 $$(call remember,$(B)/obj/$(1)/.flags,$$(COMPILE.$(1)))
 $(B)/obj/$(1)/%.o: $(1)/%.c $(B)/obj/$(1)/.flags | $(call upto,GEN_H,$(2)) $(B)/compile_commands.json
 	$$(call say,CC    $$<)
-	$(Q)$$(COMPILE.$(1)) -MMD -MP -c -o $$@ $$<
-COMPILED += $$(wildcard $(1)/*.c)
+	$(Q)mkdir -p $$(@D) && $$(COMPILE.$(1)) -MMD -MP -c -o $$@ $$<
+COMPILED += $$(wildcard $(1)/*.c $(if $(filter tests/%,$(1)),,$(1)/*/*.c $(1)/*/*/*.c))
 endef
 
 # $(call generate_dir,layer,directory of its protos): protoc-c, and its output compiled without
@@ -178,11 +185,11 @@ endef
 COMPILED :=
 $(eval $(call compile_dir,lib,lib))
 $(foreach c,$(CHAPTERS),$(eval $(call compile_dir,chapters/$(c),$(c))))
-$(foreach d,$(patsubst %/,%,$(sort $(dir $(wildcard final/*.c final/*/*.c)))),\
-  $(eval $(call compile_dir,$(d),$(TOP),-iquote final $(PKG_CFLAGS.final))))
+$(eval $(call compile_dir,final,$(TOP),$(QUOTE.final) $(PKG_CFLAGS.final)))
 $(foreach d,$(sort harness $(SUITE_DIRS)),\
-  $(eval $(call compile_dir,tests/$(d),$(TOP),-iquote tests/harness -iquote tests/$(d:/reference=) $(if $(filter final,$(d)),-iquote tests/sim) -iquote final $(PKG_CFLAGS.tests) $(PKG_CFLAGS.final))))
-$(foreach l,$(LAYERS),$(if $(PROTO.$(l))$(EMBED.$(l)),$(eval $(call generate_dir,$(l),$(PROTO_PATH.$(l))))))
+  $(eval $(call compile_dir,tests/$(d),$(TOP),-iquote tests/harness -iquote tests/$(d:/reference=) $(if $(filter final,$(d)),-iquote tests/sim) $(QUOTE.final) $(PKG_CFLAGS.tests) $(PKG_CFLAGS.final))))
+$(foreach l,$(LAYERS),$(foreach d,$(sort $(PROTO_PATH.$(l)) $(call folders,$(call folders,$(TEXTS.$(l))))),\
+  $(eval $(call generate_dir,$(l),$(d)))))
 
 # What a deleted proto left behind must not be found by an include.
 STALE := $(filter-out $(foreach l,$(LAYERS),$(GEN_H.$(l)) $(GEN_H.$(l):.h=.c) $(EMBED.$(l))),$(wildcard build/gen/*/*))
@@ -220,10 +227,13 @@ WHOLE      := $(FINAL_OBJ) $(call upto,OBJ,$(TOP))
 WHOLE_LIBS := $(call upto,PKG_LIBS,$(TOP)) $(PKG_LIBS.final)
 # What is run for its speed has RocksDB in it, where that can be (tests/lint/deps.sh says why).
 FAST_LIBS  := $(if $(ROCKSDB_STATIC),$(patsubst -lrocksdb,$(ROCKSDB_STATIC),$(WHOLE_LIBS)),$(WHOLE_LIBS))
-# The node has jemalloc (final/cairnd.c says why), unless a checker brings a malloc of its own.
+# The node has jemalloc (final/server/cairnd.c says why), unless a checker brings a malloc of its own.
 OWN_LIBS.cairnd := $(if $(VARIANT),,$(if $(filter Linux,$(MACHINE)),-ljemalloc))
-$(foreach p,$(patsubst final/%.c,%,$(FINAL_MAINS) $(BENCHES)),$(if $(call needed,$(p)),\
-  $(eval $(call program,$(p),$(call object,final/$(p).c) $(WHOLE),$(OWN_LIBS.$(p)) $(FAST_LIBS)))))
+PRODUCT       := $(filter-out $(call upto,DEMO,$(TOP)) $(B)/obj/final/live/%,$(WHOLE))
+LINKED.cairn  := $(call object,final/cli/cairn.c) $(PRODUCT)
+LINKED.cairnd := $(call object,final/server/cairnd.c) $(filter-out $(B)/obj/final/cli/%,$(PRODUCT))
+$(foreach p,$(basename $(notdir $(FINAL_MAINS)) $(BENCHES:final/%=%)),$(if $(call needed,$(p)),\
+  $(eval $(call program,$(p),$(or $(LINKED.$(p)),$(call object,final/$(p).c) $(WHOLE)),$(OWN_LIBS.$(p)) $(FAST_LIBS)))))
 # And the system's own linker lays it out, so that what is measured does not depend on which others there are.
 $(B)/cairnd: QUICK_LINKER :=
 $(B)/bench/%: QUICK_LINKER :=
@@ -235,8 +245,8 @@ suite_objects = $(if $(suite_layer),$(call upto,OBJ,$(suite_layer)),$(WHOLE))
 suite_libs    = $(if $(suite_layer),$(call upto,PKG_LIBS,$(suite_layer)),$(WHOLE_LIBS)) $(PKG_LIBS.tests)
 # Those of the page's cluster also its runtime for protobufs, in place of the system's library; those
 # of Raft what makes their histories short; those of final/ the clients of a simulated cluster.
-suite_helpers = $(if $(filter live,$(1)),$(call object,final/live/protobuf_c.c)) $(if $(filter final,$(1)),$(call object,$(wildcard tests/sim/sim_client.c))) \
-                $(if $(filter 04-raft%,$(1)),$(call object,chapters/06-simulation/shrink.c)) $(call object,$(filter-out tests/harness/harness.c $(wildcard tests/$(1)/test_*.c tests/$(1:/reference=)/test_*.c),$(sort $(wildcard tests/$(1)/*.c tests/$(1:/reference=)/*.c))))
+suite_helpers = $(if $(filter live,$(1)),$(call object,final/live/browser/protobuf_c.c)) $(if $(filter final,$(1)),$(call object,$(wildcard tests/sim/sim_client.c))) \
+                $(if $(filter 04-raft%,$(1)),$(call object,chapters/06-simulation/src/shrink.c)) $(call object,$(filter-out tests/harness/harness.c $(wildcard tests/$(1)/test_*.c tests/$(1:/reference=)/test_*.c),$(sort $(wildcard tests/$(1)/*.c tests/$(1:/reference=)/*.c))))
 $(foreach t,$(SUITE_DIRS),$(foreach s,$(wildcard tests/$(t)/test_*.c),$(if $(call needed,$(s:.c=)),\
   $(eval $(call program,$(s:.c=),$(call object,$(s)) $(HARNESS_OBJ) $(call suite_helpers,$(t)) $(call suite_objects,$(t)),$(call suite_libs,$(t)))))))
 
@@ -248,16 +258,15 @@ include $(INCLUDES)
 # ---- the cluster on a page -----------------------------------------------------------------------
 
 # `make site LIVE=1`: the same sources by emscripten, as one script without any file beside it. What
-# needs a real machine is left out; final/live/ has what takes its place.
+# needs a real machine is left out; final/live/browser/ has what takes its place.
 LIVE_ABSENT := lib/env_uv% lib/co_switch.c lib/co_stack.c %/engine_rocksdb.c %/engine_rocksdb_room.c %/group_process.c \
-               %/sql_regex.c %/sql_functions_digest.c \
-               %/prompt.c %/kv_prompt.c %/plain_prompt.c %/sharding_prompt.c %/line_input.c
-LIVE_FINAL  := $(basename $(notdir $(wildcard final/cairn_node*.c final/live*.c))) sim_cluster cli_answer cli_key cli_table sql_client
-LIVE_SRC    := $(filter-out $(LIVE_ABSENT),$(patsubst $(B)/obj/%.o,%.c,$(call upto,OBJ,$(TOP)))) \
-               $(LIVE_FINAL:%=final/%.c) $(wildcard final/live/*.c)
+               %/sql_regex.c %/sql_functions_digest.c
+LIVE_FINAL  := $(wildcard final/server/cairn_node*.c) final/server/cli_key.c $(patsubst %,final/cli/%.c,cli_answer cli_table sql_client)
+LIVE_SRC    := $(filter-out $(LIVE_ABSENT),$(patsubst $(B)/obj/%.o,%.c,$(filter-out $(FINAL_OBJ),$(PRODUCT)))) \
+               $(LIVE_FINAL) $(call sources,final/live,*.c)
 LIVE_OBJ    := $(patsubst %.c,build/live/%.o,$(LIVE_SRC))
 LIVE_CALLS  := $(patsubst %,_page_%,line line_bytes open do run refusal answer log document state)
-COMPILE_LIVE = emcc -std=c17 -D_GNU_SOURCE -DXXH_INLINE_ALL -O2 -w $(call upto,QUOTE,$(TOP)) -iquote final -Ibuild/live/include
+COMPILE_LIVE = emcc -std=c17 -D_GNU_SOURCE -DXXH_INLINE_ALL -O2 -w $(call upto,QUOTE,$(TOP)) $(QUOTE.final) -Ibuild/live/include
 LINK_LIVE    = NODE_PATH=/usr/share/nodejs emcc -O2 -s ASYNCIFY=1 -s SINGLE_FILE=1 -s ALLOW_MEMORY_GROWTH=1 \
                -s MODULARIZE=1 -s EXPORT_NAME=CairnCluster -s ENVIRONMENT=web,node -s INITIAL_MEMORY=33554432 -s TOTAL_STACK=1048576 \
                -s EXPORTED_FUNCTIONS=$(subst $(space),$(comma),$(LIVE_CALLS)) -s EXPORTED_RUNTIME_METHODS=UTF8ToString,stringToUTF8
@@ -276,7 +285,7 @@ build/live/include:
 include $(if $(filter build/live/%,$(MAKECMDGOALS)),$(wildcard $(LIVE_OBJ:.o=.d)))
 
 NODE_BINS  := $(NODES_OF:%=$(B)/%/node)
-FINAL_BINS := $(patsubst final/%.c,$(B)/%,$(FINAL_MAINS))
+FINAL_BINS := $(patsubst %.c,$(B)/%,$(notdir $(FINAL_MAINS)))
 BENCH_BINS := $(patsubst final/bench/%.c,$(B)/bench/%,$(BENCHES))
 SUITE_BINS := $(foreach t,$(SUITE_DIRS),$(patsubst %.c,$(B)/%,$(wildcard tests/$(t)/test_*.c)))
 
@@ -291,11 +300,12 @@ $(call remember,$(B)/lists/learner,$(LEARNER))
 # compiled, and every learner's file. Whatever compiles brings it up to date first.
 LEARNERS   := $(wildcard exercises/*/src/*.c exercises/*/hunt/*.c)
 path        = $(subst /, ,$(1))
+flags_of    = $(or $(COMPILE.$(call folders,$(1))),$(COMPILE.$(word 1,$(path))/$(word 2,$(path))),$(COMPILE.$(word 1,$(path))))
 command_of  = $(if $(filter exercises/%,$(1)),\
   $(filter-out -Werror,$(COMPILE.$(patsubst chapters/final,final,$(if $(filter test_%,$(notdir $(1))),tests,chapters)/$(patsubst exam,$(TOP),$(word 2,$(path)))))) $(LEARNER) -c $(1),\
-  $(COMPILE.$(patsubst %/,%,$(dir $(1)))) -c -o $(call object,$(1)) $(1))
+  $(flags_of) -c -o $(call object,$(1)) $(1))
 entry       = {"directory":"$(CURDIR)"$(comma)"file":"$(1)"$(comma)"command":"$(strip $(command_of))"}
-$(call remember,$(B)/compile_commands.list,$(CURDIR) $(COMPILED) $(LEARNERS) $(LEARNER) $(foreach d,$(sort $(dir $(COMPILED))),$(COMPILE.$(d:/=))))
+$(call remember,$(B)/compile_commands.list,$(CURDIR) $(COMPILED) $(LEARNERS) $(LEARNER) $(COMPILE.final) $(foreach d,$(sort $(dir $(COMPILED))),$(COMPILE.$(d:/=))))
 # Written by make itself: the list is longer than a command may be.
 $(B)/compile_commands.json: $(B)/compile_commands.list
 	$(Q)$(file >$@.new,[)$(foreach f,$(COMPILED) $(LEARNERS),$(file >>$@.new,$(if $(filter $(f),$(firstword $(COMPILED))),,$(comma))$(call entry,$(f))))$(file >>$@.new,])mv $@.new $@
@@ -321,7 +331,7 @@ node:
 else
 BIN = $(B)
 run: $(FINAL_BINS)
-	@$(if $(FINAL_BINS),,echo "make run: there is no final/cairnd.c yet" >&2; exit 1;) \
+	@$(if $(FINAL_BINS),,echo "make run: there is no final/server/cairnd.c yet" >&2; exit 1;) \
 	$(BIN)/cairn cluster start --nodes=$(NODES) --dir=$(DIR) --port=$(PORT) $(if $(ENGINE),--engine=$(ENGINE)) || exit 1; \
 	echo "watch the cluster at http://127.0.0.1:$(PORT)/"; \
 	trap : INT; \
@@ -421,7 +431,7 @@ lint: $(foreach l,$(LAYERS),$(GEN_H.$(l))) $(B)/compile_commands.json
 	@CC="$(CC)" CPPFLAGS="$(call upto,PKG_CFLAGS,$(TOP)) $(PKG_CFLAGS.tests)" python3 tests/lint/lint.py
 
 # FILES="a.c b.h": only those.
-FILES ?= $(wildcard lib/*.[ch] chapters/*/*.[ch] final/*.[ch] final/*/*.[ch] tests/*/*.[ch] tests/*/reference/*.[ch] tests/*/model/*.[ch])
+FILES ?= $(wildcard lib/*.[ch] chapters/*/*.[ch] chapters/*/*/*.[ch] final/*/*.[ch] final/*/*/*.[ch] tests/*/*.[ch] tests/*/reference/*.[ch] tests/*/model/*.[ch])
 format:
 	@python3 tests/lint/wrap.py $(filter %.c %.h,$(FILES))
 	@$(if $(filter %.c %.h,$(FILES)),clang-format -i $(filter %.c %.h,$(FILES)))

@@ -5,24 +5,25 @@ A row is a layer, the lowest at the bottom; a dot says that it includes headers 
 a layer it may not include: there the picture has no cell.
 """
 import html
-import glob
 import os
 import re
 import sys
 import textwrap
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+sys.path.insert(0, os.path.join(ROOT, "exercises", "tool"))
+sys.dont_write_bytecode = True
+os.chdir(ROOT)
+
+import layout
 
 
 def layer_of(path):
-    parts = os.path.relpath(path, ROOT).split(os.sep)
-    return parts[1] if parts[0] == "chapters" else parts[0]
+    return os.path.basename(layout.layer_of(path))
 
 
-def files(*endings):
-    for place in ("lib", "chapters/*", "final"):
-        for ending in endings:
-            yield from sorted(glob.glob(os.path.join(ROOT, place, ending)))
+def files(*suffixes):
+    return layout.all_sources(suffixes)
 
 
 def read(path):
@@ -32,10 +33,10 @@ def read(path):
 
 def includes():
     """{(layer, layer whose headers it includes)}"""
-    owner = {os.path.basename(path): layer_of(path) for path in files("*.h")}
-    owner.update({os.path.basename(path)[:-6] + ".pb-c.h": layer_of(path) for path in files("*.proto")})
+    owner = {os.path.basename(path): layer_of(path) for path in files(".h")}
+    owner.update({os.path.basename(path)[:-6] + ".pb-c.h": layer_of(path) for path in files(".proto")})
     edges = set()
-    for path in files("*.c", "*.h"):
+    for path in files(".c", ".h"):
         for header in re.findall(r'^#include "([^"]+)"', read(path), re.M):
             below = owner.get(header, layer_of(path))
             if below != layer_of(path):
@@ -77,7 +78,7 @@ def row(layer, edges, pile):
 
 def main():
     edges = includes()
-    chapters = sorted({layer_of(path) for path in files("*.c")} - {"lib", "final"})
+    chapters = sorted({layer_of(path) for path in files(".c")} - {"lib", "final"})
     pile = ["lib", *chapters, "final"]
     for above, below in edges:
         if pile.index(below) > pile.index(above):

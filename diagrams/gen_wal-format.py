@@ -9,7 +9,7 @@ import os
 import re
 import sys
 
-WAL = os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "chapters", "01-wal")
+WAL = os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "chapters", "01-wal", "src")
 
 
 def read(name):

@@ -2,8 +2,8 @@
  *
  * x86_64 and aarch64 switch by hand (callee-saved registers, the floating-point control words, the
  * stack pointer: some 20 instructions); elsewhere ucontext does, which makes system calls. Signal
- * masks are not switched. -DCO_UCONTEXT forces the latter. On a page final/live/co_fibers.c stands
- * in for co_switch.c. */
+ * masks are not switched. -DCO_UCONTEXT forces the latter. On a page final/live/browser/co_fibers.c
+ * stands in for co_switch.c. */
 #ifndef CAIRN_CO_SWITCH_H
 #define CAIRN_CO_SWITCH_H
 

@@ -203,7 +203,7 @@ def first_sentence(path):
 
 def block_files(page, _):
     owned = owners.of(page.chapter)
-    rows = [(f"`{file}`", first_sentence(f"chapters/{page.chapter}/{file}"), str(lesson))
+    rows = [(f"`{file}`", first_sentence(owners.path_of(page.chapter, file)), str(lesson))
             for file, lesson in sorted(owned.items(), key=lambda entry: (entry[1], entry[0]))]
     return table(("file", "what", "lesson"), rows)
 

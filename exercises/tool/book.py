@@ -17,12 +17,13 @@ import sys
 
 import book_check
 import book_page
+import layout
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BUILD = os.path.join(ROOT, "build")
 THEME = os.path.join(ROOT, "exercises", "tool", "site")
 LIVE = os.path.join(ROOT, "final", "live")
-DASHBOARD = os.path.join(ROOT, "chapters", "17-operations", "embed")
+DASHBOARD = os.path.join(ROOT, "chapters", "17-operations", "dashboard", "embed")
 CLUSTER = os.path.join(BUILD, "live", "cluster.js")  # of `make site LIVE=1`
 # The book's typeface and its licence, where Debian has them; without it the reader's own serifs do.
 FONTS = ["/usr/share/fonts/truetype/crosextra/Caladea-*.ttf", "/usr/share/doc/fonts-crosextra-caladea/copyright"]
@@ -103,10 +104,9 @@ class Book:
         self.made = {}  # page made for a source file or a folder: its text
         self.broken = []  # (page, link)
         self.sources = {}  # name: the files of that name
-        for pattern in ("lib/*", "chapters/*/*", "final/*"):
-            for path in glob.glob(os.path.join(ROOT, pattern)):
-                if path.endswith((".c", ".h", ".proto")):
-                    self.sources.setdefault(os.path.basename(path), []).append(os.path.relpath(path, ROOT))
+        for top in ("lib", "chapters", "final"):
+            for path in layout.sources(os.path.join(ROOT, top)):
+                self.sources.setdefault(os.path.basename(path), []).append(os.path.relpath(path, ROOT))
 
     def write(self, path, text):
         full = os.path.join(self.docs, path)
@@ -140,7 +140,7 @@ class Book:
     def source_named(self, name, folder):
         """The page of the file of that name: the folder's own, or else the only one there is. None: there is none."""
         found = self.sources.get(name, [])
-        found = [path for path in found if os.path.dirname(path) == folder] or found
+        found = [path for path in found if layout.layer_of(path) == folder] or found
         return self.source_page(found[0]) if len(found) == 1 else None
 
     def folder_page(self, path):

@@ -5,6 +5,7 @@ import os
 import re
 
 import cfile
+import layout
 
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "..", ".."))
 BUILD = os.environ.get("CAIRN_BUILD", "build")
@@ -106,21 +107,24 @@ class Chapter:
             raise Trouble("say which step, one of: " + " ".join(f"STEP={step}" for step in self.steps))
         return int(wanted)
 
+    def path(self, file):
+        return layout.resolve(self.source, file)
+
     def reference(self, file):
-        return read(f"{self.source}/{file}")
+        return read(self.path(file))
 
     def skeleton(self, file):
         """The real source with the bodies of its holes replaced."""
         text = self.reference(file)
         for hole in self.holes:
             if hole.file == file:
-                text = cfile.empty(text, hole.function, hole.step, hole.task, f"{self.source}/{file}")
+                text = cfile.empty(text, hole.function, hole.step, hole.task, self.path(file))
         return text
 
     def check(self):
         """Every hole names a function that is there; no step asks for too much."""
         for file in self.files:
-            if not os.path.exists(f"{self.source}/{file}"):
+            if not os.path.exists(self.path(file)):
                 raise Trouble(f"{self.exercise}/holes: there is no {self.source}/{file}")
             self.skeleton(file)
         for step in self.steps:
@@ -130,10 +134,10 @@ class Chapter:
 
     def lines_of(self, hole):
         text = self.reference(hole.file)
-        return cfile.find(text, hole.function, f"{self.source}/{hole.file}").lines_inside(text)
+        return cfile.find(text, hole.function, self.path(hole.file)).lines_inside(text)
 
     def solution(self, hole):
-        return cfile.find(self.reference(hole.file), hole.function, f"{self.source}/{hole.file}").text
+        return cfile.find(self.reference(hole.file), hole.function, self.path(hole.file)).text
 
     def started(self):
         if not os.path.isdir(self.learner):

@@ -311,7 +311,7 @@ def of_failure(chapter, red, sources):
     if not film:
         return []
     lesson = chapter.lesson(int(film.name))
-    invariants = [("Invariants", f"{chapter.source}/raft.h")] if isinstance(film, Film) else []
+    invariants = [("Invariants", chapter.path("raft.h"))] if isinstance(film, Film) else []
     path = save(film, f"{WORK}/films/{chapter.name}.html",
                 [("Read", lesson), *invariants, ("A hint", f"make hint CH={chapter.number} STEP={film.name}")])
     return ["", f"a film of it, {film.size}: {film.end['says']}", f"  open  {path}"]

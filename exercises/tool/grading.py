@@ -1,6 +1,5 @@
 """Runs the tests of a chapter, each in a process of its own, and says what it means."""
 import functools
-import glob
 import json
 import os
 import re
@@ -12,6 +11,7 @@ import time
 from collections import namedtuple
 from concurrent.futures import ThreadPoolExecutor
 
+import layout
 from chapter import BUILD, ROOT, read, write
 from overlay import CORES, plain_environment
 
@@ -302,7 +302,7 @@ def run_all(tests, stop_at_red=False, workers=None, done=None, keep=False):
 def header_of(test):
     """The header that the test is about: the first that its file includes."""
     match = re.search(r'^#include "(\w+\.h)"', read(test.place.split(":")[0]), re.M)
-    found = glob.glob(f"chapters/*/{match[1]}") if match else []
+    found = [path for path in layout.find(match[1]) if path.startswith("chapters/")] if match else []
     return found[0] if found else None
 
 

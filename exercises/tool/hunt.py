@@ -12,6 +12,7 @@ import shutil
 
 import grading
 import mutants
+import layout
 from chapter import BUILD, LEARNERS, WORK, Trouble, read, write
 from overlay import DIGESTS, Overlay, build_reference, remembered, run, shortened, tell_editors
 
@@ -22,7 +23,7 @@ MARK = ".planted"  # the hash of the patch's path: nobody reads the answer by ac
 def beginning(chapter):
     """A test that is right and catches nothing, with the headers that the chapter's own suites include."""
     first = read(f"tests/{chapter.suites[0]}.c")
-    headers = [name for name in re.findall(r'^#include "(\w+\.h)"', first, re.M) if os.path.exists(f"{chapter.source}/{name}")]
+    headers = [name for name in re.findall(r'^#include "(\w+\.h)"', first, re.M) if os.path.exists(chapter.path(name))]
     return ("/* Green on the reference, red on the planted bug: then it is caught. tests/" + chapter.name + " shows how such tests\n"
             " * are written; what helps them there helps here, too. */\n" + "".join(f'#include "{name}"\n' for name in headers) +
             '\n#include "harness.h"\n\nTEST("1", 0, what_the_header_promises_is_kept) {\n    assert_true(true);\n}\n')
@@ -35,9 +36,9 @@ def key(patch):
 def plant(chapter, folder, bugs, last):
     patch = random.choice([bug for bug in bugs if key(bug) != last] or bugs)
     changed = patch.apply(f"{WORK}/hunt/{chapter.name}/plant")
-    for path in sorted(os.listdir(chapter.source)):
-        if path.endswith((".c", ".h")):
-            write(f"{folder}/{path}", read(changed.get(path, f"{chapter.source}/{path}")))
+    for path in layout.sources(chapter.source, (".c", ".h")):
+        name = os.path.basename(path)
+        write(f"{folder}/{name}", read(changed.get(name, path)))
     if not os.path.exists(f"{folder}/{TEST}"):
         write(f"{folder}/{TEST}", beginning(chapter))
     write(f"{folder}/{MARK}", key(patch) + "\n")
@@ -53,7 +54,8 @@ class Judge:
     def __init__(self, chapter, path):
         self.chapter, self.path, self.suite = chapter, path, chapter.suites[0]
         command = [word for word in remembered(f"obj/tests/{chapter.name}/.flags") if word != "-Werror"]
-        digest = hashlib.sha256((" ".join(command) + read(path) + DIGESTS.of(chapter.source)).encode()).hexdigest()[:16]
+        headers = "".join(map(DIGESTS.of, layout.folders(chapter.source)))
+        digest = hashlib.sha256((" ".join(command) + read(path) + headers).encode()).hexdigest()[:16]
         self.object = f"{WORK}/hunt/{chapter.name}/{digest}.o"
         os.makedirs(os.path.dirname(self.object), exist_ok=True)
         done = run([*command, "-Wno-unused", "-c", "-o", self.object, path])

@@ -142,7 +142,7 @@ def solution(chapter, step, apply):
             print(f"  spliced   {path}: {', '.join(functions)}; yours is kept in {kept}" if kept else f"  as it is  {path}")
     else:
         for file in dict.fromkeys(hole.file for hole in chapter.holes if hole.step == step):
-            print(f"/* {chapter.source}/{file} */\n")
+            print(f"/* {chapter.path(file)} */\n")
             for hole in chapter.holes:
                 if hole.step == step and hole.file == file:
                     print(chapter.solution(hole) + "\n")

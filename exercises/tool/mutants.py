@@ -53,15 +53,15 @@ class Patch:
         if self.says and (self.kind != "mutant" or not chapter.holes):
             raise Trouble(f"{path}: only a mutant of a chapter with an exercise has words to check")
         touched = re.findall(r"^\+\+\+ b/(\S+)", text, re.M)
-        self.files = [name[len(chapter.source) + 1:] for name in touched]
-        if not touched or not all(re.fullmatch(rf"{re.escape(chapter.source)}/\w+\.[ch]", name) for name in touched):
+        self.files = {os.path.basename(name): name for name in touched}
+        if not touched or not all(re.fullmatch(rf"{re.escape(chapter.source)}(/\w+)+\.[ch]", name) for name in touched):
             raise Trouble(f"{path}: changes C files and headers of {chapter.source}, nothing else")
         self.verdict = self.test = self.hash = self.killer = None
 
     def hash_of(self, test):
         """Names all that a verdict rests on that this test has caused; "": that none is red."""
         digest = hashlib.sha256(self.text.encode())
-        for path in [f"{self.chapter.source}/{name}" for name in self.files] + self.witnesses(test):
+        for path in list(self.files.values()) + self.witnesses(test):
             digest.update((read(path).encode() if os.path.exists(path) else b"") + b"\0")
         return digest.hexdigest()[:12]
 
@@ -85,15 +85,15 @@ class Patch:
     def apply(self, folder):
         """The patched files, by name."""
         shutil.rmtree(folder, ignore_errors=True)
-        os.makedirs(f"{folder}/{self.chapter.source}")
-        for name in self.files:
-            if os.path.exists(f"{self.chapter.source}/{name}"):
-                shutil.copyfile(f"{self.chapter.source}/{name}", f"{folder}/{self.chapter.source}/{name}")
+        for path in self.files.values():
+            os.makedirs(os.path.dirname(f"{folder}/{path}"), exist_ok=True)
+            if os.path.exists(path):
+                shutil.copyfile(path, f"{folder}/{path}")
         done = subprocess.run(["patch", "-p1", "-s", "-d", folder], input=read(self.path), text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
         if done.returncode != 0:
             raise Trouble(f"{self.path} does not apply:\n{done.stdout}")
-        patched = {name: f"{folder}/{self.chapter.source}/{name}" for name in self.files}
+        patched = {name: f"{folder}/{path}" for name, path in self.files.items()}
         for hole in [] if self.graded else [hole for hole in self.chapter.holes if hole.file in patched]:
             if cfile.find(read(patched[hole.file]), hole.function, self.path).text != self.chapter.solution(hole):
                 raise Trouble(f"{self.path}: graded tests judge it, since a learner writes {hole.function}; it names no suites")

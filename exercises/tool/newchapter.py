@@ -2,15 +2,15 @@
 exercise of two steps with hints, a mutant and an alternate, an overview and two lessons whose sections
 wait for their text. It builds and its tests pass; what it is about is replaced bit by bit
 (exercises/AUTHORING.md)."""
-import os
 import re
 import shutil
 import subprocess
 
+import layout
 from chapter import Trouble, names, write
 
 TEMPLATES = {
-    "chapters/{chapter}/{name}.h": '''/* {name}.h - what the module is for, in a sentence.
+    "chapters/{chapter}/src/{name}.h": '''/* {name}.h - what the module is for, in a sentence.
  *
  * Numbers are taken in up to a limit, and given out again.
  *
@@ -39,7 +39,7 @@ enum status {name}_take(struct {name} *{name}, uint64_t amount, struct error *er
 
 #endif
 ''',
-    "chapters/{chapter}/{name}.c": '''/* {name}.c - the sum and its limit. What lives here: the arithmetic. What must not: input, output,
+    "chapters/{chapter}/src/{name}.c": '''/* {name}.c - the sum and its limit. What lives here: the arithmetic. What must not: input, output,
  * clocks. */
 #include "{name}.h"
 
@@ -208,8 +208,8 @@ Compare the amount with the sum first. A sum without a sign that falls below zer
     "exercises/{chapter}/mutants/01-limit-not-checked.patch": '''Takes in whatever comes.
 Lost: the limit, and with it the memory that it guards.
 
---- a/chapters/{chapter}/{name}.c
-+++ b/chapters/{chapter}/{name}.c
+--- a/chapters/{chapter}/src/{name}.c
++++ b/chapters/{chapter}/src/{name}.c
 @@ -9,2 +9,2 @@
  enum status {name}_add(struct {name} *{name}, uint64_t amount, struct error *error) {{
 -    if (amount > {name}->limit - {name}->sum)
@@ -218,8 +218,8 @@ Lost: the limit, and with it the memory that it guards.
     "exercises/{chapter}/alternates/01-compares-the-other-way-round.patch": '''Asks whether the rest is smaller, instead of whether the amount is larger.
 Right: the two say the same.
 
---- a/chapters/{chapter}/{name}.c
-+++ b/chapters/{chapter}/{name}.c
+--- a/chapters/{chapter}/src/{name}.c
++++ b/chapters/{chapter}/src/{name}.c
 @@ -9,2 +9,2 @@
  enum status {name}_add(struct {name} *{name}, uint64_t amount, struct error *error) {{
 -    if (amount > {name}->limit - {name}->sum)
@@ -343,7 +343,7 @@ def create(number, name):
     taken = [chapter for chapter in names() if chapter[:2] == number]
     if taken:
         raise Trouble(f"chapter {number} is there: chapters/{taken[0]}")
-    if any(os.path.exists(f"{folder}/{name}.h") for folder in ["lib", "final", *(f"chapters/{c}" for c in names())]):
+    if layout.find(f"{name}.h"):
         raise Trouble(f"there is a header {name}.h, and the names of headers are unique: take another name")
     words = {"chapter": f"{number}-{name}", "number": number, "name": name, "NAME": name.upper()}
     files = {path.format(**words): text.format(**words) for path, text in TEMPLATES.items()}

@@ -19,6 +19,7 @@ import tempfile
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
+import layout
 from chapter import BUILD, ROOT, WORK, Trouble, read, source_of, write
 
 # Learners' objects are checked for stray reads and writes, all of the program for leaks. The
@@ -119,20 +120,20 @@ class Overlay:
         self.flags = CHECKED_FLAGS if self.checked else DEBUG_FLAGS if how == "debug" else []
         self.said, self.programs, self.lock = {}, {}, threading.Lock()
         self.made, self.compiling = {}, threading.Lock()
-        self.changed = {f"{source_of(chapter)}/{name}" for chapter, files in sources.items()
+        self.changed = {layout.resolve(source_of(chapter), name) for chapter, files in sources.items()
                         for name, path in files.items() if name.endswith(".h") and self.differs(chapter, name, path)}
         self.merged = {}
-        for chapter in sorted({path.split("/")[-2] for path in self.changed}):
-            self.merged[source_of(chapter)] = self.merge(chapter)
+        for chapter in sorted({os.path.basename(layout.layer_of(path)) for path in self.changed}):
+            self.merged.update(dict.fromkeys(layout.folders(source_of(chapter)), self.merge(chapter)))
 
     @staticmethod
     def differs(chapter, name, path):
-        there = f"{source_of(chapter)}/{name}"
+        there = layout.resolve(source_of(chapter), name)
         return not os.path.exists(there) or read(there) != read(path)
 
     def merge(self, chapter):
         folder = f"{self.folder}/include/{chapter}"
-        wanted = {os.path.basename(path): path for path in glob.glob(f"{source_of(chapter)}/*.[ch]")}
+        wanted = {os.path.basename(path): path for path in layout.sources(source_of(chapter), (".c", ".h"))}
         wanted.update({name: path for name, path in self.sources[chapter].items() if name.endswith(".h")})
         os.makedirs(folder, exist_ok=True)
         for name in set(os.listdir(folder)) | set(wanted):
@@ -178,7 +179,7 @@ class Overlay:
         if not word.startswith(f"{BUILD}/obj/"):
             return None
         place = word[len(f"{BUILD}/obj/"):-2]
-        directory, stem = os.path.split(place)
+        directory, stem = layout.layer_of(place), os.path.basename(place)
         chapter = directory.removeprefix("chapters/")  # or "final"
         own = self.sources.get(chapter, {}).get(stem + ".c")
         if own:
@@ -194,7 +195,7 @@ class Overlay:
         jobs = [self.work(word) for word in words]
         added = [(source_of(chapter), path, True) for chapter, files in self.sources.items()
                  for name, path in files.items()
-                 if name.endswith(".c") and not os.path.exists(f"{source_of(chapter)}/{name}")
+                 if name.endswith(".c") and not os.path.exists(layout.resolve(source_of(chapter), name))
                  and any(word.startswith(f"{BUILD}/obj/{source_of(chapter)}/") for word in words)]
         with self.compiling, ThreadPoolExecutor(max_workers=CORES) as pool:
             new = [job for job in added + jobs if job and job not in self.made]

@@ -11,13 +11,13 @@ used before it is fulfilled. Excepted are node.c, which wires the whole chapter,
     <!-- dispatch: raft.c -> raft_snapshot.c: the table of messages names the handler of a later lesson -->
 """
 import functools
-import glob
 import os
 import re
 import subprocess
 
 import cfile
 import excerpts
+import layout
 from chapter import BUILD, Trouble, read
 from overlay import plain_environment
 from pages import Complaint, lessons_of, solutions_of
@@ -27,8 +27,11 @@ INCLUDE = re.compile(r'^#include "(\w+\.h)"', re.M)
 
 
 def files_of(chapter):
-    return sorted(os.path.basename(path) for path in glob.glob(f"chapters/{chapter}/*")
-                  if os.path.splitext(path)[1] in excerpts.LANGUAGES)
+    return sorted(os.path.basename(path) for path in layout.sources(f"chapters/{chapter}"))
+
+
+def path_of(chapter, name):
+    return layout.resolve(f"chapters/{chapter}", name)
 
 
 def quoted(chapter):
@@ -41,7 +44,7 @@ def quoted(chapter):
                 path = excerpts.find_file(code.text.split(":")[0].strip())
             except Trouble:
                 continue
-            if os.path.dirname(path) == f"chapters/{chapter}":
+            if layout.layer_of(path) == f"chapters/{chapter}":
                 name = os.path.basename(path)
                 found[name] = min(found.get(name, lesson), lesson)
     return found
@@ -51,7 +54,7 @@ def quoted(chapter):
 def objects_of(chapter):
     """source -> (defined symbols, used symbols), from the compiler's output."""
     sources = [name for name in files_of(chapter) if name.endswith(".c")]
-    objects = [f"{BUILD}/obj/chapters/{chapter}/{name[:-2]}.o" for name in sources]
+    objects = [f"{BUILD}/obj/{path_of(chapter, name)[:-2]}.o" for name in sources]
     made = subprocess.run(["make", "-s", *objects], text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                           env=plain_environment(), check=False)
     if made.returncode != 0:
@@ -71,10 +74,10 @@ def needs(chapter):
     definer = {symbol: name for name, (defined, _) in objects.items() for symbol in defined}
     found = {name: set() for name in files}
     for name in files:
-        found[name] |= {header for header in INCLUDE.findall(read(f"chapters/{chapter}/{name}")) if header in found}
+        found[name] |= {header for header in INCLUDE.findall(read(path_of(chapter, name))) if header in found}
         found[name] |= {definer[symbol] for symbol in objects.get(name, ((), ()))[1] if symbol in definer}
         found[name] |= {proto for proto in files if proto.endswith(".proto")
-                        and f'#include "{proto[:-6]}.pb-c.h"' in read(f"chapters/{chapter}/{name}")}
+                        and f'#include "{proto[:-6]}.pb-c.h"' in read(path_of(chapter, name))}
     return found
 
 
@@ -114,7 +117,7 @@ def declarations(chapter):
     found = {}
     for name, lesson in quoted(chapter).items():
         if name.endswith(".h"):
-            for symbol in re.findall(r"\b([a-z]\w+)\s*\(", cfile.blank_noise(read(f"chapters/{chapter}/{name}"))):
+            for symbol in re.findall(r"\b([a-z]\w+)\s*\(", cfile.blank_noise(read(path_of(chapter, name)))):
                 found[symbol] = min(found.get(symbol, lesson), lesson)
     return found
 
@@ -149,7 +152,7 @@ def check(chapter):
             if min(owned[other], declared.get(symbol, owned[other])) <= owned[name]:
                 continue
             if (name, other) not in allowed:
-                path = f"chapters/{chapter}/{name}"
+                path = path_of(chapter, name)
                 wrong.append(Complaint(path, line_of(path, symbol),
                                        f"{name} belongs to lesson {owned[name]} and uses {symbol} of {other}, lesson "
                                        f"{owned[other]}: quote the header that declares it in this lesson or an earlier "

@@ -10,6 +10,7 @@ import re
 import textwrap
 
 import cfile
+import layout
 from chapter import Trouble, read
 
 PAGE = "exercises/exam/README.md"
@@ -24,7 +25,7 @@ def quoted(text):
 
 
 def path_of(name):
-    found = glob.glob(f"chapters/*/{name}")
+    found = layout.find(name)
     if len(found) != 1:
         raise Trouble(f"{PAGE}: {len(found)} chapters have a file {name}")
     return found[0]
@@ -99,7 +100,7 @@ class Part:
         that it sets has to be named: other code relies on it, and no signature shows that."""
         readable = [*glob.glob("lib/*.h"), *(path_of(name) for name in self.headers)]
         declared = {word for path in readable for word in WORD.findall(cfile.blank_noise(read(path)) + " ".join(re.findall(r"#define (\w+)", read(path))))}
-        ours = {word for path in glob.glob("chapters/*/*.h") for word in re.findall(r"(\w+)\(", cfile.blank_noise(read(path)))}
+        ours = {word for path in layout.sources("chapters", (".h",)) for word in re.findall(r"(\w+)\(", cfile.blank_noise(read(path)))}
         for file in self.files:
             source = read(file.path)
             taken, code = file.taken(source), cfile.blank_noise(source)
@@ -131,7 +132,7 @@ def complaints():
             yield f"part {part.number} asks for {part.lines()} lines, at most {LINES_MAX}"
         yield from (f"there is no tests/{suite}.c" for suite in part.suites if not os.path.exists(f"tests/{suite}.c"))
         yield from part.gaps()
-        known = set(WORD.findall(" ".join(read(path) for path in [*glob.glob("lib/*.h"), *glob.glob("chapters/*/*.h"), *glob.glob("chapters/*/*.proto")])))
+        known = set(WORD.findall(" ".join(read(path) for path in [*glob.glob("lib/*.h"), *layout.sources("chapters", (".h", ".proto"))])))
         for file in part.files:
             for name in sorted(set(WORD.findall(" ".join(quoted(file.text)))) - known - set(WORD.findall(read(file.path)))):
                 yield f"the contracts of {file.name} name {name}, which is neither there nor in a header"

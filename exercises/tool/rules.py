@@ -9,6 +9,7 @@ import re
 
 import cfile
 from blocks import excerpt_lines, holes_of
+import layout
 from chapter import FINAL_LESSON, Trouble, read, source_of, with_holes
 from excerpts import LANGUAGES, SPEC, find
 from pages import lesson_files, lessons_of
@@ -120,7 +121,7 @@ def check_names_needed(page):
     for hole in holes_of(page.chapter):
         if hole.step != page.lesson:
             continue
-        path = f"{source_of(page.chapter)}/{hole.file}"
+        path = layout.resolve(source_of(page.chapter), hole.file)
         missing = sorted(names_needed(cfile.find(read(path), hole.function, path)) - words)
         if missing:
             page.complain(1, f"{hole.function} needs what this page does not name: {', '.join(missing)}", mend=False)
@@ -198,7 +199,7 @@ def hidden_ranges():
     found = {}
     for chapter in with_holes():
         for hole in holes_of(chapter):
-            path = f"{source_of(chapter)}/{hole.file}"
+            path = layout.resolve(source_of(chapter), hole.file)
             if not os.path.exists(path):
                 continue
             text = read(path)

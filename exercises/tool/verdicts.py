@@ -44,7 +44,7 @@ def compiler():
 def files_under(chapters, everything=False):
     """All that belongs to these chapters, with their tests and exercises, and the code below the highest of them. With
     `everything` also all other files but pages."""
-    borrowed = tuple(re.findall(r"chapters/[\w-]+/\w+\.(?=c\b)", read("Makefile")))  # by suites of lower chapters
+    borrowed = tuple(re.findall(r"chapters/[\w/-]+\.(?=c\b)", read("Makefile")))  # by suites of lower chapters
 
     def counts(path):
         folder = OF_CHAPTER.match(path)

@@ -15,12 +15,18 @@ import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "..", "exercises", "tool"))
+
+import layout
+
 COLUMNS_MAX = 100
 FILE_LINES_MAX = 700
 FUNCTION_LINES_MAX = 70
 
 CHAPTERS = sorted(os.path.basename(path) for path in glob.glob("chapters/[0-9][0-9]-*"))
-CODE_DIRS = ["lib", *(f"chapters/{name}" for name in CHAPTERS), "final", "final/bench", "final/live",
+FOLDERS = {layer: layout.folders(layer) for layer in layout.layers()}
+CODE_DIRS = [*(folder for folders in FOLDERS.values() for folder in folders),
              *sorted(path for path in glob.glob("tests/*") + glob.glob("tests/*/reference") + glob.glob("tests/*/model") if os.path.isdir(path))]
 SOURCES = sorted(path for d in CODE_DIRS for path in glob.glob(d + "/*.[ch]"))
 ONLY = os.environ.get("LINT_FILES", "").split()
@@ -68,7 +74,11 @@ def comments_only(text):
 
 def visible_dirs(path):
     """The directories whose headers a file may include by plain name (and see generated ones of)."""
-    directory = os.path.dirname(path)
+    return [folder for layer in visible_layers(path) for folder in FOLDERS.get(layer, [layer])]
+
+
+def visible_layers(path):
+    directory = layout.layer_of(path)
     chapters = [f"chapters/{name}" for name in CHAPTERS]
     if directory == "lib":
         return ["lib"]
@@ -82,7 +92,7 @@ def visible_dirs(path):
 
 
 def generated_dir(directory):
-    return "build/gen/" + os.path.basename(directory)
+    return "build/gen/" + os.path.basename(layout.layer_of(directory + "/"))
 
 
 def headers_of(directory):
@@ -130,6 +140,11 @@ def check_names():
             if stem in seen:
                 error(path, 1, f"has the name of {seen[stem]}")
             seen[stem] = path
+    for layer in FOLDERS:  # a learner's directory is flat
+        seen = {}
+        for path in layout.sources(layer, (".c",)):
+            if seen.setdefault(os.path.basename(path), path) != path:
+                error(path, 1, f"has the name of {seen[os.path.basename(path)]}")
 
 
 # ---- banned calls and words ----------------------------------------------------------------------
@@ -172,7 +187,7 @@ def check_banned():
                     error(path, number, f"{name}: {OURS_ONLY[name]}")
             if ours and libuv.search(line):
                 error(path, number, f"{libuv.search(line).group()}: libuv belongs to lib/env_uv*")
-            if ours and unpack.search(line) and path not in ("lib/message.c", "final/live/protobuf_c.c"):
+            if ours and unpack.search(line) and path not in ("lib/message.c", "final/live/browser/protobuf_c.c"):
                 error(path, number, f"{unpack.search(line).group(1)}: message_unpack does it within a budget")
 
 
