@@ -1,49 +1,13 @@
 /* cairn.c - the command line: reads flags, calls the command. */
+#include <assert.h>
 #include <getopt.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli.h"
+#include "cairn_node.h"
+#include "cli_commands.h"
 #include "mem.h"
-
-static const char usage_text[] =
-    "usage: cairn COMMAND [flags]\n"
-    "\n"
-    "  cluster start    start the nodes of a cluster on this machine\n"
-    "  cluster add      start one more, which joins it\n"
-    "  cluster restart  drain, stop and start them, one at a time, while clients go on\n"
-    "  cluster wait     until replicas and leaders are where they should be\n"
-    "  cluster stop     stop them\n"
-    "  cluster status   which of them run, and what they say\n"
-    "  sql              a SQL prompt; -c SQL runs it and ends\n"
-    "  status           who is down, who lags, how the ranges are, and how much more may fail\n"
-    "  node list        every node: where it is, whether it is up, what it holds and leads\n"
-    "  node drain N     let others lead what it leads, so that it can be stopped unnoticed\n"
-    "  node remove N    move its replicas elsewhere, then take it out of the cluster for good\n"
-    "  node resume N    undo a drain, or a removal that is not complete yet\n"
-    "  range list       where the data is cut; each range's leader, nodes, size and load\n"
-    "  range split KEY  cut a range in two: /104/1/42 is the row 42 of table 104; the cut stays\n"
-    "  range merge LEFT RIGHT\n"
-    "                   make one range of two neighbours that are on the same nodes\n"
-    "  range transfer RANGE NODE\n"
-    "                   let that node lead the range; it stays there only with --leaders-apart\n"
-    "  range move RANGE FROM TO\n"
-    "                   move a replica between nodes; it stays only with cairnd --placed-by-hand\n"
-    "\n"
-    "  --port=P         of the first node, or of the node to talk to (9001); node k listens on "
-    "P+k-1\n"
-    "  --host=H         of the node to talk to (127.0.0.1)\n"
-    "  --nodes=N        how many nodes (3)\n"
-    "  --dir=DIR        data, logs and pid files of the cluster (data); it remembers nodes and "
-    "port\n"
-    "  --engine=KIND, --range-size=SIZE, --dead-after=TIME, --retention=TIME, --cache=SIZE,\n"
-    "  --range-load=N, --sql-memory=SIZE, --log-level=L, --leaders-apart\n"
-    "                   passed on to the nodes that are started: see cairnd --help\n"
-    "  --force          transfer a range though transactions would lose their row locks;\n"
-    "                   restart nodes though another one is down\n"
-    "  --wait=S         seconds that the nodes have to begin serving, to drain, leave or rest "
-    "(60)\n";
 
 static int usage_error(const char *format, const char *what) {
     fprintf(stderr, "cairn: ");
@@ -60,28 +24,32 @@ static void pass_on(const struct option *flag, const char *value, struct cli_opt
     cli_set_node_flag(&options->node_flags, text);
 }
 
+static const struct option flags[] = {
+    {"port", required_argument, NULL, 'p'},
+    {"host", required_argument, NULL, 'h'},
+    {"nodes", required_argument, NULL, 'n'},
+    {"dir", required_argument, NULL, 'd'},
+    {"command", required_argument, NULL, 'c'},
+    {"wait", required_argument, NULL, 'w'},
+    {"force", no_argument, NULL, 'f'},
+    {"engine", required_argument, NULL, PASSED_ON},
+    {"range-size", required_argument, NULL, PASSED_ON},
+    {"range-load", required_argument, NULL, PASSED_ON},
+    {"dead-after", required_argument, NULL, PASSED_ON},
+    {"retention", required_argument, NULL, PASSED_ON},
+    {"cache", required_argument, NULL, PASSED_ON},
+    {"sql-memory", required_argument, NULL, PASSED_ON},
+    {"log-level", required_argument, NULL, PASSED_ON},
+    {"leaders-apart", no_argument, NULL, PASSED_ON},
+    {"lines", required_argument, NULL, 'l'},
+    {"follow", no_argument, NULL, 'F'},
+    {"version", no_argument, NULL, 'V'},
+    {"help", no_argument, NULL, 'H'},
+    {NULL, 0, NULL, 0},
+};
+
 /* 0, or the exit status. */
 static int parse_flags(int argc, char **argv, struct cli_options *options) {
-    static const struct option flags[] = {
-        {"port", required_argument, NULL, 'p'},
-        {"host", required_argument, NULL, 'h'},
-        {"nodes", required_argument, NULL, 'n'},
-        {"dir", required_argument, NULL, 'd'},
-        {"command", required_argument, NULL, 'c'},
-        {"wait", required_argument, NULL, 'w'},
-        {"force", no_argument, NULL, 'f'},
-        {"engine", required_argument, NULL, PASSED_ON},
-        {"range-size", required_argument, NULL, PASSED_ON},
-        {"range-load", required_argument, NULL, PASSED_ON},
-        {"dead-after", required_argument, NULL, PASSED_ON},
-        {"retention", required_argument, NULL, PASSED_ON},
-        {"cache", required_argument, NULL, PASSED_ON},
-        {"sql-memory", required_argument, NULL, PASSED_ON},
-        {"log-level", required_argument, NULL, PASSED_ON},
-        {"leaders-apart", no_argument, NULL, PASSED_ON},
-        {"help", no_argument, NULL, 'H'},
-        {NULL, 0, NULL, 0},
-    };
     unsigned long value;
     int flag, index = 0;
     while ((flag = getopt_long(argc, argv, "c:p:h:", flags, &index)) != -1) {
@@ -101,6 +69,14 @@ static int parse_flags(int argc, char **argv, struct cli_options *options) {
                 return usage_error("--wait=%s: 1 to 3600 seconds", optarg);
             options->wait_s = (unsigned)value;
             break;
+        case 'l':
+            if (!cli_parse_number(optarg, 1000000000, &value))
+                return usage_error("--lines=%s: 1 to 1000000000 lines", optarg);
+            options->log_lines = (unsigned)value;
+            break;
+        case 'F':
+            options->follow = true;
+            break;
         case 'h':
             options->host = optarg;
             break;
@@ -118,7 +94,10 @@ static int parse_flags(int argc, char **argv, struct cli_options *options) {
             options->force = true;
             break;
         case 'H':
-            fputs(usage_text, stdout);
+            options->help = true;
+            break;
+        case 'V':
+            puts("cairn " CAIRN_VERSION);
             exit(0);
         default: /* getopt has said what is wrong */
             fputs("cairn: see cairn help\n", stderr);
@@ -128,68 +107,45 @@ static int parse_flags(int argc, char **argv, struct cli_options *options) {
     return 0;
 }
 
-struct command {
-    const char *name, *action; /* "cluster", "start" */
-    int arguments_max;
-    int (*run)(const struct cli_options *options);
-};
-
-static const struct command commands[] = {
-    {"cluster", "start", 0, cli_cluster_start},
-    {"cluster", "add", 0, cli_cluster_add},
-    {"cluster", "restart", 0, cli_cluster_restart},
-    {"cluster", "stop", 0, cli_cluster_stop},
-    {"cluster", "status", 0, cli_cluster_status},
-    {"cluster", "wait", 0, cli_cluster_wait},
-    {"sql", NULL, 0, cli_sql},
-    {"status", NULL, 0, cli_status},
-    {"node", "list", 0, cli_node_list},
-    {"node", "drain", 1, cli_node_drain},
-    {"node", "remove", 1, cli_node_remove},
-    {"node", "resume", 1, cli_node_resume},
-    {"range", "list", 0, cli_range_list},
-    {"range", "split", 1, cli_range_split},
-    {"range", "transfer", 2, cli_range_transfer},
-    {"range", "merge", 2, cli_range_merge},
-    {"range", "move", 3, cli_range_move},
-};
-
 static int refuse_command(const char *name) {
-    char actions[128];
+    char actions[256];
     int len = 0;
-    for (size_t i = 0; i < ARRAY_LEN(commands); i++) {
-        if (strcmp(commands[i].name, name) != 0) continue;
-        if (!commands[i].action) return usage_error("%s takes only flags", name);
+    for (const struct cli_command *command = cli_commands; command->name; command++) {
+        if (strcmp(command->name, name) != 0) continue;
         if (len == 0) len = snprintf(actions, sizeof(actions), "%s takes one of:", name);
-        len += snprintf(actions + len, sizeof(actions) - (size_t)len, " %s", commands[i].action);
+        len += snprintf(actions + len, sizeof(actions) - (size_t)len, " %s", command->action);
     }
     return len > 0 ? usage_error("%s", actions) : usage_error("there is no command \"%s\"", name);
 }
 
+/* `words` ends with NULL, as argv does. */
+static int print_help(char **words) {
+    const struct cli_command *command = words[0] ? cli_command_find(words[0], words[1]) : NULL;
+    if (command == NULL) return cli_commands_print(words[0]) ? 0 : refuse_command(words[0]);
+    cli_command_print_help(command);
+    return 0;
+}
+
 int main(int argc, char **argv) {
     struct cli_options options = {
-        .host = "127.0.0.1", .dir = "data", .wait_s = 60, .program = argv[0]};
+        .host = "127.0.0.1", .dir = "data", .wait_s = 60, .log_lines = 20, .program = argv[0]};
     int status = parse_flags(argc, argv, &options);
     if (status != 0) return status;
+    char **words = argv + optind;
+    if (words[0] != NULL && strcmp(words[0], "help") == 0) return print_help(words + 1);
+    if (words[0] == NULL || options.help) return print_help(words);
+
+    const struct cli_command *command = cli_command_find(words[0], words[1]);
+    if (command == NULL) return refuse_command(words[0]);
+    char **arguments = words + (command->action ? 2 : 1);
+    int max = cli_command_arguments_max(command);
+    assert(max <= (int)ARRAY_LEN(options.arguments));
+    if (max == 0 && !command->action && arguments[0] != NULL)
+        return usage_error("%s takes only flags", command->name);
+    for (int i = 0; arguments[i] != NULL; i++) {
+        if (i == max) return usage_error("unexpected argument \"%s\"", arguments[i]);
+        options.arguments[i] = arguments[i];
+    }
     cli_recall_cluster(&options);
-    const char *name = optind < argc ? argv[optind] : "help";
-    const char *action = optind + 1 < argc ? argv[optind + 1] : NULL;
-    for (int i = 0; i < (int)ARRAY_LEN(options.arguments) && optind + 2 + i < argc; i++)
-        options.arguments[i] = argv[optind + 2 + i];
-    if (strcmp(name, "help") == 0) {
-        fputs(usage_text, stdout);
-        return 0;
-    }
-    for (size_t i = 0; i < sizeof commands / sizeof commands[0]; i++) {
-        const struct command *command = &commands[i];
-        if (strcmp(command->name, name) != 0) continue;
-        bool matches = command->action == NULL
-                           ? action == NULL
-                           : action != NULL && strcmp(command->action, action) == 0;
-        if (!matches) continue;
-        int end = optind + 2 + command->arguments_max;
-        if (end < argc) return usage_error("unexpected argument \"%s\"", argv[end]);
-        return command->run(&options);
-    }
-    return refuse_command(name);
+    return command->run(&options);
 }

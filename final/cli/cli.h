@@ -33,6 +33,9 @@ struct cli_options {
     const char *sql;          /* -c, NULL: a prompt */
     unsigned wait_s;          /* --wait, 60 */
     bool force;               /* --force */
+    bool help;                /* --help */
+    bool follow;              /* --follow */
+    unsigned log_lines;       /* --lines, 20 */
     const char *program;      /* argv[0], to find cairnd beside it */
     const char *arguments[3]; /* what follows the command; NULL: nothing */
 };
@@ -54,6 +57,7 @@ int cli_cluster_add(const struct cli_options *options);
 int cli_cluster_restart(const struct cli_options *options);
 int cli_cluster_stop(const struct cli_options *options);
 int cli_cluster_status(const struct cli_options *options);
+int cli_cluster_logs(const struct cli_options *options);
 int cli_status(const struct cli_options *options);
 /* OK: the node can serve whatever is asked of it, and has this id (`node_id` may be NULL).
  * UNAVAILABLE, and why: not yet. */

@@ -23,6 +23,10 @@ static void node_path(const struct cli_options *options, unsigned node, const ch
     snprintf(out, CLI_PATH_BYTES, "%.400s/n%u%s", options->dir, node, suffix);
 }
 
+void cli_process_log_path(const struct cli_options *options, unsigned node, char *out) {
+    node_path(options, node, ".log", out);
+}
+
 /* ---- processes ------------------------------------------------------------------------------- */
 
 /* 0: there is no such file, or no number in it. */
@@ -97,7 +101,7 @@ static void exec_node(const struct cli_options *options, unsigned node, unsigned
     char program[CLI_PATH_BYTES], log[CLI_PATH_BYTES], data[CLI_PATH_BYTES], id[64], port[64];
     struct buf others = BUF_INIT;
     cairnd_path(options, program);
-    node_path(options, node, ".log", log);
+    cli_process_log_path(options, node, log);
     snprintf(id, sizeof id, "--node-id=%u", node);
     snprintf(port, sizeof port, "--port=%u", options->port + node - 1);
     snprintf(data, sizeof data, "--data=%.400s/n%u", options->dir, node);
@@ -155,7 +159,7 @@ struct log_tail {
 };
 
 static void read_log_tail(const struct cli_options *options, unsigned node, struct log_tail *out) {
-    node_path(options, node, ".log", out->path);
+    cli_process_log_path(options, node, out->path);
     out->count = 0;
     FILE *file = fopen(out->path, "re");
     if (file == NULL) return;

@@ -19,6 +19,8 @@ bool cli_make_dir(const char *path);
 
 /* The number by which people know it: its id in the cluster, or `node` until it has told one. */
 unsigned cli_process_id(const struct cli_options *options, unsigned node);
+/* `out` has room for CLI_PATH_BYTES. */
+void cli_process_log_path(const struct cli_options *options, unsigned node, char *out);
 /* 0: it does not run. */
 pid_t cli_process_pid(const struct cli_options *options, unsigned node);
 /* Whether it has been started in its directory. */

@@ -45,39 +45,33 @@ static void usage(FILE *out) {
     fprintf(out,
             "usage: cairnd --port=P --data=DIR [--found | --join=HOST:PORT,...]\n"
             "\n"
-            "  --port=P           the port for everything: SQL, other nodes\n"
-            "  --data=DIR         where this node keeps its data; created if missing\n"
-            "  --found            found a cluster, if DIR belongs to none\n"
-            "  --found=A,B,...    the same, together with the nodes at these addresses\n"
-            "  --join=A,B,...     join the cluster of any of these nodes; never founds one, so it\n"
-            "                     is the flag to keep for restarts, which need none\n"
-            "  --node-id=N        1 to 4095: a wish, granted if no node has ever had that id\n"
-            "  --host=H           the address to listen on (127.0.0.1)\n"
-            "  --insecure         allow any --host: whoever reaches it reads and writes "
-            "everything\n"
-            "  --advertise=A      host:port at which the other nodes reach this one\n"
-            "  --locality=L       where it stands: region=eu,zone=a,host=x, or some of these\n"
-            "  --engine=KIND      %s (rocksdb)\n"
-            "  --cache=SIZE       memory for cached blocks and rows: 512M, 2G (a quarter of the "
-            "machine's,\n"
-            "                     shared with the nodes of --found or --join on this host)\n"
-            "  --sql-memory=SIZE  memory for statements, their results and what is prepared (as "
-            "--cache)\n"
-            "  --sql-disk=SIZE    disk space for sorts and hash tables that exceed it (16G)\n"
-            "  --analyze-after=TIME  the wait before a much changed table is analyzed (1m)\n"
-            "  --retention=TIME   how long old versions of rows are kept, and a snapshot can be "
-            "read: 30s,\n"
-            "                     10m, 2h (10m)\n"
-            "  --range-size=SIZE  a range of more data is split in two (64M)\n"
-            "  --range-load=N     on more than 3 nodes, so is one that keeps getting N commands a "
-            "second;\n"
-            "                     0: never (10000)\n"
-            "  --leaders-apart    leaderships stay where elections put them; else they move to the "
-            "node\n"
-            "                     that leads the cluster's clock; on more than 3 nodes, spread\n"
-            "  --dead-after=TIME  the replicas of a node silent for so long are replaced (5m)\n"
-            "  --placed-by-hand   no replica moves unless somebody says cairn range move\n"
-            "  --log-level=L      debug, info, warn, error (info)\n",
+            "Runs one node. Defaults are in parentheses. SIZE: 512M, 2G. TIME: 30s, 10m, 2h.\n"
+            "\n"
+            "  --port=P              port for clients and other nodes\n"
+            "  --data=DIR            data directory; created if missing\n"
+            "  --found               bootstrap a new cluster, unless DIR belongs to one\n"
+            "  --found=A,B,...       bootstrap it together with the nodes at these addresses\n"
+            "  --join=A,B,...        join the cluster of these nodes; optional on a restart\n"
+            "  --node-id=N           requested node ID, 1 to 4095; granted if never used before\n"
+            "  --host=H              address to listen on (127.0.0.1)\n"
+            "  --insecure            allow any --host; whoever can connect has full access\n"
+            "  --advertise=A         HOST:PORT at which other nodes reach this one\n"
+            "  --locality=L          failure domains: region=eu,zone=a,host=x, or some of these\n"
+            "  --engine=KIND         storage engine: %s (rocksdb)\n"
+            "  --cache=SIZE          block and row cache (a quarter of RAM, divided among the\n"
+            "                        nodes of --found or --join on this host)\n"
+            "  --sql-memory=SIZE     memory for statements and their results (as for --cache)\n"
+            "  --sql-disk=SIZE       temporary disk space for sorts and hash tables (16G)\n"
+            "  --analyze-after=TIME  delay before a changed table is analyzed (1m)\n"
+            "  --retention=TIME      how long old row versions and snapshots stay readable (10m)\n"
+            "  --range-size=SIZE     split ranges above this size (64M)\n"
+            "  --range-load=N        with more than 3 nodes, split ranges that sustain N requests\n"
+            "                        per second; 0 disables this (10000)\n"
+            "  --leaders-apart       disable the automatic placement of leaders\n"
+            "  --dead-after=TIME     replace the replicas of a node unreachable for so long (5m)\n"
+            "  --placed-by-hand      disable rebalancing; move replicas with cairn range move\n"
+            "  --log-level=LEVEL     debug, info, warn or error (info)\n"
+            "  --version             print the version and exit\n",
             engine_kinds());
 }
 
@@ -245,6 +239,7 @@ static void parse_flags(int argc, char **argv, struct flags *flags) {
         {"leaders-apart", no_argument, NULL, 'A'},
         {"dead-after", required_argument, NULL, 'D'},
         {"placed-by-hand", no_argument, NULL, 'B'},
+        {"version", no_argument, NULL, 'V'},
         {"help", no_argument, NULL, 'h'},
         {NULL, 0, NULL, 0},
     };
@@ -252,6 +247,10 @@ static void parse_flags(int argc, char **argv, struct flags *flags) {
     while ((flag = getopt_long(argc, argv, "", options, NULL)) != -1) {
         if (flag == 'h') {
             usage(stdout);
+            exit(0);
+        }
+        if (flag == 'V') {
+            puts("cairnd " CAIRN_VERSION);
             exit(0);
         }
         if (flag == '?' || !parse_flag(flags, flag, optarg)) {

@@ -1,0 +1,121 @@
+/* cli_commands.c - the table of commands, from which all help is printed. */
+#include "cli_commands.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define DIR_FLAG "  --dir=DIR     directory of the local cluster (default: data)\n"
+#define WAIT_FLAG "  --wait=S      timeout in seconds, 1 to 3600 (default: 60)\n"
+#define CONNECT_FLAGS                                                                              \
+    "  --host=H      host of any node (default: 127.0.0.1)\n"                                      \
+    "  --port=P      its port (default: the first port of the cluster in DIR, or 9001)\n" DIR_FLAG
+#define SERVER_FLAGS                                                                               \
+    "\nPassed on to the nodes (see cairnd --help):\n"                                              \
+    "  --engine=KIND, --cache=SIZE, --sql-memory=SIZE, --retention=TIME, --range-size=SIZE,\n"     \
+    "  --range-load=N, --dead-after=TIME, --log-level=LEVEL, --leaders-apart\n"
+
+const struct cli_command cli_commands[] = {
+    {"cluster", "start", "", cli_cluster_start, "Start a cluster on this machine",
+     "Creates the cluster if DIR has none; otherwise starts the nodes that are not running.\n",
+     "  --nodes=N     number of nodes, 1 to 15 (default: 3)\n"
+     "  --port=P      port of node 1; node k listens on P+k-1 (default: 9001)\n" DIR_FLAG WAIT_FLAG
+         SERVER_FLAGS},
+    {"cluster", "add", "", cli_cluster_add, "Add a node to the local cluster",
+     "The node listens on the next port. Replicas move to it automatically.\n",
+     DIR_FLAG WAIT_FLAG SERVER_FLAGS},
+    {"cluster", "restart", "", cli_cluster_restart, "Restart the local nodes one at a time",
+     "Each node is drained first, so the cluster stays available.\n",
+     "  --force       continue even if another node is down\n" DIR_FLAG WAIT_FLAG SERVER_FLAGS},
+    {"cluster", "stop", "", cli_cluster_stop, "Stop the local nodes", "Their data stays in DIR.\n",
+     DIR_FLAG},
+    {"cluster", "status", "", cli_cluster_status, "Show the local processes and their health",
+     "The exit status is 1 if a node is not running.\n", DIR_FLAG},
+    {"cluster", "logs", "[NODE]", cli_cluster_logs, "Show the logs of the local nodes",
+     "NODE selects one node by its ID.\n",
+     "  --lines=N     show the last N lines of each log (default: 20)\n"
+     "  --follow      keep printing new lines until interrupted\n" DIR_FLAG},
+    {"cluster", "wait", "", cli_cluster_wait, "Wait until rebalancing has finished", "",
+     CONNECT_FLAGS WAIT_FLAG},
+
+    {"sql", NULL, "", cli_sql, "Open a SQL prompt or run a script",
+     "Reads a script from standard input if that is not a terminal.\n",
+     "  -c SQL        run these statements and exit\n" CONNECT_FLAGS},
+
+    {"status", NULL, "", cli_status, "Show the health of the cluster",
+     "Reports nodes that are down or lagging, and how many more failures can be tolerated.\n",
+     CONNECT_FLAGS},
+
+    {"node", "list", "", cli_node_list, "List the nodes with their state and replicas", "",
+     CONNECT_FLAGS},
+    {"node", "drain", "NODE", cli_node_drain, "Transfer a node's leaderships to other nodes",
+     "The node can then be stopped without an election.\n", CONNECT_FLAGS WAIT_FLAG},
+    {"node", "remove", "NODE", cli_node_remove, "Remove a node permanently",
+     "Its replicas are moved to other nodes first.\n", CONNECT_FLAGS WAIT_FLAG},
+    {"node", "resume", "NODE", cli_node_resume, "Cancel a drain or an unfinished removal", "",
+     CONNECT_FLAGS},
+
+    {"range", "list", "", cli_range_list, "List the ranges with their leader, size and load", "",
+     CONNECT_FLAGS},
+    {"range", "split", "KEY", cli_range_split, "Split a range at a key",
+     "The key /104/1/42 is row 42 of table 104. Automatic merges keep this boundary.\n",
+     CONNECT_FLAGS},
+    {"range", "transfer", "RANGE NODE", cli_range_transfer, "Transfer the leadership of a range",
+     "The rebalancer may move it again unless the nodes run with --leaders-apart.\n",
+     "  --force       transfer even if transactions would lose their row locks\n" CONNECT_FLAGS},
+    {"range", "merge", "LEFT RIGHT", cli_range_merge, "Merge two adjacent ranges",
+     "Their replicas must be on the same nodes.\n", CONNECT_FLAGS},
+    {"range", "move", "RANGE FROM TO", cli_range_move, "Move a replica to another node",
+     "The rebalancer may move it again unless the nodes run with --placed-by-hand.\n",
+     CONNECT_FLAGS},
+
+    {0},
+};
+
+const struct cli_command *cli_command_find(const char *name, const char *next) {
+    const struct cli_command *one_word = NULL;
+    for (const struct cli_command *command = cli_commands; command->name; command++) {
+        if (strcmp(command->name, name) != 0) continue;
+        if (command->action == NULL)
+            one_word = command;
+        else if (next != NULL && strcmp(command->action, next) == 0)
+            return command;
+    }
+    return one_word;
+}
+
+int cli_command_arguments_max(const struct cli_command *command) {
+    int count = command->arguments[0] != '\0';
+    for (const char *at = command->arguments; *at != '\0'; at++)
+        count += *at == ' ';
+    return count;
+}
+
+struct synopsis {
+    char text[80];
+};
+
+static struct synopsis synopsis_of(const struct cli_command *command) {
+    struct synopsis synopsis;
+    snprintf(synopsis.text, sizeof(synopsis.text), "%s%s%s%s%s", command->name,
+             command->action ? " " : "", command->action ? command->action : "",
+             command->arguments[0] ? " " : "", command->arguments);
+    return synopsis;
+}
+
+void cli_command_print_help(const struct cli_command *command) {
+    printf("usage: cairn %s [flags]\n\n%s.\n%s\n%s", synopsis_of(command).text, command->summary,
+           command->details, command->flags);
+}
+
+bool cli_commands_print(const char *name) {
+    bool found = false;
+    for (const struct cli_command *command = cli_commands; command->name; command++) {
+        if (name != NULL && strcmp(command->name, name) != 0) continue;
+        if (!found) puts("usage: cairn COMMAND [flags]\n");
+        found = true;
+        printf("  %-26s %s\n", synopsis_of(command).text, command->summary);
+    }
+    if (found)
+        puts("\ncairn COMMAND --help describes a command; cairn --version prints the version.");
+    return found;
+}
