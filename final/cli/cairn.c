@@ -40,6 +40,7 @@ static const struct option flags[] = {
     {"cache", required_argument, NULL, PASSED_ON},
     {"sql-memory", required_argument, NULL, PASSED_ON},
     {"log-level", required_argument, NULL, PASSED_ON},
+    {"max-feature-level", required_argument, NULL, PASSED_ON},
     {"leaders-apart", no_argument, NULL, PASSED_ON},
     {"lines", required_argument, NULL, 'l'},
     {"follow", no_argument, NULL, 'F'},

@@ -12,7 +12,8 @@
 #define SERVER_FLAGS                                                                               \
     "\nPassed on to the nodes (see cairnd --help):\n"                                              \
     "  --engine=KIND, --cache=SIZE, --sql-memory=SIZE, --retention=TIME, --range-size=SIZE,\n"     \
-    "  --range-load=N, --dead-after=TIME, --log-level=LEVEL, --leaders-apart\n"
+    "  --range-load=N, --dead-after=TIME, --log-level=LEVEL, --leaders-apart,\n"                   \
+    "  --max-feature-level=N\n"
 
 const struct cli_command cli_commands[] = {
     {"cluster", "start", "", cli_cluster_start, "Start a cluster on this machine",
@@ -35,6 +36,13 @@ const struct cli_command cli_commands[] = {
      "  --lines=N     show the last N lines of each log (default: 20)\n"
      "  --follow      keep printing new lines until interrupted\n" DIR_FLAG},
     {"cluster", "wait", "", cli_cluster_wait, "Wait until rebalancing has finished", "",
+     CONNECT_FLAGS WAIT_FLAG},
+    {"cluster", "level", "", cli_cluster_level, "Show the feature levels of the nodes",
+     "A node can be rolled back to any release that supports the level in its format column.\n",
+     CONNECT_FLAGS},
+    {"cluster", "upgrade", "", cli_cluster_upgrade, "Activate the feature level of this release",
+     "Every node must be up and run this release. Afterwards no older release can join the\n"
+     "cluster or open its data. If the command is interrupted, run it again.\n",
      CONNECT_FLAGS WAIT_FLAG},
 
     {"sql", NULL, "", cli_sql, "Open a SQL prompt or run a script",

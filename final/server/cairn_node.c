@@ -253,6 +253,9 @@ static void open_roster(struct cairn_node *node) {
     node->join_service =
         (struct node_join_service){.rpc = &node->rpc, .kv = node->router, .cluster = node->cluster};
     node_join_service_register(&node->join_service, node->rpc_server);
+    node->level_service = (struct level_service){
+        .rpc = &node->rpc, .log = node->log, .kv = node->router, .roster = node->roster};
+    level_service_register(&node->level_service, node->rpc_server);
 }
 
 /* Where a part of the catalog has no replica, it may have changed at any time. */
@@ -307,6 +310,7 @@ static void open_sql(struct cairn_node *node) {
                                      .tickets = cluster_clock_tickets(node->clock),
                                      .metrics = node->metrics,
                                      .node_id = node->options.node_id,
+                                     .features = log_store_features(node->log),
                                      .memory_bytes = node->options.sql_memory_bytes,
                                      .analyze_after_ns = node->options.analyze_after_ns,
                                      .spill_dir = node->options.data_dir,
@@ -362,6 +366,8 @@ static enum status open_files(struct cairn_node *node, struct error *error) {
     TRY(env_dir_lock(node->env, options->data_dir, &node->lock, error));
     TRY(log_store_open(node->env, node->folders.log, options->log_segment_bytes, node->metrics,
                        &node->log, error));
+    TRY(feature_check_format(log_store_durable_format(node->log), options->max_feature_level,
+                             error));
     TRY(engine_open(node->env, options->engine, &engine, &node->engine, error));
     node->engine = engine_combining_new(node->engine, options->combined_writes);
     return STATUS_OK;
@@ -385,6 +391,7 @@ static enum status open_network(struct cairn_node *node, struct error *error) {
     TRY(port_listen(node->env, &port, &node->port, error));
     cairn_node_set_address(node);
     rpc_context_init(&node->rpc, node->env, node->metrics);
+    node->rpc.self.feature_level = node->options.max_feature_level;
     node->rpc_server = rpc_server_new(&node->rpc);
     struct port_protocol rpc = rpc_server_protocol(node->rpc_server);
     port_add(node->port, &rpc);
@@ -420,7 +427,12 @@ static enum status choose_id(const struct cairn_node *node, uint64_t *out, struc
     const struct node_state *state = log_store_node(node->log);
     *out = options->join_count > 0 ? 0 : options->node_id;
     if (state->cluster_id != 0 || options->join_count > 0) return STATUS_OK;
-    if (!options->found)
+    if (!options->found && options->implicit_bootstrap && options->node_id != 0)
+        log_warn(env_log(node->env), "cluster",
+                 "bootstrapping a new cluster of one node, because %s is empty and there is no "
+                 "--join; prefer --found",
+                 options->data_dir);
+    else if (!options->found)
         return error_set(error, STATUS_INVALID,
                          "%s belongs to no cluster yet: found one with --found, or join one with "
                          "--join=HOST:PORT of any of its nodes",
@@ -442,7 +454,7 @@ static enum status open_cluster(struct cairn_node *node, struct error *error) {
     TRY(choose_id(node, &cluster.node_id, error));
     TRY(cluster_new(&cluster, &node->cluster, error));
     cluster_register(node->cluster, node->rpc_server);
-    if (cluster_state(node->cluster)->cluster_id != 0 || options->found) {
+    if (cluster_state(node->cluster)->cluster_id != 0 || options->join_count == 0) {
         cluster_start(node->cluster);
         return STATUS_OK;
     }
@@ -452,6 +464,8 @@ static enum status open_cluster(struct cairn_node *node, struct error *error) {
                                      .address_count = options->join_count,
                                      .wish = options->node_id};
     node->join = node_join_start(&join);
+    if (options->implicit_bootstrap && options->node_id != 0)
+        node->bootstrap = node_bootstrap_start(&join, node->rpc_server);
     return STATUS_OK;
 }
 
@@ -580,6 +594,7 @@ static void end_placer(struct cairn_node *node) {
 /* With it goes what founds or joins a cluster. */
 static void end_port(struct cairn_node *node) {
     tell_step(node, __func__);
+    node_bootstrap_free(node->bootstrap);
     node_join_free(node->join);
     cluster_free(node->cluster);
     if (node->port != NULL) port_free(node->port);

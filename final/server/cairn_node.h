@@ -48,6 +48,12 @@ struct cairn_node_options {
     bool found;
     const char *const *founders, *const *join;
     size_t founder_count, join_count; /* at most RAFT_MAX_VOTERS each */
+    /* Lets an empty directory with a `node_id` found a cluster without `found`: alone if `join` is
+     * empty, otherwise under the conditions of node_bootstrap.h. */
+    bool implicit_bootstrap;
+    /* The node acts like a binary that supports no level above `max_feature_level`. */
+    bool limits_feature_level;
+    uint32_t max_feature_level;
     /* Keys at which the tables are cut as well when the cluster is born (ranges_create), the same
      * on all nodes; borrowed as long as the node lives. */
     const struct slice *borders;

@@ -12,7 +12,9 @@
 #include "dashboard.h"
 #include "data_range.h"
 #include "kv_router.h"
+#include "level_service.h"
 #include "load_splitter.h"
+#include "node_bootstrap.h"
 #include "node_join.h"
 #include "node_pages.h"
 #include "node_roster.h"
@@ -58,7 +60,8 @@ struct cairn_node {
     struct node_pages pages;
     struct dashboard *dashboard;
     struct cluster *cluster;
-    struct node_join *join; /* NULL: it did not have to, since it was started */
+    struct node_join *join;           /* NULL: it did not have to, since it was started */
+    struct node_bootstrap *bootstrap; /* likewise */
 
     /* From here on: NULL until the cluster is formed. */
     struct peers *peers;
@@ -73,6 +76,7 @@ struct cairn_node {
     struct node_vitals vitals;
     struct node_roster *roster;
     struct node_join_service join_service;
+    struct level_service level_service;
     struct range_service range_service;
     struct range_splitter *splitter;
     struct load_splitter *load_splitter;

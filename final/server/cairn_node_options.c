@@ -35,6 +35,7 @@ enum status cairn_node_copy_options(struct cairn_node *node,
     TRY(check_addresses(options, error));
     TRY(node_folders_name(options->data_dir, &node->folders, error));
     node->options = *options;
+    if (!options->limits_feature_level) node->options.max_feature_level = FEATURE_LEVEL_MAX;
     node->options.host = keep(node, 0, options->host == NULL ? "127.0.0.1" : options->host);
     node->options.data_dir = keep(node, 1, options->data_dir);
     node->options.engine = keep(node, 2, options->engine == NULL ? "rocksdb" : options->engine);

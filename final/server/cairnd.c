@@ -52,7 +52,9 @@ static void usage(FILE *out) {
             "  --found               bootstrap a new cluster, unless DIR belongs to one\n"
             "  --found=A,B,...       bootstrap it together with the nodes at these addresses\n"
             "  --join=A,B,...        join the cluster of these nodes; optional on a restart\n"
-            "  --node-id=N           requested node ID, 1 to 4095; granted if never used before\n"
+            "  --node-id=N           requested node ID, 1 to 4095; granted if never used before.\n"
+            "                        Implies --found without --join, or if --join lists this\n"
+            "                        node and all listed nodes are empty and started this way\n"
             "  --host=H              address to listen on (127.0.0.1)\n"
             "  --insecure            allow any --host; whoever can connect has full access\n"
             "  --advertise=A         HOST:PORT at which other nodes reach this one\n"
@@ -70,6 +72,7 @@ static void usage(FILE *out) {
             "  --leaders-apart       disable the automatic placement of leaders\n"
             "  --dead-after=TIME     replace the replicas of a node unreachable for so long (5m)\n"
             "  --placed-by-hand      disable rebalancing; move replicas with cairn range move\n"
+            "  --max-feature-level=N act like a release that supports no higher feature level\n"
             "  --log-level=LEVEL     debug, info, warn or error (info)\n"
             "  --version             print the version and exit\n",
             engine_kinds());
@@ -186,6 +189,11 @@ static bool parse_flag(struct flags *flags, int flag, char *value) {
         return parse_number(value, UINT32_MAX, &flags->node.range_load_per_s);
     case 'D':
         return parse_duration(value, &flags->node.dead_after_ns);
+    case 'M':
+        if (!parse_number(value, FEATURE_LEVEL_MAX, &number)) return false;
+        flags->node.limits_feature_level = true;
+        flags->node.max_feature_level = (uint32_t)number;
+        return true;
     case 'B':
         flags->node.placed_by_hand = true;
         return true;
@@ -239,6 +247,7 @@ static void parse_flags(int argc, char **argv, struct flags *flags) {
         {"leaders-apart", no_argument, NULL, 'A'},
         {"dead-after", required_argument, NULL, 'D'},
         {"placed-by-hand", no_argument, NULL, 'B'},
+        {"max-feature-level", required_argument, NULL, 'M'},
         {"version", no_argument, NULL, 'V'},
         {"help", no_argument, NULL, 'h'},
         {NULL, 0, NULL, 0},
@@ -299,6 +308,7 @@ static void on_terminate(void *arg) {
 
 int main(int argc, char **argv) {
     struct flags flags = {.level = LOG_INFO,
+                          .node.implicit_bootstrap = true,
                           .node.analyze_after_ns = 60 * NS_PER_S,
                           .node.range_load_per_s = RANGE_LOAD_DEFAULT_PER_S};
     const char *range_size = getenv("CAIRN_RANGE_SIZE"); /* so that tests need not load much */

@@ -270,7 +270,7 @@ TEST("1", 0, temporary_tables_of_a_lost_node_go_when_it_is_removed_and_no_sooner
 
 /* Registers a node that is never started, at the address of the clients' machine. */
 static enum status register_ghost(struct scene *scene, uint64_t instance_id) {
-    struct node_row row = {.instance_id = instance_id};
+    struct node_row row = {.instance_id = instance_id, .feature_level = FEATURE_LEVEL_MAX};
     snprintf(row.address, sizeof(row.address), "%s:%d",
              sim_address(scene->sim, scene->cluster.client_machine), SIM_CLUSTER_PORT);
     return send_row(scene, NODE_REGISTER, &row);
@@ -304,6 +304,7 @@ static enum status call_as(struct scene *scene, const struct rpc_identity *mask,
     rpc_context_init(&rpc, sim_env(scene->sim, scene->cluster.client_machine), metrics);
     if (mask) rpc.self = *mask;
     rpc.self.protocol_version = RPC_PROTOCOL_VERSION;
+    rpc.self.feature_level = FEATURE_LEVEL_MAX;
     struct rpc_client *client =
         rpc_client_new(&rpc, sim_address(scene->sim, node), SIM_CLUSTER_PORT, NULL);
     rpc_call(client, method, payload, NULL, on_reply, &answer);

@@ -185,12 +185,15 @@ static void form(struct cluster *cluster) {
     while (state.cluster_id == 0) {
         env_random_bytes(cluster->options.env, &state.cluster_id, sizeof state.cluster_id);
     }
+    state.feature_level = cluster->options.rpc->self.feature_level;
     struct member *self = &state.members[state.member_count++];
     *self = (struct member){.node_id = state.node_id, .instance_id = state.instance_id};
     snprintf(self->address, sizeof self->address, "%s", cluster->address);
     for (size_t i = 0; i < cluster->candidate_count; i++) {
         const struct rpc_identity *identity = &cluster->candidates[i].identity;
         if (node_state_member(&state, identity->node_id) != NULL) continue;
+        if (identity->feature_level < state.feature_level)
+            state.feature_level = identity->feature_level;
         struct member *member = &state.members[state.member_count++];
         *member =
             (struct member){.node_id = identity->node_id, .instance_id = identity->instance_id};
@@ -223,6 +226,7 @@ static void adopt_from(struct cluster *cluster, const struct candidate *candidat
         return;
     }
     state.cluster_id = candidate->state.cluster_id;
+    state.feature_level = candidate->state.feature_level;
     state.member_count = candidate->state.member_count;
     memcpy(state.members, candidate->state.members, sizeof state.members);
     cluster_adopt(cluster, &state);

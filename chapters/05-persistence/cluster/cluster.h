@@ -4,7 +4,8 @@
  * Forming. Every node is started with the same list of addresses (--join). Each asks all of them
  * who they are; when all have answered, the one with the lowest node id fixes the membership (node
  * ids, addresses, and the random instance id of each data directory) under a new cluster id, syncs
- * it, and the others adopt it from there.
+ * it, and the others adopt it from there. The cluster starts at the highest feature level that all
+ * of them support (rpc->self.feature_level).
  *
  * Invariants
  *  1. A membership is fixed once, by one node, before any vote is cast.

@@ -54,6 +54,7 @@ void node_state_encode(const struct node_state *state, struct buf *out) {
     wire.n_contacts = state->contact_count;
     wire.contacts = members_to_wire(state->contacts, state->contact_count, &contacts);
     wire.has_first_groups = state->has_first_groups;
+    wire.feature_level = state->feature_level;
     rpc_pack(out, &wire.base);
 }
 
@@ -73,7 +74,8 @@ static enum status state_from_wire(const NodeState *wire, struct node_state *out
     *out = (struct node_state){.node_id = wire->node_id,
                                .instance_id = wire->instance_id,
                                .cluster_id = wire->cluster_id,
-                               .has_first_groups = wire->has_first_groups};
+                               .has_first_groups = wire->has_first_groups,
+                               .feature_level = wire->feature_level};
     TRY(copy_members(wire->members, wire->n_members, out->members));
     TRY(copy_members(wire->contacts, wire->n_contacts, out->contacts));
     out->member_count = wire->n_members;

@@ -35,10 +35,18 @@ struct group_log {
     struct group_log *older, *newer;
 };
 
+struct log_format {
+    uint32_t level;
+    uint32_t previous_level; /* durable while the record of `level` is not */
+    uint64_t position;       /* of that record */
+};
+
 struct log_store {
     struct env *env;
     struct wal *wal;
     struct node_state node;
+    struct log_format format;
+    struct feature_gate features;
     struct group_log **groups; /* ascending by id */
     size_t group_count, group_capacity;
     struct group_map by_id;
@@ -197,6 +205,12 @@ static uint64_t append_record(struct log_store *store, enum log_record type,
     return append_encoded(store, type);
 }
 
+static uint64_t write_format(struct log_store *store) {
+    LogFormat wire = LOG_FORMAT__INIT;
+    wire.feature_level = store->format.level;
+    return append_record(store, LOG_RECORD_FORMAT, &wire.base);
+}
+
 static uint64_t write_node(struct log_store *store) {
     buf_clear(&store->scratch);
     node_state_encode(&store->node, &store->scratch);
@@ -244,6 +258,7 @@ static void write_preamble(void *arg, struct wal *wal) {
     (void)wal;
     struct buf scratch = store->scratch; /* in use by the record that caused the new segment */
     store->scratch = BUF_INIT;
+    if (store->format.level > 0) write_format(store);
     if (store->node.node_id != 0 || store->node.instance_id != 0) write_node(store);
     for (size_t i = 0; i < store->group_count; i++)
         write_group(store, &store->groups[i]->state);
@@ -268,8 +283,20 @@ static const LogEntry *unpack_entry(struct log_store *store, struct slice record
 
 /* ---- replay ---------------------------------------------------------------------------------- */
 
+static enum status replay_format(struct log_store *store, struct slice payload) {
+    const LogFormat *wire = unpack(store, &log_format__descriptor, payload);
+    if (wire == NULL || wire->feature_level < store->format.level) return STATUS_CORRUPT;
+    store->format.level = store->format.previous_level = wire->feature_level;
+    return STATUS_OK;
+}
+
 static enum status replay_node(struct log_store *store, struct slice payload) {
-    return node_state_decode(payload, &store->node) == STATUS_OK ? STATUS_OK : STATUS_CORRUPT;
+    if (node_state_decode(payload, &store->node) == STATUS_OK) {
+        store->features.active_level = store->node.feature_level;
+        return STATUS_OK;
+    }
+    const Format1NodeState *old = unpack(store, &format1_node_state__descriptor, payload);
+    return old != NULL && old->hlc_bound != 0 ? STATUS_UNSUPPORTED : STATUS_CORRUPT;
 }
 
 /* The slices are borrowed from the record. */
@@ -380,6 +407,10 @@ static enum status replay(void *arg, uint64_t position, uint8_t type, struct sli
     struct log_store *store = arg;
     enum status status = STATUS_CORRUPT;
     switch (type) {
+    case LOG_RECORD_FORMAT:
+        status = replay_format(store, payload);
+        TRY(feature_check_format(store->format.level, FEATURE_LEVEL_MAX, error));
+        break;
     case LOG_RECORD_NODE:
         status = replay_node(store, payload);
         break;
@@ -397,9 +428,10 @@ static enum status replay(void *arg, uint64_t position, uint8_t type, struct sli
     }
     if (status == STATUS_OK) return STATUS_OK;
     if (status == STATUS_UNSUPPORTED)
-        return error_set(error, status,
-                         "this data is of an older version, whose groups had fixed members: "
-                         "start with an empty directory");
+        return error_set(
+            error, status,
+            "the data directory has format 1 (release 94d2ae3): copy it to a new "
+            "cluster with \"make migrate FROM=OLD_DIR DIR=NEW_DIR\"; see final/docs/upgrading.md");
     return error_set(error, status, "record of type %u at log position %" PRIu64 " makes no sense",
                      type, position);
 }
@@ -474,6 +506,15 @@ void log_store_close(struct log_store *store) {
 
 const struct node_state *log_store_node(const struct log_store *store) { return &store->node; }
 
+const struct feature_gate *log_store_features(const struct log_store *store) {
+    return &store->features;
+}
+
+uint32_t log_store_durable_format(const struct log_store *store) {
+    const struct log_format *format = &store->format;
+    return wal_synced(store->wal) > format->position ? format->level : format->previous_level;
+}
+
 size_t log_store_group_count(const struct log_store *store) { return store->group_count; }
 
 uint64_t log_store_group_at(const struct log_store *store, size_t i) {
@@ -531,8 +572,24 @@ enum status log_store_read_change(struct log_store *store, uint64_t group, uint6
 /* ---- writing --------------------------------------------------------------------------------- */
 
 uint64_t log_store_set_node(struct log_store *store, const struct node_state *node) {
+    log_store_raise_format(store, node->feature_level);
+    store->features.active_level = node->feature_level;
     store->node = *node;
     return write_node(store);
+}
+
+void log_store_activate_level(struct log_store *store, uint32_t level) {
+    struct node_state node = store->node;
+    if (level <= node.feature_level) return;
+    node.feature_level = level;
+    log_store_set_node(store, &node);
+}
+
+void log_store_raise_format(struct log_store *store, uint32_t level) {
+    if (level <= store->format.level) return;
+    store->format.previous_level = log_store_durable_format(store);
+    store->format.level = level;
+    store->format.position = write_format(store);
 }
 
 uint64_t log_store_create_group(struct log_store *store, const struct group_state *state) {

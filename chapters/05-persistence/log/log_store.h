@@ -17,6 +17,7 @@
 #define CAIRN_LOG_STORE_H
 
 #include "env.h"
+#include "feature_level.h"
 #include "metrics.h"
 #include "node_state.h"
 #include "raft.h"
@@ -31,7 +32,8 @@ enum log_record {
     LOG_RECORD_NODE = 1,
     LOG_RECORD_GROUP = 2,
     LOG_RECORD_HARD_STATE = 3,
-    LOG_RECORD_ENTRY = 4
+    LOG_RECORD_ENTRY = 4,
+    LOG_RECORD_FORMAT = 5
 };
 
 /* Numbers are on disk. */
@@ -79,7 +81,8 @@ enum status log_change_decode(struct slice payload, struct raft_configuration *m
                               struct slice *rest) MUST_CHECK;
 
 /* Opens the WAL in `dir` and replays it. CORRUPT (file and offset in the message), IN_USE never
- * (the caller holds the directory's lock), IO, NO_SPACE. segment_bytes 0: the WAL's default. */
+ * (the caller holds the directory's lock), IO, NO_SPACE; UNSUPPORTED: a newer format, or one that
+ * needs a migration. segment_bytes 0: the WAL's default. */
 enum status log_store_open(struct env *env, const char *dir, uint64_t segment_bytes,
                            struct metrics *metrics, struct log_store **out,
                            struct error *error) MUST_CHECK;
@@ -90,6 +93,16 @@ void log_store_close(struct log_store *store);
 const struct node_state *log_store_node(const struct log_store *store);
 /* Replaces the node state. Durable when log_store_synced is above the position returned. */
 uint64_t log_store_set_node(struct log_store *store, const struct node_state *node);
+
+/* The feature level of the node state. The gate follows it and is valid as long as the store. */
+const struct feature_gate *log_store_features(const struct log_store *store);
+/* Raises that level, and the format with it. Does nothing if it is that high already. */
+void log_store_activate_level(struct log_store *store, uint32_t level);
+/* Appends a format record, unless the format is that high already. Once the record is durable, no
+ * binary of a lower level opens this log. */
+void log_store_raise_format(struct log_store *store, uint32_t level);
+/* The format that would survive a crash. */
+uint32_t log_store_durable_format(const struct log_store *store);
 
 /* Group ids in ascending order. */
 size_t log_store_group_count(const struct log_store *store);

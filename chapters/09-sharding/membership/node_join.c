@@ -36,6 +36,13 @@ static void hang_up(struct node_join *join) {
         rpc_client_free(join->clients[--join->client_count]);
 }
 
+/* The node may have bootstrapped a cluster meanwhile (node_bootstrap.h). */
+static bool hang_up_if_member(struct node_join *join) {
+    if (cluster_state(join->options.cluster)->cluster_id == 0) return false;
+    hang_up(join);
+    return true;
+}
+
 static void ask_again_later(struct node_join *join) {
     struct env *env = join->options.rpc->env;
     if (env_now_ns(env) >= join->complain_ns) {
@@ -66,6 +73,7 @@ static void on_answer(void *arg, enum status status, struct slice reply,
                       const struct error *error) {
     struct node_join *join = arg;
     join->call = NULL;
+    if (hang_up_if_member(join)) return;
     if (status == STATUS_OK) {
         take_place(join, reply);
     } else if (status == STATUS_OUTDATED || status == STATUS_INVALID ||
@@ -91,6 +99,7 @@ static struct rpc_client *choose_client(struct node_join *join) {
 static void ask(void *arg) {
     struct node_join *join = arg;
     const struct rpc_context *rpc = join->options.rpc;
+    if (hang_up_if_member(join)) return;
     struct rpc_client *client = choose_client(join);
     if (!client) {
         ask_again_later(join);
@@ -152,6 +161,7 @@ static void welcome(const struct admission *admission, const struct node_row *ro
     state.node_id = row->node_id;
     state.instance_id = row->instance_id;
     state.has_first_groups = false;
+    state.feature_level = row->feature_level;
     if (state.contact_count < RAFT_MAX_VOTERS) state.contact_count++;
     state.contacts[state.contact_count - 1] = admission->self;
     node_state_encode(&state, &reply);
@@ -177,11 +187,29 @@ static void on_registered(struct kv_call *call, enum status status, struct slice
     mem_free(admission);
 }
 
+/* A founder that has yet to learn of the bootstrap (node_bootstrap.h) has its id already. The first
+ * range is not asked, because it may need this very node for a quorum. */
+static bool welcome_founder(const struct admission *admission) {
+    const struct node_state *state = cluster_state(admission->service->cluster);
+    struct node_row row = admission->asked;
+    const struct member *founder = node_state_member(state, row.node_id);
+    if (!founder || founder->instance_id != row.instance_id ||
+        row.feature_level < state->feature_level)
+        return false;
+    row.feature_level = state->feature_level;
+    welcome(admission, &row);
+    return true;
+}
+
 static void begin_registration(struct admission *admission) {
     const struct node_join_service *service = admission->service;
     admission->self.node_id = service->rpc->self.node_id;
     snprintf(admission->self.address, sizeof(admission->self.address), "%s",
              service->rpc->self.listen_address);
+    if (welcome_founder(admission)) {
+        mem_free(admission);
+        return;
+    }
     node_row_encode(&admission->asked, &admission->payload);
     admission->registration = (struct kv_call){.command = NODE_REGISTER,
                                                .payload = buf_slice(&admission->payload),
@@ -222,6 +250,7 @@ static void on_called_back(void *arg, struct rpc_client *client, const struct rp
         turn_away(admission, "another node answers; is that the right address for --advertise?");
         return;
     }
+    admission->asked.feature_level = peer->feature_level;
     end_call_back(admission);
     begin_registration(admission);
 }

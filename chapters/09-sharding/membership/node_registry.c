@@ -16,6 +16,7 @@
 /* Names of the first range's own state. They sort behind all that a split copies. */
 #define NODE_ROWS_START "~nodes/"
 #define NODE_ROWS_END "~nodes0"
+#define LEVEL_NAME "~level"
 
 enum { ROW_MEMORY_BYTES = 4096 };
 
@@ -40,6 +41,7 @@ static void row_to_wire(const struct node_row *row, Cairn__NodeRow *out) {
     out->instance_id = row->instance_id;
     out->address = (char *)(uintptr_t)row->address;
     out->standing = row->standing;
+    out->feature_level = row->feature_level;
 }
 
 static enum status row_from_wire(const Cairn__NodeRow *wire, struct node_row *out,
@@ -48,7 +50,8 @@ static enum status row_from_wire(const Cairn__NodeRow *wire, struct node_row *ou
         return error_set(error, STATUS_INVALID, "malformed row of a node");
     *out = (struct node_row){.node_id = wire->node_id,
                              .instance_id = wire->instance_id,
-                             .standing = (enum node_standing)wire->standing};
+                             .standing = (enum node_standing)wire->standing,
+                             .feature_level = wire->feature_level};
     snprintf(out->address, sizeof(out->address), "%s", wire->address);
     return STATUS_OK;
 }
@@ -82,13 +85,21 @@ enum status node_rows_decode(struct slice bytes, struct arena *arena, struct nod
     return STATUS_OK;
 }
 
+uint32_t node_rows_level(struct slice bytes, struct arena *arena) {
+    const Cairn__NodeRows *wire =
+        (Cairn__NodeRows *)rpc_unpack(&cairn__node_rows__descriptor, bytes, arena);
+    return wire ? wire->feature_level : 0;
+}
+
 /* ---- rows in the engine --------------------------------------------------------------------- */
 
 static void put_row(const struct node_row *row, struct write_batch *batch) {
     struct buf key = BUF_INIT, value = BUF_INIT;
     range_local_key(&key, RANGE_ID_FIRST, NODE_ROWS_START);
     put_u64be(&key, row->node_id);
-    node_row_encode(row, &value);
+    struct node_row stored = *row;
+    stored.feature_level = 0;
+    node_row_encode(&stored, &value);
     write_batch_put(batch, buf_slice(&key), buf_slice(&value));
     buf_deinit(&key);
     buf_deinit(&value);
@@ -102,6 +113,16 @@ void node_registry_put_founders(const struct member *founders, size_t count,
         snprintf(row.address, sizeof(row.address), "%s", founders[i].address);
         put_row(&row, batch);
     }
+}
+
+void node_registry_put_level(uint32_t level, struct write_batch *batch) {
+    struct buf key = BUF_INIT;
+    uint8_t value[8];
+    if (level == 0) return;
+    range_local_key(&key, RANGE_ID_FIRST, LEVEL_NAME);
+    store_u64be(value, level);
+    write_batch_put(batch, buf_slice(&key), slice_of(value, sizeof(value)));
+    buf_deinit(&key);
 }
 
 static struct slice border_of_rows(struct arena *arena, const char *name) {
@@ -145,6 +166,20 @@ static enum status read_rows(const struct evaluation *evaluation, struct node_ro
     return status;
 }
 
+static enum status read_level(const struct evaluation *evaluation, uint32_t *out,
+                              struct error *error) {
+    const struct store_reader *reader = &evaluation->reader;
+    struct buf value = BUF_INIT;
+    enum status status =
+        engine_get(reader->engine, reader->snapshot, border_of_rows(evaluation->arena, LEVEL_NAME),
+                   reader->no_wait ? ENGINE_NO_WAIT : 0, &value, error);
+    if (status == STATUS_OK && value.len != sizeof(uint64_t))
+        status = error_set(error, STATUS_CORRUPT, "the stored feature level is malformed");
+    *out = status == STATUS_OK ? (uint32_t)load_u64be(value.data) : 0;
+    buf_deinit(&value);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
 static const struct node_row *row_with_id(const struct node_rows *rows, uint64_t node_id) {
     for (size_t i = 0; i < rows->count; i++)
         if (rows->items[i].node_id == node_id) return &rows->items[i];
@@ -159,16 +194,23 @@ static enum status check_first_range(const struct evaluation *evaluation, struct
     return error_set(error, STATUS_INVALID, "range %" PRIu64 " does not hold the nodes", range);
 }
 
-static enum status change_declare(struct evaluation *evaluation, struct error *error) {
+static enum status latch_registry(struct evaluation *evaluation, struct error *error) {
     TRY(check_first_range(evaluation, error));
     if (!evaluation_is_for_node(evaluation))
         return error_set(error, STATUS_INVALID,
                          "only the nodes of the cluster change its registry");
-    evaluation->decoded = ARENA_NEW(evaluation->arena, struct node_row);
-    TRY(node_row_decode(evaluation->payload, evaluation->decoded, error));
     evaluation->stamps_nothing = true;
     declaration_add(evaluation, span_of_rows(evaluation->arena), SPAN_WRITE);
+    declaration_add(evaluation,
+                    span_point(STORE_SPACE_LOCAL, border_of_rows(evaluation->arena, LEVEL_NAME)),
+                    SPAN_WRITE);
     return STATUS_OK;
+}
+
+static enum status change_declare(struct evaluation *evaluation, struct error *error) {
+    TRY(latch_registry(evaluation, error));
+    evaluation->decoded = ARENA_NEW(evaluation->arena, struct node_row);
+    return node_row_decode(evaluation->payload, evaluation->decoded, error);
 }
 
 /* It is written even if it is the same as before: that shows that this node still leads. */
@@ -216,6 +258,12 @@ static enum status check_room(const struct node_rows *rows, struct error *error)
 static enum status register_evaluate(struct evaluation *evaluation, struct error *error) {
     struct node_row row = *(const struct node_row *)evaluation->decoded;
     struct node_rows rows;
+    uint32_t supported_level = row.feature_level;
+    struct error refusal;
+    TRY(read_level(evaluation, &row.feature_level, error));
+    /* A joining node of any release gives up on INVALID, but would retry after UNSUPPORTED. */
+    if (feature_check_node(row.feature_level, supported_level, &refusal) != STATUS_OK)
+        return error_set(error, STATUS_INVALID, "%s", refusal.message);
     TRY(read_rows(evaluation, &rows, error));
     for (size_t i = 0; i < rows.count; i++) {
         if (rows.items[i].instance_id != row.instance_id) continue;
@@ -251,6 +299,47 @@ static enum status set_standing_evaluate(struct evaluation *evaluation, struct e
     return answer_with_row(evaluation, &row);
 }
 
+/* ---- NODE_SET_LEVEL ------------------------------------------------------------------------- */
+
+static enum status set_level_declare(struct evaluation *evaluation, struct error *error) {
+    TRY(latch_registry(evaluation, error));
+    evaluation->decoded =
+        rpc_unpack(&cairn__node_set_level__descriptor, evaluation->payload, evaluation->arena);
+    const Cairn__NodeSetLevel *request = evaluation->decoded;
+    if (!request || request->n_prepared > NODE_ROWS_MAX || request->feature_level == 0 ||
+        request->feature_level > FEATURE_LEVEL_MAX)
+        return error_set(error, STATUS_INVALID, "malformed request for a feature level");
+    return STATUS_OK;
+}
+
+static bool is_prepared(const Cairn__NodeSetLevel *request, uint64_t node_id) {
+    for (size_t i = 0; i < request->n_prepared; i++)
+        if (request->prepared[i] == node_id) return true;
+    return false;
+}
+
+/* Invariant 5. NODE_REGISTER takes the same latches, so a joining node is either seen here or
+ * checked against the new level there. */
+static enum status set_level_evaluate(struct evaluation *evaluation, struct error *error) {
+    const Cairn__NodeSetLevel *request = evaluation->decoded;
+    struct node_rows rows;
+    uint32_t level;
+    TRY(read_level(evaluation, &level, error));
+    TRY(read_rows(evaluation, &rows, error));
+    if (request->feature_level > level) {
+        level = request->feature_level;
+        for (size_t i = 0; i < rows.count; i++) {
+            const struct node_row *row = &rows.items[i];
+            if (row->standing != NODE_REMOVED && !is_prepared(request, row->node_id))
+                return error_set(error, STATUS_INVALID,
+                                 "node %" PRIu64 " has not prepared for feature level %" PRIu32,
+                                 row->node_id, level);
+        }
+    }
+    node_registry_put_level(level, evaluation->batch);
+    return STATUS_OK;
+}
+
 /* ---- NODE_LIST ------------------------------------------------------------------------------ */
 
 static enum status list_declare(struct evaluation *evaluation, struct error *error) {
@@ -266,6 +355,7 @@ static enum status list_evaluate(struct evaluation *evaluation, struct error *er
     Cairn__NodeRows reply = CAIRN__NODE_ROWS__INIT;
     struct node_rows rows;
     TRY(read_rows(evaluation, &rows, error));
+    TRY(read_level(evaluation, &reply.feature_level, error));
     reply.n_rows = rows.count;
     reply.rows = ARENA_ARRAY(evaluation->arena, Cairn__NodeRow *, rows.count);
     for (size_t i = 0; i < rows.count; i++) {
@@ -287,6 +377,8 @@ void node_commands_register(struct held_range *range) {
                          change_declare,    set_standing_evaluate};
     commands[2] =
         (struct command){NODE_LIST, COMMAND_READ, "node_list", range, list_declare, list_evaluate};
+    commands[3] = (struct command){NODE_SET_LEVEL, COMMAND_WRITE,     "node_set_level",
+                                   range,          set_level_declare, set_level_evaluate};
     for (size_t i = 0; i < ARRAY_LEN(range->node_commands); i++)
         store_register(range->seen.store, &commands[i]);
 }

@@ -13,6 +13,8 @@
  *                                                 With an empty payload a linearizable read
  *   NODE_SET_STANDING  NodeRow -> NodeRow   only id and standing count. NOT_FOUND: no such
  *                                                 node; INVALID: invariant 3 or 4
+ *   NODE_SET_LEVEL     NodeSetLevel -> nothing    raises the active feature level, which is
+ *                                                 stored beside the rows. INVALID: invariant 5
  *
  * Invariants
  *  1. An id is given once, to one data directory. No row is ever deleted.
@@ -20,7 +22,9 @@
  *  3. Only a node that is leaving is removed, and it stays so. The other standings follow each
  *     other freely.
  *  4. Only nodes change rows (PRINCIPAL_NODE), for they first look whether a newcomer can be
- *     reached (node_join.h), or whether the data can do without a node (node_service.h). */
+ *     reached (node_join.h), or whether the data can do without a node (node_service.h).
+ *  5. A feature level is activated only if every node that is not removed has prepared for it. A
+ *     node that does not support the active level cannot register (INVALID). */
 #ifndef CAIRN_NODE_REGISTRY_H
 #define CAIRN_NODE_REGISTRY_H
 
@@ -29,7 +33,12 @@
 #include "write_batch.h"
 
 /* Never reused. */
-enum { NODE_REGISTER = 0x921, NODE_LIST = 0x922, NODE_SET_STANDING = 0x923 };
+enum {
+    NODE_REGISTER = 0x921,
+    NODE_LIST = 0x922,
+    NODE_SET_STANDING = 0x923,
+    NODE_SET_LEVEL = 0x940
+};
 
 enum {
     NODE_ID_MAX = 4095,          /* the hidden keys of rows have twelve bits for their node */
@@ -51,6 +60,9 @@ struct node_row {
     uint64_t instance_id;             /* of its data directory */
     char address[MEMBER_ADDRESS_MAX]; /* where it last registered; gossip may know better */
     enum node_standing standing;
+    /* Not stored. In NODE_REGISTER the level that the node supports; in the reply the active
+     * one. */
+    uint32_t feature_level;
 };
 
 /* "active", "draining", "leaving", "removed". */
@@ -67,9 +79,13 @@ enum status node_row_decode(struct slice bytes, struct node_row *out,
 /* The reply to NODE_LIST, as an array in the arena. INVALID: malformed. */
 enum status node_rows_decode(struct slice bytes, struct arena *arena, struct node_row **out,
                              size_t *count, struct error *error) MUST_CHECK;
+/* The active feature level in such a reply; 0 if it is malformed. */
+uint32_t node_rows_level(struct slice bytes, struct arena *arena);
 
 /* Adds the rows of the founders to the first entry of the first range. */
 void node_registry_put_founders(const struct member *founders, size_t count,
                                 struct write_batch *batch);
+/* Adds the active feature level. Level 0 is not stored. */
+void node_registry_put_level(uint32_t level, struct write_batch *batch);
 
 #endif

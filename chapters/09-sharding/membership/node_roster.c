@@ -80,6 +80,8 @@ static enum status check_peer(void *arg, const struct rpc_identity *peer, struct
                          ": start it with --join in place of --found",
                          peer->node_id);
     if (row) TRY(node_row_check_standing(row, error));
+    TRY(feature_check_node(log_store_node(roster->options.log)->feature_level, peer->feature_level,
+                           error));
     /* If it has moved before we have noticed that its old connection is dead, gossip will tell. */
     const struct rpc_client *client = peers_client(roster->options.peers, peer->node_id);
     if (!client || !rpc_client_connected(client))
@@ -197,6 +199,19 @@ static void tell_of_removals(const struct node_roster *roster, const struct node
     }
 }
 
+/* If the log is not writable now, the next fetch brings the level again. */
+static void follow_level(struct node_roster *roster, uint32_t level) {
+    struct log_store *log = roster->options.log;
+    struct error error;
+    if (level <= log_store_node(log)->feature_level) return;
+    if (feature_check_node(level, roster->options.rpc->self.feature_level, &error) != STATUS_OK) {
+        env_fatal(roster->env, "%s", error.message);
+    } else if (log_store_writable(log) == STATUS_OK) {
+        log_store_activate_level(log, level);
+        log_info(env_log(roster->env), "cluster", "feature level %" PRIu32 " is active", level);
+    }
+}
+
 static void take_rows(struct node_roster *roster, struct slice reply) {
     struct node_row *rows;
     size_t count;
@@ -211,6 +226,7 @@ static void take_rows(struct node_roster *roster, struct slice reply) {
         roster->listed = 0;
         for (size_t i = 0; i < count; i++)
             follow_row(roster, &rows[i]);
+        follow_level(roster, node_rows_level(reply, &arena));
     }
     arena_deinit(&arena);
 }

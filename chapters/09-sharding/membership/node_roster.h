@@ -14,6 +14,8 @@
  *  3. Nobody is let in under an id that is known to belong to another data directory.
  *  4. A handshake does not move a node that is connected, and only a few nodes are dialled that the
  *     registry does not have: anybody can say anything in a handshake.
+ *  5. No node is let in that does not support the active feature level, which arrives with the
+ *     copy of the registry and is recorded in the log.
  *
  * On the loop; nothing suspends. */
 #ifndef CAIRN_NODE_ROSTER_H

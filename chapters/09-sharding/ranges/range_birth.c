@@ -36,6 +36,7 @@ static void put_first_entry(const struct range_descriptor *range, const struct n
     write_batch_put(&batch, buf_slice(&key), buf_slice(&value));
     if (range->id == RANGE_ID_FIRST) {
         node_registry_put_founders(node->members, node->member_count, &batch);
+        node_registry_put_level(node->feature_level, &batch);
         put_next_id(next_id, &batch);
     }
     rpc_pack_head(out, &head.base);

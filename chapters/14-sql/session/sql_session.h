@@ -41,6 +41,7 @@ struct sql_server_options {
     struct engine *engine;
     struct metrics *metrics;
     uint64_t node_id;
+    const struct feature_gate *features; /* feature_level.h; NULL: everything is enabled */
     /* for deleting the rows of dropped tables; NULL: left to other nodes */
     struct co_pool *coroutines;
     /* A number that changes whenever this node's replica of the catalog does. It spares an idle

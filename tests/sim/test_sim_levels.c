@@ -1,0 +1,253 @@
+/* test_sim_levels.c - feature levels in a simulated cluster, with the test as the coordinator of
+ * level_service.h, and bootstrapping from a join list. tests/releases has the real old binaries. */
+#include "cairn_node_internal.h"
+#include "harness.h"
+#include "sim_client.h"
+
+enum { FOUNDERS = 3 };
+#define SETTLE_NS (8 * NS_PER_S) /* more than two fetches of the registry */
+
+static struct cairn_node *node_at(struct sim_cluster *cluster, uint64_t machine) {
+    assert_true(sim_is_up(cluster->sim, machine));
+    return sim_node(cluster->sim, machine);
+}
+
+static uint32_t active_level(struct sim_cluster *cluster, uint64_t machine) {
+    return log_store_features(node_at(cluster, machine)->log)->active_level;
+}
+
+static void expect_level(struct sim_cluster *cluster, uint32_t level) {
+    sim_run(cluster->sim, SETTLE_NS);
+    for (uint64_t machine = 1; machine <= FOUNDERS; machine++)
+        assert_int_equal(level, active_level(cluster, machine));
+}
+
+/* Starts a machine with a binary of that level, after a power failure if it is up. */
+static enum status boot(struct sim_cluster *cluster, uint64_t machine, uint32_t level) {
+    struct error error;
+    sim_crash(cluster->sim, machine, LOSE_ALL_UNSYNCED);
+    cluster->options[machine].limits_feature_level = true;
+    cluster->options[machine].max_feature_level = level;
+    TRY(sim_start(cluster->sim, machine, &error));
+    sim_run(cluster->sim, SETTLE_NS);
+    return STATUS_OK;
+}
+
+static void prepare_machines(struct sim_cluster *cluster, uint64_t seed) {
+    TEST_LIMIT(60000);
+    sim_cluster_prepare(cluster, &(struct sim_options){.seed = seed}, FOUNDERS);
+}
+
+/* Every node supports level 1, but one did not when the cluster was bootstrapped. */
+static void start_at_level_0(struct sim_cluster *cluster, uint64_t seed) {
+    prepare_machines(cluster, seed);
+    cluster->options[3].limits_feature_level = true;
+    sim_cluster_form(cluster);
+    assert_ok(boot(cluster, 3, 1), NULL);
+    expect_level(cluster, 0);
+}
+
+static void on_reply(void *arg, enum status status, struct slice reply, const struct error *error) {
+    (void)reply, (void)error;
+    *(enum status *)arg = status;
+}
+
+static enum status call(struct sim_cluster *cluster, uint64_t machine, uint32_t method,
+                        const ProtobufCMessage *request) {
+    struct metrics *metrics = metrics_new();
+    struct rpc_context rpc;
+    enum status status = STATUS_DEADLINE;
+    rpc_context_init(&rpc, sim_env(cluster->sim, cluster->client_machine), metrics);
+    struct rpc_client *client =
+        rpc_client_new(&rpc, sim_address(cluster->sim, machine), SIM_CLUSTER_PORT, NULL);
+    rpc_call_message(client, method, request, NULL, on_reply, &status);
+    sim_run(cluster->sim, 2 * NS_PER_S);
+    rpc_client_free(client);
+    metrics_free(metrics);
+    return status;
+}
+
+static enum status prepare(struct sim_cluster *cluster, uint64_t machine, uint64_t node_id) {
+    Cairn__LevelPrepare request = CAIRN__LEVEL_PREPARE__INIT;
+    request.cluster_id = node_at(cluster, machine)->rpc.self.cluster_id;
+    request.node_id = node_id;
+    request.feature_level = 1;
+    return call(cluster, machine, METHOD_LEVEL_PREPARE, &request.base);
+}
+
+static void prepare_founders(struct sim_cluster *cluster) {
+    for (uint64_t machine = 1; machine <= FOUNDERS; machine++)
+        assert_ok(prepare(cluster, machine, machine), NULL);
+}
+
+/* Names the founders as prepared, and `joined` unless it is 0. */
+static enum status commit(struct sim_cluster *cluster, uint64_t joined) {
+    Cairn__NodeSetLevel request = CAIRN__NODE_SET_LEVEL__INIT;
+    uint64_t prepared[] = {1, 2, 3, joined};
+    request.feature_level = 1;
+    request.prepared = prepared;
+    request.n_prepared = joined != 0 ? FOUNDERS + 1 : FOUNDERS;
+    return call(cluster, 2, METHOD_LEVEL_COMMIT, &request.base);
+}
+
+/* ---- levels --------------------------------------------------------------------------------- */
+
+TEST("1", 0, a_new_cluster_has_the_highest_level_and_admits_only_nodes_that_support_it) {
+    struct sim_cluster cluster;
+    prepare_machines(&cluster, 1);
+    sim_cluster_form(&cluster);
+    expect_level(&cluster, FEATURE_LEVEL_MAX);
+    uint64_t joiner = sim_cluster_add(&cluster);
+    assert_ok(boot(&cluster, joiner, 0), NULL);
+    assert_false(sim_is_up(cluster.sim, joiner));
+    assert_null(node_roster_find(node_at(&cluster, 1)->roster, joiner));
+    assert_ok(boot(&cluster, joiner, FEATURE_LEVEL_MAX), NULL);
+    assert_int_equal(FEATURE_LEVEL_MAX, active_level(&cluster, joiner));
+    sim_cluster_stop(&cluster);
+}
+
+TEST("1", 0, the_handshake_refuses_a_member_below_the_active_level_but_no_client) {
+    struct sim_cluster cluster;
+    prepare_machines(&cluster, 2);
+    sim_cluster_form(&cluster);
+    expect_level(&cluster, FEATURE_LEVEL_MAX);
+    const struct rpc_context *rpc = &node_at(&cluster, 1)->rpc;
+    struct rpc_identity member = node_at(&cluster, 2)->rpc.self, client = {0};
+    struct error error;
+    member.feature_level = 0;
+    assert_int_equal(STATUS_UNSUPPORTED, rpc->check(rpc->check_arg, &member, &error));
+    assert_ok(rpc->check(rpc->check_arg, &client, &error), &error);
+    sim_cluster_stop(&cluster);
+}
+
+TEST("1", 0, a_node_can_be_rolled_back_until_it_is_prepared) {
+    struct sim_cluster cluster;
+    start_at_level_0(&cluster, 3);
+    assert_int_equal(STATUS_INVALID, prepare(&cluster, 1, 2));
+    assert_ok(boot(&cluster, 1, 0), NULL);
+    assert_int_equal(STATUS_INVALID, prepare(&cluster, 1, 1));
+    assert_ok(prepare(&cluster, 2, 2), NULL);
+    expect_level(&cluster, 0);
+    assert_int_equal(STATUS_IO, boot(&cluster, 2, 0));
+    sim_cluster_stop(&cluster);
+}
+
+TEST("1", 0, an_upgrade_can_be_repeated_after_every_node_crashed_between_its_steps) {
+    struct sim_cluster cluster;
+    start_at_level_0(&cluster, 4);
+    for (uint32_t level = 0; level <= 1; level++) {
+        prepare_founders(&cluster);
+        for (uint64_t machine = 1; machine <= FOUNDERS; machine++)
+            sim_crash(cluster.sim, machine, LOSE_ALL_UNSYNCED);
+        for (uint64_t machine = 1; machine <= FOUNDERS; machine++) {
+            assert_ok(boot(&cluster, machine, 1), NULL);
+            assert_int_equal(level, active_level(&cluster, machine));
+        }
+        prepare_founders(&cluster);
+        assert_ok(commit(&cluster, 0), NULL);
+        expect_level(&cluster, 1);
+    }
+    sim_cluster_stop(&cluster);
+}
+
+TEST("1", 0, a_node_that_joins_between_the_steps_holds_up_the_commit_until_it_is_prepared) {
+    struct sim_cluster cluster;
+    start_at_level_0(&cluster, 5);
+    prepare_founders(&cluster);
+    uint64_t joiner = sim_cluster_add(&cluster);
+    assert_ok(boot(&cluster, joiner, 0), NULL);
+    assert_int_equal(STATUS_INVALID, commit(&cluster, 0));
+    expect_level(&cluster, 0);
+    assert_ok(boot(&cluster, joiner, 1), NULL);
+    assert_ok(prepare(&cluster, joiner, joiner), NULL);
+    assert_ok(commit(&cluster, joiner), NULL);
+    expect_level(&cluster, 1);
+    assert_int_equal(1, active_level(&cluster, joiner));
+    sim_cluster_stop(&cluster);
+}
+
+TEST("1", 0, a_prepared_node_that_was_down_at_the_commit_learns_the_level) {
+    struct sim_cluster cluster;
+    start_at_level_0(&cluster, 6);
+    prepare_founders(&cluster);
+    sim_crash(cluster.sim, 3, LOSE_ALL_UNSYNCED);
+    sim_run(cluster.sim, SETTLE_NS);
+    assert_ok(commit(&cluster, 0), NULL);
+    assert_ok(boot(&cluster, 3, 1), NULL);
+    expect_level(&cluster, 1);
+    sim_cluster_stop(&cluster);
+}
+
+/* ---- bootstrapping from a join list --------------------------------------------------------- */
+
+static void prepare_join_lists(struct sim_cluster *cluster, uint64_t seed) {
+    prepare_machines(cluster, seed);
+    for (uint64_t machine = 1; machine <= FOUNDERS; machine++) {
+        sim_cluster_lose_data(cluster, machine);
+        cluster->options[machine].implicit_bootstrap = true;
+    }
+}
+
+static uint64_t cluster_id(struct sim_cluster *cluster, uint64_t machine) {
+    return node_at(cluster, machine)->rpc.self.cluster_id;
+}
+
+TEST("1", 0, empty_nodes_that_list_each_other_form_one_cluster_despite_crashes) {
+    for (uint64_t seed = 1; seed <= 20; seed++) {
+        struct sim_cluster cluster;
+        struct sim_client client;
+        struct prng prng;
+        struct error error;
+        prepare_join_lists(&cluster, seed);
+        env_random(sim_env(cluster.sim, cluster.client_machine), "crashes", &prng);
+        for (uint64_t step = 0; step < 12; step++) {
+            uint64_t machine = 1 + (step < FOUNDERS ? step : prng_below(&prng, FOUNDERS));
+            sim_crash(cluster.sim, machine, LOSE_ALL_UNSYNCED);
+            assert_ok(sim_start(cluster.sim, machine, &error), &error);
+            sim_run(cluster.sim, prng_below(&prng, 80 * NS_PER_MS));
+        }
+        expect_level(&cluster, FEATURE_LEVEL_MAX);
+        for (uint64_t machine = 1; machine <= FOUNDERS; machine++) {
+            assert_int_equal(machine, cairn_node_id(node_at(&cluster, machine)));
+            assert_int_equal(cluster_id(&cluster, 1), cluster_id(&cluster, machine));
+        }
+        sim_client_init(&client, &cluster);
+        sim_client_surely(&client, "CREATE TABLE t (id INT)");
+        sim_client_deinit(&client);
+        sim_cluster_stop(&cluster);
+    }
+}
+
+TEST("1", 0, nothing_is_bootstrapped_unless_every_listed_node_was_started_the_same_way) {
+    struct sim_cluster cluster;
+    prepare_join_lists(&cluster, 7);
+    assert_ok(boot(&cluster, 1, 1), NULL);
+    assert_ok(boot(&cluster, 2, 1), NULL);
+    assert_int_equal(0, cluster_id(&cluster, 1));
+    cluster.options[3].node_id = 0;
+    assert_ok(boot(&cluster, 3, 1), NULL);
+    assert_int_equal(0, cluster_id(&cluster, 1));
+    cluster.options[3].node_id = 3;
+    cluster.options[3].join_count = 2;
+    assert_ok(boot(&cluster, 3, 1), NULL);
+    assert_int_equal(0, cluster_id(&cluster, 1));
+    assert_int_equal(0, cluster_id(&cluster, 3));
+    cluster.options[3].join_count = 3;
+    assert_ok(boot(&cluster, 3, 0), NULL);
+    assert_int_not_equal(0, cluster_id(&cluster, 3));
+    expect_level(&cluster, 0);
+    sim_cluster_stop(&cluster);
+}
+
+TEST("1", 0, a_node_with_a_new_disk_and_the_same_flags_joins_under_a_new_id) {
+    struct sim_cluster cluster;
+    prepare_join_lists(&cluster, 8);
+    sim_cluster_form(&cluster);
+    sim_run(cluster.sim, SETTLE_NS);
+    sim_crash(cluster.sim, 1, LOSE_ALL_UNSYNCED);
+    sim_cluster_lose_data(&cluster, 1);
+    assert_ok(boot(&cluster, 1, FEATURE_LEVEL_MAX), NULL);
+    assert_int_equal(cluster_id(&cluster, 2), cluster_id(&cluster, 1));
+    assert_int_equal(FOUNDERS + 1, cairn_node_id(node_at(&cluster, 1)));
+    sim_cluster_stop(&cluster);
+}
