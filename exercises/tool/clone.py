@@ -26,11 +26,13 @@ from chapter import ROOT, Trouble
 
 PLACE = "/tmp/cairn"           # of the clone, for who runs in it
 RUNS_SUITES = re.compile(r"^\$ .*\bmake( +(?!(node|run|help)\b)|$)", re.M)
-LEFT_OUT = {"exercise", "asan", "tsan", "cov", "live", "site", "unleash"}  # of build/
+LEFT_OUT = {"exercise", "asan", "tsan", "cov", "live", "site", "unleash", "mypy"}  # of build/
 PAGE_LIMIT_S = 600
 SLOW_S = 1.5  # of a command: said with -v
 SIOCSIFFLAGS, IFF_UP_RUNNING = 0x8914, 0x41
 MARK = "CAIRN_TRANSCRIPT"
+# With other compiler settings than those of the copied build/, a page would compile everything again.
+INHERITED = ("PATH", "CC", "CFLAGS", "LDFLAGS", "WERROR", "PKG_CONFIG_PATH", "ASAN_OPTIONS")
 NAMESPACES = ["--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
 
 
@@ -123,7 +125,7 @@ def settle(clone):
 
 
 def environment(home, mark):
-    kept = {name: os.environ[name] for name in ("PATH", "CC", "ASAN_OPTIONS") if name in os.environ}
+    kept = {name: os.environ[name] for name in INHERITED if name in os.environ}
     return dict(kept, HOME=home, XDG_CONFIG_HOME=home + "/.config", XDG_DATA_HOME=home + "/.local/share",
                 XDG_CACHE_HOME=home + "/.cache", TERM="dumb", LANG="C.UTF-8", LC_ALL="C.UTF-8", TZ="UTC", PAGER="cat",
                 GIT_PAGER="cat", PSQL_PAGER="cat", DEBUGINFOD_URLS="", USER="you", SHELL="/bin/bash", **{MARK: mark})

@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
 """Checks what the compiler does not: `make lint`. Errors end with status 1, warnings do not.
 
-    lint.py [CHECK...]       all checks, or those named: format names layers banned words chapters headers sizes tidy
+    lint.py [CHECK...]       all checks, or those named: format names layers banned words chapters headers sizes
+                             and, on the files that are not exempt (linters.py): tidy flake8 mypy
     LINT_TIDY=0              leaves out clang-tidy, which is slow
     LINT_FILES="a.c b.h"     looks at these files only
 """
 import difflib
 import glob
-import hashlib
 import os
 import re
 import shlex
@@ -19,6 +19,7 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "..", "exercises", "tool"))
 
 import layout
+import linters  # noqa: E402
 
 COLUMNS_MAX = 100
 FILE_LINES_MAX = 700
@@ -297,7 +298,7 @@ def check_sizes():
                 start = None
 
 
-# ---- clang's tools -------------------------------------------------------------------------------
+# ---- external tools ------------------------------------------------------------------------------
 
 def check_format():
     def difference(path):
@@ -318,49 +319,31 @@ def check_format():
             error(path, 1, f"{changed} lines are not as clang-format has them (make format):\n{shown}")
 
 
-def tidy_key(path):
-    """Names everything that the verdict on a file depends on."""
-    parts = [path, ".clang-tidy"]
-    dependencies = f"build/obj/{path[:-2]}.d"
-    if os.path.exists(dependencies):
-        words = read(dependencies).replace("\\\n", " ").split()
-        parts += sorted({word for word in words if os.path.isfile(word)})
-    else:
-        parts += [name for name in SOURCES if name.endswith(".h")]
-    digest = hashlib.sha256()
-    for part in parts:
-        with open(part, "rb") as file:
-            digest.update(part.encode() + b"\0" + file.read())
-    return digest.hexdigest()
+def run_linter(linter, applies, each=in_parallel):
+    files = [path for path in linters.new_files() if (not ONLY or path in ONLY) and applies(path)]
+    for path, findings in zip(files, each(linter, files)):
+        if findings:
+            error(path, 1, findings)
 
 
 def check_tidy():
-    """A file that passed is not looked at again until it, or a header that it includes, changes."""
-    if os.environ.get("LINT_TIDY") == "0":
-        return
-    os.makedirs("build/tidy", exist_ok=True)
-
-    def tidy(path):
-        mark = "build/tidy/" + tidy_key(path)
-        if os.path.exists(mark):
-            return None
-        result = subprocess.run(["clang-tidy", "-p", "build", "--quiet", path], text=True,
-                                stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-        if result.returncode == 0:
-            open(mark, "w").close()
-            return None
-        return result.stdout.strip() or result.stderr.strip()
-
     # What only emscripten compiles is not for this machine's clang.
-    files = [path for path in LOOKED_AT if path.endswith(".c") and "<emscripten/" not in read(path)]
-    for path, complaint in zip(files, in_parallel(tidy, files)):
-        if complaint:
-            error(path, 1, "clang-tidy:\n" + complaint.replace(os.getcwd() + "/", ""))
+    run_linter(linters.clang_tidy, lambda path: path in SOURCES and "<emscripten/" not in read(path))
+
+
+def check_flake8():
+    run_linter(linters.flake8, linters.is_python)
+
+
+def check_mypy():
+    """Tests need no annotations. The runs share a cache, so they are sequential."""
+    run_linter(linters.mypy, lambda path: linters.is_python(path) and not path.startswith("tests/"), each=map)
 
 
 CHECKS = {
     "names": check_names, "layers": check_layers, "banned": check_banned, "words": check_words,
     "chapters": check_chapters, "headers": check_headers, "sizes": check_sizes, "format": check_format, "tidy": check_tidy,
+    "flake8": check_flake8, "mypy": check_mypy,
 }
 
 
@@ -370,6 +353,9 @@ def main():
     if unknown:
         sys.exit(f"lint: no check named {unknown[0]}; there are: {' '.join(CHECKS)}")
     for name in names:
+        if name == "tidy" and os.environ.get("LINT_TIDY") == "0":
+            print("skipped: tidy (LINT_TIDY=0)")
+            continue
         before = len(errors)
         CHECKS[name]()
         print(f"{name:<8} {'ok' if len(errors) == before else f'{len(errors) - before} errors'}", flush=True)
