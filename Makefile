@@ -28,7 +28,7 @@ SHELL := /bin/sh
 ifneq ($(filter default undefined,$(origin CC)),)
 CC := cc
 endif
-WERROR ?= 1
+WERROR ?= 0#             1: warnings are errors, as in CI
 VARIANT ?=#              asan, tsan or cov: an object tree of its own under build/
 V ?=#                    1 shows the commands
 CH ?=#                   a chapter, by number: 04
@@ -72,8 +72,10 @@ endif
 
 BASE   := -std=c17 -D_GNU_SOURCE -pthread $(OPTIMIZE) $(CFLAGS)
 # Whether gcc can tell that a text fits depends on what it optimizes: a variant would warn of texts that do.
+# clang's -Wconversion objects to an enum constant in floating-point arithmetic, which only C++ deprecates.
+CLANG  := $(findstring clang,$(shell $(CC) --version 2>/dev/null))
 STRICT := -Wall -Wextra -Wshadow -Wconversion $(if $(filter 1,$(WERROR)),-Werror) \
-          $(if $(VARIANT),$(if $(findstring clang,$(CC)),,-Wno-format-truncation))
+          $(if $(CLANG),-Wno-enum-float-conversion,$(if $(VARIANT),-Wno-format-truncation))
 LINK    = $(CC) $(OPTIMIZE) $(LINK.$(VARIANT)) -pthread $(QUICK_LINKER) $(LDFLAGS)
 Q      := $(if $(V),,@)
 say     = $(if $(V),,@echo "  $(1)")
@@ -173,7 +175,7 @@ COMPILE.gen/$(1) := $(CC) $(BASE) -w $(call upto,QUOTE,$(1)) $(call upto,PKG_CFL
 $$(call remember,$(B)/obj/gen/$(1)/.flags,$$(COMPILE.gen/$(1)))
 build/gen/$(1)/%.pb-c.c build/gen/$(1)/%.pb-c.h: $(2)/%.proto
 	$$(call say,PROTO $$<)
-	$(Q)mkdir -p build/gen/$(1) && protoc-c $(addprefix --proto_path=,$(call upto,PROTO_PATH,$(1))) --c_out=build/gen/$(1) $$<
+	$(Q)mkdir -p build/gen/$(1) && $(PROTOC) $(addprefix --proto_path=,$(call upto,PROTO_PATH,$(1))) --c_out=build/gen/$(1) $$<
 build/gen/$(1)/%.c: $(2)/embed/%
 	$$(call say,EMBED $$<)
 	$(Q)mkdir -p $$(@D) && { echo 'const unsigned char $$(subst .,_,$$*)[] = {'; od -An -v -tu1 $$< | sed 's/[0-9][0-9]*/&,/g'; echo '0};'; } >$$@
@@ -330,11 +332,17 @@ node:
 	eval exec $(MAKE) node CH=$(CH) MINE= "$$words"
 else
 BIN = $(B)
+# A start that fails or is interrupted stops the nodes that it has launched. If it has launched none, a
+# cluster that was already running in DIR is left alone.
 run: $(FINAL_BINS)
 	@$(if $(FINAL_BINS),,echo "make run: there is no final/server/cairnd.c yet" >&2; exit 1;) \
-	$(BIN)/cairn cluster start --nodes=$(NODES) --dir=$(DIR) --port=$(PORT) $(if $(ENGINE),--engine=$(ENGINE)) || exit 1; \
+	before=$$(cat $(DIR)/n*.pid 2>/dev/null); \
+	trap : INT HUP; \
+	$(BIN)/cairn cluster start --nodes=$(NODES) --dir=$(DIR) --port=$(PORT) $(if $(ENGINE),--engine=$(ENGINE)) || { \
+	  launched=$$(cat $(DIR)/n*.pid 2>/dev/null | grep -vxF "$${before:-none}"); \
+	  [ -z "$$launched" ] || { kill $$launched 2>/dev/null; $(BIN)/cairn cluster stop --dir=$(DIR) >/dev/null; }; \
+	  exit 1; }; \
 	echo "watch the cluster at http://127.0.0.1:$(PORT)/"; \
-	trap : INT; \
 	$(BIN)/cairn sql --dir=$(DIR); status=$$?; \
 	$(if $(KEEP),,$(BIN)/cairn cluster stop --dir=$(DIR);) exit $$status
 
@@ -488,4 +496,4 @@ help:
 	'make doctor' 'what is installed, compilers, cores, how fast the disk syncs' \
 	'make clean' 'remove build/' \
 	'make help' 'this list' '' '' \
-	'V=1' 'show the commands; CC=clang, WERROR=0, VARIANT=asan|tsan|cov as expected'
+	'V=1' 'show the commands; CC=clang, WERROR=1, VARIANT=asan|tsan|cov as expected'

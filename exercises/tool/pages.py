@@ -184,7 +184,7 @@ def tracked_files():
         listed = subprocess.run(["git", "ls-files", "-co", "--exclude-standard", "-z"], text=True, check=True,
                                 stdout=subprocess.PIPE).stdout.split("\0")
     else:  # unpacked from an archive
-        listed = [path for path in glob.glob("**/*", recursive=True)
+        listed = [path for path in glob.glob("**/*", recursive=True) + glob.glob(".*") + glob.glob(".*/*")
                   if not path.startswith(("build/", "data/", "site/"))]
     return sorted(path for path in set(listed) if path and os.path.isfile(path)
                   and not re.match(r"exercises/[^/]+/(src|hunt)/", path))

@@ -59,7 +59,7 @@ void lsm_store_settle(struct faulty *f) {
 }
 
 void lsm_store_fill(struct faulty *f, uint64_t from, uint64_t to, uint64_t value) {
-    char key[16];
+    char key[24];
     for (uint64_t i = from; i < to; i++) {
         enum status status;
         snprintf(key, sizeof(key), "%06llu", (unsigned long long)i);
@@ -71,7 +71,7 @@ void lsm_store_fill(struct faulty *f, uint64_t from, uint64_t to, uint64_t value
 
 void lsm_store_expect(struct faulty *f, const struct engine_snapshot *snapshot, uint64_t i,
                       uint64_t value) {
-    char key[16];
+    char key[24];
     snprintf(key, sizeof(key), "%06llu", (unsigned long long)i);
     assert_ok(engine_get(f->engine, snapshot, faulty_text(key), 0, &f->value, &f->error),
               &f->error);

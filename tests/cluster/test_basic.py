@@ -11,7 +11,7 @@ import time
 import pgwire
 import processes
 from check import equal, fails, say, test, within
-from processes import CAIRN, Cluster, SLOW, run_program
+from processes import CAIRN, ROOT, Cluster, SLOW, run_program, until
 
 INCREMENTS, CLIENTS = 50, 16
 
@@ -113,6 +113,27 @@ def a_directory_remembers_the_shape_of_its_cluster():
     code, text = cairn("stop")
     equal(0, code, text)
     equal([], cluster.pids(), "processes left over")
+
+
+@test
+def a_failed_make_run_stops_the_nodes_that_it_started_and_no_others():
+    cluster = Cluster()
+    # BARE and FINAL_BINS keep make from touching the build.
+    make = ["make", "-C", ROOT, "run", "BARE=yes", "FINAL_BINS=Makefile", f"BIN={os.path.dirname(CAIRN)}",
+            f"DIR={cluster.directory}", f"PORT={cluster.port}"]
+    os.makedirs(f"{cluster.directory}/n3/LOCK")
+    code, text = run_program(make)
+    equal(2, code, text)
+    within(text, "node 3 has ended")
+    until("the end of nodes 1 and 2", lambda: not cluster.pids())
+
+    os.rmdir(f"{cluster.directory}/n3/LOCK")
+    code, text = run_program([CAIRN, "cluster", "start", f"--dir={cluster.directory}"])
+    equal(0, code, text)
+    code, text = run_program([*make, "NODES=5"])
+    equal(2, code, text)
+    equal(3, len(cluster.pids()), "nodes that were running before")
+    equal(0, run_program([CAIRN, "cluster", "stop", f"--dir={cluster.directory}"])[0])
 
 
 @test

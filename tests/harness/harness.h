@@ -27,7 +27,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* cmocka 2 deprecates assert_in_range, but cmocka 1 lacks its successors. It also defines a macro
+ * `stop`, which is a common name for a test's helper. */
+#define CMOCKA_DISABLE_DEPRECATION_WARNINGS
+#define CMOCKA_DISABLE_DEPRECTATION_WARNINGS /* as 2.0.1 spells it */
 #include <cmocka.h>
+#undef stop
 
 #include "slice.h"
 #include "status.h"

@@ -6,7 +6,7 @@ A script takes a suite's place on one core. Those of ALONE, and those of a soak,
 run_suites.py --build=DIR [SUITE...] [--scripts SCRIPT...] [--soak FILE...]
 
 A file tests/NAME/soak says, a line each, what is worth running for long, and how: a suite of that
-directory or its script `run`, then what is put into the environment (what is there already wins).
+directory or one of its scripts, then what is put into the environment (what is there already wins).
 
 A verdict comes from exit statuses and from the counts that a suite writes into $CAIRN_RESULT, never
 from reading output. A suite that writes no counts, that ran fewer tests than it registered, that
@@ -142,7 +142,7 @@ def declared(path):
             words = line.split("#")[0].split()
             if words:
                 more = dict(word.split("=", 1) for word in words[1:])
-                yield f"{folder}/{words[0]}", words[0] != "run", more
+                yield f"{folder}/{words[0]}", not os.path.isfile(f"{folder}/{words[0]}"), more
 
 
 def main():

@@ -2,11 +2,12 @@
 # Finds, installs and describes what Cairn is built with. POSIX sh: it must run where nothing is.
 #
 #   deps.sh install FILE...   installs what is missing with the machine's package manager
-#   deps.sh make FILE...      prints PKG_CFLAGS.<dir>, PKG_LIBS.<dir>, ROCKSDB_STATIC and QUICK_LINKER for the Makefile
+#   deps.sh make FILE...      prints PKG_CFLAGS.<dir>, PKG_LIBS.<dir>, PROTOC, ROCKSDB_STATIC and QUICK_LINKER for the Makefile
+#   deps.sh packages MANAGER FILE...   prints the packages under the names of apt-get, dnf, pacman or brew
 #   deps.sh doctor FILE...    says what is there and how fast the machine is
 #
 # A line of a deps file: what to look for, then the Debian packages that provide it.
-#   rocksdb librocksdb-dev                 a pkg-config name
+#   rocksdb>=7.5 librocksdb-dev            a pkg-config name, optionally with a minimum version
 #   tool:protoc-c protobuf-c-compiler      a program
 #   header:stdio.h libc6-dev               a header that has no pkg-config file
 #   file:/usr/share/zoneinfo tzdata        a file or a directory
@@ -24,12 +25,14 @@ present() {
     case $1 in
     tool:gdb) command -v gdb || [ "$(uname)" = Darwin ] ;; # which has lldb, and no gdb to install
     header:jemalloc/*) [ "$(uname)" != Linux ] || echo '#include <jemalloc/jemalloc.h>' | "$CC" -E - ;; # used on Linux only
+    tool:protoc-c) command -v protoc-c || { command -v protoc && command -v protoc-gen-c; } ;;
     tool:*) command -v "${1#tool:}" ;;
     header:*) printf '#include <%s>\n' "${1#header:}" | "$CC" -E - ;;
     file:*) [ -e "${1#file:}" ] ;;
     python:*) { [ -x /usr/bin/python3 ] && /usr/bin/python3 -c "import ${1#python:}"; } || python3 -c "import ${1#python:}" ;;
     node:*) NODE_PATH=/usr/share/nodejs node -e "require('${1#node:}')" || { command -v node && command -v npm; } ;;
     theme:*) [ -d "/usr/share/mkdocs/themes/${1#theme:}" ] || python3 -c "import ${1#theme:}" ;;
+    *'>='*) pkg-config --atleast-version="${1#*>=}" "${1%>=*}" ;;
     *) pkg-config --exists "$1" ;;
     esac >/dev/null 2>&1
 }
@@ -69,6 +72,7 @@ translate() {
     brew:nodejs) echo node ;;
     pacman:python3) echo python ;;
     pacman:python3-*) echo "python-${2#python3-}" ;;
+    brew:python3-psycopg2) ;; # no formula: pip has it
     brew:python3-*) echo "${2#python3-}" ;;
     pacman:postgresql-client | brew:postgresql-client) echo postgresql ;;
     dnf:postgresql-client) echo postgresql ;;
@@ -77,6 +81,11 @@ translate() {
     dnf:clang-format | dnf:clang-tidy) echo clang-tools-extra ;;
     brew:clang-format | brew:clang-tidy) echo llvm ;;
     dnf:libjemalloc-dev) echo jemalloc-devel ;;
+    dnf:librocksdb-dev) echo rocksdb-devel ;;
+    dnf:libpcre2-dev) echo pcre2-devel ;;
+    pacman:libedit-dev | brew:libedit-dev) echo libedit ;;
+    dnf:flake8 | dnf:mypy) echo "python3-$2" ;;
+    pacman:flake8) echo python-flake8 ;;
     *:libuv1-dev) echo libuv ;;
     dnf:*-dev) echo "${2%-dev}-devel" ;;
     *:lib*-dev) p=${2#lib}; echo "${p%-dev}" ;;
@@ -85,11 +94,29 @@ translate() {
     esac
 }
 
+# The packages of the lines on standard input, as the manager $1 names them.
+packages_for() { while read -r _ names; do for n in $names; do translate "$1" "$n"; done; done | sort -u | tr '\n' ' '; }
+
+# Fails if one of the missing libraries on standard input is too old and installing cannot help. apt knows
+# that beforehand; elsewhere it is the installed version that tells.
+refuse_old_versions() {
+    grep '>=' | while read -r thing package _; do
+        name=${thing%>=*} needed=${thing#*>=}
+        found=$(LC_ALL=C apt-cache policy "$package" 2>/dev/null | sed -n 's/^ *Candidate: \([0-9]*:\)*\([0-9][0-9.]*\).*/\2/p')
+        [ -n "$found" ] || found=$(pkg-config --modversion "$name" 2>/dev/null) || continue
+        [ "$(printf '%s\n' "$found" "$needed" | sort -V | head -n 1)" != "$needed" ] || continue
+        echo "make deps: Cairn needs $name $needed or newer, but this system has $found." >&2
+        echo "Use a newer system or the container in .devcontainer/, or point PKG_CONFIG_PATH at a newer $name." >&2
+        exit 1
+    done
+}
+
 install() {
     wanted=$(missing "$@")
     [ -n "$wanted" ] || return 0
     manager=$(manager)
-    packages=$(echo "$wanted" | while read -r _ names; do for n in $names; do translate "$manager" "$n"; done; done | sort -u | tr '\n' ' ')
+    echo "$wanted" | refuse_old_versions
+    packages=$(echo "$wanted" | packages_for "$manager")
     sudo=
     [ "$(id -u)" -eq 0 ] || [ "$manager" = brew ] || sudo=sudo
     if [ -z "$manager" ] || { [ -n "$sudo" ] && ! command -v sudo >/dev/null 2>&1; }; then
@@ -102,6 +129,7 @@ install() {
     case $manager in
     apt-get)
         $sudo apt-get update -qq || echo "make deps: apt-get update failed, trying with the lists that are here" >&2
+        echo "$wanted" | refuse_old_versions # a new machine had no package lists until now
         $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $packages >&2 || true ;;
     dnf) $sudo dnf install -y -q $packages >&2 || true ;;
     pacman) $sudo pacman -S --needed --noconfirm $packages >&2 || true ;;
@@ -109,6 +137,7 @@ install() {
     esac
     hash -r 2>/dev/null || true
     still=$(missing "$@")
+    echo "$still" | refuse_old_versions
     [ -z "$still" ] || { printf 'make deps: still missing after the installation:\n%s\n' "$still" >&2; exit 1; }
 }
 
@@ -117,13 +146,14 @@ variables() {
     echo "# Written by tests/lint/deps.sh from the deps files."
     for file in "$@"; do
         key=$(basename "$(dirname "$file")")
-        names=$(lines "$file" | awk '$1 !~ /:/ { print $1 }')
+        names=$(lines "$file" | awk '$1 !~ /:/ { sub(/>=.*/, "", $1); print $1 }')
         [ -n "$names" ] || continue
         # shellcheck disable=SC2086
         echo "PKG_CFLAGS.$key := $(pkg-config --cflags $names | sed 's/-I/-isystem /g')"
         # shellcheck disable=SC2086
         echo "PKG_LIBS.$key := $(pkg-config --libs $names)"
     done
+    echo "PROTOC ?= $(command -v protoc-c >/dev/null 2>&1 && echo protoc-c || echo protoc)"
     echo "ROCKSDB_STATIC := $(static_rocksdb)"
     echo "QUICK_LINKER := $(quick_linker)"
 }
@@ -161,7 +191,7 @@ doctor() {
     echo "Dependencies"
     lines "$@" | while read -r thing packages; do
         if ! present "$thing"; then printf '  %-22s MISSING (%s)\n' "$thing" "$packages"; continue; fi
-        case $thing in *:*) found=found ;; *) found=$(pkg-config --modversion "$thing") ;; esac
+        case $thing in *:*) found=found ;; *) found=$(pkg-config --modversion "${thing%>=*}") ;; esac
         printf '  %-22s %s\n' "$thing" "$found"
     done
     echo "Machine"
@@ -181,6 +211,7 @@ PY
 case $command in
 install) install "$@" ;;
 make) variables "$@" ;;
+packages) manager=$1; shift; lines "$@" | packages_for "$manager"; echo ;;
 doctor) doctor "$@" ;;
-*) echo "deps.sh: install, make or doctor" >&2; exit 2 ;;
+*) echo "deps.sh: install, make, packages or doctor" >&2; exit 2 ;;
 esac
