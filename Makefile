@@ -42,7 +42,10 @@ AFRESH ?=#               1: `make mutants` runs also what has not changed; `make
 SEED ?=#                 of `make timeline`, or STORY="e12 p1 a12"; CH=06: of the simulated cluster
 STORY ?=
 WITHOUT ?=#              of `make model`: the rule to drop
-PART ?=#                 of `make exam`: 1 to 4
+PART ?=#                 of `make exam`: 1 to 4; of `make check`: lint, transcripts, proofs, mutants
+PROOFS ?=#               of how many exercises `make check` proves the steps: all
+MUTANTS ?=#              how many mutants and alternates it judges: 24, or all
+SAMPLE ?=#               the number that picks these; by default the day of the last commit
 STACK ?=#                1: `make grade` on your own lower chapters
 TRACE ?=#                1: `make debug` prints calls, arguments, answers and state instead of a prompt
 MINE ?=#                 1: `make node`, `make run` with your functions that passed; 1/3: in one node of three
@@ -314,7 +317,7 @@ $(B)/compile_commands.json: $(B)/compile_commands.list
 
 # ---- targets -------------------------------------------------------------------------------------
 
-.PHONY: all programs headers run test verdicts soak node asan tsan valgrind coverage model bench bench-ranges bench-engines diagrams site lint format deps doctor clean help $(EXERCISES)
+.PHONY: all programs headers run test check verdicts soak node asan tsan valgrind coverage model bench bench-ranges bench-engines diagrams site lint format deps doctor clean help $(EXERCISES)
 
 # Also the objects that no program needs yet.
 all: $(call upto,OBJ,$(TOP)) $(FINAL_OBJ) programs $(SUITE_BINS) $(B)/compile_commands.json
@@ -370,14 +373,26 @@ tested_programs := $(if $(filter lessons,$(tested_dirs)),$(SUITE_BINS)) $(sort $
 picked_deps    := $(wildcard $(picked_scripts:%/run=%/deps))
 install_picked  = $(if $(picked_deps),-@CC="$(CC)" sh tests/lint/deps.sh install $(picked_deps))
 
+# Unless CH= asks for them, transcripts and the proofs of the exercises are left to `make check`.
+test_scripts := $(if $(CH),$(picked_scripts),$(subst tests/lessons/run,"tests/lessons/run --still",$(filter-out tests/exercises/run,$(picked_scripts))))
 test: $(picked_suites) $(tested_programs)
 	$(install_picked)
-	@CC="$(CC)" python3 tests/harness/run_suites.py --build=$(B) $(picked_suites) $(if $(picked_scripts),--scripts $(picked_scripts))
+	@CC="$(CC)" python3 tests/harness/run_suites.py --build=$(B) $(picked_suites) --scripts $(test_scripts)
 
-# Transcripts and the proofs of exercises are run again only when something has changed that they rest on.
-verdicts: all
-	-@CC="$(CC)" sh tests/lint/deps.sh install tests/lessons/deps
-	@export CC="$(CC)" MAKEFLAGS= MAKELEVEL=0; tests/exercises/run --keep; status=$$?; tests/lessons/run --keep && exit $$status
+# The parts of `make check`. Each runs even if an earlier one has failed.
+CHECK.lint        := tests/lint/lint.py tests/lint/selftest
+CHECK.transcripts := tests/lessons/run
+CHECK.proofs      := "tests/exercises/run PROOFS=$(PROOFS) SAMPLE=$(SAMPLE)"
+CHECK.mutants     := "tests/exercises/mutants MUTANTS=$(MUTANTS) SAMPLE=$(SAMPLE)"
+CHECK_PARTS       := lint transcripts proofs mutants
+LINT_ENV           = CC="$(CC)" CPPFLAGS="$(call upto,PKG_CFLAGS,$(TOP)) $(PKG_CFLAGS.tests)"
+check_scripts      = $(foreach p,$(or $(PART),$(CHECK_PARTS)),$(or $(CHECK.$(p)),$(error PART is one or more of: $(CHECK_PARTS))))
+check: $(if $(filter transcripts proofs,$(or $(PART),$(CHECK_PARTS))),all,headers)
+	@CC="$(CC)" sh tests/lint/deps.sh install tests/lint/deps tests/lessons/deps diagrams/deps
+	@$(LINT_ENV) CAIRN_SCRIPT_LIMIT=$${CAIRN_SCRIPT_LIMIT:-14400} python3 tests/harness/run_suites.py --build=$(B) --scripts $(check_scripts)
+
+verdicts:
+	@$(MAKE) check PART="proofs transcripts"
 
 # What is worth hours: the campaigns that files tests/*/soak name, with CH= those of one directory.
 # What only they need is in tests/*/soak-deps.
@@ -436,7 +451,7 @@ $(EXERCISES):
 
 lint: $(foreach l,$(LAYERS),$(GEN_H.$(l))) $(B)/compile_commands.json
 	@CC="$(CC)" sh tests/lint/deps.sh install tests/lint/deps
-	@CC="$(CC)" CPPFLAGS="$(call upto,PKG_CFLAGS,$(TOP)) $(PKG_CFLAGS.tests)" python3 tests/lint/lint.py
+	@$(LINT_ENV) python3 tests/lint/lint.py
 
 # FILES="a.c b.h": only those.
 FILES ?= $(wildcard lib/*.[ch] chapters/*/*.[ch] chapters/*/*/*.[ch] final/*/*.[ch] final/*/*/*.[ch] tests/*/*.[ch] tests/*/reference/*.[ch] tests/*/model/*.[ch])
@@ -458,10 +473,11 @@ help:
 	'make' 'build everything that is here: programs, chapter nodes, suites' \
 	'make run' 'three nodes on this machine and a SQL prompt (NODES= PORT= DIR= ENGINE= KEEP=1)' \
 	'make run MINE=1' 'the same with your functions of every exercise that passed (1/3: in one node of three)' \
-	'make test' 'every suite and script; the last line says how many passed and failed' \
+	'make test' 'the suites, the cluster, SQL and the quick page checks; the last line counts them' \
 	'make test CH=04' 'the suites of one chapter (or lib, sim, sql, cluster)' \
 	'make test SUITE=log' 'one suite, tests/*/test_log.c' \
-	'make verdicts' 'write down which transcripts and exercises are green: make test runs them again after a change' \
+	'make check' 'lint, transcripts, step proofs and a sample of mutants (PART=lint, transcripts, proofs or mutants; SAMPLE=7)' \
+	'make verdicts' 'only transcripts and step proofs; what passes is cached in build/ and skipped until its files change' \
 	'make soak' 'long campaigns: every mutant and transcript afresh, many seeds, every cut (CH=sim: of one directory)' \
 	'make node CH=04' 'start that chapter'"'"'s node (ARGS=... are passed on; MINE=1: with your functions)' \
 	'make asan' 'every suite under AddressSanitizer and UBSan (tsan: ThreadSanitizer)' \
@@ -490,7 +506,7 @@ help:
 	'make diagrams' 'draw diagrams/*.svg anew: from *.dot, the source, a store (ONLY=name)' \
 	'make site' 'the course as a book, on http://127.0.0.1:8000 (PORT=, SERVE=0: only build)' \
 	'make site LIVE=1' 'the same with the database itself on its pages (installs emscripten, 800 MB)' \
-	'make lint' 'format, clang-tidy, layers, names, banned calls, headers (LINT_TIDY=0: no clang-tidy)' \
+	'make lint' 'format, layers, names, banned calls, headers; clang-tidy, flake8 and mypy on new files (LINT_TIDY=0: no clang-tidy)' \
 	'make format' 'clang-format every source (or FILES="...") and wrap wide comments' \
 	'make deps' 'install the libraries and tools that are missing' \
 	'make doctor' 'what is installed, compilers, cores, how fast the disk syncs' \

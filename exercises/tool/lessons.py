@@ -1,5 +1,5 @@
-"""`make lessons [CH=01] [LESSON=2] [PAGE=README.md]` fills in what pages quote; `check` is what `make
-test` asks, and writes nothing."""
+"""`make lessons [CH=01] [LESSON=2] [PAGE=README.md]` fills in what pages quote; `check` is what
+tests/lessons/run asks, and writes nothing."""
 import os
 import re
 import subprocess
@@ -82,6 +82,7 @@ def run_transcripts(page, files):
 class Result:
     def __init__(self, page):
         self.page, self.seconds, self.slow, self.parts = page, 0.0, [], None
+        self.cached = False
 
 
 def fill(path, files):
@@ -124,16 +125,17 @@ def verdict_line(page, kept):
     return kept.line(page.path, verdicts.files_under(*reach(page)) + verdicts.files_named(typed), text)
 
 
-def check(path, files, kept=None):
-    """A page's complaints; writes nothing. Its transcripts are run if there are verdicts, and none of them holds."""
-    result = Result(look(Page(path)))
-    if not kept or not has_transcripts(result.page):
-        return result
+def check(path, _files):
+    """A page's complaints, its transcripts aside; writes nothing."""
+    return Result(look(Page(path)))
+
+
+def check_transcripts(path, files, kept):
+    """Runs a page's transcripts, unless a cached verdict holds."""
+    result = Result(Page(path))
     verdict = verdict_line(result.page, kept)
-    if kept.holds(verdict):
-        result.parts = transcripts.Run(result.page, None, None).parts
-        for step in (step for part in result.parts for step in part.steps):
-            step.seen = list(step.output)
+    result.cached = kept.holds(verdict)
+    if result.cached:
         return result
     result.parts, result.seconds, result.slow = run_transcripts(result.page, files)
     for line, text in transcripts.compare(result.parts or [])[0]:

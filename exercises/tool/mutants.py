@@ -3,9 +3,9 @@
 A patch on the chapter's source: its first line is a sentence (what a mutant does wrong, how an alternate
 differs), the second says what a user would lose, or why it is right. Each is compiled as an overlay, as a
 learner's files are. A verdict depends on the patch, the files that it changes and the suites: on the one
-that caught it, or on all if none did. The table in exercises/MUTANTS.md holds the hash of these, so that what
-has not changed is not run again. The test that caught a mutant last time goes first, then those of the step
-whose file is changed.
+that caught it, or on all if none did. A right verdict is cached under build/ with the hash of these, and the
+patch is skipped until one of them changes. The table in exercises/MUTANTS.md names the test that caught a mutant
+last time. That one goes first, then those of the step whose file is changed.
 
 A mistake that learners make has a line `Says: found nothing after the second put`: words that `make grade` has to
 print for it, in the one report that it shows in full. A red test that says nothing useful is a defect, too.
@@ -24,10 +24,11 @@ from concurrent.futures import ThreadPoolExecutor
 import cfile
 import grade
 import grading
-from chapter import WORK, Chapter, Trouble, read, with_patches, write
+from chapter import BUILD, WORK, Chapter, Trouble, read, with_patches, write
 from overlay import CORES, Overlay, build_reference
 
 TABLE = "exercises/MUTANTS.md"
+CACHE = f"{BUILD}/exercise/verdicts"
 
 
 class Patch:
@@ -56,7 +57,8 @@ class Patch:
         self.files = {os.path.basename(name): name for name in touched}
         if not touched or not all(re.fullmatch(rf"{re.escape(chapter.source)}(/\w+)+\.[ch]", name) for name in touched):
             raise Trouble(f"{path}: changes C files and headers of {chapter.source}, nothing else")
-        self.verdict = self.test = self.hash = self.killer = None
+        self.verdict = self.test = self.killer = None
+        self.cache = f"{CACHE}/{chapter.name}/{self.kind}/{self.name}"
 
     def hash_of(self, test):
         """Names all that a verdict rests on that this test has caused; "": that none is red."""
@@ -101,6 +103,7 @@ class Patch:
 
     def judge(self):
         tag = f"{self.kind}/{self.chapter.name}/{self.name}"
+        write(self.cache, "")
         try:
             # Memory is checked where learners' is: the coroutines of higher chapters need all of a program checked.
             overlay = Overlay(tag, {self.chapter.name: self.apply(f"{WORK}/{tag}/src")},
@@ -110,7 +113,8 @@ class Patch:
             self.verdict, self.test = str(trouble), ""
             return
         self.verdict = {"mutant": ("survives", "caught"), "alternate": ("passes", "fails")}[self.kind][self.test != ""]
-        self.hash = self.hash_of(self.test)
+        if self.good:
+            write(self.cache, f"{self.hash_of(self.test)}|{self.verdict}|{self.test}")
         shutil.rmtree(f"{WORK}/{tag}", ignore_errors=True)
 
     def shown(self, overlay):
@@ -150,38 +154,36 @@ def patches_of(chapter):
 
 
 def known_verdicts():
-    """(chapter, kind, name) -> its lines in the table, as (hash, verdict, test). Where two branches
-    have each judged, both of their lines are there."""
+    """(chapter, kind, name) -> (verdict, test), as the table has them. They are no evidence for this tree."""
     known, chapter = {}, None
     for line in read(TABLE).splitlines() if os.path.exists(TABLE) else []:
         if line.startswith("## "):
             chapter = line[3:].strip()
         cells = [cell.strip() for cell in line.strip("|").split("|")]
-        if len(cells) == 6 and cells[1] in ("mutant", "alternate"):
-            known.setdefault((chapter, cells[1], cells[0]), []).append((cells[5].strip("`"), cells[3], cells[4]))
+        if len(cells) >= 5 and cells[1] in ("mutant", "alternate"):
+            known[chapter, cells[1], cells[0]] = cells[3], cells[4]
     return known
 
 
 def recall(patches, known, afresh=False):
-    """Takes over what the table knows; returns those that have to be judged."""
+    """Takes over the cached verdicts that still hold; returns the patches that have to be judged."""
     for patch in patches:
-        for line_hash, verdict, test in known.get(patch.key, []):
-            patch.killer = test
-            if line_hash == patch.hash_of(test) and not afresh:
-                patch.hash, patch.verdict, patch.test = line_hash, verdict, test
+        _, patch.killer = known.get(patch.key, (None, None))
+        cached = read(patch.cache).split("|") if os.path.exists(patch.cache) and not afresh else []
+        if len(cached) == 3 and cached[0] == patch.hash_of(cached[2]):
+            patch.verdict, patch.test = cached[1:]
     return [patch for patch in patches if not patch.good]
 
 
 def table(patches):
     lines = ["# Mutants and alternates", "",
              "A mutant is a bug that somebody might write; a test has to catch it, a graded one where there is an exercise.",
-             "An alternate is another right way; every graded test has to pass it. Written by `make mutants`; a verdict",
-             "holds for the patch, the files and the suite with the hash in its line.", ""]
+             "An alternate is another right way; every graded test has to pass it. Written by `make mutants`.", ""]
     for name in sorted({patch.chapter.name for patch in patches}):
         of_chapter = [patch for patch in patches if patch.chapter.name == name]
-        lines += [f"## {name}", "", "| patch | kind | what it does | verdict | by the test | hash |",
-                  "|---|---|---|---|---|---|"]
-        lines += [f"| {p.name} | {p.kind} | {p.title} {p.loss} | {p.verdict} | {p.test} | `{p.hash}` |"
+        lines += [f"## {name}", "", "| patch | kind | what it does | verdict | by the test |",
+                  "|---|---|---|---|---|"]
+        lines += [f"| {p.name} | {p.kind} | {p.title} {p.loss} | {p.verdict} | {p.test} |"
                   for p in sorted(of_chapter, key=lambda p: (p.kind != "mutant", p.name))]
         lines.append("")
     return "\n".join(lines)
@@ -195,8 +197,8 @@ def judge_all(patches, say=lambda patch: None):
             say(patch)
 
 
-def line_of(patch):
-    return (f"  {'ok  ' if patch.good else 'FAIL'} {patch.chapter.number} {patch.kind:<9} {patch.name:<40} "
+def line_of(patch, cached=False):
+    return (f"  {'skip' if cached else 'ok  ' if patch.good else 'FAIL'} {patch.chapter.number} {patch.kind:<9} {patch.name:<40} "
             f"{patch.verdict}{', by: ' + patch.test if patch.test else ''}")
 
 
@@ -206,7 +208,7 @@ def run(chapters, afresh=False, name=""):
     fresh = recall(picked, known, afresh)
     for patch in picked:
         if patch not in fresh:
-            print(line_of(patch))
+            print(line_of(patch, cached=True))
 
     def judged(patch):
         print(line_of(patch), flush=True)
@@ -214,7 +216,7 @@ def run(chapters, afresh=False, name=""):
 
     judge_all(fresh, judged)
     bad = [patch for patch in picked if not patch.good]
-    print(f"{len(picked)} patches, {len(fresh)} run now, {len(bad)} with the wrong verdict")
+    print(f"{len(picked)} patches, {len(fresh)} run now, {len(bad)} with the wrong verdict, {len(picked) - len(fresh)} skipped (cached)")
     write_table(picked, known)
     return 1 if bad or not picked else 0
 
@@ -224,9 +226,7 @@ def write_table(picked, known):
     others = [patch for name in with_patches() for patch in patches_of(Chapter(name, with_patches))
               if patch.key not in {p.key for p in picked} and patch.key in known]
     for patch in others:
-        lines = known[patch.key]
-        patch.hash, patch.verdict, patch.test = \
-            next((line for line in lines if line[0] == patch.hash_of(line[2])), lines[-1])
+        patch.verdict, patch.test = known[patch.key]
     text = table([patch for patch in picked + others if patch.good])
     if not os.path.exists(TABLE) or read(TABLE) != text:
         write(TABLE, text)

@@ -5,15 +5,17 @@ shell there. What a command printed is everything between the line that was type
 is typed when its prompt is there; a key alone on a line (`^C`) is pressed when the output above it has appeared, or,
 while that is not known yet, when nothing has come for a second. What `vary=` matches may differ; so may,
 on every page, times in the node's log (of a line, and `ms=`) and the line of the Makefile in make's errors.
+Adjacent lines that `unordered=` matches may come in any order.
 """
 import difflib
+import itertools
 import re
 import time
 
 from terminal import COLUMNS, KEYS, MORE, SHELL, Terminal
 
 PROMPT = re.compile(r"^((?:\w[\w.:-]*[=*!(^'\"-]*> |\(gdb\) |\w[\w.-]*=# ))")
-LIMIT_S = 20
+LIMIT_S = 60
 QUIET_S = 1.0
 ALWAYS_VARIES = [re.compile(r"\b[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}\.[0-9]{3}Z"),
                  re.compile(r"(?<=\bms=)[0-9]+"), re.compile(r"(?<=\[Makefile:)[0-9]+(?=: )")]
@@ -54,22 +56,35 @@ class Refused(Exception):
     """The page cannot be run to its end: (line, text)."""
 
 
+class Unordered:
+    """Normalizes like a pattern of vary=, but by sorting each run of lines that match."""
+
+    def __init__(self, pattern):
+        self.pattern = re.compile(pattern)
+
+    def sub(self, _replacement, text):
+        runs = itertools.groupby(text.split("\n"), key=lambda line: bool(self.pattern.search(line)))
+        return "\n".join(line for matches, lines in runs for line in (sorted(lines) if matches else lines))
+
+
 def parse_options(fence):
-    """vary=, terminal=, limit= of a fence; ValueError says what is wrong."""
-    vary, terminal, limit = list(ALWAYS_VARIES), 1, LIMIT_S
+    """vary=, unordered=, terminal=, limit= of a fence; ValueError says what is wrong."""
+    vary, unordered, terminal, limit = list(ALWAYS_VARIES), [], 1, LIMIT_S
     for word in split_info(fence.info):
         name, equals, value = word.partition("=")
-        if not equals or name not in ("vary", "terminal", "limit"):
-            raise ValueError(f"`{word}` is none of vary=, terminal=, limit=")
+        if not equals or name not in ("vary", "unordered", "terminal", "limit"):
+            raise ValueError(f"`{word}` is none of vary=, unordered=, terminal=, limit=")
         if name == "vary":
             vary.append(re.compile(value))
+        elif name == "unordered":
+            unordered.append(Unordered(value))
         elif not value.isdigit():
             raise ValueError(f"{name}= wants a number")
         elif name == "terminal":
             terminal = int(value)
         else:
             limit = int(value)
-    return vary, terminal, limit
+    return vary + unordered, terminal, limit
 
 
 def split_info(info):

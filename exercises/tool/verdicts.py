@@ -1,8 +1,8 @@
 """A check that takes long is not run again while nothing has changed that it rests on.
 
-Like a mutant's verdict, a green one is kept with a hash of these files, the kind of machine and the compiler. A
-run notes it below build/; `make verdicts` writes the notes into tests/NAME/verdicts, so that a clean clone has them, too.
-A check that is run again loses its verdict until it is green. One that is asked for by name always runs, and `make soak` runs all of them.
+A pass is cached under build/ with a hash of these files, the kind of machine and the compiler. A cache hit counts as
+skipped, never as passed. A check that is run again loses its verdict until it passes. One that is asked for by name
+always runs, and `make soak` runs all of them.
 """
 import fnmatch
 import functools
@@ -29,9 +29,8 @@ OF_FINAL = re.compile(r"(exercises/)?final/[^/]+")  # with the invariants and hi
 def digests():
     found = {}
     for path in tracked_files():
-        if not re.fullmatch(r"tests/[^/]+/verdicts", path):
-            with open(path, "rb") as file:
-                found[path] = hashlib.sha256(file.read()).hexdigest() + ("x" if os.access(path, os.X_OK) else "")
+        with open(path, "rb") as file:
+            found[path] = hashlib.sha256(file.read()).hexdigest() + ("x" if os.access(path, os.X_OK) else "")
     return found
 
 
@@ -68,9 +67,9 @@ class Verdicts:
     """Those of the script tests/NAME/run. Unless it is `trusting`, none of them counts."""
 
     def __init__(self, name, trusting):
-        self.script, self.table, self.notes = f"tests/{name}/run", f"tests/{name}/verdicts", f"{BUILD}/exercise/{name}.verdicts"
-        lines = [line for path in (self.table, self.notes) if trusting and os.path.exists(path) for line in read(path).splitlines()]
-        self.known, self.green, self.kept, self.lock = set(), set(), 0, threading.Lock()
+        self.script, self.notes = f"tests/{name}/run", f"{BUILD}/exercise/{name}.verdicts"
+        lines = read(self.notes).splitlines() if trusting and os.path.exists(self.notes) else []
+        self.known, self.lock = set(), threading.Lock()
         for line in lines:
             if line.startswith(WITHDRAWN):
                 self.known.discard(line[len(WITHDRAWN):])
@@ -78,7 +77,7 @@ class Verdicts:
                 self.known.add(line)
 
     def line(self, title, files, text=""):
-        """What stands for a check in the table while these files and this text are as they are now."""
+        """What stands for a check in the cache while these files and this text are as they are now."""
         machine = os.uname()
         parts = [machine.sysname, machine.machine, compiler(), BUILD, text]
         parts += [f"{path} {digests()[path]}" for path in sorted({self.script, *files})]
@@ -86,10 +85,7 @@ class Verdicts:
 
     def holds(self, line):
         with self.lock:
-            if line in self.known:
-                self.green.add(line)
-                self.kept += 1
-            else:
+            if line not in self.known:
                 self.append(WITHDRAWN + line)
             return line in self.known
 
@@ -98,7 +94,6 @@ class Verdicts:
         if any(not os.path.exists(path) or os.path.getctime(path) > BEGAN for path in digests()):
             return
         with self.lock:
-            self.green.add(line)
             self.append(line)
 
     def append(self, line):
@@ -106,9 +101,10 @@ class Verdicts:
         with open(self.notes, "a", encoding="utf-8") as file:
             file.write(line + "\n")
 
-    def finish(self, keep):
-        if self.kept:
-            print(f"{self.kept} verdicts are kept from an earlier run on the same files")
-        if keep:
-            lines = sorted(self.green, key=lambda line: line.split(None, 1)[1])
-            write(self.table, "\n".join(["# Written by `make verdicts`; exercises/tool/verdicts.py says what they mean.", *lines, ""]))
+
+def summarize(passed, failed, skipped, result_path):
+    """Prints a script's last line, writes its counts for run_suites.py, and returns its exit status."""
+    print(f"{passed} passed, {failed} failed" + (f", {skipped} skipped" if skipped else ""))
+    if result_path:
+        write(os.path.abspath(result_path), f"{passed + failed + skipped} {passed} {failed} {skipped}\n")
+    return 1 if failed or not passed + skipped else 0

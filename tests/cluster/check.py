@@ -3,6 +3,7 @@ import os
 import sys
 import time
 import traceback
+from unittest import SkipTest
 
 import pgwire
 import processes
@@ -18,6 +19,11 @@ def test(function):
 
 def say(text):
     print(f"  {text}", flush=True)
+
+
+def skip(reason):
+    """Ends a test that cannot run here; it counts as skipped."""
+    raise SkipTest(reason)
 
 
 def equal(expected, seen, what=""):
@@ -50,13 +56,16 @@ def fails(sqlstate, action, message=None, position=None):
 def main(words):
     """`words` pick parts ("basic") or tests (any piece of a name); none: all. Returns the exit status."""
     picked = [t for t in _tests if not words or any(word == t[0] or word in t[1] for word in words)]
-    passed = failed = 0
+    passed = failed = skipped = 0
     for k, (part, name, function) in enumerate(picked):
         print(f"{part}: {name}", flush=True)
         start = time.monotonic()
         try:
             function()
             verdict, passed = "ok", passed + 1
+        except SkipTest as reason:
+            print(f"skipped: {name} ({reason})")
+            verdict, skipped = "skip", skipped + 1
         except Exception:  # whatever it is, it is this test's verdict, and the others follow
             traceback.print_exc(file=sys.stdout)
             verdict, failed = "FAIL", failed + 1
@@ -70,6 +79,6 @@ def main(words):
     result = os.environ.get("CAIRN_RESULT")
     if result:
         with open(result, "w") as file:
-            file.write(f"{passed + failed} {passed} {failed}\n")
-    print(f"{passed} passed, {failed} failed", flush=True)
+            file.write(f"{passed + failed + skipped} {passed} {failed} {skipped}\n")
+    print(f"{passed} passed, {failed} failed" + (f", {skipped} skipped" if skipped else ""), flush=True)
     return 1 if failed else 0

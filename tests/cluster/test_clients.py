@@ -3,7 +3,7 @@ import os
 import shutil
 
 import processes
-from check import equal, say, test, within
+from check import equal, say, skip, test, within
 from processes import Cluster, run_program
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -139,7 +139,7 @@ def node_modules():
 @test
 def node_postgres_binds_commits_fails_and_cancels():
     if os.environ.get("CLUSTER_NO_NODE") == "1":
-        return say("left out: CLUSTER_NO_NODE=1")
+        skip("CLUSTER_NO_NODE=1")
     modules = node_modules()
     cluster = shared()
     code, text = run_program(["node", os.path.join(HERE, "client_pg.js"), *(node.port for node in cluster.nodes)],
@@ -165,5 +165,5 @@ def a_program_in_python_gets_what_postgresql_answers():
 @test
 def a_program_in_javascript_gets_what_postgresql_answers():
     if os.environ.get("CLUSTER_NO_NODE") == "1":
-        return say("left out: CLUSTER_NO_NODE=1")
+        skip("CLUSTER_NO_NODE=1")
     compare_program("javascript.js", "node", env={**os.environ, "NODE_PATH": node_modules()})

@@ -8,7 +8,7 @@ import re
 import subprocess
 
 import processes
-from check import equal, say, test
+from check import equal, say, skip, test
 from processes import CAIRND, Cluster, SLOW
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -71,8 +71,7 @@ def start_watched(cluster):
 @test
 def an_inserted_value_is_copied_only_where_the_page_says():
     if platform.system() != "Linux" or SLOW > 1:
-        say("skipped: copies are watched on Linux, in nodes without a sanitizer")
-        return
+        skip("copies are watched on Linux, in nodes without a sanitizer")
     cluster = Cluster(flags=["--leaders-apart"])  # the page is about a leader that stays
     reports = start_watched(cluster)
     with cluster:

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs suites in parallel and scripts one by one; the last line is "N passed, N failed".
+"""Runs suites in parallel and scripts one by one; the last line is "N passed, N failed[, N skipped]".
 
 A script takes a suite's place on one core. Those of ALONE, and those of a soak, wait until all suites have ended.
 
@@ -11,7 +11,9 @@ directory or one of its scripts, then what is put into the environment (what is 
 A verdict comes from exit statuses and from the counts that a suite writes into $CAIRN_RESULT, never
 from reading output. A suite that writes no counts, that ran fewer tests than it registered, that
 ran none, or that outlives its limit has failed. A script may write the counts as well
-("total passed failed"); one that does not counts as one test. $CAIRN_UNDER is a command that suites
+("total passed failed [skipped]"); one that does not counts as one test. A script may have arguments.
+Of one that passes, only the lines that begin with "skipped: " or "retried: " are shown.
+$CAIRN_UNDER is a command that suites
 are started under: valgrind.
 """
 import os
@@ -29,7 +31,7 @@ UNDER = shlex.split(os.environ.get("CAIRN_UNDER", ""))
 SCRIPT_LIMIT_S = float(os.environ.get("CAIRN_SCRIPT_LIMIT", "1800"))
 SCREEN_LINES, RECALLED_LINES = 40, 12
 # Clusters whose timing matters, and scripts that fill every core by themselves.
-ALONE = ("tests/cluster/run", "tests/sql/run", "tests/exercises/run", "tests/lessons/run")
+ALONE = ("tests/cluster/run", "tests/sql/run", "tests/exercises/run", "tests/exercises/mutants", "tests/lessons/run")
 
 
 def kill_session(leader):
@@ -75,25 +77,25 @@ def run(command, limit_s, result_path, env):
 def counts_of(path):
     try:
         with open(path) as file:
-            total, passed, failed = (int(word) for word in file.read().split())
-        return total, passed, failed
+            total, passed, failed, *skipped = (int(word) for word in file.read().split())
+        return total, passed, failed, sum(skipped)
     except (OSError, ValueError):
         return None
 
 
 def judge(status, counts, limit_s, needs_counts):
-    """Returns (passed, failed, complaint or None)."""
+    """Returns (passed, failed, skipped, complaint or None)."""
     if counts is None:
-        counts = (0, 0, 0) if needs_counts else (1, int(status == 0), int(status != 0))
+        counts = (0, 0, 0, 0) if needs_counts else (1, int(status == 0), int(status != 0), 0)
         complaint = "wrote no counts: it did not come to its end" if needs_counts else None
     else:
-        total, passed, failed = counts
+        total, passed, failed, skipped = counts
         complaint = None
-        if passed + failed != total:
+        if passed + failed + skipped != total:
             complaint = f"ran {passed + failed} of {total} tests"
         elif total == 0:
             complaint = "ran no test"
-    _, passed, failed = counts
+    _, passed, failed, skipped = counts
     if status is None:
         complaint = f"did not end within {limit_s:.0f} s"
     elif status < 0:
@@ -102,28 +104,33 @@ def judge(status, counts, limit_s, needs_counts):
         complaint = f"ended with status {status} though no test failed"
     if complaint:
         failed = max(failed, 1)
-    return passed, failed, complaint
+    return passed, failed, skipped, complaint
 
 
 class Tally:
     def __init__(self, build):
         self.build = build
         self.lock = threading.Lock()
-        self.passed = self.failed = 0
+        self.passed = self.failed = self.skipped = 0
         self.failures = []
 
     def add(self, name, verdict, output, seconds):
-        passed, failed, complaint = verdict
+        passed, failed, skipped, complaint = verdict
         with self.lock:
             self.passed += passed
             self.failed += failed
+            self.skipped += skipped
             mark = "FAIL" if failed else "ok  "
             print(f"{mark} {name:<44} {passed:>4} passed{f', {failed} failed' if failed else ''}"
-                  f"  ({seconds:.1f} s)", flush=True)
+                  f"{f', {skipped} skipped' if skipped else ''}  ({seconds:.1f} s)", flush=True)
             if failed:
                 lines = output.splitlines() + ([f"     {name} {complaint}"] if complaint else [])
                 self.failures.append((name, lines))
                 print("\n".join(lines), flush=True)
+            else:
+                for line in output.splitlines():
+                    if line.startswith(("skipped: ", "retried: ")):
+                        print(f"     {line}", flush=True)
 
     def recall_failures(self):
         """After a long run they have scrolled away, and a build server may keep only the end."""
@@ -166,12 +173,13 @@ def main():
     jobs = [(number, *job) for number, job in enumerate(work)]
     with tempfile.TemporaryDirectory(prefix="cairn-results-") as results:
         def one(job):
-            number, path, is_suite, more = job
+            number, words, is_suite, more = job
+            path, *arguments = words.split()
             limit_s = SUITE_LIMIT_S if is_suite else SCRIPT_LIMIT_S
             name = os.path.relpath(path, os.path.join(build, "tests") if is_suite else ".")
             result = os.path.join(results, str(number))
             try:
-                command = [*UNDER, path] if is_suite else [os.path.join(".", path)]
+                command = [*UNDER, path] if is_suite else [os.path.join(".", path), *arguments]
                 status, output, seconds = run(command, limit_s, result, dict(more, **env))
             except OSError as problem:
                 status, output, seconds = 127, str(problem), 0.0
@@ -181,16 +189,16 @@ def main():
             for job in some:
                 one(job)
 
-        beside = [job for job in jobs if job[1] in scripts and job[1] not in ALONE]
+        beside = [job for job in jobs if job[1] in scripts and job[1].split()[0] not in ALONE]
         with ThreadPoolExecutor(max_workers=os.cpu_count() or 1) as pool:
             list(pool.map(in_turn, [beside] + [[job] for job in jobs if job[2]]))
         in_turn([job for job in jobs if not job[2] and job not in beside])
-    if len(jobs) > SCREEN_LINES:
+    if len(jobs) + tally.skipped > SCREEN_LINES:
         tally.recall_failures()
-    if tally.passed + tally.failed == 0:
+    if tally.passed + tally.failed + tally.skipped == 0:
         print("no test was found")
-    print(f"{tally.passed} passed, {tally.failed} failed")
-    return 0 if tally.failed == 0 and tally.passed > 0 else 1
+    print(f"{tally.passed} passed, {tally.failed} failed" + (f", {tally.skipped} skipped" if tally.skipped else ""))
+    return 0 if tally.failed == 0 and tally.passed + tally.skipped > 0 else 1
 
 
 RUNNING = set()
