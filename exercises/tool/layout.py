@@ -37,7 +37,7 @@ def all_sources(suffixes: tuple[str, ...] = SOURCE_SUFFIXES) -> list[str]:
 
 def folders(layer: str) -> list[str]:
     """The layer's directory and those below it that contain source files."""
-    return sorted({layer, *map(os.path.dirname, sources(layer))})
+    return sorted({layer, *(os.path.dirname(path) for path in sources(layer))})
 
 
 def find(name: str) -> list[str]:
