@@ -171,9 +171,9 @@ def stage(words):
     return [page for page in lessons if int(first) <= page.lesson <= int(last or first)], "read" in more[1:]
 
 
-def block_route(_, arguments):
+def block_route(guide, arguments):
     """A way through lessons, with the hours that it takes up to each station."""
-    rows, so_far = [], [0, 0]
+    rows, so_far, folder = [], [0, 0], os.path.dirname(guide.path) or "."
     for words in arguments.split():
         pages, only_read = stage(words)
         if not pages:
@@ -182,7 +182,7 @@ def block_route(_, arguments):
             written = 0 if only_read else lines_to_write(page)
             so_far = [hours + (reading + written * rate) / 60 for hours, reading, rate
                       in zip(so_far, minutes_reading(page), MINUTES_A_LINE_WRITTEN)]
-        links = ", ".join(f"[{title_of(page)}]({page.path})" for page in pages)
+        links = ", ".join(f"[{title_of(page)}]({os.path.relpath(page.path, folder)})" for page in pages)
         rows.append((pages[0].chapter[:2], links + (" (only to read)" if only_read else ""),
                      " to ".join(dict.fromkeys(str(math.ceil(hours)) for hours in so_far))))
     return table(("chapter", "lessons", "hours so far"), rows)

@@ -27,6 +27,7 @@ DASHBOARD = os.path.join(ROOT, "chapters", "17-operations", "dashboard", "embed"
 CLUSTER = os.path.join(BUILD, "live", "cluster.js")  # of `make site LIVE=1`
 # The book's typeface and its licence, where Debian has them; without it the reader's own serifs do.
 FONTS = ["/usr/share/fonts/truetype/crosextra/Caladea-*.ttf", "/usr/share/doc/fonts-crosextra-caladea/copyright"]
+PICTURES = (".svg", ".png")
 LANGUAGES = {".c": "c", ".h": "c", ".proto": "protobuf", ".py": "python", ".patch": "diff", ".dot": "dot", ".sh": "sh",
              "Makefile": "make"}
 
@@ -91,7 +92,7 @@ def written_pages():
     """What people read, from the root; neither what tests are made of nor what a learner keeps."""
     found = []
     for pattern in ("*.md", "chapters/*/*.md", "chapters/*/solutions/*.md", "exercises/*.md", "exercises/*/*.md", "final/*.md", "final/*/*.md", "tests/*.md",
-                    "lib/*.md", "diagrams/*.md"):
+                    "chapters/*.md", "lib/*.md", "diagrams/*.md"):
         found += [os.path.relpath(path, ROOT) for path in glob.glob(os.path.join(ROOT, pattern))]
     return sorted(found)
 
@@ -119,7 +120,7 @@ class Book:
     def page_for(self, goal, page):
         """What stands in the book for a file or folder of the tree; None: there is no such thing."""
         full = os.path.join(ROOT, goal)
-        if goal in self.pages or goal.endswith(".svg") and os.path.exists(full):
+        if goal in self.pages or goal.endswith(PICTURES) and os.path.exists(full):
             return goal
         if goal.startswith("..") or not os.path.exists(full):
             self.broken.append((page, goal))
@@ -198,13 +199,20 @@ class Book:
         return (f'{heading}\n\n<p class="crumb">Chapter <a href="index.html">{chapter}</a>, '
                 f"lesson {parts[-1].split('-')[0]} of {max(numbers)}</p>\n\n{rest}")
 
+    def manual(self):
+        """The pages that the README's table of documentation lists, in its order."""
+        return re.findall(r"^\| \[[^]]+\]\((final/docs/[^)#]+)\)", read("README.md"), re.M)
+
     def navigation(self):
-        nav = [{"Start here": "README.md"}, *(self.chapter(name) for name in self.chapters())]
-        listed = json.dumps(nav)
+        guides = [{title_of(page): page} for page in ("chapters/README.md", "exercises/README.md")]
+        nav = [{"Start here": "README.md"}, *guides, *(self.chapter(name) for name in self.chapters())]
+        manual = {"Manual": [{title_of(page): page} for page in self.manual()]}
+        listed = json.dumps([nav, manual])
         rest = [page for page in self.pages if json.dumps(page) not in listed]
         final = [page for page in rest if page.startswith(("final/", "exercises/final/"))]
         if final:
             nav.append({"final": [{title_of(page): page} for page in final]})
+        nav.append(manual)
         nav.append({"Pictures": "diagrams/README.md"})
         nav.append({"Behind the course": [{title_of(page): page} for page in rest if page not in final]})
         return nav
@@ -230,8 +238,8 @@ class Book:
         for page, text in self.made.items():
             self.write(page, text)
         for name in os.listdir(os.path.join(ROOT, "diagrams")):
-            if name.endswith(".svg"):
-                self.write(f"diagrams/{name}", read(f"diagrams/{name}"))
+            if name.endswith(PICTURES):
+                shutil.copy(os.path.join(ROOT, "diagrams", name), os.path.join(self.docs, "diagrams"))
         self.assets()
 
     def assets(self):
