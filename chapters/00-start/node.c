@@ -7,10 +7,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "env_uv.h"
 #include "guestbook.h"
+#include "line_editor.h"
 
 enum { GUESTS_DEFAULT = 100000, PRINTED_BYTES = 4096 };
 
@@ -92,23 +92,13 @@ static void run_line(struct node *node, const char *line) {
         commands[i].run(node, slice_of_string(rest));
         return;
     }
-    if (*line != '\0') puts("INVALID: no such command; try help");
+    puts(UNKNOWN_COMMAND);
 }
 
 static void run_lines(struct node *node) {
-    bool person = isatty(STDIN_FILENO) && isatty(STDOUT_FILENO);
-    char *line = NULL;
-    size_t capacity = 0;
-    if (person) puts("Type help for help.");
-    while (!node->quit) {
-        if (person) fputs("hello> ", stdout);
-        fflush(stdout);
-        ssize_t len = getline(&line, &capacity, stdin);
-        if (len <= 0) break;
-        if (line[len - 1] == '\n') line[len - 1] = '\0';
+    line_editor_greet("hello granite");
+    for (const char *line; !node->quit && (line = line_editor_read_command("hello> ")) != NULL;)
         run_line(node, line);
-    }
-    free(line);
 }
 
 static int usage(FILE *out, int exit_status) {

@@ -13,6 +13,7 @@
 
 #include "env_uv.h"
 #include "kv_prompt.h"
+#include "line_editor.h"
 #include "naive_server.h"
 #include "outage.h"
 #include "overload.h"
@@ -169,6 +170,8 @@ static int run_store(struct env *env, struct rpc_context *context, const struct 
     struct error error;
     struct engine *engine;
     struct engine_options engine_options = {.dir = options->data, .own_log = true};
+    if (options->port != 0)
+        line_editor_greet_server("build/03-rpc/node --client %s:%u", options->host, options->port);
     if (engine_open(env, options->engine, &engine_options, &engine, &error) != STATUS_OK) {
         log_error(env_log(env), "node", "cannot open the store: %s", error.message);
         return 1;

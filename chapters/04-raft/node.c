@@ -9,16 +9,17 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "agree.h"
 #include "agree.pb-c.h"
 #include "env_uv.h"
+#include "line_editor.h"
 #include "mem.h"
 #include "naive_leader.h"
+#include "prompt.h"
 #include "raft_play.h"
 
-enum { LINE_BYTES = 4096, HOST_BYTES = 128 };
+enum { HOST_BYTES = 128 };
 
 struct options {
     uint64_t node_id;
@@ -89,15 +90,12 @@ struct prompt {
     struct env_work read;
     struct env_timer start;
     uint64_t start_by_ns;
-    char line[LINE_BYTES];
-    bool end;
+    const char *line; /* NULL at the end of the input */
 };
 
 static void read_line(void *arg) {
     struct prompt *prompt = arg;
-    if (isatty(STDIN_FILENO)) printf("raft> ");
-    fflush(stdout);
-    prompt->end = !fgets(prompt->line, sizeof(prompt->line), stdin);
+    prompt->line = line_editor_read_command("raft> ");
 }
 
 static void print_reply(struct slice bytes) {
@@ -130,8 +128,7 @@ static void print_status(const struct prompt *prompt) {
 
 static void run_command(void *arg) {
     struct prompt *prompt = arg;
-    prompt->line[strcspn(prompt->line, "\n")] = '\0';
-    if (prompt->end || strcmp(prompt->line, "quit") == 0) {
+    if (prompt->line == NULL) {
         env_stop(prompt->env);
         return;
     }
@@ -145,26 +142,42 @@ static void run_command(void *arg) {
     }
     if (strcmp(prompt->line, "status") == 0)
         print_status(prompt);
-    else if (prompt->line[0] != '\0')
+    else if (!line_is(prompt->line, "help"))
+        puts(UNKNOWN_COMMAND);
+    else
         printf("say LINE      read      status      quit\n");
     env_work_submit(prompt->env, LANE_BACKGROUND, &prompt->read);
 }
 
 /* ---- games ---------------------------------------------------------------------------------- */
 
+static const char play_help[] =
+    "cluster N           start again with N empty nodes\n"
+    "timeout N           expire the timer of node N\n"
+    "deliver [A->B]      deliver the messages in flight; drop [A->B] loses them\n"
+    "sync N              complete the disk writes of node N\n"
+    "settle              deliver, sync and apply until nothing is left\n"
+    "run MS              advance the clock, settling all the time\n"
+    "propose N COUNT     propose entries at node N\n"
+    "crash N, start N    crash or restart a node\n"
+    "cut N, heal N       disconnect or reconnect a node\n"
+    "look, status N      show all nodes, or one in detail\n"
+    "quit                raft_play.h lists further commands\n";
+
+static const char naive_help[] = "timeout N       expire the timer of node N\n"
+                                 "deliver, drop   deliver or lose the messages in flight\n"
+                                 "look            show all nodes\n"
+                                 "quit\n";
+
 /* Reads commands until the end of the input; `run` says what came of each. */
-static int play(const char *name, void (*run)(void *, const char *, struct buf *), void *game) {
-    char line[LINE_BYTES];
+static int play(const char *shown, const char *help,
+                void (*run)(void *, const char *, struct buf *), void *game) {
     struct buf out = BUF_INIT;
-    for (;;) {
-        if (isatty(STDIN_FILENO)) printf("%s> ", name);
-        fflush(stdout);
-        if (!fgets(line, sizeof(line), stdin)) break;
-        line[strcspn(line, "\n")] = '\0';
-        if (strcmp(line, "quit") == 0) break;
-        if (line[0] != '\0' && line[0] != '#') run(game, line, &out);
-        fwrite(out.data, 1, out.len, stdout);
-        buf_clear(&out);
+    for (const char *line; (line = line_editor_read_command(shown)) != NULL; prompt_print(&out)) {
+        if (line_is(line, "help"))
+            buf_append_string(&out, help);
+        else if (line[0] != '#')
+            run(game, line, &out);
     }
     buf_deinit(&out);
     return 0;
@@ -178,14 +191,16 @@ static void run_naive(void *game, const char *line, struct buf *out) { naive_run
 
 static int play_raft(void) {
     struct raft_play *game = raft_play_new();
-    int result = play("play", run_raft, game);
+    line_editor_greet("cluster 3");
+    int result = play("play> ", play_help, run_raft, game);
     raft_play_free(game);
     return result;
 }
 
 static int play_naive(void) {
     struct naive_cluster *game = naive_new();
-    int result = play("naive", run_naive, game);
+    line_editor_greet("timeout 1");
+    int result = play("naive> ", naive_help, run_naive, game);
     naive_free(game);
     return result;
 }
@@ -198,7 +213,8 @@ static void stop(void *env) { env_stop(env); }
 static void start_reading(void *arg) {
     struct prompt *prompt = arg;
     bool has_leader = raft_status(agree_raft(prompt->agree)).leader != 0;
-    if (has_leader || isatty(STDIN_FILENO) || env_now_ns(prompt->env) >= prompt->start_by_ns)
+    if (has_leader || line_editor_is_interactive() ||
+        env_now_ns(prompt->env) >= prompt->start_by_ns)
         env_work_submit(prompt->env, LANE_BACKGROUND, &prompt->read);
     else
         env_timer_start(prompt->env, &prompt->start, env_deadline_ns(prompt->env, 20 * NS_PER_MS));
@@ -209,7 +225,10 @@ static void run(struct env *env, struct agree *agree, bool quiet) {
     prompt.read = (struct env_work){.run = read_line, .done = run_command, .arg = &prompt};
     prompt.start_by_ns = env_deadline_ns(env, 5 * NS_PER_S);
     env_timer_init(&prompt.start, start_reading, &prompt);
-    if (!quiet) start_reading(&prompt);
+    if (!quiet) {
+        line_editor_greet("say granite");
+        start_reading(&prompt);
+    }
     env_run(env);
     env_timer_stop(&prompt.start);
 }

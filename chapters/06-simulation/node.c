@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "line_editor.h"
 #include "mem.h"
 #include "prompt.h"
 #include "race.h"
@@ -287,6 +288,7 @@ int main(int argc, char **argv) {
     } else {
         open_lab(&node);
         show_time(&node);
+        line_editor_greet("run 2s");
         prompt_lines(node.shown, on_line, &node);
         sim_lab_free(node.lab);
     }

@@ -11,10 +11,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "env_uv.h"
 #include "gossip.h"
+#include "line_editor.h"
 #include "naive_gossip.h"
 #include "swim_play.h"
 
@@ -67,22 +67,34 @@ static enum status parse_options(int argc, char **argv, struct options *out, str
     return STATUS_OK;
 }
 
-/* The next line without its end; false when the game is over. */
-static bool read_command(const char *prompt, char *line, int size) {
-    if (isatty(STDIN_FILENO)) printf("%s> ", prompt);
-    fflush(stdout);
-    if (!fgets(line, size, stdin)) return false;
-    line[strcspn(line, "\n")] = '\0';
-    return strcmp(line, "quit") != 0;
-}
+static const char play_help[] =
+    "cluster N        start again with N nodes; plain N disables dissemination\n"
+    "start N [M]      start node N, which joins through node M\n"
+    "stop N, move N   stop a node; give a stopped node another address\n"
+    "cut A B, heal    disconnect two nodes; reconnect all\n"
+    "slow N MS        delay the messages of node N\n"
+    "loss PERCENT     lose this share of all messages\n"
+    "forget N M       tell node N that node M was removed\n"
+    "run SECONDS      advance the clock; watch SECONDS also shows each message\n"
+    "look             show each node's view of the cluster\n"
+    "quit\n";
+
+static const char naive_help[] = "slow A B MS   delay the messages between two nodes\n"
+                                 "lose          lose the next ping\n"
+                                 "run SECONDS   advance the clock\n"
+                                 "look          show each node's view of node 3\n"
+                                 "quit\n";
 
 static int play(bool is_naive) {
     struct swim_play *game = swim_play_new();
     struct naive_gossip *naive = naive_gossip_new();
     struct buf out = BUF_INIT;
-    char line[256];
-    for (; read_command(is_naive ? "naive" : "gossip", line, sizeof(line)); buf_clear(&out)) {
-        if (is_naive)
+    const char *shown = is_naive ? "naive> " : "gossip> ";
+    line_editor_greet(is_naive ? "look" : "cluster 3");
+    for (const char *line; (line = line_editor_read_command(shown)) != NULL; buf_clear(&out)) {
+        if (line_is(line, "help"))
+            buf_append_string(&out, is_naive ? naive_help : play_help);
+        else if (is_naive)
             naive_gossip_run(naive, line, &out);
         else
             swim_play_run(game, line, &out);

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "env_uv.h"
+#include "line_editor.h"
 #include "mvcc_internal.h"
 #include "rpc.h"
 #include "solo_node.h"
@@ -264,8 +265,10 @@ static void on_line(void *arg, struct slice *words, size_t count) {
         printf("@%llu\n", (unsigned long long)store_applied_timestamp(session->node.mvcc.store));
     else if (word_is(words[0], "versions"))
         print_versions(session->node.engine);
-    else
+    else if (word_is(words[0], "help"))
         print_help();
+    else
+        puts("INVALID: no such command, or wrong arguments; try help");
     line_input_next(&session->input);
 }
 
@@ -309,6 +312,7 @@ int main(int argc, char **argv) {
     solo_node_lead(&session.node);
     session.input = (struct line_input){
         .env = env, .prompt = "mvcc> ", .on_line = on_line, .on_end = on_end, .arg = &session};
+    line_editor_greet("put stone granite");
     line_input_next(&session.input);
     env_run(env);
     env_uv_settle(env);

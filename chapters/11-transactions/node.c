@@ -15,6 +15,7 @@
 
 #include "co.h"
 #include "env_uv.h"
+#include "line_editor.h"
 #include "line_input.h"
 #include "mem.h"
 #include "range_cut.h"
@@ -375,7 +376,10 @@ static void run_words(struct console *console, struct slice *words, size_t count
         console->cut = (struct range_cut){.done = on_cut, .arg = console};
         range_cut_start(&console->cut, console->node.kv, words[1], &request);
     } else {
-        print_help();
+        if (slice_equal(words[0], SLICE_LITERAL("help")))
+            print_help();
+        else
+            puts(UNKNOWN_COMMAND);
         next_line(console);
     }
 }
@@ -383,10 +387,6 @@ static void run_words(struct console *console, struct slice *words, size_t count
 static void on_line(void *arg, struct slice *words, size_t count) {
     struct console *console = arg;
     console->listens = false;
-    if (count == 1 && slice_equal(words[0], SLICE_LITERAL("quit"))) {
-        on_end(console);
-        return;
-    }
     bool is_order = count == 2 && (slice_equal(words[0], SLICE_LITERAL("split")) ||
                                    slice_equal(words[0], SLICE_LITERAL("probes")));
     bool is_command = count > 1 && !is_order;
@@ -437,6 +437,7 @@ static enum status run(struct console *console, const char *data, const char *en
     console->input = (struct line_input){
         .env = env, .prompt = "txn> ", .on_line = on_line, .on_end = on_end, .arg = console};
     env_timer_init(&console->patience, lose_patience, console);
+    line_editor_greet("alice put stone granite");
     TRY(co_spawn(console->pool, begin, console, NULL));
     env_run(env);
     env_uv_settle(env);

@@ -4,6 +4,7 @@
  *     2.20   numeric */
 #include <stdio.h>
 
+#include "line_editor.h"
 #include "prompt.h"
 #include "sql_calculator.h"
 
@@ -37,7 +38,11 @@ static void compute(struct slice line, const struct slice *functions, const stru
     arena_init(&arena, LINE_BUDGET_BYTES);
     enum status status = functions ? sql_calculator_functions(&arena, *functions, &out, &error)
                                    : sql_calculate(&arena, line, key, &out, &error);
-    if (status != STATUS_OK) sql_error_print(&error, line, &out);
+    if (status != STATUS_OK && line_editor_is_interactive() &&
+        line_is_one_word((const char *)line.data))
+        buf_printf(&out, "ERROR %s: %s; try help\n", error.sqlstate, error.message);
+    else if (status != STATUS_OK)
+        sql_error_print(&error, line, &out);
     if (functions && out.len == 0) buf_append_string(&out, "(none)\n");
     prompt_print(&out);
     buf_deinit(&out);
@@ -61,6 +66,7 @@ static bool on_line(void *arg, const char *line) {
 
 int main(int argc, char **argv) {
     if (argc > 1) return strcmp(argv[1], "--help") == 0 ? usage(stdout, 0) : usage(stderr, 2);
+    line_editor_greet("1.10 2 *");
     prompt_lines("values> ", on_line, NULL);
     return 0;
 }

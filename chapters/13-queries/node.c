@@ -4,12 +4,14 @@
 #include <assert.h>
 #include <stdio.h>
 
+#include "line_editor.h"
 #include "mem.h"
 #include "prompt.h"
 #include "sql_draw.h"
 #include "sql_memory_catalog.h"
 #include "sql_parser.h"
 #include "sql_planner.h"
+#include "sql_typo.h"
 
 static const char first_tables[] =
     "create table stone (id int primary key, name text not null, grams numeric(8,2));"
@@ -193,7 +195,10 @@ static bool on_line(void *arg, const char *text) {
         run_line(arg, rest, steps[i].show);
         return true;
     }
-    run_line(arg, slice_of(text, strcspn(text, "\r\n")), NULL);
+    if (sql_line_is_typo(text))
+        puts(UNKNOWN_COMMAND);
+    else
+        run_line(arg, slice_of(text, strcspn(text, "\r\n")), NULL);
     return true;
 }
 
@@ -205,6 +210,7 @@ int main(int argc, char **argv) {
     enum status status = sql_memory_catalog_create(&tables, slice_of_string(first_tables), &error);
     assert(status == STATUS_OK);
     (void)status;
+    line_editor_greet("select 1 + 2");
     prompt_lines("query> ", on_line, &tables);
     sql_memory_catalog_deinit(&tables);
     return 0;

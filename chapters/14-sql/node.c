@@ -6,14 +6,15 @@
  * What was answered is durable: the engine's log is synced before the answer is shown. */
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "env_uv.h"
+#include "line_editor.h"
 #include "solo_node.h"
 #include "sql_printer.h"
 #include "sql_solo.h"
+#include "sql_typo.h"
 
-enum { LINE_BYTES_MAX = 64 * 1024, SCRIPT_BYTES_MAX = 16 * 1024 * 1024 };
+enum { SCRIPT_BYTES_MAX = 16 * 1024 * 1024 };
 
 struct prompt {
     struct env *env;
@@ -21,7 +22,6 @@ struct prompt {
     struct sql_session *session;
     struct sql_printer printer;
     struct buf script;
-    bool terminal;
 };
 
 /* ---- one script, on a coroutine -------------------------------------------------------------- */
@@ -47,6 +47,13 @@ static bool execute(struct prompt *prompt) {
 
 /* ---- reading --------------------------------------------------------------------------------- */
 
+static const char help_text[] =
+    "A SQL statement ends with a semicolon at the end of a line. For example:\n"
+    "  CREATE TABLE stones (id int PRIMARY KEY, name text);\n"
+    "  INSERT INTO stones VALUES (1, 'granite');\n"
+    "  EXPLAIN SELECT name FROM stones WHERE id = 1;\n"
+    "quit, \\q or the end of the input stops the node.\n";
+
 static bool ends_statement(const struct buf *script) {
     size_t len = script->len;
     while (len > 0 && strchr(" \t\r\n", script->data[len - 1]) != NULL)
@@ -56,24 +63,29 @@ static bool ends_statement(const struct buf *script) {
 
 /* False at the end of the input. */
 static bool read_script(struct prompt *prompt) {
-    char line[LINE_BYTES_MAX];
     buf_clear(&prompt->script);
-    do {
-        if (prompt->terminal) {
-            fputs(prompt->script.len == 0 ? "sql> " : "  -> ", stdout);
-            fflush(stdout);
+    while (!ends_statement(&prompt->script)) {
+        bool first = prompt->script.len == 0;
+        const char *line = first ? line_editor_read_command("sql> ") : line_editor_read("  -> ");
+        if (line == NULL) return !first;
+        if (first && strncmp(line, "\\q", 2) == 0) return false;
+        if (first && (line_is(line, "help") || line_is(line, "\\?")))
+            fputs(help_text, stdout);
+        else if (first && (line[0] == '\\' || sql_line_is_typo(line)))
+            puts(UNKNOWN_COMMAND);
+        else
+            buf_printf(&prompt->script, "%s\n", line);
+        if (prompt->script.len > SCRIPT_BYTES_MAX) {
+            fprintf(stderr, "statement exceeds %d bytes\n", SCRIPT_BYTES_MAX);
+            return false;
         }
-        if (fgets(line, sizeof line, stdin) == NULL) return prompt->script.len > 0;
-        if (prompt->script.len == 0 && strncmp(line, "\\q", 2) == 0) return false;
-        buf_append_string(&prompt->script, line);
-        if (prompt->script.len > SCRIPT_BYTES_MAX) return false;
-    } while (!ends_statement(&prompt->script));
+    }
     return true;
 }
 
 static int run_prompt(struct prompt *prompt) {
     bool alive = true;
-    prompt->terminal = isatty(STDIN_FILENO) == 1;
+    line_editor_greet("SELECT 1 + 2;");
     prompt->session = sql_session_new(sql_solo_server(prompt->solo), "cairn", "cairn",
                                       &sql_printer_sink, &prompt->printer);
     prompt->printer.session = prompt->session;

@@ -11,6 +11,7 @@
 #include "group_process.h"
 #include "kv.h"
 #include "leader_commands.h"
+#include "line_editor.h"
 #include "mem.h"
 #include "pg_server.h"
 #include "replica.h"
@@ -219,6 +220,8 @@ static void on_terminate(void *arg) {
 int main(int argc, char **argv) {
     struct node node = {0};
     if (!parse_options(argc, argv, &node.options)) return usage();
+    if (node.options.port != 0)
+        line_editor_greet_server("psql -h %s -p %u", node.options.host, node.options.port);
     struct log log;
     log_init_stderr(&log, LOG_INFO);
     node.env = env_uv_new(&log);

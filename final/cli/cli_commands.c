@@ -74,7 +74,7 @@ const struct cli_command cli_commands[] = {
      "Their replicas must be on the same nodes.\n", CONNECT_FLAGS},
     {"range", "move", "RANGE FROM TO", cli_range_move, "Move a replica to another node",
      "The rebalancer may move it again unless the nodes run with --placed-by-hand.\n",
-     CONNECT_FLAGS},
+     CONNECT_FLAGS WAIT_FLAG},
 
     {0},
 };

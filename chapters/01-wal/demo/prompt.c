@@ -2,14 +2,12 @@
  * printed. What must not: any store. */
 #include "prompt.h"
 
-#include <histedit.h>
 #include <stdio.h>
-#include <stdlib.h>
-#include <unistd.h>
 
+#include "line_editor.h"
 #include "mem.h"
 
-enum { WORDS_MAX = 4, HISTORY_LINES = 500, PRINTED_BYTES = 4096, SCAN_ROWS_MAX = 1000 };
+enum { WORDS_MAX = 4, PRINTED_BYTES = 4096, SCAN_ROWS_MAX = 1000 };
 
 /* ---- words ---------------------------------------------------------------------------------- */
 
@@ -242,67 +240,18 @@ static bool run_line(void *arg, const char *line) {
 
 /* ---- lines ---------------------------------------------------------------------------------- */
 
-struct lines {
-    const char *shown;
-    bool (*on_line)(void *arg, const char *line);
-    void *arg;
-};
-
-/* False: the last one. */
-static bool give_line(const struct lines *lines, const char *line) {
-    bool more = lines->on_line(lines->arg, line);
-    fflush(stdout);
-    return more;
-}
-
-static char *show_prompt(EditLine *editor) {
-    const struct lines *lines = NULL;
-    el_get(editor, EL_CLIENTDATA, &lines);
-    return (char *)(uintptr_t)lines->shown;
-}
-
-static void read_terminal(const struct lines *lines) {
-    EditLine *editor = el_init("cairn", stdin, stdout, stderr);
-    History *past = history_init();
-    HistEvent event;
-    history(past, &event, H_SETSIZE, HISTORY_LINES);
-    el_set(editor, EL_CLIENTDATA, lines);
-    el_set(editor, EL_PROMPT, show_prompt);
-    el_set(editor, EL_EDITOR, "emacs");
-    el_set(editor, EL_HIST, history, past);
-    for (bool more = true; more;) {
-        int len;
-        const char *line = el_gets(editor, &len);
-        if (line == NULL || len <= 0) break;
-        if (len > 1) history(past, &event, H_ENTER, line);
-        more = give_line(lines, line);
-    }
-    history_end(past);
-    el_end(editor);
-}
-
-static void read_pipe(const struct lines *lines) {
-    char *line = NULL;
-    size_t capacity = 0;
-    while (getline(&line, &capacity, stdin) > 0 && give_line(lines, line))
-        continue;
-    free(line);
-}
-
 void prompt_lines(const char *shown, bool (*on_line)(void *arg, const char *line), void *arg) {
-    struct lines lines = {shown, on_line, arg};
-    if (isatty(STDIN_FILENO) && isatty(STDOUT_FILENO)) {
-        puts("Type help for help.");
-        read_terminal(&lines);
-    } else {
-        read_pipe(&lines);
-    }
+    const char *line;
+    while ((line = line_editor_read_command(shown)) != NULL && on_line(arg, line))
+        continue;
+    fflush(stdout);
 }
 
 int prompt_run(const struct prompt_store *store) {
     struct prompt prompt = {.store = store};
     char shown[64];
     snprintf(shown, sizeof(shown), "%s> ", store->name);
+    line_editor_greet("put stone granite");
     prompt_lines(shown, run_line, &prompt);
     buf_deinit(&prompt.value);
     buf_deinit(&prompt.words);

@@ -3,14 +3,14 @@
 #include "kv_prompt.h"
 
 #include <stdio.h>
-#include <unistd.h>
 
+#include "line_editor.h"
 #include "mem.h"
 #include "prompt.h"
 #include "rpc_caller.h"
 #include "simple_kv.pb-c.h"
 
-enum { LINE_BYTES = 64 * 1024, MAX_WORDS = 3, PRINTED_BYTES = 4096 };
+enum { MAX_WORDS = 3, PRINTED_BYTES = 4096 };
 
 /* Lines are read on a work lane, so that the loop goes on (pings, dialling again) while a person
  * thinks. One command at a time: read, call, print, read again. */
@@ -19,18 +19,15 @@ struct kv_prompt {
     struct rpc_pool *pool;
     struct rpc_caller *caller;
     struct env_work read;
-    char line[LINE_BYTES];
+    const char *line; /* NULL at the end of the input */
     struct buf words;
-    bool end; /* of the input */
     uint32_t method;
     bool failed;
 };
 
 static void read_line(void *arg) {
     struct kv_prompt *prompt = arg;
-    if (isatty(STDIN_FILENO)) printf("kv> ");
-    fflush(stdout);
-    prompt->end = !fgets(prompt->line, sizeof(prompt->line), stdin);
+    prompt->line = line_editor_read_command("kv> ");
 }
 
 static void next_command(struct kv_prompt *prompt) {
@@ -159,7 +156,7 @@ static void run_line(void *arg) {
     struct slice words[MAX_WORDS] = {SLICE_EMPTY, SLICE_EMPTY, SLICE_EMPTY};
     struct error error;
     size_t count = 0;
-    if (prompt->end) {
+    if (prompt->line == NULL) {
         env_stop(prompt->env);
         return;
     }
@@ -205,9 +202,10 @@ int kv_prompt_run(struct rpc_context *context, const char *addresses, unsigned m
         policy.max_attempts = max_attempts;
         prompt->caller = rpc_caller_new(context, prompt->pool, &policy);
         prompt->read = (struct env_work){.run = read_line, .done = run_line, .arg = prompt};
+        line_editor_greet("put stone granite");
         next_command(prompt);
         env_run(prompt->env);
-        result = prompt->failed ? 1 : 0;
+        result = prompt->failed && !line_editor_is_interactive() ? 1 : 0;
     }
     rpc_caller_free(prompt->caller);
     rpc_pool_free(prompt->pool);

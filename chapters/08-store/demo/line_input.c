@@ -2,20 +2,18 @@
 #include "line_input.h"
 
 #include <stdio.h>
-#include <unistd.h>
 
+#include "line_editor.h"
 #include "prompt.h"
 
 static void read_line(void *arg) {
     struct line_input *input = arg;
-    if (isatty(STDIN_FILENO)) printf("%s", input->prompt);
-    fflush(stdout);
-    input->end = fgets(input->line, sizeof input->line, stdin) == NULL;
+    input->line = line_editor_read_command(input->prompt);
 }
 
 static void line_done(void *arg) {
     struct line_input *input = arg;
-    if (input->end) {
+    if (input->line == NULL) {
         input->on_end(input->arg);
         return;
     }

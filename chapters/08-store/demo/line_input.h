@@ -17,8 +17,7 @@ struct line_input {
     void *arg;
     /* its own: */
     struct env_work work;
-    char line[4096];
-    bool end;
+    const char *line; /* NULL at the end of the input */
 };
 
 void line_input_next(struct line_input *input);

@@ -9,6 +9,7 @@
 #include "cluster.h"
 #include "co.h"
 #include "kv_router.h"
+#include "line_editor.h"
 #include "line_input.h"
 #include "mem.h"
 #include "plain_client.h"
@@ -219,6 +220,7 @@ static void converse(struct prompt *prompt) {
                                         .on_line = on_line,
                                         .on_end = on_end,
                                         .arg = prompt};
+    line_editor_greet("put stone granite");
     line_input_next(&prompt->input);
     env_run(prompt->client.env);
     kv_router_free(prompt->client.kv);

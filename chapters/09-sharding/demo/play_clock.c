@@ -7,6 +7,7 @@
 
 #include "clock_core.h"
 #include "env.h"
+#include "line_editor.h"
 #include "mem.h"
 #include "sharding_play.h"
 
@@ -165,6 +166,7 @@ void play_clock(void) {
     struct clock_game *game = MEM_NEW(struct clock_game);
     for (int i = 0; i < NODES; i++)
         game->nodes[i].id = i + 1;
+    line_editor_greet("stamp 1");
     play_run("clock> ", verbs, ARRAY_LEN(verbs), game);
     mem_free(game);
 }

@@ -1,6 +1,7 @@
 /* play_load.c - a range with the keys 000 to 999, a load on it, and where one might cut it. */
 #include <stdio.h>
 
+#include "line_editor.h"
 #include "load_finder.h"
 #include "mem.h"
 #include "prng.h"
@@ -103,5 +104,6 @@ void play_load(void) {
         {"try", 1, "try KEY      how a cut there would have divided the commands", run_try},
         {"find", 0, "find         where the finder would cut", run_find}};
     struct load_game game = {0};
+    line_editor_greet("load skewed");
     play_run("load> ", verbs, ARRAY_LEN(verbs), &game);
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "allocator.h"
+#include "line_editor.h"
 #include "mem.h"
 #include "ranges.h"
 #include "sharding_play.h"
@@ -153,6 +154,7 @@ void play_placement(void) {
         {"plan", 0, "plan                      the allocator's steps are carried out", run_plan},
         {"look", 0, "look                      # a replica, x one on a silent node", run_look}};
     struct placement_game *game = MEM_NEW(struct placement_game);
+    line_editor_greet("nodes a a b b c c");
     play_run("placement> ", verbs, ARRAY_LEN(verbs), game);
     mem_free(game);
 }

@@ -4,9 +4,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-enum { LINE_BYTES = 256, WORDS_MAX = 16 };
+#include "line_editor.h"
+#include "mem.h"
+
+enum { WORDS_MAX = 16 };
 
 bool play_number(const char *word, long min, long max, long *out) {
     char *rest;
@@ -31,19 +33,21 @@ static void run_verb(const struct play_verb *verbs, size_t verb_count, void *gam
             printf("usage: %s\n", verb->usage);
         return;
     }
+    if (strcmp(words[0], "help") != 0) {
+        puts(UNKNOWN_COMMAND);
+        return;
+    }
     for (size_t i = 0; i < verb_count; i++)
         puts(verbs[i].usage);
     puts("quit");
 }
 
 void play_run(const char *prompt, const struct play_verb *verbs, size_t verb_count, void *game) {
-    char line[LINE_BYTES], *words[WORDS_MAX + 1];
-    for (;;) {
-        fputs(isatty(STDIN_FILENO) ? prompt : "", stdout);
-        fflush(stdout);
-        if (!fgets(line, sizeof(line), stdin)) return;
-        size_t count = cut_into_words(line, words);
-        if (count > 0 && strcmp(words[0], "quit") == 0) return;
+    char *words[WORDS_MAX + 1];
+    for (const char *line; (line = line_editor_read_command(prompt)) != NULL;) {
+        char *copy = mem_strdup(line);
+        size_t count = cut_into_words(copy, words);
         if (count > 0) run_verb(verbs, verb_count, game, words, count);
+        mem_free(copy);
     }
 }
