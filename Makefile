@@ -51,6 +51,8 @@ TRACE ?=#                1: `make debug` prints calls, arguments, answers and st
 MINE ?=#                 1: `make node`, `make run` with your functions that passed; 1/3: in one node of three
 ENGINE ?=#               of `make run`: mem, lsm, btree, rocksdb
 ARGS ?=#                 for `make node`, `make bench`
+PREFIX ?= /usr/local
+DESTDIR ?=#              of `make install`: put in front of PREFIX
 NODES ?= 3
 PORT ?= 9001
 DIR ?= data
@@ -99,7 +101,7 @@ DEPS_FILES  := $(wildcard lib/deps chapters/*/deps final/deps tests/deps)
 # Goals that must work on a machine where nothing is installed yet, or leave nothing behind.
 # Those of the exercises call make for what they need.
 EXERCISES := start grade hint solution progress reset update debug mutants lessons new-chapter hunt timeline exam
-BARE := $(if $(MAKECMDGOALS),$(if $(filter-out clean help doctor site $(EXERCISES) $(if $(MINE),run node),$(MAKECMDGOALS)),,yes))
+BARE := $(if $(MAKECMDGOALS),$(if $(filter-out clean uninstall help doctor site $(EXERCISES) $(if $(MINE),run node),$(MAKECMDGOALS)),,yes))
 TOOL  = CC="$(CC)" CAIRN_BUILD=$(B) python3 -B exercises/tool
 
 # $(call remember,file,text): the file holds the text; it is touched only when the text is new.
@@ -207,6 +209,8 @@ $(if $(STALE),$(shell rm -f $(STALE)))
 NEEDS.node     := $(B)/$(CH)%node
 NEEDS.run      := $(B)/cairn $(B)/cairnd
 NEEDS.programs := $(B)/%/node $(NEEDS.run) $(B)/bench/%
+NEEDS.install  := $(NEEDS.run)
+NEEDS.package  := $(NEEDS.run)
 NEEDS.model    := nothing
 NEEDS.headers  := nothing
 NEEDED := $(if $(BARE),,$(foreach g,$(or $(MAKECMDGOALS),all),$(or $(NEEDS.$(g)),$(filter $(B)/%,$(g)),%)))
@@ -317,7 +321,7 @@ $(B)/compile_commands.json: $(B)/compile_commands.list
 
 # ---- targets -------------------------------------------------------------------------------------
 
-.PHONY: all programs headers run test check verdicts soak node asan tsan valgrind coverage model bench bench-ranges bench-engines diagrams site lint format deps doctor clean help $(EXERCISES)
+.PHONY: all programs headers run install uninstall package test check verdicts soak node asan tsan valgrind coverage model bench bench-ranges bench-engines diagrams site lint format deps doctor clean help $(EXERCISES)
 
 # Also the objects that no program needs yet.
 all: $(call upto,OBJ,$(TOP)) $(FINAL_OBJ) programs $(SUITE_BINS) $(B)/compile_commands.json
@@ -405,7 +409,7 @@ soak: $(picked_suites) $(tested_programs)
 
 # The suites; of the scripts those that start nodes, which are instrumented too.
 asan tsan:
-	@$(MAKE) test VARIANT=$@ SKIP="$(SKIP) build exam exercises films lessons"
+	@$(MAKE) test VARIANT=$@ SKIP="$(SKIP) build exam exercises films install lessons"
 
 # Suites only: slow by a factor of about thirty.
 VALGRIND := valgrind -q --error-exitcode=99 --leak-check=full --errors-for-leak-kinds=definite --show-leak-kinds=definite
@@ -414,7 +418,7 @@ valgrind:
 
 coverage:
 	@find build/cov -name '*.gcda' -exec rm -f {} + 2>/dev/null; \
-	CAIRN_TEST_LIMIT=60000 $(MAKE) test VARIANT=cov SKIP="$(SKIP) build exam exercises films lessons"; status=$$?; \
+	CAIRN_TEST_LIMIT=60000 $(MAKE) test VARIANT=cov SKIP="$(SKIP) build exam exercises films install lessons"; status=$$?; \
 	python3 tests/lint/coverage.py build/cov && exit $$status
 
 bench: $(FINAL_BINS) $(BENCH_BINS)
@@ -459,6 +463,24 @@ format:
 	@python3 tests/lint/wrap.py $(filter %.c %.h,$(FILES))
 	@$(if $(filter %.c %.h,$(FILES)),clang-format -i $(filter %.c %.h,$(FILES)))
 
+INSTALL_ROOT = $(DESTDIR)$(patsubst ~/%,$(HOME)/%,$(PREFIX))
+DOCS := LICENSE $(wildcard final/docs/*.md)
+install: $(FINAL_BINS)
+	$(Q)umask 022 && mkdir -p "$(INSTALL_ROOT)/bin" "$(INSTALL_ROOT)/share/doc/cairn"
+	$(Q)install -m 755 $(FINAL_BINS) "$(INSTALL_ROOT)/bin"
+	$(Q)install -m 644 $(DOCS) "$(INSTALL_ROOT)/share/doc/cairn"
+	@echo "installed cairn and cairnd in $(INSTALL_ROOT)/bin"
+
+uninstall:
+	$(Q)rm -f $(foreach f,$(addprefix bin/,$(notdir $(FINAL_BINS))) $(addprefix share/doc/cairn/,$(notdir $(DOCS))),"$(INSTALL_ROOT)/$(f)")
+	$(Q)rmdir "$(INSTALL_ROOT)/share/doc/cairn" 2>/dev/null || true
+
+package: $(FINAL_BINS)
+	@command -v dpkg-deb >/dev/null || { echo "make package needs a Debian-based system; use make install" >&2; exit 1; }
+	@CC="$(CC)" sh tests/lint/deps.sh install final/deploy/deps
+	$(Q)rm -rf $(B)/package && $(MAKE) install DESTDIR=$(B)/package PREFIX=/usr >/dev/null
+	$(Q)sh final/deploy/make-deb $(B)/package $(B)
+
 deps:
 	@CC="$(CC)" sh tests/lint/deps.sh install $(DEPS_FILES)
 
@@ -473,6 +495,9 @@ help:
 	'make' 'build everything that is here: programs, chapter nodes, suites' \
 	'make run' 'three nodes on this machine and a SQL prompt (NODES= PORT= DIR= ENGINE= KEEP=1)' \
 	'make run MINE=1' 'the same with your functions of every exercise that passed (1/3: in one node of three)' \
+	'make install' 'install cairn and cairnd (PREFIX=/usr/local, DESTDIR=)' \
+	'make uninstall' 'remove the installed files' \
+	'make package' 'build a Debian package in build/' \
 	'make test' 'the suites, the cluster, SQL and the quick page checks; the last line counts them' \
 	'make test CH=04' 'the suites of one chapter (or lib, sim, sql, cluster)' \
 	'make test SUITE=log' 'one suite, tests/*/test_log.c' \
