@@ -1,5 +1,5 @@
 # Debian with everything that `make run` and `make test` need, and a user who is not root. VS Code and
-# Codespaces build it by themselves; the README says how to do it by hand.
+# Codespaces build it by themselves; final/docs/contributing.md says how to do it by hand.
 #
 # `make` would install the same packages, which the files named `deps` list. Here they are part of the
 # image, so that a new container starts at once. tests/build compares the two lists.

@@ -232,6 +232,12 @@ What this layer adds to those below, in a paragraph.
 <!-- table: lessons -->
 <!-- end -->
 
+## Folders
+
+| folder | contents |
+|---|---|
+| [`src/`](src/) | the sources of the layer |
+
 ## The files
 
 <!-- table: files -->
