@@ -1,5 +1,5 @@
 /* write_set.c - the buffer of a transaction's writes: a memtable, from keys to chains of
- * versions. An entry, once made, stays until the end; undone writes leave it without versions. */
+ * versions. Undone writes leave an entry without versions, which stays unless it is pruned. */
 #include "write_set.h"
 
 #include <assert.h>
@@ -68,13 +68,15 @@ static void log_add(struct write_set *set, struct write_entry *entry) {
     set->log[set->log_len++] = entry;
 }
 
+enum status write_set_check_room(const struct write_set *set, size_t more_bytes,
+                                 struct error *error) {
+    if (set->bytes + more_bytes <= set->limit_bytes) return STATUS_OK;
+    return error_set(error, STATUS_TOO_LARGE, WRITE_SET_FULL " of %zu bytes", set->limit_bytes);
+}
+
 enum status write_set_add(struct write_set *set, struct slice key, struct slice value, bool deleted,
                           bool must_be_absent, struct error *error) {
-    if (set->bytes + write_set_cost_bytes(key.len, value.len) > set->limit_bytes) {
-        return error_set(error, STATUS_TOO_LARGE,
-                         "the transaction's writes are over its limit of %zu bytes",
-                         set->limit_bytes);
-    }
+    TRY(write_set_check_room(set, write_set_cost_bytes(key.len, value.len), error));
     struct write_entry *entry = get_or_add_entry(set, key);
     struct write_version *newest = entry->newest;
     bool replace = newest != NULL && newest->number > set->barrier;
@@ -128,6 +130,16 @@ void write_set_undo(struct write_set *set, uint64_t number) {
         set->log_len--;
     }
     /* A number, once used, is not used again: cursors and savepoints compare them. */
+}
+
+void write_set_prune(struct write_set *set, struct memtable_iterator *at) {
+    struct write_entry *entry = entry_of(memtable_value(at));
+    struct slice key = memtable_key(at);
+    memtable_next(at);
+    if (entry->newest != NULL) return;
+    set->bytes -= write_set_cost_bytes(key.len, 0);
+    memtable_remove(set->entries, key);
+    mem_free(entry);
 }
 
 bool write_set_empty(const struct write_set *set) { return set->log_len == 0; }

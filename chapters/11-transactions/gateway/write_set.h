@@ -46,6 +46,10 @@ size_t write_set_cost_bytes(size_t key_len, size_t value_len);
 
 void write_set_init(struct write_set *set, uint64_t seed, size_t limit_bytes);
 void write_set_deinit(struct write_set *set);
+/* TOO_LARGE if that much more would exceed limit_bytes; the message begins with WRITE_SET_FULL. */
+#define WRITE_SET_FULL "the transaction's writes are over its limit"
+enum status write_set_check_room(const struct write_set *set, size_t more_bytes,
+                                 struct error *error) MUST_CHECK;
 /* TOO_LARGE: over limit_bytes, nothing changed. Copies. must_be_absent is inherited by later
  * versions. */
 enum status write_set_add(struct write_set *set, struct slice key, struct slice value, bool deleted,
@@ -57,6 +61,9 @@ const struct write_version *write_set_find(const struct write_set *set, struct s
 uint64_t write_set_mark(struct write_set *set);
 /* Drops every version numbered above `number`. */
 void write_set_undo(struct write_set *set, uint64_t number);
+/* Advances an iterator over `entries`, and frees the entry that it leaves if that has no versions.
+ * A write_iterator must not stand on such an entry. */
+void write_set_prune(struct write_set *set, struct memtable_iterator *at);
 bool write_set_empty(const struct write_set *set);
 
 /* ---- in order ------------------------------------------------------------------------------- */

@@ -13,5 +13,7 @@ enum status sql_ddl_execute(struct sql_session *session,
 /* CONFLICT (40001) while a job of ALTER TABLE is under way on this table. */
 enum status sql_alter_refuse_busy(const struct sql_table *table,
                                   struct sql_error *error) MUST_CHECK;
+/* Rewords the error of a new row as one of the rows that were there. Returns `status`. */
+enum status alter_say_of_old(struct sql_error *error, enum status status) MUST_CHECK;
 
 #endif

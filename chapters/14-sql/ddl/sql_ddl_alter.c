@@ -133,6 +133,7 @@ static enum status save_and_check(struct alter *alter, const struct sql_table *c
         TRY(sql_catalog_view_read_id(ddl->catalog, changed->id, &alter->table, ddl->error));
         if (leave_to_job(alter)) continue;
         TRY(sql_index_fill(ddl->session, alter->table, ddl->arena->budget, ddl->error));
+        TRY(sql_catalog_view_read_id(ddl->catalog, changed->id, &alter->table, ddl->error));
     }
     return STATUS_OK;
 }

@@ -42,8 +42,6 @@ bool alter_index_uses(const struct sql_index *index, uint32_t place);
  * defaults. Rules that the values may break are the caller's matter, but for unique keys: 23505. */
 enum status alter_rewrite(struct alter *alter, const struct sql_table *after, uint32_t place,
                           const char *value) MUST_CHECK;
-/* Rewords the error of a new row as one of the rows that were there. Returns `status`. */
-enum status alter_say_of_old(struct sql_error *error, enum status status) MUST_CHECK;
 /* Rows lie in the order of their primary key: it comes in the place of the hidden one, or goes. */
 enum status alter_add_key(struct alter *alter, const struct sql_index *index) MUST_CHECK;
 enum status alter_drop_key(struct alter *alter) MUST_CHECK;

@@ -53,28 +53,48 @@ static const struct sql_table_column *find_column(const struct sql_table *table,
 enum status ddl_check_foreign_key(struct ddl *ddl, const struct sql_table *table,
                                   const struct sql_foreign_key *key) {
     const struct sql_table *parent;
-    struct sql_inner inner = {.arena = ddl->arena};
-    const char *columns = "", *present = "", *equal = "";
     TRY(sql_catalog_view_read_id(ddl->catalog, key->parent_id, &parent, ddl->error));
+    for (uint32_t i = 0; i < key->column_count; i++) {
+        TRY(sql_check_reference(ddl->arena, key->name, find_column(table, key->column_ids[i]),
+                                find_column(parent, key->parent_column_ids[i]), ddl->error));
+    }
+    return sql_references_validate(ddl->session, table, parent, key, ddl->arena->budget,
+                                   ddl->error);
+}
+
+/* The query for a row of the child that has no parent. */
+static const char *orphan_query(struct arena *arena, const struct sql_table *table,
+                                const struct sql_table *parent, const struct sql_foreign_key *key) {
+    const char *columns = "", *present = "", *equal = "";
     for (uint32_t i = 0; i < key->column_count; i++) {
         const struct sql_table_column *child = find_column(table, key->column_ids[i]);
         const struct sql_table_column *other = find_column(parent, key->parent_column_ids[i]);
-        const char *child_column = sql_quote_name(ddl->arena, child->name);
-        TRY(sql_check_reference(ddl->arena, key->name, child, other, ddl->error));
+        const char *child_column = sql_quote_name(arena, child->name);
         const char *and = i > 0 ? " AND " : "";
-        columns = arena_printf(ddl->arena, "%s%sc.%s", columns, i > 0 ? ", " : "", child_column);
-        present = arena_printf(ddl->arena, "%s%sc.%s IS NOT NULL", present, and, child_column);
-        equal = arena_printf(ddl->arena, "%s%sp.%s = c.%s%s", equal, and,
-                             sql_quote_name(ddl->arena, other->name), child_column,
-                             sql_reference_cast(child->type.type, other->type.type));
+        columns = arena_printf(arena, "%s%sc.%s", columns, i > 0 ? ", " : "", child_column);
+        present = arena_printf(arena, "%s%sc.%s IS NOT NULL", present, and, child_column);
+        equal =
+            arena_printf(arena, "%s%sp.%s = c.%s%s", equal, and, sql_quote_name(arena, other->name),
+                         child_column, sql_reference_cast(child->type.type, other->type.type));
     }
-    inner.text = arena_printf(
-        ddl->arena,
-        "SELECT %s FROM %s c WHERE %s AND NOT EXISTS (SELECT 1 FROM %s p WHERE %s) LIMIT 1",
-        columns, sql_quote_qualified(ddl->arena, table->schema, table->name), present,
-        sql_quote_qualified(ddl->arena, parent->schema, parent->name), equal);
-    TRY(sql_inner_run(ddl->session, &inner, ddl->error));
-    if (inner.first == NULL) return STATUS_OK;
-    return sql_references_refuse(&ddl->session->clock, table, parent, key, false, inner.first,
-                                 ddl->error);
+    return arena_printf(
+        arena, "SELECT %s FROM %s c WHERE %s AND NOT EXISTS (SELECT 1 FROM %s p WHERE %s) LIMIT 1",
+        columns, sql_quote_qualified(arena, table->schema, table->name), present,
+        sql_quote_qualified(arena, parent->schema, parent->name), equal);
+}
+
+enum status sql_references_validate(struct sql_session *session, const struct sql_table *child,
+                                    const struct sql_table *parent,
+                                    const struct sql_foreign_key *key, struct budget *memory,
+                                    struct sql_error *error) {
+    struct arena arena;
+    arena_init_from(&arena, memory);
+    struct sql_inner inner = {
+        .arena = &arena, .text = orphan_query(&arena, child, parent, key), .sees_write_only = true};
+    enum status status = sql_inner_run(session, &inner, error);
+    if (status == STATUS_OK && inner.first != NULL)
+        status =
+            sql_references_refuse(&session->clock, child, parent, key, false, inner.first, error);
+    arena_deinit(&arena);
+    return status;
 }

@@ -116,8 +116,6 @@ enum status sql_copy_finish(struct sql_session *session, enum status status, cha
     }
     if (status != STATUS_OK && copy->statement->from && error->row > 0)
         status = locate(copy, copy->lines[error->row - 1], status, error);
-    if (status != STATUS_OK && strcmp(error->sqlstate, SQLSTATE_PROGRAM_LIMIT_EXCEEDED) == 0)
-        sql_error_hint(error, "A COPY is one transaction. Send the rows in several of them.");
     session->sink->copy_end(session->sink_arg);
     free_copy(session);
     return status;

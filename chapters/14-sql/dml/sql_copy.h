@@ -1,8 +1,8 @@
 /* sql_copy.h - COPY: rows of a statement to the client, or rows of the client to a table.
  *
  * COPY TO runs a query whose rows are given out in another format; COPY FROM an INSERT whose rows
- * the client sends. It is one transaction, which buffers what it writes: TXN_MAX_BUFFERED_BYTES and
- * the session's memory are its limits, and above them it ends with an error. */
+ * the client sends. It is atomic. Into an empty table it may have any size (sql_load.h); otherwise
+ * TXN_MAX_BUFFERED_BYTES and the session's memory are its limits. */
 #ifndef CAIRN_SQL_COPY_H
 #define CAIRN_SQL_COPY_H
 

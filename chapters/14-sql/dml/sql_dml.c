@@ -83,7 +83,9 @@ static enum status insert_batch(struct dml *dml, struct sql_eval_context *contex
         dml_count(dml, at);
     }
     TRY(sql_row_writer_flush(&dml->writer, error));
-    return sql_load_step(&dml->load, error);
+    TRY(sql_load_step(&dml->load, error));
+    if (dml->load.oversized) sql_references_check_whole_table(dml->references);
+    return STATUS_OK;
 }
 
 /* ---- UPDATE ---------------------------------------------------------------------------------- */

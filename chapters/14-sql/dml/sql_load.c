@@ -1,37 +1,54 @@
-/* sql_load.c - portions of rows, each in a transaction of its own. */
+/* sql_load.c - portions of a bulk load, and the relocation of a table to private storage. */
 #include "sql_load.h"
 
+#include "codec.h"
+#include "mem.h"
+#include "sql_copy.h"
 #include "sql_savepoint.h"
+#include "sql_shards.h"
 #include "sql_statement.h"
+#include "txn_buffer.h"
 
-enum { PORTION_BYTES = 2 << 20 };
+enum {
+    PORTION_BYTES = 2 << 20,
+    /* Loads smaller than a portion join the session's buffer until that holds this much. */
+    SMALL_LOADS_BYTES = 16 << 20,
+    /* The memory that the next batch and a portion may need. */
+    HEADROOM_BYTES = 8 << 20,
+    /* After a relocation, earlier statements may have left no room for the catalog's rows. */
+    CATALOG_RESERVE_BYTES = 4 << 20,
+    REFRESH_PAUSE_FACTOR = 10
+};
+#define REFRESH_INTERVAL_NS (500 * NS_PER_MS)
 
 static struct sql_catalog_name storage_of(const struct sql_load *load) {
     return (struct sql_catalog_name){.table_id = sql_table_storage(load->writer->table)};
 }
 
-static void begin_portion(struct sql_load *load) {
-    load->portion = txn_begin_beside(load->writer->session->txn);
-    load->writer->txn = load->portion;
+static struct slice storage_prefix(const struct sql_table *table, uint8_t out[sizeof(uint64_t)]) {
+    store_u64be(out, sql_table_storage(table));
+    return slice_of(out, sizeof(uint64_t));
 }
 
-void sql_load_begin(struct sql_load *load, struct sql_row_writer *writer) {
-    struct sql_session *session = writer->session;
-    struct buf start = BUF_INIT;
-    struct buf end = BUF_INIT;
-    txn_savepoint_id since;
-    *load = (struct sql_load){.writer = writer, .buffered_bytes = session->written_bytes};
-    row_key_prefix(&start, storage_of(load).table_id, 0);
-    row_key_prefix(&end, storage_of(load).table_id, UINT32_MAX);
-    if (txn_owns(session->txn, buf_slice(&start), &since) &&
-        sql_savepoint_latest(session) <= since &&
-        !txn_has_written(session->txn, buf_slice(&start), buf_slice(&end))) {
-        load->noted = sql_catalog_was_noted(session->txn, storage_of(load));
-        writer->alone = true;
-        begin_portion(load);
-    }
-    buf_deinit(&start);
-    buf_deinit(&end);
+static bool memory_is_short(const struct sql_session *session) {
+    uint64_t quarter_bytes = session->memory.limit_bytes / 4;
+    uint64_t headroom_bytes = quarter_bytes < HEADROOM_BYTES ? quarter_bytes : HEADROOM_BYTES;
+    return budget_exceeded(&session->memory, headroom_bytes) != NULL;
+}
+
+static void release_memory(struct sql_load *load) {
+    struct sql_session *session = load->writer->session;
+    budget_release(&session->memory, session->written_bytes - load->buffered_bytes);
+    session->written_bytes = load->buffered_bytes;
+}
+
+/* ---- portions -------------------------------------------------------------------------------- */
+
+static void begin_portion(struct sql_load *load) {
+    load->state = SQL_LOAD_IN_PORTIONS;
+    load->portion = txn_begin_beside(load->writer->session->txn);
+    load->writer->txn = load->portion;
+    load->writer->alone = true;
 }
 
 static enum status note(const struct sql_load *load, struct sql_error *error) {
@@ -44,51 +61,263 @@ static enum status note(const struct sql_load *load, struct sql_error *error) {
     return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
 }
 
+/* A snapshot expires after the retention period, so a long load keeps moving it forward. That
+ * validates all reads so far, and gets at most a tenth of the time. An INSERT keeps its snapshot:
+ * its query may read the target table, and below SERIALIZABLE its reads are not validated. */
+static enum status refresh_snapshot(struct sql_load *load, struct sql_error *error) {
+    struct sql_session *session = load->writer->session;
+    struct env *env = session->server->options.env;
+    struct error lower;
+    uint64_t start_ns = env_now_ns(env);
+    if (load->kind == SQL_LOAD_INSERT || start_ns < load->refresh_due_ns) return STATUS_OK;
+    if (txn_catch_up(session->txn, load->committed, &lower) != STATUS_OK)
+        return sql_error_from(error, &lower);
+    uint64_t pause_ns = REFRESH_PAUSE_FACTOR * (env_now_ns(env) - start_ns);
+    load->refresh_due_ns = start_ns + REFRESH_INTERVAL_NS + pause_ns;
+    return STATUS_OK;
+}
+
 static enum status commit_portion(struct sql_load *load, struct sql_error *error) {
     struct sql_session *session = load->writer->session;
+    if (!txn_has_writes(load->portion)) return STATUS_OK;
     if (!load->noted && load->committed == 0) TRY(note(load, error));
+    txn_set_request(load->portion, &session->request); /* the client may have been slow */
     enum status status = sql_catalog_commit_beside(load->portion, error);
     if (status == STATUS_EXISTS) {
         status = sql_duplicate_key_error(&session->clock, load->writer->table,
                                          txn_failed_key(load->portion), error);
     }
     TRY(status);
-    if (txn_has_writes(load->portion)) load->committed = txn_commit_timestamp(load->portion);
-    budget_release(&session->memory, session->written_bytes - load->buffered_bytes);
-    session->written_bytes = load->buffered_bytes;
+    load->committed = txn_commit_timestamp(load->portion);
+    load->committed_bytes += txn_buffer_bytes(load->portion);
+    release_memory(load);
+    load->oversized |= load->committed_bytes > TXN_MAX_BUFFERED_BYTES || memory_is_short(session);
     sql_statement_go_on(session);
     txn_free(load->portion);
     begin_portion(load);
-    return STATUS_OK;
+    return refresh_snapshot(load, error);
 }
 
-enum status sql_load_step(struct sql_load *load, struct sql_error *error) {
-    uint64_t bytes = load->writer->session->written_bytes - load->buffered_bytes;
-    return load->portion == NULL || bytes < PORTION_BYTES ? STATUS_OK : commit_portion(load, error);
+static enum status commit_full_portion(struct sql_load *load, struct sql_error *error) {
+    if (txn_buffer_bytes(load->portion) < PORTION_BYTES) return STATUS_OK;
+    return commit_portion(load, error);
+}
+
+/* Many small tables, restored in one transaction, must not add up to its limit. */
+static bool joins_buffer(const struct sql_load *load) {
+    const struct sql_session *session = load->writer->session;
+    if (load->noted || load->committed != 0) return false;
+    if (load->kind == SQL_LOAD_INSERT) return true;
+    return txn_buffer_bytes(session->txn) < SMALL_LOADS_BYTES &&
+           session->written_bytes < session->memory.limit_bytes / 4;
 }
 
 /* The session's transaction sees what was committed for it, and needs it. */
 static enum status take_over(struct sql_load *load, struct sql_error *error) {
     struct txn *txn = load->writer->session->txn;
     struct error lower;
-    if (!load->noted && load->committed == 0) {
+    if (joins_buffer(load)) {
         enum status status = txn_take_writes(txn, load->portion, &lower);
         return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
     }
     TRY(commit_portion(load, error));
-    enum status status =
-        load->committed == 0 ? STATUS_OK : txn_catch_up(txn, load->committed, &lower);
+    if (load->committed == 0) return STATUS_OK;
+    enum status status = txn_catch_up(txn, load->committed, &lower);
     if (status == STATUS_OK && !load->noted)
         status = sql_catalog_forget_dropped(txn, storage_of(load), &lower);
     if (status == STATUS_NOT_FOUND) return sql_error_from_status(error, STATUS_CONFLICT);
     return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
 }
 
-enum status sql_load_end(struct sql_load *load, enum status status, struct sql_error *error) {
-    if (load->portion == NULL) return status;
-    if (status == STATUS_OK) status = take_over(load, error);
-    txn_free(load->portion);
-    load->portion = NULL;
-    load->writer->txn = load->writer->session->txn;
+/* ---- relocation ------------------------------------------------------------------------------ */
+
+static struct txn_cursor *open_index(struct txn *txn, const struct sql_table *table,
+                                     uint32_t index_id, struct txn_scan scan) {
+    struct buf start = BUF_INIT;
+    struct buf end = BUF_INIT;
+    sql_index_span(table, index_id, &start, &end);
+    scan.start = buf_slice(&start);
+    scan.end = buf_slice(&end);
+    struct txn_cursor *cursor = txn_scan_open(txn, &scan);
+    buf_deinit(&start);
+    buf_deinit(&end);
+    return cursor;
+}
+
+/* A COPY needs a table that was empty before the statement; an index, before the transaction. */
+static enum status may_relocate(const struct sql_load *load, bool *allowed,
+                                struct sql_error *error) {
+    struct txn *txn = load->writer->session->txn;
+    const struct sql_table *table = load->writer->table;
+    uint8_t prefix[sizeof(uint64_t)];
+    *allowed = load->kind == SQL_LOAD_INDEX && txn_owns(txn, storage_prefix(table, prefix), NULL);
+    if (*allowed) return STATUS_OK;
+    txn_savepoint_id before = load->kind == SQL_LOAD_COPY ? load->start : 0;
+    struct txn_scan scan = {.limit = 1, .flags = TXN_KEEP, .savepoint = &before};
+    struct txn_cursor *cursor = open_index(txn, table, SQL_PRIMARY_INDEX_ID, scan);
+    const struct txn_row *rows;
+    size_t count;
+    struct error lower;
+    enum status status = txn_scan_next(cursor, &rows, &count, &lower);
+    txn_scan_close(cursor);
+    *allowed = count == 0;
+    return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
+}
+
+/* Changes the descriptor as TRUNCATE does, and directs the writer to the new storage. */
+static enum status assign_storage(struct sql_load *load, struct sql_error *error) {
+    struct sql_row_writer *writer = load->writer;
+    struct sql_catalog_view *catalog = &writer->session->catalog;
+    struct sql_catalog_pins *outer = catalog->pins;
+    struct sql_catalog_pins pins = {0};
+    const struct sql_table *stored;
+    catalog->pins = &pins;
+    enum status status = sql_catalog_view_read_id(catalog, writer->table->id, &stored, error);
+    if (status == STATUS_OK) status = sql_catalog_new_storage(catalog, stored, error);
+    if (status == STATUS_OK) status = sql_catalog_view_read_id(catalog, stored->id, &stored, error);
+    if (status == STATUS_OK) {
+        load->relocated = MEM_NEW(struct sql_table);
+        *load->relocated = *writer->table;
+        load->relocated->storage_id = stored->storage_id;
+        writer->table = writer->entries.table = load->relocated;
+    }
+    catalog->pins = outer;
+    sql_catalog_pins_release(&pins);
     return status;
+}
+
+/* Keys differ between two storages only in their first bytes, and values not at all. */
+static enum status copy_entries(struct sql_load *load, struct txn_cursor *cursor, struct buf *key,
+                                struct sql_error *error) {
+    const struct txn_row *rows;
+    size_t count;
+    struct error lower;
+    do {
+        if (txn_scan_next(cursor, &rows, &count, &lower) != STATUS_OK)
+            return sql_error_from(error, &lower);
+        for (size_t i = 0; i < count; i++) {
+            buf_clear(key);
+            buf_append_slice(key, rows[i].key);
+            store_u64be(key->data, load->relocated->storage_id);
+            if (txn_put(load->portion, buf_slice(key), rows[i].value, &lower) != STATUS_OK)
+                return sql_error_from(error, &lower);
+            TRY(commit_full_portion(load, error));
+        }
+    } while (count > 0);
+    return STATUS_OK;
+}
+
+static enum status discard_buffered(struct sql_load *load, const struct sql_table *table,
+                                    struct error *error) {
+    uint8_t prefix[sizeof(uint64_t)];
+    release_memory(load);
+    return txn_buffer_discard(load->writer->session->txn, storage_prefix(table, prefix),
+                              load->start, error);
+}
+
+static enum status relocate(struct sql_load *load, struct sql_error *error) {
+    struct txn *txn = load->writer->session->txn;
+    const struct sql_table *old = load->writer->table;
+    struct buf key = BUF_INIT;
+    struct error lower;
+    TRY(assign_storage(load, error));
+    begin_portion(load);
+    load->oversized = true;
+    load->limit_bytes = TXN_MAX_BUFFERED_BYTES + CATALOG_RESERVE_BYTES;
+    enum status status = STATUS_OK;
+    for (uint32_t i = 0; i < old->index_count && status == STATUS_OK; i++) {
+        struct txn_scan scan = {.flags = TXN_KEEP};
+        struct txn_cursor *cursor = open_index(txn, old, old->indexes[i].id, scan);
+        status = copy_entries(load, cursor, &key, error);
+        txn_scan_close(cursor);
+    }
+    buf_deinit(&key);
+    if (discard_buffered(load, old, &lower) != STATUS_OK) return sql_error_from(error, &lower);
+    TRY(status);
+    return commit_portion(load, error);
+}
+
+static enum status relocate_if_full(struct sql_load *load, struct sql_error *error) {
+    struct sql_session *session = load->writer->session;
+    struct error lower;
+    bool allowed;
+    if (txn_buffer_bytes(session->txn) <= TXN_MAX_BUFFERED_BYTES && !memory_is_short(session))
+        return STATUS_OK;
+    TRY(may_relocate(load, &allowed, error));
+    if (allowed) return relocate(load, error);
+    txn_buffer_set_limit(session->txn, load->limit_bytes);
+    if (txn_buffer_check(session->txn, &lower) != STATUS_OK) return sql_error_from(error, &lower);
+    load->state = SQL_LOAD_BUFFERED;
+    return STATUS_OK;
+}
+
+/* ---- the interface --------------------------------------------------------------------------- */
+
+/* For one index, or with id 0 for all. Portions cannot see keys in the session's buffer. */
+static bool may_use_portions(const struct sql_load *load, uint32_t index_id) {
+    const struct sql_session *session = load->writer->session;
+    struct buf start = BUF_INIT;
+    struct buf end = BUF_INIT;
+    txn_savepoint_id since;
+    row_key_prefix(&start, storage_of(load).table_id, index_id);
+    row_key_prefix(&end, storage_of(load).table_id, index_id == 0 ? UINT32_MAX : index_id + 1);
+    bool allowed = txn_owns(session->txn, buf_slice(&start), &since) &&
+                   sql_savepoint_latest(session) <= since &&
+                   !txn_has_written(session->txn, buf_slice(&start), buf_slice(&end));
+    buf_deinit(&start);
+    buf_deinit(&end);
+    return allowed;
+}
+
+static void begin_load(struct sql_load *load, struct sql_row_writer *writer,
+                       enum sql_load_kind kind, uint32_t index_id) {
+    struct sql_session *session = writer->session;
+    *load =
+        (struct sql_load){.writer = writer, .kind = kind, .buffered_bytes = session->written_bytes};
+    if (may_use_portions(load, index_id)) {
+        load->noted = sql_catalog_was_noted(session->txn, storage_of(load));
+        begin_portion(load);
+    } else if (kind == SQL_LOAD_COPY || kind == SQL_LOAD_INDEX) {
+        load->state = SQL_LOAD_RELOCATABLE;
+        load->start = txn_savepoint(session->txn);
+        /* The batch that fills the buffer must still fit. */
+        load->limit_bytes = txn_buffer_set_limit(session->txn, (size_t)2 * TXN_MAX_BUFFERED_BYTES);
+    }
+}
+
+void sql_load_begin(struct sql_load *load, struct sql_row_writer *writer) {
+    enum sql_load_kind kind = writer->session->keeps_reads             ? SQL_LOAD_DDL_ROWS
+                              : sql_copy_has_received(writer->session) ? SQL_LOAD_COPY
+                                                                       : SQL_LOAD_INSERT;
+    begin_load(load, writer, kind, 0);
+}
+
+void sql_load_begin_index(struct sql_load *load, struct sql_row_writer *writer, uint32_t index_id) {
+    begin_load(load, writer, SQL_LOAD_INDEX, index_id);
+}
+
+enum status sql_load_step(struct sql_load *load, struct sql_error *error) {
+    if (load->state == SQL_LOAD_RELOCATABLE) return relocate_if_full(load, error);
+    return load->state == SQL_LOAD_IN_PORTIONS ? commit_full_portion(load, error) : STATUS_OK;
+}
+
+enum status sql_load_end(struct sql_load *load, enum status status, struct sql_error *error) {
+    struct sql_session *session = load->writer->session;
+    struct error lower;
+    if (load->state == SQL_LOAD_IN_PORTIONS && status == STATUS_OK) status = take_over(load, error);
+    /* ROLLBACK TO alone would leave the buffer full of undone keys. */
+    if (load->state == SQL_LOAD_RELOCATABLE && status != STATUS_OK && session->savepoints != NULL &&
+        discard_buffered(load, load->writer->table, &lower) != STATUS_OK)
+        status = sql_error_from(error, &lower);
+    if (load->limit_bytes != 0) txn_buffer_set_limit(session->txn, load->limit_bytes);
+    txn_free(load->portion);
+    mem_free(load->relocated);
+    return status;
+}
+
+void sql_load_advise(struct sql_error *error) {
+    if (!txn_buffer_is_full_message(error->message)) return;
+    sql_error_hint(error, "Split the work into transactions of less than 64 MiB. COPY into an "
+                          "empty table has no limit, nor has CREATE INDEX outside a transaction "
+                          "block.");
 }

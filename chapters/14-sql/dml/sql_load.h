@@ -1,32 +1,66 @@
-/* sql_load.h - many new rows for a table that its transaction has made or emptied.
+/* sql_load.h - bulk loads: more rows or index entries than a transaction can buffer.
  *
- * Such a table's storage is known to nobody else yet (txn_own). So the rows need not wait in the
- * transaction's buffer, which is limited: they are committed there a portion at a time, and appear
- * with the table's description, or never. The first portion notes that the storage is to be swept,
- * and the transaction takes the note back as it commits: a ROLLBACK or a crash leaves nothing.
+ * The storage of a table that a transaction has created or truncated is private to it (txn_own).
+ * Writes to private storage need not wait in the transaction's buffer: they are committed a portion
+ * at a time, and become visible with the table's descriptor, or never. The first portion marks the
+ * storage for sweeping and the transaction removes the mark as it commits, so a ROLLBACK or a crash
+ * leaves nothing. Storage that is older than a savepoint does not count as private, because
+ * ROLLBACK TO could not undo the portions.
  *
- * A load that is smaller than a portion is written as all else is. So is one after which the client
- * could go back to a savepoint that is younger than the storage. */
+ * Any other load is buffered like ordinary writes. If it outgrows the buffer or the session's
+ * memory, the table is *relocated* to new, private storage, provided that the load is
+ *  - a COPY into a table that was empty, or
+ *  - an index build on a table whose rows this transaction wrote.
+ * Relocation reads the old storage and raises its fence. So of the load and a concurrent writer,
+ * the second to commit fails with 40001, at any isolation level.
+ *
+ * On the session's coroutine. */
 #ifndef CAIRN_SQL_LOAD_H
 #define CAIRN_SQL_LOAD_H
 
 #include "sql_row_writer.h"
 
-struct sql_load {
-    struct sql_row_writer *writer;
-    struct txn *portion;     /* NULL: the writer writes to the session's transaction */
-    uint64_t buffered_bytes; /* by the session before */
-    hlc_timestamp committed; /* the last portion; 0: none */
-    bool noted;
+enum sql_load_kind {
+    SQL_LOAD_INSERT,
+    SQL_LOAD_DDL_ROWS, /* of CREATE TABLE AS or a table rewrite */
+    SQL_LOAD_COPY,
+    SQL_LOAD_INDEX
 };
 
-/* Before the first row. Never suspends. */
+/* sql_load_begin chooses the state. When the buffer is full, sql_load_step goes from RELOCATABLE to
+ * one of the others. */
+enum sql_load_state { SQL_LOAD_BUFFERED, SQL_LOAD_RELOCATABLE, SQL_LOAD_IN_PORTIONS };
+
+struct sql_load {
+    struct sql_row_writer *writer; /* the load sets its transaction and its table */
+    enum sql_load_kind kind;
+    enum sql_load_state state;
+    bool oversized;          /* it would not have fitted into the session's transaction */
+    uint64_t buffered_bytes; /* charged to the session before the load */
+
+    txn_savepoint_id start;      /* of a relocatable load's writes */
+    size_t limit_bytes;          /* of the session's buffer after the load; 0: unchanged */
+    struct sql_table *relocated; /* the writer's table with its new storage; or NULL */
+
+    struct txn *portion;
+    hlc_timestamp committed; /* the last portion; 0: none */
+    uint64_t committed_bytes;
+    uint64_t refresh_due_ns;
+    bool noted; /* an earlier load has marked the storage for sweeping */
+};
+
+/* Before the first row, or the first entry of a new index. Neither suspends. */
 void sql_load_begin(struct sql_load *load, struct sql_row_writer *writer);
-/* After some rows: commits a portion if there is one. 23505. */
+void sql_load_begin_index(struct sql_load *load, struct sql_row_writer *writer, uint32_t index_id);
+/* After each batch, with the writer flushed: commits a portion or relocates the table when that is
+ * due. 23505, 40001, 54000. */
 enum status sql_load_step(struct sql_load *load, struct sql_error *error) MUST_CHECK;
-/* The statement, which has come so far with `status`, has written all: from now on its transaction
- * sees the rows. Returns `status` if that is a failure. 23505, 40001. */
+/* Ends a load that has had `status` so far, and returns that if it is a failure. Otherwise the
+ * session's transaction now sees the writes. The writer is of no further use. 23505, 40001. */
 enum status sql_load_end(struct sql_load *load, enum status status,
                          struct sql_error *error) MUST_CHECK;
+
+/* If the error reports a transaction's full buffer, adds what the user can do about it. */
+void sql_load_advise(struct sql_error *error);
 
 #endif

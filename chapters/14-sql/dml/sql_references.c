@@ -23,6 +23,7 @@ struct reference {
     struct sql_row_index index;
     bool updated; /* parents have other keys; else they are gone */
     bool deferred;
+    bool whole_table;           /* all children are checked, and `rows` stays empty */
     struct sql_row_store moved; /* keys that parents have left or taken, if children follow them */
     struct sql_row_index moved_index;
     bool chained; /* a parent took a key before another one had left it */
@@ -31,6 +32,7 @@ struct reference {
 struct sql_references {
     struct sql_references *next;
     struct arena arena;
+    struct arena keys; /* of the items' row stores */
     struct sql_catalog_pins pins;
     struct reference *items;
     size_t count;
@@ -39,6 +41,7 @@ struct sql_references {
 static void free_references(struct sql_references *references) {
     if (references == NULL) return;
     sql_catalog_pins_release(&references->pins);
+    arena_deinit(&references->keys);
     arena_deinit(&references->arena);
     mem_free(references);
 }
@@ -80,10 +83,10 @@ static void add_reference(struct sql_session *session, struct sql_references *re
     item->deferred = session->deferral.mode == CONSTRAINTS_AS_DECLARED
                          ? key->deferred
                          : key->deferrable && session->deferral.mode == CONSTRAINTS_DEFERRED;
-    sql_row_store_init(&item->rows, arena, types, width);
-    sql_row_index_init(&item->index, arena);
-    sql_row_store_init(&item->moved, arena, types, key->column_count);
-    sql_row_index_init(&item->moved_index, arena);
+    sql_row_store_init(&item->rows, &references->keys, types, width);
+    sql_row_index_init(&item->index, &references->keys);
+    sql_row_store_init(&item->moved, &references->keys, types, key->column_count);
+    sql_row_index_init(&item->moved_index, &references->keys);
 }
 
 /* A descriptor that is out of date may mention a table that is gone: then all is repeated. */
@@ -129,6 +132,7 @@ enum status sql_references_new(struct sql_session *session, const struct sql_tab
     struct sql_references *references = MEM_NEW(struct sql_references);
     const struct sql_table *pinned;
     arena_init_from(&references->arena, &session->memory);
+    arena_init_from(&references->keys, &session->memory);
     session->catalog.pins = &references->pins;
     enum status status = find_other(session, table->id, &pinned, error);
     if (status == STATUS_OK) status = add_parents(session, references, pinned, error);
@@ -173,11 +177,11 @@ static bool same_key(const struct reference *item, const struct sql_datum *a,
 
 static void note(struct sql_references *references, struct reference *item,
                  const struct sql_datum *old_row, const struct sql_datum *new_row) {
-    struct arena *arena = &references->arena;
+    struct arena *arena = &references->keys;
     uint32_t count = item->key->column_count;
     const struct sql_datum *first = item->from_parent ? old_row : new_row;
     uint32_t number;
-    if (first == NULL || has_null(item, first)) return;
+    if (item->whole_table || first == NULL || has_null(item, first)) return;
     bool proven = item->from_parent || item->key->state == SQL_PUBLIC; /* the old key was right */
     if (proven && old_row != NULL && new_row != NULL && same_key(item, old_row, new_row)) return;
     struct sql_column *columns = ARENA_ARRAY(arena, struct sql_column, item->rows.column_count);
@@ -201,6 +205,17 @@ void sql_references_note(struct sql_references *references, const struct sql_dat
                          const struct sql_datum *new_row) {
     for (size_t i = 0; references != NULL && i < references->count; i++)
         note(references, &references->items[i], old_row, new_row);
+}
+
+void sql_references_check_whole_table(struct sql_references *references) {
+    if (references == NULL) return;
+    for (size_t i = 0; i < references->count; i++) {
+        struct reference *item = &references->items[i];
+        item->whole_table = !item->from_parent;
+        item->rows = (struct sql_row_store){0};
+    }
+    arena_deinit(&references->keys);
+    arena_init_from(&references->keys, references->arena.budget);
 }
 
 /* ---- asking ---------------------------------------------------------------------------------- */
@@ -400,6 +415,10 @@ static enum status settle_item(struct sql_session *session, const struct referen
     enum ast_reference_action action = action_of(item);
     bool checks = action == AST_NO_ACTION || action == AST_RESTRICT;
     bool one_by_one = item->key->column_count > 1 || (!checks && item->updated);
+    if (item->whole_table) {
+        return sql_references_validate(session, item->child, item->parent, item->key,
+                                       &session->memory, error);
+    }
     if (item->chained) { /* its children would move on with those of the other */
         return sql_error_set(
             error, SQLSTATE_FEATURE_NOT_SUPPORTED,
@@ -421,16 +440,17 @@ static enum status settle_item(struct sql_session *session, const struct referen
 /* Those that can wait stay; then *deferred. */
 static enum status settle_one(struct sql_session *session, struct sql_references *references,
                               bool *deferred, struct sql_error *error) {
-    TRY(sql_arena_check(&references->arena, error));
+    TRY(sql_arena_check(&references->keys, error));
     for (size_t i = 0; i < references->count; i++) {
         struct reference *item = &references->items[i];
-        if (item->rows.row_count == 0) continue;
+        if (item->rows.row_count == 0 && !item->whole_table) continue;
         if (item->deferred && action_of(item) == AST_NO_ACTION) {
             *deferred = true;
             continue;
         }
         TRY(settle_item(session, item, error));
         item->rows.row_count = 0;
+        item->whole_table = false;
     }
     return STATUS_OK;
 }

@@ -34,6 +34,9 @@ enum status sql_references_new(struct sql_session *session, const struct sql_tab
 /* A row was written: old NULL: it is new; new NULL: it was deleted. */
 void sql_references_note(struct sql_references *references, const struct sql_datum *old_row,
                          const struct sql_datum *new_row);
+/* For a statement that inserts too many rows to keep their keys in memory: forgets those noted so
+ * far and notes no more. Settling then validates the whole table. */
+void sql_references_check_whole_table(struct sql_references *references);
 /* It is written, or has failed. Takes over `references`. */
 void sql_references_add(struct sql_session *session, struct sql_references *references);
 /* The statement has written all its rows (`status` OK), or failed. 23503. */
@@ -45,6 +48,11 @@ enum status sql_references_settle_deferred(struct sql_session *session,
                                            struct sql_error *error) MUST_CHECK;
 /* Is something deferred that was written to this table? */
 bool sql_references_wait(const struct sql_session *session, uint64_t table_id);
+/* 23503 if any row of `child` violates the key (sql_ddl_reference.c). */
+enum status sql_references_validate(struct sql_session *session, const struct sql_table *child,
+                                    const struct sql_table *parent,
+                                    const struct sql_foreign_key *key, struct budget *memory,
+                                    struct sql_error *error) MUST_CHECK;
 /* 23503 for a key: `values` are those of its columns. from_parent: the parent was written. */
 enum status sql_references_refuse(const struct sql_clock *clock, const struct sql_table *child,
                                   const struct sql_table *parent, const struct sql_foreign_key *key,

@@ -110,22 +110,22 @@ static bool commit_asks(const struct sql_row_writer *writer, uint32_t index) {
     return writer->alone || writer->table->indexes[index].name == NULL;
 }
 
+enum status sql_row_writer_insert_entry(struct sql_row_writer *writer, uint32_t index,
+                                        const struct sql_datum *row, struct sql_error *error) {
+    struct sql_entry *entry = &writer->after;
+    TRY(sql_entry_make(&writer->entries, index, row, entry, error));
+    if (!entry->present) return STATUS_OK;
+    struct slice key = buf_slice(&entry->key);
+    struct slice value = buf_slice(&entry->value);
+    if (!entry->unique) return put(writer, key, value, error);
+    if (commit_asks(writer, index)) return put_new(writer, key, value, 0, error);
+    return put_later(writer, entry, error);
+}
+
 enum status sql_row_writer_insert(struct sql_row_writer *writer, const struct sql_datum *row,
                                   struct sql_error *error) {
-    struct sql_entry *entry = &writer->after;
-    for (uint32_t i = 0; i < writer->table->index_count; i++) {
-        TRY(sql_entry_make(&writer->entries, i, row, entry, error));
-        if (!entry->present) continue;
-        struct slice key = buf_slice(&entry->key);
-        struct slice value = buf_slice(&entry->value);
-        if (!entry->unique) {
-            TRY(put(writer, key, value, error));
-        } else if (commit_asks(writer, i)) {
-            TRY(put_new(writer, key, value, 0, error));
-        } else {
-            TRY(put_later(writer, entry, error));
-        }
-    }
+    for (uint32_t i = 0; i < writer->table->index_count; i++)
+        TRY(sql_row_writer_insert_entry(writer, i, row, error));
     return STATUS_OK;
 }
 

@@ -44,6 +44,10 @@ enum status sql_row_writer_update(struct sql_row_writer *writer, const struct sq
                                   const struct sql_datum *row, struct sql_error *error) MUST_CHECK;
 enum status sql_row_writer_delete(struct sql_row_writer *writer, const struct sql_datum *row,
                                   struct sql_error *error) MUST_CHECK;
+/* Like sql_row_writer_insert, for table->indexes[index] only. */
+enum status sql_row_writer_insert_entry(struct sql_row_writer *writer, uint32_t index,
+                                        const struct sql_datum *row,
+                                        struct sql_error *error) MUST_CHECK;
 /* Writes what waits: 23505. May suspend (one round trip, unless `alone` or all such keys are
  * hidden). */
 enum status sql_row_writer_flush(struct sql_row_writer *writer, struct sql_error *error) MUST_CHECK;

@@ -10,6 +10,7 @@
 #include "sql_copy.h"
 #include "sql_cursor.h"
 #include "sql_dml.h"
+#include "sql_load.h"
 #include "sql_modes.h"
 #include "sql_portal.h"
 #include "sql_run.h"
@@ -415,6 +416,7 @@ enum status sql_statement_run(struct sql_session *session,
     histogram_record(server->latency_ns, env_now_ns(server->options.env) - start_ns);
     if (status == STATUS_OK) return STATUS_OK;
     counter_add(server->errors, 1);
+    sql_load_advise(error);
     /* The transaction may go on, but not this portal. */
     if (session->savepoints != NULL && request->portal != NULL)
         request->portal->savepoints = session->savepoint_count;

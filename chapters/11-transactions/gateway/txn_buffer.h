@@ -1,0 +1,27 @@
+/* txn_buffer.h - control of a transaction's write buffer, for bulk loads.
+ *
+ * A load lets the buffer exceed its limit by one batch, then moves the writes to keys that the
+ * transaction owns (txn_own) and discards them here. */
+#ifndef CAIRN_TXN_BUFFER_H
+#define CAIRN_TXN_BUFFER_H
+
+#include "txn.h"
+
+/* The size of the buffered writes, including a fixed overhead per key. Never suspends. */
+size_t txn_buffer_bytes(const struct txn *txn);
+
+/* Replaces the limit, initially TXN_MAX_BUFFERED_BYTES, and returns the old one. Never suspends. */
+size_t txn_buffer_set_limit(struct txn *txn, size_t limit_bytes);
+
+/* TOO_LARGE if the buffer is over its limit. Never suspends. */
+enum status txn_buffer_check(const struct txn *txn, struct error *error) MUST_CHECK;
+
+/* Whether an error message reports a full buffer, as opposed to an oversized key or value. */
+bool txn_buffer_is_full_message(const char *message);
+
+/* Like txn_rollback_to, but only for keys with this prefix, and their memory is freed. Yields to
+ * other coroutines. TOO_LARGE: the remaining writes do not fit, and the caller must roll back. */
+enum status txn_buffer_discard(struct txn *txn, struct slice prefix, txn_savepoint_id savepoint,
+                               struct error *error) MUST_CHECK;
+
+#endif

@@ -1,0 +1,259 @@
+/* test_sql_bulk.c - COPY and index builds that outgrow their transaction.
+ *
+ * Most tests give the session little memory, so that a few megabytes are too many to buffer. */
+#include <stdio.h>
+
+#include "co.h"
+#include "harness.h"
+#include "mem.h"
+#include "session_fixture.h"
+#include "sql_session_internal.h"
+
+enum { ROW_BYTES = 2000, LARGE = 7000, SESSION_BYTES = 16 << 20 };
+#define TABLE "CREATE TABLE t (id int PRIMARY KEY, v int UNIQUE, w text)"
+#define COPY "COPY t FROM STDIN"
+#define COPIED "COPY 7000\n"
+
+/* What the next COPY receives: rows (i, i, 'i' padded), then `tail`. */
+static struct input {
+    int rows, row_bytes, sent;
+    const char *tail;
+    struct client *other; /* runs `script` before the input ends, and expects `answer` */
+    const char *script, *answer;
+} input;
+
+static enum status copy_begin(void *arg, bool from, bool binary, size_t column_count) {
+    (void)arg, (void)from, (void)binary, (void)column_count;
+    input.sent = 0;
+    return STATUS_OK;
+}
+
+static enum status copy_read(void *arg, struct slice *data, struct sql_error *error) {
+    static char line[64 * 1024];
+    (void)arg, (void)error;
+    int id = ++input.sent;
+    *data = SLICE_EMPTY;
+    if (id <= input.rows) {
+        int len = snprintf(line, sizeof line, "%d\t%d\t%*d\n", id, id, input.row_bytes, id);
+        *data = slice_of(line, (size_t)len);
+    } else if (id == input.rows + 1) {
+        if (input.other != NULL) assert_answer(input.answer, input.other, input.script);
+        if (input.tail != NULL) *data = slice_of_string(input.tail);
+    }
+    return STATUS_OK;
+}
+
+static void copy_end(void *arg) { (void)arg; }
+
+static void succeed(struct client *client, const char *script) {
+    const char *answer = run(client, script);
+    if (strstr(answer, "ERROR") != NULL) fail_msg("%s: %s", script, answer);
+}
+
+static void set_up(struct client *client, const char *script) {
+    static struct sql_sink_ops sink;
+    sink = sql_printer_sink;
+    sink.copy_begin = copy_begin;
+    sink.copy_read = copy_read;
+    sink.copy_end = copy_end;
+    client->session->sink = &sink;
+    client->session->memory.limit_bytes = SESSION_BYTES;
+    input = (struct input){.rows = LARGE, .row_bytes = ROW_BYTES};
+    succeed(client, script);
+}
+
+static void assert_count(int expected, struct client *client, const char *from) {
+    char query[200];
+    char answer[64];
+    snprintf(query, sizeof query, "SELECT count(*) FROM %s", from);
+    snprintf(answer, sizeof answer, "count\n%d\nSELECT 1\n", expected);
+    assert_answer(answer, client, query);
+}
+
+static void assert_entries(int expected, struct client *client, const char *index,
+                           const char *from) {
+    char query[200];
+    snprintf(query, sizeof query, "EXPLAIN SELECT count(*) FROM %s", from);
+    assert_answer_has(index, client, query);
+    assert_count(expected, client, from);
+}
+
+static void await_swept(struct client *client, uint64_t keys) {
+    struct metrics *metrics = sql_solo_metrics(client->fixture->solo);
+    const struct counter *swept = metrics_counter(metrics, "cairn_sql_swept_rows_total", "");
+    succeed(client, "CREATE TABLE wakes_the_sweeper (x int)");
+    while (swept->value < keys) /* the test's limit ends it */
+        assert_status(STATUS_OK, co_sleep(client->fixture->env, NS_PER_MS));
+    assert_int_equal(keys, swept->value);
+}
+
+SQL_TEST("1", 0, only_an_empty_table_takes_a_copy_of_more_than_64_mib) {
+    set_up(client, TABLE "; INSERT INTO t VALUES (0, 0)");
+    client->session->memory.limit_bytes = 100 << 20;
+    input = (struct input){.rows = 2000, .row_bytes = 60000};
+    succeed(client, "BEGIN; SAVEPOINT s");
+    assert_answer_has("54000: the transaction's writes are over its limit of 67108864 bytes\n"
+                      "HINT:  Split the work",
+                      client, COPY);
+    succeed(client, "ROLLBACK TO s; DELETE FROM t");
+    assert_answer("COPY 2000\nCOMMIT\n", client, COPY "; COMMIT");
+    assert_count(2000, client, "t");
+}
+
+SQL_TEST("1", 0, a_large_copy_fills_shards_and_indexes_and_appears_at_once) {
+    struct client other;
+    client_open(&other, client->fixture);
+    set_up(client, TABLE " WITH (hash_shards = 4)");
+    input.other = &other;
+    input.script = "SELECT count(*) FROM t";
+    input.answer = "count\n0\nSELECT 1\n";
+    assert_answer(COPIED, client, COPY);
+    assert_count(LARGE, &other, "t WHERE w::int = id");
+    assert_count(2, &other, "t WHERE id IN (1, 7000)");
+    assert_entries(LARGE, &other, "t_v_key", "t WHERE v BETWEEN 1 AND 7000");
+    client_close(&other);
+}
+
+SQL_TEST("1", 0, a_bad_last_row_leaves_the_table_empty) {
+    static const char *const cases[][2] = {{"x\t0\t\n", "22P02"},
+                                           {"1\t0\t\n", "Key (id)=(1) already exists."},
+                                           {"0\t1\t\n", "Key (v)=(1) already exists."}};
+    set_up(client, TABLE);
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        input.tail = cases[i][0];
+        assert_answer_has(cases[i][1], client, COPY);
+        assert_count(0, client, "t");
+    }
+    assert_int_equal(0, client->session->written_bytes);
+}
+
+SQL_TEST("1", 0, a_copy_that_is_rolled_back_is_swept) {
+    set_up(client, TABLE);
+    succeed(client, "BEGIN; " COPY);
+    assert_count(LARGE, client, "t");
+    succeed(client, "ROLLBACK");
+    assert_count(0, client, "t");
+    await_swept(client, LARGE + LARGE);
+}
+
+SQL_TEST("1", 0, a_savepoint_undoes_a_copy_and_only_that_one_is_swept) {
+    set_up(client, "BEGIN; " TABLE "; SAVEPOINT s; " COPY "; ROLLBACK TO s");
+    assert_count(0, client, "t");
+    succeed(client, COPY "; COMMIT");
+    await_swept(client, LARGE + LARGE);
+    assert_count(LARGE, client, "t");
+}
+
+SQL_TEST("1", 0, a_new_sequence_keeps_its_value_when_the_table_is_relocated) {
+    set_up(client, "BEGIN; CREATE TABLE t (id int, v int, w text, n serial UNIQUE); SAVEPOINT s");
+    succeed(client, "COPY t (id, v, w) FROM STDIN; COMMIT; INSERT INTO t VALUES (7001)");
+    assert_count(LARGE + 1, client, "t WHERE n = id");
+}
+
+SQL_TEST("1", 0, a_concurrent_insert_fails_a_large_copy_but_not_a_small_one) {
+    static const char *const copies[] = {COPY,
+                                         "BEGIN ISOLATION LEVEL READ COMMITTED; " COPY "; END",
+                                         "BEGIN ISOLATION LEVEL REPEATABLE READ; " COPY "; END"};
+    struct client other;
+    client_open(&other, client->fixture);
+    set_up(client, TABLE);
+    input.other = &other;
+    input.script = "INSERT INTO t VALUES (0, 0)";
+    input.answer = "INSERT 0 1\n";
+    for (size_t i = 0; i < ARRAY_LEN(copies); i++) {
+        assert_fails("40001", client, copies[i]);
+        assert_answer_has("DELETE 1\n", client, "ROLLBACK; DELETE FROM t");
+    }
+    input.rows = 2000;
+    assert_answer("COPY 2000\n", client, COPY);
+    assert_count(2001, client, "t");
+    client_close(&other);
+}
+
+SQL_TEST("1", 0, of_a_large_copy_and_another_writer_the_second_to_commit_fails) {
+    static const char *const changes[] = {"ALTER TABLE t ADD CHECK (v >= 0)",
+                                          "INSERT INTO t VALUES (0, 0)"};
+    struct client other;
+    client_open(&other, client->fixture);
+    set_up(client, TABLE);
+    for (size_t i = 0; i < ARRAY_LEN(changes); i++) {
+        succeed(client, "BEGIN ISOLATION LEVEL READ COMMITTED; " COPY);
+        succeed(&other, changes[i]);
+        assert_fails("40001", client, "COMMIT");
+    }
+    assert_answer("DELETE 1\n", client, "DELETE FROM t");
+    succeed(&other, "BEGIN ISOLATION LEVEL READ COMMITTED; INSERT INTO t VALUES (0, 0)");
+    assert_answer(COPIED, client, COPY);
+    assert_fails("40001", &other, "COMMIT");
+    assert_count(LARGE, &other, "t");
+    client_close(&other);
+}
+
+SQL_TEST("1", 0, foreign_keys_hold_for_the_first_and_last_row_of_a_large_copy) {
+    set_up(client, "CREATE TABLE p (id int PRIMARY KEY); "
+                   "INSERT INTO p SELECT generate_series(2, 7000); "
+                   "CREATE TABLE t (id int PRIMARY KEY, v int REFERENCES p DEFERRABLE, w text)");
+    assert_answer_has("Key (v)=(1) is not present", client, COPY);
+    input.tail = "0\t0\t\n";
+    succeed(client, "BEGIN; SET CONSTRAINTS ALL DEFERRED; " COPY "; INSERT INTO p VALUES (1)");
+    assert_answer_has("Key (v)=(0) is not present", client, "COMMIT");
+    succeed(client,
+            "BEGIN; SET CONSTRAINTS ALL DEFERRED; " COPY "; INSERT INTO p VALUES (0), (1); COMMIT");
+    assert_count(LARGE + 1, client, "t");
+}
+
+SQL_TEST("1", 0, constraints_and_indexes_follow_a_copy_in_its_transaction) {
+    set_up(client, "BEGIN; CREATE TABLE t (id int, v int, w text); " COPY);
+    succeed(client, "ALTER TABLE t ADD PRIMARY KEY (id); ALTER TABLE t ADD UNIQUE (w); "
+                    "CREATE INDEX by_v ON t (v, w); ALTER TABLE t ADD CHECK (v > 0); "
+                    "ALTER TABLE t ADD FOREIGN KEY (v) REFERENCES t; COMMIT");
+    await_swept(client, LARGE); /* the rows without their key */
+    assert_entries(LARGE, client, "by_v", "t WHERE v BETWEEN 1 AND 7000");
+    assert_entries(LARGE, client, "t_w_key", "t WHERE w BETWEEN ' ' AND 'z'");
+}
+
+SQL_TEST("1", 0, a_new_unique_index_finds_duplicates_in_different_portions) {
+    set_up(client, "BEGIN; " TABLE "; " COPY "; UPDATE t SET w = 'same' WHERE id IN (1, 7000)");
+    assert_answer("ERROR:  23505: could not create unique index \"by_w\"\n"
+                  "DETAIL:  Key (w)=(same) is duplicated.\n",
+                  client, "CREATE UNIQUE INDEX by_w ON t (w)");
+}
+
+SQL_TEST("1", 0, an_index_that_a_savepoint_undoes_leaves_no_entries_for_the_next) {
+    set_up(client, "BEGIN; " TABLE "; " COPY "; SAVEPOINT s; CREATE INDEX ON t (w); ROLLBACK TO s");
+    succeed(client, "DELETE FROM t WHERE id = 1; "
+                    "ALTER TABLE t ADD UNIQUE (w), ADD CHECK (v > 0); COMMIT");
+    assert_entries(LARGE - 1, client, "t_w_key", "t WHERE w BETWEEN ' ' AND 'z'");
+    assert_entries(LARGE - 1, client, "t_v_key", "t WHERE v BETWEEN 1 AND 7000");
+}
+
+SQL_TEST("1", 0, an_index_may_outgrow_the_buffer_that_its_rows_fitted) {
+    set_up(client, TABLE);
+    input.rows = 3500;
+    succeed(client, "BEGIN; " COPY "; CREATE INDEX by_w ON t (w, lower(w)); COMMIT");
+    assert_entries(3500, client, "by_w", "t WHERE w BETWEEN ' ' AND 'z'");
+}
+
+static void for_each_table(struct client *client, const char *before, const char *after) {
+    char script[200];
+    for (int i = 0; i < 20; i++) {
+        snprintf(script, sizeof script, "%s t%d %s", before, i, after);
+        succeed(client, script);
+    }
+}
+
+SQL_TEST("1", 0, many_small_tables_do_not_add_up_to_a_limit) {
+    set_up(client, "BEGIN");
+    input.rows = 500;
+    for_each_table(client, "CREATE TABLE", "(id int, v int, w text)");
+    for_each_table(client, "COPY", "FROM STDIN");
+    for_each_table(client, "ALTER TABLE", "ADD PRIMARY KEY (id)");
+    for_each_table(client, "CREATE INDEX ON", "(w)");
+    succeed(client, "COMMIT");
+    assert_count(500, client, "t0 JOIN t19 USING (w)");
+    for_each_table(client, "TRUNCATE", "");
+    succeed(client, "BEGIN");
+    for_each_table(client, "COPY", "FROM STDIN");
+    succeed(client, "COMMIT");
+    assert_count(500, client, "t0 JOIN t19 USING (w)");
+}

@@ -1,0 +1,41 @@
+"""A temporary PostgreSQL server to compare with. PGBIN names the directory of its programs."""
+import glob
+import os
+import shutil
+import signal
+import subprocess
+
+import pgwire
+from processes import free_ports, run_program, spawn, temporary_directory, until
+
+
+def program(name: str) -> str:
+    directories = [os.environ.get("PGBIN", ""), *sorted(glob.glob("/usr/lib/postgresql/*/bin"), reverse=True)]
+    return shutil.which(name, path=os.pathsep.join(filter(None, directories))) or name
+
+
+class Postgres:
+    """Has the user and the database "cairn". The server refuses to run as root, and runs as "postgres" then."""
+
+    def __enter__(self) -> "Postgres":
+        directory = temporary_directory()
+        user = "postgres" if os.geteuid() == 0 else None
+        if user:
+            shutil.chown(directory, user)
+        code, text = run_program([program("initdb"), "-D", directory, "-U", "cairn", "-A", "trust", "--no-sync",
+                                  "--locale=C", "--encoding=UTF8"], 300, user=user, cwd=directory)
+        assert code == 0, text
+        self.port = free_ports(1)
+        self.process = spawn([program("postgres"), "-D", directory, "-k", directory, "-h", "127.0.0.1", "-F",
+                              "-p", str(self.port), "-c", "timezone=UTC"],
+                             user=user, cwd=directory, stderr=subprocess.DEVNULL)
+        with until("PostgreSQL serves", lambda: pgwire.Connection(self.port, database="postgres")) as connection:
+            connection.query("CREATE DATABASE cairn")
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.process.send_signal(signal.SIGQUIT)
+        self.process.wait()
+
+    def connect(self, timeout_s: float = 30.0) -> pgwire.Connection:
+        return pgwire.Connection(self.port, timeout_s=timeout_s)
