@@ -15,7 +15,7 @@ import cfile
 import excerpts
 import owners
 from chapter import BUILD, Chapter, Trouble, named, read
-from overlay import plain_environment
+from overlay import build, plain_environment
 from pages import lessons_of
 
 WORDS_A_MINUTE = (230, 150)
@@ -210,10 +210,7 @@ def block_files(page, _):
 
 def block_flags(page, _):
     program = f"{BUILD}/{page.chapter}/node"
-    made = subprocess.run(["make", "-s", program], text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                          env=plain_environment(), check=False)
-    if made.returncode != 0:
-        raise Trouble(f"make {program} failed:\n{made.stdout}")
+    build([f"{page.chapter}/node"])
     try:
         done = subprocess.run([program, "--help"], text=True, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, timeout=10, check=False)

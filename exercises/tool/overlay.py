@@ -31,6 +31,7 @@ CHECKED_FLAGS = ["-O1", "-fno-omit-frame-pointer", *CHECK]
 DEBUG_FLAGS = ["-O0", "-fno-inline"]
 OBJECTS = f"{BUILD}/exercise/objects"
 CORES = os.cpu_count() or 1
+MAKING = threading.Lock()  # two runs of make at once would write the same files
 
 
 def plain_environment(**more):
@@ -47,9 +48,9 @@ def run(command, **more):
 
 def build(goals):
     """Has make bring the goals (paths below build/) up to date; says so if there is work to do."""
-    with subprocess.Popen(["make", f"-j{CORES}", *(f"{BUILD}/{goal}" for goal in goals)], text=True,
-                          errors="replace", stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT, env=plain_environment()) as make:
+    with MAKING, subprocess.Popen(["make", f"-j{CORES}", *(f"{BUILD}/{goal}" for goal in goals)], text=True,
+                                  errors="replace", stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                                  stderr=subprocess.STDOUT, env=plain_environment()) as make:
         said = []
         for line in make.stdout:
             if line.startswith("  CC ") and not any(old.startswith("  CC ") for old in said):

@@ -19,7 +19,7 @@ import cfile
 import excerpts
 import layout
 from chapter import BUILD, Trouble, read
-from overlay import plain_environment
+from overlay import build
 from pages import Complaint, lessons_of, solutions_of
 
 DISPATCH = re.compile(r"^<!-- *dispatch: *(\S+) *-> *(\S+?): *(.+?) *-->$", re.M)
@@ -55,10 +55,7 @@ def objects_of(chapter):
     """source -> (defined symbols, used symbols), from the compiler's output."""
     sources = [name for name in files_of(chapter) if name.endswith(".c")]
     objects = [f"{BUILD}/obj/{path_of(chapter, name)[:-2]}.o" for name in sources]
-    made = subprocess.run(["make", "-s", *objects], text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                          env=plain_environment(), check=False)
-    if made.returncode != 0:
-        raise Trouble(f"chapter {chapter} does not build:\n{made.stdout}")
+    build(path.removeprefix(f"{BUILD}/") for path in objects)
     return {name: symbols(path) for name, path in zip(sources, objects)}
 
 
