@@ -13,6 +13,7 @@
 #include "mem.h"
 
 enum {
+    TINY_BUFFER_BYTES = 1024 * 1024,
     WRITE_BUFFER_DEFAULT = 32 * 1024 * 1024,
     CACHE_DEFAULT = 64 * 1024 * 1024,
     WRITE_BUFFERS = 3,
@@ -31,14 +32,6 @@ struct engine_snapshot {
     const rocksdb_snapshot_t *handle;
 };
 
-struct rocksdb_iterator {
-    struct engine_iterator base;
-    rocksdb_iterator_t *handle;
-    rocksdb_readoptions_t *options;
-    rocksdb_perfcontext_t *counters; /* of one that must not wait; likewise: */
-    bool in_doubt;
-};
-
 static const char *text_of(struct slice slice) {
     return slice.len > 0 ? (const char *)slice.data : "";
 }
@@ -54,6 +47,7 @@ static enum status status_of(const char *message) {
     if (contains(message, "While lock file") || contains(message, "lock hold by"))
         return STATUS_IN_USE;
     if (contains(message, "Result incomplete")) return STATUS_WOULD_BLOCK;
+    if (contains(message, "Deadline exceeded")) return STATUS_WOULD_BLOCK; /* see read_options */
     return STATUS_IO;
 }
 
@@ -100,17 +94,37 @@ static enum status db_write_noting_garbage(struct engine *base, const struct wri
     return STATUS_OK;
 }
 
-/* Any thread. */
-static enum status flush_now(struct engine_rocksdb *engine, struct error *error) {
+static void set_level0_limits(struct engine_rocksdb *engine, int slowdown, int stop) {
+    char slowdown_text[16], stop_text[16];
+    snprintf(slowdown_text, sizeof(slowdown_text), "%d", slowdown);
+    snprintf(stop_text, sizeof(stop_text), "%d", stop);
+    const char *names[] = {"level0_slowdown_writes_trigger", "level0_stop_writes_trigger"};
+    const char *values[] = {slowdown_text, stop_text};
+    char *message = NULL;
+    rocksdb_set_options(engine->db, 2, names, values, &message);
+    rocksdb_free(message); /* they take effect even if the OPTIONS file cannot be written */
+}
+
+/* RocksDB delays a flush that would bring level 0 to its limit until a compaction has run. After a
+ * full disk none may run before engine_rocksdb_make_room, so the flush would wait forever. The C
+ * API lacks allow_write_stall; we lift the limits for the duration instead. Any thread. */
+static enum status flush_now(struct engine_rocksdb *engine, bool in_background,
+                             struct error *error) {
+    enum { UNLIMITED = 1 << 20 };
+    bool crowded = engine_rocksdb_level0_is_crowded(engine);
+    if (crowded && in_background) TRY(engine_rocksdb_admit_flush(engine, error));
+    if (crowded) set_level0_limits(engine, UNLIMITED, UNLIMITED);
     char *message = NULL;
     rocksdb_flush(engine->db, engine->flush_options, &message);
+    if (message == NULL && in_background) engine_rocksdb_make_room(engine);
+    if (crowded) set_level0_limits(engine, LEVEL0_SLOWDOWN, LEVEL0_STOP);
     return take_error(message, error);
 }
 
 static enum status db_flush(struct engine *base, struct error *error) {
     struct engine_rocksdb *engine = rocksdb_of(base);
     if (engine->flushes > 0) return error_set(error, STATUS_BUSY, "a flush is under way");
-    return flush_now(engine, error);
+    return flush_now(engine, false, error);
 }
 
 static enum status db_sync(struct engine *base, struct error *error) {
@@ -123,8 +137,7 @@ static enum status db_sync(struct engine *base, struct error *error) {
 
 static void run_flush(void *arg) {
     struct engine_flush_op *op = arg;
-    op->status = flush_now(rocksdb_of(op->engine), &op->error);
-    if (op->status == STATUS_OK) engine_rocksdb_make_room(rocksdb_of(op->engine));
+    op->status = flush_now(rocksdb_of(op->engine), true, &op->error);
 }
 
 static void free_closed(struct engine_rocksdb *engine);
@@ -158,7 +171,11 @@ static rocksdb_readoptions_t *read_options(const struct engine_snapshot *snapsho
      * after. */
     rocksdb_readoptions_set_total_order_seek(options, 1);
     if (snapshot != NULL) rocksdb_readoptions_set_snapshot(options, snapshot->handle);
-    if (tier != TIER_ALL) rocksdb_readoptions_set_read_tier(options, tier);
+    /* A deadline in 1970 also keeps RocksDB off the disk, and lets the guard see each miss. */
+    if (tier == TIER_BLOCK_CACHE && engine_rocksdb_needs_guard())
+        rocksdb_readoptions_set_deadline(options, 1);
+    else
+        rocksdb_readoptions_set_read_tier(options, tier);
     return options;
 }
 
@@ -253,10 +270,14 @@ static struct slice it_value(const struct engine_iterator *base) {
     return slice_of(value, len);
 }
 
-static enum status it_status(const struct engine_iterator *base, struct error *error) {
+enum status engine_rocksdb_iterator_status(const rocksdb_iterator_t *handle, struct error *error) {
     char *message = NULL;
-    rocksdb_iter_get_error(handle_of(base), &message);
+    rocksdb_iter_get_error(handle, &message);
     return take_error(message, error);
+}
+
+static enum status it_status(const struct engine_iterator *base, struct error *error) {
+    return engine_rocksdb_iterator_status(handle_of(base), error);
 }
 
 static void it_free(struct engine_iterator *base) {
@@ -298,86 +319,12 @@ static struct engine_iterator *db_iterator_new(struct engine *base,
     return &it->base;
 }
 
-/* ---- iterators that must not wait ----------------------------------------------------------- */
-
-/* Before 8.5.2, RocksDB forgets that a block was not in the cache when it goes on to jump over a
- * deleted range of keys (its pull request 11785). The iterator then says that all is well, and the
- * keys of that block are missing. All that shows from outside is a count of such jumps. So after a
- * jump we say WOULD_BLOCK, and the caller reads again where it may wait. */
-
-static struct rocksdb_iterator *wary_of(struct engine_iterator *base) {
-    return CONTAINER_OF(base, struct rocksdb_iterator, base);
-}
-
-static uint64_t count_jumps(struct engine_iterator *base) {
-    return rocksdb_perfcontext_metric(wary_of(base)->counters,
-                                      rocksdb_internal_range_del_reseek_count);
-}
-
-static void move_warily(struct engine_iterator *base, void (*move)(struct engine_iterator *base)) {
-    uint64_t jumps = count_jumps(base);
-    move(base);
-    wary_of(base)->in_doubt = count_jumps(base) != jumps;
-}
-
-static void seek_warily(struct engine_iterator *base, struct slice key,
-                        void (*seek)(struct engine_iterator *base, struct slice key)) {
-    uint64_t jumps = count_jumps(base);
-    seek(base, key);
-    wary_of(base)->in_doubt = count_jumps(base) != jumps;
-}
-
-static void wary_seek_first(struct engine_iterator *base) { move_warily(base, it_seek_first); }
-static void wary_seek_last(struct engine_iterator *base) { move_warily(base, it_seek_last); }
-static void wary_next(struct engine_iterator *base) { move_warily(base, it_next); }
-static void wary_prev(struct engine_iterator *base) { move_warily(base, it_prev); }
-
-static void wary_seek(struct engine_iterator *base, struct slice key) {
-    seek_warily(base, key, it_seek);
-}
-
-static void wary_seek_for_prev(struct engine_iterator *base, struct slice key) {
-    seek_warily(base, key, it_seek_for_prev);
-}
-
-static bool is_in_doubt(const struct engine_iterator *base) {
-    return ((const struct rocksdb_iterator *)(const void *)base)->in_doubt;
-}
-
-static bool wary_valid(const struct engine_iterator *base) {
-    return !is_in_doubt(base) && it_valid(base);
-}
-
-static enum status wary_status(const struct engine_iterator *base, struct error *error) {
-    return is_in_doubt(base) ? STATUS_WOULD_BLOCK : it_status(base, error);
-}
-
-static void wary_free(struct engine_iterator *base) {
-    rocksdb_perfcontext_destroy(wary_of(base)->counters);
-    it_free(base);
-}
-
-static const struct engine_iterator_ops wary_ops = {
-    .free = wary_free,
-    .seek_first = wary_seek_first,
-    .seek_last = wary_seek_last,
-    .seek = wary_seek,
-    .seek_for_prev = wary_seek_for_prev,
-    .next = wary_next,
-    .prev = wary_prev,
-    .valid = wary_valid,
-    .key = it_key,
-    .value = it_value,
-    .status = wary_status,
-};
-
-static struct engine_iterator *db_iterator_new_wary(struct engine *engine,
-                                                    const struct engine_iterator_options *options) {
-    struct engine_iterator *base = db_iterator_new(engine, options);
-    if ((options->flags & ENGINE_NO_WAIT) == 0) return base;
-    base->ops = &wary_ops;
-    wary_of(base)->counters = rocksdb_perfcontext_create(); /* of this thread: the loop */
-    return base;
+static struct engine_iterator *
+db_iterator_new_guarded(struct engine *base, const struct engine_iterator_options *options) {
+    struct engine_iterator *it = db_iterator_new(base, options);
+    if (engine_rocksdb_needs_guard())
+        engine_rocksdb_guard(rocksdb_of(base), it, (options->flags & ENGINE_NO_WAIT) != 0);
+    return it;
 }
 
 /* ---- upkeep --------------------------------------------------------------------------------- */
@@ -441,12 +388,32 @@ static const char *prefix_name(void *rule) { return ((const struct engine_prefix
 
 static void rule_is_static(void *rule) { (void)rule; }
 
+/* RocksDB 11 removed the in_range parameter. No C header has the version, so the function's type
+ * selects the call. */
+static rocksdb_slicetransform_t *new_prefix_extractor(void *rule) {
+    typedef void free_fn(void *);
+    typedef char *transform_fn(void *, const char *, size_t, size_t *);
+    typedef unsigned char test_fn(void *, const char *, size_t);
+    typedef const char *name_fn(void *);
+    typedef rocksdb_slicetransform_t *(*old_fn)(void *, free_fn *, transform_fn *, test_fn *,
+                                                test_fn *, name_fn *);
+    typedef rocksdb_slicetransform_t *(*new_fn)(void *, free_fn *, transform_fn *, test_fn *,
+                                                name_fn *);
+    /* clang-format off */
+    old_fn create_old = _Generic(&rocksdb_slicetransform_create,
+                                 old_fn: rocksdb_slicetransform_create, new_fn: NULL);
+    new_fn create_new = _Generic(&rocksdb_slicetransform_create,
+                                 new_fn: rocksdb_slicetransform_create, old_fn: NULL);
+    /* clang-format on */
+    if (create_old != NULL)
+        return create_old(rule, rule_is_static, prefix_of, every_key_has_one, NULL, prefix_name);
+    return create_new(rule, rule_is_static, prefix_of, every_key_has_one, prefix_name);
+}
+
 /* Filters on prefixes, beside those on whole keys: in the tables, and in each memtable. */
 static void set_prefix(struct engine_rocksdb *engine, const struct engine_prefix *prefix) {
     void *rule = (void *)(uintptr_t)prefix;
-    rocksdb_options_set_prefix_extractor(
-        engine->options, rocksdb_slicetransform_create(rule, rule_is_static, prefix_of,
-                                                       every_key_has_one, NULL, prefix_name));
+    rocksdb_options_set_prefix_extractor(engine->options, new_prefix_extractor(rule));
     rocksdb_options_set_memtable_prefix_bloom_size_ratio(engine->options, MEMTABLE_FILTER_SHARE);
 }
 
@@ -457,6 +424,13 @@ static void set_db_options(struct engine_rocksdb *engine, size_t buffer_bytes) {
     rocksdb_options_set_create_if_missing(o, 1);
     rocksdb_options_set_write_buffer_size(o, buffer_bytes);
     rocksdb_options_set_max_write_buffer_number(o, WRITE_BUFFERS);
+    /* A tiny buffer gives a miniature of a large store, with many tables on several levels. */
+    if (buffer_bytes < TINY_BUFFER_BYTES) {
+        rocksdb_options_set_target_file_size_base(o, 2 * (uint64_t)buffer_bytes);
+        rocksdb_options_set_max_bytes_for_level_base(o, 8 * (uint64_t)buffer_bytes);
+    }
+    /* All tables stay open: before 9.1, a read that must not wait can miss a closed one. */
+    rocksdb_options_set_max_open_files(o, -1);
     rocksdb_options_set_max_background_jobs(o, BACKGROUND_JOBS);
     rocksdb_options_set_compression(o, rocksdb_lz4_compression);
     rocksdb_options_set_level_compaction_dynamic_level_bytes(o, 1);
@@ -547,7 +521,7 @@ const struct engine_ops engine_rocksdb_ops = {
     .persisted_get = db_persisted_get,
     .snapshot_new = db_snapshot_new,
     .snapshot_release = db_snapshot_release,
-    .iterator_new = db_iterator_new_wary,
+    .iterator_new = db_iterator_new_guarded,
     .checkpoint = db_checkpoint,
     .size_estimate = db_size_estimate,
 };

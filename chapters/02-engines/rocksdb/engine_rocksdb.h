@@ -1,4 +1,4 @@
-/* engine_rocksdb.h - what the two files of the RocksDB engine share. Internal to it. */
+/* engine_rocksdb.h - what the files of the RocksDB engine share. Internal to it. */
 #ifndef CAIRN_ENGINE_ROCKSDB_H
 #define CAIRN_ENGINE_ROCKSDB_H
 
@@ -14,6 +14,9 @@ enum { /* where a read may look: RocksDB's ReadTier */
        TIER_PERSISTED = 2,   /* skips memtables that no log covers */
        TIER_COUNT = 3
 };
+
+/* Tables on level 0 at which RocksDB slows writes down, and stops them: its defaults. */
+enum { LEVEL0_SLOWDOWN = 20, LEVEL0_STOP = 36 };
 
 /* Of the disk, in bytes. */
 struct disk_room {
@@ -52,9 +55,41 @@ struct engine_rocksdb {
     bool closed;    /* freed when the last of them has ended */
 };
 
+/* State of engine_rocksdb_guard.c. */
+struct iterator_guard {
+    const struct engine_iterator_ops *plain; /* the unguarded operations */
+    rocksdb_t *db;
+    bool no_wait;
+    const void *thread; /* identifies the thread that `counters` belong to */
+    rocksdb_perfcontext_t *counters;
+    rocksdb_iterator_t *verifier; /* created on first use */
+    struct buf origin;            /* the key at which the last move began */
+    enum status status;           /* the first failure */
+    struct error error;
+};
+
+struct rocksdb_iterator {
+    struct engine_iterator base;
+    rocksdb_iterator_t *handle;
+    rocksdb_readoptions_t *options;
+    struct iterator_guard guard;
+};
+
 static inline struct engine_rocksdb *rocksdb_of(struct engine *base) {
     return CONTAINER_OF(base, struct engine_rocksdb, base);
 }
+
+/* The status that RocksDB reports for the iterator. */
+enum status engine_rocksdb_iterator_status(const rocksdb_iterator_t *handle,
+                                           struct error *error) MUST_CHECK;
+
+/* ---- engine_rocksdb_guard.c ----------------------------------------------------------------- */
+
+/* True if the linked library may lose an iterator's errors. Any thread. */
+bool engine_rocksdb_needs_guard(void);
+/* Makes a new iterator report them. */
+void engine_rocksdb_guard(struct engine_rocksdb *engine, struct engine_iterator *base,
+                          bool no_wait);
 
 /* ---- engine_rocksdb_room.c ------------------------------------------------------------------ */
 
@@ -65,6 +100,11 @@ bool engine_rocksdb_wants_flush(struct engine *base);
 void engine_rocksdb_note_garbage(struct engine_rocksdb *engine, const struct write_batch *batch);
 /* Before a flush, on the loop. */
 void engine_rocksdb_plan_room(struct engine_rocksdb *engine);
+/* True if a flush might have to wait for a compaction of level 0. Any thread. */
+bool engine_rocksdb_level0_is_crowded(const struct engine_rocksdb *engine);
+/* Whether to flush even so: OK or NO_SPACE. On the flush's thread. */
+enum status engine_rocksdb_admit_flush(const struct engine_rocksdb *engine,
+                                       struct error *error) MUST_CHECK;
 /* After a flush, on its thread. */
 void engine_rocksdb_make_room(struct engine_rocksdb *engine);
 

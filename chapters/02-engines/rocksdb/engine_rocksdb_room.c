@@ -99,16 +99,20 @@ static bool memtable_may_hold_garbage(const struct engine_rocksdb *engine) {
            written >= share_of(engine, "rocksdb.live-sst-files-size", LITTLE_BYTES);
 }
 
+static unsigned long count_tables(const struct engine_rocksdb *engine, int level) {
+    char name[64];
+    snprintf(name, sizeof(name), "rocksdb.num-files-at-level%d", level);
+    char *text = rocksdb_property_value(engine->db, name);
+    unsigned long count = text != NULL ? strtoul(text, NULL, 10) : 0;
+    rocksdb_free(text);
+    return count;
+}
+
 /* Those that hold tables, level 0 aside. Any thread. */
 static unsigned count_lower_levels(const struct engine_rocksdb *engine) {
     unsigned count = 0;
-    for (int level = 1; level < rocksdb_options_get_num_levels(engine->options); level++) {
-        char name[64];
-        snprintf(name, sizeof(name), "rocksdb.num-files-at-level%d", level);
-        char *text = rocksdb_property_value(engine->db, name);
-        count += text != NULL && strcmp(text, "0") != 0;
-        rocksdb_free(text);
-    }
+    for (int level = 1; level < rocksdb_options_get_num_levels(engine->options); level++)
+        count += count_tables(engine, level) > 0;
     return count;
 }
 
@@ -173,15 +177,36 @@ static void compact_one_key(struct engine_rocksdb *engine, uint64_t number) {
     buf_deinit(&key);
 }
 
+static bool can_wake_compaction(const struct engine_rocksdb *engine, const struct disk_room *room) {
+    return property(engine, "rocksdb.background-errors") != engine->failures &&
+           room->free >= engine->reserve_bytes;
+}
+
 /* Once a compaction has met a full disk, RocksDB begins none for whose inputs there is no room. If
  * most of them was deleted, little would be written; but it waits, and goes on only when there is
  * room for as much as its last compaction read. So let that be a small one. (SstFileManagerImpl in
  * rocksdb/file/sst_file_manager_impl.cc: EnoughRoomForCompaction and ClearError.) */
 static void wake_compaction(struct engine_rocksdb *engine, const struct disk_room *room) {
-    uint64_t failures = property(engine, "rocksdb.background-errors");
-    if (failures == engine->failures || room->free < engine->reserve_bytes) return;
-    engine->failures = failures;
-    compact_one_key(engine, failures);
+    if (!can_wake_compaction(engine, room)) return;
+    engine->failures = property(engine, "rocksdb.background-errors");
+    compact_one_key(engine, engine->failures);
+}
+
+/* One for each memtable, and one for wake_compaction. */
+enum { TABLES_PER_FLUSH_MAX = 4 };
+
+bool engine_rocksdb_level0_is_crowded(const struct engine_rocksdb *engine) {
+    return count_tables(engine, 0) + TABLES_PER_FLUSH_MAX >= LEVEL0_SLOWDOWN;
+}
+
+/* A node that is short of space flushes often. If nothing is compacted, level 0 would soon stop all
+ * writes, deletions included. Its remaining slots are kept for flushes that restart compaction. */
+enum status engine_rocksdb_admit_flush(const struct engine_rocksdb *engine, struct error *error) {
+    struct disk_room room = measure(engine);
+    bool has_slot = count_tables(engine, 0) + TABLES_PER_FLUSH_MAX < LEVEL0_STOP;
+    if (!is_short(engine, &room) || (has_slot && can_wake_compaction(engine, &room)))
+        return STATUS_OK;
+    return error_set(error, STATUS_NO_SPACE, "not enough disk space to compact %s", engine->dir);
 }
 
 /* RocksDB takes a suggestion for all levels but the lowest in use: for none, if that is level 0.

@@ -30,10 +30,12 @@ struct engine_iterator *store_lookup_begin(const struct store_reader *reader) {
 
 void store_lookup_end(const struct store_reader *reader, struct engine_iterator *it) {
     struct kept_iterator *kept = reader->kept;
-    if (kept != NULL && kept->it == it)
+    if (kept != NULL && kept->it == it) {
         kept->lent = false;
-    else
-        engine_iterator_free(it);
+        if (engine_iterator_valid(it) || engine_iterator_status(it, NULL) == STATUS_OK) return;
+        kept->it = NULL; /* a failed iterator may stay failed */
+    }
+    engine_iterator_free(it);
 }
 
 void store_note_engine_changed(struct store *store) {

@@ -34,7 +34,7 @@ TEST("8", 4, a_prefix_that_no_file_has_is_denied_without_reading_one) {
     teardown(&f);
 }
 
-TEST("8", 4, an_iterator_that_would_have_blocked_finds_what_another_has_read_since) {
+TEST("8", 4, a_new_iterator_finds_what_was_read_since_another_would_have_blocked) {
     struct fixture f;
     setup(&f, "rocksdb");
     put(&f, "a1", "v");
@@ -45,6 +45,8 @@ TEST("8", 4, an_iterator_that_would_have_blocked_finds_what_another_has_read_sin
     assert_false(engine_iterator_seek(it, text("a1")));
     assert_status(STATUS_WOULD_BLOCK, engine_iterator_status(it, &f.error));
     assert_ok(engine_get(f.engine, NULL, text("a1"), 0, &f.value, &f.error), &f.error);
+    engine_iterator_free(it);
+    it = engine_iterator_new(f.engine, &options);
     assert_true(engine_iterator_seek(it, text("a1")));
     assert_ok(engine_iterator_status(it, &f.error), &f.error);
     engine_iterator_free(it);

@@ -55,17 +55,24 @@ static void put_rows(struct fixture *f) {
     }
 }
 
+static enum status flush_status;
+
 static void flushed(void *arg, enum status status, const struct error *error) {
-    assert_ok(status, error);
+    if (status != STATUS_NO_SPACE || atomic_load(&refusals) == 0) assert_ok(status, error);
+    flush_status = status;
     env_stop(arg);
 }
 
 /* In the background and now and then, as a node does: RocksDB compacts after it. */
 static void write_and_flush(struct fixture *f) {
-    put(f, "later", "v");
+    write_batch_put(&f->batch, text("later"), text("v"));
+    enum status status = engine_write(f->engine, &f->batch, &f->error);
+    if (status != STATUS_BUSY) assert_ok(status, &f->error);
+    write_batch_clear(&f->batch);
     struct engine_flush_op op = {.done = flushed, .arg = f->env};
     engine_flush_start(f->engine, &op);
     env_run(f->env);
+    if (flush_status != STATUS_OK) usleep(10000); /* the caller polls */
 }
 
 static uint64_t size_of(struct fixture *f) {
@@ -84,7 +91,8 @@ static void delete_rows(struct fixture *f) {
 }
 
 /* Three of four rows are deleted, and the compaction that would remove them finds the disk full.
- * Then there is room for what is left, but not for all that the compaction reads. */
+ * Flushes go on until level 0 is crowded. Then there is room for what is left, but not for all that
+ * the compaction reads. */
 TEST("8", 0, rocksdb_compacts_again_when_a_full_disk_has_room) {
     TEST_LIMIT(60 * 1000);
     const uint64_t half = ROWS * ROW_BYTES / 2;
@@ -97,7 +105,7 @@ TEST("8", 0, rocksdb_compacts_again_when_a_full_disk_has_room) {
     assert_true(size_of(&f) > half);
     atomic_store(&is_full, true);
     delete_rows(&f);
-    while (atomic_load(&refusals) == 0)
+    while (flush_status != STATUS_NO_SPACE)
         write_and_flush(&f);
     atomic_store(&free_bytes, half);
     atomic_store(&is_full, false);
