@@ -181,9 +181,15 @@ static void raise_limit_of_open_files(struct log *log) {
         (void)setrlimit(RLIMIT_NOFILE, &limit); /* as it was, where the system does not allow it */
     }
     if (limit.rlim_max < OPEN_FILES_WANTED) {
-        log_warn(log, "env", "may open %llu files: a crowd of connections could use them up",
+        log_warn(log, "env", "may open %llu files: connections are limited accordingly",
                  (unsigned long long)limit.rlim_max);
     }
+}
+
+size_t env_uv_descriptor_limit(void) {
+    struct rlimit limit;
+    bool is_limited = getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < INT32_MAX;
+    return is_limited ? (size_t)limit.rlim_cur : INT32_MAX;
 }
 
 static void check_uv(int result) {
@@ -205,6 +211,7 @@ struct env *env_uv_new(const struct log *log) {
 
     signal(SIGPIPE, SIG_IGN);
     raise_limit_of_open_files(&machine->log);
+    machine->descriptor_limit = env_uv_descriptor_limit();
     check_uv(uv_loop_init(&machine->loop));
     check_uv(uv_prepare_init(&machine->loop, &machine->turn_end));
     check_uv(uv_idle_init(&machine->loop, &machine->busy));

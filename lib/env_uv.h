@@ -18,6 +18,9 @@ void env_uv_on_terminate(struct env *env, void (*callback)(void *arg), void *arg
 /* Memory that this process may use: the machine's, or less where a container or a service has a
  * limit. */
 uint64_t env_uv_memory_bytes(void);
+/* File descriptors that this process may have open, once env_uv_new has raised the limit. The last
+ * quarter of them is never given to incoming connections. */
+size_t env_uv_descriptor_limit(void);
 /* Processor time that all threads of this process have used. */
 uint64_t env_uv_cpu_ns(void);
 

@@ -50,6 +50,7 @@ struct uv_machine {
     struct uv_stream *dirty;   /* with output to write at the end of the turn */
     struct places finishing;   /* streams closed by their owners, with the peer's end to come */
     struct uv_listener *listeners;
+    size_t descriptor_limit;
 };
 
 /* What is left to do with a connection.

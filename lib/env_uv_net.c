@@ -43,19 +43,6 @@ static void set_accepted_peer(struct uv_stream *stream) {
     stream_set_peer(&stream->base, host, address_port(&address));
 }
 
-static void accept_connection(struct uv_listener *listener) {
-    struct uv_stream *stream = uv_stream_new(listener->machine);
-    listener->accepted_in_turn++;
-    if (uv_accept((uv_stream_t *)&listener->tcp, (uv_stream_t *)&stream->tcp) != 0) {
-        uv_stream_release(stream);
-        return;
-    }
-    set_options(&stream->tcp);
-    set_accepted_peer(stream);
-    listener->on_accept(listener->arg, &stream->base);
-    if (!stream_is_closed(&stream->base)) stream_opened(&stream->base, false);
-}
-
 /* Once a second: whoever causes it may do so very often. */
 static void complain(struct uv_listener *listener, const char *why) {
     uint64_t now_ns = uv_hrtime();
@@ -63,6 +50,32 @@ static void complain(struct uv_listener *listener, const char *why) {
     listener->silent_until_ns = now_ns + NS_PER_S;
     log_warn(&listener->machine->log, "env", "cannot accept connections port=%u error=%s",
              (unsigned)listener->port, why);
+}
+
+/* The system hands out the lowest free descriptor. So refusing connections that get a high one
+ * keeps the last quarter for files and outgoing connections, whoever holds the others. */
+static bool has_reserved_descriptor(const struct uv_stream *stream) {
+    uv_os_fd_t descriptor;
+    return uv_fileno((const uv_handle_t *)&stream->tcp, &descriptor) == 0 &&
+           (size_t)descriptor >= stream->machine->descriptor_limit / 4 * 3;
+}
+
+static void accept_connection(struct uv_listener *listener) {
+    struct uv_stream *stream = uv_stream_new(listener->machine);
+    listener->accepted_in_turn++;
+    if (uv_accept((uv_stream_t *)&listener->tcp, (uv_stream_t *)&stream->tcp) != 0) {
+        uv_stream_release(stream);
+        return;
+    }
+    if (has_reserved_descriptor(stream)) {
+        complain(listener, uv_err_name(UV_EMFILE));
+        uv_stream_release(stream);
+        return;
+    }
+    set_options(&stream->tcp);
+    set_accepted_peer(stream);
+    listener->on_accept(listener->arg, &stream->base);
+    if (!stream_is_closed(&stream->base)) stream_opened(&stream->base, false);
 }
 
 /* One that is not accepted here is kept by libuv, which then stops listening until it is. */

@@ -10,6 +10,7 @@
 #include "mem.h"
 
 enum { FINISH_TIMEOUT_S = 5, FINISHING_MAX = 128, SENDING_KEPT_CAPACITY = 512 * 1024 };
+enum { FINISHING_SHARE = 32 }; /* streams that finish hold at most 1/32 of the file descriptors */
 
 static void finish_if_sent(struct uv_stream *stream);
 
@@ -205,7 +206,9 @@ static void stream_close_transport(struct stream *base, bool at_once) {
     env_timer_init(&stream->deadline, on_finish_timeout, stream);
     env_timer_start(base->env, &stream->deadline,
                     env_now_ns(base->env) + FINISH_TIMEOUT_S * NS_PER_S);
-    struct place *oldest = places_take(&stream->machine->finishing, &stream->place, FINISHING_MAX);
+    size_t share = 1 + stream->machine->descriptor_limit / FINISHING_SHARE;
+    struct place *oldest = places_take(&stream->machine->finishing, &stream->place,
+                                       share < FINISHING_MAX ? share : FINISHING_MAX);
     if (oldest != NULL) uv_stream_release(CONTAINER_OF(oldest, struct uv_stream, place));
     finish_if_sent(stream);
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "address.h"
 #include "cairn_node.h"
 #include "cli_commands.h"
 #include "mem.h"
@@ -79,7 +80,7 @@ static int parse_flags(int argc, char **argv, struct cli_options *options) {
             options->follow = true;
             break;
         case 'h':
-            options->host = optarg;
+            options->host = address_canonicalize(optarg);
             break;
         case 'd':
             options->dir = optarg;

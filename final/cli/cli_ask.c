@@ -20,6 +20,7 @@ void cli_tell_node(struct rpc_context *rpc, const char *host, uint16_t port, uin
                    struct slice payload, uint64_t timeout_ns, struct cli_ask *ask) {
     struct rpc_client_options options = rpc_client_options_default();
     struct request request = request_init(env_now_ns(rpc->env) + timeout_ns);
+    rpc->self.admin_tool = true;
     *ask = (struct cli_ask){.env = rpc->env, .client = rpc_client_new(rpc, host, port, &options)};
     rpc_call(ask->client, method, payload, &request, on_answer, ask);
 }
@@ -33,7 +34,8 @@ enum status cli_ask_await(struct cli_ask *ask, struct error *error) {
     while (!ask->answered)
         env_run(ask->env);
     const struct error *refusal = rpc_client_last_error(ask->client);
-    if (ask->status == STATUS_UNAVAILABLE && refusal->status == STATUS_UNSUPPORTED)
+    if (ask->status == STATUS_UNAVAILABLE &&
+        (refusal->status == STATUS_UNSUPPORTED || refusal->status == STATUS_BUSY))
         return error_set(error, STATUS_UNAVAILABLE, "%s", refusal->message);
     if (ask->status == STATUS_DEADLINE || ask->status == STATUS_UNAVAILABLE)
         return error_set(error, STATUS_UNAVAILABLE, "nobody answers at %s",

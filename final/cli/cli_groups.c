@@ -65,7 +65,11 @@ static struct cli_group see_group(const struct gathering *all, struct cli_share 
         if (said->leader == node_id && said->term == group.term) leader = i;
         if (!is_voter(best, node_id)) continue;
         uint64_t lag = group.commit > said->applied_index ? group.commit - said->applied_index : 0;
+        uint32_t storage = all->nodes[i]->storage;
         group.voters_up++;
+        group.voters_storing += storage != STORAGE_FULL;
+        group.voters_leading += storage == STORAGE_OK || storage == STORAGE_DAMAGED;
+        group.voters_healthy += storage == STORAGE_OK;
         shares[i].replicas += is_range;
         if (lag > group.lag) group.lag = lag;
         if (lag > shares[i].lag) shares[i].lag = lag;

@@ -14,6 +14,10 @@ struct cli_group {
     size_t voters;         /* as the replica that is furthest ahead has them */
     size_t voters_up;      /* those of them that have told of the group */
     uint64_t lag;          /* committed entries that the slowest of these has not applied */
+    /* Of the voters that are up, by their storage_state: */
+    size_t voters_storing; /* accept writes as followers */
+    size_t voters_leading; /* would accept writes as the leader */
+    size_t voters_healthy; /* STORAGE_OK */
 };
 
 /* What one node has of them. */

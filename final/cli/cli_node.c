@@ -3,6 +3,7 @@
 #include <limits.h>
 #include <stdio.h>
 
+#include "address.h"
 #include "cairn_node.h"
 #include "cli.h"
 #include "cli_ask.h"
@@ -72,9 +73,12 @@ static const char *plural(uint64_t count) { return count == 1 ? "" : "s"; }
 
 static void add_node(struct cli_table *table, const Cairn__NodeSummary *node) {
     cli_table_printf(table, "%" PRIu64, node->node_id);
-    cli_table_printf(table, "%s", node->address);
+    char address[ADDRESS_DISPLAY_MAX];
+    cli_table_printf(table, "%s", address_display(node->address, address));
     cli_table_printf(table, "%s", node->locality);
-    if (node->alive)
+    if (node->storage != STORAGE_OK)
+        cli_table_printf(table, "%s", storage_state_name((enum storage_state)node->storage));
+    else if (node->alive)
         cli_table_printf(table, "up");
     else
         cli_table_printf(table, "silent for %" PRIu64 " s", node->silent_s);
@@ -285,8 +289,14 @@ static enum status check_all_up(struct talk *talk, uint64_t node_id, bool *needs
         bool holds_any = node->replicas > 0 || node->holds_clock;
         if (node->node_id == node_id)
             is_active = node->standing == NODE_ACTIVE;
+        else if (holds_any && node->storage != STORAGE_OK && !talk->options->force)
+            return error_set(
+                &talk->error, STATUS_BUSY,
+                "node %" PRIu64
+                " is not healthy (%s): repair it before another one is stopped, or use --force",
+                node->node_id, storage_state_name((enum storage_state)node->storage));
         else if (holds_any && node->alive)
-            has_heir = has_heir || node->standing == NODE_ACTIVE;
+            has_heir = has_heir || (node->standing == NODE_ACTIVE && node->storage == STORAGE_OK);
         else if (holds_any && !talk->options->force)
             return error_set(&talk->error, STATUS_BUSY,
                              "node %" PRIu64 " has replicas and is silent: bring it back or remove "

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "address.h"
 #include "cairn_node.h"
 #include "cli.h"
 #include "cli_ask.h"
@@ -26,8 +27,14 @@ struct seen {
     struct cli_groups groups;
 };
 
+enum { NO_WRITES = -1, NO_QUORUM = -2 };
+
+/* How many more of its voters may fail; or NO_WRITES, or NO_QUORUM. */
 static long spare_voters(const struct cli_group *group) {
-    return (long)group->voters_up - (long)(group->voters / 2 + 1);
+    size_t quorum = group->voters / 2 + 1;
+    if (group->voters_up < quorum) return NO_QUORUM;
+    if (group->voters_storing < quorum || group->voters_leading == 0) return NO_WRITES;
+    return group->voters_healthy > quorum ? (long)(group->voters_healthy - quorum) : 0;
 }
 
 /* The group that can lose the fewest nodes. NULL: no node that is up holds any. */
@@ -41,17 +48,20 @@ static const struct cli_group *weakest_group(const struct cli_groups *groups) {
     return weakest;
 }
 
-/* What to know before the tables are read: how much more may fail, and how the ranges are. */
-static void print_summary(const struct cli_nodes *cluster, const struct seen *seen) {
+/* What to know before the tables are read: how much more may fail, and how the ranges are.
+ * Returns whether every group can commit writes. */
+static bool print_summary(const struct cli_nodes *cluster, const struct seen *seen) {
     const struct cli_group *weakest = weakest_group(&seen->groups);
     printf("cluster %016" PRIx64 ": %zu of %zu nodes up, ", cluster->cluster_id, seen->up,
            cluster->count);
     if (!weakest) {
         printf("and none of them holds data\n");
-        return;
+        return false;
     }
     long spare = spare_voters(weakest);
-    if (spare < 0 && weakest->voters == cluster->count)
+    if (spare == NO_WRITES)
+        printf("but too few have the disk space to write\n");
+    else if (spare < 0 && weakest->voters == cluster->count)
         printf("%zu are needed to read and write\n", weakest->voters / 2 + 1);
     else if (spare < 0)
         printf("but only %zu of the %zu that hold group %" PRIu64 "\n", weakest->voters_up,
@@ -61,6 +71,23 @@ static void print_summary(const struct cli_nodes *cluster, const struct seen *se
     else
         printf("%ld more may fail\n", spare);
     cli_groups_print_verdict(&seen->groups);
+    return spare >= 0;
+}
+
+static void print_storage_trouble(const NodeStatus *status) {
+    if (status->storage == STORAGE_LOW || status->storage == STORAGE_FULL)
+        printf("node %" PRIu64 " cannot %s: only %.1f MiB of its disk are free\n", status->node_id,
+               status->storage == STORAGE_FULL ? "write" : "lead",
+               (double)status->disk_free_bytes / (1024.0 * 1024.0));
+    if (status->damage[0] != '\0')
+        printf("node %" PRIu64 " is damaged, run cairn check: %s\n", status->node_id,
+               status->damage);
+}
+
+static const char *state_of(const NodeStatus *status) {
+    if (status->stopping) return "stopping";
+    return status->storage == STORAGE_OK ? "up"
+                                         : storage_state_name((enum storage_state)status->storage);
 }
 
 /* "3 d", "5 h", "12 min", "40 s" */
@@ -86,14 +113,15 @@ static void add_blanks(struct cli_table *table, size_t count) {
 
 static void add_row(struct cli_table *table, const struct cli_node *node, const NodeStatus *status,
                     const struct cli_share *share) {
+    char address[ADDRESS_DISPLAY_MAX];
     cli_table_printf(table, "%" PRIu64, node->id);
-    cli_table_printf(table, "%s", node->address);
+    cli_table_printf(table, "%s", address_display(node->address, address));
     if (status == NULL || status->cluster_id == 0) {
         cli_table_printf(table, status == NULL ? "down" : "starting");
         add_blanks(table, ARRAY_LEN(header) - 3);
         return;
     }
-    cli_table_printf(table, status->stopping ? "stopping" : "up");
+    cli_table_printf(table, "%s", state_of(status));
     add_duration(table, status->uptime_ms);
     cli_table_printf(table, "%" PRIu64, status->sql_clients);
     cli_table_printf(table, "%zu", share->replicas);
@@ -174,6 +202,7 @@ int cli_status(const struct cli_options *options) {
     struct rpc_context rpc;
     struct cli_nodes cluster = {0};
     struct seen seen = {0};
+    bool has_quorum = false;
     log_init_null(&log);
     arena_init(&seen.arena, 0);
     struct env *env = env_uv_new(&log);
@@ -186,7 +215,9 @@ int cli_status(const struct cli_options *options) {
         printf("the cluster is not formed yet: nodes wait for each other\n");
     } else {
         ask_members(&rpc, &cluster, &seen);
-        print_summary(&cluster, &seen);
+        has_quorum = print_summary(&cluster, &seen);
+        for (size_t i = 0; i < cluster.count; i++)
+            if (seen.status[i]) print_storage_trouble(seen.status[i]);
         print_table(&cluster, &seen);
         putchar('\n');
         if (seen.groups.count > 0) cli_groups_print_table(&seen.groups);
@@ -194,5 +225,5 @@ int cli_status(const struct cli_options *options) {
     arena_deinit(&seen.arena);
     metrics_free(metrics);
     env_uv_free(env);
-    return status == STATUS_OK ? 0 : 1;
+    return has_quorum ? 0 : 1;
 }

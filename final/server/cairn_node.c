@@ -20,6 +20,7 @@
 #include "sql_catalog_store.h"
 #include "sql_digest.h"
 #include "sql_placement.h"
+#include "sql_spill.h"
 #include "sql_sweep.h"
 
 #define GRACE_NS (3 * NS_PER_S)          /* for transactions to end by themselves */
@@ -207,7 +208,11 @@ static struct node_record describe_self(const struct cairn_node *node) {
     struct locality by_address;
     char text[LOCALITY_TEXT_MAX];
     snprintf(self.address, sizeof(self.address), "%s", node->address);
-    snprintf(text, sizeof(text), "host=%.*s", (int)strcspn(node->address, ":"), node->address);
+    const char *port = strrchr(node->address, ':');
+    snprintf(text, sizeof(text), "host=%.*s", port ? (int)(port - node->address) : 0,
+             node->address);
+    for (char *colon; (colon = strchr(text, ':')) != NULL;)
+        *colon = '-'; /* of an IPv6 address: a locality has no colons */
     if (self.locality.host[0] == '\0' && locality_parse(text, &by_address, NULL) == STATUS_OK)
         memcpy(self.locality.host, by_address.host, sizeof(by_address.host));
     return self;
@@ -319,6 +324,7 @@ static void open_sql(struct cairn_node *node) {
                                      .catalog_progress = catalog_progress,
                                      .catalog_progress_arg = node};
     node->sql = sql_server_new(&sql);
+    sql_server_spill(node->sql)->file_limit = node->limits.spill_files;
     pg_server_attach(node->pg, node->sql);
 }
 
@@ -368,13 +374,15 @@ static enum status open_files(struct cairn_node *node, struct error *error) {
                        &node->log, error));
     TRY(feature_check_format(log_store_durable_format(node->log), options->max_feature_level,
                              error));
+    cairn_node_adjust_reserve(node);
     TRY(engine_open(node->env, options->engine, &engine, &node->engine, error));
     node->engine = engine_combining_new(node->engine, options->combined_writes);
     return STATUS_OK;
 }
 
 static void open_pages(struct cairn_node *node) {
-    struct http_server_options http = {.env = node->env, .metrics = node->metrics};
+    struct http_server_options http = {
+        .env = node->env, .metrics = node->metrics, .max_connections = node->limits.http_clients};
     node->http = http_server_new(&http);
     node->pages =
         (struct node_pages){.metrics = node->metrics, .look = cairn_node_look, .arg = node};
@@ -388,10 +396,12 @@ static enum status open_network(struct cairn_node *node, struct error *error) {
     struct port_options port = port_options_default();
     port.host = node->options.host;
     port.port = node->options.port;
+    port.max_strangers = node->limits.unidentified;
     TRY(port_listen(node->env, &port, &node->port, error));
     cairn_node_set_address(node);
     rpc_context_init(&node->rpc, node->env, node->metrics);
     node->rpc.self.feature_level = node->options.max_feature_level;
+    node->rpc.max_clients = node->limits.rpc_clients;
     node->rpc_server = rpc_server_new(&node->rpc);
     struct port_protocol rpc = rpc_server_protocol(node->rpc_server);
     port_add(node->port, &rpc);
@@ -400,8 +410,11 @@ static enum status open_network(struct cairn_node *node, struct error *error) {
                                 .on_call = cairn_node_tell_status,
                                 .arg = node};
     rpc_server_register(node->rpc_server, &status);
-    struct pg_server_options pg = {
-        .env = node->env, .coroutines = node->coroutines, .metrics = node->metrics};
+    struct pg_server_options pg = {.env = node->env,
+                                   .coroutines = node->coroutines,
+                                   .metrics = node->metrics,
+                                   .max_connections = node->limits.sql_clients,
+                                   .max_strangers = node->limits.sql_startups};
     node->pg = pg_server_new(&pg);
     struct port_protocol postgres = pg_server_protocol(node->pg);
     port_add(node->port, &postgres);

@@ -5,6 +5,7 @@
  *
  *   data/log        the write-ahead log of all Raft groups, and who this node is
  *   data/engine     the engine
+ *   data/reserve    disk space for starting on a full disk
  *   data/snapshots  snapshots on their way in */
 #ifndef CAIRN_CAIRN_NODE_H
 #define CAIRN_CAIRN_NODE_H
@@ -42,6 +43,7 @@ struct cairn_node_options {
     size_t cache_bytes;      /* half for the engine's blocks, half for rows; 0: 64 and 32 MiB */
     size_t sql_memory_bytes; /* of all SQL sessions; 0: sql_session.h's default */
     size_t sql_disk_bytes;   /* of their temporary files; likewise */
+    size_t descriptor_limit; /* of the process: a low one lowers the connection limits; 0: none */
     /* What an empty data directory does: one of these two, or it is refused. It founds a cluster,
      * with the nodes at `founders` (its own address may be among them) or alone; or it joins the
      * cluster of any node in `join`. A directory that belongs to a cluster needs neither. */

@@ -40,12 +40,21 @@ enum node_phase {
     NODE_READY_TO_STOP
 };
 
+/* How many file descriptors each use may hold. */
+struct client_limits {
+    size_t sql_clients, rpc_clients, http_clients;
+    size_t sql_startups; /* SQL connections before their startup message */
+    size_t unidentified; /* connections whose protocol is not known yet */
+    uint32_t spill_files;
+};
+
 struct cairn_node {
     struct env *env;
     struct cairn_node_options options;
     char *strings[4 + 2 * RAFT_MAX_VOTERS]; /* the options' */
     char address[MEMBER_ADDRESS_MAX];
     struct node_folders folders;
+    struct client_limits limits;
     uint64_t started_ns;
 
     struct metrics *metrics;
@@ -101,6 +110,13 @@ enum status cairn_node_copy_options(struct cairn_node *node,
                                     struct error *error) MUST_CHECK;
 /* The address that other nodes are told. The port must be open. */
 void cairn_node_set_address(struct cairn_node *node);
+
+/* cairn_node_limits.c. INVALID: the process may open too few files to run a node. */
+enum status cairn_node_set_limits(struct cairn_node *node, struct error *error) MUST_CHECK;
+
+/* cairn_node_reserve.c: refills the reserve, or releases some of it if the disk is full. Call it
+ * after the log is open and before the engine is. Failures are only logged. */
+void cairn_node_adjust_reserve(struct cairn_node *node);
 
 /* cairn_node_look.c; the argument is the node. For node_pages, and for METHOD_NODE_STATUS. */
 const NodeStatus *cairn_node_look(void *arg, struct arena *arena);

@@ -11,6 +11,15 @@ static void look_at_sql(const struct cairn_node *node, NodeStatus *status) {
     status->sql_memory_limit_bytes = memory->limit_bytes;
 }
 
+static void look_at_storage(const struct cairn_node *node, NodeStatus *status,
+                            struct arena *arena) {
+    const struct error *damage = engine_damage(node->engine);
+    if (damage != NULL) status->damage = arena_strdup(arena, damage->message);
+    if (node->replicas != NULL) status->storage = replica_set_storage_state(node->replicas);
+    status->disk_free_bytes = env_disk_free_bytes(node->env, node->options.data_dir);
+    status->knows_disk_free = status->disk_free_bytes != UINT64_MAX;
+}
+
 static void look_at_groups(const struct cairn_node *node, NodeStatus *status, struct arena *arena) {
     if (node->ranges == NULL) return;
     size_t count = ranges_count(node->ranges);
@@ -55,6 +64,7 @@ const NodeStatus *cairn_node_look(void *arg, struct arena *arena) {
     status->stopping = node->phase != NODE_SERVES;
     status->connections = rpc_server_connections(node->rpc_server);
     look_at_sql(node, status);
+    look_at_storage(node, status, arena);
     look_at_groups(node, status, arena);
     look_at_others(node, status, arena);
     return status;

@@ -2,10 +2,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "address.h"
 #include "cairn_node_internal.h"
 #include "mem.h"
 
-static const char *keep(struct cairn_node *node, size_t slot, const char *text) {
+static char *keep(struct cairn_node *node, size_t slot, const char *text) {
     node->strings[slot] = text == NULL ? NULL : mem_strdup(text);
     return node->strings[slot];
 }
@@ -13,7 +14,7 @@ static const char *keep(struct cairn_node *node, size_t slot, const char *text) 
 static const char *const *keep_all(struct cairn_node *node, size_t slot, const char *const *texts,
                                    size_t count) {
     for (size_t i = 0; i < count; i++)
-        keep(node, slot + i, texts[i]);
+        address_canonicalize(keep(node, slot + i, texts[i]));
     return (const char *const *)&node->strings[slot];
 }
 
@@ -25,6 +26,9 @@ static enum status check_addresses(const struct cairn_node_options *options, str
     if (options->founder_count > RAFT_MAX_VOTERS || options->join_count > RAFT_MAX_VOTERS)
         return error_set(error, STATUS_INVALID, "at most %d addresses can be given",
                          RAFT_MAX_VOTERS);
+    if (options->advertise != NULL) TRY(address_parse(options->advertise, host, &port, error));
+    for (size_t i = 0; i < options->founder_count; i++)
+        TRY(address_parse(options->founders[i], host, &port, error));
     for (size_t i = 0; i < options->join_count; i++)
         TRY(address_parse(options->join[i], host, &port, error));
     return STATUS_OK;
@@ -35,11 +39,12 @@ enum status cairn_node_copy_options(struct cairn_node *node,
     TRY(check_addresses(options, error));
     TRY(node_folders_name(options->data_dir, &node->folders, error));
     node->options = *options;
+    TRY(cairn_node_set_limits(node, error));
     if (!options->limits_feature_level) node->options.max_feature_level = FEATURE_LEVEL_MAX;
     node->options.host = keep(node, 0, options->host == NULL ? "127.0.0.1" : options->host);
     node->options.data_dir = keep(node, 1, options->data_dir);
     node->options.engine = keep(node, 2, options->engine == NULL ? "rocksdb" : options->engine);
-    node->options.advertise = keep(node, 3, options->advertise);
+    node->options.advertise = address_canonicalize(keep(node, 3, options->advertise));
     node->options.founders = keep_all(node, 4, options->founders, options->founder_count);
     node->options.join = keep_all(node, 4 + RAFT_MAX_VOTERS, options->join, options->join_count);
     return STATUS_OK;

@@ -4,12 +4,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "address.h"
 #include "cairn_node.h"
 #include "engine.h"
 #include "env_uv.h"
 #include "mem.h"
 #include "node_registry.h"
 #include "placer.h"
+#include "redirect.h"
 
 /* Of the machine's memory, for the engines' caches of all nodes on it. The files that they read lie
  * in the system's cache, too, compressed. */
@@ -113,18 +115,17 @@ static bool parse_duration(const char *text, uint64_t *out_ns) {
     return true;
 }
 
-static size_t host_len(const char *address) { return strcspn(address, ":"); }
-
 /* Nodes of the cluster that share this machine, as far as the flags tell: at least this one. */
 static size_t nodes_here(const struct cairn_node_options *node) {
-    const char *own = node->advertise != NULL ? node->advertise
-                      : node->host != NULL    ? node->host
-                                              : "127.0.0.1";
+    char advertised[RPC_ADDRESS_MAX], host[RPC_ADDRESS_MAX];
+    uint16_t port;
+    const char *own = node->host != NULL ? node->host : "127.0.0.1";
+    if (node->advertise != NULL && address_split(node->advertise, advertised, &port))
+        own = advertised;
     const char *const *others = node->found ? node->founders : node->join;
     size_t count = 0;
     for (size_t i = 0; i < (node->found ? node->founder_count : node->join_count); i++) {
-        size_t len = host_len(others[i]);
-        if (len == host_len(own) && memcmp(others[i], own, len) == 0) count++;
+        if (address_split(others[i], host, &port) && strcmp(host, own) == 0) count++;
     }
     return count > 0 ? count : 1;
 }
@@ -160,7 +161,7 @@ static bool parse_flag(struct flags *flags, int flag, char *value) {
         flags->node.found = true;
         return value == NULL || parse_addresses(value, &flags->founders);
     case 'H':
-        flags->node.host = value;
+        flags->node.host = address_canonicalize(value);
         return true;
     case 'i':
         flags->insecure = true;
@@ -326,6 +327,7 @@ int main(int argc, char **argv) {
     log_init_stderr(&log, flags.level);
     if (flags.node.found) log.node_id = flags.node.node_id; /* else it is only a wish */
     struct process process = {.env = env_uv_new(&log)};
+    flags.node.descriptor_limit = env_uv_descriptor_limit();
     if (cairn_node_start(process.env, &flags.node, &process.node, &error) != STATUS_OK) {
         fprintf(stderr, "cairnd: %s\n", error.message);
         env_uv_free(process.env);

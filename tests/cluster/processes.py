@@ -292,10 +292,10 @@ class Cluster:
         return next((row for row in self.status_table(1) if row["range"] == name), {})
 
     def status_table(self, which):
-        code, text = self.cairn("status")
+        _, text = self.cairn("status")
         table = text.partition("\n\n")[2 * which]
         rows = [[cell.strip() for cell in line.split("|")] for line in table.splitlines() if "|" in line]
-        return [dict(zip(rows[0], row)) for row in rows[1:]] if code == 0 else []
+        return [dict(zip(rows[0], row)) for row in rows[1:]]
 
     def ranges(self):
         """What `cairn range list` says, in the order of keys: [{column: cell}]."""

@@ -112,6 +112,8 @@ void wal_reserve_preamble(struct wal *wal, size_t size_bytes);
  * serves records that cannot wait; the log tries again every second); BUSY above
  * unsynced_max_bytes. Ask before taking work in: wal_append itself does not refuse for these. */
 enum status wal_writable(const struct wal *wal) MUST_CHECK;
+/* Unused bytes of the current segment. They are allocated already, even if the disk is full. */
+uint64_t wal_segment_room(const struct wal *wal);
 
 /* ---- reading and trimming ------------------------------------------------------------------- */
 

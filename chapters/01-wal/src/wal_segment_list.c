@@ -38,6 +38,10 @@ struct wal_segment *wal_segment_of(const struct wal *wal, uint64_t position) {
     return NULL;
 }
 
+uint64_t wal_segment_room(const struct wal *wal) {
+    return wal_segment_limit(wal_current(wal)) - wal->end;
+}
+
 /* ---- the next segment ----------------------------------------------------------------------- */
 
 /* A large record gets a segment with room for it behind the preamble. */

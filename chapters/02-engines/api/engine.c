@@ -74,9 +74,23 @@ enum status engine_flush(struct engine *engine, struct error *error) {
     return engine->ops->flush(engine, error);
 }
 
+/* Returns `status`. `error` may be NULL. */
+static enum status record_damage(struct engine *engine, enum status status,
+                                 const struct error *error) {
+    if (status != STATUS_CORRUPT && status != STATUS_IO) return status;
+    if (engine == NULL || atomic_exchange(&engine->damage.claimed, true)) return status;
+    error_set(&engine->damage.error, status, "%s", error ? error->message : status_text(status));
+    atomic_store(&engine->damage.published, true);
+    return status;
+}
+
+const struct error *engine_damage(const struct engine *engine) {
+    return atomic_load(&engine->damage.published) ? &engine->damage.error : NULL;
+}
+
 enum status engine_get(struct engine *engine, const struct engine_snapshot *snapshot,
                        struct slice key, unsigned flags, struct buf *out, struct error *error) {
-    return engine->ops->get(engine, snapshot, key, flags, out, error);
+    return record_damage(engine, engine->ops->get(engine, snapshot, key, flags, out, error), error);
 }
 
 enum status engine_persisted_get(struct engine *engine, struct slice key, struct buf *out,
@@ -106,6 +120,7 @@ uint64_t engine_size_estimate(struct engine *engine, struct slice start, struct 
 void engine_iterator_init(struct engine_iterator *it, const struct engine_iterator_ops *ops,
                           const struct engine_iterator_options *options) {
     it->ops = ops;
+    it->engine = NULL;
     it->valid = false;
     it->lower = BUF_INIT;
     it->upper = BUF_INIT;
@@ -121,7 +136,10 @@ void engine_iterator_deinit(struct engine_iterator *it) {
 struct engine_iterator *engine_iterator_new(struct engine *engine,
                                             const struct engine_iterator_options *options) {
     static const struct engine_iterator_options everything = {0};
-    return engine->ops->iterator_new(engine, options != NULL ? options : &everything);
+    struct engine_iterator *it =
+        engine->ops->iterator_new(engine, options != NULL ? options : &everything);
+    it->engine = engine;
+    return it;
 }
 
 void engine_iterator_free(struct engine_iterator *it) {
@@ -188,5 +206,5 @@ struct slice engine_iterator_value(const struct engine_iterator *it) {
 }
 
 enum status engine_iterator_status(const struct engine_iterator *it, struct error *error) {
-    return it->ops->status(it, error);
+    return record_damage(it->engine, it->ops->status(it, error), error);
 }

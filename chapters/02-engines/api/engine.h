@@ -164,6 +164,10 @@ struct slice engine_iterator_value(const struct engine_iterator *it);
 enum status engine_iterator_status(const struct engine_iterator *it,
                                    struct error *error) MUST_CHECK;
 
+/* The first CORRUPT or IO error that engine_get or engine_iterator_status has returned, on any
+ * thread; NULL: none. It is kept until the engine is closed. */
+const struct error *engine_damage(const struct engine *engine);
+
 /* ---- upkeep --------------------------------------------------------------------------------- */
 
 /* Makes a store of its own in `dir` (must not exist: EXISTS) with the writes so far; cheap where

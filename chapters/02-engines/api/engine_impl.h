@@ -3,6 +3,8 @@
 #ifndef CAIRN_ENGINE_IMPL_H
 #define CAIRN_ENGINE_IMPL_H
 
+#include <stdatomic.h>
+
 #include "engine.h"
 #include "wal.h"
 
@@ -51,16 +53,24 @@ struct engine_iterator_ops {
     enum status (*status)(const struct engine_iterator *it, struct error *error);
 };
 
+/* For engine_damage. The thread that sets `claimed` fills in `error`, then sets `published`. */
+struct engine_damage {
+    atomic_bool claimed, published;
+    struct error error;
+};
+
 /* Embedded first in each engine's own structs. */
 struct engine {
     const struct engine_ops *ops;
+    struct engine_damage damage; /* zero-filled at first */
 };
 
 struct engine_iterator {
     const struct engine_iterator_ops *ops;
-    bool valid;       /* engine.c's: what ops->valid said after the last move */
-    struct buf lower; /* empty: none */
-    struct buf upper; /* empty: none */
+    struct engine *engine; /* engine.c's: where read errors are recorded; may be NULL */
+    bool valid;            /* engine.c's: what ops->valid said after the last move */
+    struct buf lower;      /* empty: none */
+    struct buf upper;      /* empty: none */
 };
 
 void engine_iterator_init(struct engine_iterator *it, const struct engine_iterator_ops *ops,

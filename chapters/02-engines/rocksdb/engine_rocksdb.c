@@ -23,6 +23,7 @@ enum {
     WRITEBACK_BYTES = 1024 * 1024,
     INFO_LOG_BYTES = 1024 * 1024,
     INFO_LOG_FILES = 2,
+    MANIFEST_PREALLOCATION_BYTES = 64 * 1024, /* the default, 4 MiB, is too much for a full disk */
     INFO_LOG_LEVEL_WARN = 2
 };
 
@@ -439,6 +440,7 @@ static void set_db_options(struct engine_rocksdb *engine, size_t buffer_bytes) {
     rocksdb_options_set_bytes_per_sync(o, WRITEBACK_BYTES);
     /* Otherwise whoever frees the last iterator over old tables deletes them: the loop. */
     rocksdb_options_set_avoid_unnecessary_blocking_io(o, 1);
+    rocksdb_options_set_manifest_preallocation_size(o, MANIFEST_PREALLOCATION_BYTES);
     rocksdb_options_set_max_log_file_size(o, INFO_LOG_BYTES);
     rocksdb_options_set_keep_log_file_num(o, INFO_LOG_FILES);
     rocksdb_options_set_info_log_level(o, INFO_LOG_LEVEL_WARN);

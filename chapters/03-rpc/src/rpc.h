@@ -34,6 +34,7 @@ struct rpc_identity {
     char listen_address[RPC_ADDRESS_MAX]; /* host:port, "" for a client */
     uint32_t protocol_version;
     uint32_t feature_level;
+    bool admin_tool; /* a client that may use the reserved connection slots (rpc_server.h) */
 };
 
 /* One a node; outlives its servers and clients. Fields may be set until the first connection, and
@@ -62,6 +63,7 @@ struct rpc_context {
     size_t max_calls_per_connection; /* in flight; above it BUSY */
     /* Of each kind: strangers (before the handshake), clients (node id 0), nodes. */
     size_t max_connections;        /* RPC_CONNECTIONS_DEFAULT; rpc_server.h, invariant 5 */
+    size_t max_clients;            /* a lower limit for clients alone; 0: none */
     uint64_t handshake_timeout_ns; /* 5 s */
     uint64_t ping_interval_ns;     /* 1 s: a client that heard nothing for so long asks */
     uint64_t silence_timeout_ns;   /* 5 s: a connection that stays silent longer is dead */

@@ -129,6 +129,7 @@ static void send_handshake(struct rpc_link *link) {
     message.listen_address = self->listen_address;
     message.protocol_version = self->protocol_version;
     message.feature_level = self->feature_level;
+    message.admin_tool = self->admin_tool;
     struct buf payload = BUF_INIT;
     rpc_pack(&payload, &message.base);
     stream_write(link->stream, slice_of(FRAME_PREFACE, FRAME_PREFACE_BYTES));
@@ -162,6 +163,7 @@ static bool decode_handshake(struct slice payload, struct rpc_identity *out) {
             .instance_id = message->instance_id,
             .protocol_version = message->protocol_version,
             .feature_level = message->feature_level,
+            .admin_tool = message->admin_tool,
         };
         memcpy(out->listen_address, message->listen_address, strlen(message->listen_address) + 1);
     }

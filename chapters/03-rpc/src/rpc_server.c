@@ -11,6 +11,8 @@
 #include "places.h"
 #include "rpc_link.h"
 
+enum { RESERVED_SLOTS = 8 };
+
 struct rpc_call {
     struct id_node node; /* in connection->calls until answered or orphaned */
     struct connection *connection;
@@ -38,7 +40,7 @@ struct rpc_server {
     size_t method_count, method_capacity;
     struct connection *connections;
     size_t connection_count;
-    struct places strangers, clients, nodes;
+    struct places strangers, clients, nodes, reserved;
     size_t call_count; /* unanswered, of all connections, also of gone ones */
     struct rpc_call *free_calls;
     struct log_limit log_limit;
@@ -313,14 +315,21 @@ static void on_give_up(void *arg) { cut_off(arg, "the peer does not read its ans
 
 /* Invariant 5. Only the newcomer is inside a callback, so the oldest may go at once. */
 static void take_place(struct connection *connection, struct places *places) {
-    size_t limit = connection->server->context->max_connections;
+    const struct rpc_server *server = connection->server;
+    size_t limit = places == &server->reserved ? RESERVED_SLOTS : server->context->max_connections;
     struct place *oldest = places_take(places, &connection->place, limit);
     if (oldest) cut_off(CONTAINER_OF(oldest, struct connection, place), "its place was needed");
 }
 
+static bool has_client_slot(const struct rpc_server *server) {
+    const struct rpc_context *context = server->context;
+    return server->clients.count < context->max_connections &&
+           (context->max_clients == 0 || server->clients.count < context->max_clients);
+}
+
 static enum status admit(void *arg, const struct rpc_identity *peer, struct error *error) {
     const struct rpc_server *server = ((struct connection *)arg)->server;
-    if (peer->node_id || server->clients.count < server->context->max_connections) return STATUS_OK;
+    if (peer->node_id || peer->admin_tool || has_client_slot(server)) return STATUS_OK;
     return error_set(error, STATUS_BUSY, "too many clients: there are %zu", server->clients.count);
 }
 
@@ -328,7 +337,8 @@ static void on_ready(void *arg, const struct rpc_identity *peer) {
     struct connection *connection = arg;
     struct rpc_server *server = connection->server;
     connection->peer = *peer;
-    take_place(connection, peer->node_id ? &server->nodes : &server->clients);
+    struct places *clients = has_client_slot(server) ? &server->clients : &server->reserved;
+    take_place(connection, peer->node_id ? &server->nodes : clients);
 }
 
 static const struct rpc_link_handler link_handler = {on_ready, on_frame, on_close, admit};

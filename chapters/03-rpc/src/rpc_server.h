@@ -14,7 +14,10 @@
  *     output_limit_bytes is cut off.
  *  5. Strangers, clients and nodes each have max_connections places of their own. Among strangers
  *     and among nodes the oldest makes room for the next: a node that comes back is let in although
- *     its old connections look alive. A client that finds no place is told so (BUSY). */
+ *     its old connections look alive. A client that finds no place is told so (BUSY).
+ *
+ * Administration tools (rpc_identity.admin_tool) are never refused. When the clients' places are
+ * taken they use a few reserved slots, where the oldest makes room for the next. */
 #ifndef CAIRN_RPC_SERVER_H
 #define CAIRN_RPC_SERVER_H
 

@@ -3,12 +3,14 @@
  * What members say to each other afterwards is peers.c. */
 #include "cluster.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "mem.h"
+#include "redirect.h"
 
 #define ASK_INTERVAL_NS (200 * NS_PER_MS)
 #define WHAT_TO_DO                                                                                 \
@@ -36,19 +38,9 @@ struct cluster {
 };
 
 enum status address_parse(const char *text, char *host, uint16_t *port, struct error *error) {
-    const char *colon = strrchr(text, ':');
-    char *end = NULL;
-    unsigned long number = colon == NULL ? 0 : strtoul(colon + 1, &end, 10);
-    size_t len = colon == NULL ? 0 : (size_t)(colon - text);
-    if (len == 0 || len >= MEMBER_ADDRESS_MAX || *end != '\0' || number == 0 ||
-        number > UINT16_MAX) {
-        return error_set(error, STATUS_INVALID, "\"%s\" is not an address of the form host:port",
-                         text);
-    }
-    memcpy(host, text, len);
-    host[len] = '\0';
-    *port = (uint16_t)number;
-    return STATUS_OK;
+    static_assert((int)MEMBER_ADDRESS_MAX >= (int)RPC_ADDRESS_MAX, "address_split fills `host`");
+    if (address_split(text, host, port) && !strpbrk(host, "[]")) return STATUS_OK;
+    return error_set(error, STATUS_INVALID, "\"%s\" is not an address of the form host:port", text);
 }
 
 /* ---- identity -------------------------------------------------------------------------------- */

@@ -714,6 +714,14 @@ uint64_t log_store_end(const struct log_store *store) { return wal_end(store->wa
 
 enum status log_store_writable(const struct log_store *store) { return wal_writable(store->wal); }
 
+enum status log_store_reserve_writable(const struct log_store *store) {
+    /* for votes and no-ops, which are never refused */
+    enum { ELECTION_RESERVE_BYTES = 1024 * 1024 };
+    enum status status = wal_writable(store->wal);
+    bool fits = wal_segment_room(store->wal) > ELECTION_RESERVE_BYTES;
+    return status == STATUS_NO_SPACE && fits ? STATUS_OK : status;
+}
+
 uint64_t log_store_size_bytes(const struct log_store *store) {
     return wal_end(store->wal) - wal_start(store->wal);
 }

@@ -161,6 +161,9 @@ uint64_t log_store_synced(const struct log_store *store);
 uint64_t log_store_end(const struct log_store *store);
 /* OK; NO_SPACE: the disk is full; BUSY: too much waits for the disk. Ask before taking work in. */
 enum status log_store_writable(const struct log_store *store) MUST_CHECK;
+/* The same for an entry of a few bytes, which needs no new segment while the current one has ample
+ * room. */
+enum status log_store_reserve_writable(const struct log_store *store) MUST_CHECK;
 /* Bytes of log on disk, for deciding when to flush the engine. */
 uint64_t log_store_size_bytes(const struct log_store *store);
 

@@ -106,10 +106,12 @@ static struct replica *from_base(struct replicator *base) {
 
 /* NO_SPACE, BUSY: an entry of this size may not enter the log. The leader refuses early, and keeps
  * some room for what makes more. A follower takes what its leader took, as long as it can. A few
- * bytes, such as a counter's new value, always fit into the engine's memory. */
+ * bytes, such as a counter's new value, always fit into the engine's memory: the clock needs
+ * them for reads to go on. */
 static enum status has_room(struct replica_set *set, size_t bytes, bool reserve) {
     struct engine *engine = set->options.engine;
-    if (bytes > FEW_BYTES) TRY(reserve ? engine_reserve_writable(engine) : engine_writable(engine));
+    if (bytes <= FEW_BYTES) return log_store_reserve_writable(set->options.log);
+    TRY(reserve ? engine_reserve_writable(engine) : engine_writable(engine));
     return log_store_writable(set->options.log);
 }
 

@@ -124,6 +124,25 @@ void replica_set_hand_over(struct replica_set *set, void (*done)(void *arg), voi
  * wait for it. NOT_LEADER; BUSY: the group is being handed over already. */
 enum status replica_hand_over(struct replica *replica, uint64_t heir) MUST_CHECK;
 
+/* What a node's storage allows. In any state but the first, the node asks others to lead its groups
+ * and declines to take any over. The numbers appear in messages and metrics. */
+enum storage_state {
+    STORAGE_OK,
+    STORAGE_LOW,     /* it accepts writes as a follower, but not as a leader */
+    STORAGE_DAMAGED, /* a read has failed (engine_damage) */
+    STORAGE_FULL     /* it accepts no writes */
+};
+/* The last one that applies. */
+enum storage_state replica_set_storage_state(const struct replica_set *set);
+/* "ok", "low on disk", "damaged", "disk full"; "unknown" for any other number. */
+const char *storage_state_name(enum storage_state state);
+
+/* A follower begins to apply no entry above `index`; 0 lifts the limit. It still stores and
+ * acknowledges entries, so commits do not wait. A leader ignores the limit. */
+void replica_limit_apply(struct replica *replica, uint64_t index);
+/* True unless entries or a snapshot beyond the applied index are on their way into the engine. */
+bool replica_apply_is_idle(const struct replica *replica);
+
 /* ---- groups that come while the node runs (replica_birth.c) ---------------------------------- */
 
 /* The entry that stands for what a new group has from its parent: its log begins behind it. */

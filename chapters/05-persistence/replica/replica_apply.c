@@ -71,10 +71,27 @@ enum status replica_read_applied(const struct replica *replica, bool flushed, ui
 
 /* ---- applying -------------------------------------------------------------------------------- */
 
+static uint64_t within_apply_limit(const struct replica *replica, uint64_t index) {
+    if (replica->apply_limit == 0 || replica->apply_limit >= index) return index;
+    bool follows =
+        raft_status(replica->raft).role != RAFT_LEADER && replica->fate == REPLICA_MEMBER;
+    return follows ? replica->apply_limit : index;
+}
+
 static uint64_t may_apply_to(const struct replica *replica) {
     if (replica->installing) return replica->collected;
     uint64_t persisted = raft_status(replica->raft).persisted;
-    return replica->commit < persisted ? replica->commit : persisted;
+    uint64_t index = replica->commit < persisted ? replica->commit : persisted;
+    return within_apply_limit(replica, index); /* there is one only while replicas are compared */
+}
+
+void replica_limit_apply(struct replica *replica, uint64_t index) {
+    replica->apply_limit = index;
+    replica_note_due(replica);
+}
+
+bool replica_apply_is_idle(const struct replica *replica) {
+    return !replica->installing && replica->collected == replica->applied;
 }
 
 void replica_note_due(struct replica *replica) {

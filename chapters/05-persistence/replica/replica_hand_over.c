@@ -1,5 +1,5 @@
-/* replica_hand_over.c - a node gives leaderships away: all when it is about to stop or has no room
- * on its disk, one when it is asked to.
+/* replica_hand_over.c - a node gives leaderships away: all when it is about to stop or its disk is
+ * full or damaged, one when it is asked to.
  *
  * If it just stopped, the others would notice only when their patience ends, and nobody writes for
  * that long. If it led with a full disk, nobody would write at all, though the others have room. */
@@ -76,11 +76,43 @@ enum status replica_hand_over(struct replica *replica, uint64_t heir) {
     return replica_step(replica, &event, NULL);
 }
 
-/* ---- a full disk ---------------------------------------------------------------------------- */
+/* ---- a full or damaged disk ----------------------------------------------------------------- */
+
+enum storage_state replica_set_storage_state(const struct replica_set *set) {
+    struct engine *engine = set->options.engine;
+    if (set->engine_full || engine_reserve_writable(engine) != STATUS_OK ||
+        log_store_writable(set->options.log) == STATUS_NO_SPACE)
+        return STORAGE_FULL;
+    if (engine_damage(engine) != NULL) return STORAGE_DAMAGED;
+    return engine_writable(engine) == STATUS_OK ? STORAGE_OK : STORAGE_LOW;
+}
+
+const char *storage_state_name(enum storage_state state) {
+    static const char *const names[] = {[STORAGE_OK] = "ok",
+                                        [STORAGE_LOW] = "low on disk",
+                                        [STORAGE_DAMAGED] = "damaged",
+                                        [STORAGE_FULL] = "disk full"};
+    return (size_t)state < ARRAY_LEN(names) ? names[state] : "unknown";
+}
 
 bool replica_set_can_lead(const struct replica_set *set) {
-    return !set->engine_full && engine_writable(set->options.engine) == STATUS_OK &&
-           log_store_writable(set->options.log) != STATUS_NO_SPACE;
+    return replica_set_storage_state(set) == STORAGE_OK;
+}
+
+static void log_storage_change(struct replica_set *set, enum storage_state state) {
+    struct log *log = env_log(set->env);
+    if (state == set->logged_storage) return;
+    set->logged_storage = state;
+    if (state == STORAGE_OK)
+        log_info(log, "replica", "the disk has room again");
+    else if (state == STORAGE_DAMAGED)
+        log_error(log, "replica",
+                  "storage is damaged: this node stops leading; run cairn check, then replace the "
+                  "node error=\"%s\"",
+                  engine_damage(set->options.engine)->message);
+    else
+        log_warn(log, "replica", "%s: this node stops %s", storage_state_name(state),
+                 state == STORAGE_FULL ? "storing writes" : "leading");
 }
 
 /* Nobody tells whether the others have room: one after the other is asked, and who has none
@@ -95,9 +127,19 @@ static uint64_t next_heir(const struct replica *replica, uint64_t tries) {
     return 0;
 }
 
+static bool leads_any_group(const struct replica_set *set) {
+    for (const struct replica *replica = set->replicas; replica != NULL; replica = replica->next)
+        if (raft_status(replica->raft).role == RAFT_LEADER) return true;
+    return false;
+}
+
+/* Such a node still stands for election, because it may have the only complete log. If it wins, it
+ * brings a follower up to date and hands over. */
 void replica_set_give_way(struct replica_set *set) {
     uint64_t now_ns = env_now_ns(set->env);
-    if (replica_set_can_lead(set)) {
+    enum storage_state state = replica_set_storage_state(set);
+    log_storage_change(set, state);
+    if (state == STORAGE_OK || !leads_any_group(set)) {
         set->give_way_tries = 0;
         return;
     }
@@ -109,9 +151,9 @@ void replica_set_give_way(struct replica_set *set) {
                                    .node = next_heir(replica, set->give_way_tries)};
         if (event.node != 0 && replica_step(replica, &event, NULL) == STATUS_OK) given++;
     }
+    if (given == 0) return;
     uint64_t tries = set->give_way_tries++;
     set->give_way_due_ns = now_ns + (GIVE_WAY_PAUSE_NS << (tries < 6 ? tries : 6));
-    if (given > 0)
-        log_warn(env_log(set->env), "replica",
-                 "the disk is full: asks others to lead groups=%" PRIu64, given);
+    log_warn(env_log(set->env), "replica", "the disk is %s: asks others to lead groups=%" PRIu64,
+             state == STORAGE_DAMAGED ? "damaged" : "full", given);
 }

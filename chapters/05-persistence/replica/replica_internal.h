@@ -136,7 +136,8 @@ struct replica {
     uint64_t applied, applied_term;     /* what the engine holds */
     uint64_t collected, collected_term; /* and the turn's batch, which may wait for the engine */
     uint64_t commit;
-    bool leads; /* announced to the state machine */
+    uint64_t apply_limit; /* see replica_limit_apply */
+    bool leads;           /* announced to the state machine */
     uint64_t leads_term;
 
     struct proposal *proposals, **proposals_tail; /* by index */
@@ -202,6 +203,7 @@ struct replica_set {
     uint64_t watched_log_end; /* at the last look for garbage */
 
     uint64_t give_way_tries, give_way_due_ns; /* since the disk is full; see replica_set_give_way */
+    enum storage_state logged_storage;
     void (*handed_over)(void *arg); /* told when no group is being handed over; NULL: nobody */
     void *handed_over_arg;
 
@@ -287,9 +289,9 @@ void replica_step_down(struct replica *replica);
 /* replica_hand_over.c */
 /* End of TURN_RAFT. */
 void replica_note_handed_over(struct replica_set *set);
-/* There is room on the disk for what a leader takes in. */
+/* The storage is undamaged and has room for what a leader takes in. */
 bool replica_set_can_lead(const struct replica_set *set);
-/* Every second: a node without room asks others to lead what it leads. */
+/* Every second: a node that cannot lead asks others to lead what it leads. */
 void replica_set_give_way(struct replica_set *set);
 
 /* replica_sleep.c */

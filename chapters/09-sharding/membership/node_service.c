@@ -99,6 +99,10 @@ static void summarize(struct inquiry *inquiry, const struct census *census,
     all->nodes = ARENA_ARRAY(&inquiry->arena, Cairn__NodeSummary *, inquiry->row_count);
     for (; all->n_nodes < inquiry->row_count; all->n_nodes++)
         all->nodes[all->n_nodes] = summarize_node(inquiry, &inquiry->rows[all->n_nodes]);
+    for (size_t i = 0; i < census->node_count; i++) {
+        Cairn__NodeSummary *node = find_summary(all, census->nodes[i].id);
+        if (node) node->storage = census->nodes[i].storage;
+    }
     for (size_t i = 0; i < census->range_count; i++)
         count_range(all, census->ranges[i]);
     for (size_t i = 0; census->clock && i < census->clock->replica_count; i++) {

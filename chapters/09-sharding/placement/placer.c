@@ -132,6 +132,12 @@ static bool has_answered(const struct census *census, uint64_t node_id) {
     return false;
 }
 
+static bool has_storage_trouble(const struct census *census, uint64_t node_id) {
+    for (size_t i = 0; i < census->node_count; i++)
+        if (census->nodes[i].id == node_id) return census->nodes[i].storage != STORAGE_OK;
+    return false;
+}
+
 static void tell_of_nodes(struct placer *placer, const struct census *census) {
     size_t count;
     const struct node_row *rows = node_roster_rows(placer->options.roster, &count);
@@ -141,6 +147,9 @@ static void tell_of_nodes(struct placer *placer, const struct census *census) {
         /* Gossip takes seconds to notice. */
         if (nodes[i].alive && !has_answered(census, nodes[i].id))
             nodes[i].alive = placer->saw_all = false;
+        /* It would decline every leadership, and each attempt stalls the range's writes. */
+        if (nodes[i].standing == NODE_ACTIVE && has_storage_trouble(census, nodes[i].id))
+            nodes[i].standing = NODE_DRAINING;
     }
     placer->input.nodes = nodes;
     placer->input.node_count = count;

@@ -123,6 +123,7 @@ static enum status merge_report(struct range_census *census, const Cairn__RangeR
 static enum status merge_page(struct interview *interview, const Cairn__RangeReports *page) {
     if (!page || page->n_reports > RANGE_REPORTS_PER_PAGE) return STATUS_INVALID;
     if (++interview->pages > PAGES_PER_NODE) return STATUS_TOO_LARGE;
+    interview->node->storage = (enum storage_state)page->storage;
     if (page->clock) TRY(merge_report(interview->census, page->clock));
     for (size_t i = 0; i < page->n_reports; i++) {
         TRY(merge_report(interview->census, page->reports[i]));

@@ -50,6 +50,7 @@ struct census_node {
     uint64_t id;
     enum status status; /* OK: it has told all; else why not (UNAVAILABLE, DEADLINE, TOO_LARGE) */
     size_t held;        /* ranges that it has reported, whether or not they still count it in */
+    enum storage_state storage;
 };
 
 struct census {

@@ -1,8 +1,10 @@
 /* range_report.c - see the header. */
 #include "range_report.h"
 
+#include "feature_level.h"
 #include "mem.h"
 #include "range_splitter.h"
+#include "ranges_internal.h"
 
 static void add_followers(Cairn__RangeReport *report, const struct replica *replica,
                           uint64_t last_index, struct arena *arena) {
@@ -85,5 +87,8 @@ Cairn__RangeReports *range_reports_make(const struct range_service *service,
     }
     const struct replica *clock = ranges_find_replica(service->ranges, RANGE_ID_CLOCK);
     if (wish->after == 0 && clock) page->clock = report_clock(clock, arena);
+    const struct ranges_options *options = &service->ranges->options;
+    if (feature_enabled(log_store_features(options->log), FEATURE_LEVEL_1))
+        page->storage = replica_set_storage_state(options->replicas);
     return page;
 }

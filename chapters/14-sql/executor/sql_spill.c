@@ -54,8 +54,10 @@ void sql_spill_space_init(struct sql_spill_space *space, struct env *env, const 
                           uint64_t limit_bytes) {
     struct error error;
     struct buf path = BUF_INIT;
-    *space = (struct sql_spill_space){
-        .env = env, .limit_bytes = limit_bytes > 0 ? limit_bytes : DEFAULT_LIMIT_BYTES};
+    *space = (struct sql_spill_space){.env = env,
+                                      .file_limit = SQL_SPILL_FILES_MAX,
+                                      .limit_bytes =
+                                          limit_bytes > 0 ? limit_bytes : DEFAULT_LIMIT_BYTES};
     if (!dir) return;
     buf_printf(&path, "%s/spill", dir);
     buf_append_byte(&path, 0);
@@ -84,7 +86,7 @@ static struct sql_spill_file *file_new(const struct budget *memory) {
 static enum status open_file(struct sql_spill *spill, struct sql_error *error) {
     struct sql_spill_space *space = spill->space;
     struct error lower;
-    if (space->file_count == SQL_SPILL_FILES_MAX)
+    if (space->file_count >= space->file_limit)
         return sql_error_set(error, SQLSTATE_CONFIGURATION_LIMIT_EXCEEDED,
                              "too many statements and cursors hold temporary files");
     enum status status =

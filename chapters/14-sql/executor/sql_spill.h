@@ -27,7 +27,8 @@ struct sql_spill_space {
     struct env *env;
     char *dir, *path; /* NULL: nothing may spill */
     uint64_t limit_bytes, used_bytes;
-    uint32_t file_count;
+    /* the limit is SQL_SPILL_FILES_MAX unless the owner lowers it */
+    uint32_t file_count, file_limit;
 };
 
 /* Copies `dir`, which may be NULL. limit_bytes 0: 16 GiB. */

@@ -70,6 +70,7 @@ static void put_node(struct buf *out, const struct cluster_picture *picture,
     put_string(out, "version", node->record.version);
     put_truth(out, "answered", node->answered);
     put_string(out, "health", node_health_name(node->health));
+    if (node->storage != STORAGE_OK) put_string(out, "storage", storage_state_name(node->storage));
     put_string(out, "standing", node_standing_name(node->standing));
     put_number_or_null(out, "uptime_ms", node->answered && started_ns > 0, uptime_ns / NS_PER_MS);
     put_number(out, "cpu_percent", node->record.load.cpu_percent);

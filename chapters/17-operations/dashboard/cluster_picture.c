@@ -30,7 +30,7 @@ const struct census_range *picture_find_range(const struct cluster_picture *pict
 bool picture_replica_is_up(const struct cluster_picture *picture,
                            const struct census_replica *replica) {
     const struct picture_node *node = picture_find_node(picture, replica->node_id);
-    return node ? node->answered : replica->active;
+    return node ? node->answered && node->storage <= STORAGE_LOW : replica->active;
 }
 
 size_t picture_wanted_voters(const struct cluster_picture *picture,

@@ -69,8 +69,10 @@ static void write_part(void *arg) {
 static void on_census(void *arg, const struct census *census) {
     struct dashboard *dashboard = arg;
     struct look *look = &dashboard->next;
-    for (size_t i = 0; i < census->node_count; i++)
+    for (size_t i = 0; i < census->node_count; i++) {
         look->nodes[i].answered = census->nodes[i].status == STATUS_OK;
+        look->nodes[i].storage = census->nodes[i].storage;
+    }
     look->picture = (struct cluster_picture){.node_id = dashboard->sources.node_id,
                                              .wall_ns = env_wall_ns(dashboard->env),
                                              .nodes = look->nodes,

@@ -1,4 +1,4 @@
-/* node_pages.c - the pages /health and /metrics (node_pages.h). */
+/* node_pages.c - the pages /ready, /health and /metrics (node_pages.h). */
 #include "node_pages.h"
 
 #include <inttypes.h>
@@ -63,16 +63,32 @@ const char *node_trouble(const NodeStatus *status, struct arena *arena) {
     return NULL;
 }
 
+static const char *health_trouble(const NodeStatus *status, struct arena *arena) {
+    if (status->storage == STORAGE_FULL) return "the disk is full";
+    if (status->storage == STORAGE_DAMAGED) return "the storage is damaged";
+    if (status->storage == STORAGE_LOW) return "the disk is nearly full";
+    return node_trouble(status, arena);
+}
+
 /* As etcd says it. */
-static unsigned write_health(void *arg, struct buf *body) {
-    const struct node_pages *pages = arg;
+static unsigned write_verdict(const struct node_pages *pages,
+                              const char *(*find_trouble)(const NodeStatus *, struct arena *),
+                              struct buf *body) {
     struct arena arena;
     arena_init(&arena, 0);
-    const char *trouble = node_trouble(pages->look(pages->arg, &arena), &arena);
+    const char *trouble = find_trouble(pages->look(pages->arg, &arena), &arena);
     buf_printf(body, "{\"health\":\"%s\",\"reason\":\"%s\"}\n", trouble ? "false" : "true",
                trouble ? trouble : "");
     arena_deinit(&arena);
     return trouble ? 503 : 200;
+}
+
+static unsigned write_ready(void *arg, struct buf *body) {
+    return write_verdict(arg, node_trouble, body);
+}
+
+static unsigned write_health(void *arg, struct buf *body) {
+    return write_verdict(arg, health_trouble, body);
 }
 
 /* ---- /metrics ------------------------------------------------------------------------------- */
@@ -154,13 +170,22 @@ static void put_sql(const NodeStatus *status, struct buf *out) {
               status->sql_memory_limit_bytes);
 }
 
+static void put_storage(const NodeStatus *status, struct buf *out) {
+    put_gauge(out, "cairn_disk_free_bytes", "Free space on the disk of the data directory.",
+              status->disk_free_bytes);
+    put_gauge(out, "cairn_storage_state", "0: ok, 1: low on disk, 2: damaged, 3: disk full.",
+              status->storage);
+}
+
 void node_gauges(const NodeStatus *status, struct arena *arena, struct buf *out) {
-    put_gauge(out, "cairn_healthy", "What /health says: 1 while clients can be served here.",
-              node_trouble(status, arena) == NULL);
+    put_gauge(out, "cairn_healthy",
+              "What /health says: 1 while the node serves and its storage is sound.",
+              health_trouble(status, arena) == NULL);
     put_gauge(out, "cairn_uptime_seconds", "Since the node was started.", status->uptime_ms / 1000);
     put_gauge(out, "cairn_wal_size_bytes", "The log's segments on the disk.", status->log_bytes);
     put_gauge(out, "cairn_rpc_connections", "Connections of nodes and tools that are open.",
               status->connections);
+    if (status->knows_disk_free) put_storage(status, out);
     if (status->sql_memory_limit_bytes > 0) put_sql(status, out);
     put_groups(status, arena, out);
 }
@@ -176,6 +201,8 @@ static unsigned write_metrics(void *arg, struct buf *body) {
 }
 
 void node_pages_add(struct http_server *server, struct node_pages *pages) {
+    http_server_add(server,
+                    &(struct http_page){"/ready", "application/json", write_ready, pages, NULL});
     http_server_add(server,
                     &(struct http_page){"/health", "application/json", write_health, pages, NULL});
     http_server_add(server, &(struct http_page){"/metrics", "text/plain; version=0.0.4",

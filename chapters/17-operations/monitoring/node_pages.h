@@ -1,10 +1,12 @@
 /* node_pages.h - what a node says of itself to those who run it.
  *
- *   GET /health    200 while clients can be served here, else 503 and why: for load balancers
+ *   GET /ready     200 while clients can be served here, else 503 and why: for load balancers
+ *   GET /health    the same, but 503 also while the disk is full, nearly full or damaged: for
+ *                  alerts
  *   GET /metrics   everything that is counted or measured, in Prometheus's text format 0.0.4
  *
- * Both are made of the same NodeStatus (node_status.proto) that `cairn status` asks for, so that
- * all three tell the same story. */
+ * All are made of the same NodeStatus (node_status.proto) that `cairn status` asks for, so that
+ * they tell the same story. */
 #ifndef CAIRN_NODE_PAGES_H
 #define CAIRN_NODE_PAGES_H
 

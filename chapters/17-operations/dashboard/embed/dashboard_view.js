@@ -125,7 +125,7 @@ const view = (() => {
     const height = Math.ceil(node.replicas / mostReplicas * Math.min(STONES, mostReplicas));
     card.querySelectorAll(".stone").forEach((stone, level) =>
       stone.classList.toggle("laid", level < height));
-    card.classList.toggle("down", !node.answered);
+    card.classList.toggle("down", !node.answered || Boolean(node.storage));
     card.querySelector(".badges").replaceChildren(
       el("span.badge.health", words.health(node),
          node.uptime_ms !== null && ` ${words.duration(node.uptime_ms)}`),

@@ -29,7 +29,7 @@ const words = {
   // ---- nodes ----
 
   health(node) {
-    if (node.answered) return "up";
+    if (node.answered) return node.storage ?? "up";
     return { dead: "down", suspect: "suspected" }[node.health] ?? "silent";
   },
 
@@ -84,6 +84,9 @@ const words = {
     ranges("bad", "leaderless", "has no leader", "have no leader");
     ranges("poor", "under_replicated", "is short of replicas", "are short of replicas");
     nodes("poor", (node) => !node.answered, "not answering");
+    nodes("poor", (node) => node.storage === "damaged", "damaged");
+    nodes("poor", (node) => node.storage === "disk full", "out of disk space");
+    nodes("poor", (node) => node.storage === "low on disk", "low on disk space");
     ranges("busy", "moving", "is on the move", "are on the move");
     nodes("busy", (node) => node.standing === "draining", "draining");
     nodes("busy", (node) => node.standing === "leaving", "leaving");
