@@ -50,8 +50,15 @@ const struct cli_command cli_commands[] = {
      "  -c SQL        run these statements and exit\n" CONNECT_FLAGS},
 
     {"status", NULL, "", cli_status, "Show the health of the cluster",
-     "Reports nodes that are down or lagging, and how many more failures can be tolerated.\n",
+     "Reports nodes that are down or lagging, and how many more failures can be tolerated.\n"
+     "The exit status is 1 if some range has no quorum of nodes that can write.\n",
      CONNECT_FLAGS},
+    {"check", NULL, "", cli_check, "Verify replicas and indexes",
+     "Compares the replicas of each range, and each index with its table, while the cluster\n"
+     "serves. It changes nothing. The exit status is 1 for a difference or damage, and 3 if\n"
+     "something could not be checked.\n",
+     CONNECT_FLAGS
+     "  --wait=S      seconds to retry a range or index that is busy (default: 60)\n"},
 
     {"node", "list", "", cli_node_list, "List the nodes with their state and replicas", "",
      CONNECT_FLAGS},

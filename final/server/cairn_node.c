@@ -16,8 +16,10 @@
 #include "engine_combining.h"
 #include "mem.h"
 #include "mvcc.h"
+#include "range_checksum.h"
 #include "row_cache.h"
 #include "sql_catalog_store.h"
+#include "sql_check_service.h"
 #include "sql_digest.h"
 #include "sql_placement.h"
 #include "sql_spill.h"
@@ -200,6 +202,7 @@ static void open_splits(struct cairn_node *node) {
     node->merger = range_merger_new(node->ranges, node->router, node->peers, node->rpc_server);
     node->range_service = (struct range_service){.ranges = node->ranges, .kv = node->router};
     range_service_register(&node->range_service, node->rpc_server);
+    node->checksums = checksum_service_new(node->ranges, node->rpc_server);
 }
 
 static struct node_record describe_self(const struct cairn_node *node) {
@@ -325,6 +328,7 @@ static void open_sql(struct cairn_node *node) {
                                      .catalog_progress_arg = node};
     node->sql = sql_server_new(&sql);
     sql_server_spill(node->sql)->file_limit = node->limits.spill_files;
+    node->index_checks = sql_check_service_new(node->sql, node->rpc_server);
     pg_server_attach(node->pg, node->sql);
 }
 
@@ -617,6 +621,7 @@ static void end_port(struct cairn_node *node) {
 static void end_ranges(struct cairn_node *node) {
     tell_step(node, __func__);
     ranges_free(node->ranges);
+    checksum_service_free(node->checksums);
     row_cache_free(node->parts.row_cache);
 }
 
@@ -634,6 +639,7 @@ static void end_router(struct cairn_node *node) {
 
 static void end_sql(struct cairn_node *node) {
     tell_step(node, __func__);
+    sql_check_service_free(node->index_checks);
     sql_server_free(node->sql);
 }
 

@@ -92,10 +92,12 @@ struct cairn_node {
     struct range_publisher *publisher;
     struct range_janitor *janitor;
     struct range_merger *merger;
+    struct checksum_service *checksums;
     struct node_service *node_service;
     struct placer *placer; /* NULL also when replicas are placed by hand */
     struct txn_manager *txns;
     struct sql_server *sql;
+    struct sql_check_service *index_checks;
     struct pg_server *pg;
 
     enum node_phase phase;

@@ -172,6 +172,59 @@ void chaos_lose_disk(struct chaos *chaos) {
     chaos->lost_disks++;
 }
 
+/* ---- damaged blocks ------------------------------------------------------------------------- */
+
+void chaos_use_sstables(struct chaos *chaos) {
+    for (uint64_t node = 1; node <= NODES; node++) {
+        chaos->cluster.options[node].engine = "lsm";
+        chaos->cluster.options[node].cache_bytes = 4096;
+    }
+}
+
+struct sstable_search {
+    struct env *env;
+    char *dir;
+    struct file *largest;
+    uint64_t size_bytes;
+};
+
+static void keep_largest_sstable(void *arg, const char *name) {
+    struct sstable_search *search = arg;
+    struct file *file;
+    uint64_t size_bytes;
+    if (!strstr(name, ".sst")) return;
+    char *path = mem_printf("%s/%s", search->dir, name);
+    assert_status(STATUS_OK, env_file_open(search->env, path, FILE_READ_WRITE, &file, NULL));
+    assert_status(STATUS_OK, file_size(file, &size_bytes, NULL));
+    mem_free(path);
+    if (size_bytes <= search->size_bytes) {
+        file_close(file);
+        return;
+    }
+    if (search->largest) file_close(search->largest);
+    search->largest = file;
+    search->size_bytes = size_bytes;
+}
+
+void chaos_damage_block(struct chaos *chaos, uint64_t machine) {
+    struct sstable_search search = {
+        .env = sim_env(chaos->cluster.sim, machine),
+        .dir = mem_printf("%s/engine", chaos->cluster.options[machine].data_dir)};
+    assert_status(STATUS_OK,
+                  env_dir_list(search.env, search.dir, keep_largest_sstable, &search, NULL));
+    if (!search.largest) fail_msg("machine %" PRIu64 " has no SSTable to damage", machine);
+    /* The middle of the file holds data blocks; the index and the filter are read only once. */
+    uint64_t offset = prng_between(dice(chaos), search.size_bytes / 4, search.size_bytes / 4 * 3);
+    uint8_t byte;
+    size_t read;
+    assert_status(STATUS_OK, file_read_at(search.largest, offset, &byte, 1, &read, NULL));
+    byte ^= (uint8_t)(1U << prng_below(dice(chaos), 8));
+    assert_status(STATUS_OK, file_write_at(search.largest, offset, slice_of(&byte, 1), NULL));
+    assert_status(STATUS_OK, file_sync(search.largest, NULL));
+    file_close(search.largest);
+    mem_free(search.dir);
+}
+
 /* ---- seeds ---------------------------------------------------------------------------------- */
 
 /* Small logs, so that they are compacted and followers need snapshots; old versions that go at

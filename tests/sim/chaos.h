@@ -33,6 +33,11 @@ void chaos_move(struct chaos *chaos);
 void chaos_merge(struct chaos *chaos);
 /* A machine crashes, and has an empty disk from then on. Once only: no more can a range bear. */
 void chaos_lose_disk(struct chaos *chaos);
+/* Before the cluster is formed: nodes keep their data in SSTables, with next to no cache. */
+void chaos_use_sstables(struct chaos *chaos);
+/* The fault "damaged block": flips a bit in the largest SSTable of a machine that is up. It needs
+ * chaos_use_sstables. Afterwards the node may stop by itself. */
+void chaos_damage_block(struct chaos *chaos, uint64_t machine);
 void chaos_restart_all(struct chaos *chaos);
 /* No node has ended by itself, and the invariants hold. */
 void chaos_check_alive(struct chaos *chaos);

@@ -94,6 +94,7 @@ enum status range_open(struct ranges *ranges, const struct range_descriptor *des
     range_commands_register(held);
     node_commands_register(held);
     range_measure_register(held);
+    range_checksum_register(held);
     store_set_owner(range->store, &range_owner, held);
     range_enter_phase(held);
     TRY(open_replica(ranges, range, error));

@@ -1,0 +1,39 @@
+/* range_checksum.h - checksums of a range's replicas, all taken at the same log index.
+ *
+ * A client drives three steps (range_checksum.proto):
+ *
+ *  1. METHOD_CHECKSUM_PAUSE to every replica. Followers stop applying entries, so that none passes
+ *     the index before it is chosen. They still store entries, and commits go on.
+ *  2. METHOD_CHECKSUM with index 0 to the leader. It takes a snapshot of the engine and replies
+ *     with its applied index.
+ *  3. METHOD_CHECKSUM with that index to every replica, until each is `done`. A follower applies up
+ *     to the index, takes a snapshot and resumes. The snapshots are read on LANE_SCAN.
+ *
+ * Nothing is written, so this works on a full disk and at every feature level.
+ *
+ * Invariants
+ *  1. No transaction is undecided at the index. Otherwise a present or former leader might have
+ *     applied its writes ahead of the log (store_early.c).
+ *  2. A pause ends by itself if the client goes away.
+ *  3. A node works on one checksum at a time.
+ *
+ * Errors: CORRUPT or IO, the replica cannot be read; DEADLINE, it did not reach the index; INVALID.
+ * After any other, begin again at step 1. On the loop; nothing suspends. */
+#ifndef CAIRN_RANGE_CHECKSUM_H
+#define CAIRN_RANGE_CHECKSUM_H
+
+#include "range_checksum.pb-c.h"
+#include "ranges.h"
+#include "rpc_server.h"
+
+/* Never reused. */
+enum { METHOD_CHECKSUM_PAUSE = 0x0950, METHOD_CHECKSUM = 0x0951 };
+enum { RANGE_QUIESCE = 0x950 }; /* a command that a node gives only to its own stores */
+
+struct checksum_service;
+
+struct checksum_service *checksum_service_new(struct ranges *ranges, struct rpc_server *server);
+/* After ranges_free and before the engine is closed, with the lanes settled. NULL is fine. */
+void checksum_service_free(struct checksum_service *service);
+
+#endif

@@ -1,0 +1,146 @@
+/* sql_check_service.c - runs each call in a read-only transaction of its own. */
+#include "sql_check_service.h"
+
+#include "co.h"
+#include "mem.h"
+#include "sql_check.h"
+#include "sql_session_internal.h"
+
+enum { CALL_MEMORY_BYTES = 256 * 1024 * 1024, REQUEST_BYTES_MAX = 2 * TXN_MAX_KEY_BYTES };
+#define CALL_LIMIT_NS (20 * NS_PER_S)
+
+/* Replies to the call if it returns OK. */
+typedef enum status (*check_handler)(struct sql_check_service *service,
+                                     struct sql_catalog_view *catalog, struct arena *arena,
+                                     struct sql_error *error);
+
+struct sql_check_service {
+    struct sql_server *sql;
+    struct co *co; /* NULL: no call is under way */
+    struct rpc_call *call;
+    struct buf payload;
+    check_handler handler;
+};
+
+static void add_indexes(Cairn__CheckedIndexes *list, const struct sql_table *table,
+                        struct arena *arena) {
+    for (uint32_t i = 1; i < table->index_count; i++) {
+        if (table->indexes[i].state != SQL_PUBLIC) continue;
+        Cairn__CheckedIndex *index = ARENA_NEW(arena, Cairn__CheckedIndex);
+        cairn__checked_index__init(index);
+        index->table_id = table->id;
+        index->index_id = table->indexes[i].id;
+        index->table_name = arena_printf(arena, "%s.%s", table->schema, table->name);
+        index->index_name = arena_strdup(arena, table->indexes[i].name);
+        ARENA_GROW(arena, list->indexes, list->n_indexes);
+        list->indexes[list->n_indexes++] = index;
+    }
+}
+
+static enum status list_indexes(struct sql_check_service *service, struct sql_catalog_view *catalog,
+                                struct arena *arena, struct sql_error *error) {
+    Cairn__CheckedIndexes list = CAIRN__CHECKED_INDEXES__INIT;
+    struct sql_catalog_tables tables;
+    TRY(sql_catalog_read_all(catalog, arena, &tables, error));
+    for (size_t i = 0; i < tables.count; i++)
+        add_indexes(&list, tables.items[i], arena);
+    rpc_reply_message(service->call, &list.base);
+    return STATUS_OK;
+}
+
+static enum status check_page(struct sql_check_service *service, struct sql_catalog_view *catalog,
+                              struct arena *arena, struct sql_error *error) {
+    const Cairn__IndexCheckRequest *request = (Cairn__IndexCheckRequest *)rpc_unpack(
+        &cairn__index_check_request__descriptor, buf_slice(&service->payload), arena);
+    if (!request || request->limit == 0 || request->limit > SQL_CHECK_PAGE_MAX)
+        return sql_error_from_status(error, STATUS_INVALID);
+    struct sql_check_page page = {.index_id = request->index_id,
+                                  .scans_index = request->scans_index,
+                                  .start = rpc_slice(request->start),
+                                  .limit = request->limit};
+    const struct sql_table *table;
+    TRY(sql_catalog_view_read_id(catalog, request->table_id, &table, error));
+    TRY(sql_check_page(catalog->txn, table, &page, arena, error));
+    Cairn__IndexCheckReply reply = CAIRN__INDEX_CHECK_REPLY__INIT;
+    reply.scanned = page.scanned;
+    reply.mismatches = page.mismatches;
+    reply.first_mismatch = rpc_bytes(page.first_mismatch);
+    reply.next = rpc_bytes(page.next);
+    rpc_reply_message(service->call, &reply.base);
+    return STATUS_OK;
+}
+
+static void refuse(struct rpc_call *call, enum status status, const char *reason) {
+    struct error error;
+    error_set(&error, status, "%s", reason);
+    rpc_reply_error(call, &error);
+}
+
+static void run_call(void *arg) {
+    struct sql_check_service *service = arg;
+    struct sql_server *sql = service->sql;
+    struct request request = request_init(env_deadline_ns(sql->options.env, CALL_LIMIT_NS));
+    request.priority = PRIORITY_LOW;
+    struct txn *txn = txn_begin(sql->options.txns, &request);
+    struct sql_catalog_pins pins = {0};
+    struct sql_catalog_view catalog;
+    struct sql_error error = {0};
+    struct budget memory;
+    struct arena arena;
+    budget_init(&memory, "index check", CALL_MEMORY_BYTES, &sql->memory);
+    arena_init_from(&arena, &memory);
+    sql_catalog_view_init(&catalog, sql->catalog);
+    sql_catalog_view_begin(&catalog, txn);
+    catalog.pins = &pins;
+
+    enum status status = service->handler(service, &catalog, &arena, &error);
+    if (status != STATUS_OK) refuse(service->call, status, error.message);
+
+    sql_catalog_view_end(&catalog);
+    sql_catalog_pins_release(&pins);
+    txn_free(txn);
+    arena_deinit(&arena);
+    budget_deinit(&memory);
+    service->co = NULL;
+}
+
+static void start_call(struct sql_check_service *service, struct rpc_call *call,
+                       struct slice payload, check_handler handler) {
+    if (payload.len > REQUEST_BYTES_MAX) {
+        refuse(call, STATUS_INVALID, "malformed index check request");
+    } else if (service->co || co_spawn(service->sql->options.coroutines, run_call, service,
+                                       &service->co) != STATUS_OK) {
+        refuse(call, STATUS_BUSY, "the node is checking another index");
+    } else {
+        service->call = call;
+        service->handler = handler;
+        buf_clear(&service->payload);
+        buf_append_slice(&service->payload, payload);
+    }
+}
+
+static void on_list(void *arg, struct rpc_call *call, struct slice payload) {
+    start_call(arg, call, payload, list_indexes);
+}
+
+static void on_check(void *arg, struct rpc_call *call, struct slice payload) {
+    start_call(arg, call, payload, check_page);
+}
+
+struct sql_check_service *sql_check_service_new(struct sql_server *sql, struct rpc_server *server) {
+    struct sql_check_service *service = MEM_NEW(struct sql_check_service);
+    service->sql = sql;
+    const struct rpc_method methods[] = {
+        {.id = METHOD_INDEX_LIST, .name = "index list", .on_call = on_list, .arg = service},
+        {.id = METHOD_INDEX_CHECK, .name = "index check", .on_call = on_check, .arg = service}};
+    for (size_t i = 0; i < ARRAY_LEN(methods); i++)
+        rpc_server_register(server, &methods[i]);
+    return service;
+}
+
+void sql_check_service_free(struct sql_check_service *service) {
+    if (!service) return;
+    if (service->co) co_finish(service->co);
+    buf_deinit(&service->payload);
+    mem_free(service);
+}

@@ -1,0 +1,118 @@
+/* cli_check.c - `cairn check`: progress on stderr; findings, verdict and advice on stdout. */
+#include <assert.h>
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "cli.h"
+#include "cluster_check.h"
+#include "co.h"
+#include "env_uv.h"
+
+enum { EXIT_DIFFERENCE = 1, EXIT_INCOMPLETE = 3 };
+#define PROGRESS_INTERVAL_NS (2 * NS_PER_S)
+
+static const char *const advice[CHECK_FINDING_KINDS] = {
+    [CHECK_REPLICAS_DIFFER] =
+        "Replicas differ: replace each node that is in the minority. Stop it, keep its directory,\n"
+        "start it with an empty one and --join, then run cairn node remove with its old number.\n"
+        "If a range has no majority, first read \"Check the data\" in the runbook.",
+    [CHECK_REPLICA_DAMAGED] =
+        "A node is damaged: if its ranges have two good replicas elsewhere, replace it. Stop it,\n"
+        "start it with an empty directory and --join, then run cairn node remove with its old\n"
+        "number. Otherwise read \"A block is damaged\" in the runbook.",
+    [CHECK_INDEX_DIFFERS] =
+        "An index differs from its table: repair any replicas first and check again. If it still\n"
+        "differs, drop the index (or its constraint) and create it again.",
+    [CHECK_UNCHECKED] = "The check is incomplete: see cairn status, then run it again."};
+
+struct check_run {
+    struct check_options options;
+    struct check_totals totals;
+    uint64_t progress_due_ns;
+    bool done;
+};
+
+static double in_mib(uint64_t bytes) { return (double)bytes / (1024.0 * 1024.0); }
+
+static void print_finding(void *arg, const char *text) {
+    (void)arg;
+    puts(text);
+    (void)fflush(stdout);
+}
+
+static void print_progress(void *arg, const struct check_totals *totals) {
+    struct check_run *run = arg;
+    uint64_t now_ns = env_now_ns(run->options.rpc->env);
+    if (now_ns < run->progress_due_ns) return;
+    run->progress_due_ns = now_ns + PROGRESS_INTERVAL_NS;
+    if (totals->ranges_left > 0)
+        (void)fprintf(stderr, "checking range %zu of %zu (%.1f MiB read)\n", totals->ranges + 1,
+                      totals->ranges + totals->ranges_left, in_mib(totals->size_bytes));
+    else if (totals->indexes_left > 0)
+        (void)fprintf(stderr, "checking index %zu of %zu (%" PRIu64 " rows and entries read)\n",
+                      totals->indexes + 1, totals->indexes + totals->indexes_left,
+                      totals->index_keys);
+}
+
+/* Returns the exit status. */
+static int print_verdict(const struct check_totals *totals) {
+    size_t findings = 0;
+    printf("checked %zu range%s (%zu replicas, %.1f MiB) and %zu index%s (%" PRIu64
+           " rows and entries)\n",
+           totals->ranges, totals->ranges == 1 ? "" : "s", totals->replicas,
+           in_mib(totals->size_bytes), totals->indexes, totals->indexes == 1 ? "" : "es",
+           totals->index_keys);
+    for (size_t kind = 0; kind < CHECK_FINDING_KINDS; kind++) {
+        findings += totals->findings[kind];
+        if (totals->findings[kind] > 0) printf("\n%s\n", advice[kind]);
+    }
+    if (findings > totals->findings[CHECK_UNCHECKED]) return EXIT_DIFFERENCE;
+    if (findings > 0) return EXIT_INCOMPLETE;
+    puts("no differences found");
+    return 0;
+}
+
+static void run_on_coroutine(void *arg) {
+    struct check_run *run = arg;
+    run->totals = cluster_check(&run->options);
+    run->done = true;
+    env_stop(run->options.rpc->env);
+}
+
+static int run_check(struct rpc_context *rpc, const struct cli_nodes *nodes, unsigned wait_s) {
+    struct check_run run = {.options = {.rpc = rpc,
+                                        .nodes = nodes,
+                                        .retry_ns = wait_s * NS_PER_S,
+                                        .on_finding = print_finding,
+                                        .on_progress = print_progress,
+                                        .arg = &run}};
+    struct co_pool *pool = co_pool_new(rpc->env, 1);
+    if (co_spawn(pool, run_on_coroutine, &run, NULL) != STATUS_OK) assert(false);
+    while (!run.done)
+        env_run(rpc->env);
+    co_pool_free(pool);
+    return print_verdict(&run.totals);
+}
+
+int cli_check(const struct cli_options *options) {
+    struct log log;
+    struct error error;
+    struct rpc_context rpc;
+    struct cli_nodes nodes = {0};
+    struct arena arena;
+    int exit_status = EXIT_INCOMPLETE;
+    log_init_null(&log);
+    arena_init(&arena, 0);
+    struct metrics *metrics = metrics_new();
+    rpc_context_init(&rpc, env_uv_new(&log), metrics);
+    if (cli_find_nodes(&rpc, options, &arena, &nodes, &error) != STATUS_OK)
+        (void)fprintf(stderr, "cairn: %s\n", error.message);
+    else if (nodes.cluster_id == 0)
+        (void)fputs("cairn: the cluster is not formed yet\n", stderr);
+    else
+        exit_status = run_check(&rpc, &nodes, options->wait_s);
+    arena_deinit(&arena);
+    metrics_free(metrics);
+    env_uv_free(rpc.env);
+    return exit_status;
+}

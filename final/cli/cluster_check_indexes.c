@@ -1,0 +1,123 @@
+/* cluster_check_indexes.c - has a node compare each index with its table, page by page. */
+#include <inttypes.h>
+
+#include "cluster_check_internal.h"
+#include "sql_check.h"
+#include "sql_check_service.h"
+
+#define CALL_TIMEOUT_NS (30 * NS_PER_S)
+
+struct index_walk {
+    struct check *check;
+    size_t gateway; /* the position of the node that is asked */
+    struct arena arena;
+};
+
+/* After a failure the next node is asked. CORRUPT is retried too: a damaged leader hands over. */
+static enum status ask_gateway(struct index_walk *walk, struct check_call *call,
+                               struct error *error) {
+    const struct cli_nodes *nodes = walk->check->options->nodes;
+    struct check_retry retry = {0};
+    call->timeout_ns = CALL_TIMEOUT_NS;
+    for (size_t unsupported = 0;; walk->gateway = (walk->gateway + 1) % nodes->count) {
+        enum status status = check_call(walk->check, nodes->items[walk->gateway].id, call, error);
+        unsupported += status == STATUS_UNSUPPORTED;
+        bool is_final = status == STATUS_OK || status == STATUS_NOT_FOUND ||
+                        status == STATUS_TOO_LARGE || status == STATUS_INVALID ||
+                        unsupported == nodes->count;
+        if (is_final || !check_may_retry(walk->check, &retry)) return status;
+    }
+}
+
+struct pass {
+    Cairn__IndexCheckRequest request;
+    struct buf next;
+    uint64_t mismatches;
+    const char *first_mismatch;
+};
+
+static enum status check_next_page(struct index_walk *walk, struct pass *pass, struct arena *arena,
+                                   struct error *error) {
+    struct check_call call = {.method = METHOD_INDEX_CHECK,
+                              .request = &pass->request.base,
+                              .reply_type = &cairn__index_check_reply__descriptor,
+                              .arena = arena};
+    pass->request.start = rpc_bytes(buf_slice(&pass->next));
+    enum status status = ask_gateway(walk, &call, error);
+    while (status == STATUS_TOO_LARGE && pass->request.limit > 1) {
+        pass->request.limit /= 2;
+        status = ask_gateway(walk, &call, error);
+    }
+    TRY(status);
+    const Cairn__IndexCheckReply *reply = call.reply;
+    if (pass->mismatches == 0 && reply->mismatches > 0)
+        pass->first_mismatch = check_key_text(rpc_slice(reply->first_mismatch), &walk->arena);
+    pass->mismatches += reply->mismatches;
+    /* large rows may be rare */
+    if (pass->request.limit < SQL_CHECK_PAGE_MAX) pass->request.limit++;
+    buf_clear(&pass->next);
+    buf_append_slice(&pass->next, rpc_slice(reply->next));
+    walk->check->totals.index_keys += reply->scanned;
+    check_report_progress(walk->check);
+    return STATUS_OK;
+}
+
+static const char *describe(const Cairn__CheckedIndex *index, struct arena *arena) {
+    const char *text =
+        arena_printf(arena, "index \"%s\" of table \"%s\"", index->index_name, index->table_name);
+    return check_printable(slice_of_string(text), arena);
+}
+
+static enum status run_pass(struct index_walk *walk, const Cairn__CheckedIndex *index,
+                            bool scans_index, struct error *error) {
+    struct pass pass = {.request = CAIRN__INDEX_CHECK_REQUEST__INIT};
+    pass.request.table_id = index->table_id;
+    pass.request.index_id = index->index_id;
+    pass.request.scans_index = scans_index;
+    pass.request.limit = SQL_CHECK_PAGE_MAX;
+    enum status status;
+    do {
+        struct arena arena;
+        arena_init(&arena, 0);
+        status = check_next_page(walk, &pass, &arena, error);
+        arena_deinit(&arena);
+    } while (status == STATUS_OK && pass.next.len > 0);
+    buf_deinit(&pass.next);
+    if (pass.mismatches > 0)
+        check_report(walk->check, CHECK_INDEX_DIFFERS, "%s: %s: %" PRIu64 ", the first at %s",
+                     describe(index, &walk->arena),
+                     scans_index ? "entries without a matching row"
+                                 : "rows with a missing or wrong entry",
+                     pass.mismatches, pass.first_mismatch);
+    return status;
+}
+
+static void check_index(struct index_walk *walk, const Cairn__CheckedIndex *index) {
+    struct error error;
+    enum status status = run_pass(walk, index, false, &error);
+    if (status == STATUS_OK) status = run_pass(walk, index, true, &error);
+    if (status == STATUS_OK)
+        walk->check->totals.indexes++;
+    else if (status != STATUS_NOT_FOUND) /* else it was dropped meanwhile */
+        check_report(walk->check, CHECK_UNCHECKED, "%s: not checked: %s",
+                     describe(index, &walk->arena),
+                     check_printable(slice_of_string(error.message), &walk->arena));
+}
+
+void check_indexes(struct check *check) {
+    struct index_walk walk = {.check = check};
+    struct check_call call = {.method = METHOD_INDEX_LIST,
+                              .reply_type = &cairn__checked_indexes__descriptor,
+                              .arena = &walk.arena};
+    struct error error;
+    arena_init(&walk.arena, 0);
+    if (ask_gateway(&walk, &call, &error) == STATUS_OK) {
+        const Cairn__CheckedIndexes *list = call.reply;
+        check->totals.indexes_left = list->n_indexes;
+        for (size_t i = 0; i < list->n_indexes; i++, check->totals.indexes_left--)
+            check_index(&walk, list->indexes[i]);
+    } else {
+        check_report(check, CHECK_UNCHECKED, "indexes: not checked: %s", error.message);
+    }
+    arena_deinit(&walk.arena);
+}

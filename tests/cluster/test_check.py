@@ -1,0 +1,142 @@
+"""`cairn check` on real nodes with RocksDB, and a node with a damaged block."""
+import ctypes
+import ctypes.util
+import glob
+import os
+import random
+import re
+import threading
+
+import pgwire
+from check import equal, say, test, within
+from processes import SLOW, TABLES, Cluster, until
+from test_basic import metric, page
+
+
+def rocksdb_cluster():
+    cluster = Cluster(flags=["--leaders-apart"])
+    cluster.flags += ["--engine=rocksdb", "--range-size=64M"]
+    return cluster
+
+
+def query(node, sql):
+    with node.connect(timeout_s=60 * SLOW) as connection:
+        return connection.query(sql)
+
+
+def load_table(cluster):
+    query(cluster[1], "CREATE TABLE t (id int PRIMARY KEY, v text)")
+    query(cluster[1], "INSERT INTO t SELECT i, md5(i::text) FROM generate_series(1, 5000) i")
+    cluster.await_converged()
+
+
+def stop(node):
+    node.process.terminate()
+    equal(0, node.await_end())
+
+
+def check(cluster, expected_status):
+    status, text = cluster.cairn("check", deadline_s=180)
+    equal(expected_status, status, text)
+    return text
+
+
+def delete_a_row(node):
+    """Deletes a key of the data space from the engine of a stopped node."""
+    library = ctypes.CDLL(ctypes.util.find_library("rocksdb"))
+    error, length = ctypes.c_char_p(), ctypes.c_size_t()
+
+    def call(name, *arguments):
+        function = getattr(library, f"rocksdb_{name}")
+        function.restype = ctypes.c_void_p
+        result = ctypes.c_void_p(function(*arguments))
+        assert not error.value, error.value
+        return result
+
+    db = call("open", call("options_create"), os.path.join(node.data, "engine").encode(), ctypes.byref(error))
+    iterator = call("create_iterator", db, call("readoptions_create"))
+    call("iter_seek_for_prev", iterator, b"\x31", ctypes.c_size_t(1))
+    for _ in range(2500):  # the last writes may be replayed from the log
+        call("iter_prev", iterator)
+    key = call("iter_key", iterator, ctypes.byref(length))
+    call("delete", db, call("writeoptions_create"), key, length, ctypes.byref(error))
+    call("iter_destroy", iterator)
+    call("close", db)
+
+
+@test
+def a_cluster_under_load_and_splits_has_no_differences():
+    with Cluster(flags=["--range-size=32K"]) as cluster:
+        query(cluster[1], "CREATE TABLE a (id int PRIMARY KEY, v int, note text UNIQUE) WITH (hash_shards = 2)")
+        query(cluster[1], "CREATE INDEX ON a (v DESC) INCLUDE (note) WHERE v > 0")
+        stopping, commits = threading.Event(), []
+
+        def write(node):
+            with node.connect(timeout_s=60 * SLOW) as connection:
+                while not stopping.is_set():
+                    try:
+                        connection.query("INSERT INTO a VALUES ($1, 0, $2) ON CONFLICT (id) "
+                                         "DO UPDATE SET v = a.v + 1, note = excluded.note",
+                                         random.randrange(300), os.urandom(100).hex())
+                        commits.append(node)
+                    except pgwire.PgError:
+                        pass
+
+        writers = [threading.Thread(target=write, args=(node,), daemon=True) for node in cluster.nodes]
+        for writer in writers:
+            writer.start()
+
+        def checked_many_ranges():
+            text = check(cluster, 0)
+            within(text, "checking range 1 of", "2 indexes", "no differences found")
+            return int(re.search(r"checked (\d+) ranges", text).group(1)) >= 12
+        try:
+            until("the table is split while it is checked", checked_many_ranges, 120 * SLOW)
+        finally:
+            stopping.set()
+            for writer in writers:
+                writer.join()
+        say(f"{len(commits)} commits meanwhile")
+
+
+@test
+def a_lost_row_is_found_and_replacing_the_node_repairs_it():
+    with rocksdb_cluster() as cluster:
+        load_table(cluster)
+        query(cluster[1], "CREATE TABLE later AS SELECT generate_series(1, 2000)")  # pushes t out of the write buffer
+        cluster.await_converged()
+        stop(cluster[3])
+        within(check(cluster, 3), f"range {TABLES} on node 3: not checked", "incomplete")
+        delete_a_row(cluster[3])
+        cluster[3].start().await_serving()
+        text = check(cluster, 1)
+        equal(["3"], re.findall(r"node (\d): checksum .* \(minority\)", text), text)
+        within(text, f"range {TABLES} ", "cairn node remove")
+
+        stop(cluster[3])
+        cluster.add()
+        equal(0, cluster.cairn("node", "remove", 3, deadline_s=90)[0])
+        within(check(cluster, 0), "6 replicas")
+
+
+@test
+def a_leader_with_a_damaged_block_reports_it_and_hands_over():
+    with rocksdb_cluster() as cluster:
+        load_table(cluster)
+        victim = cluster[3]
+        stop(victim)
+        path = max(glob.glob(os.path.join(victim.data, "engine", "*.sst")), key=os.path.getsize)
+        with open(path, "r+b") as file:
+            file.seek(os.path.getsize(path) // 2)
+            file.write(b"XXXXXXXX")
+        victim.start().await_serving()
+        # Measuring the range in the background may meet the damage first.
+        until("node 3 leads", lambda: cluster.cairn("range", "transfer", TABLES, 3)[0] == 0
+              or metric(victim, "cairn_storage_state") == 2)
+
+        equal("160000", until("the table is read", lambda: query(cluster[1], "SELECT sum(length(v)) FROM t").value))
+        within(check(cluster, 1), f"range {TABLES} on node 3: damaged", path)
+        until("node 3 leads nothing", lambda: metric(victim, "cairn_raft_groups_led") == 0)
+        until("the damage is logged", lambda: "storage is damaged" in victim.log_text())
+        within(cluster.cairn("status")[1], "no other may fail", "node 3 is damaged", path)
+        equal(503, page(victim, "/health")[0])

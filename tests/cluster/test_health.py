@@ -1,0 +1,147 @@
+"""What nodes and `cairn status` say when disks, file descriptors or connection slots run out."""
+import contextlib
+import ctypes
+import ctypes.util
+import json
+import resource
+import socket
+import struct
+
+from check import equal, fails, skip, test, within
+from processes import CAIRN, CAIRND, SLOW, Cluster, run_program, until
+from test_bad_input import MIB, Ballast, disk_full
+from test_basic import metric, page
+from test_check import query
+
+
+def await_status(cluster, expected_status, phrase):
+    def says_so():
+        status, text = cluster.cairn("status")
+        return status == expected_status and phrase in text
+    until(f"cairn status says '{phrase}' and exits with {expected_status}", says_so)
+
+
+@test
+def a_node_that_cannot_write_is_not_counted_as_a_spare():
+    disk_full((None, None, 250), a_node_that_cannot_write, flags=["--engine=rocksdb"])
+
+
+def a_node_that_cannot_write(cluster, disks):
+    await_status(cluster, 0, "1 more may fail")
+    assert 150 * MIB < metric(cluster[3], "cairn_disk_free_bytes") < 250 * MIB
+    ballast = Ballast(disks[2])
+    until("node 3 is full", lambda: ballast.top_up() or cluster.status()[3]["state"] == "disk full")
+    await_status(cluster, 0, "no other may fail")
+    assert metric(cluster[3], "cairn_disk_free_bytes") < 32 * MIB
+    equal((503, '{"health":"false","reason":"the disk is full"}\n'), page(cluster[3], "/health"))
+    until("node 3 is still a gateway", lambda: page(cluster[3], "/ready")[0] == 200)
+    until("the node list shows it", lambda: "disk full" in cluster.cairn("node", "list")[1])
+    until("the dashboard shows it",
+          lambda: json.loads(page(cluster[1], "/cluster.json")[1])["nodes"][-1].get("storage") == "disk full")
+
+    cluster[2].kill()
+    await_status(cluster, 1, "too few have the disk space to write")
+    ballast.drop()
+    await_status(cluster, 0, "no other may fail")
+    cluster[3].kill()
+    await_status(cluster, 1, "2 are needed to read and write")
+
+
+@test
+def restarts_on_full_disks_leave_the_data_readable():
+    disk_full((200, 200, 200), restarts_on_full_disks)
+
+
+def restarts_on_full_disks(cluster, disks):
+    """Something else takes every byte that becomes free."""
+    query(cluster[1], "INSERT INTO big SELECT i, md5(i::text) FROM generate_series(1, 3000) i")
+    cluster.await_converged()
+    ballasts = [Ballast(disk) for disk in disks]
+    for _ in range(3):
+        cluster.kill_all()
+        for ballast in ballasts:
+            ballast.top_up()
+        cluster.start()
+        for node in cluster.nodes:
+            equal("96000", query(node, "SELECT sum(length(body)) FROM big").value)
+    for ballast in ballasts:
+        ballast.drop()
+    until("writes resume", lambda: query(cluster[1], "DELETE FROM big WHERE id = 1"))
+
+
+def limit_files(count):
+    return lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (count, count))
+
+
+@test
+def clients_cannot_take_the_descriptors_that_the_log_needs():
+    cluster = Cluster(nodes=1)
+    node = cluster[1].start(preexec_fn=limit_files(256))
+    with cluster, node.connect(timeout_s=60 * SLOW) as writer, contextlib.ExitStack() as clients:
+        writer.query("CREATE TABLE t (v text)")
+        fails("53300", lambda: [clients.enter_context(node.connect()) for _ in range(256)])
+        equal(0, cluster.cairn("status")[0])
+        for first_bytes in 64 * [b"", b"CAIRNRPC", b"GET / HTTP/1.1\r\n"]:
+            with contextlib.suppress(ConnectionError):
+                clients.enter_context(socket.create_connection(("127.0.0.1", node.port))).sendall(first_bytes)
+        newest = node.segments()[-1]
+        until("the log has made a new segment",
+              lambda: writer.query("INSERT INTO t VALUES (repeat('x', 4000000))") and node.segments()[-1] > newest)
+        assert node.running
+
+
+@test
+def a_node_with_too_few_descriptors_refuses_to_start():
+    status, text = run_program(Cluster(nodes=1)[1].command(), preexec_fn=limit_files(64))
+    equal(1, status)
+    within(text, "the limit of 64 open files is too low")
+
+
+def rpc_handshake():
+    """The preface and the handshake frame of a client (frame.h)."""
+    checksum = ctypes.CDLL(ctypes.util.find_library("xxhash")).XXH3_64bits
+    payload = b"\x28\x02"  # protocol_version = 2
+    header = struct.pack("<IB35x", len(payload), 1)
+    check = struct.pack("<H", checksum(header, ctypes.c_size_t(len(header))) & 0xffff)
+    return b"CAIRNRPC" + header[:6] + check + header[8:] + payload
+
+
+@test
+def a_node_whose_rpc_slots_are_taken_is_shown_as_up():
+    with Cluster(nodes=1) as cluster, contextlib.ExitStack() as clients:
+        handshake = rpc_handshake()
+
+        def is_refused():
+            client = clients.enter_context(socket.create_connection(("127.0.0.1", cluster.port), 10 * SLOW))
+            client.sendall(handshake)
+            return b"too many clients" in client.recv(4096)
+        assert any(is_refused() for _ in range(400))
+        equal("up", cluster.status()[1]["state"])
+        equal(0, cluster.cairn("check")[0])
+
+
+@test
+def ipv6_addresses_work_with_and_without_brackets():
+    try:
+        socket.create_server(("::1", 0), family=socket.AF_INET6).close()
+    except OSError:
+        skip("this machine has no IPv6 loopback address")
+    cluster = Cluster()
+    first, second, third = (node.port for node in cluster.nodes)
+    flags = [["--host=::1", f"--found=[::1]:{first},[::1]:{second}"],
+             ["--host=[::1]", f"--found=::1:{first},::1:{second}"],
+             ["--host=::1", f"--advertise=[::1]:{third}", f"--join=[::1]:{first}"]]
+    try:
+        for node, own in zip(cluster.nodes, flags):
+            node.command = [CAIRND, f"--port={node.port}", f"--data={node.data}", *own].copy
+            node.start()
+
+        def cairn(*words):
+            return run_program([CAIRN, *words, "--host=[::1]", f"--port={third}", "--nodes=1"])[1]
+        until("the cluster is formed", lambda: "3 of 3 nodes up" in cairn("status"))
+        within(cairn("status"), f"[::1]:{first}", f"[::1]:{second}", f"[::1]:{third}")
+        within(cairn("sql", "-c", "CREATE TABLE t (id int)"), "CREATE TABLE")
+    finally:
+        cluster.kill_all()
+    text = run_program([CAIRND, f"--port={first}", f"--data={cluster[1].data}", f"--join=[::1:{second}"])[1]
+    within(text, "is not an address")
