@@ -56,6 +56,7 @@ DESTDIR ?=#              of `make install`: put in front of PREFIX
 NODES ?= 3
 PORT ?= 9001
 DIR ?= data
+FROM ?=#                 of `make migrate`: the old data; DIR is the new directory
 KEEP ?=#                 1: `make run` leaves the cluster running
 ONLY ?=#                 a diagram, by name: layers
 SERVE ?=#                0: `make site` only builds
@@ -208,6 +209,7 @@ $(if $(STALE),$(shell rm -f $(STALE)))
 # reads those that a goal may need: who starts a node does not wait for the suites. These are patterns.
 NEEDS.node     := $(B)/$(CH)%node
 NEEDS.run      := $(B)/cairn $(B)/cairnd
+NEEDS.migrate  := $(NEEDS.run)
 NEEDS.programs := $(B)/%/node $(NEEDS.run) $(B)/bench/%
 NEEDS.install  := $(NEEDS.run)
 NEEDS.package  := $(NEEDS.run)
@@ -321,7 +323,7 @@ $(B)/compile_commands.json: $(B)/compile_commands.list
 
 # ---- targets -------------------------------------------------------------------------------------
 
-.PHONY: all programs headers run install uninstall package test check verdicts soak node asan tsan valgrind coverage model bench bench-ranges bench-engines diagrams site lint format deps doctor clean help $(EXERCISES)
+.PHONY: all programs migrate headers run install uninstall package test check verdicts soak node asan tsan valgrind coverage model bench bench-ranges bench-engines diagrams site lint format deps doctor clean help $(EXERCISES)
 
 # Also the objects that no program needs yet.
 all: $(call upto,OBJ,$(TOP)) $(FINAL_OBJ) programs $(SUITE_BINS) $(B)/compile_commands.json
@@ -420,6 +422,11 @@ coverage:
 	@find build/cov -name '*.gcda' -exec rm -f {} + 2>/dev/null; \
 	CAIRN_TEST_LIMIT=60000 $(MAKE) test VARIANT=cov SKIP="$(SKIP) build exam exercises films install lessons"; status=$$?; \
 	python3 tests/lint/coverage.py build/cov && exit $$status
+
+migrate: $(FINAL_BINS)
+	@$(if $(FROM),,echo "usage: make migrate FROM=OLD_DIR DIR=NEW_DIR" >&2; exit 2;) \
+	old=$$(tests/releases/build-release 94d2ae3) && \
+	exec $(B)/cairn migrate "$(FROM)" "$(DIR)" "$$old/cairnd" --port=$(PORT) $(if $(ENGINE),--engine=$(ENGINE)) $(ARGS)
 
 bench: $(FINAL_BINS) $(BENCH_BINS)
 	@BUILD=$(B) exec final/bench/run $(ARGS)
@@ -535,6 +542,7 @@ help:
 	'make format' 'clang-format every source (or FILES="...") and wrap wide comments' \
 	'make deps' 'install the libraries and tools that are missing' \
 	'make doctor' 'what is installed, compilers, cores, how fast the disk syncs' \
+	'make migrate' 'copy the data of release 94d2ae3 to a new directory (FROM=old DIR=new)' \
 	'make clean' 'remove build/' \
 	'make help' 'this list' '' '' \
 	'V=1' 'show the commands; CC=clang, WERROR=1, VARIANT=asan|tsan|cov as expected'

@@ -66,6 +66,7 @@ enum status cli_ask_health(struct env *env, const char *host, uint16_t port, uin
 int cli_cluster_wait(const struct cli_options *options);
 int cli_cluster_level(const struct cli_options *options);
 int cli_cluster_upgrade(const struct cli_options *options);
+int cli_migrate(const struct cli_options *options);
 int cli_node_list(const struct cli_options *options);
 int cli_node_drain(const struct cli_options *options);
 int cli_node_remove(const struct cli_options *options);

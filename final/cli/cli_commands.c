@@ -83,6 +83,13 @@ const struct cli_command cli_commands[] = {
      "The rebalancer may move it again unless the nodes run with --placed-by-hand.\n",
      CONNECT_FLAGS WAIT_FLAG},
 
+    {"migrate", NULL, "OLD NEW CAIRND", cli_migrate, "Copy the data of release 94d2ae3",
+     "OLD is the data directory of a stopped node, or a directory that holds those of a cluster.\n"
+     "It is not modified. NEW is created with the same layout. CAIRND is the old server binary;\n"
+     "make migrate FROM=OLD DIR=NEW builds it and runs this command.\n",
+     "  --port=P      first port of the new cluster; the migration needs two per node (default: "
+     "9001)\n" WAIT_FLAG SERVER_FLAGS},
+
     {0},
 };
 

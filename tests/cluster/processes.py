@@ -64,11 +64,12 @@ def is_free(port):
 
 def free_ports(count):
     """`count` free ports in a row, below the range from which the system picks its own."""
+    first, last = map(int, os.environ.get("CLUSTER_PORTS", "22000-22999").split("-"))
     for _ in range(1000):
-        base = random.randrange(22000, 23000 - count)
+        base = random.randrange(first, last + 1 - count)
         if all(is_free(base + k) for k in range(count)):
             return base
-    raise Timeout("no free ports in 22000-22999")
+    raise Timeout(f"no free ports in {first}-{last}")
 
 
 # ---- what must not outlive the program ---------------------------------------------------------------

@@ -31,7 +31,8 @@ UNDER = shlex.split(os.environ.get("CAIRN_UNDER", ""))
 SCRIPT_LIMIT_S = float(os.environ.get("CAIRN_SCRIPT_LIMIT", "1800"))
 SCREEN_LINES, RECALLED_LINES = 40, 12
 # Clusters whose timing matters, and scripts that fill every core by themselves.
-ALONE = ("tests/cluster/run", "tests/sql/run", "tests/exercises/run", "tests/exercises/mutants", "tests/lessons/run")
+ALONE = ("tests/cluster/run", "tests/releases/run",
+         "tests/sql/run", "tests/exercises/run", "tests/exercises/mutants", "tests/lessons/run")
 
 
 def kill_session(leader):

@@ -1,0 +1,69 @@
+"""What can be shown without an old binary: directories that the releases wrote, and their command lines."""
+from check import equal, test, within
+from processes import until
+from releases import FORMAT_1, LAYOUTS, LEVEL_0, cairn, cluster_of, expected, fingerprint, levels, run_checks, unpack
+
+
+@test
+def directories_of_level_0_open_on_every_engine_and_stay_at_that_level():
+    for layout, (engine, nodes) in LAYOUTS.items():
+        if nodes == 1:
+            with cluster_of("", 1, [f"--engine={engine}"], unpack(LEVEL_0, layout)) as cluster:
+                equal(expected(LEVEL_0), run_checks(LEVEL_0, cluster[1]), layout)
+                equal([("1", "0", "0")], levels(cluster), layout)
+
+
+@test
+def a_cluster_of_level_0_is_upgraded_only_when_every_node_is_ready():
+    with cluster_of("", directory=unpack(LEVEL_0, "three")) as cluster:
+        equal(expected(LEVEL_0), run_checks(LEVEL_0, cluster[2]))
+        until("the nodes know their new addresses", lambda: levels(cluster) == [("1", "0", "0")] * 3)
+        cluster[3].stop()
+        until("a refusal that names the node", lambda: "cairn node remove 3" in cairn(cluster, 1, "cluster", "upgrade"))
+        cluster.flags.append("--max-feature-level=0")
+        cluster[3].start().await_serving()
+        within(cairn(cluster, 1, "cluster", "upgrade"), "nothing was changed", "node 3 supports only feature level 0")
+        cluster[3].stop()
+        cluster.flags.pop()
+        cluster[3].start().await_serving()
+        until("every node can still roll back", lambda: levels(cluster) == [("1", "0", "0")] * 3)
+
+        within(cairn(cluster, 0, "cluster", "upgrade"), "is at feature level 1")
+        equal([("1", "1", "1")] * 3, levels(cluster))
+        within(cairn(cluster, 0, "cluster", "upgrade"), "already")
+        cluster.kill_all()
+        equal(expected(LEVEL_0), run_checks(LEVEL_0, cluster.start()[3]))
+        cluster[3].stop()
+        cluster.flags.append("--max-feature-level=0")
+        equal(1, cluster[3].start().await_end())
+        within(cluster[3].log_tail(), "has the format of feature level 1")
+
+
+@test
+def a_directory_of_format_1_is_left_alone_and_the_migration_is_named():
+    for layout in ("rocksdb", "killed", "three"):
+        node = cluster_of("", 1, directory=unpack(FORMAT_1, layout))[1]
+        before = fingerprint(node.data)
+        equal(1, node.start().await_end())
+        within(node.log_text(), "release 94d2ae3", "make migrate")
+        equal([], [path for path, _ in before.items() ^ fingerprint(node.data).items() if path.name != "LOCK"])
+
+
+@test
+def a_node_id_alone_bootstraps_one_node_with_a_warning():
+    cluster = cluster_of("", 1)
+    command = [word for word in cluster[1].command() if not word.startswith("--found")]
+    cluster[1].command = lambda: command
+    with cluster:
+        within(cluster[1].log_text(), "bootstrapping a new cluster of one node")
+        equal([("1", "1", "1")], levels(cluster))
+
+
+@test
+def empty_nodes_that_join_each_other_bootstrap_one_cluster():
+    cluster = cluster_of("")
+    for node in cluster.nodes:
+        node.joins = True
+    with cluster:
+        until("three members", lambda: levels(cluster) == [("1", "1", "1")] * 3)
+        equal([True, False, False], ["bootstrapping" in node.log_text() for node in cluster.nodes])

@@ -1,0 +1,135 @@
+"""Clusters in which this build and the binary of release 58a19f11 run side by side."""
+import os
+
+from bank import Bank
+from check import equal, say, test, within
+from processes import TABLES, until
+from releases import (LAYOUTS, LEVEL_0, ReleaseNode, cairn, cluster_of, expected, levels, run_checks, run_script,
+                      truncate_log)
+
+ROUNDS = int(os.environ.get("RELEASES_ROUNDS", "1"))
+OLD, NEW = LEVEL_0, ""
+
+
+def replace(node, release):
+    node.stop()
+    node.release = release
+    return node.start().await_serving()
+
+
+def add_node(cluster, release):
+    number = len(cluster.nodes) + 1
+    node = ReleaseNode(cluster, number, f"{cluster.directory}/n{number}")
+    node.release, node.joins = release, True
+    cluster.nodes.append(node)
+    return node.start()
+
+
+def change_range(cluster, *words):
+    until(f"range {words}", lambda: cluster.cairn("range", *words)[0] == 0, every_s=0.2)
+
+
+def expect_old_binary_refuses(node):
+    node.release = OLD
+    equal(1, node.start().await_end())
+    within(node.log_tail(1), "record of type 5")
+    node.release = NEW
+
+
+@test
+def three_nodes_roll_forward_and_back_and_are_upgraded_without_losing_a_transfer():
+    with cluster_of(OLD, flags=["--range-size=128K"]) as cluster:
+        with Bank(cluster) as bank:
+            change_range(cluster, "split", f"/{bank.table}/1/20")
+            bank.await_progress()
+            for turn, release in enumerate([NEW, OLD] * ROUNDS + [NEW]):
+                for node in cluster.nodes:
+                    if (turn + node.number) % 2:
+                        node.kill()
+                    else:
+                        node.stop()
+                    bank.await_progress()
+                    node.release = release
+                    node.start().await_serving()
+                    bank.await_progress()
+                    if any(other.release == OLD for other in cluster.nodes):
+                        within(cairn(cluster, 1, "cluster", "upgrade"), "supports only feature level 0")
+            cairn(cluster, 0, "cluster", "upgrade")
+            equal([("1", "1", "1")] * 3, levels(cluster))
+            for node in cluster.nodes:
+                node.kill()
+                expect_old_binary_refuses(node)
+                bank.await_progress()
+                node.start().await_serving()
+                bank.await_progress()
+        for node in cluster.nodes:
+            bank.audit(node)
+        say(f"{len(bank.acknowledged)} transfers acknowledged, none lost; {len(bank.unknown)} with an unknown outcome")
+
+
+@test
+def snapshots_travel_from_each_release_to_the_other():
+    with cluster_of(OLD, flags=["--placed-by-hand", "--leaders-apart"]) as cluster:
+        with Bank(cluster) as bank:
+            def move_and_lead(source, target):
+                """A new replica is filled by a snapshot; as the leader it then serves every read."""
+                for number in ("1", TABLES):
+                    change_range(cluster, "move", number, source, target)
+                    change_range(cluster, "transfer", number, target, "--force")
+                bank.await_progress()
+
+            bank.await_progress()
+            add_node(cluster, NEW).await_serving()
+            move_and_lead(3, 4)
+            replace(cluster[1], NEW)
+            replace(cluster[2], NEW)
+            move_and_lead(4, 3)
+        bank.audit(cluster[3])
+
+
+@test
+def the_old_binary_reads_what_this_build_wrote_at_level_0():
+    for engine in sorted({engine for engine, _ in LAYOUTS.values()}):
+        with cluster_of(OLD, 1, [f"--engine={engine}"]) as cluster:
+            node = replace(cluster[1], NEW)
+            run_script(OLD, "make.sql", node)
+            truncate_log(node)
+            run_script(OLD, "tail.sql", node)
+            equal(expected(OLD), run_checks(OLD, replace(node, OLD)), engine)
+
+
+@test
+def founders_of_both_releases_start_at_level_0_and_share_their_tables():
+    for first, others in ((NEW, OLD), (OLD, NEW)):
+        cluster = cluster_of(others)
+        cluster[1].release = first
+        with cluster:
+            run_script(OLD, "make.sql", cluster[1])
+            run_script(OLD, "tail.sql", cluster[2])
+            for node in cluster.nodes:
+                equal(expected(OLD), run_checks(OLD, node))
+            equal([("0", "0")] * 3, [row[1:] for row in levels(cluster)])
+
+
+@test
+def a_removed_node_does_not_hold_up_the_upgrade_and_no_old_node_joins_afterwards():
+    with cluster_of(OLD, 1) as cluster:
+        replace(cluster[1], NEW)
+        add_node(cluster, OLD).await_serving().kill()
+        within(cairn(cluster, 1, "cluster", "upgrade"), "cairn node remove 2")
+        cairn(cluster, 0, "node", "remove", "2")
+        cairn(cluster, 0, "cluster", "upgrade")
+        late = add_node(cluster, OLD)
+        assert late.await_end() != 0
+        within(late.log_text(), "the cluster is at feature level 1", "newer release")
+
+
+@test
+def the_old_binary_refuses_an_upgraded_log_after_its_truncation():
+    with cluster_of(OLD, 1) as cluster:
+        node = replace(cluster[1], NEW)
+        cairn(cluster, 0, "cluster", "upgrade")
+        truncate_log(node)
+        node.stop()
+        expect_old_binary_refuses(node)
+        node.start().await_serving()
