@@ -11,6 +11,7 @@
 #include "env_uv.h"
 #include "migrate.h"
 #include "pg_frontend.h"
+#include "sql_binder.h"
 #include "sql_client.h"
 
 #define CONNECT_TIMEOUT_NS (10 * NS_PER_S)
@@ -152,6 +153,25 @@ static enum status choose_key_name(struct table_copier *copier, const char *tabl
     return STATUS_OK;
 }
 
+static bool has_column(struct text_rows columns, const char *name) {
+    for (size_t i = 0; i < columns.count; i++)
+        if (strcmp(columns.items[i].cells[COLUMN_NAME], name) == 0) return true;
+    return false;
+}
+
+/* The old release allowed the names of system columns, and has no ALTER TABLE to change them. */
+static void rename_reserved_columns(struct table_copier *copier, struct text_rows columns) {
+    for (size_t i = 0; i < columns.count; i++) {
+        const char *old_name = columns.items[i].cells[COLUMN_NAME], *name = old_name;
+        struct sql_error ignored;
+        if (sql_check_column_name(name, &ignored) == STATUS_OK) continue;
+        while (has_column(columns, name))
+            name = arena_printf(&copier->arena, "%s_", name);
+        columns.items[i].cells[COLUMN_NAME] = name;
+        printf("column %s of %s is renamed to %s\n", old_name, copier->table, name);
+    }
+}
+
 static enum status create_table(struct table_copier *copier, const char *table) {
     struct text_rows columns;
     struct buf sql = BUF_INIT;
@@ -159,6 +179,7 @@ static enum status create_table(struct table_copier *copier, const char *table) 
                  &columns));
     const char *key = key_column(copier, columns, 1), *key_name = NULL;
     if (key) TRY(choose_key_name(copier, table, key, &key_name));
+    rename_reserved_columns(copier, columns);
     buf_printf(&sql, "CREATE TABLE %s (", copier->table);
     for (size_t i = 0; i < columns.count; i++) {
         const char *const *cells = columns.items[i].cells;
@@ -167,9 +188,9 @@ static enum status create_table(struct table_copier *copier, const char *table) 
         if (*cells[COLUMN_DEFAULT] != '\0') buf_printf(&sql, " DEFAULT %s", cells[COLUMN_DEFAULT]);
     }
     if (key) {
-        buf_printf(&sql, ", CONSTRAINT %s PRIMARY KEY (%s", identifier(copier, key_name), key);
-        for (size_t position = 2; (key = key_column(copier, columns, position)); position++)
-            buf_printf(&sql, ", %s", key);
+        buf_printf(&sql, ", CONSTRAINT %s PRIMARY KEY (", identifier(copier, key_name));
+        for (size_t position = 1; (key = key_column(copier, columns, position)); position++)
+            buf_printf(&sql, "%s%s", position > 1 ? ", " : "", key);
         buf_append_byte(&sql, ')');
     }
     buf_append_byte(&sql, ')');

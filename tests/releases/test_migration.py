@@ -46,6 +46,19 @@ def a_majority_is_enough_even_if_its_first_node_lags_and_a_minority_is_refused()
 
 
 @test
+def tables_with_reserved_names_or_without_columns_migrate():
+    new = temporary_directory() + "/new"
+    with cluster_of(FORMAT_1, 1) as old, old[1].connect() as connection:
+        connection.query("CREATE TABLE pg_class (xmin int PRIMARY KEY, xmin_ int, xmax int)")
+        connection.query("INSERT INTO pg_class VALUES (1, 2, 3)")
+        connection.query("CREATE TABLE bare ()")
+        connection.query("INSERT INTO bare DEFAULT VALUES")
+    within(migrate(0, old.directory, new), "renamed to xmin__", "renamed to xmax_")
+    with cluster_of("", 1, directory=new) as cluster, cluster[1].connect() as connection:
+        equal([("1", "2", "3")], connection.query("SELECT xmin__, xmin_, xmax_ FROM public.pg_class, bare").rows)
+
+
+@test
 def mistakes_and_damage_are_reported_and_leave_no_new_directory():
     old, parent = unpack(FORMAT_1, "killed"), temporary_directory()
     new = f"{parent}/new"
