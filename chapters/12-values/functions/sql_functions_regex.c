@@ -71,8 +71,8 @@ static enum status refuse_global(struct slice options, const char *function,
     SCALAR(name) {                                                                                 \
         struct search search;                                                                      \
         TRY(begin(context, args[0].text, args[1].text, options, &search, error));                  \
-        TRY(next(&search));                                                                        \
-        out->boolean = (search.match != NULL) == (wanted);                                         \
+        TRY(sql_regex_test(search.regex, search.text, &out->boolean, error));                      \
+        out->boolean = out->boolean == (wanted);                                                   \
         return STATUS_OK;                                                                          \
     }
 
@@ -86,9 +86,7 @@ SCALAR(regexp_like) {
     struct search search;
     TRY(refuse_global(options, "regexp_like", error));
     TRY(begin(context, args[0].text, args[1].text, options, &search, error));
-    TRY(next(&search));
-    out->boolean = search.match != NULL;
-    return STATUS_OK;
+    return sql_regex_test(search.regex, search.text, &out->boolean, error);
 }
 
 /* ---- parts of a text ------------------------------------------------------------------------- */

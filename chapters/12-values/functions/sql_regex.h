@@ -30,5 +30,8 @@ uint32_t sql_regex_groups(const struct sql_regex *regex);
  * until the next call. *out is NULL if there is none. */
 enum status sql_regex_find(struct sql_regex *regex, struct slice text, size_t from,
                            const struct sql_span **out, struct sql_error *error) MUST_CHECK;
+/* Whether there is any match; cheaper than finding out what its groups hold. */
+enum status sql_regex_test(struct sql_regex *regex, struct slice text, bool *matches,
+                           struct sql_error *error) MUST_CHECK;
 
 #endif

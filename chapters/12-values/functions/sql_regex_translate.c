@@ -1,0 +1,420 @@
+/* sql_regex_translate.c - translates a regular expression for PCRE2, in one pass. */
+#include "sql_regex_translate.h"
+
+#define PCRE2_CODE_UNIT_WIDTH 8
+#include <pcre2.h>
+
+#include "buf.h"
+#include "mem.h"
+#include "scan.h"
+#include "sql_text.h"
+
+/* ---- translation ---------------------------------------------------------------------------- */
+
+/* Which match counts; what decides it first stays. */
+enum preference { UNDECIDED, LONGEST, SHORTEST };
+
+enum { DEPTH_MAX = 250 }; /* of parentheses, as in PCRE2 */
+
+/* The whole pattern, or a part in parentheses. */
+struct level {
+    enum preference preference;
+    uint32_t group;    /* its number; 0: it captures nothing */
+    bool looks_around; /* it is a lookahead or lookbehind constraint */
+};
+
+struct translation {
+    struct slice rest;
+    struct buf out;
+    uint32_t flags;                     /* PCRE2's options */
+    struct level levels[DEPTH_MAX + 1]; /* those that are open, by depth */
+    enum preference pending;            /* of the last atom, unless a quantifier follows */
+    struct buf preferences;             /* of each capturing group: an enum preference in a byte */
+    uint32_t lookarounds;               /* that are open */
+    bool in_choice;                     /* the outermost group at hand has alternatives */
+    size_t choices_end; /* where in `out` the last such group ends; 0: there is none */
+    bool refers_back;
+    bool operand; /* something stands here that may be repeated */
+    size_t atom;  /* where in `out` it begins, if it is one character or class; SIZE_MAX: a group */
+    uint32_t depth, groups;
+    struct sql_error *error;
+};
+
+static enum status invalid(struct translation *t, const char *what) {
+    return sql_error_set(t->error, SQLSTATE_INVALID_REGULAR_EXPRESSION,
+                         "invalid regular expression: %s", what);
+}
+
+static uint8_t at(const struct translation *t, size_t i) {
+    return i < t->rest.len ? t->rest.data[i] : 0;
+}
+
+static void copy(struct translation *t, size_t len) {
+    buf_append(&t->out, t->rest.data, len);
+    t->rest = slice_from(t->rest, len);
+}
+
+/* Translates `len` bytes of the pattern into one literal character. */
+static void put_character(struct translation *t, size_t len, unsigned code) {
+    buf_printf(&t->out, "\\x{%x}", code);
+    t->rest = slice_from(t->rest, len);
+}
+
+/* If the pattern goes on with `from`, translates that into `to`. */
+static bool replace(struct translation *t, const char *from, const char *to) {
+    if (!slice_has_prefix(t->rest, slice_of_string(from))) return false;
+    buf_append_string(&t->out, to);
+    t->rest = slice_from(t->rest, strlen(from));
+    return true;
+}
+
+static unsigned number(const struct translation *t, size_t *i) {
+    unsigned value = 0;
+    for (; is_digit(at(t, *i)) && value < 1000; ++*i)
+        value = value * 10 + at(t, *i) - '0';
+    return value;
+}
+
+/* Letters that mean the same, or that have another spelling. In brackets only characters and
+ * classes may stand. */
+static const struct {
+    uint8_t letter;
+    bool is_place; /* between two characters: nothing to repeat */
+    const char *spelled;
+} escapes[] = {
+    {'d', false, "\\d"}, {'s', false, "\\s"},       {'w', false, "\\w"},
+    {'D', false, "\\D"}, {'S', false, "\\S"},       {'W', false, "\\W"},
+    {'a', false, "\\a"}, {'b', false, "\\x08"},     {'B', false, "\\\\"},
+    {'e', false, "\\e"}, {'f', false, "\\f"},       {'n', false, "\\n"},
+    {'r', false, "\\r"}, {'t', false, "\\t"},       {'v', false, "\\x0b"},
+    {'A', true, "\\A"},  {'Z', true, "\\z"},        {'y', true, "\\b"},
+    {'Y', true, "\\B"},  {'m', true, "\\b(?=\\w)"}, {'M', true, "\\b(?<=\\w)"},
+};
+
+/* \x41, \u0041, \U00000041; `digits` 0: as many as there are. */
+static enum status code_point(struct translation *t, size_t digits) {
+    size_t len = 0;
+    while (is_hex(at(t, 2 + len)) && (digits == 0 || len < digits))
+        len++;
+    if (len == 0 || len < digits || len > 8) return invalid(t, "invalid escape \\ sequence");
+    buf_printf(&t->out, "\\x{%.*s}", (int)len, (const char *)t->rest.data + 2);
+    t->rest = slice_from(t->rest, 2 + len);
+    return STATUS_OK;
+}
+
+static enum status back_reference(struct translation *t, size_t len, unsigned group) {
+    bool closed = group <= t->groups && t->lookarounds == 0;
+    for (uint32_t depth = 1; depth <= t->depth; depth++)
+        closed &= t->levels[depth].group != group;
+    if (!closed) return invalid(t, "invalid backreference number");
+    t->refers_back = true;
+    buf_printf(&t->out, "\\g{%u}", group);
+    t->rest = slice_from(t->rest, len);
+    return STATUS_OK;
+}
+
+/* One digit other than 0 is a back reference, and so is the number of an earlier group. Other
+ * digits are a character in octal. */
+static enum status numeric_escape(struct translation *t, bool in_brackets) {
+    size_t len = 1;
+    unsigned group = number(t, &len), code = 0;
+    if (at(t, 1) != '0' && (len == 2 || group <= t->groups))
+        return in_brackets ? invalid(t, "invalid escape \\ sequence")
+                           : back_reference(t, len, group);
+    for (len = 1; len <= 3 && at(t, len) >= '0' && at(t, len) <= '7' && code < 040; len++)
+        code = code * 8 + at(t, len) - '0';
+    if (len == 1) return invalid(t, "invalid escape \\ sequence");
+    put_character(t, len, code);
+    return STATUS_OK;
+}
+
+static enum status escape(struct translation *t, bool in_brackets) {
+    uint8_t c = at(t, 1);
+    t->operand = true;
+    if (c == 'x') return code_point(t, 0);
+    if (c == 'u' || c == 'U') return code_point(t, c == 'u' ? 4 : 8);
+    if (is_digit(c)) return numeric_escape(t, in_brackets);
+    if (c == 'c' && at(t, 2) != 0) {
+        size_t len = 2 + sql_utf8_offset(slice_from(t->rest, 2), 1);
+        put_character(t, len, at(t, len - 1) & 037U);
+        return STATUS_OK;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(escapes); i++) {
+        if (escapes[i].letter != c || (escapes[i].is_place && in_brackets)) continue;
+        t->operand = !escapes[i].is_place;
+        buf_append_string(&t->out, escapes[i].spelled);
+        t->rest = slice_from(t->rest, 2);
+        return STATUS_OK;
+    }
+    if (c == 0 || is_digit(c) || is_letter(c)) return invalid(t, "invalid escape \\ sequence");
+    copy(t, 1 + sql_utf8_offset(slice_from(t->rest, 1), 1));
+    return STATUS_OK;
+}
+
+/* [:alpha:], at its bracket. */
+static enum status class_name(struct translation *t) {
+    uint8_t kind = at(t, 1);
+    if (kind != ':')
+        return sql_error_set(t->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                             "collating elements in regular expressions are not supported");
+    size_t len = 2;
+    while (is_letter(at(t, len)))
+        len++;
+    if (at(t, len) != ':' || at(t, len + 1) != ']') return invalid(t, "invalid character class");
+    copy(t, len + 2);
+    return STATUS_OK;
+}
+
+static enum status brackets(struct translation *t) {
+    t->operand = false;
+    if (replace(t, "[[:<:]]", "\\b(?=\\w)") || replace(t, "[[:>:]]", "\\b(?<=\\w)"))
+        return STATUS_OK;
+    t->operand = true;
+    copy(t, 1);
+    if (at(t, 0) == '^') {
+        copy(t, 1);
+        if ((t->flags & PCRE2_DOTALL) == 0) buf_append_string(&t->out, "\\n");
+    }
+    for (bool first = true; first || at(t, 0) != ']'; first = false) {
+        uint8_t c = at(t, 0);
+        if (c == 0) return invalid(t, "brackets [] not balanced");
+        if (c == '\\') {
+            TRY(escape(t, true));
+        } else if (c == '[' && at(t, 1) != 0 && strchr(":.=", at(t, 1)) != NULL) {
+            TRY(class_name(t));
+        } else {
+            /* PCRE2 would read a range from the newline above, or [:a:] as a misplaced class. */
+            if (strchr(first ? "[]-:.=" : "[]", c)) buf_append_byte(&t->out, '\\');
+            copy(t, 1);
+        }
+    }
+    copy(t, 1);
+    return STATUS_OK;
+}
+
+static enum status open_group(struct translation *t) {
+    if (t->depth == DEPTH_MAX) return invalid(t, "parentheses are too deeply nested");
+    struct level *level = &t->levels[++t->depth];
+    *level = (struct level){.preference = UNDECIDED};
+    t->operand = false;
+    if (at(t, 1) != '?') {
+        if (t->lookarounds == 0) { /* within a constraint, parentheses do not capture */
+            level->group = ++t->groups;
+            buf_append_byte(&t->preferences, UNDECIDED);
+        }
+        (void)replace(t, "(", level->group > 0 ? "(" : "(?:");
+        return STATUS_OK;
+    }
+    bool behind = at(t, 2) == '<';
+    uint8_t kind = at(t, behind ? 3 : 2);
+    bool known = kind != 0 && strchr(behind ? "=!" : ":=!", kind) != NULL;
+    if (!known) return invalid(t, "quantifier operand invalid");
+    level->looks_around = kind != ':';
+    t->lookarounds += level->looks_around;
+    copy(t, behind ? 4 : 3);
+    return STATUS_OK;
+}
+
+static enum status close_group(struct translation *t) {
+    if (t->depth == 0) return invalid(t, "parentheses () not balanced");
+    const struct level *level = &t->levels[t->depth--];
+    if (level->group > 0) t->preferences.data[level->group - 1] = (uint8_t)level->preference;
+    t->lookarounds -= level->looks_around;
+    t->operand = !level->looks_around;
+    t->pending = level->looks_around ? UNDECIDED : level->preference;
+    t->atom = SIZE_MAX;
+    copy(t, 1);
+    return STATUS_OK;
+}
+
+/* {m}, {m,}, {m,n}: its length. Where the count is fixed, nothing is preferred. */
+static enum status bound_length(struct translation *t, bool *fixed, size_t *len) {
+    enum { REPEAT_MAX = 255 };
+    size_t i = 1;
+    unsigned low = number(t, &i);
+    unsigned high = low;
+    *fixed = at(t, i) != ',';
+    if (!*fixed) {
+        i++;
+        high = at(t, i) == '}' ? REPEAT_MAX : number(t, &i);
+    }
+    if (at(t, i) == 0) return invalid(t, "braces {} not balanced");
+    if (at(t, i) != '}' || low > high || high > REPEAT_MAX)
+        return invalid(t, "invalid repetition count(s)");
+    *len = i + 1;
+    return STATUS_OK;
+}
+
+static enum status quantifier(struct translation *t) {
+    bool fixed = false;
+    size_t len = 1;
+    if (!t->operand) return invalid(t, "quantifier operand invalid");
+    if (at(t, 0) == '{') TRY(bound_length(t, &fixed, &len));
+    bool lazy = at(t, len) == '?';
+    if (!fixed) t->pending = lazy ? SHORTEST : LONGEST;
+    /* The DFA matcher counts what a+ repeats, and takes a state a number; of aa* it has one. */
+    if (at(t, 0) == '+' && t->atom != SIZE_MAX) {
+        struct buf atom = BUF_INIT;
+        buf_append(&atom, t->out.data + t->atom, t->out.len - t->atom);
+        buf_append_slice(&t->out, buf_slice(&atom));
+        buf_append_byte(&t->out, '*');
+        buf_deinit(&atom);
+        t->rest = slice_from(t->rest, 1);
+        len = 0;
+    }
+    copy(t, len + lazy);
+    t->operand = false;
+    return STATUS_OK;
+}
+
+static void plain(struct translation *t, uint8_t c) {
+    t->operand = strchr("|^$", c) == NULL;
+    if (c == '|') {
+        t->levels[t->depth].preference = LONGEST;
+        t->in_choice |= t->depth > 0;
+    }
+    if (c == '{') buf_append_byte(&t->out, '\\'); /* newer versions of PCRE2 read {,3} as a bound */
+    copy(t, sql_utf8_offset(t->rest, 1));
+}
+
+/* Skips a comment, or white space in the expanded syntax. False: there is none. */
+static bool skip_ignored(struct translation *t) {
+    bool expanded = (t->flags & PCRE2_EXTENDED) != 0;
+    uint8_t last = at(t, 0);
+    if (slice_has_prefix(t->rest, SLICE_LITERAL("(?#")))
+        last = ')';
+    else if (expanded && last == '#')
+        last = '\n';
+    else if (!expanded || !is_blank(last))
+        return false;
+    while (t->rest.len > 0 && !scan_take(&t->rest, last))
+        t->rest = slice_from(t->rest, 1);
+    return true;
+}
+
+/* The last atom is complete, with its quantifier. */
+static void end_atom(struct translation *t) {
+    struct level *level = &t->levels[t->depth];
+    if (level->preference == UNDECIDED) level->preference = t->pending;
+    t->pending = UNDECIDED;
+    t->atom = t->out.len;
+    if (t->depth > 0 || !t->in_choice) return;
+    t->in_choice = false;
+    t->choices_end = t->out.len;
+}
+
+static enum status translate(struct translation *t) {
+    while (t->rest.len > 0) {
+        if (skip_ignored(t)) continue;
+        uint8_t c = at(t, 0);
+        bool repeats = strchr("*+?", c) != NULL || (c == '{' && is_digit(at(t, 1)));
+        if (!repeats) end_atom(t);
+        if (repeats)
+            TRY(quantifier(t));
+        else if (c == '\\')
+            TRY(escape(t, false));
+        else if (c == '[')
+            TRY(brackets(t));
+        else if (c == '(')
+            TRY(open_group(t));
+        else if (c == ')')
+            TRY(close_group(t));
+        else
+            plain(t, c);
+    }
+    end_atom(t);
+    return t->depth == 0 ? STATUS_OK : invalid(t, "parentheses () not balanced");
+}
+
+/* ---- options -------------------------------------------------------------------------------- */
+
+/* Those of the functions, and of (?i) at the beginning of a pattern. Later ones win. */
+static const struct {
+    uint8_t letter;
+    uint32_t off, on;
+} letters[] = {
+    {'i', 0, PCRE2_CASELESS},
+    {'c', PCRE2_CASELESS, 0},
+    {'m', PCRE2_DOTALL, PCRE2_MULTILINE},
+    {'n', PCRE2_DOTALL, PCRE2_MULTILINE},
+    {'p', PCRE2_DOTALL | PCRE2_MULTILINE, 0},
+    {'s', PCRE2_MULTILINE, PCRE2_DOTALL},
+    {'w', 0, PCRE2_DOTALL | PCRE2_MULTILINE},
+    {'q', 0, PCRE2_LITERAL},
+    {'x', 0, PCRE2_EXTENDED},
+    {'t', PCRE2_EXTENDED, 0},
+    {'g', 0, 0}, /* all matches: the function's business */
+};
+
+static enum status set_options(struct translation *t, struct slice options) {
+    for (size_t i = 0; i < options.len; i++) {
+        size_t at = 0;
+        while (at < ARRAY_LEN(letters) && letters[at].letter != options.data[i])
+            at++;
+        if (at == ARRAY_LEN(letters) && (options.data[i] == 'b' || options.data[i] == 'e'))
+            return sql_error_set(t->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                 "regular expression option \"%c\" is not supported",
+                                 options.data[i]);
+        if (at == ARRAY_LEN(letters))
+            return sql_error_set(t->error, SQLSTATE_INVALID_PARAMETER_VALUE,
+                                 "invalid regular expression option: \"%.*s\"",
+                                 (int)sql_utf8_offset(slice_from(options, i), 1),
+                                 (const char *)options.data + i);
+        t->flags = (t->flags & ~letters[at].off) | letters[at].on;
+    }
+    return STATUS_OK;
+}
+
+/* ***: and ***= say how to read the rest, (?in) has options. */
+static enum status director(struct translation *t) {
+    if ((t->flags & PCRE2_LITERAL) != 0) return STATUS_OK;
+    struct slice literal = SLICE_LITERAL("***="), advanced = SLICE_LITERAL("***:");
+    if (slice_has_prefix(t->rest, literal)) t->flags |= PCRE2_LITERAL;
+    if (slice_has_prefix(t->rest, literal) || slice_has_prefix(t->rest, advanced))
+        t->rest = slice_from(t->rest, literal.len);
+    size_t len = 2;
+    while (is_letter(at(t, len)))
+        len++;
+    bool has_options = at(t, 0) == '(' && at(t, 1) == '?' && len > 2 && at(t, len) == ')';
+    if (!has_options || (t->flags & PCRE2_LITERAL) != 0) return STATUS_OK;
+    TRY(set_options(t, slice_of(t->rest.data + 2, len - 2)));
+    t->rest = slice_from(t->rest, len + 1);
+    return STATUS_OK;
+}
+
+static struct sql_regex_pattern result_of(const struct translation *t, struct arena *arena) {
+    bool *shortest = ARENA_ARRAY(arena, bool, t->groups + 1);
+    shortest[0] = t->levels[0].preference == SHORTEST;
+    for (size_t i = 0; i < t->preferences.len; i++)
+        shortest[i + 1] = t->preferences.data[i] == SHORTEST;
+    return (struct sql_regex_pattern){
+        .text = slice_of(arena_string(arena, buf_slice(&t->out)), t->out.len),
+        .flags = t->flags & ~(uint32_t)PCRE2_EXTENDED,
+        .groups = t->groups,
+        .shortest = shortest,
+        .choices_end = t->choices_end,
+        .refers_back = t->refers_back};
+}
+
+enum status sql_regex_translate(struct arena *arena, struct slice pattern, struct slice options,
+                                struct sql_regex_pattern *out, struct sql_error *error) {
+    struct translation t = {.rest = pattern, .flags = PCRE2_DOTALL, .error = error};
+    enum status status = STATUS_OK;
+    TRY(set_options(&t, options));
+    TRY(director(&t));
+    if ((t.flags & PCRE2_LITERAL) != 0) {
+        t.flags &= ~(uint32_t)(PCRE2_DOTALL | PCRE2_MULTILINE);
+        buf_append_slice(&t.out, t.rest);
+    } else {
+        /* ENDONLY would hold for lines, too, in the DFA matcher. */
+        t.flags |= (t.flags & PCRE2_MULTILINE) != 0 ? PCRE2_ALT_CIRCUMFLEX : PCRE2_DOLLAR_ENDONLY;
+        /* In a group, all alternatives pass the callout at the end of the pattern. */
+        buf_append_string(&t.out, "(?:");
+        status = translate(&t);
+        buf_append_byte(&t.out, ')');
+    }
+    if (status == STATUS_OK) *out = result_of(&t, arena);
+    buf_deinit(&t.out);
+    buf_deinit(&t.preferences);
+    return status;
+}
