@@ -53,7 +53,8 @@ struct sql_copy_reader {
     bool quoted;   /* there, inside of quotes */
     bool escaped;  /* there, behind an escape */
     bool complete; /* no more input follows */
-    bool begun, ended, crlf;
+    bool begun, ended;
+    bool bare_cr;  /* lines end with CR alone, as the first one did; else with LF or CRLF */
     uint64_t line; /* of the row that was read last */
 };
 

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "mem.h"
+#include "scan.h"
 #include "sql_copy_format.h"
 
 /* ---- writing --------------------------------------------------------------------------------- */
@@ -75,27 +76,40 @@ void sql_copy_put_texts(const struct sql_copy_format *format, const struct sql_b
 
 /* ---- lines ----------------------------------------------------------------------------------- */
 
-/* Where the next line ends: at a newline that is neither escaped nor in quotes. It looks at each
+/* A line end of the other kind is probably data that lacks its quotes or its escape. */
+static enum status refuse_line_end(bool csv, bool bare_cr, struct sql_error *error) {
+    const char *what = bare_cr ? "carriage return" : "newline";
+    const char *escape = bare_cr ? "\"\\r\"" : "\"\\n\"";
+    (void)sql_error_set(error, "22P04", "%s %s found in data", csv ? "unquoted" : "literal", what);
+    sql_error_hint(error, "Use %s to represent %s.", csv ? "quoted CSV field" : escape, what);
+    return STATUS_INVALID;
+}
+
+/* Where the next line ends: at a CR or LF that is neither escaped nor in quotes. It looks at each
  * byte once, however small the pieces are. */
-static bool find_line(struct sql_copy_reader *reader, struct slice *line) {
+static enum status find_line(struct sql_copy_reader *reader, struct slice *line,
+                             struct sql_error *error) {
     const struct sql_copy_format *format = reader->format;
     bool csv = format->kind == SQL_COPY_CSV;
     const struct buf *input = &reader->input;
     for (; reader->looked < input->len; reader->looked++) {
         char c = (char)input->data[reader->looked];
-        if (c == '\n' && !reader->quoted && !reader->escaped) break;
+        if ((c == '\n' || c == '\r') && !reader->quoted && !reader->escaped) break;
         bool escape = csv ? reader->quoted && c == format->escape && c != format->quote : c == '\\';
         if (csv && c == format->quote && !reader->escaped) reader->quoted = !reader->quoted;
         reader->escaped = escape && !reader->escaped;
     }
-    if (reader->looked == input->len && (!reader->complete || reader->at == input->len))
-        return false;
+    struct slice rest = slice_from(buf_slice(input), reader->looked);
+    if (!reader->complete && (rest.len == 0 || slice_equal(rest, SLICE_LITERAL("\r"))))
+        return STATUS_WOULD_BLOCK;
+    if (reader->at == input->len) return STATUS_NOT_FOUND;
+    bool cr = scan_take(&rest, '\r'), lf = scan_take(&rest, '\n');
     *line = slice_of(input->data + reader->at, reader->looked - reader->at);
-    reader->at = reader->looked += reader->looked < input->len;
+    reader->at = reader->looked = input->len - rest.len;
     reader->escaped = false;
-    reader->line++;
-    if (line->len > 0 && line->data[line->len - 1] == '\r') line->len--;
-    return true;
+    if (reader->line++ == 0) reader->bare_cr = cr && !lf;
+    bool consistent = reader->bare_cr ? !lf : lf || rest.len == 0;
+    return consistent ? STATUS_OK : refuse_line_end(csv, !lf, error);
 }
 
 static enum status bad_line(struct slice line, struct sql_error *error) {
@@ -217,7 +231,7 @@ static enum status check_header(struct sql_copy_reader *reader, struct slice lin
 enum status sql_copy_next_text(struct sql_copy_reader *reader, struct arena *arena,
                                struct sql_copy_field *fields, struct sql_error *error) {
     struct slice line;
-    if (!find_line(reader, &line)) return reader->complete ? STATUS_NOT_FOUND : STATUS_WOULD_BLOCK;
+    TRY(find_line(reader, &line, error));
     if (!reader->begun && reader->format->header != SQL_COPY_NO_HEADER) {
         reader->begun = true;
         TRY(check_header(reader, line, arena, fields, error));
@@ -225,6 +239,8 @@ enum status sql_copy_next_text(struct sql_copy_reader *reader, struct arena *are
     }
     reader->begun = true;
     if (slice_equal(line, SLICE_LITERAL("\\."))) return STATUS_NOT_FOUND;
+    if (reader->format->kind == SQL_COPY_TEXT && slice_has_prefix(line, SLICE_LITERAL("\\.")))
+        return sql_error_set(error, "22P04", "end-of-copy marker corrupt");
     if (!reader->quoted) return split(reader, line, arena, fields, error);
     (void)sql_error_set(error, "22P04", "unterminated CSV quoted field");
     return bad_line(line, error);

@@ -53,6 +53,25 @@ TEST("3", 4, rows_come_in_pieces_of_any_size) {
     end(&c);
 }
 
+static void copy_csv_bytewise(struct conversation *c, const char *rows, const char *expected) {
+    pg_send_query(&c->out,
+                  SQL("TRUNCATE t; COPY t FROM STDIN CSV HEADER; SELECT length(b) AS n FROM t"));
+    for (const char *at = rows; *at != 0; at++)
+        put_message(&c->out, 'd', slice_of(at, 1));
+    put_message(&c->out, 'c', SLICE_EMPTY);
+    say(c, expected);
+}
+
+TEST("3", 4, line_ends_may_be_split_between_pieces) {
+    const char *loaded = "C TRUNCATE TABLE\nG\nC COPY 2\nT n:23\nD 1\nD 2\nC SELECT 2\nZ I\n";
+    struct conversation c;
+    begin(&c);
+    copy_csv_bytewise(&c, "a,b\r1,x\r2,\"\r\n\"\r", loaded);
+    copy_csv_bytewise(&c, "a,b\r\n1,x\r\n2,\"\r\n\"\r\n", loaded);
+    copy_csv_bytewise(&c, "a,b\n1,x\r\n2,\"\r\n\"", loaded);
+    end(&c);
+}
+
 TEST("3", 4, what_follows_a_bad_row_is_dropped) {
     struct conversation c;
     begin(&c);
