@@ -98,10 +98,19 @@ static void on_message(void *arg, bool is_error, struct slice body) {
     if (is_error && position > 0) append_position(&answer->text, answer->sql, position);
     append_field(&answer->text, body, 'D', SLICE_LITERAL("DETAIL"));
     append_field(&answer->text, body, 'H', SLICE_LITERAL("HINT"));
+    if (is_error) append_field(&answer->text, body, 'W', SLICE_LITERAL("CONTEXT"));
 }
 
-const struct sql_client_handler cli_answer_handler = {
-    .columns = on_columns, .row = on_row, .complete = on_complete, .message = on_message};
+static void on_copy_out(void *arg, struct slice data) {
+    struct cli_answer *answer = arg;
+    buf_append_slice(&answer->text, data);
+}
+
+const struct sql_client_handler cli_answer_handler = {.columns = on_columns,
+                                                      .row = on_row,
+                                                      .complete = on_complete,
+                                                      .message = on_message,
+                                                      .copy_out = on_copy_out};
 
 void cli_answer_begin(struct cli_answer *answer, struct slice sql) {
     drop_table(answer);

@@ -11,7 +11,10 @@
 
 #include "cli.h"
 #include "cli_answer.h"
+#include "cli_input.h"
+#include "cli_statement.h"
 #include "env_uv.h"
+#include "scan.h"
 #include "sql_client.h"
 
 #define CONNECT_TIMEOUT_NS (5 * NS_PER_S)
@@ -24,6 +27,11 @@ struct prompt {
     struct env *env;
     struct sql_client *client;
     struct cli_answer answer;
+    struct cli_input input;
+    unsigned copies_read; /* blocks of COPY data that the running query has read to their end */
+    bool copies_out;      /* the running statement is COPY TO STDOUT */
+    bool terminal;
+    bool failed; /* any statement or command so far */
     bool timing;
     bool quit;
 };
@@ -48,6 +56,10 @@ static void on_row(void *arg, const struct slice *values, size_t count) {
 
 static void on_complete(void *arg, struct slice tag) {
     struct prompt *prompt = arg;
+    if (prompt->copies_out) { /* the tag would become a part of the data */
+        prompt->copies_out = false;
+        return;
+    }
     cli_answer_handler.complete(&prompt->answer, tag);
     print_text(prompt, stdout);
 }
@@ -57,6 +69,77 @@ static void on_message(void *arg, bool is_error, struct slice body) {
     fflush(stdout);
     cli_answer_handler.message(&prompt->answer, is_error, body);
     print_text(prompt, stderr);
+}
+
+/* ---- input ----------------------------------------------------------------------------------- */
+
+/* As cli_input_line; CANCELLED after Ctrl-C. A script ends at its first unreadable line. */
+static enum status read_line(struct prompt *prompt, const char *label, struct buf *line,
+                             struct error *error) {
+    if (!prompt->terminal) {
+        enum status status = cli_input_line(&prompt->input, line, error);
+        if (status != STATUS_OK && status != STATUS_NOT_FOUND) prompt->quit = true;
+        return status;
+    }
+    interrupted = 0;
+    char *typed = readline(label);
+    buf_clear(line);
+    if (typed == NULL && !interrupted) return STATUS_NOT_FOUND;
+    if (typed == NULL) {
+        interrupted = 0;
+        putchar('\n');
+        return error_set(error, STATUS_CANCELLED, "canceled by user");
+    }
+    buf_append_string(line, typed);
+    free(typed);
+    return STATUS_OK;
+}
+
+/* ---- COPY ------------------------------------------------------------------------------------ */
+
+static void on_raw(void *arg, uint8_t type, struct slice body) {
+    struct prompt *prompt = arg;
+    (void)body;
+    if (type == 'H') prompt->copies_out = true;
+    if (type == 'G' && prompt->terminal) puts("Enter the rows, then \\. on a line by itself.");
+}
+
+static void on_copy_out(void *arg, struct slice data) {
+    (void)arg;
+    fwrite(data.data, 1, data.len, stdout);
+}
+
+/* The next line of data that stands in a script; empty at \. or the end of the input. */
+static enum status read_copy_line(struct prompt *prompt, struct buf *line, struct error *error) {
+    enum status status = read_line(prompt, ">> ", line, error);
+    if (status != STATUS_OK && status != STATUS_NOT_FOUND) return status;
+    if (status == STATUS_NOT_FOUND || slice_equal(buf_slice(line), SLICE_LITERAL("\\.")) ||
+        slice_equal(buf_slice(line), SLICE_LITERAL("\\.\r"))) {
+        prompt->copies_read++;
+        buf_clear(line);
+    } else {
+        buf_append_byte(line, '\n');
+    }
+    return STATUS_OK;
+}
+
+/* With -c, and in the binary format, all of the remaining input is data. */
+static enum status on_copy_in(void *arg, bool binary, struct buf *data, struct error *error) {
+    struct prompt *prompt = arg;
+    bool whole = !prompt->terminal && (binary || prompt->options->sql != NULL);
+    TRY(whole ? cli_input_block(&prompt->input, data, error) : read_copy_line(prompt, data, error));
+    return interrupted ? error_set(error, STATUS_CANCELLED, "canceled by user") : STATUS_OK;
+}
+
+/* The rows of a COPY that failed must not be run as SQL. */
+static void skip_copy_data(struct prompt *prompt, unsigned copies) {
+    struct buf line = BUF_INIT;
+    struct error error;
+    while (prompt->copies_read < copies && !prompt->quit) {
+        if (read_copy_line(prompt, &line, &error) != STATUS_OK)
+            fprintf(stderr, "cairn: %s\n", error.message);
+    }
+    buf_deinit(&line);
 }
 
 /* ---- running --------------------------------------------------------------------------------- */
@@ -87,30 +170,45 @@ static bool connect_to_any(struct prompt *prompt) {
     return false;
 }
 
-/* False if a statement failed. */
-static bool run(struct prompt *prompt, struct slice sql) {
-    static const struct sql_client_handler handler = {
-        .columns = on_columns, .row = on_row, .complete = on_complete, .message = on_message};
+/* A script stops if a transaction was open: its other statements would commit one by one. */
+static void lose_connection(struct prompt *prompt, const struct error *error) {
+    prompt->quit |= !prompt->terminal && sql_client_transaction_status(prompt->client) != 'I';
+    fprintf(stderr, "cairn: %s; %s\n", error->message,
+            prompt->quit ? "the rest of the script is not run"
+                         : "the next statement connects again");
+    fputs("cairn: the session's settings and its open transaction are gone; if it was about to "
+          "commit, look whether it has\n",
+          stderr);
+    sql_client_close(prompt->client);
+    prompt->client = NULL;
+}
+
+static void run(struct prompt *prompt, struct slice sql) {
+    static const struct sql_client_handler handler = {.columns = on_columns,
+                                                      .row = on_row,
+                                                      .complete = on_complete,
+                                                      .message = on_message,
+                                                      .raw = on_raw,
+                                                      .copy_out = on_copy_out,
+                                                      .copy_in = on_copy_in};
     struct error error;
     bool failed = false;
-    if (prompt->client == NULL && !connect_to_any(prompt)) return false;
+    prompt->copies_read = 0;
+    prompt->copies_out = false;
+    if (prompt->client == NULL && !connect_to_any(prompt)) {
+        prompt->failed = true;
+        return;
+    }
     interrupted = 0;
     cli_answer_begin(&prompt->answer, sql);
     uint64_t start_ns = env_now_ns(prompt->env);
     enum status status =
         sql_client_query(prompt->client, sql, &handler, prompt, 0, &failed, &error);
-    if (status != STATUS_OK) {
-        fprintf(stderr, "cairn: %s; the next statement connects again\n", error.message);
-        fputs("cairn: the session's settings and its open transaction are gone; if it was about to "
-              "commit, look whether it has\n",
-              stderr);
-        sql_client_close(prompt->client);
-        prompt->client = NULL;
-        return false;
-    }
-    if (prompt->timing)
+    prompt->failed |= failed || status != STATUS_OK;
+    if (status != STATUS_OK)
+        lose_connection(prompt, &error);
+    else if (prompt->timing)
         printf("Time: %.3f ms\n", (double)(env_now_ns(prompt->env) - start_ns) / (double)NS_PER_MS);
-    return !failed;
 }
 
 /* ---- backslash commands ---------------------------------------------------------------------- */
@@ -149,58 +247,18 @@ static void backslash(struct prompt *prompt, char *line) {
     } else if (strcmp(line, "\\timing") == 0) {
         prompt->timing = !prompt->timing;
         printf("Timing is %s.\n", prompt->timing ? "on" : "off");
+    } else if (strcmp(line, "\\restrict") == 0 || strcmp(line, "\\unrestrict") == 0) {
+        /* pg_dump turns off psql's access to files and the shell; this prompt has neither. */
     } else {
-        if (strcmp(line, "\\?") != 0 && strcmp(line, "\\h") != 0)
+        if (strcmp(line, "\\?") != 0 && strcmp(line, "\\h") != 0) {
             printf("There is no command %s.\n", line);
+            prompt->failed = true;
+        }
         fputs(help_text, stdout);
     }
 }
 
 /* ---- reading lines --------------------------------------------------------------------------- */
-
-/* True when the text ends with a semicolon outside of quotes and comments. */
-static bool is_complete(struct slice text) {
-    char quote = 0;
-    bool complete = false;
-    for (size_t i = 0; i < text.len; i++) {
-        char c = (char)text.data[i];
-        if (quote != 0) {
-            if (c == quote) quote = 0;
-        } else if (c == '\'' || c == '"') {
-            quote = c;
-            complete = false;
-        } else if (c == '-' && i + 1 < text.len && text.data[i + 1] == '-') {
-            while (i < text.len && text.data[i] != '\n')
-                i++;
-        } else if (c == ';') {
-            complete = true;
-        } else if (c != ' ' && c != '\t' && c != '\n') {
-            complete = false;
-        }
-    }
-    return complete && quote == 0;
-}
-
-static bool is_blank(struct slice text) {
-    for (size_t i = 0; i < text.len; i++) {
-        if (strchr(" \t\n", text.data[i]) == NULL) return false;
-    }
-    return true;
-}
-
-static char *read_line(bool terminal, const char *text) {
-    interrupted = 0;
-    if (terminal) return readline(text);
-    char *line = NULL;
-    size_t capacity = 0;
-    ssize_t len = getline(&line, &capacity, stdin);
-    if (len < 0) {
-        free(line);
-        return NULL;
-    }
-    if (len > 0 && line[len - 1] == '\n') line[len - 1] = '\0';
-    return line;
-}
 
 static const char *prompt_text(const struct prompt *prompt, bool more) {
     char status = prompt->client == NULL ? 'I' : sql_client_transaction_status(prompt->client);
@@ -208,39 +266,56 @@ static const char *prompt_text(const struct prompt *prompt, bool more) {
     return status == 'T' ? "cairn=*> " : status == 'E' ? "cairn=!> " : "cairn=> ";
 }
 
-/* False if the last statement failed. */
-static bool prompt_loop(struct prompt *prompt, bool terminal) {
-    struct buf sql = BUF_INIT;
-    bool succeeded = true;
-    while (!prompt->quit) {
-        char *line = read_line(terminal, prompt_text(prompt, sql.len > 0));
-        if (line == NULL && !interrupted) break;
-        if (line == NULL) { /* Ctrl-C */
-            buf_clear(&sql);
-            putchar('\n');
-            continue;
-        }
-        if (sql.len == 0 && line[0] == '\\') {
-            if (terminal) add_history(line);
-            backslash(prompt, line);
-        } else {
-            if (sql.len > 0) buf_append_byte(&sql, '\n');
-            buf_append_string(&sql, line);
-            if (is_blank(buf_slice(&sql))) buf_clear(&sql);
-        }
-        free(line);
-        if (!is_complete(buf_slice(&sql))) continue;
-        if (terminal) {
-            buf_append_byte(&sql, 0);
-            add_history((const char *)sql.data);
-            sql.len--;
-        }
-        succeeded = run(prompt, buf_slice(&sql));
-        buf_clear(&sql);
+static void remember(const struct prompt *prompt, struct buf *text) {
+    if (!prompt->terminal) return;
+    buf_append_byte(text, 0);
+    add_history((const char *)text->data);
+    text->len--;
+}
+
+static enum status take_line(struct prompt *prompt, struct cli_statement *statement,
+                             struct buf *line, struct error *error) {
+    struct slice trimmed = scan_trim(buf_slice(line));
+    if (statement->text.len == 0 && scan_peek(trimmed) == '\\') {
+        struct buf command = BUF_INIT;
+        buf_append_slice(&command, trimmed);
+        buf_append_byte(&command, 0);
+        remember(prompt, line);
+        backslash(prompt, (char *)command.data);
+        buf_deinit(&command);
+        return STATUS_OK;
     }
-    if (sql.len > 0 && !prompt->quit) succeeded = run(prompt, buf_slice(&sql));
-    buf_deinit(&sql);
-    return succeeded;
+    if (statement->text.len + line->len > CLI_INPUT_BYTES_MAX) {
+        return error_set(error, STATUS_TOO_LARGE, "a statement is longer than %d MiB",
+                         CLI_INPUT_BYTES_MAX >> 20);
+    }
+    if (!cli_statement_add_line(statement, buf_slice(line))) return STATUS_OK;
+    remember(prompt, &statement->text);
+    run(prompt, buf_slice(&statement->text));
+    if (!prompt->terminal) skip_copy_data(prompt, statement->copies);
+    cli_statement_reset(statement);
+    return STATUS_OK;
+}
+
+static void prompt_loop(struct prompt *prompt) {
+    struct cli_statement statement = {0};
+    struct buf line = BUF_INIT;
+    struct error error;
+    while (!prompt->quit) {
+        enum status status =
+            read_line(prompt, prompt_text(prompt, statement.text.len > 0), &line, &error);
+        if (status == STATUS_NOT_FOUND) break;
+        if (status == STATUS_OK) status = take_line(prompt, &statement, &line, &error);
+        if (status == STATUS_CANCELLED) {
+            cli_statement_reset(&statement);
+        } else if (status != STATUS_OK) {
+            fprintf(stderr, "cairn: %s\n", error.message);
+            prompt->failed = prompt->quit = true;
+        }
+    }
+    if (statement.text.len > 0 && !prompt->quit) run(prompt, buf_slice(&statement.text));
+    cli_statement_reset(&statement);
+    buf_deinit(&line);
 }
 
 static void on_interrupt(int signal_number) {
@@ -256,13 +331,16 @@ static void history_path(char *out) {
 int cli_sql(const struct cli_options *options) {
     struct log log;
     log_init_null(&log);
-    struct prompt prompt = {.options = options, .env = env_uv_new(&log)};
     bool terminal = isatty(0) != 0;
+    struct prompt prompt = {.options = options,
+                            .env = env_uv_new(&log),
+                            .input = {.file = stdin},
+                            .terminal = terminal};
     char history[PATH_BYTES];
-    bool succeeded = connect_to_any(&prompt);
-    if (succeeded && options->sql != NULL) {
-        succeeded = run(&prompt, slice_of_string(options->sql));
-    } else if (succeeded) {
+    prompt.failed = !connect_to_any(&prompt);
+    if (!prompt.failed && options->sql != NULL) {
+        run(&prompt, slice_of_string(options->sql));
+    } else if (!prompt.failed) {
         signal(SIGINT, on_interrupt);
         if (terminal) {
             history_path(history);
@@ -271,14 +349,18 @@ int cli_sql(const struct cli_options *options) {
             read_history(history);
             printf("Cairn on %s:%u. \\? helps, \\q quits.\n", options->host, options->port);
         }
-        succeeded = prompt_loop(&prompt, terminal);
+        prompt_loop(&prompt);
         if (terminal) {
             write_history(history);
-            succeeded = true; /* a person has seen what failed */
+            prompt.failed = false; /* a person has seen what failed */
         }
+    }
+    if (fflush(stdout) != 0 || ferror(stdout)) {
+        fputs("cairn: cannot write the output\n", stderr);
+        prompt.failed = true;
     }
     sql_client_close(prompt.client);
     cli_answer_deinit(&prompt.answer);
     env_uv_free(prompt.env);
-    return succeeded ? 0 : 1;
+    return prompt.failed ? 1 : 0;
 }

@@ -8,6 +8,7 @@
 
 #include "mem.h"
 #include "pg_frontend.h"
+#include "scan.h"
 
 enum { MESSAGE_LIMIT = 256 * 1024 * 1024, COLUMNS_MAX = 1664, CANCEL_POLL_MS = 100 };
 
@@ -24,10 +25,44 @@ struct sql_client {
     char transaction_status;
     bool waiting; /* the loop runs for an answer */
     bool ready, failed, timed_out;
-    struct error broken; /* why the stream is gone */
+    enum { COPY_IN_NONE, COPY_IN_TEXT, COPY_IN_BINARY } copy_in; /* what the server waits for */
+    struct error broken;                                         /* why the stream is gone */
     const struct sql_client_handler *handler;
     void *handler_arg;
 };
+
+/* ---- COPY FROM STDIN ------------------------------------------------------------------------- */
+
+static void put_copy_message(struct sql_client *client, struct buf *out) {
+    const struct sql_client_handler *handler = client->handler;
+    struct buf data = BUF_INIT;
+    struct error error;
+    enum status status =
+        handler && handler->copy_in
+            ? handler->copy_in(client->handler_arg, client->copy_in == COPY_IN_BINARY, &data,
+                               &error)
+            : error_set(&error, STATUS_UNSUPPORTED, "this client cannot send COPY data");
+    if (status != STATUS_OK)
+        pg_send_copy_fail(out, error.message);
+    else if (data.len > 0)
+        pg_put_copy_data(out, buf_slice(&data));
+    else
+        pg_put_copy_done(out);
+    if (status != STATUS_OK || data.len == 0) client->copy_in = COPY_IN_NONE;
+    buf_deinit(&data);
+}
+
+/* Sends until the stream is full; called again when it has drained. */
+static void send_copy_data(void *arg, struct stream *stream) {
+    struct sql_client *client = arg;
+    struct buf message = BUF_INIT;
+    while (client->copy_in != COPY_IN_NONE && stream_writable(stream)) {
+        buf_clear(&message);
+        put_copy_message(client, &message);
+        stream_write(stream, buf_slice(&message));
+    }
+    buf_deinit(&message);
+}
 
 /* ---- incoming messages ----------------------------------------------------------------------- */
 
@@ -72,6 +107,7 @@ static void on_error_or_notice(struct sql_client *client, const struct pg_answer
     if (is_error) {
         struct slice text = pg_answer_field(answer->body, 'M');
         client->failed = true;
+        client->copy_in = COPY_IN_NONE;
         error_set(&client->broken, STATUS_CLOSED, "%.*s", (int)text.len, (const char *)text.data);
     }
     if (client->handler != NULL && client->handler->message != NULL) {
@@ -101,6 +137,13 @@ static void on_answer(struct sql_client *client, const struct pg_answer *answer)
         break;
     case 'C':
         on_complete(client, answer->body);
+        break;
+    case 'G':
+        client->copy_in = scan_peek(answer->body) == PG_BINARY ? COPY_IN_BINARY : COPY_IN_TEXT;
+        send_copy_data(client, client->stream);
+        break;
+    case 'd':
+        if (client->handler->copy_out) client->handler->copy_out(client->handler_arg, answer->body);
         break;
     case 'E':
     case 'N':
@@ -221,7 +264,8 @@ static enum status wait_ready(struct sql_client *client, uint64_t timeout_ns, st
 
 struct sql_client *sql_client_dial(struct env *env, const char *host, uint16_t port,
                                    const char *user, const char *database, uint64_t timeout_ns) {
-    static const struct stream_handler handler = {.on_input = on_input, .on_close = on_close};
+    static const struct stream_handler handler = {
+        .on_input = on_input, .on_drain = send_copy_data, .on_close = on_close};
     static const char *const settings[] = {"application_name", "cairn", NULL};
     struct sql_client *client = MEM_NEW(struct sql_client);
     client->env = env;

@@ -7,6 +7,7 @@
 #ifndef CAIRN_SQL_CLIENT_H
 #define CAIRN_SQL_CLIENT_H
 
+#include "buf.h"
 #include "env.h"
 #include "slice.h"
 #include "status.h"
@@ -24,6 +25,11 @@ struct sql_client_handler {
     void (*message)(void *arg, bool is_error, struct slice body);
     /* Every message of the answer as it came, before any of the above. */
     void (*raw)(void *arg, uint8_t type, struct slice body);
+    /* COPY TO STDOUT: the next piece of the data. */
+    void (*copy_out)(void *arg, struct slice data);
+    /* COPY FROM STDIN: appends the next piece to `data`, and nothing at the end. An error fails the
+     * COPY, and so does the lack of this function. */
+    enum status (*copy_in)(void *arg, bool binary, struct buf *data, struct error *error);
 };
 
 /* UNAVAILABLE: nobody answers there; the message says who was asked. */

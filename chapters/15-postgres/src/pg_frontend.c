@@ -109,6 +109,12 @@ void pg_send_execute(struct buf *out, const char *portal, int32_t max_rows) {
     end(out, at);
 }
 
+void pg_send_copy_fail(struct buf *out, const char *reason) {
+    size_t at = begin(out, PG_COPY_FAIL);
+    put_text(out, reason);
+    end(out, at);
+}
+
 void pg_send_sync(struct buf *out) { end(out, begin(out, PG_SYNC)); }
 void pg_send_terminate(struct buf *out) { end(out, begin(out, PG_TERMINATE)); }
 

@@ -25,6 +25,8 @@ void pg_send_bind(struct buf *out, const char *portal, const char *statement,
 void pg_send_describe(struct buf *out, char kind, const char *name);
 void pg_send_close(struct buf *out, char kind, const char *name);
 void pg_send_execute(struct buf *out, const char *portal, int32_t max_rows);
+/* Ends COPY FROM STDIN with an error. CopyData and CopyDone are the same both ways (pg_wire.h). */
+void pg_send_copy_fail(struct buf *out, const char *reason);
 void pg_send_sync(struct buf *out);
 void pg_send_terminate(struct buf *out);
 

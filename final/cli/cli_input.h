@@ -1,0 +1,31 @@
+/* cli_input.h - reads a SQL script or COPY data from a file, as editors on any system save it.
+ *
+ * A UTF-8 byte order mark at the start is dropped. The first line decides how lines end: with LF,
+ * CRLF or CR. In a file with LF a carriage return is data, so the strings in a dump keep theirs. */
+#ifndef CAIRN_CLI_INPUT_H
+#define CAIRN_CLI_INPUT_H
+
+#include <stdio.h>
+
+#include "buf.h"
+#include "status.h"
+
+/* The limit for a line, and for a statement. */
+enum { CLI_INPUT_BYTES_MAX = 256 << 20 };
+
+/* Set `file` and leave the rest zero. */
+struct cli_input {
+    FILE *file;
+    size_t reads; /* lines and blocks so far */
+    enum { CLI_ENDS_UNKNOWN, CLI_ENDS_LF, CLI_ENDS_CRLF, CLI_ENDS_CR } line_ends;
+};
+
+/* Replaces `line` by the next line, without its end. NOT_FOUND: the end of the file; INVALID: a
+ * zero byte; TOO_LARGE; IO. */
+enum status cli_input_line(struct cli_input *input, struct buf *line,
+                           struct error *error) MUST_CHECK;
+/* Replaces `block` by the next bytes, line ends included; empty at the end of the file. IO. */
+enum status cli_input_block(struct cli_input *input, struct buf *block,
+                            struct error *error) MUST_CHECK;
+
+#endif

@@ -1,0 +1,78 @@
+"""`cairn sql` with scripts on its standard input: line ends, COPY, exit status."""
+import os
+import subprocess
+
+from check import equal, test, within
+from processes import CAIRN, SLOW, Cluster
+
+BOM = b"\xef\xbb\xbf"
+_cluster = None
+
+
+def finish():
+    if _cluster is not None:
+        _cluster.kill_all()
+
+
+def sql(*arguments, script=b"", stdout=subprocess.PIPE):
+    """Returns the exit status, the output as bytes, and the messages."""
+    global _cluster
+    if _cluster is None:
+        _cluster = Cluster(nodes=1)
+        _cluster.start()
+    done = subprocess.run([CAIRN, "sql", f"--port={_cluster.port}", "--nodes=1", *arguments], input=script,
+                          stdout=stdout, stderr=subprocess.PIPE, timeout=60 * SLOW)
+    return done.returncode, done.stdout, done.stderr.decode()
+
+
+def new_table():
+    equal(0, sql("-c", "DROP TABLE IF EXISTS t; CREATE TABLE t (a int PRIMARY KEY, b text)")[0])
+
+
+@test
+def line_ends_and_a_byte_order_mark_do_not_change_a_script():
+    script = (b"-- it's a script\n\\restrict key\nINSERT INTO t VALUES (1, $$x;\n'$$); /* it's */\nSELECT 1 / 0;\n"
+              b"COPY t FROM stdin;\n2\ttwo\n\\.\nCOPY t TO stdout;\n\\q\nSELECT 1;\n")
+    for start in (b"", BOM):
+        for end in (b"\n", b"\r\n", b"\r"):
+            new_table()
+            equal((1, b"INSERT 0 1\nCOPY 1\n1\tx;\\n'\n2\ttwo\n", "ERROR:  division by zero\n"),
+                  sql(script=start + script.replace(b"\n", end)), repr((start, end)))
+
+
+@test
+def a_script_with_lf_keeps_carriage_returns_in_its_strings():
+    equal((0, b"a\\r\\nb\n", ""), sql(script=b"\nCOPY (SELECT 'a\r\nb') TO stdout"))
+
+
+@test
+def copy_goes_both_ways_in_every_format():
+    rows = b"".join(b"%d\t%s\\r\\n,\"\n" % (k, b"x" * 2000) for k in range(2000))  # several socket buffers
+    new_table()
+    equal((0, b"COPY 2000\n", ""), sql("-c", "COPY t FROM STDIN", script=BOM + rows))
+    for form in ("csv", "binary"):
+        data = sql("-c", f"COPY t TO STDOUT (FORMAT {form})")[1]
+        new_table()
+        equal((0, b"COPY 2000\n", ""), sql("-c", f"COPY t FROM STDIN (FORMAT {form})", script=data))
+    assert sql("-c", "COPY t TO STDOUT") == (0, rows, ""), "the rows have changed"
+
+
+@test
+def the_rows_of_a_failed_copy_are_not_run_as_sql():
+    new_table()
+    for table, message in ((b"absent", "does not exist"), (b"t", "COPY t, line 1")):
+        code, output, messages = sql(
+            script=b"COPY " + table + b" FROM stdin;\n" + b"DROP TABLE t;\n" * 200000 + b"\\.\nDELETE FROM t;\n")
+        equal((1, b"DELETE 0\n", 1), (code, output, messages.count("ERROR")))
+        within(messages, message)
+
+
+@test
+def any_failure_shows_in_the_exit_status():
+    for first in (b"SELECT nothing;", b"\\d absent", b"\\unknown"):
+        equal(1, sql(script=first + b"\nSELECT 1;\n")[0], first.decode())
+    code, output, messages = sql(script="SELECT 1;\n".encode("utf-16"))
+    equal((1, b""), (code, output))
+    within(messages, "line 1", "UTF-16")
+    with open(os.devnull, "rb") as read_only:
+        equal((1, None, "cairn: cannot write the output\n"), sql("-c", "COPY (SELECT 1) TO STDOUT", stdout=read_only))
