@@ -48,7 +48,7 @@ void pg_put_backend_key(struct buf *out, uint32_t pid, uint32_t key) {
 
 void pg_put_negotiate_version(struct buf *out, const struct slice *options, uint32_t option_count) {
     size_t at = message_begin(out, 'v');
-    put_u32be(out, 0);
+    put_u32be(out, 0x00030000); /* 3.0: libpq expects the major version too */
     put_u32be(out, option_count);
     for (uint32_t i = 0; i < option_count; i++) {
         buf_append_slice(out, options[i]);

@@ -67,7 +67,7 @@ TEST("1", 0, answers_of_the_extended_protocol_are_the_bytes_of_the_manual) {
                               "s\0\0\0\4"
                               "I\0\0\0\4"
                               "t\0\0\0\16\0\2\0\0\0\27\0\0\0\31"
-                              "v\0\0\0\23\0\0\0\0\0\0\0\1_pq_.x\0"),
+                              "v\0\0\0\23\0\3\0\0\0\0\0\1_pq_.x\0"),
                        buf_slice(&out));
     buf_deinit(&out);
 }
