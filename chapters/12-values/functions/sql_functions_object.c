@@ -184,16 +184,6 @@ static const struct sql_function functions[] = {
     ROW("pg_statistics_obj_is_visible", SQL_BOOL, always_true, SQL_OID),
     ROW("pg_relation_is_publishable", SQL_BOOL, always_false, SQL_REGCLASS),
 
-    ANY_ROW("has_table_privilege", SQL_BOOL, always_true),
-    ANY_ROW("has_any_column_privilege", SQL_BOOL, always_true),
-    ANY_ROW("has_column_privilege", SQL_BOOL, always_true),
-    ANY_ROW("has_schema_privilege", SQL_BOOL, always_true),
-    ANY_ROW("has_sequence_privilege", SQL_BOOL, always_true),
-    ANY_ROW("has_database_privilege", SQL_BOOL, always_true),
-    ANY_ROW("has_function_privilege", SQL_BOOL, always_true),
-    ANY_ROW("has_type_privilege", SQL_BOOL, always_true),
-    ANY_ROW("pg_has_role", SQL_BOOL, always_true),
-
     ANY_ROW("acldefault", SQL_ARRAY(SQL_TEXT), always_null),
     ANY_ROW("shobj_description", SQL_TEXT, always_null),
     ANY_ROW("pg_get_function_sqlbody", SQL_TEXT, always_null),

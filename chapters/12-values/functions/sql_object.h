@@ -15,17 +15,19 @@ enum sql_question {
     SQL_ASK_OID,
     /* an OID, whose type says of what: with its schema, unless it is in the path */
     SQL_ASK_NAME,
-    SQL_ASK_VISIBLE,    /* an OID: does its relation's name find it without a schema? */
-    SQL_ASK_INDEX,      /* an OID [, a column's number; 0: all]: CREATE INDEX ... */
-    SQL_ASK_CONSTRAINT, /* an OID: PRIMARY KEY (id) */
-    SQL_ASK_VIEW,       /* an OID: SELECT ... */
-    SQL_ASK_ARGUMENTS,  /* the OID of a function: what it takes */
-    SQL_ASK_RESULT,     /* the same: what it returns */
-    SQL_ASK_KEYWORD,    /* a number, from 1: the grammar's word of that number */
-    SQL_ASK_SEQUENCE,   /* names of a table and a column: that of its sequence, with the schema */
-    SQL_ASK_SETTING,    /* a name [, whether NULL will do]: its value. 42704 if there is none */
-    SQL_ASK_TO_SET,     /* a name, a value, whether for this transaction only: the value */
-    SQL_ASK_IDENTIFIER, /* a text: how it is written as a name, in quotes if need be */
+    SQL_ASK_VISIBLE,     /* an OID: does its relation's name find it without a schema? */
+    SQL_ASK_COLUMN,      /* an OID, and a column's name or number: the name */
+    SQL_ASK_IS_SEQUENCE, /* the OID of a relation */
+    SQL_ASK_INDEX,       /* an OID [, a column's number; 0: all]: CREATE INDEX ... */
+    SQL_ASK_CONSTRAINT,  /* an OID: PRIMARY KEY (id) */
+    SQL_ASK_VIEW,        /* an OID: SELECT ... */
+    SQL_ASK_ARGUMENTS,   /* the OID of a function: what it takes */
+    SQL_ASK_RESULT,      /* the same: what it returns */
+    SQL_ASK_KEYWORD,     /* a number, from 1: the grammar's word of that number */
+    SQL_ASK_SEQUENCE,    /* names of a table and a column: that of its sequence, with the schema */
+    SQL_ASK_SETTING,     /* a name [, whether NULL will do]: its value. 42704 if there is none */
+    SQL_ASK_TO_SET,      /* a name, a value, whether for this transaction only: the value */
+    SQL_ASK_IDENTIFIER,  /* a text: how it is written as a name, in quotes if need be */
     /* how (enum sql_lock_wish), a key of one number or two: whether it is done */
     SQL_ASK_TO_LOCK,
     SQL_ASK_PATH,    /* whether with pg_catalog: the schemas of the search path */

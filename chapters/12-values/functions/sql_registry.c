@@ -18,6 +18,7 @@ const struct sql_function_table *const sql_function_tables[] = {
     &sql_functions_pattern,
     &sql_functions_system,
     &sql_functions_object,
+    &sql_functions_privilege,
     &sql_functions_quote,
     &sql_functions_lock,
     &sql_functions_regex,

@@ -61,6 +61,7 @@ extern const struct sql_function_table sql_functions_pattern;
 extern const struct sql_function_table sql_functions_system;
 extern const struct sql_function_table sql_functions_sequence;
 extern const struct sql_function_table sql_functions_object;
+extern const struct sql_function_table sql_functions_privilege;
 extern const struct sql_function_table sql_functions_quote;
 extern const struct sql_function_table sql_functions_lock;
 extern const struct sql_function_table sql_functions_regex;

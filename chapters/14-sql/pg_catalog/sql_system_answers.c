@@ -88,6 +88,22 @@ static bool answer_name(const struct question *question, struct buf *out) {
     return name != NULL;
 }
 
+static bool answer_column(const struct question *question, struct buf *out) {
+    const struct sql_datum *wanted = &question->args[1];
+    if (question->relation == NULL) return false;
+    const struct sql_table *table = question->relation->table;
+    for (uint32_t c = 0; c < table->column_count; c++) {
+        const struct sql_table_column *column = &table->columns[c];
+        bool found = wanted->type == SQL_TEXT
+                         ? slice_equal(wanted->text, slice_of_string(column->name))
+                         : wanted->integer == column->id;
+        if (!found || !sql_column_is_visible(column)) continue;
+        buf_append_string(out, column->name);
+        return true;
+    }
+    return false;
+}
+
 static bool answer_index(const struct question *question, struct buf *out) {
     const struct system_relation *relation = question->relation;
     uint64_t column = question->arg_count > 1 ? (uint64_t)question->args[1].integer : 0;
@@ -208,13 +224,10 @@ static bool answer_result(const struct question *question, struct buf *out) {
 }
 
 static give_answer *const answers[SQL_QUESTIONS] = {
-    [SQL_ASK_NAME] = answer_name,
-    [SQL_ASK_INDEX] = answer_index,
-    [SQL_ASK_CONSTRAINT] = answer_constraint,
-    [SQL_ASK_VIEW] = answer_view,
-    [SQL_ASK_COMMENT] = answer_comment,
-    [SQL_ASK_KEYWORD] = answer_keyword,
-    [SQL_ASK_ARGUMENTS] = answer_arguments,
+    [SQL_ASK_NAME] = answer_name,       [SQL_ASK_COLUMN] = answer_column,
+    [SQL_ASK_INDEX] = answer_index,     [SQL_ASK_CONSTRAINT] = answer_constraint,
+    [SQL_ASK_VIEW] = answer_view,       [SQL_ASK_COMMENT] = answer_comment,
+    [SQL_ASK_KEYWORD] = answer_keyword, [SQL_ASK_ARGUMENTS] = answer_arguments,
     [SQL_ASK_RESULT] = answer_result,
 };
 
@@ -366,6 +379,10 @@ static enum status answer(void *context, enum sql_question asked, const struct s
     if (asked == SQL_ASK_SEQUENCE) return name_sequence(&question, arena, out, error);
     question.relation = system_find_relation(question.system, (uint32_t)args[0].integer);
     if (asked >= SQL_ASK_OWN_SIZE) return measure(&question, asked, out, error);
+    if (asked == SQL_ASK_IS_SEQUENCE) {
+        out->boolean = question.relation && question.relation->table->kind == AST_SEQUENCE;
+        return STATUS_OK;
+    }
     if (asked == SQL_ASK_VISIBLE) {
         out->is_null = question.relation == NULL;
         out->boolean = question.relation != NULL &&
