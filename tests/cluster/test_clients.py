@@ -122,6 +122,20 @@ def psycopg2_binds_commits_fails_and_cancels():
     say(text.strip().splitlines()[-1])
 
 
+@test
+def asyncpg_connects_binds_and_copies():
+    python = "/usr/bin/python3" if os.path.exists("/usr/bin/python3") else "python3"
+    equal((0, ""), run_program([python, os.path.join(HERE, "client_asyncpg.py"), shared()[1].port]))
+
+
+@test
+def psql_connects_in_the_c_locale():
+    # On a terminal psql chooses "auto" by itself.
+    env = environment(shared()[1], PGCLIENTENCODING="auto", LC_ALL="C")
+    equal((0, "SQL_ASCII|é|1\n"), run_program(
+        ["psql", "-XAtc", "SELECT current_setting('client_encoding'), 'é', length('é')"], env=env))
+
+
 def node_modules():
     """Where pg is: Debian has a package of it, elsewhere npm gets it."""
     if os.path.isdir(f"{DEBIAN_MODULES}/pg"):

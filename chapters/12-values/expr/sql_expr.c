@@ -85,13 +85,28 @@ bool sql_expr_node_is_immutable(const struct sql_expr *expr) {
     return expr->call.function->volatility == SQL_IMMUTABLE && !prints_by_clock(expr);
 }
 
+static enum sql_type element_or_self(enum sql_type type) {
+    return sql_type_is_array(type) ? sql_type_element(type) : type;
+}
+
+/* The text of a float depends on extra_float_digits. As in PostgreSQL the conversion still counts
+ * as immutable, so that an index may use it; but it is not folded. */
+static bool prints_float(const struct sql_expr *expr) {
+    if (sql_type_storage(element_or_self(expr->type)) != SQL_STORE_BYTES) return false;
+    for (uint32_t i = 0; i < expr->arg_count; i++) {
+        enum sql_type type = element_or_self(expr->args[i]->type);
+        if (type == SQL_FLOAT4 || type == SQL_FLOAT8) return true;
+    }
+    return false;
+}
+
 /* The same value in every evaluation: no columns, params, aggregates, volatile or stable calls. */
 static bool is_constant(const struct sql_expr *expr) {
     if (expr->kind == SQL_EXPR_COLUMN || expr->kind == SQL_EXPR_AGGREGATE) return false;
     if (expr->kind == SQL_EXPR_WINDOW) return false;
     if (expr->kind == SQL_EXPR_PARAM || expr->kind == SQL_EXPR_OUTER) return false;
     if (expr->kind == SQL_EXPR_SUBQUERY || sql_expr_returns_rows(expr)) return false;
-    if (!sql_expr_node_is_immutable(expr)) return false;
+    if (!sql_expr_node_is_immutable(expr) || prints_float(expr)) return false;
     for (uint32_t i = 0; i < expr->arg_count; i++) {
         if (!is_constant(expr->args[i])) return false;
     }
@@ -112,17 +127,6 @@ uint32_t sql_expr_cost(const struct sql_expr *expr) {
 
 /* ---- equality ------------------------------------------------------------------------------- */
 
-/* Not `=`: 1.0 and 1.00 are different constants, because they print differently; a month and
- * 30 days, because they lead to different dates. */
-static bool same_constant(const struct sql_datum *a, const struct sql_datum *b) {
-    if (a->is_null || b->is_null) return a->is_null && b->is_null;
-    if (sql_type_storage(a->type) == SQL_STORE_BYTES) return slice_equal(a->text, b->text);
-    if (sql_datum_compare(a, b) != 0) return false;
-    if (a->type == SQL_INTERVAL)
-        return a->interval.months == b->interval.months && a->interval.days == b->interval.days;
-    return a->type != SQL_NUMERIC || a->numeric.scale == b->numeric.scale;
-}
-
 static bool same_order(const struct sql_window_order *a, const struct sql_window_order *b,
                        uint32_t count) {
     for (uint32_t i = 0; i < count; i++) {
@@ -142,7 +146,7 @@ static bool same_window(const struct sql_window *a, const struct sql_window *b) 
 static bool same_node(const struct sql_expr *a, const struct sql_expr *b) {
     switch (a->kind) {
     case SQL_EXPR_CONST:
-        return same_constant(&a->constant, &b->constant);
+        return sql_datum_identical(&a->constant, &b->constant);
     case SQL_EXPR_COLUMN:
         return a->column.index == b->column.index && a->column.relation == b->column.relation;
     case SQL_EXPR_PARAM:

@@ -12,6 +12,29 @@ static void copy_rows(struct sql_column *to, const struct sql_column *from,
     }
 }
 
+/* Each copy may have been converted to another type. */
+static struct sql_expr_state *below_casts(struct sql_expr_state *state) {
+    while (state->expr->kind == SQL_EXPR_CAST)
+        state = state->args[0];
+    return state;
+}
+
+static void share(struct sql_expr_state *first, struct sql_expr_state *copy) {
+    first = below_casts(first);
+    copy = below_casts(copy);
+    if (sql_expr_equal(first->expr, copy->expr)) copy->original = first;
+}
+
+void sql_share_operand(struct sql_expr_state *state) {
+    const struct sql_expr *expr = state->expr;
+    if (expr->kind == SQL_EXPR_NULLIF) share(state->args[0], state->args[1]);
+    if (expr->kind != SQL_EXPR_CASE || !expr->has_operand) return;
+    for (uint32_t a = 2; a + 1 < expr->arg_count; a += 2) {
+        if (expr->args[0]->kind == SQL_EXPR_CALL && expr->args[a]->kind == SQL_EXPR_CALL)
+            share(state->args[0]->args[0], state->args[a]->args[0]);
+    }
+}
+
 /* Splits `open` by the truth of a condition: true to state->matched, the others to state->rows. */
 static struct sql_selection split(struct sql_expr_state *state, const struct sql_column *condition,
                                   struct sql_selection *open) {

@@ -19,6 +19,7 @@ struct sql_expr_state *sql_expr_state_new(struct arena *arena, const struct sql_
     for (uint32_t i = 0; i < expr->arg_count; i++) {
         state->args[i] = sql_expr_state_new(arena, expr->args[i]);
     }
+    sql_share_operand(state);
     return state;
 }
 
@@ -238,8 +239,8 @@ enum status sql_evaluate_cast(struct sql_expr_state *state, struct sql_evaluatio
 
 /* ---- dispatch ------------------------------------------------------------------------------- */
 
-enum status sql_evaluate(struct sql_expr_state *state, struct sql_evaluation *evaluation,
-                         struct sql_selection rows, const struct sql_column **out) {
+static enum status evaluate_kind(struct sql_expr_state *state, struct sql_evaluation *evaluation,
+                                 struct sql_selection rows, const struct sql_column **out) {
     const struct sql_expr *expr = state->expr;
     /* Each node takes room for a batch when it is first evaluated. */
     if (state->arena->over_budget) TRY(sql_arena_check(state->arena, evaluation->error));
@@ -289,6 +290,16 @@ enum status sql_evaluate(struct sql_expr_state *state, struct sql_evaluation *ev
     }
     assert(expr->kind != SQL_EXPR_AGGREGATE);
     return STATUS_INVALID;
+}
+
+enum status sql_evaluate(struct sql_expr_state *state, struct sql_evaluation *evaluation,
+                         struct sql_selection rows, const struct sql_column **out) {
+    if (state->original)
+        state->result = state->original->result;
+    else
+        TRY(evaluate_kind(state, evaluation, rows, &state->result));
+    *out = state->result;
+    return STATUS_OK;
 }
 
 enum status sql_expr_eval(struct sql_expr_state *state, struct sql_eval_context *context,

@@ -17,6 +17,8 @@ struct sql_expr_state {
     struct sql_expr_state *test;      /* QUANTIFIED: of its test */
     struct sql_datum *members;        /* IN: the list's values, sorted, when all are constant */
     uint32_t member_count;
+    const struct sql_column *result;       /* of the last evaluation */
+    const struct sql_expr_state *original; /* whose result stands for this one's; or NULL */
     bool has_null_member;
     bool ready; /* column (of a constant) or members are made */
 };
@@ -35,6 +37,10 @@ enum status sql_evaluate(struct sql_expr_state *state, struct sql_evaluation *ev
 /* The state's own column with room for the batch, empty. */
 struct sql_column *sql_evaluate_into(struct sql_expr_state *state,
                                      const struct sql_evaluation *evaluation);
+
+/* CASE x and NULLIF(x, y) hold several copies of x. Arranges that only the first is evaluated,
+ * which matters if x is volatile. Does nothing for other nodes. */
+void sql_share_operand(struct sql_expr_state *state);
 
 /* One function per family of nodes. */
 typedef enum status sql_evaluate_node(struct sql_expr_state *state,

@@ -265,3 +265,12 @@ enum status sql_datum_apply_typmod(struct arena *arena, int32_t typmod, bool exp
         datum->integer = sql_round_us(datum->integer, typmod);
     return STATUS_OK;
 }
+
+bool sql_datum_identical(const struct sql_datum *a, const struct sql_datum *b) {
+    if (a->is_null || b->is_null) return a->is_null && b->is_null;
+    if (sql_type_storage(a->type) == SQL_STORE_BYTES) return slice_equal(a->text, b->text);
+    if (sql_datum_compare(a, b) != 0) return false;
+    if (a->type == SQL_INTERVAL)
+        return a->interval.months == b->interval.months && a->interval.days == b->interval.days;
+    return a->type != SQL_NUMERIC || a->numeric.scale == b->numeric.scale;
+}

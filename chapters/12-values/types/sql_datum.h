@@ -23,6 +23,9 @@ struct sql_clock {
     int64_t (*now_us)(void *arg); /* the time that it is */
     void *arg;
     struct pace *pace; /* printing an array may suspend the coroutine at it; may be NULL */
+    /* Floats are printed exactly unless the session's extra_float_digits is 0 or less. */
+    bool rounds_floats;
+    int extra_float_digits;
 };
 
 /* Months and days are of different lengths: each part counts for itself. In comparisons a month is
@@ -65,6 +68,9 @@ struct sql_datum sql_datum_dup(struct arena *arena, const struct sql_datum *datu
 /* Order within a type as ORDER BY and the B-tree operators have it: text by bytes, NaN last and
  * equal to itself, false before true. Both not NULL, of types with the same storage. */
 int sql_datum_compare(const struct sql_datum *a, const struct sql_datum *b);
+/* Stricter than `=`, for two values of one type: 1.0 and 1.00 differ because they print
+ * differently, a month and 30 days because they lead to different dates. NULLs are identical. */
+bool sql_datum_identical(const struct sql_datum *a, const struct sql_datum *b);
 /* The same, but arrays are compared at a pace (pace_give_way), which may suspend the coroutine. */
 int sql_datum_compare_at(struct pace *pace, const struct sql_datum *a, const struct sql_datum *b);
 /* NaN equals itself and is greater than all else; -0 equals 0. */

@@ -68,7 +68,6 @@ static void shortest(double value, const struct precision *precision, char *out,
  * beyond. */
 static void print_float(const struct sql_datum *datum, const struct sql_clock *clock,
                         struct buf *out) {
-    (void)clock;
     double value = datum->float8;
     if (isnan(value)) {
         buf_append_string(out, "NaN");
@@ -79,6 +78,11 @@ static void print_float(const struct sql_datum *datum, const struct sql_clock *c
         return;
     }
     const struct precision *precision = precision_of(datum->type);
+    if (clock && clock->rounds_floats) {
+        int significant = precision->digits + clock->extra_float_digits;
+        buf_printf(out, "%.*g", significant > 1 ? significant : 1, value);
+        return;
+    }
     double plain = precision == &single_precision ? 1e6 : 1e15;
     if (fabs(value) < plain && value == floor(value) && (value != 0 || !signbit(value))) {
         put_integer((int64_t)value, out); /* the common case, and it costs a tenth */

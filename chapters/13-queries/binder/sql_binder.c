@@ -56,6 +56,7 @@ enum status sql_bind(struct sql_build *build, const struct sql_catalog *catalog,
     TRY(bind_kind(&binder, statement, *out));
     (*out)->subqueries = binder.subqueries;
     (*out)->subquery_count = binder.subquery_count;
+    (*out)->effects = binder.effects.level;
     (*out)->writes = binder.writes;
     (*out)->write_count = binder.write_count;
     TRY(sql_build_check_params(build, error));

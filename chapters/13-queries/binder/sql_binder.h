@@ -130,9 +130,10 @@ struct bound_lock {
 struct bound_select {
     struct bound_outer *outer;
     uint32_t outer_count;
-    bool fickle;     /* calls functions that have another result each time */
-    bool correlated; /* has an OUTER, perhaps one that the enclosing block has too */
-    bool tests_any;  /* made of x op ANY (query): its output is the test, its relation the query */
+    bool calls_nextval; /* itself, or in a query that it reads */
+    bool fickle;        /* calls functions that have another result each time */
+    bool correlated;    /* has an OUTER, perhaps one that the enclosing block has too */
+    bool tests_any; /* made of x op ANY (query): its output is the test, its relation the query */
     struct bound_relation *relations;
     uint32_t relation_count;
     struct bound_from from;
@@ -217,7 +218,15 @@ struct bound_create_index {
     struct sql_index index;
 };
 
+/* What a statement's calls with side effects require of its execution (sql_binder_effects.c). */
+enum sql_effects {
+    SQL_EFFECTS_NONE,
+    SQL_EFFECTS_BATCHED, /* batches are safe, provided that the client fetches every row */
+    SQL_EFFECTS_ROW_BY_ROW
+};
+
 struct bound_statement {
+    enum sql_effects effects;
     struct sql_subquery **subqueries; /* all, by number */
     uint32_t subquery_count;
     struct bound_with **writes; /* in WITH, in their order */

@@ -271,8 +271,10 @@ static enum status bind_call(struct binder *binder, const struct ast_expr *expr,
     }
     TRY(sql_build_function(binder->build, slice_of_string(name), args, (uint32_t)expr->args.count,
                            options, expr->position, out, binder->error));
-    if ((*out)->kind == SQL_EXPR_CALL && (*out)->call.function->volatility == SQL_VOLATILE)
+    if ((*out)->kind == SQL_EXPR_CALL && (*out)->call.function->volatility == SQL_VOLATILE) {
         binder->fickle_calls++;
+        bind_effects_of_call(binder, *out);
+    }
     if (options.over) return bind_over(binder, expr, out);
     if (is_aggregate(expr) && (*out)->kind == SQL_EXPR_AGGREGATE) {
         TRY(check_aggregate(binder, *out));

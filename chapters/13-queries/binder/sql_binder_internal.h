@@ -44,6 +44,14 @@ struct block {
 enum { BIND_LIST_MAX = 4096 };
 enum { BIND_NODES_MAX = 1000000 }; /* in all expressions of a statement; leaves do not count */
 
+/* The calls with side effects that have been bound so far. */
+struct bind_effects {
+    enum sql_effects level;
+    struct sequence_use *sequences;
+    uint32_t sequence_count;
+    uint32_t nextval_calls;
+};
+
 struct binder {
     struct sql_build *build;
     struct arena *arena;
@@ -56,6 +64,7 @@ struct binder {
     uint32_t nodes_left;   /* of the statement's BIND_NODES_MAX */
     uint32_t outer_count;  /* values that queries are asked with */
     uint32_t fickle_calls;
+    struct bind_effects effects;
     struct sql_subquery **subqueries;
     uint32_t subquery_count;
     struct bound_with *withs;     /* that can be referred to, the newest first */
@@ -297,5 +306,15 @@ enum status bind_column_sequence(struct binder *binder, const struct ast_column_
                                  const struct sql_table *table, bool serial,
                                  struct sql_table_column *column,
                                  struct bound_sequence *out) MUST_CHECK;
+
+/* ---- side effects (sql_binder_effects.c) ----------------------------------------------------- */
+
+/* Records a call of a volatile function. */
+void bind_effects_of_call(struct binder *binder, const struct sql_expr *call);
+/* Records a query block in which nextval occurs so many times, nested queries included. */
+void bind_effects_of_select(struct binder *binder, const struct bound_select *select,
+                            uint32_t nextval_calls);
+/* Records that whoever reads `query` may stop before its last row. */
+void bind_effects_of_partial_read(struct binder *binder, const struct bound_select *query);
 
 #endif

@@ -429,10 +429,14 @@ enum status bind_select(struct binder *binder, const struct ast_select *select, 
     binder->nesting = 0;
     struct bound_with *withs = binder->withs;
     uint32_t fickle_calls = binder->fickle_calls;
+    uint32_t nextval_before = binder->effects.nextval_calls;
     enum status status = bind_with(binder, select->with);
     if (status == STATUS_OK) status = bind_any(binder, select, flags);
     binder->withs = withs;
     block->select->fickle = binder->fickle_calls > fickle_calls;
+    uint32_t nextval_calls = binder->effects.nextval_calls - nextval_before;
+    block->select->calls_nextval = nextval_calls > 0;
+    if (status == STATUS_OK) bind_effects_of_select(binder, block->select, nextval_calls);
     binder->block = outer;
     binder->nesting = nesting;
     *out = block->select;

@@ -45,6 +45,8 @@ static struct sql_expr *ask(struct binder *binder, enum sql_subquery_kind kind,
     *subquery = (struct sql_subquery){
         .kind = kind, .number = binder->subquery_count, .slots = slots, .query = query};
     subquery->fickle = query->fickle && query->outer_count > 0; /* else it is asked but once */
+    if (kind == SQL_SUBQUERY_EXISTS || kind == SQL_SUBQUERY_ANY)
+        bind_effects_of_partial_read(binder, query);
     BIND_APPEND(binder, binder->subqueries, binder->subquery_count, subquery);
     expr->typmod = type.typmod;
     expr->subquery = subquery;

@@ -171,6 +171,7 @@ enum status bind_with_reference(struct binder *binder, const struct ast_from *fr
                                 with->name);
     }
     with->references++;
+    if (with->query && with->query->calls_nextval) binder->effects.nextval_calls++;
     bool within = is_within_expression(binder, with);
     const char *where = with->columns == NULL     ? "within its non-recursive term"
                         : within                  ? "within a subquery"

@@ -126,6 +126,7 @@ enum status sql_build_case(struct sql_build *build, struct sql_expr *operand,
     struct sql_expr *expr =
         sql_build_node(build, SQL_EXPR_CASE, SQL_UNKNOWN, 2 * count + 1, position);
     if (operand != NULL) TRY(sql_build_output(build, operand, &operand, error));
+    expr->has_operand = operand != NULL;
     /* The common type is sought with ELSE first, as PostgreSQL does: it shows in errors. */
     struct sql_expr **results = ARENA_ARRAY(build->arena, struct sql_expr *, count + 1);
     results[0] = otherwise != NULL ? otherwise : sql_build_null(build, position);

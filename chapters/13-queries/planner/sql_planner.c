@@ -144,6 +144,11 @@ struct aggregates {
     uint32_t count;
 };
 
+/* Two calls with volatile arguments are computed separately, even if they look alike. */
+static bool is_same_aggregate(const struct sql_expr *a, const struct sql_expr *b) {
+    return sql_expr_equal(a, b) && (a->position == b->position || !sql_expr_is_volatile(a));
+}
+
 static void collect_aggregates(struct planner *planner, struct sql_expr *expr,
                                struct aggregates *list) {
     if (expr->kind != SQL_EXPR_AGGREGATE) {
@@ -153,7 +158,7 @@ static void collect_aggregates(struct planner *planner, struct sql_expr *expr,
         return;
     }
     for (uint32_t i = 0; i < list->count; i++) {
-        if (sql_expr_equal(list->items[i], expr)) return;
+        if (is_same_aggregate(list->items[i], expr)) return;
     }
     ARENA_GROW(planner->arena, list->items, list->count);
     list->items[list->count++] = expr;
@@ -178,7 +183,7 @@ static struct sql_expr *above_groups(struct planner *planner, const struct sql_e
         if (sql_expr_equal(select->groups[i], expr)) return planner_column(planner, plan, i);
     }
     for (uint32_t i = 0; i < aggregates->count && expr->kind == SQL_EXPR_AGGREGATE; i++) {
-        if (!sql_expr_equal(aggregates->items[i], expr)) continue;
+        if (!is_same_aggregate(aggregates->items[i], expr)) continue;
         return planner_column(planner, plan, select->group_count + i);
     }
     assert(expr->kind != SQL_EXPR_COLUMN && expr->kind != SQL_EXPR_AGGREGATE);

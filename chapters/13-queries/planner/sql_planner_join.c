@@ -392,12 +392,22 @@ static void plan_nothing(struct planner *planner, struct planned *out) {
     out->plan = planner_filter(planner, out->plan, take_conditions(planner, out, false));
 }
 
+/* A condition such as random() < 0.1 names no relation, but must be tested for each joined row. */
+static void postpone_volatile(struct planner *planner, const struct bound_from *from) {
+    for (uint32_t i = 0; i < planner->conjunct_count; i++) {
+        struct conjunct *conjunct = &planner->conjuncts[i];
+        if (conjunct->relations == 0 && sql_expr_is_volatile(conjunct->expr))
+            conjunct->relations = planner_from_relations(from);
+    }
+}
+
 enum status planner_joins(struct planner *above, struct bound_from *from, struct planned *out) {
     struct planner *planner = planner_below(above);
     for (uint32_t i = 0; i < from->conjunct_count; i++)
         planner_add_folded(planner, from->conjuncts[i]);
     planner_make_inner(planner, from);
     planner_derive(planner);
+    postpone_volatile(planner, from);
     uint32_t count = from->relation_count + from->join_count;
     if (planner->never) {
         plan_never(planner, planner_from_relations(from), out);

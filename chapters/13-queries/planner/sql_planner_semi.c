@@ -37,6 +37,8 @@ bool planner_can_unnest(const struct sql_expr *expr) {
     if (part->kind != SQL_EXPR_SUBQUERY || part->subquery->kind == SQL_SUBQUERY_VALUE) return false;
     if (part->subquery->kind == SQL_SUBQUERY_ARRAY) return false;
     const struct bound_select *query = part->subquery->query;
+    /* A join would call volatile functions for other rows than EXISTS does. */
+    if (part->subquery->kind == SQL_SUBQUERY_EXISTS && query->fickle) return false;
     /* NOT IN of rows: no join could hash them, for their NULLs; sql_planner_steady.c can. */
     if (part != expr && query->tests_any && query->outputs[0].expr->kind == SQL_EXPR_AND)
         return false;

@@ -55,7 +55,10 @@ static enum status analyze_table(struct sql_session *session, const struct sql_t
     if (table->kind != AST_TABLE) return STATUS_OK;
     sql_analyzer_note_analysis(session, table);
     TRY(sql_analyze_rows(session->server->options.txns, &session->request, &changed, arena, error));
-    if (changed.rows == 0) return STATUS_OK; /* new or empty: nothing to go by */
+    if (changed.rows == 0) { /* new or empty: nothing to go by, but an old count is wrong */
+        if (table->rows == 0) return STATUS_OK;
+        changed.columns = table->columns;
+    }
     TRY(sql_catalog_write_statistics(session->catalog.txn, table->id, NULL, error));
     return sql_catalog_change_table(&session->catalog, &changed, error);
 }

@@ -531,6 +531,8 @@ enum status sql_catalog_new_storage(struct sql_catalog_view *view, const struct 
                                     struct sql_error *error) {
     struct sql_table changed = *table;
     changed.version++;
+    changed.rows = 0;
+    if (table->rows > 0) TRY(sql_catalog_write_statistics(view->txn, table->id, NULL, error));
     TRY(sql_catalog_new_id(view, &changed.storage_id, error));
     raise_fence(view, table);
     TRY(sql_catalog_note_dropped(view, (struct sql_catalog_name){sql_table_storage(table), 0},
@@ -675,6 +677,13 @@ enum status sql_catalog_list(struct sql_catalog_view *view, struct arena *arena,
                              struct sql_catalog_names *out, struct sql_error *error) {
     *out = (struct sql_catalog_names){0};
     return for_each_page(view, KEY_NAME, take_names, arena, out, error);
+}
+
+enum status sql_catalog_read_analyzed(struct txn *txn, struct arena *arena,
+                                      struct sql_catalog_tables *out, struct sql_error *error) {
+    struct sql_catalog_view view = {.txn = txn};
+    *out = (struct sql_catalog_tables){0};
+    return for_each_page(&view, KEY_STATISTICS, take_tables, arena, out, error);
 }
 
 enum status sql_catalog_read_all(struct sql_catalog_view *view, struct arena *arena,

@@ -221,4 +221,10 @@ struct sql_catalog_tables {
 enum status sql_catalog_read_all(struct sql_catalog_view *view, struct arena *arena,
                                  struct sql_catalog_tables *out,
                                  struct sql_error *error) MUST_CHECK;
+/* The copies of descriptors that hold background statistics, by id, into the arena. `txn` should be
+ * a transaction of its own, so that no client conflicts with the analyzer. */
+enum status sql_catalog_read_analyzed(struct txn *txn, struct arena *arena,
+                                      struct sql_catalog_tables *out,
+                                      struct sql_error *error) MUST_CHECK;
+
 #endif

@@ -40,7 +40,9 @@ void sql_path_changed(struct sql_session *session, const char *value) {
             memmove(path->names, path->names + 1, --count * sizeof(*path->names));
             name = path->temporary; /* it is sought here, and not first */
         }
-        if (name[0] != '\0' && strcmp(name, "$user") != 0) path->names[count++] = name;
+        if (strcmp(name, "$user") == 0)
+            name = strcmp(value, SQL_PATH_DEFAULT) == 0 ? "" : session->user;
+        if (name[0] != '\0') path->names[count++] = name;
     }
     path->names[count] = NULL;
     path->version++;

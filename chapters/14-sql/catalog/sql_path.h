@@ -1,7 +1,7 @@
 /* sql_path.h - the search path: in which schemas a name without one is sought, and made.
  *
  * Each schema before the right one costs a statement a look at the catalog, unless it is prepared.
- * So "$user", which stands first by default and hardly ever exists, counts for nothing. */
+ * So the default path skips "$user", which hardly ever exists. Any other path honors it. */
 #ifndef CAIRN_SQL_PATH_H
 #define CAIRN_SQL_PATH_H
 
@@ -13,6 +13,7 @@
 struct sql_session;
 
 enum { SQL_PATH_MAX = 16 };
+#define SQL_PATH_DEFAULT "\"$user\", public"
 
 /* Embedded in a session. */
 struct sql_path {

@@ -7,11 +7,13 @@
 
 #include "buf.h"
 #include "sql_ddl_internal.h"
+#include "sql_settings.h"
 #include "sql_transaction.h"
 
 struct drop {
     struct ddl *ddl;
     bool cascade;
+    bool public_schema; /* is named; it has no descriptor, so only its contents go */
     struct sql_catalog_tables all;
     bool *doomed;     /* by their places in `all` */
     struct buf lines; /* one for each that depends on a doomed one */
@@ -49,13 +51,32 @@ static enum status refuse_identity(struct ddl *ddl, const struct sql_table *sequ
     return STATUS_OK;
 }
 
+/* These have no stored descriptor, but IF EXISTS must not report them as missing. */
+static enum status refuse_built_in(struct ddl *ddl, const struct ast_relation *relation,
+                                   bool is_schema) {
+    const char *name = relation->name;
+    if (is_schema && sql_system_has_schema(name)) {
+        return sql_error_set(ddl->error, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
+                             "cannot drop schema %s because it is required by the database system",
+                             name);
+    }
+    if (is_schema || !sql_system_has_table(ddl->session, relation->schema, name)) return STATUS_OK;
+    return sql_error_set(ddl->error, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                         "permission denied: \"%s\" is a system catalog", name);
+}
+
 static enum status doom_named(struct drop *drop, const struct ast_drop *statement,
                               const struct ast_relation *relation) {
     struct ddl *ddl = drop->ddl;
     const struct sql_table *table = NULL;
     const struct ast_relation schema = {.schema = "", .name = relation->name};
     bool is_schema = statement->kind == AST_SCHEMA;
+    if (is_schema && strcmp(relation->name, "public") == 0) {
+        drop->public_schema = true;
+        return STATUS_OK;
+    }
     enum status status = ddl_find(ddl, is_schema ? &schema : relation, &table);
+    if (status == STATUS_NOT_FOUND) TRY(refuse_built_in(ddl, relation, is_schema));
     const char *name = relation->name;
     if (status == STATUS_NOT_FOUND && relation->schema != NULL &&
         strncmp(relation->schema, "pg_", 3) != 0) {
@@ -171,6 +192,10 @@ static enum status follow(struct drop *drop, size_t place) {
 
 /* First all that is in the schema, so that nothing in it stands in the way of the rest. */
 static enum status follow_schema(struct drop *drop, const struct sql_table *schema) {
+    const char *qualifier = arena_printf(drop->ddl->arena, "%s.", schema->name);
+    for (const char *const *at = drop->ddl->catalog->path; *at != NULL; at++) {
+        if (strcmp(*at, schema->name) == 0) qualifier = "";
+    }
     bool *inside = ARENA_ARRAY(drop->ddl->arena, bool, drop->all.count);
     for (size_t i = 0; i < drop->all.count; i++) {
         const struct sql_table *table = drop->all.items[i];
@@ -178,8 +203,8 @@ static enum status follow_schema(struct drop *drop, const struct sql_table *sche
         drop->doomed[i] |= inside[i];
         if (!inside[i] || table->owner_id != 0) continue;
         add_line(drop,
-                 arena_printf(drop->ddl->arena, "%s %s.%s", ddl_kind_name(table->kind),
-                              table->schema, table->name),
+                 arena_printf(drop->ddl->arena, "%s %s%s", ddl_kind_name(table->kind), qualifier,
+                              table->name),
                  schema);
     }
     for (size_t i = 0; i < drop->all.count; i++) {
@@ -212,13 +237,19 @@ static void tell_dependents(struct drop *drop) {
     (void)sql_error_set(&notice, "00000", "%s", message);
     if (drop->line_count > 1)
         sql_error_detail(&notice, "%.*s", (int)drop->lines.len, (const char *)drop->lines.data);
-    if (drop->ddl->session->sink->notice != NULL)
+    if (drop->ddl->session->sink->notice != NULL &&
+        sql_settings_shows(drop->ddl->session, SQL_NOTICE))
         drop->ddl->session->sink->notice(drop->ddl->session->sink_arg, SQL_NOTICE, &notice);
 }
 
 static enum status drop_doomed(struct drop *drop) {
     struct ddl *ddl = drop->ddl;
     bool *named = arena_dup(ddl->arena, drop->doomed, drop->all.count * sizeof *named);
+    if (drop->public_schema) {
+        static const struct sql_table schema = {.kind = AST_SCHEMA, .name = "public"};
+        TRY(follow_schema(drop, &schema));
+        if (drop->line_count > 0 && !drop->cascade) return refuse_dependents(drop, &schema);
+    }
     for (size_t i = 0; i < drop->all.count; i++) {
         if (!named[i]) continue;
         if (drop->all.items[i]->kind == AST_SCHEMA) TRY(follow_schema(drop, drop->all.items[i]));

@@ -54,6 +54,17 @@ enum status ddl_choose_schema(struct ddl *ddl, const struct ast_relation *relati
                             "no schema has been selected to create in");
 }
 
+/* The schema public is built in, and DROP SCHEMA only empties it. So that scripts can drop and
+ * create it again, creating it succeeds whenever it is empty. */
+static enum status is_public_empty(struct ddl *ddl, bool *empty) {
+    struct sql_catalog_tables all;
+    TRY(ddl_find_all(ddl, &all));
+    *empty = true;
+    for (size_t i = 0; i < all.count; i++)
+        *empty &= strcmp(all.items[i]->schema, "public") != 0;
+    return STATUS_OK;
+}
+
 enum status ddl_create_schema(struct ddl *ddl) {
     const struct ast_create_schema *create = ddl->statement->create_schema;
     bool exists;
@@ -63,7 +74,12 @@ enum status ddl_create_schema(struct ddl *ddl) {
         return STATUS_INVALID;
     }
     TRY(find_schema(ddl, create->name, &exists));
-    if (!exists) return make_schema(ddl, create->name);
+    if (!exists && !sql_system_has_schema(create->name)) return make_schema(ddl, create->name);
+    if (strcmp(create->name, "public") == 0) {
+        bool empty;
+        TRY(is_public_empty(ddl, &empty));
+        if (empty) return STATUS_OK;
+    }
     if (create->if_not_exists) {
         ddl_notice_skip(ddl, "42P06", "schema", create->name, "already exists");
         return STATUS_OK;

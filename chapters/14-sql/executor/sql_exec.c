@@ -73,6 +73,7 @@ enum status sql_exec_make_node(struct sql_exec *exec, const struct sql_plan *pla
     node->plan = plan;
     node->ops = ops;
     node->exec = exec;
+    if (exec->row_by_row) node->stepper = ARENA_NEW(&exec->arena, struct sql_row_stepper);
     if (exec->profile) node->measure = sql_profile_of(exec->profile, plan);
     arena_init_from(&node->memory, exec->memory);
     arena_init_from(&node->scratch, exec->memory);
@@ -95,6 +96,7 @@ enum status sql_exec_open(const struct sql_exec_options *options, struct sql_exe
     exec->profile = options->profile;
     exec->spill = (struct sql_spill){.space = options->spill, .memory = options->memory};
     exec->work_bytes = options->work_bytes;
+    exec->row_by_row = options->row_by_row;
     if (options->eval != NULL) exec->eval = *options->eval;
     exec->subqueries.ask = sql_exec_ask;
     exec->eval.subqueries = &exec->subqueries;
@@ -117,13 +119,30 @@ static void note_memory(const struct sql_node *node, uint64_t held_bytes) {
         node->measure->memory_bytes = held_bytes;
 }
 
+static enum status next_batch(struct sql_node *node, struct sql_batch **out,
+                              struct sql_error *error) {
+    struct sql_row_stepper *stepper = node->stepper;
+    if (!stepper) return node->ops->next(node, out, error);
+    *out = NULL;
+    if (!stepper->whole || stepper->next == sql_batch_rows(stepper->whole)) {
+        stepper->next = 0;
+        TRY(node->ops->next(node, &stepper->whole, error));
+        if (!stepper->whole) return STATUS_OK;
+    }
+    stepper->row = (uint16_t)sql_selected(stepper->whole->selection, stepper->next++);
+    stepper->one = *stepper->whole;
+    stepper->one.selection = (struct sql_selection){&stepper->row, 1};
+    *out = &stepper->one;
+    return STATUS_OK;
+}
+
 enum status sql_exec_next_of(struct sql_node *node, struct sql_batch **out,
                              struct sql_error *error) {
     struct sql_measure *measure = node->measure;
-    if (!measure) return node->ops->next(node, out, error);
+    if (!measure) return next_batch(node, out, error);
     const struct sql_profile *profile = node->exec->profile;
     uint64_t start_ns = profile->now_ns(profile->arg);
-    TRY(node->ops->next(node, out, error));
+    TRY(next_batch(node, out, error));
     uint64_t took_ns = profile->now_ns(profile->arg) - start_ns;
     if (!node->started) {
         node->started = true;
@@ -148,6 +167,7 @@ void sql_exec_rescan_node(struct sql_node *node) {
     sql_exec_rescan_node(node->right);
     node->ops->rescan(node);
     node->started = false;
+    if (node->stepper) node->stepper->whole = NULL;
 }
 
 enum status sql_exec_rescan(struct sql_exec *exec, struct sql_error *error) {

@@ -81,6 +81,7 @@ struct sql_exec_options {
     struct sql_profile *profile;         /* receives what the operators do; may be NULL */
     struct sql_spill_space *spill;       /* NULL: nothing spills */
     uint64_t work_bytes;                 /* an operator spills beyond it; 0: the budget decides */
+    bool row_by_row;                     /* batches of one row, for calls with side effects */
 };
 
 /* Makes the states. Reads nothing yet. Free with sql_exec_close, on error too is *out NULL. */

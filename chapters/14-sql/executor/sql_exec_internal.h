@@ -15,6 +15,14 @@ struct sql_node_ops {
     void (*end)(struct sql_node *node);    /* NULL: memory is all there is */
 };
 
+/* Hands out an operator's batches one row at a time. */
+struct sql_row_stepper {
+    struct sql_batch *whole; /* NULL: there is none at hand */
+    uint32_t next;           /* in its selection */
+    uint16_t row;            /* the selection of `one` */
+    struct sql_batch one;
+};
+
 /* The state of one plan node. */
 struct sql_node {
     const struct sql_plan *plan;
@@ -32,6 +40,7 @@ struct sql_node {
     struct sql_node *next_node;      /* of the execution */
     struct sql_measure *measure;     /* NULL: the execution has no profile */
     bool started;                    /* the measure has counted this loop */
+    struct sql_row_stepper *stepper; /* NULL unless the execution is row by row */
 };
 
 struct sql_exec {
@@ -49,7 +58,13 @@ struct sql_exec {
     struct sql_profile *profile;
     struct sql_spill spill;
     uint64_t work_bytes;
+    bool row_by_row;
 };
+
+/* The most rows that an operator may evaluate an expression for at a time. */
+static inline uint32_t sql_exec_batch_rows(const struct sql_node *node) {
+    return node->exec->row_by_row ? 1 : SQL_BATCH_ROWS;
+}
 
 /* One table of operations per operator. */
 extern const struct sql_node_ops sql_exec_result, sql_exec_values, sql_exec_scan, sql_exec_filter,

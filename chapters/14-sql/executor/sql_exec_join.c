@@ -48,6 +48,7 @@ struct join_state {
     struct sql_batch *left;         /* the left rows at hand; NULL: get more */
     uint32_t left_next;             /* in its selection */
     uint32_t match;                 /* hash: the right row to pair next */
+    uint16_t chunk_row;             /* row by row: the row of `chunk` to pair next */
     uint32_t chunk;                 /* nested loop: the right chunk to pair next */
     enum sql_type *types;           /* of the output */
     bool lookup;                    /* the left rows are looked up */
@@ -245,6 +246,7 @@ static enum status pull_left(struct sql_node *node, struct sql_error *error) {
     TRY(sql_partitions_pull(&state->parts, SQL_LEFT, &state->left, error));
     if (state->left) note_nulls(node, SQL_LEFT);
     state->left_next = 0;
+    state->chunk_row = 0;
     state->chunk = 0;
     if (state->keeps_left) memset(state->left_met, 0, SQL_BATCH_ROWS);
     return STATUS_OK;
@@ -299,7 +301,8 @@ static void pair_rows(struct sql_node *node) {
     uint32_t count = 0;
     bool few = state->left->selection.count <= 1 && state->store.row_count <= 8;
     sql_exec_make_room(node, state->types, few ? 8 : SQL_BATCH_ROWS);
-    while (count < node->capacity && state->left_next < state->left->selection.count) {
+    uint32_t most = node->exec->row_by_row ? 1 : node->capacity;
+    while (count < most && state->left_next < state->left->selection.count) {
         uint32_t row = sql_selected(state->left->selection, state->left_next);
         state->match = find_match(node, row, state->match);
         if (state->match == SQL_ROW_NONE)
@@ -345,8 +348,14 @@ static void pair_next_chunk(struct sql_node *node) {
     if (state->store.row_count > 0) {
         if (node->batch.columns == NULL) sql_exec_init_pairs(node, state->types);
         sql_exec_pair(node, state->left, row, state->store.chunks[state->chunk]);
-        for (uint32_t i = 0; i < node->batch.row_count; i++)
+        for (uint32_t i = 0; state->chunk_row == 0 && i < node->batch.row_count; i++)
             note_pair(state, i, state->left_next, state->chunk * SQL_BATCH_ROWS + i);
+        if (node->exec->row_by_row) {
+            sql_exec_rows(node)[0] = state->chunk_row++;
+            node->batch.selection = (struct sql_selection){node->rows, 1};
+            if (state->chunk_row < node->batch.row_count) return;
+            state->chunk_row = 0;
+        }
         state->chunk++;
     }
     if (state->chunk < state->store.chunk_count) return;

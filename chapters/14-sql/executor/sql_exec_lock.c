@@ -77,6 +77,19 @@ static enum status take_rows(struct sql_node *node, const struct slice *keys,
     return STATUS_OK;
 }
 
+/* Is the one row that was locked the same as when the input tested it? */
+static bool is_unchanged(const struct sql_node *node, const struct sql_batch *input) {
+    const struct sql_plan_lock *lock = &node->plan->lock;
+    if (sql_batch_rows(&node->batch) != 1) return false;
+    uint32_t row = sql_selected(node->batch.selection, 0);
+    for (uint32_t c = 0; c < lock->column_count; c++) {
+        struct sql_datum before = sql_column_get(&input->columns[lock->places[c]], row);
+        struct sql_datum now = sql_column_get(&node->batch.columns[lock->places[c]], row);
+        if (!sql_datum_identical(&before, &now)) return false;
+    }
+    return true;
+}
+
 /* As many rows of the input as are wanted, or as there are. */
 static enum status lock_some(struct sql_node *node, struct sql_error *error) {
     struct lock_state *state = node->state;
@@ -94,9 +107,11 @@ static enum status lock_some(struct sql_node *node, struct sql_error *error) {
     TRY(source->lock(source->context, &node->plan->lock, keys, count, wanted, &node->scratch, rows,
                      &tried, error));
     TRY(take_rows(node, keys, rows, tried, error));
+    /* Testing a row again would repeat the side effects of the condition. */
+    bool tested = node->exec->row_by_row && is_unchanged(node, state->input);
     state->input_at += tried;
     if (state->input_at == state->input->selection.count) state->input = NULL;
-    if (state->filter == NULL) return STATUS_OK;
+    if (state->filter == NULL || tested) return STATUS_OK;
     return sql_expr_filter(state->filter, &node->context, &node->batch, sql_exec_rows(node), error);
 }
 

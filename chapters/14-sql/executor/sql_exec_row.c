@@ -73,7 +73,7 @@ static enum status values_next(struct sql_node *node, struct sql_batch **out,
                                struct sql_error *error) {
     struct values_state *state = node->state;
     const struct sql_plan *plan = node->plan;
-    uint32_t count = smaller(SQL_BATCH_ROWS, plan->values.row_count - state->next_row);
+    uint32_t count = smaller(sql_exec_batch_rows(node), plan->values.row_count - state->next_row);
     struct sql_expr ***rows = plan->values.rows + state->next_row;
     state->next_row += count;
     arena_reset(&node->scratch);

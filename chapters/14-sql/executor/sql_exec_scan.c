@@ -71,12 +71,13 @@ static enum status scan_next(struct sql_node *node, struct sql_batch **out,
                              struct sql_error *error) {
     struct scan_state *state = node->state;
     const struct sql_row_source *source = node->exec->source;
+    uint32_t page_rows = state->filter ? sql_exec_batch_rows(node) : SQL_BATCH_ROWS;
     *out = NULL;
     if (state->cursor == NULL && !state->done) TRY(open_cursor(node, error));
     while (!state->done) {
         struct sql_row_page page = {NULL, NULL, 0};
         arena_reset(&node->scratch);
-        TRY(source->scan_next(state->cursor, SQL_BATCH_ROWS, &page, error));
+        TRY(source->scan_next(state->cursor, page_rows, &page, error));
         if (page.count == 0) {
             state->done = true;
             break;

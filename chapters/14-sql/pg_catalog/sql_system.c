@@ -194,6 +194,14 @@ enum status sql_system_find_table(void *context, const char *schema, const char 
     return sql_catalog_view_find(&session->catalog, schema, name, out, error);
 }
 
+bool sql_system_has_schema(const char *name) {
+    return strcmp(name, "pg_catalog") == 0 || strcmp(name, "information_schema") == 0;
+}
+
+bool sql_system_has_table(struct sql_session *session, const char *schema, const char *name) {
+    return find_shape(session->server->system, schema, name) != NULL;
+}
+
 bool sql_system_is(const struct sql_table *table) { return table->id >= SQL_SYSTEM_TABLES; }
 
 /* ---- what a statement has read --------------------------------------------------------------- */

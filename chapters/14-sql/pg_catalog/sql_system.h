@@ -27,6 +27,9 @@ void sql_system_shapes_free(struct sql_system_shapes *shapes);
 enum status sql_system_find_table(void *context, const char *schema, const char *name,
                                   const struct sql_table **out, struct sql_error *error) MUST_CHECK;
 bool sql_system_is(const struct sql_table *table);
+/* Is this the name of a system schema, or of a system table or view? `schema` may be NULL. */
+bool sql_system_has_schema(const char *name);
+bool sql_system_has_table(struct sql_session *session, const char *schema, const char *name);
 
 /* ---- what a statement has read --------------------------------------------------------------- */
 

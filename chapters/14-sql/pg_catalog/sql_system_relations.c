@@ -35,8 +35,31 @@ static const char *table_options(struct arena *arena, const struct sql_table *ta
                         table->replicas ? replicas : "");
 }
 
+/* Background statistics are newer than a descriptor's, unless this transaction has changed it. */
+static struct sql_catalog_tables read_analyzed(struct system_rows *rows) {
+    struct sql_session *session = rows->system->session;
+    struct sql_catalog_tables analyzed = {0};
+    if (session->catalog.changed) return analyzed;
+    struct txn *txn = txn_begin(session->server->options.txns, &session->request);
+    rows->status = sql_catalog_read_analyzed(txn, &rows->system->arena, &analyzed, rows->error);
+    txn_free(txn);
+    return analyzed;
+}
+
+/* pg_class.reltuples; -1: unknown. */
+static struct sql_datum estimated_rows(const struct system_relation *relation,
+                                       const struct sql_catalog_tables *analyzed) {
+    double count = relation->table->kind == AST_SEQUENCE ? 1 : relation->table->rows;
+    for (size_t i = 0; i < analyzed->count; i++) {
+        if (analyzed->items[i]->id == relation->table->id) count = analyzed->items[i]->rows;
+    }
+    if (count == 0 || (relation->index && relation->index->predicate)) count = -1;
+    return (struct sql_datum){.type = SQL_FLOAT4, .float8 = (double)(float)count};
+}
+
 static void list_classes(struct system_rows *rows) {
     static const char *const kinds[] = {"r", "S", "v", ""};
+    struct sql_catalog_tables analyzed = read_analyzed(rows);
     FOR_EACH_RELATION(rows, relation) {
         const struct sql_table *table = relation->table;
         const struct sql_index *index = relation->index;
@@ -47,6 +70,7 @@ static void list_classes(struct system_rows *rows) {
                    : table->kind == AST_TABLE && table->query == NULL ? OID_HEAP
                                                                       : 0),
             number(has_rows ? (int64_t)sql_table_storage(table) : 0),
+            estimated_rows(relation, &analyzed),
             truth(index == NULL && (table->key_name != NULL || table->index_count > 1)),
             text(strncmp(table->schema, "pg_temp", 7) == 0 ? "t" : "p"),
             text(index != NULL          ? "i"
@@ -309,7 +333,7 @@ static void list_constraints(struct system_rows *rows) {
 static const struct system_table tables[] = {
     {1259, "pg_class",
      "oid oid, relname name, relnamespace oid, reltype=0, reloftype=0, relowner=10, relam, "
-     "relfilenode, reltablespace=0, relpages int4=0, reltuples float4=-1, "
+     "relfilenode, reltablespace=0, relpages int4=0, reltuples float4, "
      "relallvisible int4=0, reltoastrelid oid=0, relhasindex bool, relisshared=f, "
      "relpersistence char, relkind, relnatts int2, relchecks, relhasrules bool, "
      "relhastriggers, relhassubclass=f, relrowsecurity=f, relforcerowsecurity=f, "

@@ -119,6 +119,7 @@ static enum status open_run(struct sql_session *session, struct sql_portal *port
         return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "DECLARE CURSOR must not contain data-modifying statements in WITH");
     }
+    request.max_rows = keep_all ? 0 : 1; /* FETCH may stop after any row */
     TRY(sql_run_start(session, &request, &portal->run, error));
     if (keep_all) return sql_run_keep_all(portal->run, error);
     TRY(sql_run_look(portal->run, error));

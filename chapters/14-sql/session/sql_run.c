@@ -73,6 +73,8 @@ enum status sql_run_start(struct sql_session *session, const struct sql_executio
     run->source = (struct sql_source){
         .session = session, .txn = sql_transaction(session), .memory = request->memory};
     run->rows = sql_source_rows(&run->source);
+    /* Ranges do not know the session's settings, and would convert floats to text exactly. */
+    if (session->clock.rounds_floats) run->rows.results_open = NULL;
     const struct bound_statement *bound = request->prepared->bound;
     const struct sql_plan *first = request->prepared->plan;
     if (bound->write_count > 0) first = bound->writes[0]->shared.first;
@@ -84,6 +86,9 @@ enum status sql_run_start(struct sql_session *session, const struct sql_executio
                                        .memory = request->memory,
                                        .profile = request->profile,
                                        .work_bytes = session->work_bytes};
+    options.row_by_row = bound->effects == SQL_EFFECTS_ROW_BY_ROW ||
+                         (bound->effects == SQL_EFFECTS_BATCHED && request->max_rows > 0 &&
+                          !sql_plan_writes(first->kind));
     if (session->server->spill.dir) options.spill = &session->server->spill;
     enum status status = sql_exec_open(&options, &run->exec, error);
     if (status != STATUS_OK) {

@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include "mem.h"
+#include "scan.h"
 #include "sql_datetime.h"
 #include "sql_modes.h"
 #include "sql_session_internal.h"
@@ -36,7 +37,7 @@ static const struct setting settings[] = {
     {"application_name", "", true, false, NULL},
     {"bytea_output", "hex", false, false, "hex"},
     {"check_function_bodies", "on", false, false, NULL},
-    {"client_encoding", "UTF8", true, false, "UTF8"},
+    {"client_encoding", "UTF8", true, false, NULL},
     {"client_min_messages", "notice", false, false, NULL},
     {"DateStyle", "ISO, MDY", true, false, "ISO, MDY"},
     {"default_table_access_method", "heap", false, false, "heap"},
@@ -52,7 +53,7 @@ static const struct setting settings[] = {
     {"max_identifier_length", "63", false, true, NULL},
     {"max_index_keys", "32", false, true, NULL},
     {"row_security", "on", false, false, NULL},
-    {"search_path", "\"$user\", public", false, false, NULL},
+    {"search_path", SQL_PATH_DEFAULT, false, false, NULL},
     {"server_encoding", "UTF8", true, true, NULL},
     {"server_version", "15.0 (Cairn)", true, true, NULL},
     {"server_version_num", "150000", false, true, NULL},
@@ -165,9 +166,60 @@ static bool same_date_style(const char *value) {
     return true;
 }
 
-static bool same_encoding(const char *value) {
-    return strcasecmp(value, "UTF8") == 0 || strcasecmp(value, "UTF-8") == 0 ||
-           strcasecmp(value, "unicode") == 0;
+/* Only the letters and digits of an encoding's name count. Neither encoding needs a conversion:
+ * with SQL_ASCII the client's bytes are taken as they are, and must be valid UTF-8. */
+static enum status spell_encoding(const char **value, struct sql_error *error) {
+    char name[16] = "";
+    size_t len = 0;
+    for (const char *c = *value; *c != '\0' && len + 1 < sizeof name; c++) {
+        if (is_letter(*c) || is_digit(*c)) name[len++] = *c;
+    }
+    bool utf8 = strcasecmp(name, "utf8") == 0 || strcasecmp(name, "unicode") == 0;
+    if (!utf8 && strcasecmp(name, "sqlascii") != 0) {
+        return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                             "client encoding \"%s\" is not supported: use UTF8", *value);
+    }
+    *value = utf8 ? "UTF8" : "SQL_ASCII";
+    return STATUS_OK;
+}
+
+static enum status refuse_value(const char *name, const char *value, struct sql_error *error) {
+    return sql_error_set(error, SQLSTATE_INVALID_PARAMETER_VALUE,
+                         "invalid value for parameter \"%s\": \"%s\"", name, value);
+}
+
+static enum status spell_float_digits(const char **value, char spelled[SQL_ZONE_SPELLED_MAX],
+                                      struct sql_error *error) {
+    char *end;
+    long digits = strtol(*value, &end, 10);
+    if (end == *value || *end != '\0') return refuse_value("extra_float_digits", *value, error);
+    if (digits < -15 || digits > 3) {
+        return sql_error_set(
+            error, SQLSTATE_INVALID_PARAMETER_VALUE,
+            "%ld is outside the valid range for parameter \"extra_float_digits\" (-15 .. 3)",
+            digits);
+    }
+    snprintf(spelled, SQL_ZONE_SPELLED_MAX, "%ld", digits);
+    *value = spelled;
+    return STATUS_OK;
+}
+
+static enum status spell_message_level(const char **value, struct sql_error *error) {
+    static const char *const levels[] = {"debug5", "debug4", "debug3", "debug2",  "debug1",
+                                         "log",    "info",   "notice", "warning", "error"};
+    if (strcasecmp(*value, "debug") == 0) *value = "debug2";
+    for (size_t i = 0; i < ARRAY_LEN(levels); i++) {
+        if (strcasecmp(*value, levels[i]) != 0) continue;
+        *value = levels[i];
+        return STATUS_OK;
+    }
+    return refuse_value("client_min_messages", *value, error);
+}
+
+bool sql_settings_shows(const struct sql_session *session, enum sql_notice_severity severity) {
+    const char *least = sql_session_show(session, "client_min_messages");
+    if (strcmp(least, "error") == 0) return false;
+    return severity == SQL_WARNING || strcmp(least, "warning") != 0;
 }
 
 static enum status check(const struct setting *setting, const char *value,
@@ -177,7 +229,6 @@ static enum status check(const struct setting *setting, const char *value,
         return sql_error_set(error, "55P02", "parameter \"%s\" cannot be changed", setting->name);
     }
     bool valid = setting->only == NULL || strcasecmp(setting->only, value) == 0;
-    if (strcmp(setting->name, "client_encoding") == 0) valid = same_encoding(value);
     if (strcmp(setting->name, "DateStyle") == 0) valid = same_date_style(value);
     if (strstr(setting->name, "timeout") != NULL) valid = parse_duration_ms(value, &parsed);
     if (strstr(setting->name, "_mem") != NULL) valid = parse_size_bytes(value, &parsed);
@@ -186,8 +237,7 @@ static enum status check(const struct setting *setting, const char *value,
         return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "a value other than \"%s\" for parameter \"%s\" is not supported",
                              setting->only, setting->name);
-    return sql_error_set(error, SQLSTATE_INVALID_PARAMETER_VALUE,
-                         "invalid value for parameter \"%s\": \"%s\"", setting->name, value);
+    return refuse_value(setting->name, value, error);
 }
 
 /* Tells whoever has to know: statements, which must not look for it each time, and the client. */
@@ -204,6 +254,10 @@ static void changed(struct sql_session *session, int i) {
         (void)parse_size_bytes(value, &session->statement_memory_bytes);
     }
     if (strcmp(name, "work_mem") == 0) (void)parse_size_bytes(value, &session->work_bytes);
+    if (strcmp(name, "extra_float_digits") == 0) {
+        session->clock.extra_float_digits = (int)strtol(value, NULL, 10);
+        session->clock.rounds_floats = session->clock.extra_float_digits <= 0;
+    }
     if (strcmp(name, "TimeZone") == 0) sql_zone_changed(session, value);
     if (strcmp(name, "search_path") == 0) sql_path_changed(session, value);
     sql_modes_default_changed(session, name, value);
@@ -259,6 +313,11 @@ enum status sql_session_set(struct sql_session *session, const char *name, const
     if (i < 0) return sql_settings_unknown(name, error);
     TRY(check(&settings[i], value, error));
     TRY(sql_modes_spell(settings[i].name, &value, error));
+    if (strcmp(settings[i].name, "client_encoding") == 0) TRY(spell_encoding(&value, error));
+    if (strcmp(settings[i].name, "client_min_messages") == 0)
+        TRY(spell_message_level(&value, error));
+    if (strcmp(settings[i].name, "extra_float_digits") == 0)
+        TRY(spell_float_digits(&value, spelled, error));
     if (strcmp(settings[i].name, "TimeZone") == 0)
         TRY(sql_zone_spell(session, &value, spelled, error));
     if (strstr(settings[i].name, "timeout") != NULL)

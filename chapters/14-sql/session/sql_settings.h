@@ -11,6 +11,8 @@ size_t sql_settings_count(void);
 const char *sql_settings_name(size_t i);
 /* The error for a name that is none of them: 0A000 if PostgreSQL has it, else 42704. */
 enum status sql_settings_unknown(const char *name, struct sql_error *error) MUST_CHECK;
+/* Does client_min_messages let a notice of this severity through? */
+bool sql_settings_shows(const struct sql_session *session, enum sql_notice_severity severity);
 
 void sql_settings_reset_all(struct sql_session *session);
 enum status sql_settings_reset(struct sql_session *session, const char *name,

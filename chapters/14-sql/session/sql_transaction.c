@@ -14,7 +14,7 @@
 void sql_notice(struct sql_session *session, enum sql_notice_severity severity,
                 const char *sqlstate, const char *message) {
     struct sql_error notice = {0};
-    if (session->sink->notice == NULL) return;
+    if (session->sink->notice == NULL || !sql_settings_shows(session, severity)) return;
     (void)sql_error_set(&notice, sqlstate, "%s", message);
     session->sink->notice(session->sink_arg, severity, &notice);
 }
