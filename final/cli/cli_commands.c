@@ -46,7 +46,8 @@ const struct cli_command cli_commands[] = {
      CONNECT_FLAGS WAIT_FLAG},
 
     {"sql", NULL, "", cli_sql, "Open a SQL prompt or run a script",
-     "Reads a script from standard input if that is not a terminal.\n",
+     "Reads a script from standard input if that is not a terminal.\n"
+     "COPY uses standard input and output. The exit status is 1 if any statement failed.\n",
      "  -c SQL        run these statements and exit\n" CONNECT_FLAGS},
 
     {"status", NULL, "", cli_status, "Show the health of the cluster",
