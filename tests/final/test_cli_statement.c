@@ -15,7 +15,7 @@ static unsigned add_lines(struct cli_statement *statement, const char *text) {
     return ends;
 }
 
-TEST("1.1", 0, semicolons_in_quotes_and_comments_end_nothing) {
+TEST("2.1", 0, semicolons_in_quotes_and_comments_end_nothing) {
     static const char *const tokens[] = {
         "';\n'",          "'\\'", "E'\\';\n'", "e'''\\';\n'", "\"';\n\"", "$$';\n$$",
         "$a1$ $$;\n$a1$", "a$b$", "$1",        "date'\\'",    "-- ';\n",  "/* /* */ ';\n*/",
@@ -35,7 +35,7 @@ TEST("1.1", 0, semicolons_in_quotes_and_comments_end_nothing) {
     }
 }
 
-TEST("1.1", 0, only_copy_from_stdin_announces_data) {
+TEST("2.1", 0, only_copy_from_stdin_announces_data) {
     struct cli_statement statement = {0};
     (void)add_lines(&statement, "SELECT copy FROM stdin; COPY (SELECT * FROM stdin) TO stdout;");
     assert_int_equal(0, statement.copies);
@@ -44,7 +44,7 @@ TEST("1.1", 0, only_copy_from_stdin_announces_data) {
     cli_statement_reset(&statement);
 }
 
-TEST("1.1", 0, fuzzed_lines_reach_the_server_unchanged) {
+TEST("2.1", 0, fuzzed_lines_reach_the_server_unchanged) {
     static const uint8_t alphabet[] = "'\"$\\/*-;()eE1 \r\xff";
     for (uint64_t seed = 1; seed <= 20000; seed++) {
         struct cli_statement statement = {0};
