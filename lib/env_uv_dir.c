@@ -34,29 +34,39 @@ bool machine_file_exists(struct env *env, const char *path) {
     return access(path, F_OK) == 0;
 }
 
-/* True if `path` is a directory now, made by us or there before. */
-static bool make_directory(const char *path) {
+/* The name of a new directory is an entry of its parent. Unless that is synced, a power failure may
+ * take the directory and every synced file in it. */
+static enum status sync_parent(struct env *env, const char *path, struct error *error) {
+    char *parent = mem_printf("%s/..", path);
+    /* A parent without read permission cannot be opened, and so cannot be synced. */
+    enum status status =
+        access(parent, R_OK) == 0 ? machine_dir_sync(env, parent, error) : STATUS_OK;
+    mem_free(parent);
+    return status;
+}
+
+/* OK if `prefix`, a part of `path`, is a directory now, made by us or there before. */
+static enum status make_directory(struct env *env, const char *prefix, const char *path,
+                                  struct error *error) {
     struct stat info;
-    if (mkdir(path, 0700) == 0) return true;
-    if (errno != EEXIST) return false;
-    if (stat(path, &info) == 0 && S_ISDIR(info.st_mode)) return true;
-    errno = ENOTDIR;
-    return false;
+    if (mkdir(prefix, 0700) == 0) return sync_parent(env, prefix, error);
+    if (errno == EEXIST) {
+        if (stat(prefix, &info) == 0 && S_ISDIR(info.st_mode)) return STATUS_OK;
+        errno = ENOTDIR;
+    }
+    return error_from_errno(error, "create directory", path);
 }
 
 enum status machine_dir_create(struct env *env, const char *path, struct error *error) {
-    (void)env;
     char *prefix = mem_strdup(path);
-    bool made = true;
-    for (size_t i = 1; made && prefix[i - 1] != '\0'; i++) {
+    enum status status = STATUS_OK;
+    for (size_t i = 1; status == STATUS_OK && prefix[i - 1] != '\0'; i++) {
         if (prefix[i] != '/' && prefix[i] != '\0') continue;
         char end = prefix[i];
         prefix[i] = '\0';
-        made = make_directory(prefix);
+        status = make_directory(env, prefix, path, error);
         prefix[i] = end;
     }
-    enum status status = STATUS_OK;
-    if (!made) status = error_from_errno(error, "create directory", path);
     mem_free(prefix);
     return status;
 }
