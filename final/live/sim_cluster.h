@@ -28,7 +28,9 @@ struct sim_cluster {
 
 /* The machines, all of them off: `options` of each node may be changed before sim_start. The struct
  * must not move while the sim lives. Without a log of their own the nodes write to stderr what
- * CAIRN_SIM_LOG=info|debug asks for. */
+ * CAIRN_SIM_LOG=info|debug asks for. The rollback guard runs only with CAIRN_SIM_GUARD=1: its syncs
+ * change the history of a seed, and kept seeds would no longer reach the faults they are kept
+ * for. */
 void sim_cluster_prepare(struct sim_cluster *cluster, const struct sim_options *options,
                          uint64_t nodes);
 /* One more machine, at any time; returns its number, which its node wishes for as an id. It is off,

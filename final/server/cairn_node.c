@@ -13,6 +13,7 @@
 
 #include "cairn_node_internal.h"
 #include "cli_key.h"
+#include "directory_fence.h"
 #include "engine_combining.h"
 #include "mem.h"
 #include "mvcc.h"
@@ -42,6 +43,7 @@ static void open_peers(struct cairn_node *node, const struct node_state *state) 
     env_log(node->env)->node_id = node->options.node_id = state->node_id;
     tell_step(node, __func__);
     node->peers = peers_new(&node->rpc, state);
+    if (node->guard != NULL) rollback_guard_attach(node->guard, node->peers, node->rpc_server);
 }
 
 static void open_replicas(struct cairn_node *node) {
@@ -60,6 +62,10 @@ static void open_replicas(struct cairn_node *node) {
                                       .flush_log_bytes = node->options.flush_log_bytes,
                                       .keep_log_bytes = node->options.keep_log_bytes,
                                       .writes_per_turn = node->options.writes_per_turn};
+    if (node->guard != NULL) {
+        set.transport = &rollback_guard_transport_ops;
+        set.transport_arg = node->guard;
+    }
     node->replicas = replica_set_new(&set);
 }
 
@@ -246,6 +252,7 @@ static enum status open_gossip(struct cairn_node *node, struct error *error) {
 static void on_node_removed(void *arg, uint64_t node_id) {
     const struct cairn_node *node = arg;
     sql_sweep_node_removed(node->sql, node_id);
+    if (node->guard != NULL) rollback_guard_forget(node->guard, node_id);
 }
 
 static void open_roster(struct cairn_node *node) {
@@ -374,6 +381,7 @@ static enum status open_files(struct cairn_node *node, struct error *error) {
                                     .busy_percent = options->engine_busy_percent};
     TRY(env_dir_create(node->env, options->data_dir, error));
     TRY(env_dir_lock(node->env, options->data_dir, &node->lock, error));
+    TRY(directory_fence_check(node->env, options->data_dir, error));
     TRY(log_store_open(node->env, node->folders.log, options->log_segment_bytes, node->metrics,
                        &node->log, error));
     TRY(feature_check_format(log_store_durable_format(node->log), options->max_feature_level,
@@ -468,6 +476,8 @@ static enum status open_cluster(struct cairn_node *node, struct error *error) {
                                       .join_count = options->founder_count,
                                       .on_ready = on_ready,
                                       .arg = node};
+    if (!options->without_rollback_guard)
+        TRY(rollback_guard_open(&node->rpc, node->log, options->data_dir, &node->guard, error));
     TRY(choose_id(node, &cluster.node_id, error));
     TRY(cluster_new(&cluster, &node->cluster, error));
     cluster_register(node->cluster, node->rpc_server);
@@ -553,6 +563,7 @@ void cairn_node_shutdown(struct cairn_node *node, void (*done)(void *arg), void 
 /* The engine and the log. */
 static void close_files(struct cairn_node *node) {
     tell_step(node, __func__);
+    rollback_guard_close(node->guard);
     engine_close(node->engine);
     log_store_close(node->log);
 }

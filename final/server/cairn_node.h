@@ -4,6 +4,7 @@
  * Logic lives in the chapters. The same node runs on the real machine (cairnd.c) and in simulation.
  *
  *   data/log        the write-ahead log of all Raft groups, and who this node is
+ *   data/control    how far this log and those of the peers have come (rollback_guard.h)
  *   data/engine     the engine
  *   data/reserve    disk space for starting on a full disk
  *   data/snapshots  snapshots on their way in */
@@ -74,7 +75,8 @@ struct cairn_node_options {
     uint64_t dead_after_ns; /* allocator.h; 0: five minutes */
     /* engine.h: how often the in-memory engine plays a slow disk in simulation. */
     unsigned engine_would_block_percent, engine_busy_percent;
-    size_t combined_writes; /* the capacity in engine_combining.h */
+    bool without_rollback_guard; /* for simulation (sim_cluster.h); the same on all nodes */
+    size_t combined_writes;      /* the capacity in engine_combining.h */
 };
 
 /* Opens and recovers everything, listens, and goes on by itself from there: clients are served when

@@ -28,6 +28,7 @@
 #include "range_publisher.h"
 #include "range_service.h"
 #include "range_splitter.h"
+#include "rollback_guard.h"
 #include "sql_session.h"
 #include "txn.h"
 
@@ -68,6 +69,7 @@ struct cairn_node {
     struct http_server *http;
     struct node_pages pages;
     struct dashboard *dashboard;
+    struct rollback_guard *guard; /* NULL in some simulations */
     struct cluster *cluster;
     struct node_join *join;           /* NULL: it did not have to, since it was started */
     struct node_bootstrap *bootstrap; /* likewise */

@@ -225,6 +225,24 @@ void chaos_damage_block(struct chaos *chaos, uint64_t machine) {
     mem_free(search.dir);
 }
 
+/* ---- old disks ------------------------------------------------------------------------------ */
+
+void chaos_enable_guard(struct chaos *chaos) {
+    for (uint64_t node = 1; node <= NODES; node++)
+        chaos->cluster.options[node].without_rollback_guard = false;
+}
+
+void chaos_save_disk(struct chaos *chaos, uint64_t machine) {
+    const char *dir = chaos->cluster.options[machine].data_dir;
+    sim_copy_directory(chaos->cluster.sim, machine, dir, machine, "saved");
+}
+
+void chaos_old_disk(struct chaos *chaos, uint64_t machine) {
+    const char *dir = chaos->cluster.options[machine].data_dir;
+    if (!chaos->down[machine]) crash(chaos, machine);
+    sim_copy_directory(chaos->cluster.sim, machine, "saved", machine, dir);
+}
+
 /* ---- seeds ---------------------------------------------------------------------------------- */
 
 /* Small logs, so that they are compacted and followers need snapshots; old versions that go at

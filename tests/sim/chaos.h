@@ -38,6 +38,12 @@ void chaos_use_sstables(struct chaos *chaos);
 /* The fault "damaged block": flips a bit in the largest SSTable of a machine that is up. It needs
  * chaos_use_sstables. Afterwards the node may stop by itself. */
 void chaos_damage_block(struct chaos *chaos, uint64_t machine);
+/* Before the cluster is formed: its nodes run the rollback guard. */
+void chaos_enable_guard(struct chaos *chaos);
+/* Takes a snapshot of a machine's data directory, whether its node runs or not. */
+void chaos_save_disk(struct chaos *chaos, uint64_t machine);
+/* The fault "old disk": the machine crashes, and its directory is replaced with that snapshot. */
+void chaos_old_disk(struct chaos *chaos, uint64_t machine);
 void chaos_restart_all(struct chaos *chaos);
 /* No node has ended by itself, and the invariants hold. */
 void chaos_check_alive(struct chaos *chaos);

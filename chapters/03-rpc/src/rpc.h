@@ -37,6 +37,19 @@ struct rpc_identity {
     bool admin_tool; /* a client that may use the reserved connection slots (rpc_server.h) */
 };
 
+/* Lets a higher layer add opaque bytes to the handshake, and refuse a peer because of them. Slices
+ * are borrowed for the call. */
+struct rpc_extension {
+    /* Appends ours: well below FRAME_HANDSHAKE_LIMIT, and possibly none. */
+    void (*write)(void *arg, struct buf *out);
+    /* Called before any other check. Not OK: the peer is refused, and gets `detail` too. */
+    enum status (*check)(void *arg, const struct rpc_identity *peer, struct slice bytes,
+                         struct buf *detail, struct error *error);
+    /* A peer has refused us with a detail that is not empty. */
+    void (*on_refused)(void *arg, struct slice detail);
+    void *arg;
+};
+
 /* One a node; outlives its servers and clients. Fields may be set until the first connection, and
  * `self` at any time (the next handshake sends it). */
 struct rpc_context {
@@ -55,6 +68,7 @@ struct rpc_context {
      * closed. NULL: accept. */
     enum status (*check)(void *arg, const struct rpc_identity *peer, struct error *error);
     void *check_arg;
+    const struct rpc_extension *extension; /* NULL: none */
 
     /* FRAME_PAYLOAD_LIMIT_DEFAULT. Frames that are still coming are bounded all together, too
      * (STREAMS_UNREAD_LIMIT in env.h): a crowd that sends halves loses its connections. */

@@ -38,12 +38,17 @@ struct rpc_link {
 
 /* ---- errors as payload ---------------------------------------------------------------------- */
 
-void rpc_error_pack(struct buf *out, const struct error *error) {
+static void pack_error(struct buf *out, const struct error *error, struct slice detail) {
     RpcError message = RPC_ERROR__INIT;
     message.status = (char *)(uintptr_t)status_name(error->status);
     message.message = (char *)(uintptr_t)error->message;
     message.retryable = error->retryable;
+    message.detail = rpc_bytes(detail);
     rpc_pack(out, &message.base);
+}
+
+void rpc_error_pack(struct buf *out, const struct error *error) {
+    pack_error(out, error, SLICE_EMPTY);
 }
 
 static enum status status_by_name(const char *name) {
@@ -130,17 +135,20 @@ static void send_handshake(struct rpc_link *link) {
     message.protocol_version = self->protocol_version;
     message.feature_level = self->feature_level;
     message.admin_tool = self->admin_tool;
-    struct buf payload = BUF_INIT;
+    const struct rpc_extension *extension = link->context->extension;
+    struct buf payload = BUF_INIT, extra = BUF_INIT;
+    if (extension) extension->write(extension->arg, &extra);
+    message.extension = rpc_bytes(buf_slice(&extra));
     rpc_pack(&payload, &message.base);
+    buf_deinit(&extra);
     stream_write(link->stream, slice_of(FRAME_PREFACE, FRAME_PREFACE_BYTES));
     send_frame(link, &(struct frame){.kind = FRAME_HANDSHAKE}, buf_slice(&payload), SLICE_EMPTY);
     buf_deinit(&payload);
 }
 
-/* Tells the peer why, then closes. */
-static void refuse(struct rpc_link *link, const struct error *reason) {
+static void refuse_with(struct rpc_link *link, const struct error *reason, struct slice detail) {
     struct buf payload = BUF_INIT;
-    rpc_error_pack(&payload, reason);
+    pack_error(&payload, reason, detail);
     /* The dialling end has sent its preface with its handshake, the accepting one has not yet. */
     if (!link->dialled && link->state == LINK_GREETING)
         stream_write(link->stream, slice_of(FRAME_PREFACE, FRAME_PREFACE_BYTES));
@@ -149,9 +157,28 @@ static void refuse(struct rpc_link *link, const struct error *reason) {
     protocol_error(link, reason);
 }
 
+/* Tells the peer why, then closes. */
+static void refuse(struct rpc_link *link, const struct error *reason) {
+    refuse_with(link, reason, SLICE_EMPTY);
+}
+
+static void on_refusal(struct rpc_link *link, struct slice payload) {
+    const struct rpc_extension *extension = link->context->extension;
+    struct error error;
+    struct arena arena;
+    arena_init(&arena, FRAME_HANDSHAKE_LIMIT);
+    const RpcError *message = (RpcError *)rpc_unpack(&rpc_error__descriptor, payload, &arena);
+    if (extension && message && message->detail.len > 0)
+        extension->on_refused(extension->arg, rpc_slice(message->detail));
+    arena_deinit(&arena);
+    rpc_error_unpack(payload, &error);
+    (void)error_prefix(&error, "refused by %s", stream_peer(link->stream));
+    break_link(link, &error);
+}
+
 /* ---- handshake ------------------------------------------------------------------------------ */
 
-static bool decode_handshake(struct slice payload, struct rpc_identity *out) {
+static bool decode_handshake(struct slice payload, struct rpc_identity *out, struct buf *extra) {
     struct arena arena;
     arena_init(&arena, 2 * FRAME_HANDSHAKE_LIMIT);
     RpcHandshake *message = (RpcHandshake *)rpc_unpack(&rpc_handshake__descriptor, payload, &arena);
@@ -166,6 +193,7 @@ static bool decode_handshake(struct slice payload, struct rpc_identity *out) {
             .admin_tool = message->admin_tool,
         };
         memcpy(out->listen_address, message->listen_address, strlen(message->listen_address) + 1);
+        buf_append_slice(extra, rpc_slice(message->extension));
     }
     arena_deinit(&arena);
     return ok;
@@ -199,23 +227,28 @@ static void become_ready(struct rpc_link *link) {
 }
 
 static void on_greeting(struct rpc_link *link, const struct frame *frame) {
+    const struct rpc_extension *extension = link->context->extension;
+    struct buf extra = BUF_INIT, detail = BUF_INIT;
     struct error error = {0};
     if (frame->kind == FRAME_REFUSAL) {
-        rpc_error_unpack(frame->payload, &error);
-        (void)error_prefix(&error, "refused by %s", stream_peer(link->stream));
-        break_link(link, &error);
+        on_refusal(link, frame->payload);
     } else if (frame->kind != FRAME_HANDSHAKE) {
         (void)error_set(&error, STATUS_INVALID, "%s frame before the handshake",
                         frame_kind_name(frame->kind));
         refuse(link, &error);
-    } else if (!decode_handshake(frame->payload, &link->peer)) {
+    } else if (!decode_handshake(frame->payload, &link->peer, &extra)) {
         (void)error_set(&error, STATUS_INVALID, "malformed handshake");
         refuse(link, &error);
+    } else if (extension && extension->check(extension->arg, &link->peer, buf_slice(&extra),
+                                             &detail, &error) != STATUS_OK) {
+        refuse_with(link, &error, buf_slice(&detail));
     } else if (check_peer(link, &error) != STATUS_OK) {
         refuse(link, &error);
     } else {
         become_ready(link);
     }
+    buf_deinit(&extra);
+    buf_deinit(&detail);
 }
 
 /* ---- frames that arrive --------------------------------------------------------------------- */
@@ -229,9 +262,7 @@ static void on_ready_frame(struct rpc_link *link, const struct frame *frame) {
     case FRAME_PONG:
         break;
     case FRAME_REFUSAL:
-        rpc_error_unpack(frame->payload, &error);
-        (void)error_prefix(&error, "refused by %s", stream_peer(link->stream));
-        break_link(link, &error);
+        on_refusal(link, frame->payload);
         break;
     case FRAME_REQUEST:
     case FRAME_REPLY:

@@ -189,12 +189,15 @@ const struct raft_transport_ops peers_transport_ops = {.send = send, .send_chunk
 
 /* Answers go by our own connection. After a long absence of the sender we seldom dial it, and until
  * we do it can neither catch up nor be asked for a vote. */
-static void on_raft_message(void *arg, const struct rpc_identity *from, struct slice payload) {
-    struct peers *peers = arg;
-    if (from->node_id == 0) return;
+void peers_receive(struct peers *peers, const struct rpc_identity *from, struct slice payload) {
+    if (from->node_id == 0 || peers->set == NULL) return;
     struct rpc_client *way_back = peers_client(peers, from->node_id);
     if (way_back) rpc_client_hurry(way_back);
     replica_set_receive(peers->set, from->node_id, payload);
+}
+
+static void on_raft_message(void *arg, const struct rpc_identity *from, struct slice payload) {
+    peers_receive(arg, from, payload);
 }
 
 static void on_chunk(void *arg, struct rpc_call *call, struct slice payload) {

@@ -23,6 +23,8 @@ struct peers *peers_new(struct rpc_context *rpc, const struct node_state *state)
 void peers_free(struct peers *peers);
 /* Messages from the network go to `set`; loss of a connection is told to it. */
 void peers_attach(struct peers *peers, struct replica_set *set, struct rpc_server *server);
+/* Passes on a Raft message that has arrived by another method than METHOD_RAFT_MESSAGE. */
+void peers_receive(struct peers *peers, const struct rpc_identity *from, struct slice payload);
 /* For replica_set_options. */
 extern const struct raft_transport_ops peers_transport_ops;
 

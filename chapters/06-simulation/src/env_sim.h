@@ -78,6 +78,12 @@ void sim_stop(struct sim *sim, uint64_t machine);
 /* No-op if it is off. A node that calls env_fatal crashes so, with LOSE_NONE, and stays off. */
 void sim_crash(struct sim *sim, uint64_t machine, enum crash_loss loss);
 
+/* Replaces a directory with a copy of another one, as a snapshot of the file system would show it
+ * at this instant. Copying a node's data away and back later is the fault "old disk". Neither
+ * directory may contain the other, and no running node may be using the target. */
+void sim_copy_directory(struct sim *sim, uint64_t from, const char *from_path, uint64_t to,
+                        const char *to_path);
+
 /* While cut, nothing passes between the two, and new connections are not answered. What was sent
  * meanwhile arrives when the cut is healed. */
 void sim_cut(struct sim *sim, uint64_t a, uint64_t b, bool cut);

@@ -370,6 +370,45 @@ enum status sim_file_open(struct env *env, const char *path, enum file_mode mode
     return STATUS_OK;
 }
 
+/* ---- copies ---------------------------------------------------------------------------------- */
+
+static bool is_within(const char *path, const char *dir) {
+    size_t len = strlen(dir);
+    return strncmp(path, dir, len) == 0 && (path[len] == '\0' || path[len] == '/');
+}
+
+static struct inode *inode_copy(const struct inode *inode) {
+    struct inode *copy = inode_new(inode->is_directory);
+    for (size_t i = 0; i < inode->page_count; i++)
+        if (inode->pages[i]) write_page(copy, i, 0, inode->pages[i], PAGE_BYTES);
+    copy->size = inode->size;
+    return copy;
+}
+
+void sim_copy_directory(struct sim *sim, uint64_t from, const char *from_path, uint64_t to,
+                        const char *to_path) {
+    const struct sim_disk *source = sim->machines[from]->disk;
+    struct sim_machine *machine = sim->machines[to];
+    struct sim_disk *target = machine->disk;
+    /* After an orderly stop env_fault still remembers unsynced writes to the replaced files. */
+    if (!machine->up && machine->env) {
+        env_fault_free(machine->env);
+        machine->env = NULL;
+    }
+    for (size_t i = target->count; i-- > 0;)
+        if (is_within(target->names[i].path, to_path))
+            inode_release(take_name(target, target->names[i].path));
+    size_t count = source->count;
+    struct name *names = mem_dup(source->names, count * sizeof(*names)); /* it may be the target */
+    for (size_t i = 0; i < count; i++) {
+        if (!is_within(names[i].path, from_path)) continue;
+        char *path = mem_printf("%s%s", to_path, names[i].path + strlen(from_path));
+        add_name(target, path, inode_copy(names[i].inode));
+        mem_free(path);
+    }
+    mem_free(names);
+}
+
 /* ---- the disk ------------------------------------------------------------------------------- */
 
 struct sim_disk *sim_disk_new(void) {

@@ -1,0 +1,42 @@
+/* control_file.h - a small value that is replaced atomically, also on a full disk.
+ *
+ * The file has two slots of fixed size, which are overwritten in place. The intact slot with the
+ * higher sequence number holds the value.
+ *
+ *   slot: checksum of what follows (8 bytes), sequence (8), length (4) | value; little-endian
+ *
+ * Invariant: a slot is written only while the other one is durable. After a crash the value is
+ * therefore the last one that was synced, or a later one.
+ *
+ * On the loop; nothing suspends. */
+#ifndef CAIRN_CONTROL_FILE_H
+#define CAIRN_CONTROL_FILE_H
+
+#include "buf.h"
+#include "env.h"
+
+struct control_file;
+
+enum { CONTROL_SLOT_BYTES = 32 * 1024, CONTROL_VALUE_MAX_BYTES = CONTROL_SLOT_BYTES - 20 };
+
+/* Durably creates or replaces `dir`/control, waiting for the disk. IO, NO_SPACE. */
+enum status control_file_create(struct env *env, const char *dir, struct slice value,
+                                struct error *error) MUST_CHECK;
+/* Replaces the content of `value`, which may be NULL. NOT_FOUND: there is no file; CORRUPT: neither
+ * slot is intact; IO. */
+enum status control_file_open(struct env *env, const char *dir, struct buf *value,
+                              struct control_file **out, struct error *error) MUST_CHECK;
+/* No sync may be under way. NULL is fine. */
+void control_file_close(struct control_file *control);
+
+/* Replaces the value without waiting for the disk. IO; NO_SPACE on a file system that does not
+ * overwrite in place. After an error an earlier value is still readable. */
+enum status control_file_write(struct control_file *control, struct slice value,
+                               struct error *error) MUST_CHECK;
+/* Makes the last write durable, waiting for the disk. No other sync may be under way. IO. */
+enum status control_file_sync(struct control_file *control, struct error *error) MUST_CHECK;
+/* The same on a lane; may be called at any time. A failure ends the node. */
+void control_file_sync_start(struct control_file *control);
+bool control_file_is_syncing(const struct control_file *control);
+
+#endif

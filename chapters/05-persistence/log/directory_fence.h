@@ -1,0 +1,19 @@
+/* directory_fence.h - keeps a data directory from ever being started again.
+ *
+ * Stopping a stale node is not enough: a supervisor would restart it, and it might then form a
+ * majority with peers that know no better. The fence is a text file, FENCED, that gives the reason.
+ * All functions wait for the disk. */
+#ifndef CAIRN_DIRECTORY_FENCE_H
+#define CAIRN_DIRECTORY_FENCE_H
+
+#include "env.h"
+
+/* `reason` is one line. Durable on return. IO, NO_SPACE. */
+enum status directory_fence_set(struct env *env, const char *dir, const char *reason,
+                                struct error *error) MUST_CHECK;
+/* Durable on return. NOT_FOUND, IO. */
+enum status directory_fence_clear(struct env *env, const char *dir, struct error *error) MUST_CHECK;
+/* OK if there is no fence; OUTDATED with the reason; IO. */
+enum status directory_fence_check(struct env *env, const char *dir, struct error *error) MUST_CHECK;
+
+#endif
