@@ -33,6 +33,7 @@ static const struct option flags[] = {
     {"command", required_argument, NULL, 'c'},
     {"wait", required_argument, NULL, 'w'},
     {"force", no_argument, NULL, 'f'},
+    {"output", required_argument, NULL, 'o'},
     {"engine", required_argument, NULL, PASSED_ON},
     {"range-size", required_argument, NULL, PASSED_ON},
     {"range-load", required_argument, NULL, PASSED_ON},
@@ -92,6 +93,10 @@ static int parse_flags(int argc, char **argv, struct cli_options *options) {
             if (options->sql) return usage_error("%s", "give -c once, with ; between statements");
             options->sql = optarg;
             break;
+        case 'o':
+            if (*optarg == '\0') return usage_error("%s", "--output needs a directory");
+            options->output = optarg;
+            break;
         case 'f':
             options->force = true;
             break;
@@ -144,7 +149,8 @@ int main(int argc, char **argv) {
     assert(max <= (int)ARRAY_LEN(options.arguments));
     if (max == 0 && !command->action && arguments[0] != NULL)
         return usage_error("%s takes only flags", command->name);
-    for (int i = 0; arguments[i] != NULL; i++) {
+    if (strstr(command->arguments, "...")) options.list = (const char *const *)arguments;
+    for (int i = 0; !options.list && arguments[i] != NULL; i++) {
         if (i == max) return usage_error("unexpected argument \"%s\"", arguments[i]);
         options.arguments[i] = arguments[i];
     }

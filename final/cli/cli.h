@@ -37,6 +37,8 @@ struct cli_options {
     bool follow;              /* --follow */
     unsigned log_lines;       /* --lines, 20 */
     const char *program;      /* argv[0], to find cairnd beside it */
+    const char *output;       /* --output, NULL */
+    const char *const *list;  /* of a command that takes "NAME..."; ends with NULL */
     const char *arguments[3]; /* what follows the command; NULL: nothing */
 };
 
@@ -80,6 +82,7 @@ int cli_range_split(const struct cli_options *options);
 int cli_range_transfer(const struct cli_options *options);
 int cli_range_merge(const struct cli_options *options);
 int cli_range_move(const struct cli_options *options);
+int cli_recover(const struct cli_options *options);
 int cli_sql(const struct cli_options *options);
 /* 0: no differences; 1: a difference or damage; 3: none found, but the check is incomplete. */
 int cli_check(const struct cli_options *options);

@@ -90,6 +90,11 @@ const struct cli_command cli_commands[] = {
      "make migrate FROM=OLD DIR=NEW builds it and runs this command.\n",
      "  --port=P      first port of the new cluster; the migration needs two per node (default: "
      "9001)\n" WAIT_FLAG SERVER_FLAGS},
+    {"recover", NULL, "DIR...", cli_recover, "Build a new cluster after a majority is lost",
+     "Each DIR is the data directory of a surviving node, which must be stopped. Acknowledged\n"
+     "writes may be lost. Without --output, only prints what would be kept and lost.\n",
+     "  --output=DIR  write the first node of the new cluster there, and fence the survivors\n"
+     "  --force       continue even if some ranges have no surviving replica\n"},
 
     {0},
 };

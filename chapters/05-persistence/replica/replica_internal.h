@@ -376,6 +376,11 @@ void replica_snapshot_install_step(void *set);
 /* At open: blocks until the staged snapshot is in the engine. */
 enum status replica_snapshot_reinstall(struct replica *replica, uint64_t index, uint64_t term,
                                        struct error *error) MUST_CHECK;
+/* Reads the batches of a staged snapshot without installing them. */
+enum status replica_snapshot_visit(struct replica *replica, uint64_t index,
+                                   enum status (*visit)(void *arg, struct slice batch,
+                                                        struct error *error),
+                                   void *arg, struct error *error) MUST_CHECK;
 void replica_snapshot_deinit(struct replica *replica);
 
 /* replica_chunks.c */

@@ -545,3 +545,22 @@ void replica_snapshot_deinit(struct replica *replica) {
     if (replica->installer.file != NULL) file_close(replica->installer.file);
     replica->installer.file = NULL;
 }
+
+enum status replica_snapshot_visit(struct replica *replica, uint64_t index,
+                                   enum status (*visit)(void *arg, struct slice batch,
+                                                        struct error *error),
+                                   void *arg, struct error *error) {
+    struct snapshot_installer reader = {0};
+    struct buf record = BUF_INIT;
+    char path[STAGED_PATH_MAX];
+    enum status status;
+    replica_staged_path(replica, index, "snapshot", path);
+    TRY(env_file_open(replica->set->env, path, FILE_READ, &reader.file, error));
+    do {
+        status = read_record(&reader, &record, error);
+        if (status == STATUS_OK) status = visit(arg, buf_slice(&record), error);
+    } while (status == STATUS_OK && record.len > 0);
+    buf_deinit(&record);
+    file_close(reader.file);
+    return status;
+}

@@ -366,6 +366,30 @@ static enum status list_evaluate(struct evaluation *evaluation, struct error *er
     return STATUS_OK;
 }
 
+/* ---- recovery -------------------------------------------------------------------------------- */
+
+enum status node_registry_replace_members(struct engine *engine, struct member *successor,
+                                          struct write_batch *batch, struct error *error) {
+    struct arena arena;
+    struct node_rows rows;
+    arena_init(&arena, 0);
+    enum status status =
+        read_rows(&(struct evaluation){.reader.engine = engine, .arena = &arena}, &rows, error);
+    if (status == STATUS_OK && rows.count == 0)
+        status = error_set(error, STATUS_CORRUPT, "the registry of nodes is empty");
+    for (size_t i = 0; i < rows.count && status == STATUS_OK; i++) {
+        rows.items[i].standing = NODE_REMOVED;
+        put_row(&rows.items[i], batch);
+    }
+    if (status == STATUS_OK) status = check_room(&rows, error);
+    if (status == STATUS_OK) {
+        successor->node_id = choose_id(&rows, successor->node_id);
+        node_registry_put_founders(successor, 1, batch);
+    }
+    arena_deinit(&arena);
+    return status;
+}
+
 /* ---- the table ------------------------------------------------------------------------------ */
 
 void node_commands_register(struct held_range *range) {

@@ -29,6 +29,7 @@
 #define CAIRN_NODE_REGISTRY_H
 
 #include "arena.h"
+#include "engine.h"
 #include "node_state.h"
 #include "write_batch.h"
 
@@ -87,5 +88,11 @@ void node_registry_put_founders(const struct member *founders, size_t count,
                                 struct write_batch *batch);
 /* Adds the active feature level. Level 0 is not stored. */
 void node_registry_put_level(uint32_t level, struct write_batch *batch);
+
+/* Offline: marks every node in the engine's registry as removed, and registers `successor`. Its ID
+ * is changed if it has been used. TOO_LARGE: no ID is left; CORRUPT, IO. */
+enum status node_registry_replace_members(struct engine *engine, struct member *successor,
+                                          struct write_batch *batch,
+                                          struct error *error) MUST_CHECK;
 
 #endif

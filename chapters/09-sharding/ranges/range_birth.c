@@ -131,3 +131,37 @@ enum status ranges_create(struct log_store *log, const struct slice *borders, si
     range.start = SLICE_EMPTY;
     return bear(log, &range, RANGE_ID_NEXT + border_count, error);
 }
+
+/* An `end` of NULL: only the key `start`. */
+static void delete_local_keys(uint64_t range, const char *start, const char *end,
+                              struct write_batch *batch) {
+    struct buf from = BUF_INIT, to = BUF_INIT;
+    range_local_key(&from, range, start);
+    if (end) {
+        range_local_key(&to, range, end);
+        write_batch_delete_range(batch, buf_slice(&from), buf_slice(&to));
+    } else {
+        write_batch_delete(batch, buf_slice(&from));
+    }
+    buf_deinit(&from);
+    buf_deinit(&to);
+}
+
+void ranges_adopt(struct log_store *log, const struct range_descriptor *range, uint64_t next_id,
+                  struct write_batch *batch) {
+    struct group_state birth = {.hard_state.term = REPLICA_BIRTH_TERM,
+                                .log_start_index = REPLICA_BIRTH_INDEX,
+                                .log_start_term = REPLICA_BIRTH_TERM};
+    struct buf key = BUF_INIT;
+    bool is_first = range->id == RANGE_ID_FIRST;
+    range_create_group(log, range, &birth);
+    replica_put_birth(range->id, batch);
+    range_local_key(&key, range->id, RANGE_DESCRIPTOR_NAME);
+    write_batch_put(batch, buf_slice(&key), log_store_group(log, range->id)->purpose);
+    buf_deinit(&key);
+    delete_local_keys(range->id, LAST_ID_NAME, NULL, batch);
+    delete_local_keys(range->id, RANGE_NEXT_ID_NAME, NULL, batch);
+    /* The directory is published anew. The keys after it belong to the first range only. */
+    delete_local_keys(range->id, RANGE_ROWS_START, is_first ? RANGE_ROWS_END : "\xff", batch);
+    if (is_first) put_next_id(next_id, batch);
+}

@@ -13,8 +13,6 @@
 #define PATIENCE_NS (50 * NS_PER_MS)
 /* A transaction that is undecided for so long may stay so: its gateway is gone, perhaps. */
 #define STUCK_NS (100 * NS_PER_MS)
-/* In a range's own state: its id at birth. Like a ticket, a merge keeps the larger one. */
-#define LAST_ID_NAME "last id"
 
 static const struct local_range *range_of(const struct evaluation *evaluation) {
     return &((const struct held_range *)evaluation->command->context)->seen;

@@ -54,6 +54,12 @@ struct range_machine {
 enum status ranges_create(struct log_store *log, const struct slice *borders, size_t border_count,
                           const uint64_t *nodes, size_t node_count, struct error *error) MUST_CHECK;
 
+/* Offline: makes a range of data and range-local keys that were copied from another cluster.
+ * Creates its group, and adds to `batch` what the engine must have flushed before the node starts.
+ * `next_id` is above the IDs of all ranges. */
+void ranges_adopt(struct log_store *log, const struct range_descriptor *range, uint64_t next_id,
+                  struct write_batch *batch);
+
 /* ---- life ----------------------------------------------------------------------------------- */
 
 struct ranges_options {

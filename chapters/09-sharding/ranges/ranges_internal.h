@@ -114,6 +114,8 @@ void range_create_group(struct log_store *log, const struct range_descriptor *ra
 
 /* What this chapter keeps in the first range's own state; no other range inherits it. */
 #define RANGE_NEXT_ID_NAME "next id"
+/* In a range's own state: its id at birth. Like a ticket, a merge keeps the larger one. */
+#define LAST_ID_NAME "last id"
 
 /* Splits and merges copy it on the loop, into one entry. */
 enum { RANGE_OWN_STATE_BYTES_MAX = 8 * 1024 * 1024 };

@@ -10,7 +10,13 @@
 #include "sql_catalog_codec.h"
 #include "sql_placement.h"
 
-enum { KEY_LAST_ID = 1, KEY_NAME = 2, KEY_TABLE = 4, KEY_STATISTICS = 5, FIRST_TABLE_ID = 100 };
+enum {
+    KEY_LAST_ID = 1,
+    KEY_NAME = 2,
+    KEY_TABLE = 4,
+    KEY_STATISTICS = 5,
+    FIRST_TABLE_ID = SQL_RESERVED_ID_MAX
+};
 /* What the keys of all its rows begin with. */
 enum { TABLE_PREFIX_BYTES = 8 };
 

@@ -34,6 +34,9 @@
 enum { SQL_CATALOG_TABLE_ID = 0 };
 /* The first key that is not the catalog's: table 1. */
 #define SQL_CATALOG_END SLICE_LITERAL("\0\0\0\0\0\0\0\1")
+/* Its value is the last table ID given out, u64le; without it, SQL_RESERVED_ID_MAX. */
+#define SQL_CATALOG_LAST_ID_KEY SLICE_LITERAL("\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\1")
+enum { SQL_RESERVED_ID_MAX = 100 };
 
 struct sql_catalog_cache; /* one per node */
 

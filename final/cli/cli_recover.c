@@ -1,0 +1,137 @@
+/* cli_recover.c - `cairn recover`: prints the plan of a recovery (recovery.h) and, given --output,
+ * carries it out. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "cli.h"
+#include "cli_key.h"
+#include "env_uv.h"
+#include "mem.h"
+#include "recovery.h"
+
+static const char *const loss_names[] = {[RECOVERY_MAJORITY] = "none",
+                                         [RECOVERY_MINORITY] = "possible",
+                                         [RECOVERY_OUTDATED] = "likely",
+                                         [RECOVERY_LOST] = "all data"};
+
+static void add_key_cell(struct cli_table *table, struct slice key) {
+    struct buf text = BUF_INIT;
+    if (key.len > 0) cli_key_print(key, &text);
+    cli_table_add(table, buf_slice(&text));
+    buf_deinit(&text);
+}
+
+static void add_time_cell(struct cli_table *table, hlc_timestamp timestamp) {
+    time_t seconds = (time_t)(hlc_to_wall_ns(timestamp) / NS_PER_S);
+    char text[32];
+    struct tm parts;
+    bool known = timestamp != 0 && gmtime_r(&seconds, &parts) &&
+                 strftime(text, sizeof(text), "%Y-%m-%d %H:%M:%S", &parts) > 0;
+    cli_table_printf(table, "%s", known ? text : "-");
+}
+
+static void add_span_row(struct cli_table *table, const struct recovery_span *span) {
+    add_key_cell(table, span->start);
+    add_key_cell(table, span->end);
+    if (span->verdict == RECOVERY_LOST) {
+        cli_table_printf(table, "-");
+        cli_table_printf(table, "0");
+    } else {
+        cli_table_printf(table, "range %" PRIu64 " on node %" PRIu64, span->range_id,
+                         span->node_id);
+        cli_table_printf(table, "%zu of %zu", span->surviving_voters, span->voters);
+    }
+    add_time_cell(table, span->last_write);
+    cli_table_printf(table, "%s", loss_names[span->verdict]);
+}
+
+static void print_spans(const struct recovery_span *spans, size_t count) {
+    static const char *const header[] = {"from", "to", "source", "voters", "last write (UTC)",
+                                         "loss"};
+    struct cli_table table;
+    struct buf text = BUF_INIT;
+    cli_table_init(&table, ARRAY_LEN(header));
+    for (size_t i = 0; i < ARRAY_LEN(header); i++)
+        cli_table_add(&table, slice_of_string(header[i]));
+    for (size_t i = 0; i < count; i++)
+        add_span_row(&table, &spans[i]);
+    cli_table_render(&table, false, &text);
+    printf("%.*s\n", (int)text.len, (const char *)text.data);
+    buf_deinit(&text);
+    cli_table_deinit(&table);
+}
+
+/* Returns the number of spans without a replica. */
+static size_t print_plan(const struct recovery *recovery) {
+    size_t count, lost = 0, safe = 0;
+    const struct recovery_span *spans = recovery_spans(recovery, &count);
+    print_spans(spans, count);
+    for (size_t i = 0; i < count; i++) {
+        lost += spans[i].verdict == RECOVERY_LOST;
+        safe += spans[i].verdict == RECOVERY_MAJORITY;
+    }
+    if (safe == count)
+        puts("Every range has a majority among these nodes: if they still start, no recovery is\n"
+             "needed. If they are old or incomplete copies, later writes are lost all the same.");
+    else
+        printf("Ranges at risk: %zu of %zu. Writes to them after the time shown may be\n"
+               "lost, even if they were acknowledged. Transactions may survive in part, writes\n"
+               "that were never acknowledged may appear, and sequences may repeat values.\n",
+               count - safe, count);
+    if (lost > 0) printf("Ranges without any replica: %zu. They would be empty.\n", lost);
+    (void)fflush(stdout);
+    return lost;
+}
+
+static void print_next_steps(const struct recovery *recovery, const char *dir, uint64_t node_id) {
+    printf("\nWrote %s: node %" PRIu64 " of a new cluster. The old directories are fenced.\n"
+           "  1. Start it: cairnd --data=%s --engine=%s --port=PORT\n"
+           "  2. Run \"cairn check\", and verify your data and sequences.\n"
+           "  3. Start the other nodes with empty directories and --join.\n"
+           "Never start the lost nodes on their old directories.\n",
+           dir, node_id, dir, recovery_engine(recovery));
+}
+
+static enum status run_recovery(struct recovery *recovery, const struct cli_options *options,
+                                struct error *error) {
+    size_t lost = print_plan(recovery);
+    uint64_t node_id;
+    TRY(recovery_check(recovery, error));
+    if (!options->output) {
+        puts("\nThis was only the plan. To carry it out, add --output=NEW_DIR.");
+        return STATUS_OK;
+    }
+    if (lost > 0 && !options->force)
+        return error_set(error, STATUS_INVALID,
+                         "some ranges have no replica here: name more directories, or add --force "
+                         "to give up their data");
+    TRY(recovery_write(recovery, options->output, &node_id, error));
+    print_next_steps(recovery, options->output, node_id);
+    return STATUS_OK;
+}
+
+int cli_recover(const struct cli_options *options) {
+    struct recovery *recovery = NULL;
+    struct error error;
+    struct log log;
+    size_t count = 0;
+    while (options->list[count])
+        count++;
+    if (count == 0) {
+        (void)fputs("cairn: name the data directory of every surviving node; see cairn recover "
+                    "--help\n",
+                    stderr);
+        return 2;
+    }
+    log_init_stderr(&log, LOG_WARN);
+    struct env *env = env_uv_new(&log);
+    enum status status = recovery_open(env, options->list, count, &recovery, &error);
+    if (status == STATUS_OK) status = run_recovery(recovery, options, &error);
+    if (status != STATUS_OK) (void)fprintf(stderr, "cairn: %s\n", error.message);
+    recovery_close(recovery);
+    env_uv_settle(env);
+    env_uv_free(env);
+    return status == STATUS_OK ? 0 : 1;
+}

@@ -1,0 +1,65 @@
+/* recovery.h - builds a new cluster of one node from the directories of surviving nodes.
+ *
+ * Without a majority nobody can tell which log entries were committed, so recovery applies them
+ * all. It then takes each key from the most advanced replica that holds it, and writes the result
+ * into a new data directory with a new cluster ID. Other nodes join that one in the usual way.
+ *
+ *   recovery_open    recovery_survivor.c  lists the replicas of each survivor
+ *                    recovery_plan.c      chooses a replica for every key
+ *   recovery_write   recovery_copy.c      copies the chosen data
+ *                    recovery_write.c     adds the ranges, the registry and the clock
+ *
+ * Invariants
+ *  1. The spans of a plan cover the key space without overlap.
+ *  2. The data of the survivors is not changed, so a recovery can be repeated.
+ *  3. The new directory can be started only when it is complete and all survivors are fenced.
+ *
+ * Every call waits for the disk; the loop must not run before recovery_close. */
+#ifndef CAIRN_RECOVERY_H
+#define CAIRN_RECOVERY_H
+
+#include "env.h"
+#include "hlc.h"
+
+struct recovery;
+struct surviving_replica;
+
+enum recovery_verdict {
+    RECOVERY_MAJORITY, /* a majority of the voters survives, and with it every committed write */
+    RECOVERY_MINORITY, /* the latest writes may be missing */
+    RECOVERY_OUTDATED, /* the replica predates a split or a merge, or its disk went back */
+    RECOVERY_LOST      /* no replica survives */
+};
+
+/* Keys that come from one replica, and become one range. */
+struct recovery_span {
+    struct slice start, end; /* an empty end: no bound */
+    enum recovery_verdict verdict;
+    /* The rest is 0 for RECOVERY_LOST. */
+    uint64_t range_id, node_id;
+    size_t voters, surviving_voters;
+    hlc_timestamp last_write; /* approximate; 0: unknown */
+    const struct surviving_replica *source;
+};
+
+/* Locks and reads `count` > 0 directories, whose names are borrowed, and makes the plan. IN_USE: a
+ * node is running; INVALID: they are not the directories of different nodes of one cluster;
+ * UNSUPPORTED: the format; CORRUPT, IO. */
+enum status recovery_open(struct env *env, const char *const *dirs, size_t count,
+                          struct recovery **out, struct error *error) MUST_CHECK;
+/* Work on the lanes may still report afterwards. NULL is fine. */
+void recovery_close(struct recovery *recovery);
+
+/* In key order; valid until recovery_close. */
+const struct recovery_span *recovery_spans(const struct recovery *recovery, size_t *count);
+/* The engine kind of the first survivor, and so of the new directory. */
+const char *recovery_engine(const struct recovery *recovery);
+
+/* NOT_FOUND: the plan cannot be carried out, because a part of the catalog is lost. */
+enum status recovery_check(const struct recovery *recovery, struct error *error) MUST_CHECK;
+/* Writes the new directory and fences the survivors. Lost spans become empty ranges. EXISTS: `dir`
+ * is not empty; NOT_FOUND: as above; CORRUPT, IO, NO_SPACE. */
+enum status recovery_write(struct recovery *recovery, const char *dir, uint64_t *node_id,
+                           struct error *error) MUST_CHECK;
+
+#endif

@@ -1,0 +1,124 @@
+"""Disks that go back in time, and `cairn recover`."""
+import os
+import re
+import shutil
+
+from check import equal, skip, test, within
+from processes import CAIRN, CAIRND, TABLES, Cluster, run_program, temporary_directory, until
+from test_join import make_table, value
+
+
+def execute(node, sql):
+    with node.connect() as connection:
+        connection.query(sql)
+
+
+def expect_end(node, *words):
+    open(node.log, "w").close()
+    equal(1, node.start().await_end(), node.log_text())
+    within(node.log_text(), *words)
+
+
+def cairn(status, *words):
+    code, text = run_program([CAIRN, *words])
+    equal(status, code, text)
+    return text
+
+
+def start_on(node, directory):
+    node.command = lambda: [CAIRND, f"--port={node.port}", f"--data={directory}", *node.cluster.flags]
+    return node.start().await_serving()
+
+
+@test
+def a_copy_from_before_the_upgrade_is_refused_after_it():
+    with Cluster(flags=["--max-feature-level=0"]) as cluster:
+        make_table(cluster[1])
+        cluster.kill_all()
+        saved = shutil.copytree(cluster[3].data, os.path.join(cluster.directory, "saved"))
+        cluster.flags.remove("--max-feature-level=0")
+        cluster.start()
+        control = os.path.join(cluster[3].data, "control")
+        assert not os.path.exists(control), "level 0 stores nothing new"
+        cairn(0, "cluster", "upgrade", f"--port={cluster.port}")
+        until("the guard is active", lambda: os.path.exists(control))
+        cluster[2].kill()
+        until("nodes 1 and 3 commit", lambda: execute(cluster[1], "UPDATE t SET id = id + 10") or True)
+        cluster[3].kill()
+        shutil.rmtree(cluster[3].data)
+        os.rename(saved, cluster[3].data)
+        expect_end(cluster[3], "is an old copy: node 1 has seen a later state of node 3", "cairn node remove 3")
+        expect_end(cluster[3], "is an old copy")
+        equal("2", value(cluster[2].start().await_serving(), "SELECT count(*) FROM t WHERE id > 10"))
+
+
+@test
+def missing_wal_segments_are_reported_and_recover_keeps_the_rest():
+    with Cluster(nodes=1) as cluster:
+        node = cluster[1]
+        execute(node, "CREATE TABLE t (id int PRIMARY KEY, v text)")
+        for row in range(20):  # a segment holds 16 MiB
+            execute(node, f"INSERT INTO t VALUES ({row}, repeat('x', 1000000))")
+        node.kill()
+        for segment in node.segments()[1:]:
+            os.remove(segment)
+        expect_end(node, "the end of the WAL is missing", "cairn recover")
+        new = os.path.join(cluster.directory, "new")
+        within(cairn(0, "recover", node.data, f"--output={new}"), "1 of 1", "likely")
+        equal("16", value(start_on(node, new), "SELECT count(*) FROM t WHERE id < 16"))
+
+
+@test
+def recover_makes_a_cluster_of_one_survivor_and_locks_out_the_old_members():
+    with Cluster() as cluster:
+        survivor, new = cluster[1], os.path.join(cluster.directory, "new")
+        make_table(survivor)
+        until("node 1 has the table", lambda: cluster.group("system").get("lag") == "0")
+        cluster.await_converged()
+        within(cairn(1, "recover", survivor.data), "in use")
+        cluster.kill_all()
+        within(cairn(2, "recover"), "surviving node")
+        within(cairn(1, "recover", cluster.directory), "not the data directory")
+        within(cairn(1, "recover", survivor.data, survivor.data), "named twice")
+        within(cairn(1, "recover", survivor.data, f"--output={cluster[2].data}"), "is not empty")
+        within(cairn(0, "recover", survivor.data, cluster[2].data), "2 of 3", "no recovery is")
+        within(cairn(0, "recover", survivor.data), "1 of 3", "even if they were acknowledged", "--output")
+        assert not os.path.exists(os.path.join(survivor.data, "FENCED")), "a plan fences nothing"
+
+        within(cairn(0, "recover", survivor.data, f"--output={new}"), "node 4 of a new cluster")
+        expect_end(survivor, 'replaced by "cairn recover"')
+        execute(start_on(survivor, new), "INSERT INTO t VALUES (3)")
+        expect_end(cluster[2], 'replaced by "cairn recover"')
+        shutil.rmtree(cluster[2].data)
+        cluster[2].joins = True
+        equal("6", value(cluster[2].start().await_serving(), "SELECT sum(id) FROM t"))
+
+
+@test
+def recover_gives_up_a_range_without_replicas_only_with_force():
+    with Cluster(nodes=1, flags=["--placed-by-hand"]) as cluster:
+        survivor, new = cluster[1], os.path.join(cluster.directory, "new")
+        make_table(survivor)
+        cluster.add()
+        until("the range has moved", lambda: cluster.cairn("range", "move", TABLES, "1", "2")[0] == 0)
+        until("its replica is erased", lambda: f"a replica has gone node=1 range={TABLES}" in survivor.log_text())
+        cluster.kill_all()
+        within(cairn(1, "recover", cluster[2].data), "catalog")
+        within(cairn(1, "recover", survivor.data, f"--output={new}"), "all data", "--force")
+        cairn(0, "recover", survivor.data, f"--output={new}", "--force")
+        execute(start_on(survivor, new), "INSERT INTO t VALUES (1)")
+        equal("1", value(survivor, "SELECT count(*) FROM t"))
+
+
+@test
+def the_parent_of_every_new_directory_is_synced():
+    if not shutil.which("strace") or run_program(["strace", "true"])[0] != 0:
+        skip("strace is not available")
+    top = os.path.realpath(temporary_directory())
+    # Without --found the node creates its directories and then ends.
+    _, trace = run_program(["strace", "-y", "-e", "trace=/mkdir|sync", CAIRND, f"--data={top}/a/b",
+                            f"--port={Cluster(nodes=1).port}"])
+    for name in ("a", "a/b", "a/b/log", "a/b/engine"):
+        path = os.path.join(top, name)
+        pattern = rf'"{re.escape(path)}", 0700\) += 0\n\w*sync\(\d+<{re.escape(os.path.dirname(path))}>\) += 0'
+        assert re.search(pattern, trace), f"the parent of {name} is not synced:\n{trace}"
