@@ -92,6 +92,25 @@ TEST("1", 0, a_rollback_is_noticed_after_the_node_has_written_past_what_it_lost)
     accident_finish(&scene);
 }
 
+/* Node 2 may hold promises of the copy that the original knows nothing about. */
+TEST("1", 0, the_original_is_refused_too_once_a_peer_has_accepted_the_old_copy) {
+    struct accident scene;
+    begin(&scene);
+    sim_stop(scene.sim, 2);
+    chaos_save_disk(&scene.chaos, 3);
+    accident_insert(&scene);
+    sim_stop(scene.sim, 1);
+    sim_copy_directory(scene.sim, 3, "data", 3, "original");
+    chaos_old_disk(&scene.chaos, 3);
+    sim_cluster_restart(scene.cluster, 2);
+    sim_cluster_restart(scene.cluster, 3);
+    accident_insert(&scene);
+    sim_stop(scene.sim, 3);
+    sim_copy_directory(scene.sim, 3, "original", 3, "data");
+    accident_expect_fenced(&scene, 3, OLD_COPY);
+    accident_finish(&scene);
+}
+
 /* The leader counts the entry as replicated, and would never send it again. */
 TEST("1", 0, the_loss_of_the_very_last_acknowledgement_is_noticed) {
     struct accident scene;
@@ -225,7 +244,8 @@ static void old_disk_among_faults(uint64_t seed) {
     accident_run_faults(&scene, campaign, (int)(seed % 4));
     sim_heal(scene.sim);
     chaos_restart_all(&scene.chaos);
-    campaign_run(campaign, 7 * NS_PER_S, false);
+    campaign_run(campaign, 70 * NS_PER_S, false);
+    sim_run(scene.sim, 7 * NS_PER_S); /* until all are connected, and so witness what follows */
     campaign_run(campaign, NS_PER_S, true);
     chaos_check_alive(&scene.chaos);
 
