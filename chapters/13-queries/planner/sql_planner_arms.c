@@ -8,7 +8,7 @@
  * later arm to an earlier one would be missed by both. */
 #include "sql_planner_internal.h"
 
-enum { ARMS_MAX = 8 };
+enum { ARMS_MAX = 64 }; /* each arm tests all earlier ones, so planning is quadratic */
 
 /* (arm 0 OR ... OR arm count - 1) IS NOT TRUE */
 static struct sql_expr *none_of(struct arena *arena, const struct sql_expr *either,

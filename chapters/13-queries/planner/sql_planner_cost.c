@@ -10,6 +10,7 @@
 static const double TABLE_ROWS = 1000;
 static const double EQUAL_FRACTION = 0.005;
 static const double RANGE_FRACTION = 1.0 / 3.0;
+static const double BETWEEN_FRACTION = 0.005; /* both ends are given; as in PostgreSQL */
 static const double LIKE_FRACTION = 0.005;
 static const double FILTER_FRACTION = 1.0 / 3.0;
 static const double GROUP_FRACTION = 0.2;
@@ -22,10 +23,16 @@ static const double SORT_COST = 0.01;
 static const double WALK_CAUTION = 10; /* the rows that a filter keeps may all lie at the far end */
 static const double JOINED_ARMS_COST = 20; /* at most: a join cannot look rows up in an OR's arms */
 static const double PAIR_COST = 0.0001;    /* tested in a nested loop */
-static const double BAND_FRACTION = 0.01;  /* of what two unrelated ends would leave */
+static const double BAND_FRACTION = 0.2;   /* of a BETWEEN, if a join supplies both ends */
 static const double PAGE_ROWS = 50;        /* a LIMIT or OFFSET that is not known yet */
 static const double PAGE_DOUBT = 0.02;     /* of the rows that a filter is thought to let pass */
 static const double PAGE_RISK = 0.01;      /* that a page is not full before all is read */
+
+/* A table without statistics may be far larger than TABLE_ROWS. Needless index probes waste
+ * microseconds, whereas a needless full scan has no bound. So the probes of a list or an OR are
+ * weighed as if the table were 100 times larger, and a list never covers most of it. */
+static const double UNANALYZED_PROBE_WEIGHT = 0.01;
+static const double UNANALYZED_LIST_MAX = 40; /* values that count */
 
 static const size_t POINTS_MAX = 16384;
 
@@ -62,8 +69,7 @@ static double null_fraction(const struct sql_column_statistics *column) {
 static double range_fraction(const struct sql_column_statistics *column, const struct sql_expr *low,
                              const struct sql_expr *high) {
     bool unknown = (low != NULL && known(low) == NULL) || (high != NULL && known(high) == NULL);
-    if (column == NULL || unknown)
-        return (low != NULL ? RANGE_FRACTION : 1) * (high != NULL ? RANGE_FRACTION : 1);
+    if (column == NULL || unknown) return low && high ? BETWEEN_FRACTION : RANGE_FRACTION;
     double below = high != NULL ? sql_statistics_below(column, known(high)) : 1 - column->nulls;
     double above = low != NULL ? sql_statistics_below(column, known(low)) : 0;
     double least = 1 / (2 * column->distinct + 1);
@@ -150,12 +156,17 @@ static void estimate_scan(struct sql_plan *plan) {
         rows *= fraction;
     }
     rows = scan->points ? spans : larger(rows, spans);
+    double counted = 1;
+    if (scan->table->rows == 0 && spans > 1) {
+        counted = smaller(1, UNANALYZED_LIST_MAX / spans);
+        spans = 1 + (spans * counted - 1) * UNANALYZED_PROBE_WEIGHT;
+    }
     if (bounds->low != NULL || bounds->high != NULL)
         rows *= range_fraction(statistics_of(scan, bounds->equal_count), bounds->low, bounds->high);
     rows = at_least_one(rows);
-    plan->cost = FETCH_COST * spans + ROW_COST * rows;
+    plan->cost = FETCH_COST * spans + ROW_COST * rows * counted;
     if (scan->index != &scan->table->indexes[0] && !scan->index_only)
-        plan->cost += FETCH_COST + LOOKUP_COST * rows;
+        plan->cost += FETCH_COST + LOOKUP_COST * rows * counted;
     plan->rows = at_least_one(rows * filter_fraction(scan));
 }
 
@@ -300,12 +311,28 @@ bool planner_stops_early(const struct sql_plan *scan, const struct bound_select 
     return share_read(whole.rows, at_least_one(whole.rows * fraction), select) < 1;
 }
 
+static bool is_full_scan(const struct sql_plan_scan *scan) {
+    return scan->bounds.equal_count == 0 && !scan->bounds.low && !scan->bounds.high;
+}
+
+/* The fixed costs of the scans in a plan. */
+static double probe_cost(const struct sql_plan *plan) {
+    if (plan == NULL) return 0;
+    if (plan->kind != SQL_PLAN_SCAN) return probe_cost(plan->left) + probe_cost(plan->right);
+    const struct sql_plan_scan *scan = &plan->scan;
+    if (is_full_scan(scan)) return 0;
+    bool fetches_rows = scan->index != &scan->table->indexes[0] && !scan->index_only;
+    return fetches_rows ? 2 * FETCH_COST : FETCH_COST;
+}
+
 bool planner_worth_arms(const struct sql_plan *arms, const struct planned *scan,
                         struct sql_expr *either, const struct bound_select *select) {
     if (select->relation_count > 1 && arms->cost > JOINED_ARMS_COST) return false;
-    if (!scan->sorted) return arms->cost < scan->plan->cost;
-    return arms->cost + SORT_COST * arms->rows <
-           planner_ordered_cost(scan->plan, either, true, select);
+    double cost = arms->cost;
+    if (scan->plan->scan.table->rows == 0 && is_full_scan(&scan->plan->scan))
+        cost -= (1 - UNANALYZED_PROBE_WEIGHT) * larger(0, probe_cost(arms) - FETCH_COST);
+    if (!scan->sorted) return cost < scan->plan->cost;
+    return cost + SORT_COST * arms->rows < planner_ordered_cost(scan->plan, either, true, select);
 }
 
 void planner_estimate(struct sql_plan *plan) {

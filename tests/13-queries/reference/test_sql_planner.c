@@ -28,7 +28,7 @@ static struct sql_plan *plan_of(struct sql_fixture *fixture, const char *text) {
 
 /* The plan's lines with "|" between them, without indentation and arrows. */
 static const char *explain(const char *text) {
-    static char out[2048];
+    static char out[256 * 1024];
     struct sql_fixture fixture;
     sql_fixture_init(&fixture, tables);
     struct sql_plan *plan = plan_of(&fixture, text);
@@ -90,6 +90,52 @@ TEST("4", 3, what_bounds_cannot_say_stays_a_filter) {
                         explain("select * from t where a = 1 and a = 2"));
     assert_string_equal("Seq Scan on t|Filter: ((a)::numeric = 1.5)",
                         explain("select * from t where a = 1.5"));
+}
+
+/* The plan for `count` terms after `start`. Each ? in a term becomes a new parameter. */
+static const char *explain_repeated(const char *start, const char *term, const char *separator,
+                                    int count) {
+    struct buf text = BUF_INIT;
+    buf_printf(&text, "%s (", start);
+    for (int i = 0, parameter = 0; i < count; i++) {
+        for (const char *c = term; *c != '\0'; c++) {
+            if (*c == '?')
+                buf_printf(&text, "$%d", ++parameter);
+            else
+                buf_printf(&text, "%c", *c);
+        }
+        buf_printf(&text, "%s", i + 1 < count ? separator : ")");
+    }
+    buf_append_byte(&text, 0);
+    const char *plan = explain((const char *)text.data);
+    buf_deinit(&text);
+    return plan;
+}
+
+static int count_of(const char *text, const char *part) {
+    int count = 0;
+    for (; (text = strstr(text, part)) != NULL; text++)
+        count++;
+    return count;
+}
+
+TEST("4", 3, a_list_of_values_uses_an_index_of_a_table_without_statistics) {
+    for (int count = 10; count <= 1000; count *= 10) {
+        const char *plan = explain_repeated("select * from w where b in", "?", ",", count);
+        assert_int_equal(1, count_of(plan, "Index Cond: (b "));
+    }
+}
+
+TEST("4", 3, each_of_up_to_64_ranges_with_parameters_gets_an_index_scan) {
+    const char *range = "b between ? and ?";
+    const char *plan = explain_repeated("select count(b) from w where", range, " or ", 10);
+    assert_int_equal(10, count_of(plan, "Index Only Scan"));
+    plan = explain_repeated("select * from w where", range, " or ", 64);
+    assert_int_equal(64, count_of(plan, "Index Scan"));
+    plan = explain_repeated("select * from w where", range, " or ", 65);
+    assert_int_equal(1, count_of(plan, "Seq Scan"));
+    plan = explain_repeated("select * from w where s = 'x' or", range, " or ", 10);
+    assert_int_equal(1, count_of(plan, "Scan"));
 }
 
 TEST("4", 0, constants_are_folded_before_anything_is_chosen) {
