@@ -30,8 +30,7 @@ struct sql_sweep {
     struct co *co;
     struct env_timer timer;
     bool wanted;
-    uint64_t clean_at;   /* catalog_progress before the last look, if that found nothing; or 0 */
-    uint64_t statements; /* that the node had run at the end of the last slice */
+    uint64_t clean_at; /* catalog_progress before the last look, if that found nothing; or 0 */
     struct counter *rows;
     uint64_t *removed; /* ids of nodes */
     size_t removed_count, removed_capacity;
@@ -113,11 +112,9 @@ static enum status try_slice(struct sql_server *server, bool notes_progress, siz
     return status;
 }
 
-/* While the node's clients are busy, nine tenths of the time are theirs. CANCELLED. */
+/* Leaves nine tenths of the time to clients. This node may have none, but the deletions load every
+ * replica, and it cannot see their clients. CANCELLED. */
 static enum status give_way(struct sql_sweep *sweep, uint64_t slice_ns) {
-    uint64_t before = sweep->statements;
-    sweep->statements = sweep->server->statements->value;
-    if (sweep->statements == before) return STATUS_OK;
     uint64_t pause_ns = PAUSE_FACTOR * slice_ns;
     return co_sleep(sweep->server->options.env, pause_ns < PAUSE_MAX_NS ? pause_ns : PAUSE_MAX_NS);
 }

@@ -1,5 +1,6 @@
 /* test_sql_session.c - the whole stack in one process: statements in, answers and errors out. */
 #include <stdio.h>
+#include <time.h>
 
 #include "co.h"
 #include "harness.h"
@@ -77,8 +78,26 @@ static uint64_t commands_to_sweep(struct client *client, unsigned rows) {
 }
 
 SQL_TEST("1", 0, the_last_rows_of_a_dropped_table_cost_no_more_to_delete_than_the_first) {
+    TEST_LIMIT(60000);
     uint64_t small = commands_to_sweep(client, 10000);
     assert_in_range(commands_to_sweep(client, 40000), small, 4 * small);
+}
+
+/* The sweep should use a tenth of the time. A busy machine only lowers its share. */
+SQL_TEST("1", 0, a_node_without_clients_still_pauses_between_slices_of_a_sweep) {
+    TEST_LIMIT(60000);
+    struct env *env = client->fixture->env;
+    struct metrics *metrics = sql_solo_metrics(client->fixture->solo);
+    struct counter *swept = metrics_counter(metrics, "cairn_sql_swept_rows_total", "");
+    run(client, "CREATE TABLE t (id int PRIMARY KEY)");
+    run(client, "INSERT INTO t SELECT generate_series(1, 20000)");
+    run(client, "DROP TABLE t");
+    uint64_t start_ns = env_now_ns(env);
+    clock_t start_cpu = clock();
+    while (swept->value < 20000) /* the test's limit ends it */
+        assert_status(STATUS_OK, co_sleep(env, 10 * NS_PER_MS));
+    uint64_t cpu_ns = (uint64_t)(clock() - start_cpu) * (NS_PER_S / CLOCKS_PER_SEC);
+    assert_in_range(cpu_ns, 0, (env_now_ns(env) - start_ns) / 3);
 }
 
 SQL_TEST("1", 0, the_catalog_can_be_listed) {
