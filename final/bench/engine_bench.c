@@ -31,6 +31,9 @@ struct bench {
     struct env *env;
     struct engine *engine;
     uint8_t *value;
+    uint64_t *tags;     /* of the i-th key: the first bytes of its last value */
+    bool is_scattered;  /* the keys of the open store */
+    uint64_t settle_ms; /* the wait for compactions after writes */
     struct prng prng;
     bool flushed;
 };
@@ -81,20 +84,27 @@ static struct slice key_of(uint64_t number, char out[KEY_ROOM]) {
     return slice_of(out, KEY_BYTES);
 }
 
-static void put(struct bench *bench, struct write_batch *batch, uint64_t number) {
+static uint64_t number_of(const struct bench *bench, uint64_t i) {
+    return bench->is_scattered ? scattered(i) : i;
+}
+
+static void put(struct bench *bench, struct write_batch *batch, uint64_t i) {
     char key[KEY_ROOM];
     for (size_t k = 0; k < bench->value_bytes; k += 8) {
         uint64_t bits = prng_u64(&bench->prng);
         memcpy(bench->value + k, &bits, sizeof(bits));
     }
-    write_batch_put(batch, key_of(number, key), slice_of(bench->value, bench->value_bytes));
+    memcpy(&bench->tags[i], bench->value, sizeof(uint64_t));
+    write_batch_put(batch, key_of(number_of(bench, i), key),
+                    slice_of(bench->value, bench->value_bytes));
 }
 
 static void fill(struct bench *bench, bool random) {
+    bench->is_scattered = random;
     struct write_batch batch;
     write_batch_init(&batch);
     for (uint64_t i = 0; i < bench->keys; i++) {
-        put(bench, &batch, random ? scattered(i) : i);
+        put(bench, &batch, i);
         if (batch.count < BATCH_KEYS && i + 1 < bench->keys) continue;
         apply(bench, &batch);
         write_batch_clear(&batch);
@@ -104,18 +114,29 @@ static void fill(struct bench *bench, bool random) {
     flush(bench);
 }
 
-static void get(struct bench *bench, uint64_t number, struct buf *value) {
+static void get(struct bench *bench, uint64_t i, struct buf *value) {
     struct error error;
     char key[KEY_ROOM];
-    enum status status = engine_get(bench->engine, NULL, key_of(number, key), 0, value, &error);
-    if (status == STATUS_OK) return;
-    fprintf(stderr, "engine_bench: key %s: %s\n", key, status_name(status));
+    enum status status =
+        engine_get(bench->engine, NULL, key_of(number_of(bench, i), key), 0, value, &error);
+    size_t tag_bytes = value->len < sizeof(uint64_t) ? value->len : sizeof(uint64_t);
+    if (status == STATUS_OK && value->len == bench->value_bytes &&
+        slice_equal(slice_of(value->data, tag_bytes), slice_of(&bench->tags[i], tag_bytes)))
+        return;
+    fprintf(stderr, "engine_bench: key %s: %s\n", key,
+            status == STATUS_OK ? "wrong value" : status_name(status));
     exit(1);
 }
 
-static uint64_t any_key(struct bench *bench) {
-    return scattered(prng_below(&bench->prng, bench->keys));
+static void read_back_and_close(struct bench *bench) {
+    struct buf value = BUF_INIT;
+    for (uint64_t i = 0; i < bench->keys; i++)
+        get(bench, i, &value);
+    buf_deinit(&value);
+    engine_close(bench->engine);
 }
+
+static uint64_t any_key(struct bench *bench) { return prng_below(&bench->prng, bench->keys); }
 
 static void get_many(struct bench *bench, uint64_t count) {
     struct buf value = BUF_INIT;
@@ -218,7 +239,7 @@ static void end(const struct measure *measure, uint64_t count) {
 /* After the compactions that are due. */
 static void end_writes(const struct measure *measure, uint64_t count) {
     struct bench *bench = measure->bench;
-    run_loop(bench, 2 * NS_PER_S);
+    run_loop(bench, bench->settle_ms * NS_PER_MS);
     double given = (double)(count * (KEY_BYTES + bench->value_bytes));
     say(bench, measure->name, (double)(written_bytes() - measure->written_bytes) / given,
         "bytes written for each given");
@@ -237,7 +258,7 @@ static void run(struct bench *bench) {
     end(&measure, bench->keys);
     end_writes(&measure, bench->keys);
     say_space(bench, "fill sequential");
-    engine_close(bench->engine);
+    read_back_and_close(bench);
 
     open_store(bench, "random");
     measure = begin(bench, "fill random");
@@ -258,19 +279,20 @@ static void run(struct bench *bench) {
     end(&measure, count);
     end_writes(&measure, count / 2);
     say_space(bench, "mixed");
-    engine_close(bench->engine);
+    read_back_and_close(bench);
 }
 
 static int usage(void) {
     fprintf(stderr, "usage: engine_bench --engine=KIND [--keys=N] [--value=BYTES] [--buffer=BYTES] "
-                    "[--cache=BYTES] [--dir=DIR] [--tsv]\n"
+                    "[--cache=BYTES] [--settle=MS] [--dir=DIR] [--tsv]\n"
                     "the directory must be empty; kinds: ");
     fprintf(stderr, "%s\n", engine_kinds());
     return 2;
 }
 
 int main(int argc, char **argv) {
-    struct bench bench = {.dir = "data/engine-bench", .keys = 1000000, .value_bytes = 100};
+    struct bench bench = {
+        .dir = "data/engine-bench", .keys = 1000000, .value_bytes = 100, .settle_ms = 2000};
     for (int i = 1; i < argc; i++) {
         if (strncmp(argv[i], "--engine=", 9) == 0)
             bench.kind = argv[i] + 9;
@@ -282,6 +304,8 @@ int main(int argc, char **argv) {
             bench.buffer_bytes = (size_t)strtoull(argv[i] + 9, NULL, 10);
         else if (strncmp(argv[i], "--cache=", 8) == 0)
             bench.cache_bytes = (size_t)strtoull(argv[i] + 8, NULL, 10);
+        else if (strncmp(argv[i], "--settle=", 9) == 0)
+            bench.settle_ms = strtoull(argv[i] + 9, NULL, 10);
         else if (strcmp(argv[i], "--tsv") == 0)
             bench.tsv = true;
         else if (strncmp(argv[i], "--dir=", 6) == 0)
@@ -295,8 +319,10 @@ int main(int argc, char **argv) {
     log_init_stderr(&log, LOG_WARN);
     bench.env = env_uv_new(&log);
     bench.value = mem_zalloc(bench.value_bytes + 8);
+    bench.tags = mem_zalloc(bench.keys * sizeof(uint64_t));
     prng_seed(&bench.prng, 1);
     run(&bench);
+    mem_free(bench.tags);
     mem_free(bench.value);
     env_uv_free(bench.env);
     return 0;

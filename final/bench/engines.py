@@ -54,7 +54,7 @@ def measure(options):
     for engine in options.engines.split(","):
         scratch = tempfile.mkdtemp(prefix="cairn-engines-", dir=options.dir)
         command = [options.bench, "--tsv", f"--engine={engine}", f"--keys={options.keys}", f"--value={options.value}",
-                   f"--buffer={options.buffer}", f"--cache={options.cache}", f"--dir={scratch}"]
+                   f"--buffer={options.buffer}", f"--cache={options.cache}", f"--settle={options.settle}", f"--dir={scratch}"]
         print(f"  {engine} ...", file=sys.stderr, flush=True)
         try:
             done = subprocess.run(command, text=True, stdout=subprocess.PIPE, check=False)
@@ -172,6 +172,8 @@ def main():
     parser.add_argument("--value", type=int, default=100, help="bytes")
     parser.add_argument("--buffer", type=int, default=8 << 20, help="write buffer, bytes")
     parser.add_argument("--cache", type=int, default=16 << 20, help="bytes")
+    parser.add_argument("--settle", type=int, default=2000, help="wait for compactions after writes, milliseconds")
+    parser.add_argument("--out", default="build/bench", help="where engines.tsv and engines.svg are written")
     parser.add_argument("--publish", action="store_true", help="into diagrams/ and lesson 8")
     parser.add_argument("--draw", action="store_true", help="measure nothing: table and chart of diagrams/engines.tsv anew")
     options = parser.parse_args()
@@ -182,7 +184,7 @@ def main():
     else:
         said = conditions(options)
         rows = measure(options)
-        save("build/bench", said, rows)
+        save(options.out, said, rows)
     text = table(said, rows)
     if options.publish or options.draw:
         save("diagrams", said, rows)

@@ -3,8 +3,9 @@
  *
  *   kv_bench PORT NODES CONNECTIONS REQUESTS_IN_FLIGHT SECONDS
  *
- * Each connection keeps so many puts of 100 bytes to random keys under way at the leader. Prints
- * puts a second and the latency seen by the client. */
+ * Node n listens on PORT + n - 1. Each connection keeps so many puts of 100 bytes to random keys
+ * under way at the leaders. Then every key written is read back. Only if all have their last value
+ * does it print puts a second and the latency seen by the client. Any error ends the run. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,150 +15,202 @@
 #include "kv_router.h"
 #include "mem.h"
 #include "mvcc.h"
+#include "range.pb-c.h"
+#include "ranges.h"
 #include "rpc_client.h"
 #include "store.pb-c.h"
 
-enum { KEY_SPACE = 1000000, VALUE_BYTES = 100, NODES_MAX = 15 };
+enum { KEY_SPACE = 1000000, KEYS_PER_ROUTE = 4000, VALUE_BYTES = 100 };
+enum { NODES_MAX = 15, IN_FLIGHT_MAX = 4096, SECONDS_MAX = 86400 };
+#define TIMEOUT_NS (20 * NS_PER_S) /* of one operation, redirects included */
+
+/* Where a run of keys was last found. */
+struct route {
+    uint64_t range;
+    size_t node; /* from 0 */
+};
 
 struct bench {
     struct env *env;
-    struct metrics *metrics;
     struct rpc_context rpc;
-    struct rpc_client **clients; /* to the leader */
-    size_t connections, in_flight;
+    struct rpc_client *clients[RPC_CONNECTIONS_DEFAULT][NODES_MAX]; /* created on first use */
+    size_t port, nodes, connections, in_flight, slots;
+    struct route routes[KEY_SPACE / KEYS_PER_ROUTE];
+    uint64_t tags[KEY_SPACE]; /* the random start of each key's last value; 0: not written */
+    bool reading_back;
     uint64_t end_ns;
     struct prng prng;
     struct histogram *latency_ns;
-    uint64_t done, failed;
+    uint64_t puts, verified;
     size_t running;
 };
 
+/* One operation in flight. Slot i owns the keys i, i + slots, ..., so no two puts race. */
 struct slot {
     struct bench *bench;
-    struct rpc_client *client;
+    size_t index, key, node;
     uint64_t started_ns;
 };
 
-static void pack_put(struct bench *bench, struct buf *out) {
-    char key[32];
-    uint8_t value[VALUE_BYTES] = {0};
-    uint64_t number = prng_below(&bench->prng, KEY_SPACE);
-    int len = snprintf(key, sizeof key, "bench/%010" PRIu64, number);
-    memcpy(value, &number, sizeof number);
-    Cairn__KvPut put = CAIRN__KV_PUT__INIT;
-    put.key = rpc_bytes(slice_of(key, (size_t)len));
-    put.value = rpc_bytes(slice_of(value, sizeof value));
-    Cairn__StoreExecute execute = CAIRN__STORE_EXECUTE__INIT;
-    execute.command = MVCC_PUT;
-    rpc_pack_head(out, &execute.base);
-    rpc_pack(out, &put.base);
+static _Noreturn void fail(const struct slot *slot, const char *reason) {
+    fprintf(stderr, "kv_bench: %s of key %zu on port %zu: %s\n",
+            slot->bench->reading_back ? "get" : "put", slot->key, slot->bench->port + slot->node,
+            reason);
+    exit(1);
 }
 
-static void start(struct slot *slot);
+static struct slice value_of(const struct slot *slot, uint8_t out[VALUE_BYTES]) {
+    memset(out, 0, VALUE_BYTES);
+    memcpy(out, &slot->bench->tags[slot->key], sizeof(uint64_t));
+    return slice_of(out, VALUE_BYTES);
+}
+
+static struct route *route_of(const struct slot *slot) {
+    return &slot->bench->routes[slot->key / KEYS_PER_ROUTE];
+}
+
+static void pack_command(const struct slot *slot, struct buf *out) {
+    char key[32];
+    uint8_t value[VALUE_BYTES];
+    snprintf(key, sizeof key, "bench/%010zu", slot->key);
+    Cairn__StoreExecute execute = CAIRN__STORE_EXECUTE__INIT;
+    execute.command = slot->bench->reading_back ? MVCC_GET : MVCC_PUT;
+    execute.range = route_of(slot)->range;
+    execute.key = rpc_bytes(slice_of_string(key));
+    rpc_pack_head(out, &execute.base);
+    if (slot->bench->reading_back) {
+        Cairn__KvGet get = CAIRN__KV_GET__INIT;
+        get.n_keys = 1;
+        get.keys = &execute.key;
+        rpc_pack(out, &get.base);
+    } else {
+        Cairn__KvPut put = CAIRN__KV_PUT__INIT;
+        put.key = execute.key;
+        put.value = rpc_bytes(value_of(slot, value));
+        rpc_pack(out, &put.base);
+    }
+}
+
+static void on_reply(void *arg, enum status status, struct slice reply, const struct error *error);
+
+static void send_command(struct slot *slot) {
+    struct bench *bench = slot->bench;
+    slot->node = route_of(slot)->node;
+    struct rpc_client **client = &bench->clients[slot->index % bench->connections][slot->node];
+    if (*client == NULL)
+        *client =
+            rpc_client_new(&bench->rpc, "127.0.0.1", (uint16_t)(bench->port + slot->node), NULL);
+    struct request request = request_init(slot->started_ns + TIMEOUT_NS);
+    struct buf command = BUF_INIT;
+    pack_command(slot, &command);
+    rpc_call(*client, METHOD_STORE_EXECUTE, buf_slice(&command), &request, on_reply, slot);
+    buf_deinit(&command);
+}
+
+/* False: the slot has finished this phase. */
+static bool choose_key(struct slot *slot) {
+    struct bench *bench = slot->bench;
+    if (bench->reading_back) {
+        while (slot->key < KEY_SPACE && bench->tags[slot->key] == 0)
+            slot->key += bench->slots;
+        return slot->key < KEY_SPACE;
+    }
+    if (slot->started_ns >= bench->end_ns) return false;
+    slot->key = slot->index + bench->slots * prng_below(&bench->prng, KEY_SPACE / bench->slots);
+    bench->tags[slot->key] = prng_u64(&bench->prng) | 1;
+    return true;
+}
+
+static void start(struct slot *slot) {
+    slot->started_ns = env_now_ns(slot->bench->env);
+    if (choose_key(slot))
+        send_command(slot);
+    else if (--slot->bench->running == 0)
+        env_stop(slot->bench->env);
+}
+
+/* The command was not executed. The first range described is the one that holds the key. */
+static void redirect(struct slot *slot, const Cairn__StoreExecuteReply *head, struct arena *arena) {
+    const Cairn__RangeDescription *description = (Cairn__RangeDescription *)rpc_unpack(
+        &cairn__range_description__descriptor, rpc_slice(head->description), arena);
+    struct route *route = route_of(slot);
+    if (description != NULL && description->n_ranges > 0) route->range = description->ranges[0]->id;
+    if (head->leader > slot->bench->nodes) fail(slot, "the leader's ID is greater than NODES");
+    if (head->not_leader)
+        route->node = head->leader > 0 ? head->leader - 1 : (slot->node + 1) % slot->bench->nodes;
+    send_command(slot);
+}
+
+static void verify(struct slot *slot, struct slice reply, struct arena *arena) {
+    uint8_t value[VALUE_BYTES];
+    const Cairn__KvGetReply *got =
+        (Cairn__KvGetReply *)rpc_unpack(&cairn__kv_get_reply__descriptor, reply, arena);
+    if (got == NULL || got->n_values != 1 || !got->values[0]->found ||
+        !slice_equal(rpc_slice(got->values[0]->value), value_of(slot, value)))
+        fail(slot, "it does not have the value that was written");
+    slot->bench->tags[slot->key] = 0;
+    slot->bench->verified++;
+}
 
 static void on_reply(void *arg, enum status status, struct slice reply, const struct error *error) {
     struct slot *slot = arg;
     struct bench *bench = slot->bench;
-    (void)reply;
-    if (status == STATUS_OK) {
-        bench->done++;
-        histogram_record(bench->latency_ns, env_now_ns(bench->env) - slot->started_ns);
-    } else if (bench->failed++ == 0) {
-        fprintf(stderr, "kv_bench: %s\n", error->message);
-    }
-    start(slot);
-}
-
-static void start(struct slot *slot) {
-    struct bench *bench = slot->bench;
-    slot->started_ns = env_now_ns(bench->env);
-    if (slot->started_ns >= bench->end_ns) {
-        if (--bench->running == 0) env_stop(bench->env);
-        return;
-    }
-    struct buf request = BUF_INIT;
-    pack_put(bench, &request);
-    rpc_call(slot->client, METHOD_STORE_EXECUTE, buf_slice(&request), NULL, on_reply, slot);
-    buf_deinit(&request);
-}
-
-/* ---- finding the leader ---------------------------------------------------------------------- */
-
-struct probe {
-    struct bench *bench;
-    bool answered, leads;
-};
-
-static void on_probe(void *arg, enum status status, struct slice reply, const struct error *error) {
-    struct probe *probe = arg;
-    (void)error;
-    probe->answered = true;
+    if (status != STATUS_OK) fail(slot, error->message);
     struct arena arena;
     struct slice rest;
     arena_init(&arena, 0);
-    const Cairn__StoreExecuteReply *answer = NULL;
-    if (status == STATUS_OK)
-        answer = (Cairn__StoreExecuteReply *)rpc_unpack_head(
-            &cairn__store_execute_reply__descriptor, reply, &arena, &rest);
-    probe->leads = answer != NULL && !answer->not_leader;
+    const Cairn__StoreExecuteReply *head = (Cairn__StoreExecuteReply *)rpc_unpack_head(
+        &cairn__store_execute_reply__descriptor, reply, &arena, &rest);
+    if (head == NULL) fail(slot, "malformed reply");
+    if (head->not_leader || head->missing != CAIRN__STORE_EXECUTE_REPLY__MISSING__NOTHING) {
+        redirect(slot, head, &arena);
+    } else if (bench->reading_back) {
+        verify(slot, rest, &arena);
+        start(slot);
+    } else {
+        bench->puts++;
+        histogram_record(bench->latency_ns, env_now_ns(bench->env) - slot->started_ns);
+        start(slot);
+    }
     arena_deinit(&arena);
-    env_stop(probe->bench->env);
 }
 
-static bool node_leads(struct bench *bench, uint16_t port) {
-    struct rpc_client_options options = rpc_client_options_default();
-    options.wait_for_ready = true;
-    struct rpc_client *client = rpc_client_new(&bench->rpc, "127.0.0.1", port, &options);
-    struct request request = request_init(env_deadline_ns(bench->env, 2 * NS_PER_S));
-    struct probe probe = {.bench = bench};
-    struct buf put = BUF_INIT;
-    pack_put(bench, &put);
-    rpc_call(client, METHOD_STORE_EXECUTE, buf_slice(&put), &request, on_probe, &probe);
-    while (!probe.answered)
+static void run_phase(struct bench *bench) {
+    struct slot *slots = mem_zalloc(bench->slots * sizeof *slots);
+    bench->running = bench->slots;
+    for (size_t i = 0; i < bench->slots; i++) {
+        slots[i] = (struct slot){.bench = bench, .index = i, .key = i};
+        start(&slots[i]);
+    }
+    while (bench->running > 0)
         env_run(bench->env);
-    buf_deinit(&put);
-    rpc_client_free(client);
-    return probe.leads;
+    mem_free(slots);
 }
 
-/* 0: none. */
-static uint16_t find_leader(struct bench *bench, uint16_t port, unsigned nodes) {
-    for (unsigned k = 0; k < nodes; k++) {
-        if (node_leads(bench, (uint16_t)(port + k))) return (uint16_t)(port + k);
-    }
-    return 0;
-}
-
-/* ---- the run --------------------------------------------------------------------------------- */
-
-static void run(struct bench *bench, uint16_t leader, uint64_t seconds) {
-    struct rpc_client_options options = rpc_client_options_default();
-    options.wait_for_ready = true;
-    size_t slots = bench->connections * bench->in_flight;
-    struct slot *all = mem_zalloc(slots * sizeof *all);
-    bench->clients = mem_zalloc(bench->connections * sizeof(struct rpc_client *));
-    bench->end_ns = env_deadline_ns(bench->env, seconds * NS_PER_S);
-    bench->running = slots;
+static void run(struct bench *bench, uint64_t seconds) {
+    for (size_t i = 0; i < KEY_SPACE / KEYS_PER_ROUTE; i++)
+        bench->routes[i].range = RANGE_ID_NEXT;
     uint64_t start_ns = env_now_ns(bench->env);
-    for (size_t c = 0; c < bench->connections; c++) {
-        bench->clients[c] = rpc_client_new(&bench->rpc, "127.0.0.1", leader, &options);
-        for (size_t i = 0; i < bench->in_flight; i++) {
-            struct slot *slot = &all[c * bench->in_flight + i];
-            *slot = (struct slot){.bench = bench, .client = bench->clients[c]};
-            start(slot);
-        }
-    }
-    env_run(bench->env);
+    bench->end_ns = start_ns + seconds * NS_PER_S;
+    run_phase(bench);
     double elapsed = (double)(env_now_ns(bench->env) - start_ns) / (double)NS_PER_S;
-    printf("%zu connections x %zu: %.0f puts/s, latency p50 %.2f ms, p99 %.2f ms, failed %" PRIu64
-           "\n",
-           bench->connections, bench->in_flight, (double)bench->done / elapsed,
-           (double)histogram_quantile(bench->latency_ns, 0.5) / (double)NS_PER_MS,
-           (double)histogram_quantile(bench->latency_ns, 0.99) / (double)NS_PER_MS, bench->failed);
-    for (size_t c = 0; c < bench->connections; c++)
-        rpc_client_free(bench->clients[c]);
-    mem_free(bench->clients);
-    mem_free(all);
+    fprintf(stderr, "reading back %" PRIu64 " puts\n", bench->puts);
+    bench->reading_back = true;
+    run_phase(bench);
+    printf(
+        "%zu connections x %zu: %.0f puts/s, latency p50 %.2f ms, p99 %.2f ms, failed 0, %" PRIu64
+        " keys read back\n",
+        bench->connections, bench->in_flight, (double)bench->puts / elapsed,
+        (double)histogram_quantile(bench->latency_ns, 0.5) / (double)NS_PER_MS,
+        (double)histogram_quantile(bench->latency_ns, 0.99) / (double)NS_PER_MS, bench->verified);
+}
+
+static size_t argument(const char *text, const char *name, size_t max) {
+    char *end;
+    size_t value = strtoul(text, &end, 10);
+    if (*end == '\0' && value >= 1 && value <= max) return value;
+    fprintf(stderr, "kv_bench: %s must be between 1 and %zu\n", name, max);
+    exit(2);
 }
 
 int main(int argc, char **argv) {
@@ -165,24 +218,28 @@ int main(int argc, char **argv) {
         fprintf(stderr, "usage: kv_bench PORT NODES CONNECTIONS REQUESTS_IN_FLIGHT SECONDS\n");
         return 2;
     }
+    static struct bench bench;
+    bench.nodes = argument(argv[2], "NODES", NODES_MAX);
+    bench.port = argument(argv[1], "PORT", UINT16_MAX + 1 - bench.nodes);
+    bench.connections =
+        argument(argv[3], "CONNECTIONS (a node limits its RPC clients)", RPC_CONNECTIONS_DEFAULT);
+    bench.in_flight = argument(argv[4], "REQUESTS_IN_FLIGHT", IN_FLIGHT_MAX);
+    bench.slots = bench.connections * bench.in_flight;
+    size_t seconds = argument(argv[5], "SECONDS", SECONDS_MAX);
     struct log log;
-    struct bench bench = {.connections = strtoul(argv[3], NULL, 10),
-                          .in_flight = strtoul(argv[4], NULL, 10)};
     log_init_null(&log);
+    struct metrics *metrics = metrics_new();
     bench.env = env_uv_new(&log);
-    bench.metrics = metrics_new();
     bench.latency_ns = histogram_new();
-    rpc_context_init(&bench.rpc, bench.env, bench.metrics);
+    rpc_context_init(&bench.rpc, bench.env, metrics);
     env_random(bench.env, "bench", &bench.prng);
-    uint16_t leader = find_leader(&bench, (uint16_t)strtoul(argv[1], NULL, 10),
-                                  (unsigned)strtoul(argv[2], NULL, 10));
-    if (leader != 0) {
-        run(&bench, leader, strtoull(argv[5], NULL, 10));
-    } else {
-        fprintf(stderr, "kv_bench: no node leads\n");
+    run(&bench, seconds);
+    for (size_t c = 0; c < bench.connections; c++) {
+        for (size_t n = 0; n < bench.nodes; n++)
+            if (bench.clients[c][n] != NULL) rpc_client_free(bench.clients[c][n]);
     }
     histogram_free(bench.latency_ns);
-    metrics_free(bench.metrics);
+    metrics_free(metrics);
     env_uv_free(bench.env);
-    return leader != 0 && bench.failed == 0 ? 0 : 1;
+    return 0;
 }

@@ -6,6 +6,8 @@
     make bench-ranges ARGS=load       a table of 2 GB through psql, while another client writes to it
     make bench-ranges ARGS=bulk       one INSERT of 100,000 rows, and how long other clients wait meanwhile
     make bench-ranges ARGS=garbage    what remains of a million updates, and of a million deleted rows
+
+--shrink=N divides the waits and the fixed numbers of rows by N, for a trial run.
 """
 import argparse
 import glob
@@ -49,19 +51,28 @@ def counter(cluster, name):
     return sum(int(re.search(rf"^cairn_{name}_total (\d+)", page, re.M).group(1)) for page in pages)
 
 
-def await_leaders_together(cluster):
+def await_leaders_together(cluster, options):
+    if options.shrink > 1:
+        return cluster.clock_leader()
     until("leaders sit together", lambda: {row["leader"] for row in cluster.ranges()} == {str(cluster.clock_leader().number)}, 600, 1)
     return cluster.clock_leader()
 
 
-def commit(cluster, _options):
+def expect_rows(connection, count, condition="true"):
+    found = connection.query(f"SELECT count(*) FROM t WHERE {condition}").value
+    assert found == str(count), f"{found} rows instead of {count}"
+
+
+def commit(cluster, options):
     border = 10 ** 9
     cluster.cairn("range", "split", f"/101/1/{border}")
-    with await_leaders_together(cluster).connect() as connection:
+    with await_leaders_together(cluster, options).connect() as connection:
         took = {1: [], border: []}
-        for key in range(0, 40000, 2):
-            distance = 1 if key // 1000 % 2 else border  # in runs, so that each kind pays for what it leaves behind
+        run = 2 * (500 // options.shrink)
+        for key in range(0, 40 * run, 2):
+            distance = 1 if key // run % 2 else border  # in runs, so that each kind pays for what it leaves behind
             took[distance].append(timed(connection.query, f"INSERT INTO t VALUES ({key}, ''), ({key + distance}, '')"))
+        expect_rows(connection, 40 * run)
     one, two = (statistics.median(times) * 1e6 for times in took.values())
     print(f"median of two rows in one range {one:.0f} us, in two ranges {two:.0f} us: {two / one:.2f} times")
 
@@ -87,20 +98,21 @@ def idle(cluster, options):
 
     with cluster[1].connect() as connection:
         connection.query(f"INSERT INTO t SELECT id, '' FROM generate_series(1, {options.ranges}) id")
-    time.sleep(10)
-    few = watch_idle(cluster, "soon after the last write", 10)
+    time.sleep(10 / options.shrink)
+    few = watch_idle(cluster, "soon after the last write", 10 / options.shrink)
     for key in range(3, options.ranges + 1):
         until("a split", lambda: cluster.cairn("range", "split", f"/101/1/{key}")[0] == 0)
-    leader = await_leaders_together(cluster)
-    time.sleep(10)
-    watch_idle(cluster, "in the first minute", 60)  # each new range still has to look at its records, which wakes the clock
-    many = watch_idle(cluster, "in the next two", 120)
+    leader = await_leaders_together(cluster, options)
+    time.sleep(10 / options.shrink)
+    watch_idle(cluster, "in the first minute", 60 / options.shrink)  # each new range still has to look at its records, which wakes the clock
+    many = watch_idle(cluster, "in the next two", 120 / options.shrink)
     print("a range takes", ", ".join(f"{(now - then) / options.ranges:.1f} KiB" for now, then in zip(many, few)))
     report_count("while they sleep", leader)
     with leader.connect(timeout_s=300) as connection:
         elections = counter(cluster, "raft_leader_changes")
         took = timed(connection.query, "UPDATE t SET v = 'new'")
         print(f"one commit in all of them: {took:.1f} s, {counter(cluster, 'raft_leader_changes') - elections} changes of leader")
+        expect_rows(connection, options.ranges, "v = 'new'")
     leader.kill()
     report_count("after their leader's death", cluster[leader.number % 3 + 1])
     cluster.kill_all()
@@ -135,36 +147,37 @@ def load(cluster, options):
           f"99th percentile {pauses[len(pauses) * 99 // 100] * 1e3:.0f} ms, longest {pauses[-1] * 1e3:.0f} ms")
 
 
-def bulk(cluster, _options):
+def bulk(cluster, options):
     """SELECT 1 needs nothing but its node's loop, so it shows for how long that is held."""
     def ask(node):
         with node.connect() as connection:
             while not finished.wait(0.002):
                 waits.append(timed(connection.query, "SELECT 1"))
 
-    for key in range(10_000, 100_001, 10_000):
+    rows = 10 * (10_000 // options.shrink)
+    for key in range(rows // 10, rows + 1, rows // 10):
         cluster.cairn("range", "split", f"/101/1/{key}")
-    await_leaders_together(cluster)
-    for first, where in ((0, "ten ranges"), (100_000, "one range")):
+    await_leaders_together(cluster, options)
+    for first, where in ((0, "ten ranges"), (rows, "one range")):
         waits, finished, elections = [], threading.Event(), counter(cluster, "raft_leader_changes")
         for node in cluster.nodes:
             threading.Thread(target=ask, args=(node,), daemon=True).start()
         with cluster[1].connect(timeout_s=300) as connection:
-            took = timed(connection.query, f"INSERT INTO t SELECT {first} + id, repeat('x', 200) FROM generate_series(0, 99999) id")
-            assert connection.query("SELECT count(*) FROM t").value == str(first + 100_000), "rows are missing"
+            took = timed(connection.query, f"INSERT INTO t SELECT {first} + id, repeat('x', 200) FROM generate_series(0, {rows - 1}) id")
+            assert connection.query("SELECT count(*) FROM t").value == str(first + rows), "rows are missing"
         finished.set()
-        print(f"100,000 rows of 200 bytes into {where}: {took:.2f} s; longest wait for a loop {max(waits) * 1e3:.0f} ms, "
+        print(f"{rows:,} rows of 200 bytes into {where}: {took:.2f} s; longest wait for a loop {max(waits, default=0) * 1e3:.0f} ms, "
               f"{counter(cluster, 'raft_leader_changes') - elections} changes of leader")
 
 
-def await_collection(cluster):
+def await_collection(cluster, options):
     """Until the retention is over, and the collectors have found nothing more for as long again."""
     before = None
     while before != (before := counter(cluster, "mvcc_collected_keys")):
-        time.sleep(2 * RETENTION_S)
+        time.sleep(2 * RETENTION_S / options.shrink)
 
 
-def garbage(cluster, _options):
+def garbage(cluster, options):
     def count_ms():
         return statistics.median(timed(connection.query, "SELECT count(*) FROM t") for _ in range(11)) * 1e3
 
@@ -172,20 +185,25 @@ def garbage(cluster, _options):
     with leader.connect(timeout_s=300) as connection:
         connection.query("INSERT INTO t SELECT id, '' FROM generate_series(1, 10) id")
         fresh_ms = count_ms()
-        for _ in range(100_000):
-            connection.query(f"UPDATE t SET v = '{os.urandom(50).hex()}'")
-        await_collection(cluster)
+        batch = 10_000 // options.shrink
+        for _ in range(10 * batch):
+            value = os.urandom(50).hex()
+            connection.query(f"UPDATE t SET v = '{value}'")
+        await_collection(cluster, options)
+        expect_rows(connection, 10, f"v = '{value}'")
         files = sum(map(os.path.getsize, glob.glob(os.path.join(leader.data, "engine", "*.sst"))))
-        print(f"ten rows after a million updates: {files / 2 ** 20:.1f} MiB in the engine's files, "
+        print(f"ten rows after {100 * batch:,} updates: {files / 2 ** 20:.1f} MiB in the engine's files, "
               f"a count takes {count_ms():.1f} ms (at first {fresh_ms:.1f} ms)")
-        batches = [(first, first + 9999) for first in range(11, 1_000_011, 10_000)]
+        batches = [(first, first + batch - 1) for first in range(11, 11 + 100 * batch, batch)]
         for first, last in batches:
             connection.query(f"INSERT INTO t SELECT id, '' FROM generate_series({first}, {last}) id")
+        expect_rows(connection, 10 + 100 * batch)
         living_ms = count_ms()
         for first, last in batches:
             connection.query(f"DELETE FROM t WHERE id BETWEEN {first} AND {last}")
-        took = timed(await_collection, cluster)
-        print(f"a count of a million rows takes {living_ms:.0f} ms; {took:.0f} s after all but ten were deleted, {count_ms():.1f} ms")
+        took = timed(await_collection, cluster, options)
+        expect_rows(connection, 10)
+        print(f"a count of {100 * batch:,} rows takes {living_ms:.0f} ms; {took:.0f} s after all but ten were deleted, {count_ms():.1f} ms")
 
 
 def main():
@@ -194,6 +212,7 @@ def main():
     parser.add_argument("part", nargs="?", choices=parts, help="without one: all")
     parser.add_argument("--ranges", type=int, default=5000)
     parser.add_argument("--megabytes", type=int, default=2048)
+    parser.add_argument("--shrink", type=int, default=1, choices=range(1, 501), metavar="N")
     options = parser.parse_args()
     for name in [options.part] if options.part else parts:
         print(f"{name} ({os.cpu_count()} cores, load average {os.getloadavg()[0]:.1f})")

@@ -60,6 +60,13 @@ def compare(servers, psql, table, between, rounds):
         print(f"{name:<10}" + "".join(f"{median:>13,.0f} ms {median / base:>6.2f}x" for median in medians), flush=True)
 
 
+def read_back(server, psql, table, rows):
+    intact = "kind = id % 10 AND amount = id::bigint * 7919 % 10000019 AND note = md5(id::text)"
+    found = int(psql(server, f"SELECT count(*) FROM {table} WHERE {intact};"))
+    if found != rows:
+        sys.exit(f"bench: {server.name} has {found} of {rows} rows")
+
+
 def run(servers, psql, sizes, rounds):
     """`psql(server, script)` returns what the script prints."""
     for rows in sizes:
@@ -69,3 +76,5 @@ def run(servers, psql, sizes, rounds):
             between = updates(f"scan_{rows}", rows, step) if step else ""
             print(f"\n{rows:,} rows, {state} (median of {rounds}; contender, nodes)")
             compare(servers, psql, f"scan_{rows}", between, rounds)
+        for server in servers:
+            read_back(server, psql, f"scan_{rows}", rows)

@@ -11,6 +11,19 @@
 
 enum { FILE_BYTES = 8 * 1024 * 1024, WRITE_BYTES = 512 };
 
+/* Write number n begins with n + 1. Checks those that have not been overwritten. */
+static enum status read_back(struct file *file, uint64_t count, struct error *error) {
+    enum { KEPT = FILE_BYTES / WRITE_BYTES };
+    for (uint64_t n = count > KEPT ? count - KEPT : 0; n < count; n++) {
+        uint64_t tag = 0;
+        size_t got;
+        TRY(file_read_at(file, n * WRITE_BYTES % FILE_BYTES, &tag, sizeof tag, &got, error));
+        if (tag != n + 1)
+            return error_set(error, STATUS_CORRUPT, "a write is missing from the file");
+    }
+    return STATUS_OK;
+}
+
 static enum status measure(struct env *env, const char *path, uint64_t seconds, double *rate,
                            struct error *error) {
     static const uint8_t zeros[FILE_BYTES];
@@ -23,10 +36,12 @@ static enum status measure(struct env *env, const char *path, uint64_t seconds, 
     uint64_t count = 0;
     for (; status == STATUS_OK && env_now_ns(env) < end_ns; count++) {
         uint64_t offset = count * WRITE_BYTES % FILE_BYTES;
-        status = file_write_at(file, offset, slice_of(zeros, WRITE_BYTES), error);
+        uint64_t block[WRITE_BYTES / sizeof(uint64_t)] = {count + 1};
+        status = file_write_at(file, offset, slice_of(block, WRITE_BYTES), error);
         if (status == STATUS_OK) status = file_sync(file, error);
     }
     *rate = (double)count * (double)NS_PER_S / (double)(env_now_ns(env) - start_ns);
+    if (status == STATUS_OK) status = read_back(file, count, error);
     file_close(file);
     return status;
 }

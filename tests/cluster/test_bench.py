@@ -1,0 +1,65 @@
+"""A short run of every benchmark in final/bench. Each one reads back what it wrote, and fails if that differs."""
+import re
+import sys
+
+from check import equal, test, within
+from processes import BUILD, ROOT, Cluster, free_ports, run_program, temporary_directory
+
+
+def succeeds(*command):
+    code, text = run_program(command, 300)
+    equal(0, code, text)
+    return text
+
+
+def script(name, *flags):
+    return succeeds(sys.executable, "-B", f"{ROOT}/final/bench/{name}", *flags)
+
+
+@test
+def kv_bench_finds_the_leaders_and_reads_its_keys_back():
+    with Cluster(flags=["--range-size=64K"]) as cluster:
+        text = succeeds(f"{BUILD}/bench/kv_bench", cluster.port, 3, 8, 4, 1)
+        puts, keys = map(int, re.search(r"(\d+) puts\n.* (\d+) keys read back", text).groups())
+        assert puts / 2 < keys <= puts, text
+
+
+@test
+def kv_bench_reports_no_rate_when_it_cannot_run():
+    for connections, status, message in ((256, 2, "between 1 and 128"), (1, 1, "put of key")):
+        code, text = run_program([f"{BUILD}/bench/kv_bench", free_ports(1), 1, connections, 1, 1])
+        equal(status, code, text)
+        within(text, message)
+        assert "puts/s" not in text, text
+
+
+@test
+def the_sql_and_sync_benchmarks_run():
+    flags = [f"--build={BUILD}", f"--port={free_ports(1)}", "--nodes=1", "--rounds=1"]
+    text = script("run", *flags, "--work=select,insert,tpcb,put", "--connections=2", "--seconds=1", "--scale=1")
+    within(text, "syncs/s", "select", "insert", "tpcb", "put")
+    within(script("run", *flags, "--scans=2000"), "one row in 20", "top 5")
+
+
+@test
+def the_engine_benchmark_runs():
+    directory = temporary_directory()
+    text = script("engines.py", f"--bench={BUILD}/bench/engine_bench", f"--dir={directory}", f"--out={directory}",
+                  "--keys=3000", "--settle=0")
+    within(text, "mem", "lsm", "btree", "rocksdb")
+
+
+@test
+def the_gossip_benchmark_runs():
+    within(succeeds(f"{BUILD}/bench/gossip_bench", 3), "| 3 | 0 % |", "| 3 | 30 % |")
+
+
+@test
+def the_range_benchmarks_run():
+    text = script("ranges.py", "--shrink=500", "--ranges=4", "--megabytes=1")
+    within(text, "in two ranges", "death of all nodes", "writes meanwhile", "into one range", "all but ten")
+
+
+@test
+def the_schema_change_benchmark_runs():
+    within(script("schema_change", "--rows=2000", "--changes=index"), "\nindex ")
