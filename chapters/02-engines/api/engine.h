@@ -160,7 +160,7 @@ bool engine_iterator_valid(const struct engine_iterator *it);
 struct slice engine_iterator_key(const struct engine_iterator *it);
 struct slice engine_iterator_value(const struct engine_iterator *it);
 /* Why it is not valid: OK at the end; WOULD_BLOCK (seek again, waiting, from the last key seen);
- * IO; CORRUPT. Ask after every loop. */
+ * IO; CORRUPT. Ask after every loop. A failure may be permanent: retry with a new iterator. */
 enum status engine_iterator_status(const struct engine_iterator *it,
                                    struct error *error) MUST_CHECK;
 
