@@ -129,6 +129,18 @@ def asyncpg_connects_binds_and_copies():
 
 
 @test
+def a_statement_that_is_retried_takes_its_advisory_lock_once():
+    cluster = shared()
+    with cluster[1].connect() as one, cluster[2].connect() as other:
+        one.query("CREATE TABLE claims (taken bool)")
+        one.query("INSERT INTO claims VALUES (pg_try_advisory_lock(7))")
+        other.query("ALTER TABLE claims RENAME taken TO held")  # the first node's descriptor is now stale
+        one.query("INSERT INTO claims VALUES (pg_try_advisory_lock(7))")
+        equal(["t", "t", "f"], [one.query("SELECT pg_advisory_unlock(7)").value for _ in range(3)])
+        one.query("DROP TABLE claims")
+
+
+@test
 def psql_connects_in_the_c_locale():
     # On a terminal psql chooses "auto" by itself.
     env = environment(shared()[1], PGCLIENTENCODING="auto", LC_ALL="C")

@@ -26,6 +26,7 @@ struct advisory_lock {
     bool leaving;      /* its entry is being deleted */
     bool visited;      /* by the search for a deadlock */
     unsigned count[2]; /* how often the session has it, and how often its transaction */
+    unsigned recent;   /* how much of count[0] the running statement has added */
 };
 
 struct sql_advisory {
@@ -192,12 +193,24 @@ void sql_advisory_stop(struct sql_server *server) {
 
 /* ---- sessions -------------------------------------------------------------------------------- */
 
+void sql_advisory_begin_statement(struct sql_session *session) {
+    if (session->advisory_owner == 0) return;
+    for (struct advisory_lock *lock = session->server->advisory->locks; lock; lock = lock->next) {
+        if (lock->session == session) lock->recent = 0;
+    }
+}
+
 void sql_advisory_end(struct sql_session *session, enum sql_advisory_end end) {
     struct sql_advisory *advisory = session->server->advisory;
     for (struct advisory_lock *lock = advisory == NULL ? NULL : advisory->locks; lock != NULL;
          lock = lock->next) {
         if (lock->session != session) continue;
-        if (end != SQL_ADVISORY_TRANSACTION) lock->count[0] = 0;
+        if (end == SQL_ADVISORY_ATTEMPT) {
+            lock->count[0] -= lock->recent;
+            lock->recent = 0;
+        } else if (end != SQL_ADVISORY_TRANSACTION) {
+            lock->count[0] = lock->recent = 0;
+        }
         if (end != SQL_ADVISORY_UNLOCK_ALL) lock->count[1] = 0;
         if (lock->count[0] + lock->count[1] > 0) continue;
         lock->session = NULL;
@@ -297,6 +310,7 @@ static enum status take(struct sql_session *session, const struct advisory_lock 
     }
     lock->session = session;
     lock->count[(wish & SQL_LOCK_TRANSACTION) != 0]++;
+    lock->recent += (wish & SQL_LOCK_TRANSACTION) == 0;
     return STATUS_OK;
 }
 
@@ -309,6 +323,7 @@ static bool release(struct sql_session *session, const struct advisory_lock *wan
         sql_notice(session, SQL_WARNING, "01000", message);
         return false;
     }
+    if (lock->recent > 0) lock->recent--;
     if (--lock->count[0] + lock->count[1] > 0) return true;
     lock->session = NULL;
     sql_advisory_settle(session);

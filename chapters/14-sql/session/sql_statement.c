@@ -7,6 +7,7 @@
 
 #include "co.h"
 #include "retry.h"
+#include "sql_advisory.h"
 #include "sql_copy.h"
 #include "sql_cursor.h"
 #include "sql_dml.h"
@@ -380,6 +381,7 @@ static enum status execute(struct sql_session *session, const struct sql_executi
     if (session->state == TRANSACTION_FAILED) return sql_refuse_failed(error);
     bool resumed = request->portal != NULL && request->portal->run != NULL;
     bool first = (session->txn == NULL || session->statements_done == 0) && !resumed;
+    sql_advisory_begin_statement(session);
     for (unsigned attempts = 0; attempts < ATTEMPTS_MAX; attempts++) {
         status = attempt(session, request, suspended, tag, error);
         status = sql_statement_confirm(session, status, error);
@@ -390,6 +392,7 @@ static enum status execute(struct sql_session *session, const struct sql_executi
             request->portal->run = NULL;
         }
         if (request->describe) request->prepared->told = NULL; /* nothing was given out yet */
+        sql_advisory_end(session, SQL_ADVISORY_ATTEMPT);
         sql_transaction_restart(session);
         struct env *env = session->server->options.env;
         uint64_t pause_ns =
