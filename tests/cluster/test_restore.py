@@ -102,6 +102,8 @@ def new_cluster():
     with Cluster(flags=["--cache=256M"]) as cluster:
         yield cluster
         say(f"  peak resident memory of the nodes: {[peak_memory_mib(node) for node in cluster.nodes]} MiB")
+        code, text = cluster.cairn("check", deadline_s=TIMEOUT_S)
+        equal(0, code, text)
     shutil.rmtree(cluster.directory)
 
 

@@ -34,6 +34,9 @@ static const double PAGE_RISK = 0.01;      /* that a page is not full before all
 static const double UNANALYZED_PROBE_WEIGHT = 0.01;
 static const double UNANALYZED_LIST_MAX = 40; /* values that count */
 
+/* Unique keys are fetched in one request per range, so most of a long list are cheap lookups. */
+static const double POINT_FETCHES_MAX = 8;
+
 static const size_t POINTS_MAX = 16384;
 
 bool planner_worth_points(size_t points, size_t count) { return points * count <= POINTS_MAX; }
@@ -160,6 +163,8 @@ static void estimate_scan(struct sql_plan *plan) {
     if (scan->table->rows == 0 && spans > 1) {
         counted = smaller(1, UNANALYZED_LIST_MAX / spans);
         spans = 1 + (spans * counted - 1) * UNANALYZED_PROBE_WEIGHT;
+    } else if (scan->points && spans > POINT_FETCHES_MAX) {
+        spans = POINT_FETCHES_MAX + (spans - POINT_FETCHES_MAX) * LOOKUP_COST / FETCH_COST;
     }
     if (bounds->low != NULL || bounds->high != NULL)
         rows *= range_fraction(statistics_of(scan, bounds->equal_count), bounds->low, bounds->high);

@@ -202,6 +202,21 @@ SQL_TEST("1", 0, foreign_keys_hold_for_the_first_and_last_row_of_a_large_copy) {
     assert_count(LARGE + 1, client, "t");
 }
 
+/* Foreign keys are checked with such queries: a scan for each would make a restore quadratic. */
+SQL_TEST("1", 0, a_long_list_of_keys_is_looked_up_with_and_without_statistics) {
+    struct buf query = BUF_INIT;
+    buf_append_string(&query, "EXPLAIN SELECT count(*) FROM t WHERE v IN (0");
+    for (int i = 1; i < 500; i++)
+        buf_printf(&query, ", %d", i);
+    buf_append_byte(&query, ')');
+    buf_append_byte(&query, 0);
+    succeed(client, TABLE "; INSERT INTO t SELECT g, g FROM generate_series(1, 5000) g");
+    assert_answer_has("Index Cond", client, (const char *)query.data);
+    succeed(client, "ANALYZE t");
+    assert_answer_has("Index Cond", client, (const char *)query.data);
+    buf_deinit(&query);
+}
+
 SQL_TEST("1", 0, constraints_and_indexes_follow_a_copy_in_its_transaction) {
     set_up(client, "BEGIN; CREATE TABLE t (id int, v int, w text); " COPY);
     succeed(client, "ALTER TABLE t ADD PRIMARY KEY (id); ALTER TABLE t ADD UNIQUE (w); "
