@@ -8,7 +8,7 @@ import socket
 import struct
 
 from check import equal, fails, skip, test, within
-from processes import CAIRN, CAIRND, SLOW, Cluster, run_program, until
+from processes import CAIRN, CAIRND, SLOW, TABLES, Cluster, run_program, spawn, until
 from test_bad_input import MIB, Ballast, disk_full
 from test_basic import metric, page
 from test_check import query
@@ -67,6 +67,31 @@ def restarts_on_full_disks(cluster, disks):
     for ballast in ballasts:
         ballast.drop()
     until("writes resume", lambda: query(cluster[1], "DELETE FROM big WHERE id = 1"))
+
+
+@test
+def an_uncommitted_write_on_full_disks_does_not_block_reads_after_a_restart():
+    disk_full((250, 250, 250), an_uncommitted_write_on_full_disks, flags=["--engine=rocksdb", "--leaders-apart"])
+
+
+def an_uncommitted_write_on_full_disks(cluster, disks):
+    """Only node 1 has the last entry. It must win the election, and cannot serve until that entry commits."""
+    until("node 1 leads", lambda: cluster.cairn("range", "transfer", TABLES, 1)[0] == 0)
+    query(cluster[1], "INSERT INTO big VALUES (1, 'committed')")
+    cluster.await_converged()
+    ballasts = [Ballast(disk) for disk in disks]
+    for ballast in ballasts[1:]:
+        ballast.top_up()
+    await_status(cluster, 1, "too few have the disk space to write")
+    log_bytes = metric(cluster[1], "cairn_wal_written_bytes_total")
+    client = spawn([CAIRN, "sql", f"--port={cluster.port}", "-c", "INSERT INTO big VALUES (2, repeat('x', 200000))"])
+    until("node 1 has logged it", lambda: metric(cluster[1], "cairn_wal_written_bytes_total") > log_bytes + 200000)
+    client.kill()
+    cluster.kill_all()
+    ballasts[0].top_up()
+    cluster[1].start()
+    cluster[2].start().await_serving()
+    equal("committed", query(cluster[2], "SET statement_timeout = '20s'; SELECT body FROM big WHERE id = 1").value)
 
 
 def limit_files(count):

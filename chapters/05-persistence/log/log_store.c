@@ -718,12 +718,12 @@ uint64_t log_store_segment_start(const struct log_store *store, uint64_t positio
 
 enum status log_store_writable(const struct log_store *store) { return wal_writable(store->wal); }
 
-enum status log_store_reserve_writable(const struct log_store *store) {
-    /* for votes and no-ops, which are never refused */
-    enum { ELECTION_RESERVE_BYTES = 1024 * 1024 };
+enum status log_store_reserve_writable(const struct log_store *store, size_t size_bytes) {
+    enum { MARGIN_BYTES = 1024 * 1024 }; /* for votes and no-ops, which are never refused */
     enum status status = wal_writable(store->wal);
-    bool fits = wal_segment_room(store->wal) > ELECTION_RESERVE_BYTES;
-    return status == STATUS_NO_SPACE && fits ? STATUS_OK : status;
+    if (wal_segment_room(store->wal) > size_bytes + MARGIN_BYTES)
+        return status == STATUS_NO_SPACE ? STATUS_OK : status;
+    return size_bytes > MARGIN_BYTES ? STATUS_NO_SPACE : status; /* the next segment takes them */
 }
 
 uint64_t log_store_size_bytes(const struct log_store *store) {

@@ -163,9 +163,9 @@ uint64_t log_store_end(const struct log_store *store);
 uint64_t log_store_segment_start(const struct log_store *store, uint64_t position);
 /* OK; NO_SPACE: the disk is full; BUSY: too much waits for the disk. Ask before taking work in. */
 enum status log_store_writable(const struct log_store *store) MUST_CHECK;
-/* The same for an entry of a few bytes, which needs no new segment while the current one has ample
- * room. */
-enum status log_store_reserve_writable(const struct log_store *store) MUST_CHECK;
+/* The same for entries that reads depend on, of `size_bytes` in all. They are welcome on a full
+ * disk as long as they fit into space that the log has allocated already. */
+enum status log_store_reserve_writable(const struct log_store *store, size_t size_bytes) MUST_CHECK;
 /* Bytes of log on disk, for deciding when to flush the engine. */
 uint64_t log_store_size_bytes(const struct log_store *store);
 

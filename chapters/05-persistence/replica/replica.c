@@ -110,7 +110,7 @@ static struct replica *from_base(struct replicator *base) {
  * them for reads to go on. */
 static enum status has_room(struct replica_set *set, size_t bytes, bool reserve) {
     struct engine *engine = set->options.engine;
-    if (bytes <= FEW_BYTES) return log_store_reserve_writable(set->options.log);
+    if (bytes <= FEW_BYTES) return log_store_reserve_writable(set->options.log, bytes);
     TRY(reserve ? engine_reserve_writable(engine) : engine_writable(engine));
     return log_store_writable(set->options.log);
 }
@@ -231,6 +231,20 @@ static size_t largest_entry(const struct raft_message *message) {
     return bytes;
 }
 
+/* Nor can a new leader answer reads before the entries that it has inherited are committed. So a
+ * follower with a full disk still takes those, if its log has the room. */
+static bool takes_inherited_entries(const struct replica_set *set,
+                                    const struct raft_message *message) {
+    size_t bytes = 0;
+    for (size_t i = 0; i < message->entry_count; i++) {
+        const struct raft_entry *entry = &message->entries[i];
+        if (entry->size_bytes > 0 && entry->term == message->term) return false;
+        bytes += entry->size_bytes;
+    }
+    return message->first_index + message->entry_count - 1 > message->commit &&
+           log_store_reserve_writable(set->options.log, bytes) == STATUS_OK;
+}
+
 /* Whether it fits in now: without room a follower must not accept entries, and once the log names a
  * snapshot there is no way back, so that it must be here. The leader will ask again. */
 static bool can_take(struct replica *replica, const struct raft_message *message) {
@@ -239,7 +253,9 @@ static bool can_take(struct replica *replica, const struct raft_message *message
         return message->to_replica > replica->id;
     if (replica->awaits_snapshot && !replica_empty_may_hear(message)) return false;
     size_t bytes = largest_entry(message);
-    if (bytes > 0 && has_room(replica->set, bytes, true) != STATUS_OK) return false;
+    if (bytes > 0 && has_room(replica->set, bytes, true) != STATUS_OK &&
+        !takes_inherited_entries(replica->set, message))
+        return false;
     if (message->type == RAFT_MESSAGE_TIMEOUT_NOW && !replica_set_can_lead(replica->set))
         return false;
     return message->type != RAFT_MESSAGE_SNAPSHOT ||

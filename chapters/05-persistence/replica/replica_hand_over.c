@@ -111,8 +111,8 @@ static void log_storage_change(struct replica_set *set, enum storage_state state
                   "node error=\"%s\"",
                   engine_damage(set->options.engine)->message);
     else
-        log_warn(log, "replica", "%s: this node stops %s", storage_state_name(state),
-                 state == STORAGE_FULL ? "storing writes" : "leading");
+        log_warn(log, "replica", "%s: this node refuses writes%s", storage_state_name(state),
+                 state == STORAGE_FULL ? "" : " as a leader");
 }
 
 /* Nobody tells whether the others have room: one after the other is asked, and who has none
