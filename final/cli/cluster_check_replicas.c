@@ -240,9 +240,11 @@ static enum status try_range(struct walk *walk, struct error *error) {
 static struct slice check_range(struct walk *walk) {
     struct check_retry retry = {0};
     struct error error;
+    walk->request.retries = 0;
     enum status status = try_range(walk, &error);
     while (status != STATUS_OK && status != STATUS_UNSUPPORTED &&
            check_may_retry(walk->check, &retry)) {
+        walk->request.retries++;
         take_census(walk);
         status = try_range(walk, &error);
     }

@@ -137,6 +137,12 @@ TEST("1", 0, check_is_complete_and_clean_under_load_splits_merges_and_moves) {
     for_each_seed(1, check_without_faults);
 }
 
+/* Its disks are slow, so that some transaction is undecided at almost every moment. */
+TEST("1", 0, a_range_with_slow_transactions_is_checked_in_the_end) {
+    TEST_LIMIT(60000);
+    check_without_faults(18);
+}
+
 TEST("1", 0, crashes_and_partitions_cause_no_false_alarm) {
     TEST_LIMIT(600000);
     for_each_seed(1, check_with_faults);
@@ -146,6 +152,7 @@ TEST("1", 0, crashes_and_partitions_cause_no_false_alarm) {
 
 /* Table 101, with index 2. It has more rows than a page of the index check. */
 static void start_with_table(struct sim_cluster *cluster) {
+    TEST_LIMIT(60000);
     sim_cluster_start(cluster, &(struct sim_options){.seed = 1}, NODES);
     run_sql(cluster, "CREATE TABLE t (id int PRIMARY KEY, v int, w int)");
     run_sql(cluster, "CREATE INDEX by_v ON t (v) INCLUDE (w)");
@@ -334,8 +341,10 @@ static bool reads_table(struct sim_client *client, uint64_t node) {
 
 static void assert_leads_nothing(const struct sim_cluster *cluster, uint64_t node) {
     struct cairn_node *running = sim_node(cluster->sim, node);
+    assert_non_null(running);
     assert_int_equal(0, ranges_load(cairn_node_ranges(running)).leaders);
-    assert_int_not_equal(RAFT_LEADER, replica_raft_status(cairn_node_clock(running)).role);
+    const struct replica *clock = cairn_node_clock(running);
+    assert_true(!clock || replica_raft_status(clock).role != RAFT_LEADER);
 }
 
 static void damage_the_leader(uint64_t seed) {
@@ -375,13 +384,47 @@ static void damage_the_leader(uint64_t seed) {
     /* A compaction that meets the block stops the node. The others go on either way. */
     campaign_run(campaign, 5 * NS_PER_S, true);
     uint64_t acknowledged = campaign_acknowledged(campaign);
-    campaign_run(campaign, 3 * NS_PER_S, true);
+    campaign_run(campaign, 8 * NS_PER_S, true); /* outlasts the row locks of its clients */
     assert_true(campaign_acknowledged(campaign) > acknowledged);
     sim_client_deinit(&client);
     sim_client_init(&client, cluster);
     assert_true(reads_table(&client, healthy));
     sim_client_deinit(&client);
     campaign_free(campaign);
+    sim_cluster_stop(cluster);
+}
+
+static uint64_t count_placer_attempts(const struct sim_cluster *cluster) {
+    uint64_t count = 0;
+    for (uint64_t node = 1; node <= cluster->node_count; node++) {
+        struct metrics *metrics = cairn_node_metrics(sim_node(cluster->sim, node));
+        count += metrics_counter(metrics, "cairn_placer_transfers_total", "")->value;
+        count += metrics_counter(metrics, "cairn_placer_failures_total", "")->value;
+    }
+    return count;
+}
+
+TEST("1", 0, the_placer_offers_a_damaged_node_no_leaderships) {
+    struct chaos chaos = {0};
+    struct sim_cluster *cluster = &chaos.cluster;
+    struct checker checker;
+    TEST_LIMIT(60000);
+    sim_cluster_prepare(cluster, &(struct sim_options){.seed = 1}, NODES + 1);
+    chaos_use_sstables(&chaos);
+    sim_cluster_form(cluster);
+    run_sql(cluster, "CREATE TABLE wide (id int PRIMARY KEY, v text) WITH (hash_shards = 12)");
+    sim_run(cluster->sim, 60 * NS_PER_S);
+    run_sql(cluster, "INSERT INTO wide SELECT i, repeat('x', 256) FROM generate_series(1, 999) i");
+    sim_run(cluster->sim, 5 * NS_PER_S);
+    chaos_damage_block(&chaos, 1);
+    check_now(&checker, cluster);
+    assert_finding(&checker, "on node 1: damaged");
+    sim_run(cluster->sim, 30 * NS_PER_S);
+    uint64_t attempts = count_placer_attempts(cluster);
+    sim_run(cluster->sim, 30 * NS_PER_S);
+    assert_leads_nothing(cluster, 1);
+    assert_true(attempts > 0);
+    assert_int_equal(attempts, count_placer_attempts(cluster));
     sim_cluster_stop(cluster);
 }
 

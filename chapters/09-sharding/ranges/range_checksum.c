@@ -7,6 +7,8 @@
 
 #define PAUSE_LIMIT_NS (2 * NS_PER_S)
 #define CATCH_UP_LIMIT_NS (10 * NS_PER_S)
+#define QUIESCE_WAIT_MIN_NS (50 * NS_PER_MS)
+#define QUIESCE_WAIT_MAX_NS (500 * NS_PER_MS)
 #define POLL_INTERVAL_NS NS_PER_MS
 
 /*   DONE, PAUSED, CATCHING_UP   on_pause      PAUSED
@@ -122,12 +124,22 @@ static void start_scan(struct checksum_service *service, const struct local_rang
 
 /* ---- the leader chooses the index ----------------------------------------------------------- */
 
-/* Like a split, the command waits briefly for the writes under way. It writes nothing. */
+/* Like a split, the command waits for the writes under way, and new ones wait behind it. It
+ * writes nothing. The payload is the longest wait in nanoseconds. */
 static enum status quiesce_declare(struct evaluation *evaluation, struct error *error) {
-    if (!evaluation_is_for_node(evaluation))
+    const struct held_range *range = evaluation->command->context;
+    if (!evaluation_is_for_node(evaluation) || evaluation->payload.len != sizeof(uint64_t))
         return error_set(error, STATUS_INVALID, "only a node may quiesce a range");
     evaluation->stamps_nothing = true;
-    return range_latch_everything(evaluation, error);
+    evaluation->latch_patience_ns = load_u64le(evaluation->payload.data);
+    struct slice start = arena_dup_slice(evaluation->arena, range->seen.descriptor->start);
+    struct slice end = arena_dup_slice(evaluation->arena, range->seen.descriptor->end);
+    declaration_add(evaluation, span_range(STORE_SPACE_DATA, start, end), SPAN_WRITE);
+    start = range_own_key(evaluation, range->seen.id, "");
+    end = range_own_key(evaluation, range->seen.id + 1, "");
+    declaration_add(evaluation, span_range(STORE_SPACE_LOCAL, start, end), SPAN_WRITE);
+    bool is_stuck = store_undecided_ns(range->seen.store) > evaluation->latch_patience_ns;
+    return is_stuck ? range_check_decided(evaluation, error) : STATUS_OK;
 }
 
 static enum status quiesce_evaluate(struct evaluation *evaluation, struct error *error) {
@@ -162,13 +174,17 @@ static void on_quiesced(void *arg, const struct store_result *result) {
 }
 
 static void quiesce(struct checksum_service *service, const struct local_range *range,
-                    struct rpc_call *call) {
+                    uint32_t retries, struct rpc_call *call) {
     struct request request = request_init(env_deadline_ns(service->env, PAUSE_LIMIT_NS));
     request.principal = PRINCIPAL_NODE;
+    uint64_t wait_ns = QUIESCE_WAIT_MIN_NS + retries * QUIESCE_WAIT_MIN_NS;
+    uint8_t payload[sizeof(uint64_t)];
+    store_u64le(payload, wait_ns < QUIESCE_WAIT_MAX_NS ? wait_ns : QUIESCE_WAIT_MAX_NS);
     resume_applying(service);
     service->state = CHECKSUM_QUIESCING;
     service->call = call;
-    store_execute(range->store, RANGE_QUIESCE, SLICE_EMPTY, &request, on_quiesced, service);
+    store_execute(range->store, RANGE_QUIESCE, slice_of(payload, sizeof(payload)), &request,
+                  on_quiesced, service);
 }
 
 /* ---- a follower goes there ------------------------------------------------------------------ */
@@ -262,7 +278,7 @@ static void on_checksum(void *arg, struct rpc_call *call, struct slice payload) 
     if (request.client != service->client || request.range != service->range) {
         refuse(call, STATUS_BUSY, "the node is computing another checksum");
     } else if (service->state == CHECKSUM_PAUSED && request.index == 0) {
-        quiesce(service, range, call);
+        quiesce(service, range, request.retries, call);
     } else {
         if (service->state == CHECKSUM_PAUSED) catch_up(service, range, request.index);
         reply(service, call);
