@@ -63,10 +63,11 @@ const char *node_trouble(const NodeStatus *status, struct arena *arena) {
     return NULL;
 }
 
+/* STORAGE_LOW is no reason: all nodes get there together, and clients must still come in to
+ * delete. */
 static const char *health_trouble(const NodeStatus *status, struct arena *arena) {
     if (status->storage == STORAGE_FULL) return "the disk is full";
     if (status->storage == STORAGE_DAMAGED) return "the storage is damaged";
-    if (status->storage == STORAGE_LOW) return "the disk is nearly full";
     return node_trouble(status, arena);
 }
 

@@ -1,7 +1,7 @@
 /* node_pages.h - what a node says of itself to those who run it.
  *
  *   GET /ready     200 while clients can be served here, else 503 and why: for load balancers
- *   GET /health    the same, but 503 also while the disk is full, nearly full or damaged: for
+ *   GET /health    the same, but 503 also while the disk is full or damaged: for
  *                  alerts
  *   GET /metrics   everything that is counted or measured, in Prometheus's text format 0.0.4
  *
