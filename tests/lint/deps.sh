@@ -24,6 +24,7 @@ lines() { [ $# -eq 0 ] || sed -e 's/#.*//' -e '/^[[:space:]]*$/d' "$@" | awk '!s
 present() {
     case $1 in
     tool:gdb) command -v gdb || [ "$(uname)" = Darwin ] ;; # which has lldb, and no gdb to install
+    tool:strace) command -v strace || [ "$(uname)" != Linux ] ;;
     header:jemalloc/*) [ "$(uname)" != Linux ] || echo '#include <jemalloc/jemalloc.h>' | "$CC" -E - ;; # used on Linux only
     tool:protoc-c) command -v protoc-c || { command -v protoc && command -v protoc-gen-c; } ;;
     tool:*) command -v "${1#tool:}" ;;
@@ -72,7 +73,7 @@ translate() {
     brew:nodejs) echo node ;;
     pacman:python3) echo python ;;
     pacman:python3-*) echo "python-${2#python3-}" ;;
-    brew:python3-psycopg2) ;; # no formula: pip has it
+    brew:python3-psycopg2 | brew:python3-asyncpg) ;; # no formula: pip has them
     brew:python3-*) echo "${2#python3-}" ;;
     pacman:postgresql-client | brew:postgresql-client) echo postgresql ;;
     dnf:postgresql-client) echo postgresql ;;
