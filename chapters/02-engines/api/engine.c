@@ -110,6 +110,10 @@ enum status engine_checkpoint(struct engine *engine, const char *dir, struct err
     return engine->ops->checkpoint(engine, dir, error);
 }
 
+void engine_compact(struct engine *engine, struct slice start, struct slice end) {
+    if (engine->ops->compact != NULL) engine->ops->compact(engine, start, end);
+}
+
 uint64_t engine_size_estimate(struct engine *engine, struct slice start, struct slice end) {
     if (end.len > 0 && slice_compare(start, end) >= 0) return 0;
     return engine->ops->size_estimate(engine, start, end);

@@ -174,6 +174,9 @@ const struct error *engine_damage(const struct engine *engine);
  * the files can be shared. May wait for the disk. */
 enum status engine_checkpoint(struct engine *engine, const char *dir,
                               struct error *error) MUST_CHECK;
+/* Rewrites the files that hold [start, end) to release the space of flushed deletions. Blocks; any
+ * thread. Best effort, and a no-op in every engine but RocksDB. */
+void engine_compact(struct engine *engine, struct slice start, struct slice end);
 /* About how many bytes [start, end) takes; an empty end: to the last key. Recent writes may be
  * missing. */
 uint64_t engine_size_estimate(struct engine *engine, struct slice start, struct slice end);

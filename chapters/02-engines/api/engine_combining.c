@@ -204,6 +204,10 @@ static enum status combining_reserve_writable(struct engine *base) {
 
 static bool combining_wants_flush(struct engine *base) { return engine_wants_flush(below(base)); }
 
+static void combining_compact(struct engine *base, struct slice start, struct slice end) {
+    engine_compact(below(base), start, end);
+}
+
 static uint64_t combining_size_estimate(struct engine *base, struct slice start, struct slice end) {
     return engine_size_estimate(below(base), start, end);
 }
@@ -234,6 +238,7 @@ static const struct engine_ops combining_ops = {
     .iterator_new = combining_iterator_new,
     .checkpoint = combining_checkpoint,
     .size_estimate = combining_size_estimate,
+    .compact = combining_compact,
 };
 
 struct engine *engine_combining_new(struct engine *engine_below, size_t capacity) {

@@ -32,6 +32,7 @@ struct engine_ops {
                                             const struct engine_iterator_options *options);
     enum status (*checkpoint)(struct engine *engine, const char *dir, struct error *error);
     uint64_t (*size_estimate)(struct engine *engine, struct slice start, struct slice end);
+    void (*compact)(struct engine *engine, struct slice start, struct slice end); /* may be NULL */
     /* NULL: no picture (engine_draw.h) */
     enum status (*draw)(struct engine *engine, struct buf *out, struct error *error);
 };

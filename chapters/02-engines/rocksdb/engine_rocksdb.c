@@ -343,6 +343,14 @@ static enum status db_checkpoint(struct engine *base, const char *dir, struct er
     return take_error(message, error);
 }
 
+static void db_compact(struct engine *base, struct slice start, struct slice end) {
+    rocksdb_compactoptions_t *options = rocksdb_compactoptions_create();
+    rocksdb_compactoptions_set_exclusive_manual_compaction(options, 0);
+    rocksdb_compact_range_opt(rocksdb_of(base)->db, options, (const char *)start.data, start.len,
+                              (const char *)end.data, end.len);
+    rocksdb_compactoptions_destroy(options);
+}
+
 static uint64_t db_size_estimate(struct engine *base, struct slice start, struct slice end) {
     /* No key is longer than WRITE_KEY_MAX; a prefix of FF bytes stands above those in use. */
     static const char beyond[] = "\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff";
@@ -526,4 +534,5 @@ const struct engine_ops engine_rocksdb_ops = {
     .iterator_new = db_iterator_new_guarded,
     .checkpoint = db_checkpoint,
     .size_estimate = db_size_estimate,
+    .compact = db_compact,
 };

@@ -596,4 +596,8 @@ size_t replica_progress(const struct replica *replica, struct raft_progress_view
     return count;
 }
 
+bool replica_is_readable(const struct replica *replica) {
+    return replica->applied > 0 && !replica->installing;
+}
+
 const struct raft *replica_raft(const struct replica *replica) { return replica->raft; }

@@ -107,14 +107,18 @@ struct store *store_new(const struct store_options *options) {
 }
 
 void store_close(struct store *store) {
-    if (store != NULL) store->closed = true;
+    if (store == NULL) return;
+    store->closed = true;
+    store_notify_extension(store);
 }
 
 void store_free(struct store *store) {
     if (store == NULL) return;
     store->closed = true;
     store->leads = false;
+    store_notify_extension(store);
     operations_answer_all(store);
+    if (store->extension != NULL) store->extension->free(store->extension);
     held_latches_release_all(store);
     operations_free_pool(store);
     store_drop_effects(store);
@@ -145,6 +149,7 @@ void store_set_span(struct store *store, struct slice start, struct slice end) {
     store->spans++;
     store_note_upheaval(store);
     operations_leave(store);
+    store_notify_extension(store);
 }
 
 void store_set_frozen(struct store *store, bool frozen) { store->frozen = frozen; }
@@ -163,6 +168,21 @@ void store_set_observer(struct store *store, store_observer observe, void *arg) 
 void store_set_watcher(struct store *store, store_watcher watch, void *arg) {
     store->watch = watch;
     store->watch_arg = arg;
+}
+
+void store_extend(struct store *store, struct store_extension *extension) {
+    assert(store->extension == NULL);
+    store->extension = extension;
+}
+
+void store_notify_extension(struct store *store) {
+    if (store->extension != NULL)
+        store->extension->on_change(store->extension, store->leads && !store->closed);
+}
+
+const struct span *store_reserved_span(const struct store *store, struct slice key) {
+    if (store->extension == NULL || !span_contains(&store->extension->reserved, key)) return NULL;
+    return &store->extension->reserved;
 }
 
 /* ---- the registry --------------------------------------------------------------------------- */

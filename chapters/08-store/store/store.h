@@ -322,6 +322,25 @@ typedef void (*store_callback)(void *arg, const struct store_result *result);
 void store_execute(struct store *store, uint32_t command_id, struct slice payload,
                    const struct request *request, store_callback callback, void *arg);
 
+/* A subsystem that owns a span of keys and queues its requests itself, for example to combine many
+ * of them into one command. Embedded in its owner. */
+struct store_extension {
+    /* No range boundary is placed inside it, and writes of single keys to it are INVALID. */
+    struct span reserved;
+    /* store_execute passes admitted requests with this id to `enqueue`, under the same contract. */
+    uint32_t command_id;
+    void (*enqueue)(struct store_extension *self, struct slice payload,
+                    const struct request *request, store_callback callback, void *arg);
+    /* The leadership or the range's span has changed, or the store was closed. */
+    void (*on_change)(struct store_extension *self, bool leads);
+    /* Called by store_free once all commands are answered. */
+    void (*free)(struct store_extension *self);
+};
+/* At most once, before store_attach. */
+void store_extend(struct store *store, struct store_extension *extension);
+/* The reserved span if it contains `key`, otherwise NULL. */
+const struct span *store_reserved_span(const struct store *store, struct slice key);
+
 /* True while commands are evaluated here. `leader` (may be NULL) as replicator_ops.leads. */
 bool store_leads(struct store *store, uint64_t *leader);
 hlc_timestamp store_applied_timestamp(const struct store *store);

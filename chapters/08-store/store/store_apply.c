@@ -188,6 +188,7 @@ static void on_leader(void *self, bool leads, uint64_t term) {
         lock_table_clear(store->locks);
         operations_abandon(store);
         held_latches_release_all(store);
+        store_notify_extension(store);
         return;
     }
     store->term = term;
@@ -201,6 +202,7 @@ static void on_leader(void *self, bool leads, uint64_t term) {
         return;
     }
     if (store->options.has_clock_alone) ticket_heard(store->options.tickets, store->bound);
+    store_notify_extension(store);
 }
 
 static void restored(void *self, uint64_t index) {

@@ -169,10 +169,25 @@ static bool is_full(const struct store *store, size_t payload_len, enum request_
            store->request_bytes + payload_len > share * MAX_REQUEST_BYTES;
 }
 
+static bool is_for_extension(const struct store *store, uint32_t command_id) {
+    return store->extension != NULL && store->extension->command_id == command_id;
+}
+
+static enum status check_not_reserved(struct operation *operation) {
+    for (size_t i = 0; i < operation->guard.count; i++) {
+        const struct latch *latch = &operation->guard.latches[i];
+        if (latch->access == SPAN_WRITE && latch->span.point &&
+            latch->span.space == STORE_SPACE_DATA &&
+            store_reserved_span(operation->store, latch->span.start) != NULL)
+            return error_set(&operation->error, STATUS_INVALID, "the key is in a reserved span");
+    }
+    return STATUS_OK;
+}
+
 static enum status admit(struct store *store, uint32_t command_id, size_t payload_len,
                          const struct request *request, struct error *error) {
     if (store->closed) return error_set(error, STATUS_CANCELLED, "the node is stopping");
-    if (store_command(store, command_id) == NULL)
+    if (store_command(store, command_id) == NULL && !is_for_extension(store, command_id))
         return error_set(error, STATUS_UNSUPPORTED, "no command %u", command_id);
     if (!store->leads)
         return error_set(error, STATUS_NOT_LEADER, "this node does not lead the range");
@@ -214,6 +229,10 @@ void store_execute(struct store *store, uint32_t command_id, struct slice payloa
         return;
     }
     store_note_command(store);
+    if (is_for_extension(store, command_id)) {
+        store->extension->enqueue(store->extension, payload, request, callback, arg);
+        return;
+    }
     struct operation *operation = operation_new(store);
     operation->term = store->term;
     operation->spans_seen = store->spans;
@@ -235,6 +254,7 @@ void store_execute(struct store *store, uint32_t command_id, struct slice payloa
         .operation = operation,
     };
     enum status status = command->declare(&operation->evaluation, &operation->error);
+    if (status == STATUS_OK) status = check_not_reserved(operation);
     operation->evaluation.payload = SLICE_EMPTY; /* the caller's */
     if (operation->evaluation.stamps_nothing) operation->guard.above = HLC_MAX;
     if (store->observe && status == STATUS_OK && lies_here(operation))

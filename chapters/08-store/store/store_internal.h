@@ -153,6 +153,7 @@ struct store {
     struct kept_iterator kept;
     const struct store_owner *owner; /* NULL: none */
     void *owner_arg;
+    struct store_extension *extension; /* NULL: none */
     struct waiting_effect *effects, **effects_end;
     uint64_t spans; /* how many the range has had */
 
@@ -195,6 +196,8 @@ struct store {
 const struct command *store_command(struct store *store, uint32_t id);
 /* store.c: a command was admitted. */
 void store_note_command(struct store *store);
+/* store.c: calls the extension's on_change. */
+void store_notify_extension(struct store *store);
 
 /* ---- store_operation.c ---------------------------------------------------------------------- */
 

@@ -140,6 +140,24 @@ static void on_cut(struct range_cut *cut, enum status status, struct slice descr
     cut_next(splitter);
 }
 
+/* Moves boundaries out of a reserved span, to its end. Drops those that then divide nothing. */
+static void avoid_reserved_span(struct range_survey *survey, const struct local_range *range) {
+    size_t kept = 0;
+    for (size_t i = 0; i < survey->border_count; i++) {
+        struct buf *border = &survey->borders[i];
+        const struct span *reserved = store_reserved_span(range->store, buf_slice(border));
+        if (reserved != NULL) {
+            if (!range_holds(range->descriptor, reserved->end)) continue;
+            if (kept > 0 && slice_equal(buf_slice(&survey->borders[kept - 1]), reserved->end))
+                continue;
+            buf_clear(border);
+            buf_append_slice(border, reserved->end);
+        }
+        buf_swap(&survey->borders[kept++], border);
+    }
+    survey->border_count = kept;
+}
+
 static void on_surveyed(void *arg) {
     struct range_splitter *splitter = arg;
     const struct range_survey *survey = &splitter->survey;
@@ -158,6 +176,7 @@ static void on_surveyed(void *arg) {
                                       .bytes = survey->size_bytes,
                                       .churn = splitter->churn,
                                       .due_ns = env_deadline_ns(survey->env, SHRUNK_AFTER_NS)};
+    avoid_reserved_span(&splitter->survey, &range->seen);
     bool too_large = survey->size_bytes > splitter->options.range_size_bytes;
     splitter->cuts = too_large ? 0 : survey->border_count;
     cut_next(splitter);

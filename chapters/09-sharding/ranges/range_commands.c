@@ -94,6 +94,9 @@ static enum status check_border(const struct evaluation *evaluation, struct slic
     if (key.len > RANGE_BORDER_BYTES_MAX)
         return error_set(error, STATUS_INVALID, "a border of %zu bytes; the limit is %d", key.len,
                          RANGE_BORDER_BYTES_MAX);
+    const struct span *reserved = store_reserved_span(range->store, key);
+    if (reserved != NULL && !slice_equal(key, reserved->start))
+        return error_set(error, STATUS_INVALID, "a range cannot begin inside a reserved span");
     if (range_holds(range->descriptor, key)) return STATUS_OK;
     return error_set(error, STATUS_WRONG_RANGE, "range %" PRIu64 " does not hold this key",
                      range->id);

@@ -30,6 +30,7 @@ static void *open(void *arg, const struct range_descriptor *range) {
     data->mvcc.digester = parts->digester;
     data->mvcc.shelf.cache = parts->row_cache;
     leader_commands_register(&data->commands, &data->mvcc, parts->metrics);
+    if (parts->extend != NULL) parts->extend(parts->extend_arg, data->mvcc.store);
     data->env = parts->env;
     struct mvcc_collector_options collector = {.env = parts->env,
                                                .mvcc = &data->mvcc,
