@@ -35,6 +35,7 @@ static const struct option flags[] = {
     {"force", no_argument, NULL, 'f'},
     {"output", required_argument, NULL, 'o'},
     {"engine", required_argument, NULL, PASSED_ON},
+    {"etcd-quota", required_argument, NULL, PASSED_ON},
     {"range-size", required_argument, NULL, PASSED_ON},
     {"range-load", required_argument, NULL, PASSED_ON},
     {"dead-after", required_argument, NULL, PASSED_ON},

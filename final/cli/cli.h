@@ -83,6 +83,7 @@ int cli_range_transfer(const struct cli_options *options);
 int cli_range_merge(const struct cli_options *options);
 int cli_range_move(const struct cli_options *options);
 int cli_recover(const struct cli_options *options);
+int cli_snapshot_restore(const struct cli_options *options);
 int cli_sql(const struct cli_options *options);
 /* 0: no differences; 1: a difference or damage; 3: none found, but the check is incomplete. */
 int cli_check(const struct cli_options *options);

@@ -13,7 +13,7 @@
     "\nPassed on to the nodes (see cairnd --help):\n"                                              \
     "  --engine=KIND, --cache=SIZE, --sql-memory=SIZE, --retention=TIME, --range-size=SIZE,\n"     \
     "  --range-load=N, --dead-after=TIME, --log-level=LEVEL, --leaders-apart,\n"                   \
-    "  --max-feature-level=N\n"
+    "  --max-feature-level=N, --etcd-quota=SIZE\n"
 
 const struct cli_command cli_commands[] = {
     {"cluster", "start", "", cli_cluster_start, "Start a cluster on this machine",
@@ -84,6 +84,10 @@ const struct cli_command cli_commands[] = {
      "The rebalancer may move it again unless the nodes run with --placed-by-hand.\n",
      CONNECT_FLAGS WAIT_FLAG},
 
+    {"snapshot", "restore", "FILE", cli_snapshot_restore, "Load a snapshot of the etcd keys",
+     "FILE was written by etcdctl snapshot save from a Cairn cluster. The target cluster must be\n"
+     "running and must never have stored an etcd key. An interrupted restore can be repeated.\n",
+     CONNECT_FLAGS},
     {"migrate", NULL, "OLD NEW CAIRND", cli_migrate, "Copy the data of release 94d2ae3",
      "OLD is the data directory of a stopped node, or a directory that holds those of a cluster.\n"
      "It is not modified. NEW is created with the same layout. CAIRND is the old server binary;\n"

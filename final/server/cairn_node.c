@@ -153,7 +153,9 @@ static enum status open_ranges(struct cairn_node *node, struct error *error) {
                                             .metrics = node->metrics,
                                             .retention_ns = node->options.retention_ns,
                                             .digester = &sql_digester,
-                                            .row_cache = rows};
+                                            .row_cache = rows,
+                                            .extend = node_etcd_extend_store,
+                                            .extend_arg = node};
     struct ranges_options ranges = {.env = node->env,
                                     .log = node->log,
                                     .engine = node->engine,
@@ -271,6 +273,7 @@ static void open_roster(struct cairn_node *node) {
     node->level_service = (struct level_service){
         .rpc = &node->rpc, .log = node->log, .kv = node->router, .roster = node->roster};
     level_service_register(&node->level_service, node->rpc_server);
+    node_etcd_attach(node);
 }
 
 /* Where a part of the catalog has no replica, it may have changed at any time. */
@@ -430,6 +433,7 @@ static enum status open_network(struct cairn_node *node, struct error *error) {
     node->pg = pg_server_new(&pg);
     struct port_protocol postgres = pg_server_protocol(node->pg);
     port_add(node->port, &postgres);
+    node_etcd_open(node);
     open_pages(node);
     return STATUS_OK;
 }
@@ -661,6 +665,7 @@ static void end_transactions(struct cairn_node *node) {
 
 static void free_node(struct cairn_node *node) {
     tell_step(node, __func__);
+    node_etcd_close(node);
     co_pool_free(node->coroutines);
     metrics_free(node->metrics);
     for (size_t i = 0; i < ARRAY_LEN(node->strings); i++)

@@ -19,6 +19,7 @@
 #define CAIRN_VERSION "0.1-dev"
 
 struct cairn_node;
+struct grpc_service;
 struct node_roster;
 
 /* What a cluster is born with: the clock's group and two ranges (ranges.h). In the first is the
@@ -44,6 +45,7 @@ struct cairn_node_options {
     size_t cache_bytes;      /* half for the engine's blocks, half for rows; 0: 64 and 32 MiB */
     size_t sql_memory_bytes; /* of all SQL sessions; 0: sql_session.h's default */
     size_t sql_disk_bytes;   /* of their temporary files; likewise */
+    size_t etcd_quota_bytes; /* etcd_leader.h; 0: the default */
     size_t descriptor_limit; /* of the process: a low one lowers the connection limits; 0: none */
     /* What an empty data directory does: one of these two, or it is refused. It founds a cluster,
      * with the nodes at `founders` (its own address may be among them) or alone; or it joins the
@@ -107,5 +109,6 @@ struct replica *cairn_node_clock(struct cairn_node *node);
 struct ticket_clock *cairn_node_tickets(struct cairn_node *node);
 struct engine *cairn_node_engine(struct cairn_node *node);
 struct metrics *cairn_node_metrics(struct cairn_node *node);
+const struct grpc_service *cairn_node_etcd(struct cairn_node *node); /* never NULL */
 
 #endif

@@ -69,6 +69,7 @@ struct cairn_node {
     struct http_server *http;
     struct node_pages pages;
     struct dashboard *dashboard;
+    struct etcd_server *etcd;
     struct rollback_guard *guard; /* NULL in some simulations */
     struct cluster *cluster;
     struct node_join *join;           /* NULL: it did not have to, since it was started */
@@ -121,6 +122,12 @@ enum status cairn_node_set_limits(struct cairn_node *node, struct error *error) 
 /* cairn_node_reserve.c: refills the reserve, or releases some of it if the disk is full. Call it
  * after the log is open and before the engine is. Failures are only logged. */
 void cairn_node_adjust_reserve(struct cairn_node *node);
+
+/* node_etcd.c, in the order of their use. `arg` is the node. */
+void node_etcd_open(struct cairn_node *node);
+void node_etcd_extend_store(void *arg, struct store *store);
+void node_etcd_attach(struct cairn_node *node); /* needs the router and the roster */
+void node_etcd_close(struct cairn_node *node);
 
 /* cairn_node_look.c; the argument is the node. For node_pages, and for METHOD_NODE_STATUS. */
 const NodeStatus *cairn_node_look(void *arg, struct arena *arena);

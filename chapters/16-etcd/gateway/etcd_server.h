@@ -1,10 +1,41 @@
-/* etcd_server.h - the etcd services of one node. Loop only; nothing suspends. */
+/* etcd_server.h - the etcd services of one node: KV, Watch, Lease, Cluster and Maintenance.
+ *
+ * Any node serves any call, whether or not it has a replica of the etcd span.
+ *
+ * Invariants
+ *  1. A write whose outcome is unknown is never sent again; the client is told.
+ *  2. Below feature level 1 nothing is stored or sent to other nodes.
+ *
+ * Loop only; nothing suspends. */
 #ifndef CAIRN_ETCD_SERVER_H
 #define CAIRN_ETCD_SERVER_H
 
+#include "feature_level.h"
 #include "grpc_call.h"
+#include "node_roster.h"
+#include "ranges.h"
 
 struct etcd_server;
+
+struct etcd_server_sources {
+    struct kv *kv;
+    struct engine *engine;
+    uint64_t cluster_id, node_id;
+    /* The rest is NULL on a single store, whose data is in `engine`. */
+    const struct feature_gate *features;
+    struct ranges *ranges;
+    struct peers *peers;
+    struct node_roster *roster;
+    const struct node_directory *directory;
+    struct rpc_server *rpc_server;
+};
+
+/* Calls fail with "no leader" until it is attached. */
+struct etcd_server *etcd_server_new(struct env *env, struct metrics *metrics);
+void etcd_server_attach(struct etcd_server *server, const struct etcd_server_sources *sources);
+/* Call it last: the transports have cancelled their calls, the lanes have settled, and the kv and
+ * the peers have answered everything. It no longer uses its sources. NULL is fine. */
+void etcd_server_free(struct etcd_server *server);
 
 /* The method table for transports. Valid as long as the server. */
 const struct grpc_service *etcd_server_service(const struct etcd_server *server);

@@ -1,0 +1,219 @@
+/* etcd_forward.c - takes a request to the leader or to a replica, and translates failures.
+ *
+ * A serializable read tries this node's replica, then the range's members, then every other node.
+ * An etcd member never shows a client less than it has acknowledged, so if the replica is behind
+ * this gateway's replies, the leader is asked too. The stale reply stands if the leader is
+ * silent. */
+#include "etcd_gateway.h"
+#include "mem.h"
+
+#define WRITE_TIMEOUT_NS (7 * NS_PER_S)
+#define READ_TIMEOUT_NS (30 * NS_PER_S)
+#define PURGE_TIMEOUT_NS (600 * NS_PER_S)
+#define REPLICA_TIMEOUT_NS (2 * NS_PER_S)
+#define REFRESH_TIMEOUT_NS (250 * NS_PER_MS)
+#define LEADER_SILENCE_NS NS_PER_S
+
+enum { FORWARD_MAX_BYTES = 256 * 1024 * 1024, FORWARD_OVERHEAD_BYTES = 2048 };
+
+struct etcd_forward {
+    struct etcd_server *server;
+    struct buf payload;
+    enum etcd_route route;
+    uint64_t deadline_ns;
+    etcd_reply_callback done; /* NULL: abandoned */
+    void *arg;
+    struct kv_call call;
+    size_t replicas_tried;
+    int64_t min_revision; /* a replica below it is stale */
+    struct buf stale_reply;
+};
+
+static void complete(struct etcd_forward *forward, struct etcd_reply reply) {
+    struct etcd_server *server = forward->server;
+    if (reply.revision > server->revision) server->revision = reply.revision;
+    if (reply.term > server->term) server->term = reply.term;
+    server->forward_bytes -= forward->payload.len + FORWARD_OVERHEAD_BYTES;
+    if (forward->done != NULL) forward->done(forward->arg, &reply);
+    buf_deinit(&forward->payload);
+    buf_deinit(&forward->stale_reply);
+    mem_free(forward);
+}
+
+static struct etcd_reply reply_of_status(enum status status, const struct error *error) {
+    switch (status) {
+    case STATUS_DEADLINE:
+        return etcd_reply_of_error(ETCD_TIMEOUT);
+    case STATUS_UNKNOWN_OUTCOME:
+    case STATUS_CLOSED:
+        return etcd_reply_of_error(ETCD_UNKNOWN_OUTCOME);
+    case STATUS_UNSUPPORTED: /* a node that is still starting */
+    case STATUS_NOT_LEADER:
+    case STATUS_UNAVAILABLE:
+        return etcd_reply_of_error(ETCD_NO_LEADER);
+    case STATUS_CANCELLED:
+        return etcd_reply_of_error(ETCD_STOPPED);
+    case STATUS_BUSY:
+        return etcd_reply_of_error(ETCD_TOO_MANY_REQUESTS);
+    case STATUS_NO_SPACE:
+        return etcd_reply_of_error(ETCD_NO_SPACE);
+    case STATUS_WRONG_RANGE:
+        return etcd_reply_of_error(ETCD_SPAN_DIVIDED);
+    case STATUS_CORRUPT:
+        return (struct etcd_reply){.error = ETCD_DAMAGED, .text = error->message};
+    default:
+        return (struct etcd_reply){.error = ETCD_INTERNAL, .text = error->message};
+    }
+}
+
+static uint64_t deadline_within(const struct etcd_forward *forward, uint64_t timeout_ns) {
+    uint64_t deadline_ns = env_deadline_ns(forward->server->env, timeout_ns);
+    return forward->deadline_ns < deadline_ns ? forward->deadline_ns : deadline_ns;
+}
+
+/* ---- to the leader -------------------------------------------------------------------------- */
+
+static void on_leader_reply(struct kv_call *call, enum status status, struct slice reply,
+                            const struct error *error) {
+    struct etcd_forward *forward = call->arg;
+    struct etcd_server *server = forward->server;
+    if (status == STATUS_OK) {
+        complete(forward, etcd_reply_parse(reply));
+    } else if (forward->stale_reply.len > 0) {
+        server->leader_silent_until_ns = env_deadline_ns(server->env, LEADER_SILENCE_NS);
+        complete(forward, etcd_reply_parse(buf_slice(&forward->stale_reply)));
+    } else {
+        complete(forward, reply_of_status(status, error));
+    }
+}
+
+static void ask_leader(struct etcd_forward *forward, uint64_t timeout_ns) {
+    bool is_read = forward->route <= ETCD_ROUTE_READ;
+    forward->call = (struct kv_call){.command = is_read ? ETCD_COMMAND_READ : ETCD_COMMAND_ENQUEUE,
+                                     .key = ETCD_SPAN_START,
+                                     .payload = buf_slice(&forward->payload),
+                                     .idempotent = forward->route != ETCD_ROUTE_WRITE,
+                                     .request = request_init(deadline_within(forward, timeout_ns)),
+                                     .done = on_leader_reply,
+                                     .arg = forward};
+    kv_start(forward->server->sources.kv, &forward->call);
+}
+
+/* ---- to any replica ------------------------------------------------------------------------- */
+
+/* NULL when every node was tried. */
+static struct rpc_client *next_replica(struct etcd_forward *forward) {
+    const struct etcd_server_sources *sources = &forward->server->sources;
+    if (sources->ranges == NULL) return NULL;
+    struct kv_ranges *routes = ranges_routes(sources->ranges);
+    struct kv_route route = {0};
+    routes->ops->find(routes, ETCD_SPAN_START, false, &route);
+    while (forward->replicas_tried < route.member_count + peers_count(sources->peers)) {
+        size_t i = forward->replicas_tried++;
+        bool is_member = i < route.member_count;
+        uint64_t node_id =
+            is_member ? route.members[i] : peers_at(sources->peers, i - route.member_count);
+        const struct node_entry *entry = node_directory_find(sources->directory, node_id);
+        if (is_member && entry != NULL && entry->health != NODE_ALIVE) continue; /* tried later */
+        struct rpc_client *client = peers_client(sources->peers, node_id);
+        if (client != NULL) return client;
+    }
+    return NULL;
+}
+
+static void accept_replica_reply(struct etcd_forward *forward, struct slice bytes) {
+    const struct etcd_server *server = forward->server;
+    struct etcd_reply reply = etcd_reply_parse(bytes);
+    if (reply.revision >= forward->min_revision || forward->payload.data[0] == ETCD_OP_STATUS ||
+        env_now_ns(server->env) < server->leader_silent_until_ns) {
+        complete(forward, reply);
+        return;
+    }
+    buf_append_slice(&forward->stale_reply, bytes);
+    ask_leader(forward, REFRESH_TIMEOUT_NS);
+}
+
+static void on_replica_reply(void *arg, enum status status, struct slice reply,
+                             const struct error *error) {
+    struct etcd_forward *forward = arg;
+    if (status == STATUS_OK) {
+        accept_replica_reply(forward, reply);
+        return;
+    }
+    bool wanted = forward->done != NULL && status != STATUS_CANCELLED;
+    struct rpc_client *client = wanted ? next_replica(forward) : NULL;
+    if (client == NULL) {
+        complete(forward, reply_of_status(status, error));
+        return;
+    }
+    struct request request = request_init(deadline_within(forward, REPLICA_TIMEOUT_NS));
+    rpc_call(client, METHOD_ETCD_READ_REPLICA, buf_slice(&forward->payload), &request,
+             on_replica_reply, forward);
+}
+
+/* ---- starting ------------------------------------------------------------------------------- */
+
+struct etcd_forward *etcd_forward_new(struct etcd_server *server, enum etcd_op op,
+                                      struct slice message) {
+    struct etcd_forward *forward = MEM_NEW(struct etcd_forward);
+    forward->server = server;
+    forward->min_revision = server->revision;
+    buf_reserve(&forward->payload, 1 + message.len);
+    put_u8(&forward->payload, (uint8_t)op);
+    buf_append_slice(&forward->payload, message);
+    return forward;
+}
+
+struct etcd_forward *etcd_forward_of(struct etcd_server *server, enum etcd_op op,
+                                     const ProtobufCMessage *message) {
+    struct etcd_forward *forward = etcd_forward_new(server, op, SLICE_EMPTY);
+    rpc_pack(&forward->payload, message);
+    return forward;
+}
+
+static struct etcd_reply admit(struct etcd_forward *forward, struct error *scratch) {
+    struct etcd_server *server = forward->server;
+    if (server->forward_bytes > FORWARD_MAX_BYTES)
+        return etcd_reply_of_error(ETCD_TOO_MANY_REQUESTS);
+    struct etcd_request request = {0};
+    enum etcd_error error =
+        etcd_request_parse(buf_slice(&forward->payload), &server->parse_arena, &request);
+    arena_reset(&server->parse_arena);
+    forward->route = request.route;
+    return error == ETCD_OK ? etcd_server_check(server, scratch) : etcd_reply_of_error(error);
+}
+
+static uint64_t timeout_of(const struct etcd_forward *forward) {
+    enum etcd_op op = forward->payload.data[0];
+    if (op == ETCD_OP_COMPACT || op == ETCD_OP_AWAIT_PURGE) return PURGE_TIMEOUT_NS;
+    return forward->route == ETCD_ROUTE_WRITE ? WRITE_TIMEOUT_NS : READ_TIMEOUT_NS;
+}
+
+void etcd_forward_start(struct etcd_forward *forward, uint64_t deadline_ns,
+                        etcd_reply_callback done, void *arg) {
+    struct etcd_server *server = forward->server;
+    forward->deadline_ns = deadline_ns;
+    forward->done = done;
+    forward->arg = arg;
+    server->forward_bytes += forward->payload.len + FORWARD_OVERHEAD_BYTES;
+    counter_add(server->requests, 1);
+    struct error scratch;
+    struct etcd_reply refusal = admit(forward, &scratch);
+    if (refusal.error != ETCD_OK) {
+        complete(forward, refusal);
+    } else if (forward->route == ETCD_ROUTE_REPLICA) {
+        etcd_replica_read(server, buf_slice(&forward->payload), on_replica_reply, forward);
+    } else {
+        if (forward->route == ETCD_ROUTE_WRITE) etcd_server_isolate_span(server);
+        ask_leader(forward, timeout_of(forward));
+    }
+}
+
+void etcd_forward_abandon(struct etcd_forward *forward) {
+    if (forward != NULL) forward->done = NULL;
+}
+
+void *etcd_reply_unpack(const struct etcd_reply *reply, enum etcd_op op, struct arena *arena) {
+    if (reply->error != ETCD_OK) return NULL;
+    return rpc_unpack(etcd_response_descriptor(op), reply->response, arena);
+}

@@ -1,0 +1,89 @@
+/* etcd_gateway.h - shared by the sources of this folder. */
+#ifndef CAIRN_ETCD_GATEWAY_H
+#define CAIRN_ETCD_GATEWAY_H
+
+#include "etcd_layout.h"
+#include "etcd_request.h"
+#include "etcd_server.h"
+#include "range_cut.h"
+
+/* For the requests behind a stream. Without a reply in this time there is no leader. */
+#define ETCD_STREAM_TIMEOUT_NS (3 * NS_PER_S)
+
+enum etcd_boundary { ETCD_BOUNDARY_UNKNOWN, ETCD_BOUNDARY_REQUESTED, ETCD_BOUNDARY_PINNED };
+
+struct etcd_feed;
+struct etcd_defragment;
+
+struct etcd_server {
+    struct grpc_service service;
+    struct env *env;
+    struct etcd_server_sources sources; /* kv is NULL until attached */
+    struct counter *requests, *watchers;
+    int64_t revision; /* the highest in any reply, and likewise the term */
+    uint64_t term;
+    uint64_t leader_silent_until_ns; /* see etcd_forward.c */
+    size_t forward_bytes;
+    struct arena parse_arena;
+    struct etcd_feed *feed;
+    struct etcd_defragment *defragment; /* NULL unless one is running */
+    enum etcd_boundary boundary;        /* at the end of the etcd span */
+    struct range_cut cut;
+};
+
+/* ---- etcd_server.c -------------------------------------------------------------------------- */
+
+static inline struct etcd_server *etcd_server_of(const struct grpc_call *call) {
+    return call->service->context;
+}
+/* ETCD_OK, or why no request can be served. The text may borrow from `scratch`. */
+struct etcd_reply etcd_server_check(const struct etcd_server *server, struct error *scratch);
+/* Splits the etcd span from the SQL tables, once, in the background. */
+void etcd_server_isolate_span(struct etcd_server *server);
+Etcdserverpb__ResponseHeader etcd_header(const struct etcd_server *server, int64_t revision);
+
+/* False if the server cannot serve yet: the call was finished. */
+bool etcd_call_admit(struct grpc_call *call) MUST_CHECK;
+/* Whether the client prefers an error to waiting for a leader. */
+bool etcd_call_requires_leader(const struct grpc_call *call);
+/* Sends the reply's response, with a header. */
+void etcd_call_send(struct grpc_call *call, const struct etcd_reply *reply);
+/* Each finishes the call with the error's code and text, which may be ETCD_OK. */
+void etcd_call_finish(struct grpc_call *call, const struct etcd_reply *reply);
+void etcd_call_finish_with(struct grpc_call *call, enum etcd_error error);
+
+/* ---- etcd_forward.c: one request on its way to the data ------------------------------------- */
+
+struct etcd_forward;
+/* The reply is valid during the callback, after which the forward is freed. */
+typedef void (*etcd_reply_callback)(void *arg, const struct etcd_reply *reply);
+
+/* Both copy the request. */
+struct etcd_forward *etcd_forward_new(struct etcd_server *server, enum etcd_op op,
+                                      struct slice message);
+struct etcd_forward *etcd_forward_of(struct etcd_server *server, enum etcd_op op,
+                                     const ProtobufCMessage *message);
+/* `done` runs once, possibly before this returns. */
+void etcd_forward_start(struct etcd_forward *forward, uint64_t deadline_ns,
+                        etcd_reply_callback done, void *arg);
+/* `done` will not run, though the request may take effect. NULL is fine. */
+void etcd_forward_abandon(struct etcd_forward *forward);
+/* Unpacks the response to `op`. NULL if the reply is an error or malformed. */
+void *etcd_reply_unpack(const struct etcd_reply *reply, enum etcd_op op, struct arena *arena);
+
+/* ---- etcd_replica.c ------------------------------------------------------------------------- */
+
+/* Evaluates a request of ETCD_ROUTE_REPLICA on this node's replica. `done` runs once, possibly
+ * before this returns: OK, UNAVAILABLE (no readable replica), INVALID, IO or CORRUPT. */
+void etcd_replica_read(struct etcd_server *server, struct slice payload, rpc_callback done,
+                       void *arg);
+
+/* ---- the services --------------------------------------------------------------------------- */
+
+struct etcd_feed *etcd_feed_new(struct etcd_server *server);
+void etcd_feed_free(struct etcd_feed *feed);
+
+extern const struct grpc_handler etcd_watch_handler, etcd_keep_alive_handler, etcd_snapshot_handler,
+    etcd_member_list_handler, etcd_defragment_handler;
+
+#endif

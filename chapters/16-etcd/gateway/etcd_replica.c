@@ -1,0 +1,89 @@
+/* etcd_replica.c - reads this node's replica at its stored revision, without asking the leader. */
+#include "etcd_gateway.h"
+#include "etcd_model.h"
+#include "mem.h"
+
+struct replica_read {
+    struct arena arena;
+    struct etcd_request request;
+    struct raft_status raft;
+    struct store_reader reader;
+    struct env_work work;
+    bool has_scanned;
+    enum status status;
+    struct error error;
+    struct buf reply;
+    rpc_callback done;
+    void *arg;
+};
+
+/* A frozen range is being merged, and its keys may already belong to its neighbor. */
+static bool find_replica(const struct etcd_server_sources *sources, struct raft_status *out) {
+    *out = (struct raft_status){.term = 1, .leader = sources->node_id};
+    if (sources->ranges == NULL) return true;
+    const struct local_range *range = ranges_find_key(sources->ranges, ETCD_SPAN_START);
+    if (range == NULL || !etcd_span_is_in(range->store) || !replica_is_readable(range->replica) ||
+        range->descriptor->phase == RANGE_FROZEN)
+        return false;
+    *out = replica_raft_status(range->replica);
+    return !out->removed;
+}
+
+/* Concatenated protobuf messages are merged. */
+static void append_raft_status(struct replica_read *read) {
+    Etcdserverpb__StatusResponse status = ETCDSERVERPB__STATUS_RESPONSE__INIT;
+    status.leader = read->raft.leader;
+    status.raftterm = read->raft.term;
+    status.raftindex = read->raft.commit;
+    status.raftappliedindex = read->raft.applied;
+    char *no_leader = arena_strdup(&read->arena, etcd_error_text(ETCD_NO_LEADER));
+    status.errors = &no_leader;
+    status.n_errors = status.leader == 0;
+    rpc_pack(&read->reply, &status.base);
+}
+
+static void evaluate_read(void *arg) {
+    struct replica_read *read = arg;
+    struct etcd_context context = {.term = read->raft.term};
+    struct etcd_outcome outcome = {0};
+    struct etcd_view view;
+    read->status = etcd_view_open(&view, &read->reader, &read->error);
+    if (read->status == STATUS_OK)
+        read->status = etcd_evaluate(&view, &context, &read->request, &read->reply, &outcome);
+    if (outcome.response != NULL && read->request.op == ETCD_OP_STATUS) append_raft_status(read);
+    read->has_scanned = view.has_scanned;
+    etcd_view_close(&view);
+}
+
+static void finish_read(void *arg) {
+    struct replica_read *read = arg;
+    engine_snapshot_release(read->reader.engine, read->reader.snapshot);
+    read->done(read->arg, read->status, buf_slice(&read->reply), &read->error);
+    buf_deinit(&read->reply);
+    arena_deinit(&read->arena);
+    mem_free(read);
+}
+
+void etcd_replica_read(struct etcd_server *server, struct slice payload, rpc_callback done,
+                       void *arg) {
+    struct replica_read *read = MEM_NEW(struct replica_read);
+    arena_init(&read->arena, 0);
+    read->reader = (struct store_reader){.engine = server->sources.engine, .no_wait = true};
+    read->done = done;
+    read->arg = arg;
+    if (etcd_request_parse(payload, &read->arena, &read->request) != ETCD_OK ||
+        read->request.route != ETCD_ROUTE_REPLICA)
+        read->status = error_set(&read->error, STATUS_INVALID, "malformed etcd read");
+    else if (!find_replica(&server->sources, &read->raft))
+        read->status = error_set(&read->error, STATUS_UNAVAILABLE, "no replica of the etcd span");
+    else
+        evaluate_read(read);
+    if (read->status != STATUS_WOULD_BLOCK) {
+        finish_read(read);
+        return;
+    }
+    read->reader.no_wait = false;
+    read->reader.snapshot = engine_snapshot_new(read->reader.engine);
+    read->work = (struct env_work){.run = evaluate_read, .done = finish_read, .arg = read};
+    env_work_submit(server->env, read->has_scanned ? LANE_SCAN : LANE_READ, &read->work);
+}

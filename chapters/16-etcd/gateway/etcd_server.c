@@ -1,0 +1,198 @@
+/* etcd_server.c - the method table, and the unary calls that map to one operation. */
+#include "etcd_gateway.h"
+#include "mem.h"
+
+#define PIN_TIMEOUT_NS (10 * NS_PER_S)
+
+/* Field 1, length-prefixed: the header of every response. */
+enum { HEADER_TAG = 1 << 3 | PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED };
+
+struct etcd_reply etcd_server_check(const struct etcd_server *server, struct error *scratch) {
+    if (server->sources.kv == NULL) return etcd_reply_of_error(ETCD_NO_LEADER);
+    if (feature_require(server->sources.features, FEATURE_LEVEL_1, "the etcd API", scratch) !=
+        STATUS_OK)
+        return (struct etcd_reply){.error = ETCD_NOT_ENABLED, .text = scratch->message};
+    return etcd_reply_of_error(ETCD_OK);
+}
+
+static void on_boundary_pinned(struct range_cut *cut, enum status status, struct slice description,
+                               const struct error *error) {
+    struct etcd_server *server = cut->arg;
+    (void)description, (void)error;
+    server->boundary = status == STATUS_OK ? ETCD_BOUNDARY_PINNED : ETCD_BOUNDARY_UNKNOWN;
+}
+
+void etcd_server_isolate_span(struct etcd_server *server) {
+    if (server->boundary != ETCD_BOUNDARY_UNKNOWN || server->sources.ranges == NULL) return;
+    if (slice_equal(kv_locate(server->sources.kv, ETCD_SPAN_START, false).end, ETCD_SPAN_END))
+        return;
+    struct request request = request_init(env_deadline_ns(server->env, PIN_TIMEOUT_NS));
+    server->boundary = ETCD_BOUNDARY_REQUESTED;
+    server->cut = (struct range_cut){.done = on_boundary_pinned, .arg = server, .pin = true};
+    range_cut_start(&server->cut, server->sources.kv, ETCD_SPAN_END, &request);
+}
+
+/* ---- responding ----------------------------------------------------------------------------- */
+
+Etcdserverpb__ResponseHeader etcd_header(const struct etcd_server *server, int64_t revision) {
+    Etcdserverpb__ResponseHeader header = ETCDSERVERPB__RESPONSE_HEADER__INIT;
+    header.cluster_id = server->sources.cluster_id;
+    header.member_id = server->sources.node_id;
+    header.revision = revision;
+    header.raft_term = server->term;
+    return header;
+}
+
+bool etcd_call_admit(struct grpc_call *call) {
+    struct error scratch;
+    struct etcd_reply reply = etcd_server_check(etcd_server_of(call), &scratch);
+    if (reply.error != ETCD_OK) etcd_call_finish(call, &reply);
+    return reply.error == ETCD_OK;
+}
+
+bool etcd_call_requires_leader(const struct grpc_call *call) {
+    const char *value = grpc_call_metadata(call, "hasleader");
+    return value != NULL && strcmp(value, "true") == 0;
+}
+
+void etcd_call_send(struct grpc_call *call, const struct etcd_reply *reply) {
+    Etcdserverpb__ResponseHeader header = etcd_header(etcd_server_of(call), reply->revision);
+    struct buf message = BUF_INIT;
+    put_u8(&message, HEADER_TAG);
+    put_varint(&message, protobuf_c_message_get_packed_size(&header.base));
+    rpc_pack(&message, &header.base);
+    buf_append_slice(&message, reply->response);
+    grpc_call_send(call, buf_slice(&message));
+    buf_deinit(&message);
+}
+
+void etcd_call_finish(struct grpc_call *call, const struct etcd_reply *reply) {
+    if (reply->error == ETCD_TIMEOUT && etcd_call_requires_leader(call))
+        etcd_call_finish_with(call, ETCD_NO_LEADER);
+    else
+        grpc_call_finish(call, etcd_error_code(reply->error), reply->text);
+}
+
+void etcd_call_finish_with(struct grpc_call *call, enum etcd_error error) {
+    grpc_call_finish(call, etcd_error_code(error), etcd_error_text(error));
+}
+
+/* ---- unary calls ---------------------------------------------------------------------------- */
+
+static void on_unary_reply(void *arg, const struct etcd_reply *reply) {
+    struct grpc_call *call = arg;
+    if (reply->error == ETCD_OK) etcd_call_send(call, reply);
+    etcd_call_finish(call, reply);
+}
+
+static void on_unary_message(struct grpc_call *call, struct slice message) {
+    call->state = etcd_forward_new(etcd_server_of(call), (enum etcd_op)call->method->tag, message);
+    etcd_forward_start(call->state, call->deadline_ns, on_unary_reply, call);
+}
+
+static void on_unary_cancel(struct grpc_call *call) { etcd_forward_abandon(call->state); }
+
+static const struct grpc_handler unary_handler = {.on_message = on_unary_message,
+                                                  .on_cancel = on_unary_cancel};
+
+#define METHOD(name, type)                                                                         \
+    .path = "/etcdserverpb." name, .request = &etcdserverpb__##type##_request__descriptor,         \
+    .response = &etcdserverpb__##type##_response__descriptor
+#define FORWARDS(op) .handler = &unary_handler, .tag = ETCD_OP_##op
+#define BIDIRECTIONAL .client_streaming = true, .server_streaming = true
+
+static const struct grpc_method methods[] = {
+    {METHOD("KV/Range", range), FORWARDS(RANGE)},
+    {METHOD("KV/Put", put), FORWARDS(PUT)},
+    {METHOD("KV/Txn", txn), FORWARDS(TXN)},
+    {METHOD("KV/DeleteRange", delete_range), FORWARDS(DELETE_RANGE)},
+    {METHOD("KV/Compact", compaction), FORWARDS(COMPACT)},
+    {METHOD("Watch/Watch", watch), .handler = &etcd_watch_handler, BIDIRECTIONAL},
+    {METHOD("Lease/LeaseGrant", lease_grant), FORWARDS(GRANT)},
+    {METHOD("Lease/LeaseRevoke", lease_revoke), FORWARDS(REVOKE)},
+    {METHOD("Lease/LeaseKeepAlive", lease_keep_alive), .handler = &etcd_keep_alive_handler,
+     BIDIRECTIONAL},
+    {METHOD("Lease/LeaseTimeToLive", lease_time_to_live), FORWARDS(TIME_TO_LIVE)},
+    {METHOD("Lease/LeaseLeases", lease_leases), FORWARDS(LEASES)},
+    {METHOD("Cluster/MemberList", member_list), .handler = &etcd_member_list_handler},
+    {METHOD("Maintenance/Status", status), FORWARDS(STATUS)},
+    {METHOD("Maintenance/Alarm", alarm), FORWARDS(ALARM)},
+    {METHOD("Maintenance/Defragment", defragment), .handler = &etcd_defragment_handler},
+    {METHOD("Maintenance/Snapshot", snapshot), .handler = &etcd_snapshot_handler,
+     .server_streaming = true},
+};
+
+/* ---- RPC methods ---------------------------------------------------------------------------- */
+
+/* An error with a text of its own travels as an RPC error. */
+static void on_rpc_reply(void *arg, const struct etcd_reply *reply) {
+    if (reply->text != etcd_error_text(reply->error)) {
+        struct error error;
+        error_set(&error, STATUS_INVALID, "%s", reply->text);
+        rpc_reply_error(arg, &error);
+        return;
+    }
+    struct buf bytes = BUF_INIT;
+    etcd_reply_begin(&bytes, reply->error, reply->revision, reply->term);
+    buf_append_slice(&bytes, reply->response);
+    rpc_reply(arg, buf_slice(&bytes));
+    buf_deinit(&bytes);
+}
+
+static void on_rpc_call(void *arg, struct rpc_call *call, struct slice payload) {
+    struct reader reader = reader_of(payload);
+    enum etcd_op op = payload.len > 0 ? get_u8(&reader) : ETCD_OP_COUNT;
+    etcd_forward_start(etcd_forward_new(arg, op, get_raw(&reader, reader.len)),
+                       rpc_call_request(call)->deadline_ns, on_rpc_reply, call);
+}
+
+static void on_replica_reply(void *arg, enum status status, struct slice reply,
+                             const struct error *error) {
+    if (status == STATUS_OK)
+        rpc_reply(arg, reply);
+    else
+        rpc_reply_error(arg, error);
+}
+
+static void on_replica_call(void *arg, struct rpc_call *call, struct slice payload) {
+    etcd_replica_read(arg, payload, on_replica_reply, call);
+}
+
+/* ---- the server ----------------------------------------------------------------------------- */
+
+struct etcd_server *etcd_server_new(struct env *env, struct metrics *metrics) {
+    struct etcd_server *server = MEM_NEW(struct etcd_server);
+    server->service = (struct grpc_service){methods, ARRAY_LEN(methods), server};
+    server->env = env;
+    server->requests = metrics_counter(metrics, "cairn_etcd_requests_total",
+                                       "etcd operations started by this gateway, polls included.");
+    server->watchers = metrics_gauge(metrics, "cairn_etcd_watchers", "Open etcd watches.");
+    arena_init(&server->parse_arena, 0);
+    server->feed = etcd_feed_new(server);
+    return server;
+}
+
+void etcd_server_attach(struct etcd_server *server, const struct etcd_server_sources *sources) {
+    server->sources = *sources;
+    if (sources->rpc_server == NULL) return;
+    struct rpc_method call = {
+        .id = METHOD_ETCD_CALL, .name = "etcd_call", .on_call = on_rpc_call, .arg = server};
+    struct rpc_method read = {.id = METHOD_ETCD_READ_REPLICA,
+                              .name = "etcd_read_replica",
+                              .on_call = on_replica_call,
+                              .arg = server};
+    rpc_server_register(sources->rpc_server, &call);
+    rpc_server_register(sources->rpc_server, &read);
+}
+
+void etcd_server_free(struct etcd_server *server) {
+    if (server == NULL) return;
+    etcd_feed_free(server->feed);
+    arena_deinit(&server->parse_arena);
+    mem_free(server->defragment);
+    mem_free(server);
+}
+
+const struct grpc_service *etcd_server_service(const struct etcd_server *server) {
+    return &server->service;
+}

@@ -1,0 +1,107 @@
+/* etcd_watch.h - watches at the gateway: streams (etcd_watch.c), their watchers (etcd_watcher.c)
+ * and the feed (etcd_feed.c).
+ *
+ * While a gateway has watchers, its feed keeps one long poll at the leader for the events after its
+ * revision, and fans each page out to the *synced* watchers. A watcher that starts in the past, or
+ * whose client stops reading, is *lagging*: its stream reads pages from the event index for it
+ * until it can follow the feed. The leader keeps no watch state, so a failover only repeats a poll.
+ *
+ * Invariants (with those of etcd_cursor.h)
+ *  1. A synced watcher has all of its events up to the feed's revision.
+ *  2. Nothing is buffered for a lagging watcher, and the feed waits for no client.
+ *  3. The events of a revision stay in one response unless the client asked for fragments. */
+#ifndef CAIRN_ETCD_WATCH_H
+#define CAIRN_ETCD_WATCH_H
+
+#include <uthash.h>
+
+#include "etcd_cursor.h"
+#include "etcd_gateway.h"
+
+#define ETCD_WATCH_RETRY_NS (100 * NS_PER_MS)
+
+enum { ETCD_NO_WATCH_ID = -1 };
+
+struct etcd_watch_group;
+
+struct etcd_watcher {
+    int64_t id;
+    struct etcd_watch_stream *stream;
+    struct etcd_watch_group *group; /* NULL: lagging */
+    struct etcd_cursor cursor;      /* while synced, brought up to the feed only when needed */
+    bool prev_kv, fragment, progress_notify;
+    bool has_sent;                    /* events since the last periodic notification */
+    struct etcd_watcher *prev, *next; /* in its group, or in the stream's `lagging` */
+    UT_hash_handle hh;
+    uint8_t keys[]; /* the cursor's key and range_end, adjacent */
+};
+
+struct etcd_watch_stream {
+    struct etcd_server *server;
+    struct grpc_call *call;
+    struct etcd_watcher *watchers; /* by id */
+    struct etcd_watcher *lagging;
+    int64_t next_id;
+
+    struct buf requests;                /* length-prefixed; they wait for the current revision */
+    struct etcd_forward *revision_read; /* started after the first `covered_bytes` had arrived */
+    size_t covered_bytes;
+    struct etcd_forward *catch_up; /* for the first lagging watcher */
+    size_t progress_owed;
+    int64_t progress_revision; /* the least that may be reported */
+
+    enum etcd_error failure; /* ends the stream at its next step */
+    struct env_timer step, notify;
+    struct etcd_watch_stream *prev, *next;
+};
+
+struct etcd_feed {
+    struct etcd_server *server;
+    int64_t revision; /* 0: not running */
+    struct etcd_watch_stream *streams;
+    struct etcd_watch_group *keys, *intervals;
+    size_t watcher_bytes;
+    size_t progress_owed; /* by all streams */
+    unsigned timeouts;    /* consecutive; each doubles the next poll's time, for very large pages */
+    struct env_timer next_poll;
+};
+
+/* ---- etcd_feed.c ---------------------------------------------------------------------------- */
+
+/* Starts the feed after `revision`, unless it is running. It stops when no watcher is left. */
+void etcd_feed_start(struct etcd_feed *feed, int64_t revision);
+/* Makes a watcher that is in no list synced or lagging, as its cursor allows. */
+void etcd_feed_place(struct etcd_feed *feed, struct etcd_watcher *watcher);
+/* Takes it out of its list. */
+void etcd_feed_remove(struct etcd_feed *feed, struct etcd_watcher *watcher);
+/* NULL if the reply is an error or malformed. */
+const Cairn__EtcdEvents *etcd_events_unpack(const struct etcd_reply *reply, struct arena *arena);
+
+/* ---- etcd_watcher.c ------------------------------------------------------------------------- */
+
+/* Each sends the response to the request. */
+void etcd_watcher_create(struct etcd_watch_stream *stream,
+                         const Etcdserverpb__WatchCreateRequest *request, int64_t current,
+                         int64_t compacted);
+void etcd_watcher_cancel(struct etcd_watch_stream *stream, int64_t id);
+void etcd_watcher_free(struct etcd_watcher *watcher);
+/* Sends the events that it wants, of a page that ends at `revision`. False, with nothing changed,
+ * if the client is not reading. */
+bool etcd_watcher_deliver(struct etcd_watcher *watcher, Mvccpb__Event *const *events, size_t count,
+                          int64_t revision) MUST_CHECK;
+/* Reads the next page for the stream's first lagging watcher. */
+void etcd_watcher_catch_up(struct etcd_watch_stream *stream);
+
+/* ---- etcd_watch.c --------------------------------------------------------------------------- */
+
+/* Schedules the stream's next step. */
+void etcd_watch_wake(struct etcd_watch_stream *stream);
+/* A read on its behalf has failed: it retries later, or ends. */
+void etcd_watch_read_failed(struct etcd_watch_stream *stream, enum etcd_error error);
+/* Ends the call and frees the stream. */
+void etcd_watch_finish(struct etcd_watch_stream *stream, enum etcd_error error);
+/* Adds the header. */
+void etcd_watch_send(struct etcd_watch_stream *stream, Etcdserverpb__WatchResponse response,
+                     int64_t revision);
+
+#endif

@@ -1,0 +1,118 @@
+/* etcd_read.c - reads at the leader.
+ *
+ * A Range reports the number of keys in its whole interval, whatever its limit. To keep paging
+ * through a large interval linear, the leader remembers how many keys follow a page. */
+#include "etcd_leader_internal.h"
+#include "mem.h"
+
+enum { CACHED_COUNTS = 16 };
+
+struct etcd_count_cache {
+    struct cached_count {
+        struct buf name; /* from name_interval */
+        int64_t count;
+    } entries[CACHED_COUNTS];
+    size_t next;
+};
+
+struct leader_read {
+    struct etcd_request request;
+    struct slice rest; /* names the interval of the next page; empty if there is none */
+    int64_t rest_count;
+};
+
+/* The key comes last, so appending a zero byte names the interval that starts after it. */
+static void name_interval(struct buf *out, int64_t revision, struct etcd_interval keys) {
+    put_varint(out, (uint64_t)revision);
+    put_bytes(out, keys.range_end);
+    buf_append_slice(out, keys.key);
+}
+
+static int64_t find_count(const struct etcd_count_cache *cache,
+                          const Etcdserverpb__RangeRequest *range) {
+    if (cache == NULL || range->revision <= 0) return -1;
+    struct buf name = BUF_INIT;
+    int64_t count = -1;
+    name_interval(&name, range->revision, ETCD_INTERVAL_OF(range));
+    for (size_t i = 0; i < CACHED_COUNTS; i++)
+        if (slice_equal(buf_slice(&name), buf_slice(&cache->entries[i].name)))
+            count = cache->entries[i].count;
+    buf_deinit(&name);
+    return count;
+}
+
+static void note_rest(struct evaluation *evaluation, struct etcd_view *view,
+                      const Etcdserverpb__RangeResponse *response) {
+    struct leader_read *read = evaluation->decoded;
+    const Etcdserverpb__RangeRequest *range = read->request.message;
+    if (!response->more || !etcd_range_is_page(range)) return;
+    struct etcd_interval from_last = {rpc_slice(response->kvs[response->n_kvs - 1]->key),
+                                      rpc_slice(range->range_end)};
+    buf_clear(&view->scratch);
+    name_interval(&view->scratch, range->revision > 0 ? range->revision : view->state.revision,
+                  from_last);
+    put_u8(&view->scratch, 0);
+    read->rest = arena_dup_slice(evaluation->arena, buf_slice(&view->scratch));
+    read->rest_count = response->count - (int64_t)response->n_kvs;
+}
+
+/* On the loop. */
+static void cache_rest(struct evaluation *evaluation) {
+    struct etcd_leader *leader = evaluation->command->context;
+    const struct leader_read *read = evaluation->decoded;
+    if (read->rest.len == 0) return;
+    if (leader->counts == NULL) leader->counts = MEM_NEW(struct etcd_count_cache);
+    struct cached_count *entry = &leader->counts->entries[leader->counts->next++ % CACHED_COUNTS];
+    buf_clear(&entry->name);
+    buf_append_slice(&entry->name, read->rest);
+    entry->count = read->rest_count;
+}
+
+/* Applied events are final, so reading them needs no barrier and lets an idle group sleep. */
+static enum status read_declare(struct evaluation *evaluation, struct error *error) {
+    const struct etcd_leader *leader = evaluation->command->context;
+    struct leader_read *read = ARENA_NEW(evaluation->arena, struct leader_read);
+    struct etcd_request *request = &read->request;
+    if (etcd_request_parse(evaluation->payload, evaluation->arena, request) != ETCD_OK ||
+        (request->route > ETCD_ROUTE_READ && request->op != ETCD_OP_EVENTS))
+        return error_set(error, STATUS_INVALID, "malformed etcd read");
+    if (request->op == ETCD_OP_RANGE) request->count = find_count(leader->counts, request->message);
+    evaluation->decoded = read;
+    evaluation->needs_barrier = request->route == ETCD_ROUTE_READ;
+    evaluation->back_from_lane = cache_rest;
+    declaration_add(evaluation, ETCD_SPAN, SPAN_READ);
+    return STATUS_OK;
+}
+
+static enum status read_evaluate(struct evaluation *evaluation, struct error *error) {
+    const struct leader_read *read = evaluation->decoded;
+    struct etcd_context context = {.term = evaluation->term};
+    struct etcd_outcome outcome = {0};
+    struct etcd_view view;
+    enum status status = etcd_view_open(&view, &evaluation->reader, error);
+    if (status == STATUS_OK)
+        status = etcd_evaluate(&view, &context, &read->request, evaluation->reply, &outcome);
+    if (outcome.response != NULL && read->request.op == ETCD_OP_RANGE)
+        note_rest(evaluation, &view, outcome.response);
+    if (status == STATUS_WOULD_BLOCK)
+        evaluation->is_long = view.has_scanned && read->request.op != ETCD_OP_EVENTS;
+    if (evaluation->reader.snapshot == NULL) cache_rest(evaluation);
+    etcd_view_close(&view);
+    return status;
+}
+
+void etcd_read_init(struct etcd_leader *leader) {
+    leader->read_command = (struct command){.id = ETCD_COMMAND_READ,
+                                            .kind = COMMAND_READ,
+                                            .name = "etcd_read",
+                                            .context = leader,
+                                            .declare = read_declare,
+                                            .evaluate = read_evaluate};
+    store_register(leader->store, &leader->read_command);
+}
+
+void etcd_read_deinit(struct etcd_leader *leader) {
+    for (size_t i = 0; leader->counts != NULL && i < CACHED_COUNTS; i++)
+        buf_deinit(&leader->counts->entries[i].name);
+    mem_free(leader->counts);
+}
