@@ -216,3 +216,37 @@ TEST("1", 0, no_statement_fails_because_of_a_split) {
         sim_client_deinit(&clients[i]);
     sim_cluster_stop(&cluster);
 }
+
+/* ---- a split and a crash -------------------------------------------------------------------- */
+
+static bool engine_has_new_descriptor(void *node) {
+    struct buf key = BUF_INIT, value = BUF_INIT;
+    range_local_key(&key, RANGE_ID_NEXT + 1, RANGE_DESCRIPTOR_NAME);
+    enum status status =
+        engine_get(cairn_node_engine(node), NULL, buf_slice(&key), 0, &value, NULL);
+    buf_deinit(&key);
+    buf_deinit(&value);
+    return status == STATUS_OK;
+}
+
+TEST("1", 0, a_node_restarts_after_a_flush_and_a_crash_while_it_applies_a_split) {
+    struct sim_cluster cluster;
+    struct sim_client client;
+    sim_cluster_prepare(&cluster, &(struct sim_options){.seed = 1}, 1);
+    cluster.options[1].writes_per_turn = 1;
+    sim_cluster_form(&cluster);
+    sim_client_init(&client, &cluster);
+    sim_client_surely(&client, "CREATE TABLE t (v INT); INSERT INTO t VALUES (7)");
+    struct cairn_node *node = sim_node(cluster.sim, 1);
+    sim_cluster_split(&cluster, 1, "/101");
+    assert_true(sim_run_until(cluster.sim, engine_has_new_descriptor, node, 10 * NS_PER_S));
+    assert_ok(engine_flush(cairn_node_engine(node), NULL), NULL);
+    sim_crash(cluster.sim, 1, LOSE_ALL_UNSYNCED);
+    sim_cluster_restart(&cluster, 1);
+    sim_run(cluster.sim, NS_PER_S);
+    assert_true(sim_is_up(cluster.sim, 1));
+    sim_client_surely(&client, "SELECT v FROM t");
+    assert_slice_equal(SLICE_LITERAL("7\n"), buf_slice(&client.rows));
+    sim_client_deinit(&client);
+    sim_cluster_stop(&cluster);
+}

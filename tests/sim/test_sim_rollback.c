@@ -265,3 +265,5 @@ static void old_disk_among_faults(uint64_t seed) {
 TEST("1", 2, among_all_faults_only_an_old_disk_stops_a_node) {
     for_each_seed(4, old_disk_among_faults);
 }
+
+TEST("1", 0, a_seed_that_once_flushed_half_of_a_split_passes) { old_disk_among_faults(139); }

@@ -241,10 +241,25 @@ static void note_engine(struct replica_set *set, enum status status, const struc
     set->engine_full = full;
 }
 
+/* Whether the turn's batch sets the applied index of a group that is not open (replica_put_birth).
+ * Such a batch must be atomic. A start opens the new group as soon as it finds its data, so it must
+ * find all of it, and the parent must not apply the entry again afterwards. */
+static bool batch_creates_group(struct replica_set *set) {
+    struct slice rest = write_batch_encoded(set->batch);
+    struct write_op op;
+    while (write_batch_next(&rest, &op)) {
+        struct reader key = reader_of(op.key);
+        if (get_u8(&key) == 0 && get_u8(&key) == 'a' && !replica_set_find(set, get_u64be(&key)))
+            return true;
+    }
+    return false;
+}
+
 /* Of the turn's batch, what comes next. */
 static enum status write_portion(struct replica_set *set, struct error *error) {
     struct slice all = write_batch_encoded(set->batch);
-    if (set->batch->count <= set->options.writes_per_turn) {
+    if (set->batch->count <= set->options.writes_per_turn ||
+        (set->written_bytes == 0 && batch_creates_group(set))) {
         TRY(engine_write(set->options.engine, set->batch, error));
         set->written_bytes = all.len;
         return STATUS_OK;
