@@ -46,6 +46,8 @@ PART ?=#                 of `make exam`: 1 to 4; of `make check`: lint, transcri
 PROOFS ?=#               of how many exercises `make check` proves the steps: all
 MUTANTS ?=#              how many mutants and alternates it judges: 24, or all
 SAMPLE ?=#               the number that picks these; by default the day of the last commit
+STAGE ?=#                of the project: 1 to 7
+SRC ?=#                  of the project: a folder other than exercises/project/src, or "reference"
 STACK ?=#                1: `make grade` on your own lower chapters
 TRACE ?=#                1: `make debug` prints calls, arguments, answers and state instead of a prompt
 MINE ?=#                 1: `make node`, `make run` with your functions that passed; 1/3: in one node of three
@@ -102,7 +104,8 @@ DEPS_FILES  := $(wildcard lib/deps chapters/*/deps final/deps tests/deps)
 # Goals that must work on a machine where nothing is installed yet, or leave nothing behind.
 # Those of the exercises call make for what they need.
 EXERCISES := start grade hint solution progress reset update debug mutants lessons new-chapter hunt timeline exam
-BARE := $(if $(MAKECMDGOALS),$(if $(filter-out clean uninstall help doctor site $(EXERCISES) $(if $(MINE),run node),$(MAKECMDGOALS)),,yes))
+PROJECT_GOALS := project project-run project-take
+BARE := $(if $(MAKECMDGOALS),$(if $(filter-out clean uninstall help doctor site $(EXERCISES) $(PROJECT_GOALS) $(if $(MINE),run node),$(MAKECMDGOALS)),,yes))
 TOOL  = CC="$(CC)" CAIRN_BUILD=$(B) python3 -B exercises/tool
 
 # $(call remember,file,text): the file holds the text; it is touched only when the text is new.
@@ -215,6 +218,7 @@ NEEDS.install  := $(NEEDS.run)
 NEEDS.package  := $(NEEDS.run)
 NEEDS.model    := nothing
 NEEDS.headers  := nothing
+NEEDS.project-objects := nothing
 NEEDED := $(if $(BARE),,$(foreach g,$(or $(MAKECMDGOALS),all),$(or $(NEEDS.$(g)),$(filter $(B)/%,$(g)),%)))
 needed  = $(filter $(NEEDED),$(B)/$(1))
 
@@ -260,6 +264,23 @@ suite_helpers = $(if $(filter live,$(1)),$(call object,final/live/browser/protob
                 $(if $(filter 04-raft%,$(1)),$(call object,chapters/06-simulation/src/shrink.c)) $(call object,$(filter-out tests/harness/harness.c $(wildcard tests/$(1)/test_*.c tests/$(1:/reference=)/test_*.c),$(sort $(wildcard tests/$(1)/*.c tests/$(1:/reference=)/*.c))))
 $(foreach t,$(SUITE_DIRS),$(foreach s,$(wildcard tests/$(t)/test_*.c),$(if $(call needed,$(s:.c=)),\
   $(eval $(call program,$(s:.c=),$(call object,$(s)) $(HARNESS_OBJ) $(call suite_helpers,$(t)) $(call suite_objects,$(t)),$(call suite_libs,$(t)))))))
+
+# The project: exercises/tool/project.py compiles the learner's files against lib/ alone, and links them with
+# one of these lists. The flags of the reference are for editors and linters.
+PROJECT        := exercises/project
+PROJECT_SIM    := chapters/06-simulation/src
+PROJECT_GRADER := $(call object,$(wildcard $(PROJECT)/grader/*.c $(PROJECT_SIM)/*.c)) $(OBJ.lib)
+PROJECT_NODE   := $(call object,$(PROJECT)/host/process.c) $(OBJ.lib)
+$(eval $(call compile_dir,$(PROJECT)/host,lib))
+$(eval $(call compile_dir,$(PROJECT)/grader,lib,-iquote $(PROJECT)/host -iquote $(PROJECT_SIM)))
+$(foreach d,$(wildcard $(PROJECT)/reference/[1-7]-*),\
+  $(eval $(call compile_dir,$(d),lib,-DSTAGE=7 $(addprefix -iquote ,$(PROJECT)/host $(wildcard $(PROJECT)/reference/[1-7]-*)))))
+COMPILE.$(PROJECT)/src := $(CC) $(BASE) -Og -Wall -Wextra -Wno-unused-parameter -Werror=implicit-function-declaration \
+  -Werror=return-type -Werror=incompatible-pointer-types -Werror=int-conversion -iquote $(PROJECT)/host $(QUOTE.lib) $(PKG_CFLAGS.lib)
+$(call remember,$(B)/lists/project/compile,$(COMPILE.$(PROJECT)/src))
+$(call remember,$(B)/lists/project/grader,$(PROJECT_GRADER) $(PKG_LIBS.lib))
+$(call remember,$(B)/lists/project/node,$(PROJECT_NODE) $(PKG_LIBS.lib))
+OBJECTS += $(if $(filter project-objects,$(MAKECMDGOALS)),$(PROJECT_GRADER) $(PROJECT_NODE))
 
 # The empty rule keeps make from searching for a way to make each of them.
 INCLUDES := $(wildcard $(patsubst %.o,%.d,$(sort $(OBJECTS) $(filter %.o,$(MAKECMDGOALS)))))
@@ -312,7 +333,7 @@ $(call remember,$(B)/lists/learner,$(LEARNER))
 LEARNERS   := $(wildcard exercises/*/src/*.c exercises/*/hunt/*.c)
 path        = $(subst /, ,$(1))
 flags_of    = $(or $(COMPILE.$(call folders,$(1))),$(COMPILE.$(word 1,$(path))/$(word 2,$(path))),$(COMPILE.$(word 1,$(path))))
-command_of  = $(if $(filter exercises/%,$(1)),\
+command_of  = $(if $(filter-out $(PROJECT)/%,$(filter exercises/%,$(1))),\
   $(filter-out -Werror,$(COMPILE.$(patsubst chapters/final,final,$(if $(filter test_%,$(notdir $(1))),tests,chapters)/$(patsubst exam,$(TOP),$(word 2,$(path)))))) $(LEARNER) -c $(1),\
   $(flags_of) -c -o $(call object,$(1)) $(1))
 entry       = {"directory":"$(CURDIR)"$(comma)"file":"$(1)"$(comma)"command":"$(strip $(command_of))"}
@@ -373,7 +394,7 @@ picked_dirs    := $(if $(CH),$(filter $(CH) $(CH)-%,$(test_dirs)),$(test_dirs))
 picked_suites  := $(filter $(foreach d,$(picked_dirs) $(picked_dirs:%=%/reference) $(picked_dirs:%=%/model),$(patsubst %,$(B)/tests/$(d)/%,$(if $(SUITE),$(SUITE) test_$(SUITE),%))),$(SUITE_BINS))
 tested_dirs    := $(if $(SUITE),$(sort $(foreach s,$(picked_suites:$(B)/tests/%=%),$(firstword $(subst /, ,$(s))))),$(picked_dirs))
 picked_scripts := $(if $(SUITE),,$(wildcard $(patsubst %,tests/%/run,$(filter-out $(SKIP),$(picked_dirs)))))
-tested_programs := $(if $(filter lessons,$(tested_dirs)),$(SUITE_BINS)) $(sort $(foreach d,$(tested_dirs),$(filter $(UPTO.$(d):%=$(B)/%/node),$(NODE_BINS)))) $(if $(filter-out $(CHAPTERS) lib harness build lint exam exercises films site,$(tested_dirs)),programs)
+tested_programs := $(if $(filter lessons,$(tested_dirs)),$(SUITE_BINS)) $(sort $(foreach d,$(tested_dirs),$(filter $(UPTO.$(d):%=$(B)/%/node),$(NODE_BINS)))) $(if $(filter-out $(CHAPTERS) lib harness build lint exam exercises films project site,$(tested_dirs)),programs)
 
 # What only these scripts need. Where it cannot be installed they say so.
 picked_deps    := $(wildcard $(picked_scripts:%/run=%/deps))
@@ -460,12 +481,17 @@ site:
 $(EXERCISES):
 	@$(TOOL) $@ $(foreach word,CH STEP TEST APPLY STACK TRACE LESSON PAGE NAME AFRESH SEED STORY PART,$(if $($(word)),$(word)="$($(word))")) $(if $(filter timeline,$@),NODES=$(NODES)) $(if $(filter exam,$@),PORT=$(PORT))
 
+.PHONY: $(PROJECT_GOALS) project-objects
+project-objects: $(PROJECT_GRADER) $(PROJECT_NODE)
+$(PROJECT_GOALS):
+	@$(TOOL)/project.py $@ $(foreach word,STAGE SRC TEST SEED JSON PORT DIR,$(if $(filter command,$(origin $(word))),$(word)="$($(word))"))
+
 lint: $(foreach l,$(LAYERS),$(GEN_H.$(l))) $(B)/compile_commands.json
 	@CC="$(CC)" sh tests/lint/deps.sh install tests/lint/deps
 	@$(LINT_ENV) python3 tests/lint/lint.py
 
 # FILES="a.c b.h": only those.
-FILES ?= $(wildcard lib/*.[ch] chapters/*/*.[ch] chapters/*/*/*.[ch] final/*/*.[ch] final/*/*/*.[ch] tests/*/*.[ch] tests/*/reference/*.[ch] tests/*/model/*.[ch])
+FILES ?= $(wildcard lib/*.[ch] $(PROJECT)/host/*.[ch] $(PROJECT)/grader/*.[ch] $(PROJECT)/reference/*/*.[ch] chapters/*/*.[ch] chapters/*/*/*.[ch] final/*/*.[ch] final/*/*/*.[ch] tests/*/*.[ch] tests/*/reference/*.[ch] tests/*/model/*.[ch])
 format:
 	@python3 tests/lint/wrap.py $(filter %.c %.h,$(FILES))
 	@$(if $(filter %.c %.h,$(FILES)),clang-format -i $(filter %.c %.h,$(FILES)))
@@ -529,6 +555,9 @@ help:
 	'make reset CH=01' 'begin an exercise anew (asks, and keeps what is there)' \
 	'make exam' 'the examination: log, Raft, ranges and transactions from their contracts (PART=2, SEED=7: only these)' \
 	'make run MINE=exam' 'the cluster on what has passed the examination' \
+	'make project STAGE=1' 'grade your own database, written from an empty file (TEST=, SEED=, JSON=1, SRC=folder or reference)' \
+	'make project-run STAGE=3' 'run it as real processes with a prompt (PORT=, DIR=, SRC=)' \
+	'make project-take STAGE=2' 'continue from the reference as of that stage; your files are kept' \
 	'make mutants' 'do the tests catch the bugs of exercises/*/mutants? (CH=01; NAME=torn: only these; AFRESH=1: all again)' \
 	'make new-chapter' 'a chapter to begin from (CH=15 NAME=tally), see exercises/AUTHORING.md' \
 	'make lessons CH=01' 'fill in the excerpts, transcripts and tables of its pages (LESSON=2: of one; PAGE=README.md)' \

@@ -206,6 +206,9 @@ class Book:
     def navigation(self):
         guides = [{title_of(page): page} for page in ("chapters/README.md", "exercises/README.md")]
         nav = [{"Start here": "README.md"}, *guides, *(self.chapter(name) for name in self.chapters())]
+        project = sorted((page for page in self.pages if page.startswith("exercises/project/")),
+                         key=lambda page: (not page.endswith("README.md"), not page.endswith("PROTOCOL.md"), page))
+        nav.append({"Your own database": [{title_of(page): page} for page in project]})
         manual = {"Manual": [{title_of(page): page} for page in self.manual()]}
         listed = json.dumps([nav, manual])
         rest = [page for page in self.pages if json.dumps(page) not in listed]

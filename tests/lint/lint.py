@@ -29,7 +29,10 @@ CHAPTERS = sorted(os.path.basename(path) for path in glob.glob("chapters/[0-9][0
 FOLDERS = {layer: layout.folders(layer) for layer in layout.layers()}
 CODE_DIRS = [*(folder for folders in FOLDERS.values() for folder in folders),
              *sorted(path for path in glob.glob("tests/*") + glob.glob("tests/*/reference") + glob.glob("tests/*/model") if os.path.isdir(path))]
-SOURCES = sorted(path for d in CODE_DIRS for path in glob.glob(d + "/*.[ch]"))
+# The project is a separate program: its headers may have the names of a chapter's.
+PROJECT_REFERENCE = sorted(glob.glob("exercises/project/reference/[1-7]-*"))
+PROJECT_DIRS = ["exercises/project/host", "exercises/project/grader", *PROJECT_REFERENCE]
+SOURCES = sorted(path for d in CODE_DIRS + PROJECT_DIRS for path in glob.glob(d + "/*.[ch]"))
 ONLY = os.environ.get("LINT_FILES", "").split()
 LOOKED_AT = [path for path in SOURCES if not ONLY or path in ONLY]
 
@@ -83,6 +86,10 @@ def visible_layers(path):
     chapters = [f"chapters/{name}" for name in CHAPTERS]
     if directory == "lib":
         return ["lib"]
+    if directory in PROJECT_REFERENCE:
+        return ["lib", "exercises/project/host", *PROJECT_REFERENCE]
+    if directory in PROJECT_DIRS:
+        return ["lib", "exercises/project/host", directory, "chapters/06-simulation"]
     if directory in chapters:
         return ["lib", *chapters[:chapters.index(directory) + 1]]
     beside = ["final"] if directory.startswith("final") else \
@@ -118,6 +125,8 @@ def check_layers():
                     error(path, number, f'{name} is ours: include it with "..."')
             elif base != name:
                 error(path, number, f'"{name}": include by plain name, "{base}"')
+            elif any(name in headers_of(d) for d in visible if d in PROJECT_DIRS):
+                continue
             elif name not in home:
                 error(path, number, f'"{name}" is no header of this tree')
             elif home[name] not in visible:
@@ -222,7 +231,7 @@ def texts():
     """All that somebody reads; the trees that tests make up, and learners' files, are their own."""
     for folder, folders, files in os.walk("."):
         folders[:] = [name for name in folders if not name.startswith(".") and not re.fullmatch(
-            r"\./(build|data|tests/build|exercises/[^/]+/(src|hunt))", f"{folder}/{name}")]
+            r"\./(build|data|tests/build|exercises/[^/]+/(src|hunt|saved))", f"{folder}/{name}")]
         yield from (path for path in (os.path.relpath(f"{folder}/{name}") for name in files)
                     if f"/{path}".endswith(OTHERS_READ) and (not ONLY or path in ONLY))
 

@@ -10,7 +10,7 @@ from difflib import SequenceMatcher
 
 EXEMPT = "tests/lint/exempt"
 ROOTS = ("chapters", "diagrams", "exercises", "final", "lib", "tests")
-LEARNER_FOLDER = re.compile(r"exercises/[^/]+/(src|hunt)(/|$)")
+LEARNER_FOLDER = re.compile(r"exercises/[^/]+/(src|hunt|saved)(/|$)")
 
 
 def is_python(path: str) -> bool:

@@ -89,6 +89,9 @@ void sim_copy_directory(struct sim *sim, uint64_t from, const char *from_path, u
 void sim_cut(struct sim *sim, uint64_t a, uint64_t b, bool cut);
 /* Ends all cuts. */
 void sim_heal(struct sim *sim);
+/* Models TCP's retransmission: connections with unacknowledged data for an earlier boot of this
+ * machine are reset. Without it, a sender whose window is full never notices the restart. */
+void sim_retransmit_to(struct sim *sim, uint64_t machine);
 /* Moves the machine's wall clock. */
 void sim_set_wall_offset(struct sim *sim, uint64_t machine, int64_t offset_ns);
 /* An overloaded machine: each byte that it reads from the network keeps it busy for so long, so

@@ -171,6 +171,16 @@ void sim_net_drop_held(struct sim *sim) {
     sim->held_tail = &sim->held;
 }
 
+void sim_retransmit_to(struct sim *sim, uint64_t machine) {
+    for (uint64_t id = 1; id <= sim->machine_count; id++) {
+        for (struct sim_stream *each = sim->machines[id]->streams; each; each = each->next) {
+            const struct sim_end *peer = &each->connection->ends[1 - each->side];
+            if (peer->machine == sim->machines[machine] && !peer->stream && peer->in_network > 0)
+                send_segment(each->connection, 1 - each->side, DATA, SLICE_EMPTY);
+        }
+    }
+}
+
 static void visit_segment(const struct sim_segment *segment, uint64_t arrives_ns,
                           void (*visit)(void *arg, const struct sim_message *message), void *arg) {
     const struct sim_end *ends = segment->connection->ends;

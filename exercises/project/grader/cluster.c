@@ -1,0 +1,204 @@
+/* cluster.c - the learner's nodes on simulated machines, and the faults that strike them. */
+#include "grader.h"
+
+enum power { POWER_ON, POWER_CUT_PENDING, POWER_OFF };
+
+struct machine {
+    struct node_config config;
+    enum power power;
+    uint64_t cut_at; /* the disk operation that a pending power cut interrupts */
+};
+
+static struct {
+    struct sim *sim;
+    uint64_t seed, client_machine, changed_ms;
+    unsigned size;
+    struct machine machines[PROJECT_NODES_MAX + 1];
+    char *last_error; /* logged by any node */
+} cluster;
+
+unsigned cluster_size(void) { return cluster.size; }
+uint64_t cluster_seed(void) { return cluster.seed; }
+uint64_t cluster_now_ms(void) { return sim_now_ns(cluster.sim) / NS_PER_MS; }
+uint64_t cluster_changed_ms(void) { return cluster.changed_ms; }
+bool cluster_is_up(unsigned node) { return sim_is_up(cluster.sim, node); }
+struct env *cluster_client_env(void) {
+    return sim_env(cluster.sim, cluster.client_machine);
+}
+
+const struct node_address *cluster_address(unsigned node) {
+    return &cluster.machines[1].config.nodes[node];
+}
+
+unsigned cluster_random(unsigned low, unsigned high) {
+    return (unsigned)prng_between(sim_prng(cluster.sim), low, high);
+}
+
+static void record_fault(const char *kind, unsigned node, const char *text) {
+    cluster.changed_ms = cluster_now_ms();
+    trace_event(kind, node, "", text);
+}
+
+static void on_log(void *arg, struct slice line) {
+    (void)arg;
+    char *text = mem_printf("%.*s", (int)line.len - 1, (const char *)line.data);
+    const char *message = text + strcspn(text, " ") + 1; /* after the timestamp */
+    trace_event("log", 0, "", message);
+    if (strncmp(message, "error", 5) == 0) cluster.last_error = mem_strdup(message);
+    mem_free(text);
+}
+
+static bool cut_has_struck(unsigned node) {
+    const struct machine *machine = &cluster.machines[node];
+    struct env *env = sim_env(cluster.sim, node);
+    return machine->power == POWER_CUT_PENDING && env &&
+           env_fault_operations(env) > machine->cut_at;
+}
+
+static void *on_start(struct env *env, const void *options, struct error *error) {
+    const struct node_config *config = options;
+    struct machine *machine = &cluster.machines[config->id];
+    enum status status = env_dir_create(env, config->dir, error);
+    if (machine->power == POWER_CUT_PENDING)
+        env_fault_arm(env, FAULT_CRASH, machine->cut_at);
+    else
+        machine->power = POWER_ON;
+    if (status == STATUS_OK) status = node_start(env, config, error);
+    if (status != STATUS_OK)
+        env_fatal(env, "node_start returned %s: %s", status_name(status), error->message);
+    return machine;
+}
+
+/* A node that meets a pending power cut sees an I/O error and calls env_fatal. The simulator treats
+ * that as the end of a process, so the unsynced data is torn here. */
+static void on_exit_or_crash(void *arg) {
+    struct machine *machine = arg;
+    unsigned node = machine->config.id;
+    if (machine->power == POWER_OFF) return;
+    if (!cut_has_struck(node))
+        grader_fail(
+            "",
+            "Clients lost node %u, which stopped although its disk was working. Last logged: %s",
+            node, cluster.last_error ? cluster.last_error : "no error");
+    env_fault_power_loss(sim_env(cluster.sim, node), LOSE_SOME);
+    machine->power = POWER_OFF;
+    record_fault("crash", node, mem_printf("node %u loses power during a disk operation", node));
+}
+
+void cluster_create(unsigned node_count, uint64_t seed) {
+    static const struct node_ops ops = {on_start, on_exit_or_crash, on_exit_or_crash};
+    struct sim_options options = {.seed = seed,
+                                  .latency_max_ns = (seed % 2 ? 1 : 5) * NS_PER_MS,
+                                  .log = {.level = LOG_DEBUG, .write = on_log}};
+    struct node_config config = {
+        .node_count = node_count, .group_size = node_count == 1 ? 1 : 3, .dir = "data"};
+    cluster.sim = sim_new(&options);
+    cluster.seed = seed;
+    cluster.size = node_count;
+    for (unsigned node = 1; node <= node_count; node++) {
+        sim_add(cluster.sim, &ops, &cluster.machines[node].config);
+        config.nodes[node] = (struct node_address){sim_address(cluster.sim, node), 7000, 7001};
+    }
+    for (config.id = 1; config.id <= node_count; config.id++)
+        cluster.machines[config.id].config = config;
+    cluster.client_machine = sim_add(cluster.sim, NULL, NULL);
+    cluster_start_all();
+}
+
+void cluster_start(unsigned node) {
+    struct error error = {0};
+    /* A start fails only by a pending power cut; on_exit_or_crash reports any other cause. */
+    while (!cluster_is_up(node)) {
+        record_fault("start", node, mem_printf("node %u starts", node));
+        if (sim_start(cluster.sim, node, &error) == STATUS_OK) sim_retransmit_to(cluster.sim, node);
+    }
+}
+
+void cluster_start_all(void) {
+    for (unsigned node = 1; node <= cluster.size; node++)
+        cluster_start(node);
+}
+
+void cluster_crash(unsigned node) {
+    if (!cluster_is_up(node)) return;
+    const char *when = cut_has_struck(node) ? " during a disk operation" : "";
+    cluster.machines[node].power = POWER_OFF;
+    record_fault("crash", node, mem_printf("node %u loses power%s", node, when));
+    sim_crash(cluster.sim, node, cluster_random(0, 2) ? LOSE_SOME : LOSE_ALL_UNSYNCED);
+}
+
+void cluster_crash_all(void) {
+    for (unsigned node = 1; node <= cluster.size; node++)
+        cluster_crash(node);
+}
+
+void cluster_crash_after(unsigned node, unsigned operations) {
+    struct machine *machine = &cluster.machines[node];
+    machine->power = POWER_CUT_PENDING;
+    machine->cut_at = operations;
+    if (!cluster_is_up(node)) return;
+    struct env *env = sim_env(cluster.sim, node);
+    machine->cut_at += env_fault_operations(env);
+    env_fault_arm(env, FAULT_CRASH, machine->cut_at);
+}
+
+struct condition {
+    bool (*done)(void *arg);
+    void *arg;
+};
+
+static bool after_event(void *arg) {
+    const struct condition *condition = arg;
+    for (unsigned node = 1; node <= cluster.size; node++)
+        if (cut_has_struck(node)) cluster_crash(node);
+    return condition->done && condition->done(condition->arg);
+}
+
+bool cluster_run_until(bool (*done)(void *arg), void *arg, uint64_t limit_ns) {
+    return sim_run_until(cluster.sim, after_event, &(struct condition){done, arg}, limit_ns);
+}
+
+void cluster_cut(unsigned a, unsigned b) {
+    record_fault("cut", a, mem_printf("the link between node %u and node %u is cut", a, b));
+    sim_cut(cluster.sim, a, b, true);
+}
+
+void cluster_isolate(unsigned node) {
+    record_fault("cut", node, mem_printf("node %u is cut off from the other nodes", node));
+    for (unsigned other = 1; other <= cluster.size; other++)
+        if (other != node) sim_cut(cluster.sim, node, other, true);
+}
+
+void cluster_heal(void) {
+    record_fault("heal", 0, "all links work");
+    sim_heal(cluster.sim);
+}
+
+struct disk_usage {
+    struct env *env;
+    const char *dir;
+    uint64_t bytes;
+};
+
+static void add_entry_size(void *arg, const char *name) {
+    struct disk_usage *parent = arg;
+    const char *path = parent->dir ? mem_printf("%s/%s", parent->dir, name) : name;
+    struct disk_usage entry = {parent->env, path, 0};
+    struct error error;
+    struct file *file;
+    enum status status = env_file_open(entry.env, path, FILE_READ, &file, &error);
+    if (status == STATUS_OK) {
+        status = file_size(file, &entry.bytes, &error);
+        file_close(file);
+    } else {
+        status = env_dir_list(entry.env, path, add_entry_size, &entry, &error);
+    }
+    if (status != STATUS_OK) grader_fail("", "Cannot measure %s: %s", path, error.message);
+    parent->bytes += entry.bytes;
+}
+
+uint64_t cluster_disk_bytes(unsigned node) {
+    struct disk_usage usage = {.env = sim_env(cluster.sim, node)};
+    add_entry_size(&usage, cluster.machines[node].config.dir);
+    return usage.bytes;
+}

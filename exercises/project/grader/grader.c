@@ -1,0 +1,78 @@
+/* grader.c - runs one scenario and writes its trace, which exercises/tool/project_grade.py reads.
+ * A line of the trace has five fields separated by tabs: kind, milliseconds, node, topic, text. */
+#include "grader.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+enum { WORD_SHOWN_MAX = 32, QUOTE_MAX = 400 };
+
+static const struct scenario *const stages[] = {wal_scenarios, rpc_scenarios, raft_scenarios,
+                                                persistence_scenarios, sharding_scenarios};
+static FILE *trace;
+
+void trace_event(const char *kind, unsigned node, const char *topic, const char *text) {
+    fprintf(trace, "%s\t%" PRIu64 "\t%u\t%s\t", kind, cluster_now_ms(), node, topic);
+    for (; *text; text++)
+        fputc(*text == '\n' ? '\v' : *text, trace);
+    fputc('\n', trace);
+    /* The code under test may crash at any moment. */
+    fflush(trace);
+}
+
+void grader_fail(const char *topic, const char *format, ...) {
+    char text[4096];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(text, sizeof(text), format, arguments);
+    va_end(arguments);
+    trace_event("failed", 0, topic, text);
+    fflush(stdout);
+    _Exit(1);
+}
+
+const char *grader_quote(const char *text) {
+    if (!text) return "no reply";
+    struct buf out = BUF_INIT;
+    buf_append_byte(&out, '"');
+    while (*text && out.len < QUOTE_MAX) {
+        char shown[4 * WORD_SHOWN_MAX + 8];
+        size_t len = *text == ' ' ? 1 : strcspn(text, " ");
+        bool shorten = len > WORD_SHOWN_MAX;
+        buf_append_string(&out,
+                          slice_print(slice_of(text, shorten ? 10 : len), shown, sizeof(shown)));
+        if (shorten) buf_printf(&out, "...[%zu bytes]", len);
+        text += len;
+    }
+    buf_append_string(&out, *text ? "...\"" : "\"");
+    buf_append_byte(&out, 0);
+    return (const char *)out.data;
+}
+
+static int run(const struct scenario *scenario, const char *seed, const char *trace_path) {
+    trace = trace_path ? fopen(trace_path, "w") : stdout;
+    if (!trace) {
+        perror(trace_path);
+        return 2;
+    }
+    cluster_create(scenario->node_count, strtoull(seed, NULL, 10));
+    scenario->run();
+    trace_event("passed", 0, "", scenario->requirement);
+    fflush(stdout);
+    /* Skips the leak check of a sanitizer: crashed nodes are never freed. */
+    _Exit(0);
+}
+
+int main(int argc, char **argv) {
+    for (size_t i = 0; i < ARRAY_LEN(stages); i++) {
+        for (const struct scenario *each = stages[i]; each->name; each++) {
+            if (argc == 1)
+                printf("%zu\t%s\t%u\t%u\t%s\n", i + 1, each->name, each->node_count, each->seeds,
+                       each->requirement);
+            else if (argc >= 3 && strcmp(argv[1], each->name) == 0)
+                return run(each, argv[2], argv[3]);
+        }
+    }
+    if (argc > 1) fprintf(stderr, "usage: %s [SCENARIO SEED [TRACE_FILE]]\n", argv[0]);
+    return argc > 1 ? 2 : 0;
+}

@@ -1,0 +1,127 @@
+/* grader.h - what scenarios use: a simulated cluster, clients of the text protocol, and a trace.
+ *
+ * One process runs one scenario with one seed and exits at the first failure, so nothing is freed.
+ * Scenarios see only replies and the size of the data directories. A scenario runs on the main
+ * stack and injects the faults; its workers are coroutines on the clients' machine. */
+#ifndef PROJECT_GRADER_H
+#define PROJECT_GRADER_H
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "env_sim.h"
+#include "mem.h"
+#include "project.h"
+
+/* Simulated time. PROTOCOL.md promises these to the learner. */
+enum { REPLY_TIMEOUT_MS = 2000, PROGRESS_TIMEOUT_MS = 30000 };
+
+struct scenario {
+    const char *name; /* NULL ends a list */
+    unsigned node_count;
+    unsigned seeds; /* how many are run by default */
+    void (*run)(void);
+    const char *requirement;
+};
+
+extern const struct scenario wal_scenarios[], rpc_scenarios[], raft_scenarios[],
+    persistence_scenarios[], sharding_scenarios[], transaction_scenarios[], sql_scenarios[];
+
+/* grader.c */
+
+/* Records an event. The report of a failure shows the faults and the events with the same topic,
+ * which is usually a key. The topic "" selects all events. */
+void trace_event(const char *kind, unsigned node, const char *topic, const char *text);
+_Noreturn void grader_fail(const char *topic, const char *format, ...) PRINTF_LIKE(2, 3);
+/* Quotes a request or reply for a message, shortening long words. NULL is "no reply". */
+const char *grader_quote(const char *text);
+
+/* cluster.c */
+
+void cluster_create(unsigned node_count, uint64_t seed);
+unsigned cluster_size(void);
+uint64_t cluster_seed(void);
+uint64_t cluster_now_ms(void);
+/* The time of the last fault or repair. */
+uint64_t cluster_changed_ms(void);
+/* Uniform, with both bounds included. */
+unsigned cluster_random(unsigned low, unsigned high);
+bool cluster_is_up(unsigned node);
+struct env *cluster_client_env(void);
+const struct node_address *cluster_address(unsigned node);
+uint64_t cluster_disk_bytes(unsigned node);
+
+/* The rest of this group is for the main stack only. `done` may be NULL. */
+bool cluster_run_until(bool (*done)(void *arg), void *arg, uint64_t limit_ns);
+void cluster_start(unsigned node);
+void cluster_start_all(void);
+void cluster_crash(unsigned node);
+void cluster_crash_all(void);
+/* Cuts the power after so many more disk operations. A stopped node counts from its next start. */
+void cluster_crash_after(unsigned node, unsigned operations);
+void cluster_cut(unsigned a, unsigned b);
+/* Cuts the links to all other nodes. Clients still reach the node. */
+void cluster_isolate(unsigned node);
+void cluster_heal(void);
+
+/* client.c: these work on the main stack and in workers. */
+
+struct client {
+    unsigned id, node;
+    unsigned sequence; /* of its last ONCE */
+    unsigned timeout_ms;
+    const char *topic; /* of its next requests */
+    struct stream *stream;
+    struct buf input;
+    struct co *waiting;
+};
+
+/* Connects at the first request. */
+struct client *client_new(unsigned node);
+/* Drops the connection; the next request goes to `node`. */
+void client_reconnect(struct client *client, unsigned node);
+void client_send(struct client *client, const char *bytes);
+/* The next reply, or NULL after a timeout or a broken connection. `request` is for the trace. */
+const char *client_receive(struct client *client, const char *request);
+/* Sends one request, once. */
+const char *client_ask(struct client *client, const char *request);
+/* Tries one node after another until the outcome is known; fails if there is no progress. */
+const char *client_retry(struct client *client, const char *request);
+/* The request with the client's next ONCE prefix. */
+const char *client_once(struct client *client, const char *request);
+/* Fails unless the reply is as expected. The next two combine it with client_ask and
+ * client_retry. */
+void client_check(struct client *client, const char *request, const char *reply,
+                  const char *expected);
+void client_expect(struct client *client, const char *request, const char *expected);
+void client_expect_retrying(struct client *client, const char *request, const char *expected);
+/* A new client, connected to a node that has answered a read. */
+struct client *client_when_ready(void);
+void client_sleep(unsigned ms);
+
+/* Exact comparison, except that ERROR, UNAVAILABLE and ABORTED may be followed by a message. */
+bool reply_matches(const char *reply, const char *expected);
+/* No reply, or UNAVAILABLE. */
+bool reply_is_unknown(const char *reply);
+/* A value that no earlier call returned, padded with random letters to `len` bytes. */
+const char *grader_unique_value(unsigned len);
+
+/* Starts a worker with its own client, which calls `step` once and then until workers_stop. */
+void workers_add(unsigned node, void (*step)(struct client *client, void *arg), void *arg);
+/* Waits until every worker has finished its current step. */
+void workers_stop(void);
+
+/* workload.c: concurrent reads, writes and counters, checked for linearizability. */
+
+void workload_start(void);
+/* Waits until a new write has been acknowledged. */
+void workload_await_progress(void);
+/* Stops the workers and reads every key once more. */
+void workload_finish(void);
+
+/* Scenarios that later stages repeat. */
+
+void scenario_power_cuts(unsigned rounds);
+void scenario_restarts(void);
+
+#endif

@@ -1,0 +1,101 @@
+/* stage_persistence.c - stage 4: restarts, log compaction and catching up from a snapshot. */
+#include "grader.h"
+
+enum { DISK_BYTES_MAX = 1024 * 1024, KEYS = 20, WRITES = 1500 };
+
+void scenario_restarts(void) {
+    workload_start();
+    for (unsigned round = 0; round < 16; round++) {
+        unsigned node = cluster_random(1, cluster_size());
+        if (cluster_random(0, 1)) cluster_isolate(cluster_random(1, cluster_size()));
+        cluster_crash_after(node, cluster_random(0, 60));
+        client_sleep(cluster_random(50, 1500));
+        cluster_crash(node);
+        if (cluster_random(0, 1)) cluster_crash_all();
+        cluster_heal();
+        /* Any majority must have every acknowledged write. */
+        unsigned late = cluster_random(1, cluster_size());
+        for (node = 1; node <= cluster_size(); node++)
+            if (node != late) cluster_start(node);
+        workload_await_progress();
+        cluster_start(late);
+        client_sleep(cluster_random(0, 1000));
+    }
+    workload_finish();
+}
+
+static void put(struct client *client, const char *key, const char *value) {
+    client->topic = key;
+    client_expect_retrying(client, client_once(client, mem_printf("PUT %s %s", key, value)), "OK");
+}
+
+static void overwrite_keys(struct client *client, const char **values) {
+    for (unsigned i = 0; i < WRITES; i++) {
+        /* Half of the keys are written only early on, so that only a snapshot has them. */
+        unsigned key = i < KEYS ? i : i % (KEYS / 2);
+        values[key] = grader_unique_value(PROJECT_VALUE_MAX);
+        put(client, mem_printf("k%u", key), values[key]);
+        for (unsigned node = 1; node <= cluster_size(); node++) {
+            uint64_t bytes = cluster_is_up(node) ? cluster_disk_bytes(node) : 0;
+            if (bytes > DISK_BYTES_MAX)
+                grader_fail(client->topic,
+                            "Client %u has made %u writes to %d keys, which hold 40 kB. The files "
+                            "of node %u take %" PRIu64 " bytes; the limit is 1 MiB.",
+                            client->id, i + 1, KEYS, node, bytes);
+        }
+    }
+}
+
+static void verify_state(struct client *client, const char **values) {
+    for (unsigned key = 0; key < KEYS; key++) {
+        client->topic = mem_printf("k%u", key);
+        client_expect_retrying(client, mem_printf("GET k%u", key),
+                               mem_printf("VALUE %s", values[key]));
+    }
+    client->topic = "deleted";
+    client_expect_retrying(client, "GET deleted", "NONE");
+    client->topic = "n";
+    client_expect_retrying(client, "ONCE early 1 ADD n 1", "VALUE 1");
+    client_expect_retrying(client, "GET n", "VALUE 1");
+}
+
+static void snapshots(void) {
+    const char *values[KEYS];
+    unsigned behind = (unsigned)(cluster_seed() % 3) + 1, second = behind % 3 + 1,
+             third = second % 3 + 1;
+    struct client *client = client_when_ready();
+    put(client, "deleted", "old");
+    client_sleep(1000);
+    if (cluster_seed() % 2)
+        cluster_crash(behind);
+    else
+        cluster_isolate(behind);
+    client_expect_retrying(client, client_once(client, "DEL deleted"), "OK");
+    client->topic = "n";
+    client_expect_retrying(client, "ONCE early 1 ADD n 1", "VALUE 1");
+    overwrite_keys(client, values);
+
+    /* The next write needs the node that is behind. Afterwards only that node can be elected. */
+    cluster_crash(second);
+    cluster_heal();
+    cluster_start(behind);
+    put(client, "marker", "1");
+    cluster_crash(third);
+    cluster_start(second);
+    verify_state(client, values);
+
+    cluster_crash_all();
+    cluster_start_all();
+    verify_state(client, values);
+}
+
+/* In a group of one, no other replica can hide the loss of a file. */
+static void compaction_cuts(void) { scenario_power_cuts(400); }
+
+const struct scenario persistence_scenarios[] = {
+    {"restarts", 3, 12, scenario_restarts,
+     "the history stays linearizable when any or all nodes restart"},
+    {"snapshots", 3, 4, snapshots,
+     "files stay below 1 MiB, and a node that is far behind catches up"},
+    {"compaction-cuts", 1, 4, compaction_cuts, "a power cut during log compaction loses nothing"},
+    {0}};

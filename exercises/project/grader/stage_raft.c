@@ -1,0 +1,53 @@
+/* stage_raft.c - stage 3: three nodes and partitions. No node restarts. */
+#include "grader.h"
+
+static void agreement(void) {
+    workload_start();
+    client_sleep(3000);
+    workload_finish();
+}
+
+/* Consecutive seeds stop different nodes. */
+static void failover(void) {
+    workload_start();
+    client_sleep(cluster_random(500, 1500));
+    cluster_crash((unsigned)(cluster_seed() % 3) + 1);
+    workload_await_progress();
+    client_sleep(1000);
+    workload_finish();
+}
+
+/* The next node is often isolated at once, so that the majority depends on one that is behind. */
+static void partitions(void) {
+    workload_start();
+    for (unsigned round = 0; round < 9; round++) {
+        cluster_isolate(round < 3 ? round + 1 : cluster_random(1, 3));
+        workload_await_progress();
+        client_sleep(cluster_random(500, 3000));
+        cluster_heal();
+        if (cluster_random(0, 1)) client_sleep(cluster_random(0, 1500));
+    }
+    workload_finish();
+}
+
+static void flapping(void) {
+    workload_start();
+    for (unsigned round = 1; round <= 60; round++) {
+        unsigned node = cluster_random(1, 3), shape = cluster_random(0, 3);
+        if (shape != 0) cluster_isolate(node);
+        if (shape <= 1) cluster_cut(node % 3 + 1, (node + 1) % 3 + 1);
+        client_sleep(cluster_random(20, 1500));
+        cluster_heal();
+        client_sleep(cluster_random(0, cluster_random(0, 1) ? 10 : 500));
+        if (round % 10 == 0) workload_await_progress();
+    }
+    workload_finish();
+}
+
+const struct scenario raft_scenarios[] = {
+    {"agreement", 3, 2, agreement, "three nodes behave like one"},
+    {"failover", 3, 9, failover, "any two nodes keep serving when the third is lost"},
+    {"partitions", 3, 8, partitions,
+     "the majority serves, and an isolated node gives no wrong reply"},
+    {"flapping", 3, 16, flapping, "the history stays linearizable while links fail and recover"},
+    {0}};

@@ -1,0 +1,126 @@
+/* stage_sharding.c - stage 5: three groups. The placement of a key is inferred from the outage that
+ * makes it unavailable, so hashing and ranges both pass. */
+#include "grader.h"
+
+enum { GROUPS = 3, GROUP_SIZE = 3, KEYS = 78 };
+
+struct key {
+    const char *name;
+    unsigned outages; /* during which it was unavailable */
+    bool served;      /* in the current outage */
+};
+
+static void create_keys(struct key *keys) {
+    struct client *client = client_when_ready();
+    for (unsigned i = 0; i < KEYS; i++) {
+        const char *name = client->topic =
+            mem_printf("%c%u-%u", (char)('a' + i % 26), i, cluster_random(0, 9999));
+        keys[i] = (struct key){.name = name};
+        client_reconnect(client, i % cluster_size() + 1);
+        client_expect_retrying(client, client_once(client, mem_printf("PUT %s 7", name)), "OK");
+    }
+}
+
+/* Retries on the client's node only. */
+static const char *ask_patiently(struct client *client, const char *request) {
+    uint64_t deadline_ms = cluster_now_ms() + PROGRESS_TIMEOUT_MS;
+    for (;;) {
+        const char *reply = client_ask(client, request);
+        if (!reply_is_unknown(reply) || cluster_now_ms() > deadline_ms) return reply;
+        client_sleep(200);
+    }
+}
+
+static void routing(void) {
+    struct key keys[KEYS];
+    create_keys(keys);
+    for (unsigned node = 1; node <= cluster_size(); node++) {
+        struct client *client = client_new(node);
+        for (unsigned i = 0; i < KEYS; i++) {
+            const char *request = mem_printf("GET %s", keys[i].name);
+            client->topic = keys[i].name;
+            client_check(client, request, ask_patiently(client, request), "VALUE 7");
+        }
+    }
+}
+
+/* Adding 0 is a write whose reply shows the value, and which does no harm if it arrives late. */
+static void probe_step(struct client *client, void *arg) {
+    struct key *key = arg;
+    const char *request = client_once(client, mem_printf("ADD %s 0", key->name));
+    client->topic = key->name;
+    const char *reply = ask_patiently(client, request);
+    key->served = !reply_is_unknown(reply);
+    if (key->served)
+        client_check(client, request, reply, "VALUE 7");
+    else if (++key->outages > 1)
+        grader_fail(key->name,
+                    "Client %u got %s for key %s, which was also unavailable while a different "
+                    "group was down. A key may depend on one group only.",
+                    client->id, grader_quote(reply), key->name);
+}
+
+static void group_loss(void) {
+    struct key keys[KEYS];
+    create_keys(keys);
+    for (unsigned group = 0; group < GROUPS; group++) {
+        unsigned first = group * GROUP_SIZE + 1, last = first + GROUP_SIZE - 1, served = 0;
+        for (unsigned node = first; node <= last; node++)
+            cluster_crash(node);
+        for (unsigned i = 0; i < KEYS; i++)
+            workers_add((last + i % (cluster_size() - GROUP_SIZE)) % cluster_size() + 1, probe_step,
+                        &keys[i]);
+        workers_stop();
+        for (unsigned i = 0; i < KEYS; i++)
+            served += keys[i].served;
+        if (served < KEYS / 3 || served == KEYS)
+            grader_fail("",
+                        "Clients could write %u of %d keys while nodes %u to %u were down. Each "
+                        "group must own some of the keys, and at most two thirds.",
+                        served, KEYS, first, last);
+        cluster_start_all();
+    }
+    struct client *client = client_new(1);
+    for (unsigned i = 0; i < KEYS; i++) {
+        client->topic = keys[i].name;
+        client_expect_retrying(client, mem_printf("GET %s", keys[i].name), "VALUE 7");
+    }
+}
+
+/* Each key gets one ADD without ONCE, so its value can never exceed 1. */
+static void plain_add_step(struct client *client, void *arg) {
+    unsigned *count = arg, number = (*count)++;
+    client->topic = mem_printf("%c%u", (char)('a' + number % 26), number);
+    const char *request = mem_printf("ADD %s 1", client->topic);
+    const char *reply = client_ask(client, request);
+    if (!reply_is_unknown(reply)) client_check(client, request, reply, "VALUE 1");
+    client_sleep(cluster_random(1, 200));
+}
+
+static void forwarding(void) {
+    unsigned count = 0;
+    struct client *client = client_when_ready();
+    for (unsigned node = 1; node <= cluster_size(); node++)
+        workers_add(node, plain_add_step, &count);
+    for (unsigned node = 1; node <= cluster_size(); node++) {
+        cluster_isolate(node);
+        client_sleep(cluster_random(500, 1800));
+        cluster_heal();
+        client_sleep(500);
+    }
+    workers_stop();
+    for (unsigned i = 0; i < count; i++) {
+        client->topic = mem_printf("%c%u", (char)('a' + i % 26), i);
+        const char *request = mem_printf("GET %s", client->topic);
+        const char *reply = client_retry(client, request);
+        if (!reply_matches(reply, "NONE")) client_check(client, request, reply, "VALUE 1");
+    }
+}
+
+const struct scenario sharding_scenarios[] = {
+    {"routing", 9, 1, routing, "every node serves every key"},
+    {"group-loss", 9, 2, group_loss, "the loss of a group affects only that group's keys"},
+    {"forwarding", 9, 2, forwarding, "a forwarded write without ONCE is applied at most once"},
+    {"shard-faults", 9, 4, scenario_restarts,
+     "every key stays linearizable through partitions and restarts"},
+    {0}};

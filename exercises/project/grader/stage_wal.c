@@ -1,0 +1,122 @@
+/* stage_wal.c - stage 1: one node, one client, and power cuts. */
+#include "grader.h"
+
+enum { KEYS = 12 };
+
+static void commands(void) {
+    static const char *const script[][2] = {{"PUT stone granite", "OK"},
+                                            {"GET stone", "VALUE granite"},
+                                            {"GET ston", "NONE"},
+                                            {"GET Stone", "NONE"},
+                                            {"PUT stone slate", "OK"},
+                                            {"PUT stones %s,\"=;", "OK"},
+                                            {"GET stone", "VALUE slate"},
+                                            {"DEL stone", "OK"},
+                                            {"GET stone", "NONE"},
+                                            {"DEL stone", "OK"},
+                                            {"FETCH stone", "ERROR"},
+                                            {"PUT stones", "ERROR"},
+                                            {"GET", "ERROR"},
+                                            {"PUT stones a b", "ERROR"},
+                                            {"", "ERROR"},
+                                            {"GET stones", "VALUE %s,\"=;"}};
+    struct client *client = client_when_ready();
+    for (size_t i = 0; i < ARRAY_LEN(script); i++)
+        client_expect(client, script[i][0], script[i][1]);
+    const char *key = grader_unique_value(PROJECT_KEY_MAX);
+    const char *value = grader_unique_value(PROJECT_VALUE_MAX);
+    client_expect(client, mem_printf("PUT %s %s", key, value), "OK");
+    client_expect(client, mem_printf("PUT %s %sx", key, value), "ERROR");
+    client_expect(client, mem_printf("PUT %sx 1", key), "ERROR");
+    client_expect(client, mem_printf("GET %s", key), mem_printf("VALUE %s", value));
+}
+
+static void restart(void) {
+    struct client *client = client_when_ready();
+    for (unsigned i = 0; i < 400; i++) {
+        const char *key = client->topic = mem_printf("k%u", i);
+        client_expect(client, mem_printf("PUT %s %u", key, i), "OK");
+        if (i % 5 == 4) client_expect(client, mem_printf("DEL %s", key), "OK");
+    }
+    cluster_crash(1);
+    cluster_start(1);
+    client = client_when_ready();
+    for (unsigned i = 0; i < 400; i++) {
+        const char *key = client->topic = mem_printf("k%u", i);
+        client_expect(client, mem_printf("GET %s", key),
+                      i % 5 == 4 ? "NONE" : mem_printf("VALUE %u", i));
+    }
+}
+
+/* The replies that a GET may give. */
+struct key {
+    const char *name;
+    const char *acknowledged;
+    const char *in_doubt; /* after a write without a reply; otherwise NULL */
+};
+
+static bool write_key(struct client *client, struct key *key) {
+    const char *value = grader_unique_value(cluster_random(0, PROJECT_VALUE_MAX));
+    bool deletes = cluster_random(0, 7) == 0;
+    const char *request =
+        deletes ? mem_printf("DEL %s", key->name) : mem_printf("PUT %s %s", key->name, value);
+    const char *result = deletes ? "NONE" : mem_printf("VALUE %s", value);
+    client->topic = key->name;
+    const char *reply = client_ask(client, request);
+    if (!cluster_is_up(1) && !reply_matches(reply, "OK")) {
+        key->in_doubt = result;
+        return false;
+    }
+    client_check(client, request, reply, "OK");
+    key->acknowledged = result;
+    return true;
+}
+
+static void verify_key(struct client *client, struct key *key) {
+    const char *request = mem_printf("GET %s", key->name);
+    client->topic = key->name;
+    const char *reply = client_retry(client, request);
+    if (!key->in_doubt)
+        client_check(client, request, reply, key->acknowledged);
+    else if (!reply_matches(reply, key->acknowledged) && !reply_matches(reply, key->in_doubt))
+        grader_fail(key->name,
+                    "Client %u sent %s and got %s, which is neither the acknowledged %s nor, byte "
+                    "for byte, the interrupted write's %s.",
+                    client->id, grader_quote(request), grader_quote(reply),
+                    grader_quote(key->acknowledged), grader_quote(key->in_doubt));
+    key->acknowledged = reply;
+    key->in_doubt = NULL;
+}
+
+void scenario_power_cuts(unsigned rounds) {
+    struct key keys[KEYS];
+    for (unsigned i = 0; i < KEYS; i++)
+        keys[i] = (struct key){mem_printf("k%u", i), "NONE", NULL};
+    struct client *client = client_when_ready();
+    for (unsigned round = 0; round < rounds; round++) {
+        cluster_crash_after(1, cluster_random(0, 20));
+        for (unsigned writes = cluster_random(1, 20); writes > 0; writes--)
+            if (!write_key(client, &keys[cluster_random(0, KEYS - 1)])) break;
+        cluster_crash(1);
+        if (cluster_random(0, 3) == 0) {
+            /* Interrupt the recovery as well. */
+            cluster_crash_after(1, cluster_random(0, 6));
+            cluster_start(1);
+            client_sleep(cluster_random(0, 5));
+            cluster_crash(1);
+        }
+        cluster_start(1);
+        client_reconnect(client, 1);
+        for (unsigned i = 0; i < KEYS; i++)
+            verify_key(client, &keys[i]);
+    }
+}
+
+static void power_cuts(void) { scenario_power_cuts(40); }
+
+const struct scenario wal_scenarios[] = {
+    {"commands", 1, 1, commands, "PUT, GET and DEL work, and malformed requests get ERROR"},
+    {"restart", 1, 4, restart, "acknowledged writes survive a restart"},
+    {"power-cuts", 1, 8, power_cuts,
+     "a power cut during a write or recovery loses nothing acknowledged"},
+    {0}};

@@ -1,0 +1,122 @@
+"""Sources and programs of the project: extracts the reference as of a stage, compiles a folder, and links it."""
+import hashlib
+import os
+import re
+import shlex
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from chapter import BUILD, Trouble
+
+PROJECT = Path("exercises/project")
+WORK = Path(BUILD) / "project"
+STAGES = dict(enumerate(("wal", "rpc", "raft", "persistence", "sharding", "transactions", "sql"), 1))
+BYPASSES_ENV = re.compile(r"(f?open|openat|creat|mmap)(64)?|f(data)?sync|socket|time|clock_gettime|gettimeofday"
+                          r"|s?rand(om)?|getrandom|(u|nano)?sleep|fork|pthread_create|(uv|env_uv|env_fault)_\w+")
+WRITABLE_SECTION = re.compile(r"\.t?bss|\.t?data(?!\.rel\.ro)|\*COM\*")
+
+
+def page_of(stage: int) -> Path:
+    return PROJECT / f"{stage}-{STAGES[stage]}.md"
+
+
+def resolve_conditionals(text: str, stage: int) -> str:
+    """Evaluates `#if STAGE >= n`, and keeps all other directives."""
+    kept = []
+    branches: list[bool | None] = []  # None: a conditional that is not about the stage
+    for line in text.splitlines(keepends=True):
+        if match := re.fullmatch(r"#if STAGE >= (\d)\n", line):
+            branches.append(stage >= int(match[1]))
+            continue
+        if line.startswith("#if"):
+            branches.append(None)
+        elif line.startswith("#else") and branches[-1] is not None:
+            branches[-1] = not branches[-1]
+            continue
+        elif line.startswith("#endif") and branches.pop() is not None:
+            continue
+        if False not in branches:
+            kept.append(line)
+    return "".join(kept)
+
+
+def write_reference(stage: int, folder: Path) -> None:
+    """A file of a later stage replaces an earlier file of the same name."""
+    folder.mkdir(parents=True, exist_ok=True)
+    for path in sorted(PROJECT.glob(f"reference/[1-{stage}]-*/*.[ch]")):
+        (folder / path.name).write_text(resolve_conditionals(path.read_text(), stage))
+
+
+def remembered(name: str) -> list[str]:
+    """A command or a list of objects that the Makefile has recorded."""
+    return shlex.split(Path(BUILD, "lists", name).read_text())[1:]
+
+
+def run_tool(command: list[str], failure: str) -> str:
+    done = subprocess.run(command, capture_output=True, text=True, errors="replace")
+    if done.returncode != 0:
+        raise Trouble(f"{done.stderr}{failure}")
+    sys.stderr.write(done.stderr)
+    return done.stdout
+
+
+def build_support() -> None:
+    """Builds lib/, the simulator and the grader."""
+    flags = re.sub(r"--jobserver-\S+", "", os.environ.get("MAKEFLAGS", ""))
+    variant = os.path.relpath(BUILD, "build").strip(".")
+    command = ["make", "-s", "V=1", f"VARIANT={variant}", "project-objects"]
+    if subprocess.run(command, stdout=sys.stderr, env=dict(os.environ, MAKEFLAGS=flags)).returncode != 0:
+        raise Trouble("The grader does not build.")
+
+
+def check_symbols(source: Path, compiled: Path) -> None:
+    """State outside env would be shared by the simulated nodes and would survive their crashes."""
+    for line in run_tool(["nm", "--format=sysv", str(compiled)], "Cannot list the symbols.").splitlines():
+        name, section = line.split("|")[0].strip(), line.split("|")[-1].strip()
+        if section == "*UND*" and BYPASSES_ENV.fullmatch(name):
+            raise Trouble(f"{source} calls {name}. Use lib/env.h for time, randomness, network and disk.")
+        if "|" in line and WRITABLE_SECTION.match(section) and not name.startswith(("__", ".", "$")):
+            raise Trouble(f"{source}: `{name}` is a writable global or static variable, which all simulated nodes "
+                          "would share. Make it const, or move it into a struct that node_start allocates.")
+
+
+def compile_folder(folder: Path) -> list[str]:
+    sources = sorted(folder.rglob("*.c"))
+    if not sources:
+        raise Trouble(f"There is no C file in {folder}/. Create {folder}/node.c; {page_of(1)} says how to begin.")
+    command = [*remembered("project/compile"), "-iquote", str(folder)]
+    (WORK / "objects").mkdir(parents=True, exist_ok=True)
+
+    def compile_file(source: Path) -> str:
+        failure = f"{source} does not compile."
+        expanded = run_tool([*command, "-E", str(source)], failure)
+        compiled = WORK / "objects" / f"{hashlib.sha256(f'{command}{expanded}'.encode()).hexdigest()[:24]}.o"
+        if not compiled.exists():
+            partial = compiled.with_suffix(f".{os.getpid()}.o")
+            run_tool([*command, "-c", str(source), "-o", str(partial)], failure)
+            check_symbols(source, partial)
+            partial.rename(compiled)
+        return str(compiled)
+
+    with ThreadPoolExecutor(os.cpu_count()) as pool:
+        return list(pool.map(compile_file, sources))
+
+
+def build_program(folder: Path, name: str) -> Path:
+    """Links the sources in `folder` into the program "grader" or "node"."""
+    output = WORK / f"{folder.resolve().name}-{hashlib.sha256(bytes(folder.resolve())).hexdigest()[:6]}"
+    objects = compile_folder(folder)
+    output.mkdir(exist_ok=True)
+    # Only node_start stays global, so that the learner's names cannot collide with the grader's.
+    combined, failure = str(output / f"{name}.o"), f"The files in {folder}/ do not link."
+    if sys.platform == "darwin":
+        run_tool(["ld", "-r", "-exported_symbol", "_node_start", "-o", combined, *objects], failure)
+    else:
+        run_tool(["ld", "-r", "-o", combined, *objects], failure)
+        run_tool(["objcopy", "--keep-global-symbol=node_start", combined], failure)
+    if not re.search(r" T _?node_start$", run_tool(["nm", combined], failure), re.M):
+        raise Trouble(f"No file in {folder}/ defines node_start, which {PROJECT}/host/project.h declares.")
+    run_tool([*remembered("link"), "-o", str(output / name), combined, *remembered(f"project/{name}"), "-lm"], failure)
+    return output / name

@@ -1,0 +1,136 @@
+"""Runs the project's scenarios, and turns the trace of a failure into a report and a film."""
+import json
+import signal
+import subprocess
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import NamedTuple
+
+import film
+
+CPU_LIMIT_S = 20
+OUTPUT_LIMIT_BLOCKS = 512 * 1024
+REQUESTS_SHOWN, FAULTS_SHOWN = 8, 8
+FAULTS = {"crash": "power off", "start": "starts", "cut": "cut off", "heal": "healed"}
+
+
+class Scenario(NamedTuple):
+    stage: int
+    name: str
+    nodes: int
+    seeds: int
+    requirement: str
+
+
+class Event(NamedTuple):
+    kind: str
+    ms: int
+    node: int
+    topic: str
+    text: str
+
+
+@dataclass
+class Failure:
+    seed: int
+    message: str
+    history: list[str] = field(default_factory=list)
+    trace: str = ""
+    film: str = ""
+
+
+def list_scenarios(program: Path) -> list[Scenario]:
+    rows = (line.split("\t") for line in subprocess.check_output([program], text=True).splitlines())
+    return [Scenario(int(stage), name, int(nodes), int(seeds), text) for stage, name, nodes, seeds, text in rows]
+
+
+def read_trace(path: Path) -> list[Event]:
+    rows = (line.split("\t", 4) for line in path.read_text(errors="replace").split("\n")[:-1])
+    return [Event(row[0], int(row[1]), int(row[2]), row[3], row[4].replace("\v", "\n"))
+            for row in rows if len(row) == 5]
+
+
+def select_events(events: list[Event], topic: str) -> list[int]:
+    """The positions of the last requests on the topic, and of the faults around them."""
+    def on_topic(*kinds: str) -> list[int]:
+        return [at for at, event in enumerate(events) if event.kind in kinds and topic in ("", event.topic)]
+
+    replies = on_topic("reply", "note")
+    last_write = [at for at in replies if '"GET ' not in events[at].text][-1:]
+    shown = replies[-REQUESTS_SHOWN:]
+    start = min(shown, default=0)
+    unknown = [at for at in on_topic("unknown") if at > start
+               and (at > max(shown, default=0) or '"GET ' not in events[at].text)]
+    faults = [at for at, event in enumerate(events) if event.kind in FAULTS]
+    faults = [at for at in faults if at < start][-1:] + [at for at in faults if at >= start]
+    unanswered = [at for at in on_topic("send", "reply", "unknown")[-1:] if events[at].kind == "send"]
+    return sorted({*last_write, *shown, *unknown[-3:], *faults[-FAULTS_SHOWN:], *unanswered})
+
+
+def write_film(path: Path, scenario: Scenario, failure: Failure, events: list[Event], shown: list[int]) -> None:
+    """Writes the format of film.py. Of a node, the grader knows only whether it is running."""
+    client_lane, up, frames = scenario.nodes + 1, [True] * scenario.nodes, []
+    for at, event in enumerate(events):
+        if event.kind in ("crash", "start"):
+            up[event.node - 1] = event.kind == "start"
+        if at not in shown:
+            continue
+        frame = {"kind": event.kind, "node": event.node or client_lane, "at_ns": event.ms * 10**6, "says": event.text,
+                 "word": FAULTS.get(event.kind), "nodes": [{"up": each, "role": "running", "log": []} for each in up]}
+        if event.kind not in FAULTS:
+            words = event.text.partition('"')[2].partition('"')[0].split()
+            frame.update(ways=[client_lane], word=" ".join(words[3:] if words[:1] == ["ONCE"] else words))
+        frames.append(frame)
+    end = {"seed": failure.seed, "nodes": scenario.nodes, "client": True, "broken": "WRONG", "node": client_lane,
+           "says": failure.message.split("\n")[0].split(". ")[0].rstrip("."),
+           "promise": f"Required: {scenario.requirement}."}
+    path.write_text("".join(json.dumps(line) + "\n" for line in [*frames, end]))
+
+
+def describe_exit(status: int, output: Path) -> str:
+    if status == -signal.SIGXCPU:
+        cause = f"used {CPU_LIMIT_S} s of CPU time. Look for an endless loop or a storm of messages"
+    elif status < 0:
+        cause = f"crashed ({signal.strsignal(-status)}). VARIANT=asan finds memory errors"
+    else:
+        cause = f"exited with status {status}"
+    text = output.read_text(errors="replace")
+    report = text.find("ERROR: AddressSanitizer")
+    lines = text[report:].splitlines()[:25] if report >= 0 else text.splitlines()[-5:]
+    return "\n".join([f"Clients got no more replies: the program {cause}.", *lines])
+
+
+def run_seed(program: Path, scenario: Scenario, seed: int) -> Failure | None:
+    trace = program.with_name(f"{scenario.name}.trace")
+    output, frames = trace.with_suffix(".out"), trace.with_suffix(".json")
+    trace.write_text("")
+    limits = f'ulimit -c 0; ulimit -S -t {CPU_LIMIT_S}; ulimit -f {OUTPUT_LIMIT_BLOCKS}; exec "$@"'
+    with output.open("w") as sink:
+        try:
+            status = subprocess.run(["sh", "-c", limits, "sh", program, scenario.name, str(seed), trace], stdout=sink,
+                                    stderr=sink, stdin=subprocess.DEVNULL, timeout=30 * CPU_LIMIT_S).returncode
+        except subprocess.TimeoutExpired:
+            return Failure(seed, "Clients got no more replies: the program is blocked.", trace=str(trace))
+    if status == 0 and b"\npassed\t" in trace.read_bytes()[-300:]:
+        return None
+    events = read_trace(trace)
+    verdict = events[-1] if events and events[-1].kind == "failed" else None
+    shown = select_events(events, verdict.topic if verdict else "")
+    failure = Failure(seed, verdict.text.strip() if verdict else describe_exit(status, output),
+                      [f"{events[at].ms / 1000:8.3f} s  {events[at].text}" for at in shown], str(trace))
+    if cycles := [event.text for event in events if event.kind == "film"]:
+        frames.write_text(cycles[0])
+        failure.history = []
+    else:
+        write_film(frames, scenario, failure, events, shown)
+    failure.film = film.save(film.load(str(frames)), str(trace.with_suffix(".html")), [("Full trace", str(trace))])
+    return failure
+
+
+def run_scenario(program: Path, scenario: Scenario, seeds: list[int]) -> Failure | None:
+    """Stops at the first seed that fails."""
+    return next(filter(None, (run_seed(program, scenario, seed) for seed in seeds)), None)
+
+
+def seeds_of(scenario: Scenario, first_seeds: list[int]) -> list[int]:
+    return list(dict.fromkeys(first + offset for first in first_seeds for offset in range(scenario.seeds)))
