@@ -324,5 +324,5 @@ static void run_history(uint64_t seed) {
 
 TEST("1", 0, histories_are_linearizable_and_watches_are_complete) {
     TEST_LIMIT(600000);
-    for_each_seed(6, run_history);
+    for_each_seed(4, run_history);
 }

@@ -68,7 +68,14 @@ static void cache_rest(struct evaluation *evaluation) {
     entry->count = read->rest_count;
 }
 
-/* Applied events are final, so reading them needs no barrier and lets an idle group sleep. */
+/* Applied events are final and need no barrier. The answer that there are none does: a sleeping
+ * leader does not notice that it was replaced, and would keep its watchers waiting forever. */
+static bool needs_barrier(const struct etcd_leader *leader, const struct etcd_request *request) {
+    if (request->op != ETCD_OP_EVENTS) return request->route == ETCD_ROUTE_READ;
+    const Cairn__EtcdEventsRequest *poll = request->message;
+    return poll->start_revision > leader->state.revision;
+}
+
 static enum status read_declare(struct evaluation *evaluation, struct error *error) {
     const struct etcd_leader *leader = evaluation->command->context;
     struct leader_read *read = ARENA_NEW(evaluation->arena, struct leader_read);
@@ -78,7 +85,7 @@ static enum status read_declare(struct evaluation *evaluation, struct error *err
         return error_set(error, STATUS_INVALID, "malformed etcd read");
     if (request->op == ETCD_OP_RANGE) request->count = find_count(leader->counts, request->message);
     evaluation->decoded = read;
-    evaluation->needs_barrier = request->route == ETCD_ROUTE_READ;
+    evaluation->needs_barrier = needs_barrier(leader, request);
     evaluation->back_from_lane = cache_rest;
     declaration_add(evaluation, ETCD_SPAN, SPAN_READ);
     return STATUS_OK;
