@@ -139,4 +139,4 @@ def a_leader_with_a_damaged_block_reports_it_and_hands_over():
         until("node 3 leads nothing", lambda: metric(victim, "cairn_raft_groups_led") == 0)
         until("the damage is logged", lambda: "storage is damaged" in victim.log_text())
         within(cluster.cairn("status")[1], "no other may fail", "node 3 is damaged", path)
-        equal(503, page(victim, "/health")[0])
+        equal(503, page(victim, "/health/storage")[0])

@@ -33,8 +33,8 @@ def a_node_that_cannot_write(cluster, disks):
     until("node 3 is full", lambda: ballast.top_up() or cluster.status()[3]["state"] == "disk full")
     await_status(cluster, 0, "no other may fail")
     assert metric(cluster[3], "cairn_disk_free_bytes") < 32 * MIB
-    equal((503, '{"health":"false","reason":"the disk is full"}\n'), page(cluster[3], "/health"))
-    until("node 3 is still a gateway", lambda: page(cluster[3], "/ready")[0] == 200)
+    equal((503, '{"health":"false","reason":"the disk is full"}\n'), page(cluster[3], "/health/storage"))
+    until("node 3 is still a gateway", lambda: page(cluster[3], "/health")[0] == 200)
     until("the node list shows it", lambda: "disk full" in cluster.cairn("node", "list")[1])
     until("the dashboard shows it",
           lambda: json.loads(page(cluster[1], "/cluster.json")[1])["nodes"][-1].get("storage") == "disk full")

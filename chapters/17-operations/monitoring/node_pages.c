@@ -1,4 +1,4 @@
-/* node_pages.c - the pages /ready, /health and /metrics (node_pages.h). */
+/* node_pages.c - the pages /health and /metrics (node_pages.h). */
 #include "node_pages.h"
 
 #include <inttypes.h>
@@ -65,7 +65,7 @@ const char *node_trouble(const NodeStatus *status, struct arena *arena) {
 
 /* STORAGE_LOW is no reason: all nodes get there together, and clients must still come in to
  * delete. */
-static const char *health_trouble(const NodeStatus *status, struct arena *arena) {
+static const char *storage_trouble(const NodeStatus *status, struct arena *arena) {
     if (status->storage == STORAGE_FULL) return "the disk is full";
     if (status->storage == STORAGE_DAMAGED) return "the storage is damaged";
     return node_trouble(status, arena);
@@ -84,12 +84,12 @@ static unsigned write_verdict(const struct node_pages *pages,
     return trouble ? 503 : 200;
 }
 
-static unsigned write_ready(void *arg, struct buf *body) {
+static unsigned write_health(void *arg, struct buf *body) {
     return write_verdict(arg, node_trouble, body);
 }
 
-static unsigned write_health(void *arg, struct buf *body) {
-    return write_verdict(arg, health_trouble, body);
+static unsigned write_storage_health(void *arg, struct buf *body) {
+    return write_verdict(arg, storage_trouble, body);
 }
 
 /* ---- /metrics ------------------------------------------------------------------------------- */
@@ -179,9 +179,8 @@ static void put_storage(const NodeStatus *status, struct buf *out) {
 }
 
 void node_gauges(const NodeStatus *status, struct arena *arena, struct buf *out) {
-    put_gauge(out, "cairn_healthy",
-              "What /health says: 1 while the node serves and its storage is sound.",
-              health_trouble(status, arena) == NULL);
+    put_gauge(out, "cairn_healthy", "What /health says: 1 while clients can be served here.",
+              node_trouble(status, arena) == NULL);
     put_gauge(out, "cairn_uptime_seconds", "Since the node was started.", status->uptime_ms / 1000);
     put_gauge(out, "cairn_wal_size_bytes", "The log's segments on the disk.", status->log_bytes);
     put_gauge(out, "cairn_rpc_connections", "Connections of nodes and tools that are open.",
@@ -203,9 +202,9 @@ static unsigned write_metrics(void *arg, struct buf *body) {
 
 void node_pages_add(struct http_server *server, struct node_pages *pages) {
     http_server_add(server,
-                    &(struct http_page){"/ready", "application/json", write_ready, pages, NULL});
-    http_server_add(server,
                     &(struct http_page){"/health", "application/json", write_health, pages, NULL});
+    http_server_add(server, &(struct http_page){"/health/storage", "application/json",
+                                                write_storage_health, pages, NULL});
     http_server_add(server, &(struct http_page){"/metrics", "text/plain; version=0.0.4",
                                                 write_metrics, pages, NULL});
 }

@@ -1,8 +1,8 @@
 /* node_pages.h - what a node says of itself to those who run it.
  *
- *   GET /ready     200 while clients can be served here, else 503 and why: for load balancers
- *   GET /health    the same, but 503 also while the disk is full or damaged: for
- *                  alerts
+ *   GET /health    200 while clients can be served here, else 503 and why: for load balancers
+ *   GET /health/storage
+ *                  the same, but also 503 while the disk is full or damaged: for alerts
  *   GET /metrics   everything that is counted or measured, in Prometheus's text format 0.0.4
  *
  * All are made of the same NodeStatus (node_status.proto) that `cairn status` asks for, so that
