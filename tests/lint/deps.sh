@@ -10,6 +10,7 @@
 #   rocksdb>=7.5 librocksdb-dev            a pkg-config name, optionally with a minimum version
 #   tool:protoc-c protobuf-c-compiler      a program
 #   header:stdio.h libc6-dev               a header that has no pkg-config file
+#   library:http_parser libhttp-parser-dev a library that has none: <NAME.h> and -lNAME
 #   file:/usr/share/zoneinfo tzdata        a file or a directory
 #   python:psycopg2 python3-psycopg2       a module of the system's Python
 #   node:pg node-pg                        a module of Debian's for Node, or npm to get it with
@@ -29,6 +30,7 @@ present() {
     tool:protoc-c) command -v protoc-c || { command -v protoc && command -v protoc-gen-c; } ;;
     tool:*) command -v "${1#tool:}" ;;
     header:*) printf '#include <%s>\n' "${1#header:}" | "$CC" -E - ;;
+    library:*) present "header:${1#library:}.h" ;;
     file:*) [ -e "${1#file:}" ] ;;
     python:*) { [ -x /usr/bin/python3 ] && /usr/bin/python3 -c "import ${1#python:}"; } || python3 -c "import ${1#python:}" ;;
     node:*) NODE_PATH=/usr/share/nodejs node -e "require('${1#node:}')" || { command -v node && command -v npm; } ;;
@@ -71,6 +73,7 @@ translate() {
     dnf:node-pg | pacman:node-pg) echo npm ;; # which gets it
     brew:node-pg) ;;
     brew:nodejs) echo node ;;
+    *:python3-etcd3) ;; # pip has it
     pacman:python3) echo python ;;
     pacman:python3-*) echo "python-${2#python3-}" ;;
     brew:python3-psycopg2 | brew:python3-asyncpg) ;; # no formula: pip has them
@@ -85,6 +88,10 @@ translate() {
     dnf:librocksdb-dev) echo rocksdb-devel ;;
     dnf:libpcre2-dev) echo pcre2-devel ;;
     pacman:libedit-dev | brew:libedit-dev) echo libedit ;;
+    pacman:libnghttp2-dev | brew:libnghttp2-dev) echo libnghttp2 ;;
+    dnf:libjansson-dev) echo jansson-devel ;;
+    dnf:libhttp-parser-dev) echo http-parser-devel ;;
+    *:etcd-client | *:etcd-server) echo etcd ;;
     dnf:flake8 | dnf:mypy) echo "python3-$2" ;;
     pacman:flake8) echo python-flake8 ;;
     *:libuv1-dev) echo libuv ;;
@@ -148,11 +155,12 @@ variables() {
     for file in "$@"; do
         key=$(basename "$(dirname "$file")")
         names=$(lines "$file" | awk '$1 !~ /:/ { sub(/>=.*/, "", $1); print $1 }')
+        lines "$file" | sed -n "s/^library:\([^ ]*\).*/PKG_LIBS.$key += -l\1/p"
         [ -n "$names" ] || continue
         # shellcheck disable=SC2086
         echo "PKG_CFLAGS.$key := $(pkg-config --cflags $names | sed 's/-I/-isystem /g')"
         # shellcheck disable=SC2086
-        echo "PKG_LIBS.$key := $(pkg-config --libs $names)"
+        echo "PKG_LIBS.$key += $(pkg-config --libs $names)"
     done
     echo "PROTOC ?= $(command -v protoc-c >/dev/null 2>&1 && echo protoc-c || echo protoc)"
     echo "ROCKSDB_STATIC := $(static_rocksdb)"
