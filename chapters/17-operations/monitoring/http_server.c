@@ -18,7 +18,7 @@
 
 enum phase { IDLE, ASKING, WAITING, TAKING };
 
-enum progress { GOES_ON, PUT_OFF, HAS_TO_END };
+enum progress { GOES_ON, PUT_OFF, HAS_TO_END, DELEGATED };
 
 struct connection {
     struct http_server *server;
@@ -35,6 +35,7 @@ struct http_server {
     uint64_t request_timeout_ns, idle_timeout_ns;
     struct http_page pages[HTTP_MAX_PAGES];
     size_t page_count;
+    struct port_protocol delegate; /* zero-filled: none */
     struct places connections;
     struct counter *requests;
     struct counter *open; /* gauge */
@@ -57,6 +58,10 @@ struct http_server *http_server_new(const struct http_server_options *options) {
 void http_server_add(struct http_server *server, const struct http_page *page) {
     assert(server->page_count < HTTP_MAX_PAGES);
     server->pages[server->page_count++] = *page;
+}
+
+void http_server_delegate(struct http_server *server, const struct port_protocol *protocol) {
+    server->delegate = *protocol;
 }
 
 /* ---- answers -------------------------------------------------------------------------------- */
@@ -150,9 +155,17 @@ static enum progress answer_request(struct connection *connection,
     return keep_alive ? GOES_ON : HAS_TO_END;
 }
 
+static bool is_for_delegate(const struct connection *connection) {
+    const struct port_protocol *delegate = &connection->server->delegate;
+    struct slice first = stream_input(connection->stream);
+    if (first.len > PORT_MAX_FIRST_BYTES) first.len = PORT_MAX_FIRST_BYTES;
+    return delegate->recognize && first.len > 0 && delegate->recognize(first) == PORT_YES;
+}
+
 /* A request that is put off stays in the input, and is read anew. */
 static enum progress answer_all(struct connection *connection) {
     while (stream_writable(connection->stream)) {
+        if (is_for_delegate(connection)) return DELEGATED;
         struct http_request request;
         struct error error;
         size_t size;
@@ -172,8 +185,11 @@ static enum progress answer_all(struct connection *connection) {
 
 static void look_at_input(void *arg, struct stream *stream) {
     struct connection *connection = arg;
+    const struct port_protocol *delegate = &connection->server->delegate;
     enum progress progress = answer_all(connection);
-    if (progress == HAS_TO_END)
+    if (progress == DELEGATED)
+        delegate->accept(delegate->arg, forget(connection));
+    else if (progress == HAS_TO_END)
         stream_close(forget(connection));
     else if (progress == PUT_OFF)
         set_phase(connection, WAITING);

@@ -44,6 +44,8 @@ struct http_server *http_server_new(const struct http_server_options *options);
 void http_server_free(struct http_server *server);
 /* Copied. More than HTTP_MAX_PAGES is an assert. */
 void http_server_add(struct http_server *server, const struct http_page *page);
+/* Copied. A connection whose next request `protocol` recognizes is handed over to it. */
+void http_server_delegate(struct http_server *server, const struct port_protocol *protocol);
 /* The requests that were put off are tried again, in later steps. */
 void http_server_resume(struct http_server *server);
 /* Takes over a stream; input may be unread. */

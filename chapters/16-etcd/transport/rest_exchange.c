@@ -1,0 +1,238 @@
+/* rest_exchange.c - writes HTTP responses, and acts as the transport of a grpc_call. */
+#include "rest_exchange.h"
+
+#include <assert.h>
+#include <http_parser.h>
+#include <stdio.h>
+
+#include "grpc_wire.h"
+#include "mem.h"
+#include "message.h"
+#include "proto_json.h"
+
+#define JSON_TYPE "Content-Type: application/json\r\n"
+
+/* Unpacked. It bounds the time and memory that the conversion to JSON takes on the loop. */
+enum { RESPONSE_MAX_BYTES = 32 * 1024 * 1024 };
+
+/* ---- responses ------------------------------------------------------------------------------ */
+
+static int http_status_of(enum grpc_code code) {
+    static const int statuses[GRPC_UNAUTHENTICATED + 1] = {[GRPC_CANCELLED] = 408,
+                                                           [GRPC_INVALID_ARGUMENT] = 400,
+                                                           [GRPC_DEADLINE_EXCEEDED] = 504,
+                                                           [GRPC_NOT_FOUND] = 404,
+                                                           [GRPC_ALREADY_EXISTS] = 409,
+                                                           [GRPC_PERMISSION_DENIED] = 403,
+                                                           [GRPC_RESOURCE_EXHAUSTED] = 429,
+                                                           [GRPC_FAILED_PRECONDITION] = 412,
+                                                           [GRPC_ABORTED] = 409,
+                                                           [GRPC_OUT_OF_RANGE] = 400,
+                                                           [GRPC_UNIMPLEMENTED] = 501,
+                                                           [GRPC_UNAVAILABLE] = 503,
+                                                           [GRPC_UNAUTHENTICATED] = 401};
+    return statuses[code] != 0 ? statuses[code] : 500;
+}
+
+/* Stored values are untrusted: nosniff keeps a browser from running one as a page or a script. */
+static void write_head(struct rest_exchange *exchange, int status, const char *headers,
+                       const char *framing) {
+    struct buf head = BUF_INIT;
+    buf_printf(&head, "HTTP/1.1 %d %s\r\n%s%s", status, http_status_str((enum http_status)status),
+               headers, framing);
+    if (!exchange->request.keep_alive) buf_append_string(&head, "Connection: close\r\n");
+    buf_append_string(&head, "Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\n\r\n");
+    stream_write(exchange->socket, buf_slice(&head));
+    buf_deinit(&head);
+}
+
+void rest_respond(struct rest_exchange *exchange, int status, const char *headers,
+                  struct slice body) {
+    const char *method = exchange->request.method;
+    char length[48];
+    (void)snprintf(length, sizeof(length), "Content-Length: %zu\r\n", body.len);
+    write_head(exchange, status, headers, length);
+    if (method == NULL || strcmp(method, "HEAD") != 0) stream_write(exchange->socket, body);
+    exchange->state = EXCHANGE_RESPONDED;
+}
+
+static void respond_json(struct rest_exchange *exchange, int status, const char *headers,
+                         json_t *body) {
+    struct buf text = BUF_INIT;
+    proto_json_print(body, &text);
+    rest_respond(exchange, status, headers, buf_slice(&text));
+    buf_deinit(&text);
+}
+
+void rest_respond_json(struct rest_exchange *exchange, json_t *body) {
+    respond_json(exchange, 200, JSON_TYPE, body);
+}
+
+/* The text may quote input that is not UTF-8. */
+static json_t *error_text(const char *text) {
+    char printable[2 * ERROR_MESSAGE_MAX];
+    return json_string(slice_print(slice_of_string(text), printable, sizeof(printable)));
+}
+
+static json_t *error_body(enum grpc_code code, const char *text) {
+    return json_pack("{s:o, s:o, s:i}", "error", error_text(text), "message", error_text(text),
+                     "code", (int)code);
+}
+
+void rest_fail(struct rest_exchange *exchange, enum grpc_code code, const char *text) {
+    respond_json(exchange, http_status_of(code), JSON_TYPE, error_body(code, text));
+}
+
+void rest_refuse_input(struct rest_exchange *exchange, const struct error *error) {
+    respond_json(exchange, error->status == STATUS_TOO_LARGE ? 413 : 400, JSON_TYPE,
+                 error_body(GRPC_INVALID_ARGUMENT, error->message));
+}
+
+void rest_refuse_method(struct rest_exchange *exchange, const char *allowed) {
+    char *headers = mem_printf(JSON_TYPE "Allow: %s\r\n", allowed);
+    respond_json(exchange, 405, headers, error_body(GRPC_UNIMPLEMENTED, "method not allowed"));
+    mem_free(headers);
+}
+
+/* An empty chunk ends the response. An HTTP/1.0 response ends with the connection instead. */
+static void write_chunk(struct rest_exchange *exchange, struct slice data) {
+    bool chunked = exchange->request.accepts_chunks;
+    if (!exchange->is_streaming)
+        write_head(exchange, 200, JSON_TYPE, chunked ? "Transfer-Encoding: chunked\r\n" : "");
+    exchange->is_streaming = true;
+    char size[24];
+    (void)snprintf(size, sizeof(size), "%zx\r\n", data.len);
+    if (chunked) stream_write(exchange->socket, slice_of_string(size));
+    stream_write(exchange->socket, data);
+    if (chunked) stream_write(exchange->socket, SLICE_LITERAL("\r\n"));
+}
+
+static void write_line(struct rest_exchange *exchange, const char *name, json_t *value) {
+    struct buf line = BUF_INIT;
+    proto_json_print(json_pack("{s:o}", name, value), &line);
+    write_chunk(exchange, buf_slice(&line));
+    buf_deinit(&line);
+}
+
+static void end_stream(struct rest_exchange *exchange, enum grpc_code code, const char *text) {
+    int status = http_status_of(code);
+    if (code != GRPC_OK)
+        write_line(exchange, "error",
+                   json_pack("{s:i, s:i, s:o, s:s}", "grpc_code", (int)code, "http_code", status,
+                             "message", error_text(text), "http_status",
+                             http_status_str((enum http_status)status)));
+    write_chunk(exchange, SLICE_EMPTY);
+    exchange->state = EXCHANGE_RESPONDED;
+}
+
+/* ---- calls ---------------------------------------------------------------------------------- */
+
+static struct rest_exchange *exchange_of(const struct grpc_call *call) {
+    return CONTAINER_OF(call, struct rest_exchange, call);
+}
+
+static bool is_calling(const struct rest_exchange *exchange) {
+    return exchange->state == EXCHANGE_DELIVERING || exchange->state == EXCHANGE_WAITING;
+}
+
+static void call_send(struct grpc_call *call, struct slice packed) {
+    struct rest_exchange *exchange = exchange_of(call);
+    if (!call->method->server_streaming) {
+        buf_append_slice(&exchange->response, packed);
+        return;
+    }
+    /* A watch must not skip a message, and the service has bounded its size. */
+    struct arena arena;
+    arena_init(&arena, 0);
+    const ProtobufCMessage *message =
+        message_unpack(call->method->response, packed, &arena, SIZE_MAX / 2);
+    assert(message != NULL);
+    write_line(exchange, "result", proto_json_from_message(message));
+    arena_deinit(&arena);
+}
+
+static void call_finish(struct grpc_call *call, enum grpc_code code, const char *text) {
+    struct rest_exchange *exchange = exchange_of(call);
+    if (code != GRPC_OK && !exchange->is_streaming)
+        rest_fail(exchange, code, text);
+    else if (call->method->server_streaming)
+        end_stream(exchange, code, text);
+    else
+        exchange->state = EXCHANGE_RETURNED;
+    env_post(exchange->env, exchange->task);
+}
+
+static bool call_writable(const struct grpc_call *call) {
+    return stream_writable(exchange_of(call)->socket);
+}
+
+static const char *call_metadata(const struct grpc_call *call, const char *name) {
+    char header[128];
+    (void)snprintf(header, sizeof(header), "Grpc-Metadata-%s", name);
+    return rest_request_header(&exchange_of(call)->request, header);
+}
+
+void rest_call(struct rest_exchange *exchange, const struct grpc_method *method,
+               void (*on_response)(struct rest_exchange *, const ProtobufCMessage *)) {
+    static const struct grpc_call_ops ops = {.send = call_send,
+                                             .finish = call_finish,
+                                             .writable = call_writable,
+                                             .metadata = call_metadata};
+    exchange->call = (struct grpc_call){.ops = &ops,
+                                        .service = exchange->service,
+                                        .method = method,
+                                        .deadline_ns = REQUEST_NO_DEADLINE};
+    exchange->on_response = on_response;
+    exchange->delivered_bytes = 0;
+    exchange->state = EXCHANGE_DELIVERING;
+    env_post(exchange->env, exchange->task);
+    grpc_call_open(&exchange->call);
+}
+
+static void deliver_request(struct rest_exchange *exchange) {
+    struct slice rest = slice_from(buf_slice(&exchange->frames), exchange->delivered_bytes),
+                 message;
+    if (grpc_frame_read(rest, SIZE_MAX, &message) == STATUS_OK) {
+        exchange->delivered_bytes += GRPC_PREFIX_BYTES + message.len;
+        grpc_call_deliver(&exchange->call, message);
+        return;
+    }
+    buf_deinit(&exchange->frames);
+    exchange->state = EXCHANGE_WAITING;
+    if (exchange->call.method->client_streaming) grpc_call_half_close(&exchange->call);
+}
+
+static void continue_route(struct rest_exchange *exchange) {
+    struct arena arena;
+    arena_init(&arena, 0);
+    const ProtobufCMessage *response =
+        message_unpack(exchange->call.method->response, buf_slice(&exchange->response), &arena,
+                       RESPONSE_MAX_BYTES);
+    buf_deinit(&exchange->frames);
+    buf_deinit(&exchange->response);
+    if (response != NULL)
+        exchange->on_response(exchange, response);
+    else
+        rest_fail(exchange, GRPC_INTERNAL,
+                  "the request was executed, but its response is too large for JSON; request fewer "
+                  "keys or use gRPC");
+    arena_deinit(&arena);
+}
+
+void rest_exchange_advance(struct rest_exchange *exchange) {
+    while (exchange->state == EXCHANGE_DELIVERING && stream_writable(exchange->socket))
+        deliver_request(exchange);
+    if (is_calling(exchange) && exchange->is_streaming && stream_writable(exchange->socket))
+        grpc_call_resume(&exchange->call);
+    if (exchange->state == EXCHANGE_RETURNED) continue_route(exchange);
+}
+
+void rest_exchange_reset(struct rest_exchange *exchange) {
+    if (is_calling(exchange)) grpc_call_cancel(&exchange->call);
+    rest_request_reset(&exchange->request);
+    buf_deinit(&exchange->key);
+    buf_deinit(&exchange->frames);
+    buf_deinit(&exchange->response);
+    exchange->is_streaming = false;
+    exchange->state = EXCHANGE_READING;
+}

@@ -1,0 +1,199 @@
+/* rest_routes.c - maps HTTP requests to calls of the etcd services. */
+#include <assert.h>
+#include <inttypes.h>
+
+#include "etcd_api.h"
+#include "grpc_wire.h"
+#include "mem.h"
+#include "proto_json.h"
+#include "rest_exchange.h"
+#include "rpc.h"
+
+static bool method_is(const struct rest_exchange *exchange, const char *method) {
+    return strcmp(exchange->request.method, method) == 0;
+}
+
+static bool is_read(const struct rest_exchange *exchange) {
+    return method_is(exchange, "GET") || method_is(exchange, "HEAD");
+}
+
+static bool strip_prefix(struct slice *text, const char *prefix) {
+    if (!slice_has_prefix(*text, slice_of_string(prefix))) return false;
+    *text = slice_from(*text, strlen(prefix));
+    return true;
+}
+
+/* ---- the JSON gateway: POST /v3/ROUTE ------------------------------------------------------- */
+
+static const struct {
+    const char *route, *method;
+} gateway_routes[] = {
+    {"kv/range", "/etcdserverpb.KV/Range"},
+    {"kv/put", "/etcdserverpb.KV/Put"},
+    {"kv/deleterange", "/etcdserverpb.KV/DeleteRange"},
+    {"kv/txn", "/etcdserverpb.KV/Txn"},
+    {"kv/compaction", "/etcdserverpb.KV/Compact"},
+    {"watch", "/etcdserverpb.Watch/Watch"},
+    {"lease/grant", "/etcdserverpb.Lease/LeaseGrant"},
+    {"lease/keepalive", "/etcdserverpb.Lease/LeaseKeepAlive"},
+    {"lease/revoke", "/etcdserverpb.Lease/LeaseRevoke"},
+    {"lease/timetolive", "/etcdserverpb.Lease/LeaseTimeToLive"},
+    {"lease/leases", "/etcdserverpb.Lease/LeaseLeases"},
+    {"kv/lease/revoke", "/etcdserverpb.Lease/LeaseRevoke"},
+    {"kv/lease/timetolive", "/etcdserverpb.Lease/LeaseTimeToLive"},
+    {"kv/lease/leases", "/etcdserverpb.Lease/LeaseLeases"},
+    {"cluster/member/list", "/etcdserverpb.Cluster/MemberList"},
+    {"maintenance/alarm", "/etcdserverpb.Maintenance/Alarm"},
+    {"maintenance/status", "/etcdserverpb.Maintenance/Status"},
+    {"maintenance/defragment", "/etcdserverpb.Maintenance/Defragment"},
+    {"maintenance/snapshot", "/etcdserverpb.Maintenance/Snapshot"},
+};
+
+static const struct grpc_method *find_method(const struct rest_exchange *exchange,
+                                             struct slice route) {
+    for (size_t i = 0; i < ARRAY_LEN(gateway_routes); i++)
+        if (slice_equal(route, slice_of_string(gateway_routes[i].route)))
+            return grpc_service_find(exchange->service, slice_of_string(gateway_routes[i].method));
+    return NULL;
+}
+
+static void on_gateway_response(struct rest_exchange *exchange, const ProtobufCMessage *response) {
+    rest_respond_json(exchange, proto_json_from_message(response));
+}
+
+static enum status parse_body(struct rest_exchange *exchange, const struct grpc_method *method,
+                              struct error *error) {
+    size_t count;
+    TRY(proto_json_parse(method->request, buf_slice(&exchange->request.body), &exchange->frames,
+                         &count, error));
+    buf_deinit(&exchange->request.body);
+    if (count == 0) grpc_frame_write(&exchange->frames, SLICE_EMPTY);
+    if (count <= 1 || method->client_streaming) return STATUS_OK;
+    return error_set(error, STATUS_INVALID, "expected one JSON object");
+}
+
+static void route_gateway(struct rest_exchange *exchange, struct slice route) {
+    const struct grpc_method *method = find_method(exchange, route);
+    struct error error;
+    if (method == NULL)
+        rest_fail(exchange, GRPC_UNIMPLEMENTED, "unknown method");
+    else if (!method_is(exchange, "POST"))
+        rest_refuse_method(exchange, "POST");
+    else if (parse_body(exchange, method, &error) != STATUS_OK)
+        rest_refuse_input(exchange, &error);
+    else
+        rest_call(exchange, method, on_gateway_response);
+}
+
+/* ---- plain keys: GET, PUT and DELETE /kv/KEY ------------------------------------------------ */
+
+static void call_unary(struct rest_exchange *exchange, const char *route,
+                       const ProtobufCMessage *request,
+                       void (*on_response)(struct rest_exchange *, const ProtobufCMessage *)) {
+    const struct grpc_method *method = find_method(exchange, slice_of_string(route));
+    assert(method != NULL && method->request == request->descriptor);
+    uint8_t *packed = mem_alloc(protobuf_c_message_get_packed_size(request));
+    grpc_frame_write(&exchange->frames, slice_of(packed, protobuf_c_message_pack(request, packed)));
+    mem_free(packed);
+    rest_call(exchange, method, on_response);
+}
+
+static void on_range(struct rest_exchange *exchange, const ProtobufCMessage *message) {
+    const Etcdserverpb__RangeResponse *response = (const void *)message;
+    if (response->n_kvs == 0) {
+        rest_fail(exchange, GRPC_NOT_FOUND, "key not found");
+        return;
+    }
+    char *headers =
+        mem_printf("Content-Type: application/octet-stream\r\nCairn-Revision: %" PRId64 "\r\n",
+                   response->kvs[0]->mod_revision);
+    rest_respond(exchange, 200, headers, rpc_slice(response->kvs[0]->value));
+    mem_free(headers);
+}
+
+static void get_key(struct rest_exchange *exchange) {
+    Etcdserverpb__RangeRequest request = ETCDSERVERPB__RANGE_REQUEST__INIT;
+    request.key = rpc_bytes(buf_slice(&exchange->key));
+    call_unary(exchange, "kv/range", &request.base, on_range);
+}
+
+static void on_put(struct rest_exchange *exchange, const ProtobufCMessage *message) {
+    const Etcdserverpb__PutResponse *response = (const void *)message;
+    rest_respond_json(exchange,
+                      json_pack("{s:I}", "revision", (json_int_t)response->header->revision));
+}
+
+static void put_key(struct rest_exchange *exchange, int64_t lease) {
+    Etcdserverpb__PutRequest request = ETCDSERVERPB__PUT_REQUEST__INIT;
+    request.key = rpc_bytes(buf_slice(&exchange->key));
+    request.value = rpc_bytes(buf_slice(&exchange->request.body));
+    request.lease = lease;
+    call_unary(exchange, "kv/put", &request.base, on_put);
+}
+
+static void on_lease(struct rest_exchange *exchange, const ProtobufCMessage *message) {
+    put_key(exchange, ((const Etcdserverpb__LeaseGrantResponse *)message)->id);
+}
+
+/* The key gets a lease of its own. If the put fails, the lease expires unused. */
+static void put_key_with_ttl(struct rest_exchange *exchange, struct slice query) {
+    Etcdserverpb__LeaseGrantRequest request = ETCDSERVERPB__LEASE_GRANT_REQUEST__INIT;
+    if (method_is(exchange, "PUT") && strip_prefix(&query, "ttl=") &&
+        ttl_parse(query, &request.ttl))
+        call_unary(exchange, "lease/grant", &request.base, on_lease);
+    else
+        rest_fail(exchange, GRPC_INVALID_ARGUMENT,
+                  "the only parameter is ttl, for PUT, with a value such as 30s, 5m, 2h or 7d");
+}
+
+static void on_delete(struct rest_exchange *exchange, const ProtobufCMessage *message) {
+    const Etcdserverpb__DeleteRangeResponse *response = (const void *)message;
+    rest_respond_json(exchange,
+                      json_pack("{s:I, s:I}", "revision", (json_int_t)response->header->revision,
+                                "deleted", (json_int_t)response->deleted));
+}
+
+static void delete_key(struct rest_exchange *exchange) {
+    Etcdserverpb__DeleteRangeRequest request = ETCDSERVERPB__DELETE_RANGE_REQUEST__INIT;
+    request.key = rpc_bytes(buf_slice(&exchange->key));
+    call_unary(exchange, "kv/deleterange", &request.base, on_delete);
+}
+
+static void route_key(struct rest_exchange *exchange, struct slice key) {
+    if (!percent_decode(&exchange->key, key))
+        rest_fail(exchange, GRPC_INVALID_ARGUMENT, "malformed percent-encoding in the key");
+    else if (exchange->request.query.len > 0)
+        put_key_with_ttl(exchange, exchange->request.query);
+    else if (is_read(exchange))
+        get_key(exchange);
+    else if (method_is(exchange, "PUT"))
+        put_key(exchange, 0);
+    else if (method_is(exchange, "DELETE"))
+        delete_key(exchange);
+    else
+        rest_refuse_method(exchange, "GET, HEAD, PUT, DELETE");
+}
+
+/* ---- all routes ----------------------------------------------------------------------------- */
+
+static void route_version(struct rest_exchange *exchange) {
+    if (is_read(exchange))
+        rest_respond_json(exchange, json_pack("{s:s, s:s}", "etcdserver", ETCD_API_VERSION,
+                                              "etcdcluster", "3.5.0"));
+    else
+        rest_refuse_method(exchange, "GET, HEAD");
+}
+
+void rest_route(struct rest_exchange *exchange) {
+    struct slice path = exchange->request.path;
+    if (rest_request_is_cross_origin(&exchange->request))
+        rest_fail(exchange, GRPC_PERMISSION_DENIED, "cross-origin requests are not allowed");
+    else if (strip_prefix(&path, "/v3/") || strip_prefix(&path, "/v3beta/"))
+        route_gateway(exchange, path);
+    else if (strip_prefix(&path, "/kv/"))
+        route_key(exchange, path);
+    else if (slice_equal(path, SLICE_LITERAL("/version")))
+        route_version(exchange);
+    else
+        rest_fail(exchange, GRPC_NOT_FOUND, "no such path");
+}

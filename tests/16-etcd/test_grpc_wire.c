@@ -1,0 +1,108 @@
+/* test_grpc_wire.c - gRPC's message framing and timeouts. */
+#include <inttypes.h>
+
+#include "env.h"
+#include "grpc_wire.h"
+#include "harness.h"
+#include "mem.h"
+
+TEST("1", 0, a_message_is_written_behind_a_flag_and_a_big_endian_length) {
+    static const uint8_t large[0x010203];
+    struct buf out = BUF_INIT;
+    grpc_frame_write(&out, SLICE_LITERAL("stone"));
+    grpc_frame_write(&out, SLICE_EMPTY);
+    assert_slice_equal(SLICE_LITERAL("\0\0\0\0\5stone\0\0\0\0\0"), buf_slice(&out));
+    buf_clear(&out);
+    grpc_frame_write(&out, slice_of(large, sizeof(large)));
+    assert_slice_equal(SLICE_LITERAL("\0\0\1\2\3"), slice_of(out.data, GRPC_PREFIX_BYTES));
+    buf_deinit(&out);
+}
+
+TEST("1", 1, a_message_is_read_only_when_it_is_complete) {
+    struct slice input = SLICE_LITERAL("\0\0\0\0\5stone\0\0\0\0\0"), message;
+    for (size_t len = 0; len < 10; len++)
+        if (grpc_frame_read(slice_of(input.data, len), 5, &message) != STATUS_WOULD_BLOCK)
+            fail_msg("with %zu of a frame's 10 bytes, the reader must wait for more", len);
+    assert_ok(grpc_frame_read(input, 5, &message), NULL);
+    assert_slice_equal(SLICE_LITERAL("stone"), message);
+    assert_ok(grpc_frame_read(slice_from(input, 10), 5, &message), NULL);
+    assert_slice_equal(SLICE_EMPTY, message);
+}
+
+TEST("1", 2, a_message_is_refused_by_its_prefix_alone) {
+    struct slice message;
+    assert_status(STATUS_TOO_LARGE, grpc_frame_read(SLICE_LITERAL("\0\0\0\0\6"), 5, &message));
+    assert_status(STATUS_TOO_LARGE,
+                  grpc_frame_read(SLICE_LITERAL("\0\xff\xff\xff\xff"), 5, &message));
+    assert_status(STATUS_UNSUPPORTED, grpc_frame_read(SLICE_LITERAL("\1\0\0\0\1"), 5, &message));
+    assert_status(STATUS_INVALID, grpc_frame_read(SLICE_LITERAL("\2\0\0\0\1"), 5, &message));
+}
+
+TEST("1", 1, messages_do_not_depend_on_how_the_input_is_divided) {
+    for (uint64_t seed = 1; seed <= 200; seed++) {
+        struct prng prng;
+        prng_seed(&prng, seed);
+        uint8_t bytes[600];
+        struct slice sent[8], message;
+        struct buf wire = BUF_INIT;
+        for (size_t i = 0; i < sizeof(bytes); i++)
+            bytes[i] = (uint8_t)prng_u64(&prng);
+        for (size_t i = 0; i < ARRAY_LEN(sent); i++) {
+            sent[i] = slice_of(bytes + i, prng_below(&prng, 500));
+            grpc_frame_write(&wire, sent[i]);
+        }
+        size_t arrived = 0, used = 0, count = 0;
+        while (arrived < wire.len) {
+            arrived += prng_between(&prng, 1, wire.len - arrived);
+            while (count < ARRAY_LEN(sent) &&
+                   grpc_frame_read(slice_of(wire.data + used, arrived - used), 500, &message) ==
+                       STATUS_OK) {
+                assert_slice_equal(sent[count++], message);
+                used += GRPC_PREFIX_BYTES + message.len;
+            }
+        }
+        if (count != ARRAY_LEN(sent))
+            fail_msg("seed %" PRIu64 ": read %zu of 8 messages", seed, count);
+        buf_deinit(&wire);
+    }
+}
+
+static uint64_t timeout_of(const char *text) {
+    uint64_t ns = 0;
+    if (!grpc_timeout_parse(slice_of_string(text), &ns)) fail_msg("timeout %s was refused", text);
+    return ns;
+}
+
+TEST("1", 0, a_timeout_has_one_of_six_units) {
+    assert_int_equal(0, timeout_of("0n"));
+    assert_int_equal(99999999, timeout_of("99999999n"));
+    assert_int_equal(10 * NS_PER_US, timeout_of("010u"));
+    assert_int_equal(250 * NS_PER_MS, timeout_of("250m"));
+    assert_int_equal(5 * NS_PER_S, timeout_of("5S"));
+    assert_int_equal(120 * NS_PER_S, timeout_of("2M"));
+    assert_int_equal(3600 * NS_PER_S, timeout_of("1H"));
+}
+
+TEST("1", 0, a_malformed_timeout_is_refused) {
+    static const char *const texts[] = {"",    "S",   "5",    "55",  "5s",        "-5S",
+                                        "+5S", " 5S", "1.5S", "5Sm", "123456789n"};
+    uint64_t ns;
+    for (size_t i = 0; i < ARRAY_LEN(texts); i++)
+        if (grpc_timeout_parse(slice_of_string(texts[i]), &ns))
+            fail_msg("timeout \"%s\" was accepted", texts[i]);
+}
+
+TEST("1", 3, a_timeout_is_never_shortened) {
+    assert_int_equal(3600 * NS_PER_S * 5124095, timeout_of("5124095H"));
+    assert_int_equal(UINT64_MAX, timeout_of("5124096H"));
+    assert_int_equal(UINT64_MAX, timeout_of("99999999H"));
+    struct prng prng;
+    prng_seed(&prng, 1);
+    for (unsigned i = 0; i < 10000; i++) {
+        uint64_t ns = prng_u64(&prng) >> i % 64;
+        char text[GRPC_TIMEOUT_TEXT_MAX];
+        grpc_timeout_format(ns, text);
+        if (timeout_of(text) < ns || timeout_of(text) - ns > ns / 10000)
+            fail_msg("%" PRIu64 " ns became %s, then %" PRIu64 " ns", ns, text, timeout_of(text));
+    }
+}
