@@ -16,7 +16,7 @@
 
 enum { CLIENTS = 8, WATCHERS = 3, PAIRS = 4, OPS_MAX = 40000, ROUNDS = 60 };
 
-enum op_kind { OP_PUT, OP_DELETE, OP_SWAP, OP_READ, OP_STALE_READ, OP_KIND_COUNT };
+enum op_kind { OP_PUT, OP_DELETE, OP_SWAP, OP_READ, OP_GET, OP_STALE_READ, OP_KIND_COUNT };
 
 struct key_space {
     uint64_t a[PAIRS], b[PAIRS]; /* 0: absent */
@@ -107,10 +107,12 @@ static void send_write(struct local_call *call, const struct op *op, uint64_t nu
     local_call_send(call, &txn);
 }
 
-static void send_read(struct local_call *call, bool serializable) {
+static void send_read(struct local_call *call, const struct op *op) {
+    uint8_t key[2] = {'b', op->pair};
     Etcdserverpb__RangeRequest range = ETCDSERVERPB__RANGE_REQUEST__INIT;
-    range.key = range.range_end = rpc_bytes(ETCD_UNBOUNDED);
-    range.serializable = serializable;
+    range.key = (ProtobufCBinaryData){2, key};
+    if (op->kind != OP_GET) range.key = range.range_end = rpc_bytes(ETCD_UNBOUNDED);
+    range.serializable = op->kind == OP_STALE_READ;
     local_call_send(call, &range);
 }
 
@@ -128,7 +130,7 @@ static void start_op(struct world *world, size_t client) {
     if (op.kind < OP_READ)
         send_write(call, &op, world->op_count);
     else
-        send_read(call, op.kind == OP_STALE_READ);
+        send_read(call, &op);
 }
 
 static void record_response(struct world *world, struct op *op, struct local_call *call) {
@@ -273,7 +275,9 @@ static void check_op(const struct world *world, const struct op *op) {
     if (op->kind != OP_STALE_READ && op->revision < op->floor)
         fail_msg("revision %" PRId64 " was served after %" PRId64, op->revision, op->floor);
     assert_int_equal(op->succeeded ? op->revision : 0, op->applied_at);
-    if (op->kind >= OP_READ)
+    if (op->kind == OP_GET)
+        assert_int_equal(keys->b[op->pair], op->read.b[op->pair]);
+    else if (op->kind >= OP_READ)
         assert_memory_equal(keys, &op->read, sizeof *keys);
     else if (!op->succeeded)
         assert_true(op->kind == OP_SWAP && keys->b[op->pair] != op->expected);

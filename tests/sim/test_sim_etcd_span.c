@@ -216,6 +216,35 @@ TEST("1", 0, a_serializable_read_sees_the_writes_that_its_gateway_acknowledged) 
     finish();
 }
 
+/* Runs after every event of the simulation. Key "a" is written in every revision. */
+static bool check_read_at_leader(void *write) {
+    Etcdserverpb__RangeRequest request = ETCDSERVERPB__RANGE_REQUEST__INIT;
+    request.key = rpc_bytes(SLICE_LITERAL("a"));
+    struct local_call *read = open_call(sim_cluster_leader(&cluster), "KV/Range", &request);
+    const Etcdserverpb__RangeResponse *response = local_call_take(read);
+    if (response != NULL)
+        assert_int_equal(response->header->revision, response->kvs[0]->mod_revision);
+    local_call_free(read);
+    return local_call_finished(write);
+}
+
+TEST("1", 0, a_read_during_a_partly_applied_batch_matches_its_revision) {
+    prepare();
+    for (uint64_t node = 1; node <= FOUNDERS; node++)
+        cluster.options[node].writes_per_turn = 1;
+    sim_cluster_form(&cluster);
+    sim_run(cluster.sim, 20 * NS_PER_S);
+    assert_true(put(1, "a", 0));
+    Etcdserverpb__PutRequest request = ETCDSERVERPB__PUT_REQUEST__INIT;
+    request.key = rpc_bytes(SLICE_LITERAL("a"));
+    for (int i = 0; i < 10; i++) {
+        struct local_call *write = open_call(1, "KV/Put", &request);
+        assert_true(sim_run_until(cluster.sim, check_read_at_leader, write, NS_PER_S));
+        local_call_free(write);
+    }
+    finish();
+}
+
 TEST("1", 0, a_watch_at_an_idle_leader_that_is_cut_off_reports_no_leader) {
     prepare();
     sim_cluster_form(&cluster);

@@ -123,16 +123,14 @@ static struct etcd_row stored_row(struct slice key, struct mvcc_version version)
                              version.found};
 }
 
+/* The state is read through the same iterator as the keys. The store refreshes that iterator only
+ * after a whole entry is applied, so a direct get could return a revision that it lacks. */
 enum status etcd_view_get(struct etcd_view *view, enum etcd_section section, struct slice key,
                           int64_t revision, struct etcd_row *out) {
     struct slice full = full_key(&view->key, section, key);
     if (read_overlay(view, full, revision, out)) return count_work(view, out);
-    struct mvcc_version version = {0};
-    hlc_timestamp at = timestamp_of(revision);
-    enum status status = section == ETCD_KEYS
-                             ? mvcc_points_read(&view->points, full, at, &version, view->error)
-                             : mvcc_points_get(&view->points, full, at, &version, view->error);
-    if (status != STATUS_OK && status != STATUS_NOT_FOUND) return status;
+    struct mvcc_version version;
+    TRY(mvcc_points_read(&view->points, full, timestamp_of(revision), &version, view->error));
     *out = stored_row(key, version);
     return count_work(view, out);
 }
