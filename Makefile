@@ -246,7 +246,7 @@ FAST_LIBS  := $(if $(ROCKSDB_STATIC),$(patsubst -lrocksdb,$(ROCKSDB_STATIC),$(WH
 OWN_LIBS.cairnd := $(if $(VARIANT),,$(if $(filter Linux,$(MACHINE)),-ljemalloc))
 PRODUCT       := $(filter-out $(call upto,DEMO,$(TOP)) $(B)/obj/final/live/%,$(WHOLE))
 LINKED.cairn  := $(call object,final/cli/cairn.c) $(PRODUCT)
-LINKED.cairnd := $(call object,final/server/cairnd.c) $(filter-out $(B)/obj/final/cli/%,$(PRODUCT))
+LINKED.cairnd := $(call object,final/server/cairnd.c) $(filter-out $(B)/obj/final/cli/% $(B)/obj/final/client/%,$(PRODUCT))
 $(foreach p,$(basename $(notdir $(FINAL_MAINS)) $(BENCHES:final/%=%)),$(if $(call needed,$(p)),\
   $(eval $(call program,$(p),$(or $(LINKED.$(p)),$(call object,final/$(p).c) $(WHOLE)),$(OWN_LIBS.$(p)) $(FAST_LIBS)))))
 # And the system's own linker lays it out, so that what is measured does not depend on which others there are.
@@ -286,6 +286,26 @@ OBJECTS += $(if $(filter project-objects,$(MAKECMDGOALS)),$(PROJECT_GRADER) $(PR
 INCLUDES := $(wildcard $(patsubst %.o,%.d,$(sort $(OBJECTS) $(filter %.o,$(MAKECMDGOALS)))))
 $(INCLUDES): ;
 include $(INCLUDES)
+
+# ---- the client library --------------------------------------------------------------------------
+
+# libcairn exports only what cairn.h declares. Its number changes with any incompatible change there.
+DARWIN        := $(filter Darwin,$(MACHINE))
+LIBCAIRN      := $(if $(DARWIN),libcairn.1.dylib,libcairn.so.1)
+LIBCAIRN_LINK := $(if $(DARWIN),libcairn.dylib,libcairn.so)
+LIBCAIRN_NAME := $(if $(DARWIN),-install_name @rpath/,-z defs -Xlinker -soname=)$(LIBCAIRN)
+LIBCAIRN_SRC  := $(wildcard final/client/*.c) $(patsubst %,lib/%.c,arena budget buf codec mem message prng slice status) \
+                 $(patsubst %,chapters/03-rpc/src/%.c,redirect retry) $(patsubst %,chapters/16-etcd/transport/%.c,grpc_client grpc_wire) \
+                 $(patsubst %,build/gen/16-etcd/%.pb-c.c,etcd_mvcc etcd_rpc)
+LIBCAIRN_OBJ  := $(LIBCAIRN_SRC:%.c=$(B)/pic/%.o)
+
+$(B)/$(LIBCAIRN): $(LIBCAIRN_OBJ)
+	$(call say,LINK  $@)
+	$(Q)$(CC) $(OPTIMIZE) $(LDFLAGS) -shared $(LIBCAIRN_NAME) -o $@ $^ $$(pkg-config --libs libnghttp2 libprotobuf-c libxxhash)
+$(B)/pic/%.o: %.c $(B)/obj/final/.flags | $(call upto,GEN_H,$(TOP))
+	$(call say,CC    $<)
+	$(Q)mkdir -p $(@D) && $(COMPILE.final) -w -fPIC -fvisibility=hidden -MMD -MP -c -o $@ $<
+include $(wildcard $(LIBCAIRN_OBJ:.o=.d))
 
 # ---- the cluster on a page -----------------------------------------------------------------------
 
@@ -344,7 +364,7 @@ $(B)/compile_commands.json: $(B)/compile_commands.list
 
 # ---- targets -------------------------------------------------------------------------------------
 
-.PHONY: all programs migrate headers run install uninstall package test check verdicts soak node asan tsan valgrind coverage model bench bench-ranges bench-engines diagrams site lint format deps doctor clean help $(EXERCISES)
+.PHONY: all programs migrate headers run install uninstall package test check verdicts soak node asan tsan valgrind coverage model bench bench-etcd bench-ranges bench-engines diagrams site lint format deps doctor clean help $(EXERCISES)
 
 # Also the objects that no program needs yet.
 all: $(call upto,OBJ,$(TOP)) $(FINAL_OBJ) programs $(SUITE_BINS) $(B)/compile_commands.json
@@ -456,6 +476,10 @@ bench-ranges: $(FINAL_BINS)
 	@CC="$(CC)" sh tests/lint/deps.sh install final/bench/deps
 	@BUILD=$(B) python3 -Bu final/bench/ranges.py $(ARGS)
 
+bench-etcd: $(FINAL_BINS) $(B)/bench/etcd_bench
+	@CC="$(CC)" sh tests/lint/deps.sh install final/bench/etcd-deps
+	@BUILD=$(B) python3 -Bu final/bench/etcd.py $(ARGS)
+
 bench-engines: $(B)/bench/engine_bench
 	@python3 -B final/bench/engines.py --bench=$(B)/bench/engine_bench $(ARGS)
 
@@ -497,18 +521,23 @@ format:
 	@$(if $(filter %.c %.h,$(FILES)),clang-format -i $(filter %.c %.h,$(FILES)))
 
 INSTALL_ROOT = $(DESTDIR)$(patsubst ~/%,$(HOME)/%,$(PREFIX))
-DOCS := LICENSE $(wildcard final/docs/*.md)
-install: $(FINAL_BINS)
-	$(Q)umask 022 && mkdir -p "$(INSTALL_ROOT)/bin" "$(INSTALL_ROOT)/share/doc/cairn"
+LIBCAIRN_FILES := include/cairn.h lib/$(LIBCAIRN) lib/$(LIBCAIRN_LINK) lib/pkgconfig/cairn.pc
+DOCS := LICENSE final/client/example/counter.c $(wildcard final/docs/*.md)
+install: $(FINAL_BINS) $(B)/$(LIBCAIRN)
+	$(Q)umask 022 && mkdir -p $(foreach d,bin include lib/pkgconfig share/doc/cairn,"$(INSTALL_ROOT)/$(d)")
 	$(Q)install -m 755 $(FINAL_BINS) "$(INSTALL_ROOT)/bin"
 	$(Q)install -m 644 $(DOCS) "$(INSTALL_ROOT)/share/doc/cairn"
-	@echo "installed cairn and cairnd in $(INSTALL_ROOT)/bin"
+	$(Q)install -m 644 final/client/cairn.h "$(INSTALL_ROOT)/include"
+	$(Q)install -m 644 $(B)/$(LIBCAIRN) "$(INSTALL_ROOT)/lib"
+	$(Q)ln -sf $(LIBCAIRN) "$(INSTALL_ROOT)/lib/$(LIBCAIRN_LINK)"
+	$(Q)umask 022 && sed "s/@VERSION@/$$($(B)/cairn --version | cut -d ' ' -f 2)/" final/client/cairn.pc.in >"$(INSTALL_ROOT)/lib/pkgconfig/cairn.pc"
+	@echo "installed cairn and cairnd in $(INSTALL_ROOT)/bin, and libcairn in $(INSTALL_ROOT)/lib"
 
 uninstall:
-	$(Q)rm -f $(foreach f,$(addprefix bin/,$(notdir $(FINAL_BINS))) $(addprefix share/doc/cairn/,$(notdir $(DOCS))),"$(INSTALL_ROOT)/$(f)")
+	$(Q)rm -f $(foreach f,$(LIBCAIRN_FILES) $(addprefix bin/,$(notdir $(FINAL_BINS))) $(addprefix share/doc/cairn/,$(notdir $(DOCS))),"$(INSTALL_ROOT)/$(f)")
 	$(Q)rmdir "$(INSTALL_ROOT)/share/doc/cairn" 2>/dev/null || true
 
-package: $(FINAL_BINS)
+package: $(FINAL_BINS) $(B)/$(LIBCAIRN)
 	@command -v dpkg-deb >/dev/null || { echo "make package needs a Debian-based system; use make install" >&2; exit 1; }
 	@CC="$(CC)" sh tests/lint/deps.sh install final/deploy/deps
 	$(Q)rm -rf $(B)/package && $(MAKE) install DESTDIR=$(B)/package PREFIX=/usr >/dev/null
@@ -528,7 +557,7 @@ help:
 	'make' 'build everything that is here: programs, chapter nodes, suites' \
 	'make run' 'three nodes on this machine and a SQL prompt (NODES= PORT= DIR= ENGINE= KEEP=1)' \
 	'make run MINE=1' 'the same with your functions of every exercise that passed (1/3: in one node of three)' \
-	'make install' 'install cairn and cairnd (PREFIX=/usr/local, DESTDIR=)' \
+	'make install' 'install cairn, cairnd and libcairn (PREFIX=/usr/local, DESTDIR=)' \
 	'make uninstall' 'remove the installed files' \
 	'make package' 'build a Debian package in build/' \
 	'make test' 'the suites, the cluster, SQL and the quick page checks; the last line counts them' \
@@ -562,6 +591,7 @@ help:
 	'make new-chapter' 'a chapter to begin from (CH=15 NAME=tally), see exercises/AUTHORING.md' \
 	'make lessons CH=01' 'fill in the excerpts, transcripts and tables of its pages (LESSON=2: of one; PAGE=README.md)' \
 	'make bench' 'selects, inserts, TPC-B on one node and on three (ARGS="--old=DIR --postgres": beside them)' \
+	'make bench-etcd' 'puts, reads and watchers on three nodes, beside three of etcd; two minutes' \
 	'make bench-ranges' 'what ranges cost: a commit in two, 5,000 idle ones, large loads, old versions (ARGS=commit, idle, load, bulk or garbage)' \
 	'make bench-engines' 'the four engines side by side: a table and a chart, two minutes (ARGS=--publish)' \
 	'make diagrams' 'draw diagrams/*.svg anew: from *.dot, the source, a store (ONLY=name)' \

@@ -1,6 +1,7 @@
 /* cairn.c - the command line: reads flags, calls the command. */
 #include <assert.h>
 #include <getopt.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +10,7 @@
 #include "cairn_node.h"
 #include "cli_commands.h"
 #include "mem.h"
+#include "rest_request.h"
 
 static int usage_error(const char *format, const char *what) {
     fprintf(stderr, "cairn: ");
@@ -46,6 +48,8 @@ static const struct option flags[] = {
     {"max-feature-level", required_argument, NULL, PASSED_ON},
     {"leaders-apart", no_argument, NULL, PASSED_ON},
     {"lines", required_argument, NULL, 'l'},
+    {"ttl", required_argument, NULL, 'T'},
+    {"revision", required_argument, NULL, 'R'},
     {"follow", no_argument, NULL, 'F'},
     {"version", no_argument, NULL, 'V'},
     {"help", no_argument, NULL, 'H'},
@@ -77,6 +81,15 @@ static int parse_flags(int argc, char **argv, struct cli_options *options) {
             if (!cli_parse_number(optarg, 1000000000, &value))
                 return usage_error("--lines=%s: 1 to 1000000000 lines", optarg);
             options->log_lines = (unsigned)value;
+            break;
+        case 'T':
+            if (!ttl_parse(slice_of_string(optarg), &options->ttl_s))
+                return usage_error("--ttl=%s: expected a time such as 30s, 5m, 2h or 7d", optarg);
+            break;
+        case 'R':
+            if (!cli_parse_number(optarg, LONG_MAX, &value))
+                return usage_error("--revision=%s: expected a positive number", optarg);
+            options->revision = (int64_t)value;
             break;
         case 'F':
             options->follow = true;
@@ -119,7 +132,7 @@ static int refuse_command(const char *name) {
     char actions[256];
     int len = 0;
     for (const struct cli_command *command = cli_commands; command->name; command++) {
-        if (strcmp(command->name, name) != 0) continue;
+        if (strcmp(command->name, name) != 0 || command->action == NULL) continue;
         if (len == 0) len = snprintf(actions, sizeof(actions), "%s takes one of:", name);
         len += snprintf(actions + len, sizeof(actions) - (size_t)len, " %s", command->action);
     }

@@ -25,10 +25,11 @@ void cli_set_node_flag(struct cli_node_flags *flags, const char *flag);
 
 /* What the flags said; commands use what concerns them. */
 struct cli_options {
-    const char *host; /* --host, 127.0.0.1 */
-    uint16_t port;    /* --port; what the directory remembers; 9001 */
-    unsigned nodes;   /* --nodes; what the directory remembers; 3 */
-    const char *dir;  /* --dir, data */
+    const char *host;     /* --host, 127.0.0.1 */
+    uint16_t port;        /* --port; what the directory remembers; 9001 */
+    unsigned nodes;       /* --nodes; what the directory remembers; 3 */
+    unsigned known_nodes; /* `nodes` if they are known to form one cluster, else 1 */
+    const char *dir;      /* --dir, data */
     struct cli_node_flags node_flags;
     const char *sql;          /* -c, NULL: a prompt */
     unsigned wait_s;          /* --wait, 60 */
@@ -36,6 +37,8 @@ struct cli_options {
     bool help;                /* --help */
     bool follow;              /* --follow */
     unsigned log_lines;       /* --lines, 20 */
+    int64_t ttl_s;            /* --ttl; 0: none */
+    int64_t revision;         /* --revision; 0: none */
     const char *program;      /* argv[0], to find cairnd beside it */
     const char *output;       /* --output, NULL */
     const char *const *list;  /* of a command that takes "NAME..."; ends with NULL */
@@ -85,6 +88,13 @@ int cli_range_move(const struct cli_options *options);
 int cli_recover(const struct cli_options *options);
 int cli_snapshot_restore(const struct cli_options *options);
 int cli_sql(const struct cli_options *options);
+/* 1: no such key; 2: wrong usage; 3: any other failure. */
+int cli_kv_prompt(const struct cli_options *options);
+int cli_kv_put(const struct cli_options *options);
+int cli_kv_get(const struct cli_options *options);
+int cli_kv_delete(const struct cli_options *options);
+int cli_kv_scan(const struct cli_options *options);
+int cli_kv_watch(const struct cli_options *options);
 /* 0: no differences; 1: a difference or damage; 3: none found, but the check is incomplete. */
 int cli_check(const struct cli_options *options);
 

@@ -58,7 +58,10 @@ static bool remember(const struct cli_options *options, const struct shape *shap
 
 void cli_recall_cluster(struct cli_options *options) {
     struct shape shape;
-    if (!recall(options, &shape)) shape = (struct shape){.nodes = NODES, .port = FIRST_PORT};
+    bool found = recall(options, &shape);
+    if (!found) shape = (struct shape){.nodes = NODES, .port = FIRST_PORT};
+    bool is_local = found && options->port == 0 && strcmp(options->host, "127.0.0.1") == 0;
+    options->known_nodes = options->nodes > 0 ? options->nodes : is_local ? shape.nodes : 1;
     if (options->nodes == 0) options->nodes = shape.nodes;
     if (options->port == 0) options->port = (uint16_t)shape.port;
 }

@@ -9,6 +9,9 @@
 #define CONNECT_FLAGS                                                                              \
     "  --host=H      host of any node (default: 127.0.0.1)\n"                                      \
     "  --port=P      its port (default: the first port of the cluster in DIR, or 9001)\n" DIR_FLAG
+#define KV_FLAGS                                                                                   \
+    CONNECT_FLAGS "  --nodes=N     fail over among N ports from P on (default: all in DIR, or 1 "  \
+                  "with --port)\n"
 #define SERVER_FLAGS                                                                               \
     "\nPassed on to the nodes (see cairnd --help):\n"                                              \
     "  --engine=KIND, --cache=SIZE, --sql-memory=SIZE, --retention=TIME, --range-size=SIZE,\n"     \
@@ -49,6 +52,26 @@ const struct cli_command cli_commands[] = {
      "Reads a script from standard input if that is not a terminal.\n"
      "COPY uses standard input and output. The exit status is 1 if any statement failed.\n",
      "  -c SQL        run these statements and exit\n" CONNECT_FLAGS},
+
+    {"kv", NULL, "", cli_kv_prompt, "Open a key-value prompt",
+     "Its commands also work as arguments: cairn kv put, get, delete, scan or watch. The keys are\n"
+     "those of the etcd API. The exit status is 1 for a missing key and 3 for other failures.\n",
+     KV_FLAGS},
+    {"kv", "put", "KEY VALUE", cli_kv_put, "Store a value",
+     "The VALUE - reads standard input. Put -- before other arguments that start with a dash.\n",
+     "  --ttl=TIME    delete the key after this time: 30s, 5m, 2h or 7d\n" KV_FLAGS},
+    {"kv", "get", "KEY", cli_kv_get, "Print a value",
+     "A pipe or a file receives exactly the stored bytes. The exit status is 1 for a missing "
+     "key.\n",
+     KV_FLAGS},
+    {"kv", "delete", "KEY", cli_kv_delete, "Delete a key",
+     "The exit status is 1 for a missing key.\n", KV_FLAGS},
+    {"kv", "scan", "[PREFIX]", cli_kv_scan, "List keys and values",
+     "Prints key, tab and value on each line. Control characters and backslashes become \\xNN.\n",
+     KV_FLAGS},
+    {"kv", "watch", "[PREFIX]", cli_kv_watch, "Print changes until interrupted",
+     "Prints the revision, PUT or DELETE, the key and the value, separated by tabs.\n",
+     "  --revision=N  start with this revision (default: the next)\n" KV_FLAGS},
 
     {"status", NULL, "", cli_status, "Show the health of the cluster",
      "Reports nodes that are down or lagging, and how many more failures can be tolerated.\n"
@@ -105,14 +128,16 @@ const struct cli_command cli_commands[] = {
 
 const struct cli_command *cli_command_find(const char *name, const char *next) {
     const struct cli_command *one_word = NULL;
+    bool has_actions = false;
     for (const struct cli_command *command = cli_commands; command->name; command++) {
         if (strcmp(command->name, name) != 0) continue;
+        has_actions |= command->action != NULL;
         if (command->action == NULL)
             one_word = command;
         else if (next != NULL && strcmp(command->action, next) == 0)
             return command;
     }
-    return one_word;
+    return has_actions && next != NULL ? NULL : one_word;
 }
 
 int cli_command_arguments_max(const struct cli_command *command) {

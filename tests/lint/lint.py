@@ -180,6 +180,8 @@ OURS_ONLY = {
 }
 # What may call them: the real machine, and for memory the one place.
 EXEMPT = {"malloc": ("lib/mem.c",), "calloc": ("lib/mem.c",), "realloc": ("lib/mem.c",)}
+# libcairn runs in other people's processes, without an env.
+EXEMPT.update(dict.fromkeys(("clock_gettime", "connect", "getaddrinfo", "poll", "socket"), ("final/client/client_socket.c",)))
 
 
 def check_banned():

@@ -1,0 +1,144 @@
+/* client_socket.c - all system calls of libcairn: a grpc_client on a non-blocking socket.
+ *
+ * It does not use env_uv, which starts threads and changes the signals and limits of the process.
+ * A library must leave those to its host. */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "client_internal.h"
+
+enum { CHUNK_BYTES = 32 * 1024 };
+
+uint64_t client_now_ns(void) {
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return (uint64_t)now.tv_sec * NS_PER_S + (uint64_t)now.tv_nsec;
+}
+
+uint64_t client_deadline_ns(uint64_t duration_ns, uint64_t limit_ns) {
+    uint64_t deadline_ns = client_now_ns() + duration_ns;
+    return deadline_ns < limit_ns ? deadline_ns : limit_ns;
+}
+
+/* Polls at least once. */
+static bool await_events(int fd, short events, uint64_t deadline_ns) {
+    struct pollfd wanted = {.fd = fd, .events = events};
+    for (;;) {
+        uint64_t now_ns = client_now_ns();
+        uint64_t wait_ms = now_ns < deadline_ns ? (deadline_ns - now_ns) / NS_PER_MS + 1 : 0;
+        if (poll(&wanted, 1, wait_ms < INT_MAX ? (int)wait_ms : INT_MAX) > 0) return true;
+        if (wait_ms == 0) return false;
+    }
+}
+
+void client_sleep_until(uint64_t deadline_ns) { (void)await_events(-1, 0, deadline_ns); }
+
+void client_socket_close(struct client_socket *link) {
+    if (link->grpc == NULL) return;
+    close(link->fd);
+    grpc_client_free(link->grpc);
+    buf_deinit(&link->unsent);
+    link->grpc = NULL;
+}
+
+/* An error is left for receive_input to find, after whatever the server has still sent. */
+static void send_output(struct client_socket *link) {
+    for (;;) {
+        struct slice bytes;
+        while (link->unsent.len < CHUNK_BYTES && (bytes = grpc_client_output(link->grpc)).len > 0)
+            buf_append_slice(&link->unsent, bytes);
+        if (link->unsent.len == 0) return;
+        ssize_t len = send(link->fd, link->unsent.data, link->unsent.len, MSG_NOSIGNAL);
+        if (len < 0) return;
+        buf_consume(&link->unsent, (size_t)len);
+    }
+}
+
+/* False if there was nothing to receive, or the connection has been closed. */
+static bool receive_input(struct client_socket *link) {
+    uint8_t bytes[CHUNK_BYTES];
+    ssize_t len = recv(link->fd, bytes, sizeof(bytes), 0);
+    if (len < 0 && (errno == EAGAIN || errno == EINTR)) return false;
+    link->heard_ns = client_now_ns();
+    if (len <= 0 || !grpc_client_receive(link->grpc, slice_of(bytes, (size_t)len)))
+        client_socket_close(link);
+    return link->grpc != NULL;
+}
+
+bool client_socket_step(struct client_socket *link, uint64_t deadline_ns) {
+    if (link->grpc == NULL) return false;
+    send_output(link);
+    if (await_events(link->fd, link->unsent.len > 0 ? POLLIN | POLLOUT : POLLIN, deadline_ns))
+        (void)receive_input(link);
+    return link->grpc != NULL && client_now_ns() < deadline_ns;
+}
+
+void client_socket_probe(struct client_socket *link, uint64_t deadline_ns) {
+    deadline_ns = client_deadline_ns(CLIENT_PROBE_TIMEOUT_NS, deadline_ns);
+    grpc_client_ping(link->grpc);
+    while (client_socket_step(link, deadline_ns) && !grpc_client_is_responsive(link->grpc)) {
+    }
+    if (link->grpc != NULL && !grpc_client_is_responsive(link->grpc)) client_socket_close(link);
+}
+
+/* Returns 0 or an errno value. */
+static int connect_address(const struct addrinfo *address, uint64_t deadline_ns, int *out) {
+    int fd = socket(address->ai_family, SOCK_STREAM, 0), on = 1, problem = ETIMEDOUT;
+    socklen_t size = sizeof(problem);
+    if (fd < 0) return errno;
+    (void)fcntl(fd, F_SETFD, FD_CLOEXEC);
+    (void)fcntl(fd, F_SETFL, O_NONBLOCK);
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+    if (connect(fd, address->ai_addr, address->ai_addrlen) != 0 && errno != EINPROGRESS)
+        problem = errno;
+    else if (await_events(fd, POLLOUT, client_deadline_ns(CLIENT_PROBE_TIMEOUT_NS, deadline_ns)))
+        (void)getsockopt(fd, SOL_SOCKET, SO_ERROR, &problem, &size);
+    if (problem != 0) close(fd);
+    *out = fd;
+    return problem;
+}
+
+/* Returns NULL or the reason for the failure. */
+static const char *connect_endpoint(struct client_socket *link,
+                                    const struct client_endpoint *endpoint, uint64_t deadline_ns) {
+    struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *addresses;
+    char port[8];
+    (void)snprintf(port, sizeof(port), "%u", endpoint->port);
+    int problem = getaddrinfo(endpoint->host, port, &hints, &addresses);
+    if (problem != 0) return gai_strerror(problem);
+    for (const struct addrinfo *address = addresses; address != NULL; address = address->ai_next)
+        if ((problem = connect_address(address, deadline_ns, &link->fd)) == 0) break;
+    freeaddrinfo(addresses);
+    if (problem != 0) return strerror(problem);
+    link->grpc = grpc_client_new(endpoint->address, NULL, NULL);
+    client_socket_probe(link, deadline_ns);
+    return link->grpc != NULL ? NULL : "no answer to the gRPC handshake";
+}
+
+/* A write that is sent to a dead node has an unknown outcome, so look for signs of that first. */
+struct grpc_client_call *client_socket_start(struct client_socket *link,
+                                             const struct client_endpoint *endpoint,
+                                             const struct grpc_call_options *options,
+                                             uint64_t deadline_ns, struct grpc_result *failure) {
+    if (link->grpc != NULL && client_now_ns() - link->heard_ns > CLIENT_IDLE_NS)
+        client_socket_probe(link, deadline_ns);
+    while (link->grpc != NULL && receive_input(link) && client_now_ns() < deadline_ns) {
+    }
+    const char *problem = link->grpc == NULL ? connect_endpoint(link, endpoint, deadline_ns) : NULL;
+    struct grpc_client_call *call = problem == NULL ? grpc_client_start(link->grpc, options) : NULL;
+    if (call != NULL) return call;
+    client_socket_close(link);
+    *failure = (struct grpc_result){.code = GRPC_UNAVAILABLE, .unprocessed = true};
+    (void)snprintf(failure->text, sizeof(failure->text), "%s",
+                   problem != NULL ? problem : "the connection takes no more calls");
+    return NULL;
+}
