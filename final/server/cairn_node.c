@@ -403,6 +403,7 @@ static void open_pages(struct cairn_node *node) {
         (struct node_pages){.metrics = node->metrics, .look = cairn_node_look, .arg = node};
     node_pages_add(node->http, &node->pages);
     node->dashboard = dashboard_new(node->env, node->metrics, node->http);
+    node_etcd_listen(node);
     struct port_protocol protocol = http_server_protocol(node->http);
     port_add(node->port, &protocol);
 }
@@ -594,6 +595,7 @@ static void end_chores(struct cairn_node *node) {
 static void end_clients(struct cairn_node *node) {
     tell_step(node, __func__);
     if (node->pg != NULL) pg_server_free(node->pg);
+    node_etcd_disconnect(node);
 }
 
 static void end_clock(struct cairn_node *node) {

@@ -91,6 +91,9 @@ enum status cairn_node_start(struct env *env, const struct cairn_node_options *o
  * than 3 s, lets other nodes lead what this one leads, then calls `done` once; after 6 s at the
  * latest. */
 void cairn_node_shutdown(struct cairn_node *node, void (*done)(void *arg), void *arg);
+/* Optional, before cairn_node_shutdown: sends gRPC clients to other nodes, and gives their calls up
+ * to a second to finish. */
+void cairn_node_drain_grpc(struct cairn_node *node, void (*done)(void *arg), void *arg);
 /* Closes connections and files without waiting: what is not synced is as after a crash. No work of
  * the node may be under way on the lanes (env_uv_settle). NULL is fine. */
 void cairn_node_stop(struct cairn_node *node);

@@ -44,6 +44,7 @@ enum node_phase {
 /* How many file descriptors each use may hold. */
 struct client_limits {
     size_t sql_clients, rpc_clients, http_clients;
+    size_t etcd_clients; /* of gRPC, and again of REST */
     size_t sql_startups; /* SQL connections before their startup message */
     size_t unidentified; /* connections whose protocol is not known yet */
     uint32_t spill_files;
@@ -70,6 +71,8 @@ struct cairn_node {
     struct node_pages pages;
     struct dashboard *dashboard;
     struct etcd_server *etcd;
+    struct grpc_server *grpc;
+    struct rest_server *rest;
     struct rollback_guard *guard; /* NULL in some simulations */
     struct cluster *cluster;
     struct node_join *join;           /* NULL: it did not have to, since it was started */
@@ -125,8 +128,10 @@ void cairn_node_adjust_reserve(struct cairn_node *node);
 
 /* node_etcd.c, in the order of their use. `arg` is the node. */
 void node_etcd_open(struct cairn_node *node);
+void node_etcd_listen(struct cairn_node *node); /* before the pages claim all of HTTP/1.1 */
 void node_etcd_extend_store(void *arg, struct store *store);
 void node_etcd_attach(struct cairn_node *node); /* needs the router and the roster */
+void node_etcd_disconnect(struct cairn_node *node);
 void node_etcd_close(struct cairn_node *node);
 
 /* cairn_node_look.c; the argument is the node. For node_pages, and for METHOD_NODE_STATUS. */

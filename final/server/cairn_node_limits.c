@@ -28,6 +28,7 @@ enum status cairn_node_set_limits(struct cairn_node *node, struct error *error) 
                                .sql_startups = smaller(total / 8, SQL_STARTUPS_DEFAULT),
                                .rpc_clients = smaller(total / 16, RPC_CONNECTIONS_DEFAULT),
                                .http_clients = smaller(total / 32, HTTP_CLIENTS_DEFAULT),
+                               .etcd_clients = total / 8,
                                .unidentified = smaller(total / 4, PORT_MAX_STRANGERS_DEFAULT),
                                .spill_files = (uint32_t)smaller(total / 16, SQL_SPILL_FILES_MAX)};
     return STATUS_OK;

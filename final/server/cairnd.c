@@ -305,10 +305,15 @@ static void on_clients_gone(void *arg) {
     env_stop(process->env);
 }
 
+static void on_drained(void *arg) {
+    struct process *process = arg;
+    cairn_node_shutdown(process->node, on_clients_gone, process);
+}
+
 static void on_terminate(void *arg) {
     struct process *process = arg;
     log_info(env_log(process->env), "node", "stopping");
-    cairn_node_shutdown(process->node, on_clients_gone, process);
+    cairn_node_drain_grpc(process->node, on_drained, process);
 }
 
 int main(int argc, char **argv) {

@@ -2,9 +2,37 @@
 #include "cairn_node_internal.h"
 #include "etcd_leader.h"
 #include "etcd_server.h"
+#include "grpc_server.h"
+#include "rest_server.h"
 
 void node_etcd_open(struct cairn_node *node) {
     node->etcd = etcd_server_new(node->env, node->metrics);
+}
+
+static size_t connection_limit(const struct cairn_node *node, size_t most) {
+    return node->limits.etcd_clients < most ? node->limits.etcd_clients : most;
+}
+
+void node_etcd_listen(struct cairn_node *node) {
+    struct grpc_server_options grpc = {.env = node->env,
+                                       .metrics = node->metrics,
+                                       .service = cairn_node_etcd(node),
+                                       .max_connections =
+                                           connection_limit(node, GRPC_CONNECTIONS_DEFAULT)};
+    node->grpc = grpc_server_new(&grpc);
+    struct port_protocol protocol = grpc_server_protocol(node->grpc);
+    port_add(node->port, &protocol);
+
+    struct rest_server_options rest = {.env = node->env,
+                                       .metrics = node->metrics,
+                                       .service = cairn_node_etcd(node),
+                                       .max_connections =
+                                           connection_limit(node, REST_CONNECTIONS_DEFAULT),
+                                       .fallback = http_server_protocol(node->http)};
+    node->rest = rest_server_new(&rest);
+    protocol = rest_server_protocol(node->rest);
+    port_add(node->port, &protocol);
+    http_server_delegate(node->http, &protocol);
 }
 
 void node_etcd_extend_store(void *arg, struct store *store) {
@@ -27,6 +55,15 @@ void node_etcd_attach(struct cairn_node *node) {
                                           .directory = gossip_directory(node->gossip),
                                           .rpc_server = node->rpc_server};
     etcd_server_attach(node->etcd, &sources);
+}
+
+void cairn_node_drain_grpc(struct cairn_node *node, void (*done)(void *arg), void *arg) {
+    grpc_server_drain(node->grpc, done, arg);
+}
+
+void node_etcd_disconnect(struct cairn_node *node) {
+    grpc_server_free(node->grpc);
+    rest_server_free(node->rest);
 }
 
 void node_etcd_close(struct cairn_node *node) { etcd_server_free(node->etcd); }

@@ -50,6 +50,12 @@ def the_engine_benchmark_runs():
 
 
 @test
+def the_benchmark_of_the_grpc_api_runs():
+    text = script("etcd.py", "--alone", "--clients=8", "--seconds=0.1", "--rounds=1", "--watchers=300")
+    within(text, "with 300 watchers", "| put | 8 |", "| get | 8 |")
+
+
+@test
 def the_gossip_benchmark_runs():
     within(succeeds(f"{BUILD}/bench/gossip_bench", 3), "| 3 | 0 % |", "| 3 | 30 % |")
 

@@ -2,6 +2,7 @@
 
 Both are asked through their JSON gateways, so the JSON mapping is compared too. CLUSTER_ETCD_SEEDS=FIRST-LAST.
 """
+import base64
 import contextlib
 import os
 import random
@@ -14,6 +15,21 @@ KEYS = [b"\0", b"a", b"a\0", b"a/1", b"a/2", b"ab", b"b", b"b\xff", b"c", b"\xff
 LEASES = [1, 2, 3]
 STEPS = 500
 EVERYTHING = {"key": b64(b"\0"), "range_end": b64(b"\0")}
+
+
+def writes_of(txn, kind, nested=False):
+    for operation in txn["success"] + txn["failure"]:
+        if "request_txn" in operation:
+            yield from writes_of(operation["request_txn"], kind, True)
+        elif kind in operation:
+            yield *(base64.b64decode(operation[kind].get(name, "")) for name in ("key", "range_end")), nested
+
+
+def may_hide_a_duplicate_from_etcd(txn):
+    """A documented difference: etcd can overlook that an unbounded or nested deletion covers a put."""
+    return any(key >= start if end == b"\0" else nested and (key == start or start < key < end)
+               for key, _, _ in writes_of(txn, "request_put")
+               for start, end, nested in writes_of(txn, "request_delete_range"))
 
 
 class History(random.Random):
@@ -66,8 +82,9 @@ class History(random.Random):
             kinds = self.choices(["range", "put", "delete_range", "txn"], [3, 4, 1, depth < 2], k=self.randint(0, 3))
             return [{f"request_{kind}": self.txn(depth + 1) if kind == "txn" else getattr(self, kind)()}
                     for kind in kinds]
-        return {"compare": [self.compare() for _ in range(self.randint(0, 2))], "success": operations(),
-                "failure": operations()}
+        txn = {"compare": [self.compare() for _ in range(self.randint(0, 2))], "success": operations(),
+               "failure": operations()}
+        return self.txn(depth) if may_hide_a_duplicate_from_etcd(txn) else txn
 
     def step(self):
         lease = {"ID": self.choice(LEASES)}

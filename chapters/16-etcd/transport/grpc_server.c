@@ -47,6 +47,8 @@ static void connection_free(struct grpc_connection *connection) {
     place_leave(&connection->place);
     server->open_connections->value = server->connections.count;
     mem_free(connection);
+    if (server->connections.count == 0 && env_timer_started(&server->drained))
+        env_timer_start(server->options.env, &server->drained, env_now_ns(server->options.env));
 }
 
 static void connection_write(struct grpc_connection *connection) {
@@ -168,6 +170,8 @@ struct grpc_server *grpc_server_new(const struct grpc_server_options *options) {
     grpc_streams_set_callbacks(server->callbacks);
     http2_require(nghttp2_option_new(&server->session_options));
     nghttp2_option_set_no_auto_window_update(server->session_options, 1);
+    /* etcd's Go client puts a whole URL into :authority, which nghttp2's checks would refuse. */
+    nghttp2_option_set_no_http_messaging(server->session_options, 1);
     nghttp2_option_set_no_closed_streams(server->session_options, 1);
     server->calls_total =
         metrics_counter(options->metrics, "cairn_grpc_calls_total", "gRPC calls received.");
@@ -178,14 +182,20 @@ struct grpc_server *grpc_server_new(const struct grpc_server_options *options) {
     return server;
 }
 
-void grpc_server_drain(struct grpc_server *server) {
+void grpc_server_drain(struct grpc_server *server, void (*done)(void *arg), void *arg) {
+    struct env *env = server->options.env;
+    if (server->draining) return;
     server->draining = true;
+    env_timer_init(&server->drained, done, arg);
+    env_timer_start(env, &server->drained,
+                    env_deadline_ns(env, server->connections.count > 0 ? NS_PER_S : 0));
     for (struct place *place = server->connections.oldest; place != NULL; place = place->newer)
         connection_go_away(connection_at(place), "shutting down");
 }
 
 void grpc_server_free(struct grpc_server *server) {
     if (server == NULL) return;
+    env_timer_stop(&server->drained);
     while (server->connections.oldest != NULL)
         connection_free(connection_at(server->connections.oldest));
     nghttp2_session_callbacks_del(server->callbacks);

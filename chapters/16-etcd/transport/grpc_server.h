@@ -39,8 +39,9 @@ struct grpc_server_options {
 };
 
 struct grpc_server *grpc_server_new(const struct grpc_server_options *options);
-/* Tells all clients to start new calls elsewhere (GOAWAY). Calls in progress continue. */
-void grpc_server_drain(struct grpc_server *server);
+/* Tells all clients to start new calls elsewhere (GOAWAY). Calls in progress continue, and `done`
+ * runs once they have ended, or after a second. Only the first call has an effect. */
+void grpc_server_drain(struct grpc_server *server, void (*done)(void *arg), void *arg);
 /* Cancels all calls and closes all connections. NULL is fine. */
 void grpc_server_free(struct grpc_server *server);
 /* The row for port_add. */

@@ -17,6 +17,7 @@ struct grpc_server {
     struct places connections;
     size_t buffered_bytes; /* of the connections that have not failed */
     bool draining;
+    struct env_timer drained;
     struct counter *calls_total, *failures_total, *open_connections;
 };
 

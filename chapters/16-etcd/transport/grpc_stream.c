@@ -288,7 +288,7 @@ static int on_begin_headers(nghttp2_session *session, const nghttp2_frame *frame
     return nghttp2_session_set_stream_user_data(session, stream->id, stream);
 }
 
-/* nghttp2 has validated the name and the value, and has terminated both with a NUL. */
+/* nghttp2 terminates the name and the value with a NUL. */
 static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const uint8_t *name,
                      size_t name_len, const uint8_t *value, size_t value_len, uint8_t flags,
                      void *arg) {
@@ -297,6 +297,8 @@ static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const
     struct grpc_stream *stream = nghttp2_session_get_stream_user_data(session, frame->hd.stream_id);
     if (stream == NULL || frame->headers.cat != NGHTTP2_HCAT_REQUEST) return 0;
     if (stream->request.headers.len > GRPC_MAX_METADATA_BYTES) return 0;
+    if (strlen((const char *)name) != name_len || strlen((const char *)value) != value_len)
+        return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE; /* resets the stream */
     buf_append(&stream->request.headers, name, name_len + 1);
     buf_append(&stream->request.headers, value, value_len + 1);
     return 0;

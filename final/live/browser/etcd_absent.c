@@ -3,8 +3,12 @@
 
 void node_etcd_open(struct cairn_node *node) { (void)node; }
 
+void node_etcd_listen(struct cairn_node *node) { (void)node; }
+
 void node_etcd_extend_store(void *arg, struct store *store) { (void)arg, (void)store; }
 
 void node_etcd_attach(struct cairn_node *node) { (void)node; }
+
+void node_etcd_disconnect(struct cairn_node *node) { (void)node; }
 
 void node_etcd_close(struct cairn_node *node) { (void)node; }

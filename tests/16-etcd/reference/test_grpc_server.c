@@ -227,6 +227,8 @@ TEST("1", 0, calls_beyond_the_stream_limit_wait_for_a_free_stream) {
     tear_down();
 }
 
+static void set_flag(void *flag) { *(bool *)flag = true; }
+
 TEST("1", 0, a_full_or_draining_server_says_that_it_has_not_processed_the_call) {
     set_up(1, (struct grpc_server_options){.max_connections = 1});
     struct probe running = {0}, surplus = {.channel = 1}, late = {0};
@@ -234,11 +236,15 @@ TEST("1", 0, a_full_or_draining_server_says_that_it_has_not_processed_the_call) 
     sim_run(world.sim, NS_PER_S);
     start(&surplus, "/unary", 1, 1);
     assert_int_equal(GRPC_UNAVAILABLE, complete(&surplus));
-    grpc_server_drain(world.server);
+    bool drained = false;
+    grpc_server_drain(world.server, set_flag, &drained);
     start(&late, "/unary", 1, 1);
     assert_int_equal(GRPC_UNAVAILABLE, complete(&late));
     assert_true(surplus.result.unprocessed && late.result.unprocessed);
+    assert_false(drained);
     assert_int_equal(GRPC_OK, complete(&running));
+    sim_run(world.sim, NS_PER_MS);
+    assert_true(drained);
     assert_int_equal(1, world.delivered);
     tear_down();
 }
