@@ -1,5 +1,6 @@
 /* The etcd span among the other ranges of a simulated cluster. */
 #include "etcd_layout.h"
+#include "etcd_request.h"
 #include "kv.pb-c.h"
 #include "local_call.h"
 #include "mvcc.h"
@@ -216,15 +217,28 @@ TEST("1", 0, a_serializable_read_sees_the_writes_that_its_gateway_acknowledged) 
     finish();
 }
 
-/* Runs after every event of the simulation. Key "a" is written in every revision. */
+/* Key "a" is written in every revision. */
+static void check_read(void *arg, const struct store_result *result) {
+    struct local_call *write = arg;
+    assert_ok(result->status, result->error);
+    struct etcd_reply reply = etcd_reply_parse(result->reply);
+    const Etcdserverpb__RangeResponse *response = (void *)rpc_unpack(
+        &etcdserverpb__range_response__descriptor, reply.response, &write->arena);
+    assert_int_equal(reply.revision, response->kvs[0]->mod_revision);
+}
+
+/* Runs after every event of the simulation. Without a barrier the store answers at once. */
 static bool check_read_at_leader(void *write) {
-    Etcdserverpb__RangeRequest request = ETCDSERVERPB__RANGE_REQUEST__INIT;
-    request.key = rpc_bytes(SLICE_LITERAL("a"));
-    struct local_call *read = open_call(sim_cluster_leader(&cluster), "KV/Range", &request);
-    const Etcdserverpb__RangeResponse *response = local_call_take(read);
-    if (response != NULL)
-        assert_int_equal(response->header->revision, response->kvs[0]->mod_revision);
-    local_call_free(read);
+    Etcdserverpb__RangeRequest range = ETCDSERVERPB__RANGE_REQUEST__INIT;
+    struct request request = request_init(REQUEST_NO_DEADLINE);
+    struct buf payload = BUF_INIT;
+    range.key = rpc_bytes(SLICE_LITERAL("a"));
+    range.serializable = true;
+    put_u8(&payload, ETCD_OP_RANGE);
+    rpc_pack(&payload, &range.base);
+    store_execute(etcd_range(sim_cluster_leader(&cluster))->store, ETCD_COMMAND_READ,
+                  buf_slice(&payload), &request, check_read, write);
+    buf_deinit(&payload);
     return local_call_finished(write);
 }
 
