@@ -38,6 +38,7 @@ struct txn_cursor {
     size_t page_next;
     struct buf piece_start, piece_end;
     struct write_iterator own;
+    bool own_is_positioned;
 
     struct txn_row *rows; /* what was returned last */
     size_t row_capacity;
@@ -206,6 +207,9 @@ static enum status fetch(struct txn_cursor *cursor, struct error *error) {
                    buf_slice(&cursor->piece_end), reply);
     cursor->page = reply;
     cursor->page_next = 0;
+    /* Pieces are adjacent. Seeking again would step over all later writes once for every page. */
+    if (cursor->own_is_positioned) return STATUS_OK;
+    cursor->own_is_positioned = true;
     struct slice from = buf_slice(cursor->reverse ? &cursor->piece_end : &cursor->piece_start);
     cursor->own = write_set_seek(&txn->writes, from, cursor->reverse, cursor->upto);
     return STATUS_OK;
