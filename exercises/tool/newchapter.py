@@ -281,6 +281,9 @@ $ echo 5 | build/{chapter}/node
 
 ![Numbers come in below a limit and go out again](../../diagrams/{name}.svg)
 
+**Standard terms** ([glossary](../../final/docs/glossary.md#textbook-terms)). Refusing work beyond a limit is
+*admission control*.
+
 **Invariants**
 
 1. The sum never exceeds the limit.
@@ -300,6 +303,13 @@ $ echo 5 | build/{chapter}/node
 ## Your turn
 
 `make start CH={number}` lays the files, `make grade CH={number}` says how far you are.
+
+**`{function}`** changes the sum by `amount`, or fails and changes nothing. The amount may fit, fit exactly, or be
+too large. (State outcomes and cases here. The order of calls belongs in hint 3.)
+
+| helper | what it does |
+|---|---|
+| `error_set(error, status, format, ...)` | formats a message, and returns the status |
 
 <!-- table: tests -->
 <!-- end -->

@@ -34,6 +34,7 @@ def check(page):
         check_sections(page)
         check_size(page)
         check_secrets(page)
+        check_tasks(page)
         if has_solution(page):
             check_names_needed(page)
     if page.solution:
@@ -180,6 +181,24 @@ def check_contents(page, names):
         lines = section_lines(page, title)
         if title in names and not any(re.match(pattern, line) for _, line in lines):
             page.complain(lines[0][0] if lines else 1, f"`## {title}` has not {what}", mend=False)
+
+
+def check_tasks(page):
+    """The form of "Your turn" does not give away the order of calls, and the lesson links the glossary."""
+    if not re.search(r"\]\([^)]*glossary\.md[#)]", page.text):
+        page.complain(1, "a lesson names its ideas by their textbook terms, and links the glossary", mend=False)
+    previous = None  # the helper in the row above; None outside a table of helpers
+    for number, line in section_lines(page, "Your turn"):
+        if re.match(r"\d+\. ", line):
+            page.complain(number, "`## Your turn` has no numbered steps: the order of calls belongs in hint 3", mend=False)
+        if line.startswith("| helper"):
+            previous = ""
+        elif not line.startswith("|"):
+            previous = None
+        elif previous is not None and (name := re.match(r"\|[^|`]*`(\w+)", line)):
+            if name[1].lower() < previous.lower():
+                page.complain(number, f"helpers are listed alphabetically: {name[1]} comes before {previous}", mend=False)
+            previous = name[1]
 
 
 def check_size(page):
