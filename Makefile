@@ -41,6 +41,7 @@ NAME ?=#                 of a new chapter
 AFRESH ?=#               1: `make mutants` runs also what has not changed; `make hunt` plants another bug
 SEED ?=#                 of `make timeline`, or STORY="e12 p1 a12"; CH=06: of the simulated cluster
 STORY ?=
+JSON ?=#                 1: `make grade` prints JSON; SEED=4100,5200 chooses its seeds
 WITHOUT ?=#              of `make model`: the rule to drop
 PART ?=#                 of `make exam`: 1 to 4; of `make check`: lint, transcripts, proofs, mutants
 PROOFS ?=#               of how many exercises `make check` proves the steps: all
@@ -249,6 +250,9 @@ LINKED.cairn  := $(call object,final/cli/cairn.c) $(PRODUCT)
 LINKED.cairnd := $(call object,final/server/cairnd.c) $(filter-out $(B)/obj/final/cli/% $(B)/obj/final/client/%,$(PRODUCT))
 $(foreach p,$(basename $(notdir $(FINAL_MAINS)) $(BENCHES:final/%=%)),$(if $(call needed,$(p)),\
   $(eval $(call program,$(p),$(or $(LINKED.$(p)),$(call object,final/$(p).c) $(WHOLE)),$(OWN_LIBS.$(p)) $(FAST_LIBS)))))
+# For `make run MINE=1`: a learner's files may call anything that their tests link, demo/ included.
+$(if $(filter $(B)/cairnd-whole,$(MAKECMDGOALS)),\
+  $(eval $(call program,cairnd-whole,$(call object,final/server/cairnd.c) $(WHOLE),$(OWN_LIBS.cairnd) $(FAST_LIBS))))
 # And the system's own linker lays it out, so that what is measured does not depend on which others there are.
 $(B)/cairnd: QUICK_LINKER :=
 $(B)/bench/%: QUICK_LINKER :=
@@ -503,7 +507,7 @@ site:
 	@python3 -B exercises/tool/book.py --port=$(if $(filter file,$(origin PORT)),8000,$(PORT)) $(if $(filter 0,$(SERVE)),--no-serve) $(if $(LIVE),--live)
 
 $(EXERCISES):
-	@$(TOOL) $@ $(foreach word,CH STEP TEST APPLY STACK TRACE LESSON PAGE NAME AFRESH SEED STORY PART,$(if $($(word)),$(word)="$($(word))")) $(if $(filter timeline,$@),NODES=$(NODES)) $(if $(filter exam,$@),PORT=$(PORT))
+	@$(TOOL) $@ $(foreach word,CH STEP TEST APPLY STACK TRACE LESSON PAGE NAME AFRESH SEED JSON STORY PART,$(if $($(word)),$(word)="$($(word))")) $(if $(filter timeline,$@),NODES=$(NODES)) $(if $(filter exam,$@),PORT=$(PORT))
 
 .PHONY: $(PROJECT_GOALS) project-objects
 project-objects: $(PROJECT_GRADER) $(PROJECT_NODE)
@@ -572,6 +576,7 @@ help:
 	'make coverage' 'every suite, then the lines that were run, per directory' \
 	'make start CH=01' 'lay the exercise of a chapter: exercises/01-wal/src/ is yours' \
 	'make grade CH=01' 'the chapter'"'"'s tests on your files, a line a step (STEP=2, TEST=name: only those)' \
+	'make grade CH=04 JSON=1' 'the same as JSON (SEED=4100,5200: with other random inputs)' \
 	'make grade CH=02 STACK=1' 'the same on your own lower chapters' \
 	'make hint CH=01 STEP=2' 'the next hint' \
 	'make solution CH=01 STEP=2' 'that step'"'"'s functions (APPLY=1 splices them in and keeps yours)' \

@@ -6,6 +6,7 @@ import sys
 import cfile
 import film
 import grade
+import grade_json
 import hunt
 import learner
 import mine
@@ -52,6 +53,8 @@ def main(arguments):
     if command == "hunt":
         return hunt.hunt(chapter, given.get("AFRESH") == "1")
     commands = {"start": learner.start, "reset": learner.reset, "update": learner.update}
+    if command == "grade" and given.get("JSON") == "1":
+        return grade_json.main(chapter, given)
     if command in ("grade", "debug"):
         return grade.grade(chapter, given) if command == "grade" else grade.debug(chapter, given)
     if command in step_commands:

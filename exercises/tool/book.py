@@ -204,7 +204,7 @@ class Book:
         return re.findall(r"^\| \[[^]]+\]\((final/docs/[^)#]+)\)", read("README.md"), re.M)
 
     def navigation(self):
-        guides = [{title_of(page): page} for page in ("chapters/README.md", "exercises/README.md")]
+        guides = [{title_of(page): page} for page in ("chapters/README.md", "exercises/README.md", "exercises/TEACHING.md")]
         nav = [{"Start here": "README.md"}, *guides, *(self.chapter(name) for name in self.chapters())]
         project = sorted((page for page in self.pages if page.startswith("exercises/project/")),
                          key=lambda page: (not page.endswith("README.md"), not page.endswith("PROTOCOL.md"), page))

@@ -285,7 +285,7 @@ def suite_of(chapter):
     return next((suite for suite in chapter.suites if suite.endswith("_histories")), None)
 
 
-def shoot(chapter, program, folder, steps, **environment):
+def shoot(chapter, program, folder, steps, seed=1, **environment):
     """Has the suite's tests of these steps, one after the other, look for a history, until one can be followed; the
     shortest that was found."""
     shutil.rmtree(folder, ignore_errors=True)
@@ -293,6 +293,7 @@ def shoot(chapter, program, folder, steps, **environment):
     films = []
     for test in grading.tests_of(chapter, [program], [suite_of(chapter)]):
         if test.step in steps and not any(len(film.events) <= EVENTS_MAX for film in films):
+            test.seed = seed
             test.run_once(program, LIMIT_MS, CAIRN_FILM=os.path.abspath(folder), CAIRN_TEST_LIMIT=str(LIMIT_MS), **environment)
             films += [load(path) for path in [f"{folder}/{test.step}.json"] if os.path.exists(path)]
     return min(films, key=lambda film: len(film.events), default=None)
@@ -307,7 +308,7 @@ def of_failure(chapter, red, sources):
     if not suite or not any(test.step in steps for test in red):
         return []
     program = Overlay(f"film/{chapter.name}", {chapter.name: sources}, "plain").link(f"tests/{suite}")
-    film = shoot(chapter, program, f"{WORK}/films/{chapter.name}", steps, CAIRN_SEEDS=str(SEEDS))
+    film = shoot(chapter, program, f"{WORK}/films/{chapter.name}", steps, red[0].seed, CAIRN_SEEDS=str(SEEDS))
     if not film:
         return []
     lesson = chapter.lesson(int(film.name))

@@ -13,9 +13,18 @@ from chapter import Trouble
 from overlay import Overlay, build_reference, plain_environment
 
 ALSO_MAX = 5  # other red tests that are named
+SEEDS_MAX = 100
 
 
-def linked(chapter, name, step, sources=None, how="checked", tag="learner"):
+def seeds_of(given):
+    """The seeds of SEED=4100,5200. Seed 1 gives the tests their default inputs."""
+    words = (given.get("SEED") or "1").split(",")
+    if len(words) > SEEDS_MAX or not all(re.fullmatch(r"[1-9][0-9]{0,8}", word) for word in words):
+        raise Trouble(f"SEED is a comma-separated list of up to {SEEDS_MAX} numbers from 1 to 999999999")
+    return [int(word) for word in words]
+
+
+def linked(chapter, name, step, sources=None, how="checked", tag="learner", seeds=(1,)):
     """The tests that were asked for, in suites in which the learner's files stand."""
     chapter.started()
     chapter.check()
@@ -26,6 +35,8 @@ def linked(chapter, name, step, sources=None, how="checked", tag="learner"):
     build_reference(chapter)
     overlay = Overlay(f"{tag}/{chapter.name}", sources, how)
     tests = overlay.adopt(pick(grading.tests_of(chapter), name, step))
+    for test in tests:
+        test.seeds = seeds
     if overlay.warnings():
         print(overlay.warnings(), file=sys.stderr)
     return tests
@@ -43,7 +54,7 @@ def missing(step, red):
     todos = [test.todo for test in red if test.todo]
     lower = {todo.step for todo in todos if todo.step < step}
     if lower:
-        return f"waits for step {min(lower)}"
+        return f"waits for step {min(lower)}; to skip it: {grading.skip_command(red[0].chapter, min(lower))}"
     functions = list(dict.fromkeys(test.todo.function for test in sorted(red, key=place) if test.todo))
     return "not written yet: " + ", ".join(functions[:3] + ["..."] * (len(functions) > 3)) if functions else ""
 
@@ -107,7 +118,8 @@ def grade(chapter, given):
     if given.get("TRACE"):
         return debug(chapter, given)
     files = learner.fingerprint(chapter)
-    tests = linked(chapter, name, step)
+    seeds = seeds_of(given)
+    tests = linked(chapter, name, step, seeds=seeds)
     red = run_by_step(tests)
     if files != learner.fingerprint(chapter) and not red:
         raise Trouble(f"\nyour files were edited while the tests ran, so this counts for nothing: make grade CH={chapter.number}")
@@ -119,13 +131,13 @@ def grade(chapter, given):
         for line in film.of_failure(chapter, red, learner.sources_of(chapter)):
             print(line)
     elif given.get("STACK"):
-        return stacked(chapter, name, step)
+        return stacked(chapter, name, step, seeds)
     elif not name:
         print("\n" + learner.what_next(chapter))
     return 1 if red else 0
 
 
-def stacked(chapter, name, step):
+def stacked(chapter, name, step, seeds):
     """The same tests with the learner's own chapters below. Red only there: which of them is it?"""
     below = [share for share in mine.shares(chapter.name) if share.chapter.name < chapter.name]
     own = {share.chapter.name: share.files for share in below if share.files}
@@ -138,7 +150,7 @@ def stacked(chapter, name, step):
 
     def red_on(some):
         sources = {chapter.name: learner.sources_of(chapter), **{below: own[below] for below in some}}
-        return linked(chapter, name, step, sources, tag="stack")
+        return linked(chapter, name, step, sources, tag="stack", seeds=seeds)
 
     red = run_by_step(red_on(own))
     if not red:
@@ -159,6 +171,7 @@ def debug(chapter, given):
     name = given.get("TEST")
     if not name:
         raise Trouble(f"say which test: make debug CH={chapter.number} TEST=name")
+    os.environ["CAIRN_SEED_OFFSET"] = str(seeds_of(given)[0] - 1)
     test = linked(chapter, name, None, how="debug", tag="debug")[0]
     os.environ["CAIRN_TRACE"] = " ".join(f"{hole.file}:{hole.function}" for hole in chapter.holes)
     os.environ.pop("CAIRN_RESULT", None)

@@ -58,6 +58,7 @@ class Test:
         self.step, self.invariant = self.order[0], int(invariant)
         self.passed, self.output = False, ""
         self.environment = {}
+        self.seeds, self.seed = [1], 1  # those to run it with, and that of its last run
 
     @property
     def sentence(self):
@@ -69,6 +70,7 @@ class Test:
         env = plain_environment(CAIRN_TEST_LIMIT_MAX=str(limit_ms), ASAN_OPTIONS="handle_abort=1" + options, NO_COLOR="1",
                                 **self.environment, **more)
         env.pop("CAIRN_RESULT", None)
+        env["CAIRN_SEED_OFFSET"] = str(self.seed - 1)
         try:
             done = subprocess.run([program, "-v", self.name], text=True, errors="replace", env=env,
                                   stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
@@ -79,6 +81,13 @@ class Test:
         return done.returncode == 0 and output.endswith("\n1 passed, 0 failed\n"), output
 
     def run(self, keep=False):
+        """Runs it with each seed, up to the first failure."""
+        for self.seed in self.seeds:
+            self.run_seed(keep)
+            if not self.passed:
+                break
+
+    def run_seed(self, keep):
         limit = self.limit_ms(self.known_ms())
         began = time.monotonic()
         self.passed, self.output = self.run_once(self.program, limit)
@@ -323,17 +332,25 @@ def labelled(label, lines):
     return [f"  {label if number == 0 else '':<{LABEL - 2}}{line}" for number, line in enumerate(lines)]
 
 
+def skip_command(chapter, step):
+    return f"make solution CH={chapter.number} STEP={step} APPLY=1"
+
+
 def explain(test):
     """The lines that tell a learner why a test is red, and the way on."""
     chapter = test.chapter
     lines = [f"step {test.step}, red: {test.sentence}"]
     lines += labelled("what happened", test.what_happened())
+    if test.todo and test.todo.step < test.step:
+        lines += labelled("to go on", [f"write step {test.todo.step} ({chapter.lesson(test.todo.step)}),",
+                                       f"or take the reference's: {skip_command(chapter, test.todo.step)}"])
     promise = invariant_of(test)
     if promise:
         lines += labelled(f"invariant {test.invariant}", textwrap.wrap(promise, COLUMNS - LABEL))
     lines += labelled("the test", [test.place])
-    lines += labelled("only this", [f"make grade CH={chapter.number} TEST={test.name}"])
-    lines += labelled("under gdb", [f"make debug CH={chapter.number} TEST={test.name}"])
+    seed = f" SEED={test.seed}" if test.seed != 1 else ""
+    lines += labelled("only this", [f"make grade CH={chapter.number} TEST={test.name}{seed}"])
+    lines += labelled("under gdb", [f"make debug CH={chapter.number} TEST={test.name}{seed}"])
     pages = [page for page in (chapter.lesson(test.step), header_of(test)) if page and os.path.exists(page)]
     lines += labelled("read", [", ".join(pages)])
     lines += labelled("stuck", [f"make hint CH={chapter.number} STEP={test.step}"])

@@ -3,6 +3,7 @@
 What takes part has passed: a chapter of which all steps passed as its files lie there; of any other the
 functions of the steps that passed, with the reference's in the place of the rest. An edit voids a pass.
 """
+import glob
 import os
 import re
 import shlex
@@ -11,9 +12,13 @@ import sys
 import textwrap
 
 import cfile
+import layout
 import learner
-from chapter import BUILD, WORK, Chapter, Trouble, read, with_holes, write
-from overlay import Overlay, build
+import reachable
+from chapter import BUILD, WORK, Chapter, Trouble, read, source_of, with_holes, write
+from overlay import Overlay, build, remembered
+
+ENGINES = ("mem", "lsm", "btree", "rocksdb")
 
 
 class Share:
@@ -32,7 +37,15 @@ class Share:
         rest = [step for step in chapter.steps if step not in steps]
         if rest:
             self.fill_in(rest)
-        own = " ".join(hole.function for hole in self.holes)
+        self.steps, self.rest = steps, rest
+        self.describe(self.holes)
+
+    def describe(self, running):
+        """Names the holes that the program runs, and counts the others."""
+        steps, rest, unused = self.steps, self.rest, len(self.holes) - len(running)
+        own = " ".join(hole.function for hole in running) or "this cluster calls none of them"
+        if running and unused:
+            own += f" ({unused} more that this cluster does not call)"
         self.words = f"yours, {spoken(steps) if rest else 'every step'}: {own}" + \
             (f"; {spoken(rest)}: the reference's" if rest else "")
 
@@ -132,10 +145,23 @@ def own_engine(sources):
 
 def programs(tag, sources):
     """A folder with cairnd on these sources, and beside it the command line that starts it."""
-    folder = os.path.dirname(linked(tag, sources, "cairnd", "cairn"))
-    shutil.copy(f"{BUILD}/cairn", f"{folder}/cairn.new")
-    os.replace(f"{folder}/cairn.new", f"{folder}/cairn")  # one that runs cannot be written over
+    server = linked(tag, sources, "cairnd-whole", "cairnd", "cairn")
+    folder = os.path.dirname(server)
+    for name, path in (("cairnd", server), ("cairn", f"{BUILD}/cairn")):
+        shutil.copy(path, f"{folder}/{name}.new")
+        os.replace(f"{folder}/{name}.new", f"{folder}/{name}")  # one that runs cannot be written over
     return folder
+
+
+def cluster_functions(sources, engine):
+    """The (reference's path, function) pairs that cairnd can reach, with these files of the learner and this engine."""
+    paths = [word.removeprefix(f"{BUILD}/obj/")[:-2] + ".c" for word in remembered("lists/cairnd-whole")
+             if word.endswith(".o") and not word.startswith(f"{BUILD}/obj/gen/")]
+    paths += [header for folder in sorted({os.path.dirname(path) for path in paths}) for header in glob.glob(f"{folder}/*.h")]
+    texts = {path: read(path) for path in paths if os.path.exists(path)}
+    for chapter, files in sources.items():
+        texts.update({layout.resolve(source_of(chapter), name): read(path) for name, path in files.items()})
+    return reachable.from_main(texts, [f"engine_{other}_ops" for other in ENGINES if other != engine])
 
 
 def cluster(given):
@@ -149,9 +175,12 @@ def cluster(given):
     own = f"{folder}/cairnd"
     if share:
         os.replace(own, f"{folder}/cairnd.mine")
-        os.remove(own + ".key")
         choose(folder, "cairnd", f"{folder}/cairnd.mine", f"{BUILD}/cairnd", share)
     more = [f"nodes 1 to {share} of {nodes} are yours, the others the reference's" if share and share > 1 else
             f"node 1 of {nodes} is yours, the others are the reference's"] if share else []
+    reached = cluster_functions(sources, engine or "rocksdb")
+    for one in taken:
+        if one.files:
+            one.describe([hole for hole in one.holes if (one.chapter.path(hole.file), hole.function) in reached])
     banner(taken, [*more, f"engine {engine or 'rocksdb'}, data in {directory}"])
     print(f"BIN={folder} DIR={directory} ENGINE={engine}" + (f" NODES={nodes}" if nodes else ""))

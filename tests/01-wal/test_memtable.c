@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "graded_seed.h"
 #include "harness.h"
 #include "mem.h"
 #include "prng.h"
@@ -241,7 +242,7 @@ TEST("1.4", 1, ten_thousand_random_operations_agree_with_a_sorted_array) {
     for (size_t i = 0; i < MODEL_KEYS; i++)
         model[i] = -1;
     struct prng prng;
-    prng_seed(&prng, 42);
+    prng_seed(&prng, graded_seed(42));
     for (int step = 0; step < 10000; step++) {
         unsigned i = (unsigned)prng_below(&prng, MODEL_KEYS);
         char key[16];

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "graded_seed.h"
 #include "lsm_fixture.h"
 #include "mem.h"
 #include "prng.h"
@@ -265,7 +266,7 @@ static long step(const long model[KEYS], long at, long direction) {
 
 TEST("3", 1, random_trees_agree_with_a_sorted_array_through_walks_and_turns) {
     struct prng prng;
-    prng_seed(&prng, 9);
+    prng_seed(&prng, graded_seed(9));
     for (int round = 0; round < 12; round++) {
         struct lsm_fixture f;
         long model[KEYS];

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "graded_seed.h"
 #include "lsm_fixture.h"
 #include "mem.h"
 #include "prng.h"
@@ -134,7 +135,7 @@ TEST("3", 3, merge_agrees_with_a_sorted_array_through_random_steps_and_turns) {
     struct prng prng;
     static char texts[MANY_RUNS][MANY * 16];
     const char *pointers[MANY_RUNS];
-    prng_seed(&prng, 5);
+    prng_seed(&prng, graded_seed(5));
     memset(texts, 0, sizeof(texts));
     for (size_t i = 0; i < MANY; i++) { /* one version a key: its number says where it belongs */
         char *out = texts[prng_below(&prng, MANY_RUNS)];

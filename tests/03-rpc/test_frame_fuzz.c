@@ -7,6 +7,7 @@
 #include "codec.h"
 #include "frame.h"
 #include "fuzz_frame.h"
+#include "graded_seed.h"
 #include "harness.h"
 #include "mem.h"
 #include "prng.h"
@@ -95,7 +96,7 @@ TEST("1.2", 3, bytes_that_were_tampered_with_never_decode_to_something_else) {
     add_frames(&seeds);
     add_corpus(&seeds);
     struct prng prng;
-    prng_seed(&prng, 20);
+    prng_seed(&prng, graded_seed(20));
     for (size_t i = 0; i < seeds.count; i++)
         (void)LLVMFuzzerTestOneInput(seeds.items[i].data, seeds.items[i].len);
     struct buf bytes = BUF_INIT;

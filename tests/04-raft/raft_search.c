@@ -13,6 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "graded_seed.h"
 #include "harness.h"
 #include "mem.h"
 #include "prng.h"
@@ -475,7 +476,7 @@ static size_t cost(const struct history *history) {
 
 void search_shorter(struct finding *finding, const struct search_options *options) {
     enum { OTHERS = 6, SEEDS = 4000 };
-    uint64_t seed = finding->seed, last = 2 * seed + SEEDS;
+    uint64_t seed = finding->seed, last = 2 * seed - graded_seed(0) + SEEDS;
     for (int i = 0; i < OTHERS && seed < last; i++) {
         struct finding other = search_seeds(seed + 1, last - seed, options);
         if (other.verdict.broken == PROMISE_KEPT) return;

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "graded_seed.h"
 #include "harness.h"
 #include "raft_search.h"
 
@@ -61,7 +62,7 @@ static void every_promise_is_kept(const char *step, const struct search_options 
         return;
     }
     if (given) seeds = strtoull(given, NULL, 10);
-    struct finding finding = search_seeds(1, seeds, options);
+    struct finding finding = search_seeds(graded_seed(1), seeds, options);
     if (finding.verdict.broken == PROMISE_KEPT) return;
     unsetenv("CAIRN_TODO"); /* shorter histories may reach functions of later steps: no matter */
     search_shrink(&finding);

@@ -8,6 +8,7 @@
 
 #include "env_fault.h"
 #include "env_uv.h"
+#include "graded_seed.h"
 #include "harness.h"
 #include "mem.h"
 #include "prng.h"
@@ -251,7 +252,7 @@ TEST("1", 3, groups_compacted_in_any_order_keep_what_they_hold) {
     uint64_t first[GROUP_COUNT + 1], last[GROUP_COUNT + 1] = {0};
     char payload[200];
     setup(&f);
-    prng_seed(&prng, 5);
+    prng_seed(&prng, graded_seed(5));
     for (uint64_t group = 1; group <= GROUP_COUNT; group++) {
         create_group(&f, group);
         first[group] = 1;

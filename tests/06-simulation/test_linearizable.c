@@ -1,6 +1,7 @@
 /* Histories of one key, and whether they can be explained. Times are small numbers. */
 #include "linearizable.h"
 
+#include "graded_seed.h"
 #include "harness.h"
 #include "prng.h"
 
@@ -84,7 +85,7 @@ static size_t draw_history(struct prng *prng, struct key_op *ops) {
 TEST("3", 1, every_history_that_did_happen_is_explained) {
     struct key_op ops[KEY_OPS_MAX];
     struct prng prng;
-    prng_seed(&prng, 1);
+    prng_seed(&prng, graded_seed(1));
     for (int i = 0; i < 500; i++) {
         size_t count = draw_history(&prng, ops);
         assert_string_equal("yes", judge(ops, count));

@@ -1,6 +1,7 @@
 /* test_store_histories.c - clients append to lists: each reads one, and writes it back with its own
  * number by a cas. Whatever chance does, no update may be lost; if one is, the two clients are
  * named. With CAIRN_FILM=folder the story is left there as STEP.json. */
+#include "graded_seed.h"
 #include "harness.h"
 #include "history_verdict.h"
 #include "plain_commands.h"
@@ -101,7 +102,7 @@ static void play(struct shop *shop, uint64_t seed, bool overlap) {
 }
 
 static void try_histories(const char *step, bool overlap) {
-    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+    for (uint64_t seed = graded_seed(1); seed <= graded_seed(SEEDS); seed++) {
         struct shop shop = {.history.txns = shop.txns};
         struct client *last = &shop.clients[0];
         box_start(&shop.box, NULL, 0);

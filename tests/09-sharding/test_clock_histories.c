@@ -3,6 +3,7 @@
  * three cores have wall clocks that disagree and jump, and leaders are deposed without hearing of
  * it. With CAIRN_FILM=folder the story is left there as STEP.json. */
 #include "clock_core.h"
+#include "graded_seed.h"
 #include "harness.h"
 #include "history_verdict.h"
 #include "prng.h"
@@ -128,6 +129,6 @@ static void play(uint64_t seed) {
 }
 
 TEST("2", 1, a_transaction_sees_what_was_committed_before_it_drew_its_ticket) {
-    for (uint64_t seed = 1; seed <= SEEDS; seed++)
+    for (uint64_t seed = graded_seed(1); seed <= graded_seed(SEEDS); seed++)
         play(seed);
 }

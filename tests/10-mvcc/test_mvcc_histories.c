@@ -2,6 +2,7 @@
  * one account after the other. A report that sees half of a transfer has a wrong total. An account
  * is the list of the transfers that touched it, so that the two can be named. With
  * CAIRN_FILM=folder the story is left there as STEP.json. */
+#include "graded_seed.h"
 #include "harness.h"
 #include "history_verdict.h"
 #include "mvcc_fixture.h"
@@ -127,7 +128,7 @@ static void play(struct bank *bank, uint64_t seed, const char *step) {
 }
 
 TEST("1", 2, a_slow_report_sees_each_transfer_whole_or_not_at_all) {
-    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+    for (uint64_t seed = graded_seed(1); seed <= graded_seed(SEEDS); seed++) {
         struct bank bank = {0};
         shelf_start(&bank.shelf);
         play(&bank, seed, "1");
@@ -136,7 +137,7 @@ TEST("1", 2, a_slow_report_sees_each_transfer_whole_or_not_at_all) {
 }
 
 TEST("2", 0, a_slow_report_that_the_collector_overtakes_is_right_or_refused) {
-    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+    for (uint64_t seed = graded_seed(1); seed <= graded_seed(SEEDS); seed++) {
         struct fixture node;
         start(&node);
         play(&(struct bank){.node = &node, .shelf.engine = node.node.engine}, seed, "2");

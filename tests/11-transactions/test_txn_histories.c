@@ -3,6 +3,7 @@
  * left there as STEP.json. */
 #include <stdlib.h>
 
+#include "graded_seed.h"
 #include "harness.h"
 #include "random_txns.h"
 
@@ -14,7 +15,7 @@ static void try_histories(struct random_txns plan) {
     plan.clients = CLIENTS;
     plan.txns_each = TXNS_EACH;
     for (int seed = 1; seed <= seeds; seed++) {
-        plan.node.seed = (uint64_t)seed;
+        plan.node.seed = graded_seed((uint64_t)seed);
         plan.node.remembered_writes = (size_t)seed % 2; /* 1: most validations ask the engine */
         committed += random_txns_run(&plan).committed;
     }

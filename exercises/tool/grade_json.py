@@ -1,0 +1,40 @@
+"""`make grade JSON=1`: a chapter's grades as one JSON object. exercises/TEACHING.md describes the fields."""
+import json
+from typing import Any
+
+import cfile
+import grade
+import grading
+from chapter import Chapter, Trouble
+
+
+def result_of(test: grading.Test) -> dict[str, Any]:
+    failure = None if test.passed else {"seed": test.seed, "message": "\n".join(test.what_happened())}
+    return {"step": test.step, "suite": test.suite, "name": test.name, "passed": test.passed, "failure": failure}
+
+
+def summary_of(step: int, tests: list[grading.Test]) -> dict[str, Any]:
+    passed = [test.passed for test in tests if test.step == step]
+    return {"step": step, "passed": all(passed), "tests_passed": sum(passed), "tests_total": len(passed)}
+
+
+def main(chapter: Chapter, given: dict[str, str]) -> int:
+    """Prints the grades and returns the exit status. The learner's progress marks are neither read nor written."""
+    if given.get("STACK") or given.get("TRACE"):
+        raise Trouble("JSON=1 cannot be combined with STACK or TRACE")
+    seeds = grade.seeds_of(given)
+    only = chapter.step(given["STEP"]) if given.get("STEP") else None
+    tests: list[grading.Test] = []
+    error = None
+    try:
+        tests = grade.linked(chapter, given.get("TEST"), only, seeds=seeds)
+    except (Trouble, cfile.NotFound) as trouble:
+        error = str(trouble)
+    steps = sorted({test.step for test in tests})
+    for step in steps:  # separately, so that tests which hang in one step do not cancel those of the next
+        grading.run_all([test for test in tests if test.step == step])
+    passed = bool(tests) and all(test.passed for test in tests)
+    print(json.dumps({"chapter": chapter.name, "seeds": seeds, "passed": passed, "error": error,
+                      "steps": [summary_of(step, tests) for step in steps],
+                      "tests": [result_of(test) for test in tests]}, indent=2))
+    return 0 if passed else 1
