@@ -7,8 +7,6 @@
 #include "etcd_watch.h"
 #include "mem.h"
 
-enum { TIMEOUT_DOUBLINGS_MAX = 3 };
-
 struct etcd_watch_group {
     struct buf name; /* the key; for an interval, its length-prefixed key and its end */
     struct etcd_watcher *watchers;
@@ -126,7 +124,8 @@ static void fan_out_to_intervals(struct etcd_feed *feed, const Cairn__EtcdEvents
     }
 }
 
-/* Each watcher reads the skipped revisions with its own filter, or learns that it cannot. */
+/* The feed skips large and purged revisions. Each watcher reads them with its own filter, or learns
+ * that it cannot. */
 static void skip_to(struct etcd_feed *feed, int64_t revision) {
     for (struct etcd_watch_stream *stream = feed->streams; stream != NULL; stream = stream->next)
         for (struct etcd_watcher *watcher = stream->watchers; watcher != NULL;
@@ -169,11 +168,8 @@ static void on_poll_reply(void *arg, const struct etcd_reply *reply) {
     arena_init(&arena, 0);
     const Cairn__EtcdEvents *page = etcd_events_unpack(reply, &arena);
     if (page != NULL) {
-        feed->timeouts = 0;
         take_page(feed, page, &arena);
     } else {
-        if (reply->error == ETCD_TIMEOUT && feed->timeouts < TIMEOUT_DOUBLINGS_MAX)
-            feed->timeouts++;
         for (struct etcd_watch_stream *stream = feed->streams; stream != NULL;
              stream = stream->next)
             etcd_watch_read_failed(stream, reply->error);
@@ -192,9 +188,10 @@ static void poll_leader(void *arg) {
     request.start_revision = feed->revision + 1;
     request.range_end = rpc_bytes(ETCD_UNBOUNDED);
     request.prev_kv = true;
+    request.small_only = true;
     etcd_forward_start(etcd_forward_of(feed->server, ETCD_OP_EVENTS, &request.base),
-                       env_deadline_ns(feed->server->env, ETCD_STREAM_TIMEOUT_NS << feed->timeouts),
-                       on_poll_reply, feed);
+                       env_deadline_ns(feed->server->env, ETCD_STREAM_TIMEOUT_NS), on_poll_reply,
+                       feed);
 }
 
 void etcd_feed_start(struct etcd_feed *feed, int64_t revision) {

@@ -62,7 +62,6 @@ struct etcd_feed {
     struct etcd_watch_group *keys, *intervals;
     size_t watcher_bytes;
     size_t progress_owed; /* by all streams */
-    unsigned timeouts;    /* consecutive; each doubles the next poll's time, for very large pages */
     struct env_timer next_poll;
 };
 

@@ -7,6 +7,8 @@
 enum {
     FIRST_EVENT_REVISION = 2,
     PAGE_WORK = ETCD_LOOP_WORK_MAX * 3 / 4,
+    SMALL_INDEX_ROW_BYTES = 64 * 1024,
+    SMALL_PAGE_BYTES = 8 * 1024 * 1024,
     PURGE_WRITES = 2048 /* per batch, rounded up to a whole revision */
 };
 
@@ -63,6 +65,9 @@ static enum status read_revision(struct etcd_view *view, const struct etcd_row *
     int64_t revision = response->last_revision + 1;
     if (revision_of(row) != revision) return report_missing(view, revision);
     for (struct reader changes = reader_of(row->value); changes.len > 0;) {
+        bool is_large =
+            row->value.len > SMALL_INDEX_ROW_BYTES || view->response_bytes > SMALL_PAGE_BYTES;
+        if (is_large && page->request->small_only) return etcd_fail(view, ETCD_RESPONSE_TOO_LARGE);
         struct etcd_change change;
         if (!etcd_change_decode(&changes, &change)) return etcd_corrupt(view, "event");
         if (!etcd_interval_contains(ETCD_INTERVAL_OF(page->request), change.key)) continue;

@@ -91,6 +91,11 @@ static enum status read_declare(struct evaluation *evaluation, struct error *err
     return STATUS_OK;
 }
 
+static bool is_feed_poll(const struct etcd_request *request) {
+    return request->op == ETCD_OP_EVENTS &&
+           ((const Cairn__EtcdEventsRequest *)request->message)->small_only;
+}
+
 static enum status read_evaluate(struct evaluation *evaluation, struct error *error) {
     const struct leader_read *read = evaluation->decoded;
     struct etcd_context context = {.term = evaluation->term};
@@ -102,7 +107,7 @@ static enum status read_evaluate(struct evaluation *evaluation, struct error *er
     if (outcome.response != NULL && read->request.op == ETCD_OP_RANGE)
         note_rest(evaluation, &view, outcome.response);
     if (status == STATUS_WOULD_BLOCK)
-        evaluation->is_long = view.has_scanned && read->request.op != ETCD_OP_EVENTS;
+        evaluation->is_long = view.has_scanned && !is_feed_poll(&read->request);
     if (evaluation->reader.snapshot == NULL) cache_rest(evaluation);
     etcd_view_close(&view);
     return status;

@@ -242,9 +242,16 @@ static void flush_write(struct etcd_view *view, const struct etcd_write *write,
     }
 }
 
+/* A lease's row is rewritten for every key that it gains or loses. Only the last write counts. */
+static bool is_overwritten(const struct etcd_view *view, size_t position) {
+    const struct etcd_write *write = &view->writes[position - 1];
+    return write->key.data[PREFIX_BYTES - 1] == ETCD_LEASES &&
+           newest_write(view, write->key) != position;
+}
+
 void etcd_view_flush(struct etcd_view *view, struct write_batch *batch) {
     for (size_t i = 0; i < view->committed_count; i++)
-        flush_write(view, &view->writes[i], batch);
+        if (!is_overwritten(view, i + 1)) flush_write(view, &view->writes[i], batch);
     struct buf before = BUF_INIT, after = BUF_INIT;
     etcd_state_encode(&before, &view->stored);
     etcd_state_encode(&after, &view->committed);

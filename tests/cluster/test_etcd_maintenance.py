@@ -1,0 +1,117 @@
+"""The etcd quota, snapshots, defragmentation and the largest revision, on real nodes."""
+import contextlib
+import os
+import pathlib
+
+from check import equal, say, test, within
+from etcd_tools import Http, b64, etcdctl, kill_leader, ports_of
+from processes import Cluster, temporary_directory, until
+
+MIB = 2**20
+EVERYTHING = {"key": b64("\0"), "range_end": b64("\0")}
+
+
+def table_bytes(node):
+    total = 0
+    for path in pathlib.Path(node.data).glob("engine/*.sst"):
+        with contextlib.suppress(FileNotFoundError):
+            total += path.stat().st_size
+    return total
+
+
+def save(cluster):
+    path = pathlib.Path(temporary_directory()) / "snapshot"
+    etcdctl([cluster.port], "snapshot", "save", str(path))
+    return path
+
+
+def restore(cluster, path, status):
+    code, text = cluster.cairn("snapshot", "restore", str(path))
+    equal(status, code, text)
+    return text
+
+
+@test
+def a_full_etcd_quota_is_freed_by_compaction_and_the_disk_by_defragmentation():
+    with Cluster(1, flags=["--etcd-quota=8M"]) as cluster:
+        ports, http = ports_of(cluster), Http(cluster.port)
+        answers = [http.call("kv/put", key=b64("big"), value=b64(os.urandom(MIB))) for _ in range(8)]
+        equal("8", answers[6]["header"]["revision"])
+        within(answers[7]["error"], "database space exceeded")
+        within(etcdctl(ports, "alarm", "list"), "NOSPACE")
+        etcdctl(ports, "defrag")
+        before = table_bytes(cluster[1])
+        etcdctl(ports, "compact", "--physical", "8")
+        etcdctl(ports, "defrag")
+        if os.environ.get("CLUSTER_ENGINE", "rocksdb") == "rocksdb":
+            until("the space is released", lambda: table_bytes(cluster[1]) < before - 5 * MIB)
+        within(etcdctl(ports, "put", "a", "1", status=1), "database space exceeded")
+        etcdctl(ports, "alarm", "disarm")
+        etcdctl(ports, "put", "a", "1")
+
+
+@test
+def an_etcd_snapshot_is_restored_only_whole_and_only_into_an_empty_cluster():
+    with Cluster(1) as source:
+        http = Http(source.port)
+        http.call("lease/grant", ID=7, TTL=600)
+        for i in range(6):
+            http.call("kv/put", key=b64(f"k{i % 5}"), value=b64(os.urandom(MIB // 2)), lease=7 * (i % 2))
+        expected = http.call("kv/range", **EVERYTHING)["kvs"]
+        path = save(source)
+        within(restore(source, path, 1), "restore into a new cluster")
+    with Cluster(1) as target:
+        damaged = path.with_name("damaged")
+        within(restore(target, damaged, 1), "No such file")
+        damaged.write_bytes(path.read_bytes()[:-512])
+        within(restore(target, damaged, 1), "checksum")
+        within(restore(target, path, 0), "keys: 5, leases: 1", "1000000007")
+        target[1].kill()
+        target[1].start()
+        target[1].await_serving()
+        http = Http(target.port)
+        assert expected == http.call("kv/range", **EVERYTHING)["kvs"]
+        http.call("lease/revoke", ID=7)
+        equal("2", http.call("kv/range", count_only=True, **EVERYTHING)["count"])
+
+
+def list_in_pages(http, total):
+    key, revision, seen = b64("\0"), 0, 0
+    while seen < total:
+        page = http.call("kv/range", key=key, range_end=b64("\0"), limit=2000, revision=revision, keys_only=True)
+        equal(total - seen, int(page["count"]))
+        equal([b64(f"{i:032}") for i in range(seen, min(seen + 2000, total))], [kv["key"] for kv in page["kvs"]])
+        seen += len(page["kvs"])
+        key, revision = b64(f"{seen - 1:032}\0"), revision or page["header"]["revision"]
+
+
+def the_largest_lease_is_listed_restored_and_revoked_with_more_data_than_cache():
+    total = 262144
+    with Cluster(flags=["--cache=8M"]) as cluster:
+        http = Http(cluster.port)
+        http.call("lease/grant", ID=7, TTL=3600)
+        for first in range(0, total, 128):
+            puts = [{"request_put": {"key": b64(f"{i:032}"), "value": b64(os.urandom(200)), "lease": 7}}
+                    for i in range(first, first + 128)]
+            answer = http.call("kv/txn", success=puts)
+            assert answer.get("succeeded"), answer
+        within(http.call("kv/put", key=b64("one more"), lease=7)["error"], "16 MiB")
+        path = save(cluster)
+        kill_leader(cluster)
+        ports = ports_of(cluster)
+        list_in_pages(Http(ports[0]), total)
+        watcher = Http(ports[1])
+        watcher.timeout = 300
+        watch = watcher.watch(key=b64(f"{total - 1:032}"))
+        revision = int(next(watch)["header"]["revision"])
+        say(str(Http(ports[0]).call("lease/revoke", ID=7)))  # a slow machine may time out, and still apply it
+        equal(str(revision + 1), next(watch)["events"][0]["kv"]["mod_revision"])
+        etcdctl(ports, "compact", "--physical", str(revision + 1))
+        equal("", etcdctl(ports, "get", "--prefix", "0"))
+    with Cluster(1) as target:
+        restore(target, path, 0)
+        list_in_pages(Http(target.port), total)
+
+
+if os.environ.get("CLUSTER_ETCD_LARGE"):
+    test(the_largest_lease_is_listed_restored_and_revoked_with_more_data_than_cache)
