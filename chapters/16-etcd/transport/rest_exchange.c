@@ -105,6 +105,7 @@ static void write_chunk(struct rest_exchange *exchange, struct slice data) {
     if (chunked) stream_write(exchange->socket, slice_of_string(size));
     stream_write(exchange->socket, data);
     if (chunked) stream_write(exchange->socket, SLICE_LITERAL("\r\n"));
+    if (!stream_writable(exchange->socket)) env_post(exchange->env, exchange->task);
 }
 
 static void write_line(struct rest_exchange *exchange, const char *name, json_t *value) {

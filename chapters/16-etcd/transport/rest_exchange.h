@@ -23,7 +23,7 @@ struct rest_exchange {
     struct env *env;
     const struct grpc_service *service;
     struct stream *socket;
-    struct env_task *task; /* posted when there is a reason to call rest_exchange_advance */
+    struct env_task *task; /* posted when the exchange can advance or has filled the socket */
 
     enum exchange_state state;
     struct rest_request request;

@@ -10,6 +10,7 @@
 struct rest_server {
     struct rest_server_options options;
     struct places idle, busy; /* waiting for a request; handling one */
+    struct env_task check_buffers;
     struct counter *requests_total, *open_connections;
 };
 
@@ -40,12 +41,35 @@ static void close_oldest(struct places *connections) {
     close_connection(CONTAINER_OF(connections->oldest, struct rest_connection, place));
 }
 
-static void await_request(struct rest_connection *connection) {
+static void check_buffers(void *arg) {
+    struct rest_server *server = arg;
+    struct place *lists[] = {server->idle.oldest, server->busy.oldest};
+    struct rest_connection *largest = NULL;
+    size_t total_bytes = 0;
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+        for (struct place *place = lists[i]; place != NULL; place = place->newer) {
+            struct rest_connection *connection = CONTAINER_OF(place, struct rest_connection, place);
+            size_t bytes = stream_pending(connection->exchange.socket);
+            if (largest == NULL || bytes > stream_pending(largest->exchange.socket))
+                largest = connection;
+            total_bytes += bytes;
+        }
+    }
+    if (total_bytes <= server->options.max_buffered_bytes) return;
+    stream_abort(release(largest));
+    env_post(server->options.env, &server->check_buffers);
+}
+
+static void become_idle(struct rest_connection *connection) {
     struct env *env = connection->server->options.env;
-    rest_exchange_reset(&connection->exchange);
     (void)places_take(&connection->server->idle, &connection->place, SIZE_MAX);
     env_timer_start(env, &connection->timeout, env_deadline_ns(env, REST_TIMEOUT_S * NS_PER_S));
-    env_post(env, &connection->task);
+}
+
+static void await_request(struct rest_connection *connection) {
+    rest_exchange_reset(&connection->exchange);
+    become_idle(connection);
+    env_post(connection->server->options.env, &connection->task);
 }
 
 static void invite_body(struct rest_exchange *exchange) {
@@ -87,9 +111,13 @@ static void run_connection(void *arg) {
         read_request(connection);
     }
     rest_exchange_advance(exchange);
+    bool is_full = !stream_writable(exchange->socket);
+    if (is_full) env_post(exchange->env, &connection->server->check_buffers);
     if (exchange->state != EXCHANGE_RESPONDED) return;
     if (exchange->request.keep_alive)
         await_request(connection);
+    else if (is_full) /* stream_close would leave a slow client only a few seconds */
+        become_idle(connection);
     else
         close_connection(connection);
 }
@@ -138,6 +166,9 @@ struct rest_server *rest_server_new(const struct rest_server_options *options) {
     struct rest_server *server = MEM_NEW(struct rest_server);
     server->options = *options;
     if (options->max_connections == 0) server->options.max_connections = REST_CONNECTIONS_DEFAULT;
+    if (options->max_buffered_bytes == 0)
+        server->options.max_buffered_bytes = REST_BUFFERED_BYTES_DEFAULT;
+    server->check_buffers = (struct env_task){.callback = check_buffers, .arg = server};
     server->requests_total =
         metrics_counter(options->metrics, "cairn_rest_requests_total", "REST requests received.");
     server->open_connections =
@@ -151,5 +182,6 @@ void rest_server_free(struct rest_server *server) {
         close_oldest(&server->busy);
     while (server->idle.count > 0)
         close_oldest(&server->idle);
+    env_unpost(server->options.env, &server->check_buffers);
     mem_free(server);
 }

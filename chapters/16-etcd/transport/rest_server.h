@@ -5,6 +5,7 @@
  *  2. A cross-origin request never reaches the service.
  *  3. A connection is closed if it takes REST_TIMEOUT_S to send its next request. A response that
  *     is being streamed has no time limit.
+ *  4. When unread responses exceed max_buffered_bytes, the connection with the most is closed.
  *
  * Loop only. */
 #ifndef CAIRN_REST_SERVER_H
@@ -16,7 +17,11 @@
 
 struct rest_server;
 
-enum { REST_TIMEOUT_S = 120, REST_CONNECTIONS_DEFAULT = 1024 };
+enum {
+    REST_TIMEOUT_S = 120,
+    REST_CONNECTIONS_DEFAULT = 1024,
+    REST_BUFFERED_BYTES_DEFAULT = 512 * 1024 * 1024
+};
 
 struct rest_server_options {
     struct env *env;
@@ -25,6 +30,7 @@ struct rest_server_options {
     /* At the limit, the connection that has been idle longest is closed; if none is idle, the new
      * one gets status 503. 0: the default. */
     size_t max_connections;
+    size_t max_buffered_bytes; /* 0: the default */
     /* Takes over a connection whose next request is for another path. Zero-filled: status 404. */
     struct port_protocol fallback;
 };
