@@ -25,7 +25,7 @@ async function main() {
   for (let count = 1; count <= 20; count++) assert.equal(Number((await puts.next()).value[0].value), count);
   await assert.rejects(client.lock("js-lock").acquire(), /Failed to acquire/);
   await lock.release();
-  assert.equal(await client.election("js").getLeader(), "first");
+  assert.equal((await client.election("js").observe()).leader(), "first");
   await campaign.resign();
   assert.equal((await lease.keepaliveOnce()).TTL, "60");
   await lease.revoke();

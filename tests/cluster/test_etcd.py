@@ -2,6 +2,7 @@
 import functools
 import json
 import os
+import signal
 import socket
 import subprocess
 import tempfile
@@ -236,3 +237,34 @@ def watches_of_etcdctl_and_cairn_kv_miss_nothing_while_each_node_is_killed():
         node.start().await_serving()
     for watcher in watchers:
         equal(["v0", "v1", "v2", "v3"], [word for word in watcher.stop_after("v3") if word.startswith("v")])
+
+
+@test
+def cairn_kv_watch_leaves_a_frozen_node_and_reports_compaction():
+    web = Http(shared()[2].port)
+    start = json.loads(web.ask("PUT", "/kv/frozen", "before")[1])["revision"]
+    watcher = Background(kv_command("watch", "frozen", f"--revision={start}"))
+    until("the watch runs on node 1", watcher.words)
+    shared()[1].process.send_signal(signal.SIGSTOP)
+    try:
+        until("a write succeeds", lambda: web.ask("PUT", "/kv/frozen", "after")[0] == 200)
+        equal(["before", "after"], watcher.stop_after("after")[3:8:4])
+    finally:
+        shared()[1].process.send_signal(signal.SIGCONT)
+    web.call("kv/compaction", revision=start + 1)
+    within(kv("watch", f"--revision={start}", status=3).decode(), "compacted")
+
+
+@test
+def a_node_that_stops_in_order_fails_no_write():
+    cluster = shared()
+    leader = leader_port(ports_of(cluster))
+    follower = next(node for node in cluster.nodes if node.port != leader)
+    writer = Background(kv_command(), stdin=subprocess.PIPE, stderr=None)
+    writer.process.stdin.write(b"put orderly 1\n" * 300)
+    writer.process.stdin.close()
+    until("the writes have begun", writer.words, every_s=0.001)
+    follower.process.terminate()
+    equal((0, 0), (follower.await_end(), writer.process.wait(READY_S)))
+    follower.start().await_serving()
+    equal("300", Http(leader).call("kv/range", key=b64("orderly"))["kvs"][0]["version"])
