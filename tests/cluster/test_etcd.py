@@ -2,6 +2,7 @@
 import functools
 import json
 import os
+import random
 import signal
 import socket
 import subprocess
@@ -16,7 +17,8 @@ MIB = 2**20
 
 @functools.cache
 def shared():
-    return Cluster().start()
+    """Leaders stay where they are: a write may end with an unknown outcome when its leader changes."""
+    return Cluster(flags=["--leaders-apart"]).start()
 
 
 def finish():
@@ -196,6 +198,18 @@ def cairn_kv_works_with_arguments_and_with_a_script():
     within(kv("put", "c", "-", stdin=bytes(2 * MIB), status=3).decode(), "too large")
     within(kv("ptu", status=2).decode(), "put get delete scan watch")
     equal(b'{"n": 2}', kv("get", "c"))
+
+
+@test
+def cairn_kv_stores_random_lines_exactly():
+    generator, script, expected = random.Random(1), "", ""
+    for _ in range(100):
+        quote = generator.choice(["", "'", '"'])
+        value = "".join(generator.choices("a \t'\"\\{-é".replace(quote, ""), k=generator.randrange(8)))
+        value = value if quote else "x" + value
+        script += f" put\t{quote}random{quote}  {quote}{value}{quote}\nget random\n"
+        expected += f"OK\n{value}\n"
+    equal(expected, kv(stdin=script.encode()).decode())
 
 
 def run_client_with_failover(cluster, command, **env):
