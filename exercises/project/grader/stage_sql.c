@@ -1,0 +1,156 @@
+/* stage_sql.c - stage 7: statements, their errors, and their isolation. */
+#include "sql_client.h"
+
+#define ALL_STONES "ROWS (1,'Granite',12) (2,'tiger''s eye, (raw)',-3) (10,'',12)"
+
+static struct client *create_stones(void) {
+    struct client *client = transaction_first_client();
+    sql_expect(client, "CREATE TABLE stones (id INT PRIMARY KEY, name TEXT, weight INT)", "OK");
+    sql_expect(client, "SELECT * FROM stones", "ROWS");
+    sql_expect(client, "INSERT INTO stones VALUES (1, 'Granite', 12)", "OK 1");
+    sql_expect(client, "SELECT * FROM stones", "ROWS (1,'Granite',12)");
+    sql_expect(client, "INSERT INTO stones VALUES (2, 'tiger''s eye, (raw)', -3), (10, '', 12)",
+               "OK 2");
+    sql_expect(client, "CREATE TABLE stone (name TEXT PRIMARY KEY, size INT)", "OK");
+    return client;
+}
+
+static void statements(void) {
+    static const char *const script[][2] = {
+        {"SELECT * FROM stones", ALL_STONES},
+        {"SELECT * FROM stone", "ROWS"},
+        {"select  Weight from STONES where id<>2;", "ROWS (12) (12)"},
+        {"SELECT name, weight + 1 FROM stones WHERE id = 1", "ROWS ('Granite',13)"},
+        {"SELECT id FROM stones WHERE id = 1 OR name > 'a'", "ROWS (1) (2)"},
+        {"INSERT INTO stone VALUES ('Granite', 12), ('from', 12)", "OK 2"},
+        {"SELECT * FROM stone JOIN stones ON stones.name = stone.name",
+         "ROWS ('Granite',12,1,'Granite',12)"},
+        {"SELECT id FROM stones JOIN stone ON weight = size", "ROWS (1) (1) (10) (10)"},
+        {"UPDATE stone SET size = size + 5000000000 WHERE name = 'from'", "OK 1"},
+        {"UPDATE stone SET size = 0 WHERE name = 'slate'", "OK 0"},
+        {"UPDATE stone SET size = size-1", "OK 2"}};
+    struct client *client = create_stones();
+    for (size_t i = 0; i < ARRAY_LEN(script); i++)
+        sql_expect(client, script[i][0], script[i][1]);
+    cluster_crash_all();
+    cluster_start_all();
+    sql_expect(client, "SELECT * FROM stone", "ROWS ('Granite',11) ('from',5000000011)");
+}
+
+/* A mutated query may be valid or not, but it must get a reply. */
+static void fuzz_queries(struct client *client) {
+    static const char alphabet[] = " '(),.*=<>+-;019ax_%\\";
+    for (unsigned round = 0; round < 150; round++) {
+        char text[] = "SELECT id, weight - -1 FROM stones JOIN stone ON weight = size WHERE "
+                      "(stone.name <= 'a''b' OR id = 1) AND 2 > 1;";
+        for (unsigned edits = cluster_random(1, 3); edits > 0; edits--) {
+            unsigned at = cluster_random(7, sizeof(text) - 2);
+            text[at] = alphabet[cluster_random(0, sizeof(alphabet) - 1)]; /* the NUL truncates */
+        }
+        const char *reply = client_retry(client, text);
+        if (strncmp(reply, "ROWS", 4) != 0 && !reply_matches(reply, "ABORTED"))
+            client_check(client, text, reply, "ERROR");
+    }
+    char nested[PROJECT_LINE_MAX] = "SELECT ";
+    memset(nested + 7, '(', sizeof(nested) - 8);
+    sql_expect(client, nested, "ERROR");
+}
+
+static void errors(void) {
+    static const char *const invalid[] = {
+        "SELECT * FROM pebbles",
+        "SELECT color FROM stone",
+        "SELECT * FROM stone WHERE size = 'big'",
+        "SELECT * FROM stones WHERE name = 'open",
+        "SELECT * FROM stones WHERE id = 1 1",
+        "SELECT name FROM stones JOIN stone ON weight = size",
+        "CREATE TABLE stones (id INT PRIMARY KEY)",
+        "INSERT INTO stones VALUES (3, 'slate')",
+        "INSERT INTO stones VALUES (3, 'slate', 'heavy')",
+        "INSERT INTO stones VALUES (3, 'slate', 1), (1, 'flint', 1)",
+        "INSERT INTO stones VALUES (4, 'slate', 1), (4, 'flint', 1)",
+        "UPDATE stones SET weight = name",
+        "UPDATE stones SET weight = 9223372036854775805 + id"};
+    struct client *client = create_stones();
+    for (size_t i = 0; i < ARRAY_LEN(invalid); i++) {
+        sql_expect(client, invalid[i], "ERROR");
+        sql_expect(client, "SELECT * FROM stones", ALL_STONES);
+    }
+    fuzz_queries(client);
+}
+
+static void in_transactions(void) {
+    static const char *const script[][2] = {
+        {"BEGIN", "OK"},
+        {"INSERT INTO stone VALUES ('slate', 1)", "OK 1"},
+        {"INSERT INTO stone VALUES ('flint', 1), ('slate', 2)", "ERROR"},
+        {"UPDATE stone SET size = size + 1", "OK 1"},
+        {"SELECT * FROM stone", "ROWS ('slate',2)"},
+        {"COMMIT", "OK"},
+        {"BEGIN", "OK"},
+        {"UPDATE stone SET size = 9", "OK 1"},
+        {"ROLLBACK", "OK"}};
+    struct client *client = create_stones();
+    for (size_t i = 0; i < ARRAY_LEN(script); i++) {
+        client_sleep(500);
+        client_expect(client, script[i][0], script[i][1]);
+    }
+    sql_expect(client, "SELECT * FROM stone", "ROWS ('slate',2)");
+}
+
+static bool try_booking(struct client *client, unsigned room) {
+    if (!transaction_expect(client, "BEGIN", "OK")) return false;
+    const char *found =
+        transaction_ask(client, mem_printf("SELECT id FROM bookings WHERE room = %u", room));
+    if (!found) return false;
+    const char *insert = mem_printf("INSERT INTO bookings VALUES (%u, %u)", client->id, room);
+    if (reply_matches(found, "ROWS") && !transaction_expect(client, insert, "OK 1")) return false;
+    return transaction_expect(client, "COMMIT", "OK");
+}
+
+static void booking_step(struct client *client, void *arg) {
+    const unsigned *room = arg;
+    for (uint64_t began_ms = cluster_now_ms(); !try_booking(client, *room);)
+        transaction_back_off(client, began_ms, "book a room");
+}
+
+static void phantoms(void) {
+    struct client *client = transaction_first_client();
+    sql_expect(client, "CREATE TABLE bookings (id INT PRIMARY KEY, room INT)", "OK");
+    for (unsigned room = 1; room <= 10; room++) {
+        for (unsigned i = 0; i < 2; i++)
+            workers_add(cluster_random(1, cluster_size()), booking_step, &room);
+        workers_stop();
+        sql_expect(client, mem_printf("SELECT room FROM bookings WHERE room = %u", room),
+                   mem_printf("ROWS (%u)", room));
+    }
+}
+
+static void increment_step(struct client *client, void *arg) {
+    (void)arg;
+    client->timeout_ms = TRANSACTION_TIMEOUT_MS;
+    sql_expect(client, "UPDATE stones SET weight = weight + 1 WHERE id <> 2", "OK 2");
+}
+
+static void lost_updates(void) {
+    struct client *client = create_stones();
+    for (unsigned weight = 15; weight <= 30; weight += 3) {
+        for (unsigned i = 0; i < 3; i++)
+            workers_add(1, increment_step, NULL);
+        workers_stop();
+        sql_expect(client, "SELECT weight FROM stones WHERE id <> 2",
+                   mem_printf("ROWS (%u) (%u)", weight, weight));
+    }
+}
+
+const struct scenario sql_scenarios[] = {
+    {"statements", 9, 1, statements,
+     "the four statements work on every node, and survive a restart"},
+    {"errors", 9, 2, errors, "an invalid statement gets ERROR and changes nothing"},
+    {"random-queries", 9, 4, scenario_random_queries,
+     "random filters, joins and updates give the right rows"},
+    {"in-transactions", 9, 1, in_transactions,
+     "statements take part in BEGIN, COMMIT and ROLLBACK"},
+    {"lost-updates", 9, 2, lost_updates, "concurrent UPDATEs of the same rows all count"},
+    {"phantoms", 9, 2, phantoms, "two transactions that both find a room free cannot both book it"},
+    {0}};

@@ -1,0 +1,248 @@
+/* stage_transactions.c - stage 6. Transactions that can conflict run in separate workers and may
+ * wait or abort, so that locking and optimistic designs both pass. */
+#include "serializable_film.h"
+#include "transaction.h"
+
+enum { KEYS = 8, TRANSACTIONS_MAX = 300, WORKERS = 5 };
+
+static const char *keys[KEYS];
+
+/* The names cover the alphabet and vary with the seed, so that they fall into several groups. */
+static struct client *set_up(void) {
+    for (unsigned i = 0; i < KEYS; i++)
+        keys[i] = mem_printf("%c%u", (char)('a' + i * 25 / (KEYS - 1)), cluster_random(10, 99));
+    return transaction_first_client();
+}
+
+static void write_all(struct client *client, const char *value) {
+    for (uint64_t began_ms = cluster_now_ms();;) {
+        bool alive = transaction_expect(client, "BEGIN", "OK");
+        for (unsigned i = 0; i < KEYS && alive; i++)
+            alive = transaction_expect(client, mem_printf("PUT %s %s", keys[i], value), "OK");
+        if (alive && transaction_expect(client, "COMMIT", "OK")) return;
+        transaction_back_off(client, began_ms, "write all keys");
+    }
+}
+
+static void begin_commit(void) {
+    static const char *const script[][2] = {
+        {"COMMIT", "ERROR"},  {"BEGIN", "OK"},      {"BEGIN", "ERROR"},        {"GET a", "VALUE 1"},
+        {"PUT z 2", "OK"},    {"GET z", "VALUE 2"}, {"DEL a", "OK"},           {"GET a", "NONE"},
+        {"COMMIT", "OK"},     {"GET a", "NONE"},    {"GET z", "VALUE 2"},      {"BEGIN", "OK"},
+        {"PUT z 3", "OK"},    {"ROLLBACK", "OK"},   {"BEGIN READ ONLY", "OK"}, {"PUT z 4", "ERROR"},
+        {"GET z", "VALUE 2"}, {"COMMIT", "OK"},     {"BEGIN", "OK"},           {"PUT m 5", "OK"}};
+    struct client *client = set_up();
+    write_all(client, "0");
+    client_expect_retrying(client, client_once(client, "PUT a 1"), "OK");
+    for (size_t i = 0; i < ARRAY_LEN(script); i++) {
+        client_expect(client, script[i][0], script[i][1]);
+        /* A design may release its locks after it has replied. */
+        client_sleep(500);
+    }
+    trace_event("note", client->node, "", "client 1 disconnects without COMMIT");
+    client_reconnect(client, 1);
+    client_expect_retrying(client, "GET m", "NONE");
+}
+
+static void snapshot_reads(void) {
+    struct client *reader = set_up(), *writer = client_new(reader->node % cluster_size() + 1);
+    writer->topic = "writer";
+    write_all(writer, "old");
+    client_sleep(1000);
+    reader->topic = "reader";
+    client_expect(reader, "BEGIN READ ONLY", "OK");
+    client_expect(reader, mem_printf("GET %s", keys[0]), "VALUE old");
+    write_all(writer, "new");
+    trace_event("note", writer->node, reader->topic,
+                "client 2 has set all keys to \"new\" and committed");
+    client_sleep(1000);
+    for (unsigned i = KEYS; i-- > 0;)
+        client_expect(reader, mem_printf("GET %s", keys[i]), "VALUE old");
+    client_expect(reader, "COMMIT", "OK");
+}
+
+/* Each key holds a list of transaction numbers, such as "3,17,". See serializable.h. */
+static struct history_txn transactions[TRANSACTIONS_MAX];
+static struct history history = {.txns = transactions};
+static uint64_t ticks;
+static unsigned committed_writers;
+
+static int parse_list(const struct client *client, const char *value, int *list) {
+    int length = 0;
+    for (const char *at = value; *at;) {
+        char *end;
+        unsigned long number = strtoul(at, &end, 10);
+        if (*end != ',' || number >= history.count || length == HISTORY_LIST)
+            grader_fail(client->topic, "Client %u read %s, which no client wrote.", client->id,
+                        grader_quote(value));
+        list[length++] = (int)number;
+        at = end + 1;
+    }
+    return length;
+}
+
+static bool visit_list(struct client *client, size_t number, unsigned key, bool appends) {
+    struct history_txn *txn = &transactions[number];
+    int list[HISTORY_LIST];
+    if (txn->seen[key] >= 0) return true;
+    const char *value = transaction_get(client, keys[key]);
+    if (!value) return false;
+    txn->seen[key] = parse_list(client, value, list);
+    txn->last_seen[key] = *value ? list[txn->seen[key] - 1] : -1;
+    txn->appended[key] = appends;
+    return !appends ||
+           transaction_expect(client, mem_printf("PUT %s %s%zu,", keys[key], value, number), "OK");
+}
+
+static void append_step(struct client *client, void *arg) {
+    (void)arg;
+    client_sleep(cluster_random(1, 200));
+    if (history.count == TRANSACTIONS_MAX) return;
+    size_t number = history.count++;
+    struct history_txn *txn = &transactions[number];
+    *txn = (struct history_txn){.fate = FATE_ABORTED, .began = ++ticks};
+    for (unsigned key = 0; key < HISTORY_KEYS; key++)
+        txn->seen[key] = txn->last_seen[key] = -1;
+    client->topic = mem_printf("T%zu", number);
+
+    unsigned appends = cluster_random(0, 2);
+    bool alive = transaction_expect(client, appends ? "BEGIN" : "BEGIN READ ONLY", "OK");
+    for (unsigned i = 0; i < (appends ? 3 : 6) && alive; i++)
+        alive = visit_list(client, number, cluster_random(0, KEYS - 1), i < appends);
+    const char *outcome = alive ? transaction_commit(client) : "ABORTED";
+    if (reply_matches(outcome, "OK")) txn->fate = FATE_COMMITTED;
+    if (reply_is_unknown(outcome)) txn->fate = FATE_UNKNOWN;
+    committed_writers += appends > 0 && txn->fate == FATE_COMMITTED;
+    txn->ended = ++ticks;
+}
+
+static void check_history(struct client *client) {
+    const char *values[KEYS];
+    transaction_read(client, keys, KEYS, values);
+    for (unsigned key = 0; key < KEYS; key++)
+        history.lengths[key] = parse_list(client, values[key], history.lists[key]);
+    if (!history_check(&history)) {
+        if (committed_writers > 0) return;
+        grader_fail("", "Clients ran %zu transactions, and none that wrote was committed.",
+                    history.count);
+    }
+    struct buf story = BUF_INIT, film = BUF_INIT;
+    history_tell(&history, cluster_seed(), &story, &film);
+    buf_append_string(
+        &story, "In the trace, transactions have these numbers, and lists a to h are the keys");
+    for (unsigned key = 0; key < KEYS; key++)
+        buf_printf(&story, " %s", keys[key]);
+    trace_event("film", 0, "", mem_printf("%.*s", (int)film.len, (const char *)film.data));
+    grader_fail(
+        "",
+        "Clients read lists and appended to them, and their history is not serializable.\n%.*s.",
+        (int)story.len, (const char *)story.data);
+}
+
+static void run_appends(bool faults) {
+    struct client *client = set_up();
+    for (unsigned i = 0; i < WORKERS; i++)
+        workers_add(cluster_random(1, cluster_size()), append_step, NULL);
+    client_sleep(2000);
+    for (unsigned round = 0; round < 30 && history.count < TRANSACTIONS_MAX; round++) {
+        client_sleep(cluster_random(200, 1500));
+        if (!faults) continue;
+        unsigned node = cluster_random(1, cluster_size()), kind = cluster_random(0, 7);
+        if (kind == 0)
+            cluster_crash_all();
+        else if (kind <= 2)
+            cluster_crash(node);
+        else
+            cluster_isolate(node);
+        client_sleep(cluster_random(200, 3000));
+        cluster_heal();
+        cluster_start_all();
+    }
+    workers_stop();
+    check_history(client);
+}
+
+static void serializable(void) { run_appends(false); }
+static void transaction_faults(void) { run_appends(true); }
+
+/* Does all but COMMIT of a transaction in which one account pays 1 to each of the others. */
+static void begin_transfer(struct client *client, const char **before, const char **after) {
+    unsigned payer = cluster_random(0, KEYS - 1);
+    for (uint64_t began_ms = cluster_now_ms();;) {
+        bool alive = transaction_expect(client, "BEGIN", "OK");
+        for (unsigned i = 0; i < KEYS && alive; i++) {
+            after[i] = mem_printf("%ld", strtol(before[i], NULL, 10) + (i == payer ? 1 - KEYS : 1));
+            alive = transaction_get(client, keys[i]) &&
+                    transaction_expect(client, mem_printf("PUT %s %s", keys[i], after[i]), "OK");
+        }
+        if (alive) return;
+        transaction_back_off(client, began_ms, "transfer money");
+    }
+}
+
+static const char *format_balances(const char **values) {
+    const char *text = values[0];
+    for (unsigned i = 1; i < KEYS; i++)
+        text = mem_printf("%s %s", text, values[i]);
+    return text;
+}
+
+/* With `crash_ns` above 0, the gateway loses power that long after COMMIT was sent and stays down
+ * until all accounts have been read and written again. Returns how long the client waited. */
+static uint64_t run_transfer(struct client *client, uint64_t crash_ns) {
+    const char *before[KEYS], *after[KEYS], *seen[KEYS];
+    for (unsigned i = 0; i < KEYS; i++)
+        before[i] = "100";
+    client_reconnect(client, cluster_random(1, cluster_size()));
+    begin_transfer(client, before, after);
+    unsigned gateway = client->node;
+    uint64_t began_ms = cluster_now_ms();
+    client_send(client, "COMMIT\n");
+    if (crash_ns > 0) {
+        cluster_run_until(NULL, NULL, crash_ns);
+        cluster_crash(gateway);
+        client->timeout_ms = 100;
+    }
+    const char *reply = client_receive(client, "COMMIT");
+    uint64_t waited_ms = cluster_now_ms() - began_ms;
+
+    client_reconnect(client, gateway % cluster_size() + 1);
+    transaction_read(client, keys, KEYS, seen);
+    bool applied = strcmp(format_balances(seen), format_balances(after)) == 0;
+    bool untouched = strcmp(format_balances(seen), format_balances(before)) == 0;
+    if (reply_is_unknown(reply)      ? !applied && !untouched
+        : reply_matches(reply, "OK") ? !applied
+                                     : !untouched)
+        grader_fail("",
+                    "Client %u sent COMMIT for a transfer to node %u and got %s. All balances were "
+                    "100 before, and the transfer wrote %s. A later transaction read %s.",
+                    client->id, gateway, grader_quote(reply), format_balances(after),
+                    format_balances(seen));
+    write_all(client, "100");
+    cluster_start(gateway);
+    client_sleep(1000);
+    return waited_ms;
+}
+
+/* Measures a commit of this design first, and then spreads the crashes over that time and
+ * beyond. */
+static void coordinator_dies(void) {
+    enum { CRASHES = 24 };
+    struct client *client = set_up();
+    write_all(client, "100");
+    uint64_t window_ns = (run_transfer(client, 0) + 1) * NS_PER_MS * 3 / 2;
+    for (unsigned i = 1; i <= CRASHES; i++)
+        run_transfer(client, window_ns * i / CRASHES);
+}
+
+const struct scenario transaction_scenarios[] = {
+    {"begin-commit", 9, 1, begin_commit,
+     "a transaction sees its own writes, and only COMMIT publishes them"},
+    {"snapshot-reads", 9, 2, snapshot_reads,
+     "a read-only transaction keeps its snapshot and blocks no writer"},
+    {"serializable", 9, 6, serializable, "concurrent transactions are strictly serializable"},
+    {"coordinator-dies", 9, 4, coordinator_dies,
+     "a transfer is atomic when its coordinator dies during COMMIT"},
+    {"txn-faults", 9, 8, transaction_faults,
+     "transactions stay serializable through partitions and restarts"},
+    {0}};

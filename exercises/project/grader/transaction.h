@@ -1,0 +1,26 @@
+/* transaction.h - clients of stages 6 and 7, whose requests may wait for locks or be aborted. */
+#ifndef PROJECT_TRANSACTION_H
+#define PROJECT_TRANSACTION_H
+
+#include "grader.h"
+
+enum { TRANSACTION_TIMEOUT_MS = 10000 };
+
+/* Gives all groups time to elect a leader, and returns a client of a random node. */
+struct client *transaction_first_client(void);
+/* Sends a request once. Returns NULL if the transaction has ended with ABORTED or an unknown
+ * outcome. */
+const char *transaction_ask(struct client *client, const char *request);
+/* The same, but fails on any other reply than `expected`. */
+bool transaction_expect(struct client *client, const char *request, const char *expected);
+/* Returns "OK", "ABORTED" or "UNAVAILABLE". */
+const char *transaction_commit(struct client *client);
+/* Backs off before another attempt, or fails if attempts since `began_ms` have taken too long. */
+void transaction_back_off(struct client *client, uint64_t began_ms, const char *goal);
+/* Reads keys in one transaction, retrying until it commits. An absent key has the value "". */
+void transaction_read(struct client *client, const char *const *keys, size_t count,
+                      const char **values);
+/* A GET by transaction_ask: the value, "" or NULL. */
+const char *transaction_get(struct client *client, const char *key);
+
+#endif

@@ -1,0 +1,107 @@
+"""Edits of the project's reference: wrong solutions that the grader must catch, and other designs that it must accept.
+
+An edit is (file, old text, new text). The old text must occur once; white space does not count.
+"""
+NEW_REQUEST_ID = "uint64_t id = waiters_new_id(store->node->waiters);"
+PLACEMENT = "checksum64(slice_of_string(key), 0) % router_group_count(router)"
+RECORD_READ = r'buf_printf(&txn->intents[group], "R%s\n", span);'
+NOT_LINEARIZABLE = r'not linearizable|ADD counter.* got "VALUE \d+"; expected'
+LOST_WRITE = r'sent "GET k\d+".* got .*(expected|neither)'
+
+# The name begins with the stage. Then: the test that catches it, a pattern for its message, and the edits.
+WRONG = {
+    "1-no-sync": ("restart", LOST_WRITE, ("wal.c", "status == STATUS_OK ? file_sync(wal->file, error) :", "")),
+    "1-no-directory-sync": ("restart", LOST_WRITE, ("wal.c", "TRY(env_dir_sync(env, dir, error));", "")),
+    "1-no-checksum": ("power-cuts", LOST_WRITE, (
+        "wal.c", "checksum == checksum64(*payload, 0)", "checksum != 0"), ("wal.c", "skip < rest.len", "false")),
+    "1-appends-after-torn-tail": ("power-cuts", LOST_WRITE, (
+        "wal.c", "TRY(file_truncate(wal->file, wal->size_bytes, error));", "wal->size_bytes = size;"),
+        ("wal.c", "skip < rest.len", "false")),
+    "1-refuses-torn-tail": ("power-cuts", "lost node 1.*damaged", (
+        "wal.c", "if (decode_record(slice_from(rest, skip), &payload))", "")),
+    "1-deletes-not-logged": ("restart", 'got "VALUE 4"; expected "NONE"', (
+        "store.c", '!text_after(command, "GET ")', 'text_after(command, "PUT ")')),
+
+    "2-one-request-per-read": ("framing", "got no reply", ("server.c", "stream, len + 1)", "stream, input.len)")),
+    "2-retry-applied-again": ("retries", 'got "VALUE 12"; expected "VALUE 1"', ("dedup.c", "> latest", ">= latest")),
+    "2-old-request-applied": ("retries", 'got "VALUE 31"', ("dedup.c", "> latest", "!= latest")),
+    "2-reply-not-remembered": ("retries", 'got "OK"; expected "VALUE 1"', ("dedup.c", "? reply", '? "OK"')),
+    "2-clients-not-recovered": ("crash-retries", NOT_LINEARIZABLE, (
+        "store.c", "arena_deinit(&arena);", "arena_deinit(&arena); map_clear(&store->machine.clients);")),
+
+    "3-leader-reads-locally": ("partitions", "not linearizable", (
+        "store.c", NEW_REQUEST_ID, 'if (store->raft.role == RAFT_LEADER && text_after(command, "GET "))'
+        "return machine_apply(&store->machine, arena, command);" + NEW_REQUEST_ID)),
+    "3-commits-without-majority": ("partitions", NOT_LINEARIZABLE, ("raft.c", "replicas = 1", "replicas = 2")),
+    "3-waits-for-all": ("failover", "no node served it", ("raft.c", "is_majority(raft, replicas)", "replicas == 3")),
+    "3-votes-for-stale-log": ("partitions", NOT_LINEARIZABLE + "|crashed", (
+        "raft.c", "last.term < own_term ||", "false &&")),
+    "3-keeps-conflicting-entries": ("flapping", NOT_LINEARIZABLE, (
+        "raft_log.c", "&& raft_log_term(log, index) == term", "")),
+    "3-replies-by-index": ("flapping", "sent .* got", (
+        "store.c", NEW_REQUEST_ID, "uint64_t id = raft_log_last(&store->raft.log) + 1;"),
+        ("store.c", "entry->request_id", "store->applied_index")),
+
+    "4-follower-does-not-sync": ("restarts", NOT_LINEARIZABLE, (
+        "wal.h", "uint64_t size_bytes;", "uint64_t size_bytes; bool lazy;"),
+        ("wal.c", "status == STATUS_OK ?", "status == STATUS_OK && !wal->lazy ?"),
+        ("wal.c", "skip < rest.len", "false"),
+        ("raft.c", "raft_disk_save(&raft->disk, first_new);",
+         "{ raft->disk.wal.lazy = true; raft_disk_save(&raft->disk, first_new); raft->disk.wal.lazy = false; }")),
+    "4-never-compacts": ("snapshots", "the limit is 1 MiB", ("raft_disk.c", "32 * 1024", "1 << 30")),
+    "4-snapshot-without-clients": ("snapshots", 'ONCE early.* got "VALUE 2"', (
+        "machine.c", "map_save(&machine->clients, out);", "")),
+    "4-snapshot-merged-into-state": ("snapshots", 'GET deleted.* got "VALUE old"', ("map.c", "map_clear(map);", "")),
+    "4-compacts-in-place": ("compaction-cuts", LOST_WRITE, (
+        "wal.c", '"%s.new"', '"%s"'), ("wal.c", "TRY(env_file_rename(wal->env, temporary, wal->path, error));", "")),
+    "4-rename-not-synced": ("compaction-cuts", LOST_WRITE, (
+        "wal.c", "env_dir_sync(wal->env, wal->dir, error)", "STATUS_OK")),
+
+    "5-one-group-has-all": ("group-loss", "could write 0 of", ("router.c", PLACEMENT, "0")),
+    "5-stores-at-the-gateway": ("routing", 'got "NONE"', ("router.c", PLACEMENT, "(router->node->config->id - 1) / 3")),
+    "5-directory-in-one-group": ("group-loss", "could write 0 of", (
+        "session.c", "return router_call(",
+        'if (*router_call(router, arena, 0, "GET directory") == \'U\') return "UNAVAILABLE"; return router_call(')),
+    "5-retries-every-write": ("forwarding", 'got "VALUE [2-9]"', ("router.c", "!is_repeatable(command)", "false")),
+    "5-keeps-a-dead-leader": ("shard-faults", "no node served it", (
+        "router.c", "router->leaders[group] == member", "text_equal(reply, REPLY_NOT_LEADER)")),
+
+    "6-snapshot-isolation": ("serializable", "not serializable", ("txn.c", RECORD_READ, "")),
+    "6-reads-not-locked": ("serializable", "not serializable", ("participant.c", "(a.writes || b.writes)",
+                                                                "(a.writes && b.writes)")),
+    "6-reads-newest-version": ("snapshot-reads", 'got "VALUE new"', (
+        "participant.c", "span, snapshot, &rows", "span, INT64_MAX, &rows")),
+    "6-reads-ignore-locks": ("serializable", "not serializable", ("participant.c", "if (reply) return reply;", "")),
+    "6-locks-never-resolved": ("coordinator-dies", "no attempt committed", (
+        "txn.c", "env_now_ns(node->env) > deadline_ns", "false")),
+    "6-timeout-means-abort": ("coordinator-dies", "A later transaction read", (
+        "txn.c", 'decide(node, arena, holder, "abort")', '"0"')),
+    "6-unknown-reported-as-abort": ("txn-faults", "not serializable", (
+        "txn.c", "return decision; for", 'return "ABORTED"; for')),
+
+    "7-and-or-same-precedence": ("random-queries", "OR.*AND.* expected", ("parser.c", "EXPR_AND, 2", "EXPR_AND, 1")),
+    "7-right-associative": ("random-queries", "expected", ("parser.c", "op->precedence + 1", "op->precedence")),
+    "7-prefix-matches-other-table": ("statements", "Unexpected row", ("table.c", '"row %s "', '"row %s"')),
+    "7-lookup-under-or": ("statements", r"Missing row: \(2\)", (
+        "executor.c", "where->kind == EXPR_AND", "where->kind == EXPR_AND || where->kind == EXPR_OR")),
+    "7-half-an-insert": ("errors", "Unexpected row: .3,'slate'", (
+        "executor.c", "map_put(&query->writes, key,",
+        "txn_put(query->txn, key, table_encode_row(query->arena, table, row)); map_put(&query->writes, key,")),
+    "7-scan-misses-own-writes": ("in-transactions", 'got "OK 0"', ("txn.c", "!text_after(write->key, prefix)", "true")),
+    "7-scans-not-validated": ("phantoms", "Unexpected row", (
+        "txn.c", RECORD_READ, "if (strstr(span, KEY_END))" + RECORD_READ)),
+}
+
+CORRECT = {
+    "4-slow-timers": (("raft.c", "(50 * NS_PER_MS)", "(300 * NS_PER_MS)"), ("raft.c", "(250 *", "(1500 *")),
+    "4-rare-compaction": (("raft_disk.c", "32 * 1024", "800 * 1024"),),
+    "5-range-partitioning": (("router.c", PLACEMENT, "(*key >= 'j') + (*key >= 's')"),),
+    "6-aborts-instead-of-waiting": (
+        ("txn.c", "if (!holder) return reply;",
+         'if (!holder) return reply; if (text_after(command, "PREPARE")) {'
+         'const char *d = decide(node, arena, holder, "abort");'
+         'if (!is_unavailable(d)) { finish(node, arena, group, holder, d); } return "ABORTED"; }'),),
+    "6-slow-lock-timeout": (("txn.c", "LOCK_TIMEOUT_NS NS_PER_S", "LOCK_TIMEOUT_NS (5 * NS_PER_S)"),),
+    "7-rows-in-reverse": (("executor.c", "inputs[source].rows[i]", "inputs[source].rows[inputs[source].count - 1 - i]"),
+                          ("executor.c", "find_key_condition(where, i)", "NULL")),
+}
