@@ -10,7 +10,8 @@ LOST_WRITE = r'sent "GET k\d+".* got .*(expected|neither)'
 
 # The name begins with the stage. Then: the test that catches it, a pattern for its message, and the edits.
 WRONG = {
-    "1-no-sync": ("restart", LOST_WRITE, ("wal.c", "status == STATUS_OK ? file_sync(wal->file, error) :", "")),
+    "1-no-sync": ("restart", LOST_WRITE, (
+        "wal.c", "status == STATUS_OK ? file_sync(wal->file, error) :", ""), ("wal.c", "skip < rest.len", "false")),
     "1-no-directory-sync": ("restart", LOST_WRITE, ("wal.c", "TRY(env_dir_sync(env, dir, error));", "")),
     "1-no-checksum": ("power-cuts", LOST_WRITE, (
         "wal.c", "checksum == checksum64(*payload, 0)", "checksum != 0"), ("wal.c", "skip < rest.len", "false")),
@@ -34,7 +35,7 @@ WRONG = {
         "return machine_apply(&store->machine, arena, command);" + NEW_REQUEST_ID)),
     "3-commits-without-majority": ("partitions", NOT_LINEARIZABLE, ("raft.c", "replicas = 1", "replicas = 2")),
     "3-waits-for-all": ("failover", "no node served it", ("raft.c", "is_majority(raft, replicas)", "replicas == 3")),
-    "3-votes-for-stale-log": ("partitions", NOT_LINEARIZABLE + "|crashed", (
+    "3-votes-for-stale-log": ("partitions", NOT_LINEARIZABLE, (
         "raft.c", "last.term < own_term ||", "false &&")),
     "3-keeps-conflicting-entries": ("flapping", NOT_LINEARIZABLE, (
         "raft_log.c", "&& raft_log_term(log, index) == term", "")),
@@ -67,8 +68,10 @@ WRONG = {
         "router.c", "router->leaders[group] == member", "text_equal(reply, REPLY_NOT_LEADER)")),
 
     "6-snapshot-isolation": ("serializable", "not serializable", ("txn.c", RECORD_READ, "")),
-    "6-reads-not-locked": ("serializable", "not serializable", ("participant.c", "(a.writes || b.writes)",
-                                                                "(a.writes && b.writes)")),
+    "6-reads-not-locked": ("serializable", "not serializable", (
+        "participant.c", "if (conflicts(held, wanted))", "if (held.writes && conflicts(held, wanted))")),
+    "6-locks-not-in-snapshot": ("txn-faults", "not serializable", (
+        "participant.c", "map_save(&participant->prepared, out);", "map_save(&(struct map){0}, out);")),
     "6-reads-newest-version": ("snapshot-reads", 'got "VALUE new"', (
         "participant.c", "span, snapshot, &rows", "span, INT64_MAX, &rows")),
     "6-reads-ignore-locks": ("serializable", "not serializable", ("participant.c", "if (reply) return reply;", "")),
@@ -76,11 +79,11 @@ WRONG = {
         "txn.c", "env_now_ns(node->env) > deadline_ns", "false")),
     "6-timeout-means-abort": ("coordinator-dies", "A later transaction read", (
         "txn.c", 'decide(node, arena, holder, "abort")', '"0"')),
-    "6-unknown-reported-as-abort": ("txn-faults", "not serializable", (
+    "6-unknown-reported-as-abort": ("coordinator-cut", 'got "ABORTED"', (
         "txn.c", "return decision; for", 'return "ABORTED"; for')),
 
     "7-and-or-same-precedence": ("random-queries", "OR.*AND.* expected", ("parser.c", "EXPR_AND, 2", "EXPR_AND, 1")),
-    "7-right-associative": ("random-queries", "expected", ("parser.c", "op->precedence + 1", "op->precedence")),
+    "7-right-associative": ("random-queries", "SELECT . FROM t.* row:", ("parser.c", "op->precedence + 1", "op->precedence")),
     "7-prefix-matches-other-table": ("statements", "Unexpected row", ("table.c", '"row %s "', '"row %s"')),
     "7-lookup-under-or": ("statements", r"Missing row: \(2\)", (
         "executor.c", "where->kind == EXPR_AND", "where->kind == EXPR_AND || where->kind == EXPR_OR")),

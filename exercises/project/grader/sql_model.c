@@ -52,8 +52,7 @@ static struct condition random_condition(unsigned tables, unsigned depth) {
     return result;
 }
 
-static void check_select(struct client *client) {
-    struct condition where = random_condition(1, 2);
+static void check_select(struct client *client, struct condition where) {
     const char *expected = "ROWS";
     for (unsigned t = 0; t < ROWS; t++)
         if (where.holds[t][0])
@@ -106,9 +105,12 @@ void scenario_random_queries(void) {
                        "OK 1");
         }
     }
+    struct condition all = {.text = "id >= 0"};
+    memset(all.holds, true, sizeof(all.holds));
     for (unsigned round = 0; round < ROUNDS; round++) {
         check_update(client);
-        check_select(client);
+        check_select(client, all);
+        check_select(client, random_condition(1, 2));
         check_join(client);
     }
 }

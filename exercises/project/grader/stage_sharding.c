@@ -76,7 +76,7 @@ static void group_loss(void) {
         if (served < KEYS / 3 || served == KEYS)
             grader_fail("",
                         "Clients could write %u of %d keys while nodes %u to %u were down. Each "
-                        "group must own some of the keys, and at most two thirds.",
+                        "group must own some of the keys, and at most two thirds may depend on it.",
                         served, KEYS, first, last);
         cluster_start_all();
     }

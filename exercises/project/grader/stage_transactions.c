@@ -187,9 +187,27 @@ static const char *format_balances(const char **values) {
     return text;
 }
 
-/* With `crash_ns` above 0, the gateway loses power that long after COMMIT was sent and stays down
- * until all accounts have been read and written again. Returns how long the client waited. */
-static uint64_t run_transfer(struct client *client, uint64_t crash_ns) {
+/* Strikes the gateway of a client that has sent COMMIT. */
+typedef void gateway_fault(struct client *client);
+
+static void crash_gateway(struct client *client) {
+    cluster_crash(client->node);
+    client->timeout_ms = 100;
+}
+
+/* Another client meets the locks. The gateway then returns and must respect what was decided. */
+static void isolate_gateway(struct client *client) {
+    const char *values[KEYS];
+    cluster_isolate(client->node);
+    transaction_read(client_new(client->node % cluster_size() + 1), keys, KEYS, values);
+    client_sleep(cluster_random(0, 1) * 5000);
+    cluster_heal();
+}
+
+/* The fault, if any, strikes `delay_ns` after COMMIT was sent. A crashed gateway stays down until
+ * all accounts have been read and written again. Returns how many milliseconds the client
+ * waited. */
+static uint64_t run_transfer(struct client *client, gateway_fault *fault, uint64_t delay_ns) {
     const char *before[KEYS], *after[KEYS], *seen[KEYS];
     for (unsigned i = 0; i < KEYS; i++)
         before[i] = "100";
@@ -198,10 +216,9 @@ static uint64_t run_transfer(struct client *client, uint64_t crash_ns) {
     unsigned gateway = client->node;
     uint64_t began_ms = cluster_now_ms();
     client_send(client, "COMMIT\n");
-    if (crash_ns > 0) {
-        cluster_run_until(NULL, NULL, crash_ns);
-        cluster_crash(gateway);
-        client->timeout_ms = 100;
+    if (fault) {
+        cluster_run_until(NULL, NULL, delay_ns);
+        fault(client);
     }
     const char *reply = client_receive(client, "COMMIT");
     uint64_t waited_ms = cluster_now_ms() - began_ms;
@@ -224,16 +241,19 @@ static uint64_t run_transfer(struct client *client, uint64_t crash_ns) {
     return waited_ms;
 }
 
-/* Measures a commit of this design first, and then spreads the crashes over that time and
+/* Measures a commit of this design first, and then spreads the faults over that time and
  * beyond. */
-static void coordinator_dies(void) {
-    enum { CRASHES = 24 };
+static void interrupt_commits(gateway_fault *fault) {
+    enum { ROUNDS = 24 };
     struct client *client = set_up();
     write_all(client, "100");
-    uint64_t window_ns = (run_transfer(client, 0) + 1) * NS_PER_MS * 3 / 2;
-    for (unsigned i = 1; i <= CRASHES; i++)
-        run_transfer(client, window_ns * i / CRASHES);
+    uint64_t window_ns = (run_transfer(client, NULL, 0) + 1) * NS_PER_MS * 3 / 2;
+    for (unsigned i = 1; i <= ROUNDS; i++)
+        run_transfer(client, fault, window_ns * i / ROUNDS);
 }
+
+static void coordinator_dies(void) { interrupt_commits(crash_gateway); }
+static void coordinator_cut(void) { interrupt_commits(isolate_gateway); }
 
 const struct scenario transaction_scenarios[] = {
     {"begin-commit", 9, 1, begin_commit,
@@ -243,6 +263,8 @@ const struct scenario transaction_scenarios[] = {
     {"serializable", 9, 6, serializable, "concurrent transactions are strictly serializable"},
     {"coordinator-dies", 9, 4, coordinator_dies,
      "a transfer is atomic when its coordinator dies during COMMIT"},
+    {"coordinator-cut", 9, 4, coordinator_cut,
+     "a coordinator that is cut off during COMMIT reports no wrong outcome"},
     {"txn-faults", 9, 8, transaction_faults,
      "transactions stay serializable through partitions and restarts"},
     {0}};
