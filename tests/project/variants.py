@@ -68,9 +68,9 @@ WRONG = {
         "router.c", "router->leaders[group] == member", "text_equal(reply, REPLY_NOT_LEADER)")),
 
     "6-snapshot-isolation": ("serializable", "not serializable", ("txn.c", RECORD_READ, "")),
-    "6-reads-not-locked": ("serializable", "not serializable", (
+    "6-reads-not-locked": ("write-skew", "not serializable", (
         "participant.c", "if (conflicts(held, wanted))", "if (held.writes && conflicts(held, wanted))")),
-    "6-locks-not-in-snapshot": ("txn-faults", "not serializable", (
+    "6-locks-not-in-snapshot": ("commit-restarts", "A later transaction read", (
         "participant.c", "map_save(&participant->prepared, out);", "map_save(&(struct map){0}, out);")),
     "6-reads-newest-version": ("snapshot-reads", 'got "VALUE new"', (
         "participant.c", "span, snapshot, &rows", "span, INT64_MAX, &rows")),
@@ -83,7 +83,8 @@ WRONG = {
         "txn.c", "return decision; for", 'return "ABORTED"; for')),
 
     "7-and-or-same-precedence": ("random-queries", "OR.*AND.* expected", ("parser.c", "EXPR_AND, 2", "EXPR_AND, 1")),
-    "7-right-associative": ("random-queries", "SELECT . FROM t.* row:", ("parser.c", "op->precedence + 1", "op->precedence")),
+    "7-right-associative": ("random-queries", "SELECT . FROM t.* row:", (
+        "parser.c", "op->precedence + 1", "op->precedence")),
     "7-prefix-matches-other-table": ("statements", "Unexpected row", ("table.c", '"row %s "', '"row %s"')),
     "7-lookup-under-or": ("statements", r"Missing row: \(2\)", (
         "executor.c", "where->kind == EXPR_AND", "where->kind == EXPR_AND || where->kind == EXPR_OR")),

@@ -94,10 +94,14 @@ static bool visit_list(struct client *client, size_t number, unsigned key, bool 
            transaction_expect(client, mem_printf("PUT %s %s%zu,", keys[key], value, number), "OK");
 }
 
-static void append_step(struct client *client, void *arg) {
-    (void)arg;
-    client_sleep(cluster_random(1, 200));
-    if (history.count == TRANSACTIONS_MAX) return;
+struct plan {
+    unsigned lists[KEYS], count;
+    unsigned appends;   /* to so many of the first lists; the others are only read */
+    uint64_t commit_ms; /* COMMIT is not sent before this time */
+};
+
+static void run_plan(struct client *client, void *arg) {
+    const struct plan *plan = arg;
     size_t number = history.count++;
     struct history_txn *txn = &transactions[number];
     *txn = (struct history_txn){.fate = FATE_ABORTED, .began = ++ticks};
@@ -105,15 +109,25 @@ static void append_step(struct client *client, void *arg) {
         txn->seen[key] = txn->last_seen[key] = -1;
     client->topic = mem_printf("T%zu", number);
 
-    unsigned appends = cluster_random(0, 2);
-    bool alive = transaction_expect(client, appends ? "BEGIN" : "BEGIN READ ONLY", "OK");
-    for (unsigned i = 0; i < (appends ? 3 : 6) && alive; i++)
-        alive = visit_list(client, number, cluster_random(0, KEYS - 1), i < appends);
+    bool alive = transaction_expect(client, plan->appends ? "BEGIN" : "BEGIN READ ONLY", "OK");
+    for (unsigned i = 0; i < plan->count && alive; i++)
+        alive = visit_list(client, number, plan->lists[i], i < plan->appends);
+    if (cluster_now_ms() < plan->commit_ms)
+        client_sleep((unsigned)(plan->commit_ms - cluster_now_ms()));
     const char *outcome = alive ? transaction_commit(client) : "ABORTED";
     if (reply_matches(outcome, "OK")) txn->fate = FATE_COMMITTED;
     if (reply_is_unknown(outcome)) txn->fate = FATE_UNKNOWN;
-    committed_writers += appends > 0 && txn->fate == FATE_COMMITTED;
+    committed_writers += plan->appends > 0 && txn->fate == FATE_COMMITTED;
     txn->ended = ++ticks;
+}
+
+static void append_step(struct client *client, void *arg) {
+    (void)arg;
+    struct plan plan = {.appends = cluster_random(0, 2)};
+    while (plan.count < (plan.appends ? 3 : 6))
+        plan.lists[plan.count++] = cluster_random(0, KEYS - 1);
+    client_sleep(cluster_random(1, 200));
+    if (history.count < TRANSACTIONS_MAX) run_plan(client, &plan);
 }
 
 static void check_history(struct client *client) {
@@ -165,6 +179,25 @@ static void run_appends(bool faults) {
 static void serializable(void) { run_appends(false); }
 static void transaction_faults(void) { run_appends(true); }
 
+/* Each of two transactions reads what the other writes, and they commit at the same moment. Both
+ * may abort, so one that runs alone comes first. */
+static void write_skew(void) {
+    struct client *client = set_up();
+    run_plan(client, &(struct plan){.count = 1, .appends = 1});
+    for (unsigned round = 0; round < 100; round++) {
+        unsigned a = cluster_random(0, KEYS - 1), b = (a + cluster_random(1, KEYS - 1)) % KEYS;
+        uint64_t commit_ms = cluster_now_ms() + 300;
+        struct plan plans[] = {{{a, b}, 2, 1, commit_ms}, {{b, a}, 2, 1, commit_ms}};
+        for (size_t i = 0; i < ARRAY_LEN(plans); i++)
+            workers_add(cluster_random(1, cluster_size()), run_plan, &plans[i]);
+        workers_stop();
+    }
+    check_history(client);
+}
+
+/* Large values written with each transfer, so that logs are compacted in the middle of commits. */
+static unsigned padding_keys;
+
 /* Does all but COMMIT of a transaction in which one account pays 1 to each of the others. */
 static void begin_transfer(struct client *client, const char **before, const char **after) {
     unsigned payer = cluster_random(0, KEYS - 1);
@@ -174,6 +207,11 @@ static void begin_transfer(struct client *client, const char **before, const cha
             after[i] = mem_printf("%ld", strtol(before[i], NULL, 10) + (i == payer ? 1 - KEYS : 1));
             alive = transaction_get(client, keys[i]) &&
                     transaction_expect(client, mem_printf("PUT %s %s", keys[i], after[i]), "OK");
+        }
+        for (unsigned i = 0; i < padding_keys && alive; i++) {
+            const char *padding = grader_unique_value(PROJECT_VALUE_MAX);
+            alive =
+                transaction_expect(client, mem_printf("PUT %s-note %s", keys[i], padding), "OK");
         }
         if (alive) return;
         transaction_back_off(client, began_ms, "transfer money");
@@ -193,6 +231,12 @@ typedef void gateway_fault(struct client *client);
 static void crash_gateway(struct client *client) {
     cluster_crash(client->node);
     client->timeout_ms = 100;
+}
+
+static void restart_cluster(struct client *client) {
+    crash_gateway(client);
+    cluster_crash_all();
+    cluster_start_all();
 }
 
 /* Another client meets the locks. The gateway then returns and must respect what was decided. */
@@ -255,16 +299,24 @@ static void interrupt_commits(gateway_fault *fault) {
 static void coordinator_dies(void) { interrupt_commits(crash_gateway); }
 static void coordinator_cut(void) { interrupt_commits(isolate_gateway); }
 
+static void commit_restarts(void) {
+    padding_keys = KEYS;
+    interrupt_commits(restart_cluster);
+}
+
 const struct scenario transaction_scenarios[] = {
     {"begin-commit", 9, 1, begin_commit,
      "a transaction sees its own writes, and only COMMIT publishes them"},
     {"snapshot-reads", 9, 2, snapshot_reads,
      "a read-only transaction keeps its snapshot and blocks no writer"},
     {"serializable", 9, 6, serializable, "concurrent transactions are strictly serializable"},
+    {"write-skew", 9, 2, write_skew, "two simultaneous commits cannot each miss the other's write"},
     {"coordinator-dies", 9, 4, coordinator_dies,
      "a transfer is atomic when its coordinator dies during COMMIT"},
     {"coordinator-cut", 9, 4, coordinator_cut,
      "a coordinator that is cut off during COMMIT reports no wrong outcome"},
-    {"txn-faults", 9, 8, transaction_faults,
+    {"commit-restarts", 9, 4, commit_restarts,
+     "a transfer is atomic when all nodes restart during COMMIT"},
+    {"txn-faults", 9, 6, transaction_faults,
      "transactions stay serializable through partitions and restarts"},
     {0}};

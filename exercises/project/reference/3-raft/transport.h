@@ -8,6 +8,8 @@
 #include "codec.h"
 #include "node.h"
 
+struct transport;
+
 enum channel {
     CHANNEL_RAFT,
 #if STAGE >= 5

@@ -6,6 +6,8 @@
 #include "arena.h"
 #include "node.h"
 
+struct router;
+
 /* Sets node->router and begins to serve the calls of other nodes. */
 void router_start(struct node *node);
 unsigned router_group_count(const struct router *router);
