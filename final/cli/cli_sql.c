@@ -170,9 +170,9 @@ static bool connect_to_any(struct prompt *prompt) {
     return false;
 }
 
-/* A script stops if a transaction was open: its other statements would commit one by one. */
+/* A script stops: in a new session, its other statements would run without its BEGIN or SET. */
 static void lose_connection(struct prompt *prompt, const struct error *error) {
-    prompt->quit |= !prompt->terminal && sql_client_transaction_status(prompt->client) != 'I';
+    prompt->quit |= !prompt->terminal;
     fprintf(stderr, "cairn: %s; %s\n", error->message,
             prompt->quit ? "the rest of the script is not run"
                          : "the next statement connects again");

@@ -76,3 +76,18 @@ def any_failure_shows_in_the_exit_status():
     within(messages, "line 1", "UTF-16")
     with open(os.devnull, "rb") as read_only:
         equal((1, None, "cairn: cannot write the output\n"), sql("-c", "COPY (SELECT 1) TO STDOUT", stdout=read_only))
+
+
+@test
+def a_script_stops_when_its_connection_is_lost_between_transactions():
+    with Cluster(nodes=1) as cluster, subprocess.Popen(
+            [CAIRN, "sql", f"--port={cluster.port}", "--nodes=1"], text=True,
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as client:
+        print("CREATE TABLE t (a int);\nSELECT 1 / 0;", file=client.stdin, flush=True)
+        within(client.stderr.readline(), "division by zero")
+        cluster[1].kill()
+        cluster.start()
+        _, messages = client.communicate("BEGIN;\nINSERT INTO t VALUES (1);\nROLLBACK;\n", timeout=60 * SLOW)
+        with cluster[1].connect() as connection:
+            equal("0", connection.query("SELECT count(*) FROM t").value)
+        within(messages, "the rest of the script is not run")
