@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "row_codec.h"
+#include "sql_lexer.h"
 
 /* ---- to text -------------------------------------------------------------------------------- */
 
@@ -20,7 +21,8 @@ static void print_rest(struct slice rest, struct buf *out) {
 static bool is_readable(struct slice text) {
     for (size_t i = 0; i < text.len; i++)
         if (text.data[i] < ' ' || text.data[i] == 0x7f) return false;
-    return true;
+    struct sql_error ignored;
+    return sql_text_check(text, &ignored) == STATUS_OK;
 }
 
 static void print_text(struct slice text, struct buf *out) {
