@@ -23,7 +23,7 @@ ANALYZE t;
 SELECT relname, reltuples FROM pg_class WHERE relname IN ('t', 't_pkey', 't_id_seq') ORDER BY 1;
 DELETE FROM t;
 ANALYZE t;
-SELECT reltuples <= 0 FROM pg_class WHERE relname = 't';
+SELECT reltuples FROM pg_class WHERE relname = 't';
 INSERT INTO t VALUES (1);
 ANALYZE t;
 TRUNCATE t;

@@ -2,6 +2,7 @@
 #include "sql_analyze.h"
 
 #include "sql_analyzer.h"
+#include "sql_shards.h"
 #include "sql_statistics.h"
 #include "sql_transaction.h"
 #include "sql_walk.h"
@@ -49,6 +50,16 @@ enum status sql_analyze_rows(struct txn_manager *txns, const struct request *req
     return sql_arena_check(arena, error);
 }
 
+/* The analysis does not see the rows in the session's write buffer. */
+static bool may_have_own_rows(const struct sql_session *session, const struct sql_table *table) {
+    struct buf start = BUF_INIT, end = BUF_INIT;
+    sql_index_span(table, SQL_PRIMARY_INDEX_ID, &start, &end);
+    bool written = txn_has_written(session->txn, buf_slice(&start), buf_slice(&end));
+    buf_deinit(&start);
+    buf_deinit(&end);
+    return written;
+}
+
 static enum status analyze_table(struct sql_session *session, const struct sql_table *table,
                                  struct arena *arena, struct sql_error *error) {
     struct sql_table changed = *table;
@@ -56,10 +67,13 @@ static enum status analyze_table(struct sql_session *session, const struct sql_t
     sql_analyzer_note_analysis(session, table);
     TRY(sql_analyze_rows(session->server->options.txns, &session->request, &changed, arena, error));
     if (changed.rows == 0) { /* new or empty: nothing to go by, but an old count is wrong */
-        if (table->rows == 0) return STATUS_OK;
         changed.columns = table->columns;
     }
-    TRY(sql_catalog_write_statistics(session->catalog.txn, table->id, NULL, error));
+    /* In a descriptor, zero rows means unknown. Only a statistics record can say "empty". */
+    bool is_empty = changed.rows == 0 && !table->query && !may_have_own_rows(session, table);
+    TRY(sql_catalog_write_statistics(session->catalog.txn, table->id, is_empty ? &changed : NULL,
+                                     error));
+    if (changed.rows == 0 && table->rows == 0) return STATUS_OK;
     return sql_catalog_change_table(&session->catalog, &changed, error);
 }
 

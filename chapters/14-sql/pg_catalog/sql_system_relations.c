@@ -50,10 +50,11 @@ static struct sql_catalog_tables read_analyzed(struct system_rows *rows) {
 static struct sql_datum estimated_rows(const struct system_relation *relation,
                                        const struct sql_catalog_tables *analyzed) {
     double count = relation->table->kind == AST_SEQUENCE ? 1 : relation->table->rows;
+    if (count == 0) count = -1;
     for (size_t i = 0; i < analyzed->count; i++) {
         if (analyzed->items[i]->id == relation->table->id) count = analyzed->items[i]->rows;
     }
-    if (count == 0 || (relation->index && relation->index->predicate)) count = -1;
+    if (relation->index && relation->index->predicate) count = -1;
     return (struct sql_datum){.type = SQL_FLOAT4, .float8 = (double)(float)count};
 }
 
