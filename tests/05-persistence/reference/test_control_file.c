@@ -1,9 +1,13 @@
 /* The control file under power failures and damage. */
+#include <stdlib.h>
+
 #include "control_file.h"
 #include "env_fault.h"
 #include "env_uv.h"
 #include "harness.h"
 #include "mem.h"
+#include "prng.h"
+#include "rollback_internal.h"
 
 enum { VALUE_BYTES = 3000, VERSIONS = 5 };
 
@@ -86,5 +90,89 @@ TEST("1", 0, one_damaged_slot_is_survived_and_two_are_reported) {
         flip_byte(env, dir, offset);
         assert_status(STATUS_CORRUPT, control_file_open(env, dir, NULL, &control, NULL));
     }
+    env_uv_free(env);
+}
+
+static uint64_t fuzz_rounds(void) {
+    const char *wanted = getenv("CAIRN_FUZZ");
+    return wanted ? strtoull(wanted, NULL, 10) : 1000;
+}
+
+TEST("1", 0, fuzzed_slots_yield_the_newest_intact_value) {
+    TEST_LIMIT(120000);
+    enum { HEADER_BYTES = CONTROL_SLOT_BYTES - CONTROL_VALUE_MAX_BYTES };
+    const char *dir = harness_memory_tmpdir();
+    struct env *env = machine_new();
+    for (uint64_t seed = 0; seed < fuzz_rounds(); seed++) {
+        struct control_file *control = NULL;
+        struct prng prng;
+        bool intact[2];
+        prng_seed(&prng, seed);
+        assert_ok(control_file_create(env, dir, value_of(0), NULL), NULL);
+        assert_int_equal(VERSIONS, write_versions(env, dir));
+        for (uint64_t slot = 0; slot < 2; slot++) {
+            uint64_t offset = prng_below(&prng, CONTROL_SLOT_BYTES >> prng_below(&prng, 12));
+            flip_byte(env, dir, slot * CONTROL_SLOT_BYTES + offset);
+            intact[slot] = offset >= HEADER_BYTES + VALUE_BYTES;
+        }
+        if (intact[0] || intact[1])
+            assert_int_equal(intact[1] ? VERSIONS : VERSIONS - 1, read_version(env, dir));
+        else
+            assert_status(STATUS_CORRUPT, control_file_open(env, dir, NULL, &control, NULL));
+    }
+    env_uv_free(env);
+}
+
+/* A state of the rollback guard. Returns whether it is within the guard's limits. */
+static bool pack_random_state(struct prng *prng, struct buf *out) {
+    Cairn__ControlData data = CAIRN__CONTROL_DATA__INIT;
+    Cairn__PeerMark peer = CAIRN__PEER_MARK__INIT;
+    struct log_history history = {0};
+    struct arena arena;
+    arena_init(&arena, 0);
+    for (uint64_t starts = 1 + prng_below(prng, LOG_HISTORY_MAX + 8); starts > 0; starts--)
+        log_history_begin(&history, prng_u64(prng), UINT64_C(1) << 50);
+    peer.node_id = 4095;
+    peer.instance_id = prng_u64(prng);
+    peer.mark = &history.starts[0];
+    data.history = log_history_to_wire(&history, &arena);
+    data.n_peers = prng_below(prng, 3);
+    if (prng_below(prng, 4) == 0) data.n_peers += GUARD_PEERS_MAX;
+    data.peers = ARENA_ARRAY(&arena, Cairn__PeerMark *, data.n_peers);
+    for (size_t i = 0; i < data.n_peers; i++)
+        data.peers[i] = &peer;
+    rpc_pack(out, &data.base);
+    arena_deinit(&arena);
+    return data.n_peers <= GUARD_PEERS_MAX;
+}
+
+/* The checksum is right, so the bytes reach the guard's decoder. A mutation may be valid. */
+TEST("1", 0, the_guard_accepts_valid_states_and_survives_fuzzed_ones) {
+    TEST_LIMIT(120000);
+    const char *dir = harness_memory_tmpdir();
+    struct env *env = machine_new();
+    struct log_store *log = NULL;
+    struct error error;
+    uint64_t refused = 0;
+    assert_ok(log_store_open(env, dir, 16384, NULL, &log, &error), &error);
+    for (uint64_t seed = 0; seed < fuzz_rounds(); seed++) {
+        struct buf state = BUF_INIT;
+        struct prng prng;
+        prng_seed(&prng, seed);
+        bool valid = pack_random_state(&prng, &state);
+        assert_ok(control_file_create(env, dir, buf_slice(&state), NULL), NULL);
+        assert_int_equal(!valid, rollback_guard_suspects(env, log, dir));
+        for (uint64_t edits = 1 + prng_below(&prng, 4); edits > 0; edits--) {
+            uint64_t offset = prng_below(&prng, state.len);
+            state.data[offset] = (uint8_t)prng_u64(&prng);
+        }
+        if (seed % 4 == 0) state.len = prng_below(&prng, state.len);
+        assert_ok(control_file_create(env, dir, buf_slice(&state), NULL), NULL);
+        refused += rollback_guard_suspects(env, log, dir) && valid;
+        buf_deinit(&state);
+    }
+    assert_true(refused >= fuzz_rounds() / 10);
+    env_uv_settle(env);
+    log_store_close(log);
     env_uv_free(env);
 }
