@@ -2,6 +2,8 @@
  * protocol in level_service.h. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
+#include <unistd.h>
 
 #include "cli_ask.h"
 #include "env_uv.h"
@@ -243,6 +245,18 @@ int cli_cluster_level(const struct cli_options *options) {
     return run_with_members(options, show_levels);
 }
 
+/* With a mistyped --dir, the default port would lead to some other cluster. */
+static bool is_wrong_dir(const char *dir) {
+    char *path = mem_printf("%s/cluster", dir);
+    bool wrong = strcmp(dir, "data") != 0 && access(path, F_OK) != 0;
+    mem_free(path);
+    return wrong;
+}
+
 int cli_cluster_upgrade(const struct cli_options *options) {
+    if (is_wrong_dir(options->dir)) {
+        fprintf(stderr, "cairn: nothing was changed: %s holds no local cluster\n", options->dir);
+        return 1;
+    }
     return run_with_members(options, upgrade_cluster);
 }

@@ -28,6 +28,7 @@ def a_cluster_of_level_0_is_upgraded_only_when_every_node_is_ready():
         cluster[3].start().await_serving()
         until("every node can still roll back", lambda: levels(cluster) == [("1", "0", "0")] * 3)
 
+        within(cairn(cluster, 1, "cluster", "upgrade", "--dir=mistyped"), "holds no local cluster")
         within(cairn(cluster, 0, "cluster", "upgrade"), "is at feature level 1")
         equal([("1", "1", "1")] * 3, levels(cluster))
         within(cairn(cluster, 0, "cluster", "upgrade"), "already")
