@@ -11,7 +11,7 @@ import hunt
 import learner
 import mine
 import mutants
-from chapter import ROOT, Chapter, Trouble, named, with_patches
+from chapter import ROOT, Chapter, Trouble, named, with_holes, with_patches
 
 
 def main(arguments):
@@ -41,6 +41,10 @@ def main(arguments):
     if command == "exam" or command == "run" and given["MINE"] == "exam":
         import exam
         return exam.main(given) if command == "exam" else exam.cluster(given)
+    if command in ("run", "node") or given.get("STACK") == "1":
+        learner.note_outdated(map(Chapter, with_holes()))
+    elif command in ("grade", "debug"):
+        learner.note_outdated([Chapter(given.get("CH"))])
     if command == "run":
         mine.cluster(given)
         return 0

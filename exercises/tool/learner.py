@@ -181,6 +181,16 @@ def keep(chapter, file):
     return path
 
 
+def note_outdated(chapters):
+    """Files of an earlier release may not link with today's other sources, or may lack a fix."""
+    for chapter in chapters:
+        bases = {file: f"{chapter.marks}/base/{file}" for file in chapter.files}
+        if os.path.isdir(f"{chapter.marks}/base") and any(
+                not os.path.exists(base) or read(base) != chapter.skeleton(file) for file, base in bases.items()):
+            print(f"The exercise has changed since you began it: make update CH={chapter.number} merges the changes "
+                  "into your files.", file=sys.stderr, flush=True)
+
+
 def update(chapter):
     """Three ways: what was laid, what would be laid today, what the learner made of it."""
     chapter.started()
