@@ -96,7 +96,28 @@ WRONG = {
         "txn.c", RECORD_READ, "if (strstr(span, KEY_END))" + RECORD_READ)),
 }
 
+ASYNC_SYNC = (
+    ("wal.c", "static enum status write_record(", """#include "co.h"
+        struct sync { struct co *co; enum status status; };
+        static void on_sync(void *arg, enum status status, const struct error *error) {
+            struct sync *sync = arg;
+            sync->status = status;
+            co_wake(sync->co);
+        }
+        static enum status await_sync(struct file *file, struct error *error) {
+            struct sync sync = {co_self(), STATUS_BUSY};
+            struct file_sync_op op = {.done = on_sync, .arg = &sync};
+            file_sync_start(file, &op);
+            while (sync.status == STATUS_BUSY) TRY(co_await());
+            *error = op.error;
+            return sync.status;
+        }
+        static enum status write_record("""),
+    ("wal.c", "? file_sync(", "? await_sync("), ("wal.c", "skip < rest.len", "false"))
+
 CORRECT = {
+    "1-asynchronous-sync": ASYNC_SYNC,
+    "2-asynchronous-sync": ASYNC_SYNC,
     "4-slow-timers": (("raft.c", "(50 * NS_PER_MS)", "(300 * NS_PER_MS)"), ("raft.c", "(250 *", "(1500 *")),
     "4-rare-compaction": (("raft_disk.c", "32 * 1024", "800 * 1024"),),
     "5-range-partitioning": (("router.c", PLACEMENT, "(*key >= 'j') + (*key >= 's')"),),
