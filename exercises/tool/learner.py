@@ -227,6 +227,9 @@ def update(chapter):
 def what_next(chapter):
     """A line for somebody whose tests are green."""
     left = [step for step in chapter.steps if step not in passed_steps(chapter)]
+    if left and left[0] in load_marks(chapter).get("seen", []):
+        return (f"next: step {left[0]}, {chapter.lesson(left[0])}\n"
+                f"      if you have applied its solution, grade it: make grade CH={chapter.number} STEP={left[0]}")
     if left:
         return f"next: step {left[0]}, {chapter.lesson(left[0])}"
     if chapter.name == "final":
