@@ -276,6 +276,7 @@ PROJECT_SIM    := chapters/06-simulation/src
 PROJECT_GRADER := $(call object,$(wildcard $(PROJECT)/grader/*.c $(PROJECT_SIM)/*.c)) $(OBJ.lib)
 PROJECT_NODE   := $(call object,$(PROJECT)/host/process.c) $(OBJ.lib)
 $(eval $(call compile_dir,$(PROJECT)/host,lib))
+$(eval $(call compile_dir,$(PROJECT)/paxos,lib,-iquote $(PROJECT)/host))
 $(eval $(call compile_dir,$(PROJECT)/grader,lib,-iquote $(PROJECT)/host -iquote $(PROJECT_SIM)))
 $(foreach d,$(wildcard $(PROJECT)/reference/[1-7]-*),\
   $(eval $(call compile_dir,$(d),lib,-DSTAGE=7 $(addprefix -iquote ,$(PROJECT)/host $(wildcard $(PROJECT)/reference/[1-7]-*)))))
@@ -519,7 +520,7 @@ lint: $(foreach l,$(LAYERS),$(GEN_H.$(l))) $(B)/compile_commands.json
 	@$(LINT_ENV) python3 tests/lint/lint.py
 
 # FILES="a.c b.h": only those.
-FILES ?= $(wildcard lib/*.[ch] $(PROJECT)/host/*.[ch] $(PROJECT)/grader/*.[ch] $(PROJECT)/reference/*/*.[ch] chapters/*/*.[ch] chapters/*/*/*.[ch] final/*/*.[ch] final/*/*/*.[ch] tests/*/*.[ch] tests/*/reference/*.[ch] tests/*/model/*.[ch])
+FILES ?= $(wildcard lib/*.[ch] $(PROJECT)/host/*.[ch] $(PROJECT)/grader/*.[ch] $(PROJECT)/paxos/*.[ch] $(PROJECT)/reference/*/*.[ch] chapters/*/*.[ch] chapters/*/*/*.[ch] final/*/*.[ch] final/*/*/*.[ch] tests/*/*.[ch] tests/*/reference/*.[ch] tests/*/model/*.[ch])
 format:
 	@python3 tests/lint/wrap.py $(filter %.c %.h,$(FILES))
 	@$(if $(filter %.c %.h,$(FILES)),clang-format -i $(filter %.c %.h,$(FILES)))

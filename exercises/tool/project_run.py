@@ -106,8 +106,10 @@ def prompt(cluster: Cluster) -> None:
         with contextlib.suppress(ImportError):
             importlib.import_module("readline")  # gives input() a history
     while (line := input(f"node {client.node}> " if sys.stdin.isatty() else "").strip()) != r"\q":
-        match = re.fullmatch(rf"\\(node|kill|start) +([1-{cluster.size}])", line)
-        if match:
+        match = re.fullmatch(r"\\(node|kill|start) +([0-9]{1,9})", line)
+        if match and not 1 <= int(match[2]) <= cluster.size:
+            print(f"there is no node {match[2]}: this stage has {cluster.size}, numbered from 1")
+        elif match:
             actions[match[1]](int(match[2]))
             if match[1] == "kill" and int(match[2]) == client.node:
                 client.switch_to(client.node)

@@ -27,6 +27,8 @@ WRONG = {
     "2-retry-applied-again": ("retries", 'got "VALUE 12"; expected "VALUE 1"', ("dedup.c", "> latest", ">= latest")),
     "2-old-request-applied": ("retries", 'got "VALUE 31"', ("dedup.c", "> latest", "!= latest")),
     "2-reply-not-remembered": ("retries", 'got "OK"; expected "VALUE 1"', ("dedup.c", "? reply", '? "OK"')),
+    "2-error-not-remembered": ("retries", 'got "VALUE 1"; expected "ERROR', (
+        "machine.c", "dedup_record(", 'if (!text_after(reply, "ERROR")) dedup_record(')),
     "2-clients-not-recovered": ("crash-retries", NOT_LINEARIZABLE, (
         "store.c", "arena_deinit(&arena);", "arena_deinit(&arena); map_clear(&store->machine.clients);")),
 

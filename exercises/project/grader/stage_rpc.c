@@ -88,6 +88,11 @@ static void retries(void) {
     client_ask(other, "ONCE ann 1 ADD n 1");
     client_expect(client, "GET n", "VALUE 30");
     client_expect(client, "ONCE ann x ADD n 1", "ERROR");
+    client_expect(client, "ONCE ann 6 PUT word", "ERROR");
+    client_expect(client, "ONCE ann 6 PUT word granite", "OK");
+    client_expect(client, "ONCE ann 7 ADD word 1", "ERROR");
+    client_expect(other, "DEL word", "OK");
+    client_expect(client, "ONCE ann 7 ADD word 1", "ERROR");
     for (unsigned i = 1; i <= 20; i++) {
         const char *request = client_once(client, "ADD m 1");
         trace_event(
