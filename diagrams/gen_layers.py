@@ -65,7 +65,7 @@ def label_of(layer):
 def row(layer, edges, pile):
     """One layer: its name, and a cell for itself and for each layer below."""
     name, text = what_it_is(layer)
-    lines = '<BR ALIGN="LEFT"/>'.join(html.escape(line) for line in textwrap.wrap(text, 34))
+    lines = '<BR ALIGN="LEFT"/>'.join(html.escape(line) for line in textwrap.wrap(text, 30))
     own = pile.index(layer)
     cells = [f'<TD ALIGN="LEFT" BGCOLOR="white"><B>{name}</B><BR ALIGN="LEFT"/>{lines}<BR ALIGN="LEFT"/></TD>']
     for below in pile[:own]:

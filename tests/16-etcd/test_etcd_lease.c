@@ -25,7 +25,7 @@ ETCD_TEST("3", 0, a_grant_takes_no_revision_and_checks_its_arguments) {
     assert_true(chosen->id > 0);
 }
 
-ETCD_TEST("3", 0, a_revocation_deletes_the_attached_keys_in_one_revision) {
+ETCD_TEST("3.6", 2, a_revocation_deletes_the_attached_keys_in_one_revision) {
     put_with_ttl(10);
     ETCD_DO("Lease/LeaseGrant", "ID:-1 TTL:10");
     for (int key = 'b'; key <= 'e'; key++)
@@ -102,12 +102,22 @@ ETCD_TEST("3", 0, a_new_leader_continues_a_long_lease_from_its_checkpoint) {
     assert_expires_between(79400, 81100);
 }
 
-ETCD_TEST("3", 0, a_keep_alive_clears_the_checkpoint) {
+ETCD_TEST("3.7", 1, a_keep_alive_clears_the_checkpoint) {
     put_with_ttl(200);
     etcd_wait_ms(130000);
     assert_received("@2 ID:7 TTL:200", etcd_start("Lease/LeaseKeepAlive", "ID:7"));
     etcd_change_leader(false);
     assert_expires_between(199900, 200100);
+}
+
+ETCD_TEST("3.7", 3, a_keep_alive_without_a_checkpoint_writes_nothing) {
+    put_with_ttl(5);
+    struct counter *writes =
+        metrics_counter(etcd_fixture.metrics, "cairn_store_proposals_total", "");
+    uint64_t before = writes->value;
+    assert_true(before > 0);
+    assert_received("@2 ID:7 TTL:5", etcd_start("Lease/LeaseKeepAlive", "ID:7"));
+    if (writes->value != before) fail_msg("a keep-alive wrote to the store with nothing to change");
 }
 
 ETCD_TEST("3", 0, a_thousand_leases_expire_together) {

@@ -6,7 +6,7 @@
 #include "harness.h"
 #include "mem.h"
 
-TEST("1", 0, a_message_is_written_behind_a_flag_and_a_big_endian_length) {
+TEST("1.1", 0, a_message_is_written_behind_a_flag_and_a_big_endian_length) {
     static const uint8_t large[0x010203];
     struct buf out = BUF_INIT;
     grpc_frame_write(&out, SLICE_LITERAL("stone"));
@@ -18,27 +18,35 @@ TEST("1", 0, a_message_is_written_behind_a_flag_and_a_big_endian_length) {
     buf_deinit(&out);
 }
 
-TEST("1", 1, a_message_is_read_only_when_it_is_complete) {
+TEST("1.2", 1, a_message_is_read_only_when_it_is_complete) {
     struct slice input = SLICE_LITERAL("\0\0\0\0\5stone\0\0\0\0\0"), message;
     for (size_t len = 0; len < 10; len++)
         if (grpc_frame_read(slice_of(input.data, len), 5, &message) != STATUS_WOULD_BLOCK)
             fail_msg("with %zu of a frame's 10 bytes, the reader must wait for more", len);
-    assert_ok(grpc_frame_read(input, 5, &message), NULL);
+    if (grpc_frame_read(input, 5, &message) != STATUS_OK)
+        fail_msg("a complete message of 5 bytes was not read, with a limit of 5 bytes");
     assert_slice_equal(SLICE_LITERAL("stone"), message);
-    assert_ok(grpc_frame_read(slice_from(input, 10), 5, &message), NULL);
+    if (grpc_frame_read(slice_from(input, 10), 5, &message) != STATUS_OK)
+        fail_msg("an empty message was not read, although its prefix is complete");
     assert_slice_equal(SLICE_EMPTY, message);
 }
 
-TEST("1", 2, a_message_is_refused_by_its_prefix_alone) {
+static void expect_refusal(const char *prefix, const char *what, enum status expected) {
     struct slice message;
-    assert_status(STATUS_TOO_LARGE, grpc_frame_read(SLICE_LITERAL("\0\0\0\0\6"), 5, &message));
-    assert_status(STATUS_TOO_LARGE,
-                  grpc_frame_read(SLICE_LITERAL("\0\xff\xff\xff\xff"), 5, &message));
-    assert_status(STATUS_UNSUPPORTED, grpc_frame_read(SLICE_LITERAL("\1\0\0\0\1"), 5, &message));
-    assert_status(STATUS_INVALID, grpc_frame_read(SLICE_LITERAL("\2\0\0\0\1"), 5, &message));
+    enum status status = grpc_frame_read(slice_of(prefix, GRPC_PREFIX_BYTES), 5, &message);
+    if (status != expected)
+        fail_msg("with a limit of 5 bytes, a prefix that %s gets %s instead of %s", what,
+                 status_name(status), status_name(expected));
 }
 
-TEST("1", 1, messages_do_not_depend_on_how_the_input_is_divided) {
+TEST("1.2", 2, a_message_is_refused_by_its_prefix_alone) {
+    expect_refusal("\0\0\0\0\6", "announces 6 bytes", STATUS_TOO_LARGE);
+    expect_refusal("\0\xff\xff\xff\xff", "announces 4 GiB", STATUS_TOO_LARGE);
+    expect_refusal("\1\0\0\0\1", "announces a compressed message", STATUS_UNSUPPORTED);
+    expect_refusal("\2\0\0\0\1", "has the flag 2", STATUS_INVALID);
+}
+
+TEST("1.2", 1, messages_do_not_depend_on_how_the_input_is_divided) {
     for (uint64_t seed = 1; seed <= 200; seed++) {
         struct prng prng;
         prng_seed(&prng, seed);
@@ -73,17 +81,23 @@ static uint64_t timeout_of(const char *text) {
     return ns;
 }
 
-TEST("1", 0, a_timeout_has_one_of_six_units) {
-    assert_int_equal(0, timeout_of("0n"));
-    assert_int_equal(99999999, timeout_of("99999999n"));
-    assert_int_equal(10 * NS_PER_US, timeout_of("010u"));
-    assert_int_equal(250 * NS_PER_MS, timeout_of("250m"));
-    assert_int_equal(5 * NS_PER_S, timeout_of("5S"));
-    assert_int_equal(120 * NS_PER_S, timeout_of("2M"));
-    assert_int_equal(3600 * NS_PER_S, timeout_of("1H"));
+static void expect_timeout(const char *text, uint64_t expected_ns) {
+    if (timeout_of(text) != expected_ns)
+        fail_msg("timeout %s became %" PRIu64 " ns instead of %" PRIu64 " ns", text,
+                 timeout_of(text), expected_ns);
 }
 
-TEST("1", 0, a_malformed_timeout_is_refused) {
+TEST("1.3", 0, a_timeout_has_one_of_six_units) {
+    expect_timeout("0n", 0);
+    expect_timeout("99999999n", 99999999);
+    expect_timeout("010u", 10 * NS_PER_US);
+    expect_timeout("250m", 250 * NS_PER_MS);
+    expect_timeout("5S", 5 * NS_PER_S);
+    expect_timeout("2M", 120 * NS_PER_S);
+    expect_timeout("1H", 3600 * NS_PER_S);
+}
+
+TEST("1.3", 0, a_malformed_timeout_is_refused) {
     static const char *const texts[] = {"",    "S",   "5",    "55",  "5s",        "-5S",
                                         "+5S", " 5S", "1.5S", "5Sm", "123456789n"};
     uint64_t ns;
@@ -92,10 +106,10 @@ TEST("1", 0, a_malformed_timeout_is_refused) {
             fail_msg("timeout \"%s\" was accepted", texts[i]);
 }
 
-TEST("1", 3, a_timeout_is_never_shortened) {
-    assert_int_equal(3600 * NS_PER_S * 5124095, timeout_of("5124095H"));
-    assert_int_equal(UINT64_MAX, timeout_of("5124096H"));
-    assert_int_equal(UINT64_MAX, timeout_of("99999999H"));
+TEST("1.3", 3, a_timeout_is_never_shortened) {
+    expect_timeout("5124095H", 3600 * NS_PER_S * 5124095);
+    expect_timeout("5124096H", UINT64_MAX);
+    expect_timeout("99999999H", UINT64_MAX);
     struct prng prng;
     prng_seed(&prng, 1);
     for (unsigned i = 0; i < 10000; i++) {
