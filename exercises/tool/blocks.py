@@ -22,7 +22,7 @@ WORDS_A_MINUTE = (230, 150)
 LINES_READ_A_MINUTE = (20, 8)
 MINUTES_A_LINE_WRITTEN = (1, 3)
 FILES_NAMED_MAX = 20  # of a lesson, in the table of lessons; if it has more, those that it quotes
-TEST = re.compile(r'^[ \t]*TEST\((?:"([0-9.]+)"|(\w+)),\s*\w+,\s*([\w#]+)\)', re.M)
+TEST = re.compile(r'^[ \t]*(?:SQL_|ETCD_)?TEST\((?:"([0-9.]+)"|(\w+)),\s*\w+,\s*([\w#]+)\)', re.M)
 MACRO = re.compile(r"^#define (\w+)\(invariant, name\)((?:.*\\\n)*.*)", re.M)
 
 

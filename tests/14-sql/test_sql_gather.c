@@ -317,7 +317,22 @@ TEST("2.5", 1, an_average_is_made_of_sums_and_counts) {
     expect_travel("SELECT avg(grams) FROM stones", RANGES);
 }
 
-TEST("2.5", 1, groups_that_lie_on_several_ranges_come_out_once) {
+TEST("2.5", 0, grouped_aggregates_are_merged_from_the_columns_after_the_keys) {
+    struct cluster c;
+    begin(&c, "SELECT kind, count(*), avg(grams) FROM stones GROUP BY kind");
+    const struct sql_plan *plan = gather_query(&c);
+    if (!has_gather(plan, 0)) fail_msg("%s\nsends no work to the ranges", c.query);
+    while (plan->left->kind != SQL_PLAN_GATHER)
+        plan = plan->left;
+    assert_int_equal(SQL_PLAN_AGGREGATE, plan->kind);
+    for (uint32_t i = 0; i < plan->aggregate.aggregate_count; i++)
+        if (plan->aggregate.aggregates[i]->args[0]->column.index < plan->aggregate.group_count)
+            fail_msg("%s\nmerges the grouping key instead of a partial result", c.query);
+    end(&c);
+}
+
+/* Running that plan needs hash aggregation. */
+TEST("3.3", 0, groups_that_lie_on_several_ranges_come_out_once) {
     expect_travel("SELECT kind, count(*), avg(grams) FROM stones GROUP BY kind ORDER BY kind",
                   3 * RANGES);
 }

@@ -246,10 +246,9 @@ static enum status open_runs(struct sql_sorter *sorter, size_t first, size_t end
     return STATUS_OK;
 }
 
-/* Merges neighbours into longer runs until all that are left can be open together. */
-static enum status merge_runs(struct sql_sorter *sorter, size_t first, struct sql_error *error) {
-    size_t end = sorter->run_count;
-    if (end - first <= SQL_SPILL_WAYS) return open_runs(sorter, first, end, error);
+/* Merges each SQL_SPILL_WAYS adjacent runs of [first, end) into a new run. */
+static enum status merge_pass(struct sql_sorter *sorter, size_t first, size_t end,
+                              struct sql_error *error) {
     for (; first < end; first += SQL_SPILL_WAYS) {
         struct sql_tape *merged = add_run(sorter);
         TRY(open_runs(sorter, first, end, error));
@@ -260,6 +259,14 @@ static enum status merge_runs(struct sql_sorter *sorter, size_t first, struct sq
         }
         TRY(sql_tape_finish(merged, error));
     }
+    return STATUS_OK;
+}
+
+/* Merges neighbours into longer runs until all that are left can be open together. */
+static enum status merge_runs(struct sql_sorter *sorter, size_t first, struct sql_error *error) {
+    size_t end = sorter->run_count;
+    if (end - first <= SQL_SPILL_WAYS) return open_runs(sorter, first, end, error);
+    TRY(merge_pass(sorter, first, end, error));
     return merge_runs(sorter, end, error);
 }
 
