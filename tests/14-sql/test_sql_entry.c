@@ -3,6 +3,7 @@
 #include "query_checks.h"
 #include "sql_entry.h"
 #include "sql_memory_catalog.h"
+#include "sql_row_writer.h"
 
 enum { NO_VALUE = -1 };
 
@@ -123,6 +124,33 @@ SQL_TEST("5.3", 0, an_error_in_an_index_expression_fails_the_insert) {
     create_users(client);
     query_succeeds(client, "CREATE INDEX ON users ((12 / id))");
     query_fails(client, "INSERT INTO users VALUES (0, 'eve', 'Bern')", "division by zero");
+}
+
+SQL_TEST("5.3", 0, an_index_that_is_still_being_built_gets_its_entry_too) {
+    struct pair pair = {0};
+    struct sql_error error;
+    struct slice ddl = SLICE_LITERAL("CREATE TABLE t (a int PRIMARY KEY, b int UNIQUE, c int)");
+    sql_memory_catalog_init(&pair.catalog);
+    assert_ok(sql_memory_catalog_create(&pair.catalog, ddl, &error), NULL);
+    make_entry(&pair, ROW(1, 1, 1), &pair.first);
+    struct sql_table table = *pair.catalog.tables[0];
+    struct sql_index indexes[] = {table.indexes[0], table.indexes[1]};
+    indexes[1].state = SQL_WRITE_ONLY;
+    table.indexes = indexes;
+
+    struct sql_row_writer writer;
+    struct sql_datum one = sql_datum_int(SQL_INT4, 1), row[] = {one, one, one};
+    query_succeeds(client, "BEGIN; SELECT 1");
+    sql_row_writer_init(&writer, &pair.catalog.arena, client->session, &table, true);
+    assert_ok(sql_row_writer_insert(&writer, row, &error), NULL);
+    assert_ok(sql_row_writer_flush(&writer, &error), NULL);
+
+    struct error lower;
+    if (txn_get(writer.txn, buf_slice(&pair.first.key), 0, &pair.first.value, &lower) != STATUS_OK)
+        fail_msg("a row that is inserted during CREATE INDEX gets no entry in the new index");
+    sql_row_writer_deinit(&writer);
+    sql_entry_deinit(&pair.first);
+    sql_memory_catalog_deinit(&pair.catalog);
 }
 
 SQL_TEST("5.4", 1, a_deleted_row_leaves_no_entry_behind) {
