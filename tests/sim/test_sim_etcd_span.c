@@ -57,14 +57,17 @@ static int64_t version_at(uint64_t node, int64_t revision, bool serializable) {
     return response->n_kvs > 0 ? response->kvs[0]->version : 0;
 }
 
-static struct local_call *watch_all(uint64_t node) {
+static struct local_call *watch_from(uint64_t node, int64_t revision) {
     Etcdserverpb__WatchCreateRequest create = ETCDSERVERPB__WATCH_CREATE_REQUEST__INIT;
     Etcdserverpb__WatchRequest request = ETCDSERVERPB__WATCH_REQUEST__INIT;
     create.range_end = rpc_bytes(ETCD_UNBOUNDED);
+    create.start_revision = revision;
     request.request_union_case = ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CREATE_REQUEST;
     request.create_request = &create;
     return open_call(node, "Watch/Watch", &request);
 }
+
+static struct local_call *watch_all(uint64_t node) { return watch_from(node, 0); }
 
 static const struct local_range *etcd_range(uint64_t node) {
     return ranges_find_key(sim_cluster_ranges(&cluster, node), ETCD_SPAN_START);
@@ -295,5 +298,56 @@ TEST("1", 0, an_isolated_leader_renews_no_lease_and_its_successor_expires_it) {
     assert_int_equal(0, version_at(other, 0, false));
     assert_int_equal(0, stream->response_count);
     local_call_free(stream);
+    finish();
+}
+
+enum { LARGE_VALUE_BYTES = 1024 * 1024, BURST = RPC_OUTPUT_LIMIT_DEFAULT / LARGE_VALUE_BYTES + 16 };
+
+/* Stores it under "a", at revision 2. Returns a node that is not the leader. */
+static uint64_t start_with_large_value(void) {
+    static uint8_t value[LARGE_VALUE_BYTES];
+    Etcdserverpb__PutRequest request = ETCDSERVERPB__PUT_REQUEST__INIT;
+    request.key = rpc_bytes(SLICE_LITERAL("a"));
+    request.value = rpc_bytes(slice_of(value, sizeof value));
+    prepare();
+    sim_cluster_form(&cluster);
+    assert_non_null(call_node(1, "KV/Put", &request));
+    sim_run(cluster.sim, NS_PER_S);
+    return replica_raft_status(etcd_range(1)->replica).leader % FOUNDERS + 1;
+}
+
+TEST("1", 0, a_burst_of_reads_may_exceed_the_output_limit_between_nodes) {
+    uint64_t gateway = start_with_large_value();
+    struct local_call *calls[BURST];
+    Etcdserverpb__RangeRequest request = ETCDSERVERPB__RANGE_REQUEST__INIT;
+    request.key = rpc_bytes(SLICE_LITERAL("a"));
+    for (size_t i = 0; i < BURST; i++)
+        calls[i] = open_call(gateway, "KV/Range", &request);
+    assert_true(put(gateway, "b", 0)); /* would fail with the connection */
+    for (size_t i = 0; i < BURST; i++) {
+        assert_true(sim_run_until(cluster.sim, local_call_finished, calls[i], 10 * NS_PER_S));
+        const Etcdserverpb__RangeResponse *response = local_call_take(calls[i]);
+        assert_non_null(response);
+        assert_int_equal(LARGE_VALUE_BYTES, response->kvs[0]->value.len);
+        local_call_free(calls[i]);
+    }
+    finish();
+}
+
+TEST("1", 0, a_burst_of_lagging_watches_may_exceed_the_output_limit_between_nodes) {
+    uint64_t gateway = start_with_large_value();
+    struct local_call *calls[BURST];
+    for (size_t i = 0; i < BURST; i++)
+        calls[i] = watch_from(gateway, 2);
+    for (int i = 0; i < 10; i++)
+        assert_true(put(gateway, "b", 0));
+    sim_run(cluster.sim, 10 * NS_PER_S);
+    for (size_t i = 0; i < BURST; i++) {
+        assert_non_null(local_call_take(calls[i])); /* created */
+        const Etcdserverpb__WatchResponse *response = local_call_take(calls[i]);
+        assert_non_null(response);
+        assert_int_equal(LARGE_VALUE_BYTES, response->events[0]->kv->value.len);
+        local_call_free(calls[i]);
+    }
     finish();
 }

@@ -12,6 +12,7 @@
 #include "rpc_link.h"
 
 enum { RESERVED_SLOTS = 8 };
+enum { SMALL_REPLY_BYTES = 1024 }; /* refusing one would save little */
 
 struct rpc_call {
     struct id_node node; /* in connection->calls until answered or orphaned */
@@ -205,6 +206,18 @@ void rpc_reply_error(struct rpc_call *call, const struct error *error) {
     if (call_awaited(call) && output_has_room(call->connection))
         send_error(call->connection, call->node.id, error);
     call_free(call);
+}
+
+bool rpc_shed_reply(struct rpc_call *call, size_t reply_bytes) {
+    if (!call_awaited(call) || reply_bytes <= SMALL_REPLY_BYTES) return false;
+    size_t limit = call->connection->server->context->output_limit_bytes;
+    size_t pending = rpc_link_pending(call->connection->link);
+    /* The first condition lets even the largest reply through on a connection that is in use. */
+    if (pending <= limit / 8 || pending + reply_bytes <= limit / 2) return false;
+    struct error error;
+    (void)error_set(&error, STATUS_BUSY, "too many large replies are waiting to be sent");
+    rpc_reply_error(call, &error);
+    return true;
 }
 
 /* ---- frames --------------------------------------------------------------------------------- */

@@ -65,5 +65,9 @@ const struct rpc_identity *rpc_call_peer(const struct rpc_call *call);
 void rpc_reply(struct rpc_call *call, struct slice reply);
 void rpc_reply_message(struct rpc_call *call, const ProtobufCMessage *reply);
 void rpc_reply_error(struct rpc_call *call, const struct error *error);
+/* For a call that is safe to repeat. If its reply is large and much output is already waiting, ends
+ * the call with BUSY and returns true. A burst of large replies would otherwise cut off a peer that
+ * is reading as fast as it can (invariant 4). */
+bool rpc_shed_reply(struct rpc_call *call, size_t reply_bytes) MUST_CHECK;
 
 #endif

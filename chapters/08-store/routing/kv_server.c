@@ -4,6 +4,7 @@
 #include "leader_poll.h"
 #include "mem.h"
 #include "store.pb-c.h"
+#include "store_internal.h"
 
 enum { HEAD_MEMORY_BYTES = 64 * 1024 };
 
@@ -66,6 +67,7 @@ struct ranged_call {
     struct kv_ranges *ranges;
     struct rpc_call *call;
     uint64_t range;
+    bool is_read;
     size_t key_len;
     uint8_t key[];
 };
@@ -105,7 +107,7 @@ static void on_ranged_result(void *arg, const struct store_result *result) {
         reply_wrong_range(ranged->ranges, ranged->call, ranged->range, key);
     else if (result->status == STATUS_NOT_LEADER)
         reply_not_leader(ranged->ranges, ranged->call, key, result->leader);
-    else
+    else if (!ranged->is_read || !rpc_shed_reply(ranged->call, result->reply.len))
         on_result(ranged->call, result);
     mem_free(ranged);
 }
@@ -116,6 +118,8 @@ static void execute_ranged(struct kv_ranges *ranges, struct store *store, struct
     ranged->ranges = ranges;
     ranged->call = call;
     ranged->range = execute->range;
+    const struct command *command = store_command(store, execute->command);
+    ranged->is_read = command != NULL && command->kind == COMMAND_READ;
     ranged->key_len = execute->key.len;
     if (ranged->key_len > 0) memcpy(ranged->key, execute->key.data, ranged->key_len);
     struct request request = *rpc_call_request(call);

@@ -217,6 +217,10 @@ static enum etcd_error check_and_route(struct etcd_request *request, struct aren
             ETCD_INTERVAL_OF((Etcdserverpb__DeleteRangeRequest *)request->message));
     case ETCD_OP_TXN:
         return check_and_route_txn(request, arena);
+    case ETCD_OP_EVENTS: /* only the feed waits for events; a lagging watcher reads stored ones */
+        if (!((Cairn__EtcdEventsRequest *)request->message)->small_only)
+            request->route = ETCD_ROUTE_READ;
+        return ETCD_OK;
     default:
         return request->route == ETCD_ROUTE_NONE ? ETCD_MALFORMED : ETCD_OK;
     }

@@ -148,10 +148,10 @@ static void on_rpc_call(void *arg, struct rpc_call *call, struct slice payload) 
 
 static void on_replica_reply(void *arg, enum status status, struct slice reply,
                              const struct error *error) {
-    if (status == STATUS_OK)
-        rpc_reply(arg, reply);
-    else
+    if (status != STATUS_OK)
         rpc_reply_error(arg, error);
+    else if (!rpc_shed_reply(arg, reply.len))
+        rpc_reply(arg, reply);
 }
 
 static void on_replica_call(void *arg, struct rpc_call *call, struct slice payload) {
