@@ -4,6 +4,7 @@ import re
 import shutil
 
 from check import equal, skip, test, within
+from etcd_tools import Http, b64
 from processes import CAIRN, CAIRND, TABLES, Cluster, run_program, temporary_directory, until
 from test_join import make_table, value
 
@@ -92,6 +93,21 @@ def recover_makes_a_cluster_of_one_survivor_and_locks_out_the_old_members():
         shutil.rmtree(cluster[2].data)
         cluster[2].joins = True
         equal("6", value(cluster[2].start().await_serving(), "SELECT sum(id) FROM t"))
+
+
+@test
+def recover_keeps_the_etcd_keys_with_their_history_and_leases():
+    with Cluster(nodes=1) as cluster:
+        node, new = cluster[1], os.path.join(cluster.directory, "new")
+        cairn(0, "kv", "put", "a", "old", f"--port={node.port}")
+        cairn(0, "kv", "put", "a", "new", "--ttl=1h", f"--port={node.port}")
+        node.kill()
+        cairn(0, "recover", node.data, f"--output={new}")
+        http = Http(start_on(node, new).port)
+        equal(b64("old"), http.call("kv/range", key=b64("a"), revision=2)["kvs"][0]["value"])
+        lease = http.call("kv/range", key=b64("a"))["kvs"][0]["lease"]
+        equal("4", http.call("lease/revoke", ID=lease)["header"]["revision"])
+        equal(404, http.ask("GET", "/kv/a")[0])
 
 
 @test
