@@ -1,10 +1,11 @@
 """The etcd quota, snapshots, defragmentation and the largest revision, on real nodes."""
 import contextlib
+import json
 import os
 import pathlib
 
 from check import equal, say, test, within
-from etcd_tools import Http, b64, etcdctl, kill_leader, ports_of
+from etcd_tools import Http, b64, etcdctl, kill_leader, leader_port, ports_of
 from processes import Cluster, temporary_directory, until
 
 MIB = 2**20
@@ -115,3 +116,24 @@ def the_largest_lease_is_listed_restored_and_revoked_with_more_data_than_cache()
 
 if os.environ.get("CLUSTER_ETCD_LARGE"):
     test(the_largest_lease_is_listed_restored_and_revoked_with_more_data_than_cache)
+
+
+@test
+def many_watches_catch_up_through_a_follower_without_cutting_it_off():
+    with Cluster(flags=["--leaders-apart"]) as cluster:
+        ports, http = ports_of(cluster), Http(cluster.port)
+        for key in range(6):
+            until("the put succeeds", lambda: http.ask("PUT", f"/kv/{key}", bytes(MIB))[0] == 200)
+        revision = http.call("kv/deleterange", **EVERYTHING)["header"]["revision"]
+        follower = min(set(ports) - {leader_port(ports)})
+        # The follower fetches 6 MiB for each watch and then filters it out.
+        create = dict(EVERYTHING, start_revision=revision, prev_kv=True, filters=["NODELETE"])
+        equal(200, http.ask("PUT", "/kv/last", b"")[0])
+        connections = [Http(follower) for _ in range(40)]
+        for connection in connections:
+            connection.request("POST", "/v3/watch", json.dumps({"create_request": create}))
+        for connection in connections:
+            lines = connection.getresponse()
+            within(lines.readline().decode(), "created")
+            within(lines.readline().decode(), b64("last"))
+        equal([], [node.port for node in cluster.nodes if "does not read its answers" in node.log_text()])

@@ -57,17 +57,14 @@ static int64_t version_at(uint64_t node, int64_t revision, bool serializable) {
     return response->n_kvs > 0 ? response->kvs[0]->version : 0;
 }
 
-static struct local_call *watch_from(uint64_t node, int64_t revision) {
+static struct local_call *watch_all(uint64_t node) {
     Etcdserverpb__WatchCreateRequest create = ETCDSERVERPB__WATCH_CREATE_REQUEST__INIT;
     Etcdserverpb__WatchRequest request = ETCDSERVERPB__WATCH_REQUEST__INIT;
     create.range_end = rpc_bytes(ETCD_UNBOUNDED);
-    create.start_revision = revision;
     request.request_union_case = ETCDSERVERPB__WATCH_REQUEST__REQUEST_UNION_CREATE_REQUEST;
     request.create_request = &create;
     return open_call(node, "Watch/Watch", &request);
 }
-
-static struct local_call *watch_all(uint64_t node) { return watch_from(node, 0); }
 
 static const struct local_range *etcd_range(uint64_t node) {
     return ranges_find_key(sim_cluster_ranges(&cluster, node), ETCD_SPAN_START);
@@ -329,24 +326,6 @@ TEST("1", 0, a_burst_of_reads_may_exceed_the_output_limit_between_nodes) {
         const Etcdserverpb__RangeResponse *response = local_call_take(calls[i]);
         assert_non_null(response);
         assert_int_equal(LARGE_VALUE_BYTES, response->kvs[0]->value.len);
-        local_call_free(calls[i]);
-    }
-    finish();
-}
-
-TEST("1", 0, a_burst_of_lagging_watches_may_exceed_the_output_limit_between_nodes) {
-    uint64_t gateway = start_with_large_value();
-    struct local_call *calls[BURST];
-    for (size_t i = 0; i < BURST; i++)
-        calls[i] = watch_from(gateway, 2);
-    for (int i = 0; i < 10; i++)
-        assert_true(put(gateway, "b", 0));
-    sim_run(cluster.sim, 10 * NS_PER_S);
-    for (size_t i = 0; i < BURST; i++) {
-        assert_non_null(local_call_take(calls[i])); /* created */
-        const Etcdserverpb__WatchResponse *response = local_call_take(calls[i]);
-        assert_non_null(response);
-        assert_int_equal(LARGE_VALUE_BYTES, response->events[0]->kv->value.len);
         local_call_free(calls[i]);
     }
     finish();
