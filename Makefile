@@ -45,7 +45,7 @@ JSON ?=#                 1: `make grade` prints JSON; SEED=4100,5200 chooses its
 WITHOUT ?=#              of `make model`: the rule to drop
 PART ?=#                 of `make exam`: 1 to 4; of `make check`: lint, transcripts, proofs, mutants
 PROOFS ?=#               of how many exercises `make check` proves the steps: all
-MUTANTS ?=#              how many mutants and alternates it judges: 24, or all
+MUTANTS ?=#              how many mutants and alternates it judges: 24, or all; of `make mutate`: 5 per step
 SAMPLE ?=#               the number that picks these; by default the day of the last commit
 STAGE ?=#                of the project: 1 to 7
 SRC ?=#                  of the project: a folder other than exercises/project/src, or "reference"
@@ -104,7 +104,7 @@ DEPS_FILES  := $(wildcard lib/deps chapters/*/deps final/deps tests/deps)
 
 # Goals that must work on a machine where nothing is installed yet, or leave nothing behind.
 # Those of the exercises call make for what they need.
-EXERCISES := start grade hint solution progress reset update debug mutants lessons new-chapter hunt timeline exam
+EXERCISES := start grade hint solution progress reset update debug mutants mutate lessons new-chapter hunt timeline exam
 PROJECT_GOALS := project project-run project-take
 BARE := $(if $(MAKECMDGOALS),$(if $(filter-out clean uninstall help doctor site $(EXERCISES) $(PROJECT_GOALS) $(if $(MINE),run node),$(MAKECMDGOALS)),,yes))
 TOOL  = CC="$(CC)" CAIRN_BUILD=$(B) python3 -B exercises/tool
@@ -419,7 +419,7 @@ picked_dirs    := $(if $(CH),$(filter $(CH) $(CH)-%,$(test_dirs)),$(test_dirs))
 picked_suites  := $(filter $(foreach d,$(picked_dirs) $(picked_dirs:%=%/reference) $(picked_dirs:%=%/model),$(patsubst %,$(B)/tests/$(d)/%,$(if $(SUITE),$(SUITE) test_$(SUITE),%))),$(SUITE_BINS))
 tested_dirs    := $(if $(SUITE),$(sort $(foreach s,$(picked_suites:$(B)/tests/%=%),$(firstword $(subst /, ,$(s))))),$(picked_dirs))
 picked_scripts := $(if $(SUITE),,$(wildcard $(patsubst %,tests/%/run,$(filter-out $(SKIP),$(picked_dirs)))))
-tested_programs := $(if $(filter lessons,$(tested_dirs)),$(SUITE_BINS)) $(sort $(foreach d,$(tested_dirs),$(filter $(UPTO.$(d):%=$(B)/%/node),$(NODE_BINS)))) $(if $(filter-out $(CHAPTERS) lib harness build lint exam exercises films project site,$(tested_dirs)),programs)
+tested_programs := $(if $(filter lessons,$(tested_dirs)),$(SUITE_BINS)) $(sort $(foreach d,$(tested_dirs),$(filter $(UPTO.$(d):%=$(B)/%/node),$(NODE_BINS)))) $(if $(filter-out $(CHAPTERS) lib harness build lint exam exercises films mutate project site,$(tested_dirs)),programs)
 
 # What only these scripts need. Where it cannot be installed they say so.
 picked_deps    := $(wildcard $(picked_scripts:%/run=%/deps))
@@ -457,7 +457,7 @@ soak: $(picked_suites) $(tested_programs)
 
 # The suites; of the scripts those that start nodes, which are instrumented too.
 asan tsan:
-	@$(MAKE) test VARIANT=$@ SKIP="$(SKIP) build exam exercises films install lessons"
+	@$(MAKE) test VARIANT=$@ SKIP="$(SKIP) build exam exercises films install lessons mutate"
 
 # Suites only: slow by a factor of about thirty.
 VALGRIND := valgrind -q --error-exitcode=99 --leak-check=full --errors-for-leak-kinds=definite --show-leak-kinds=definite
@@ -466,7 +466,7 @@ valgrind:
 
 coverage:
 	@find build/cov -name '*.gcda' -exec rm -f {} + 2>/dev/null; \
-	CAIRN_TEST_LIMIT=60000 $(MAKE) test VARIANT=cov SKIP="$(SKIP) build exam exercises films install lessons"; status=$$?; \
+	CAIRN_TEST_LIMIT=60000 $(MAKE) test VARIANT=cov SKIP="$(SKIP) build exam exercises films install lessons mutate"; status=$$?; \
 	python3 tests/lint/coverage.py build/cov && exit $$status
 
 migrate: $(FINAL_BINS)
@@ -508,7 +508,7 @@ site:
 	@python3 -B exercises/tool/book.py --port=$(if $(filter file,$(origin PORT)),8000,$(PORT)) $(if $(filter 0,$(SERVE)),--no-serve) $(if $(LIVE),--live)
 
 $(EXERCISES):
-	@$(TOOL) $@ $(foreach word,CH STEP TEST APPLY STACK TRACE LESSON PAGE NAME AFRESH SEED JSON STORY PART,$(if $($(word)),$(word)="$($(word))")) $(if $(filter timeline,$@),NODES=$(NODES)) $(if $(filter exam,$@),PORT=$(PORT))
+	@$(TOOL) $@ $(foreach word,CH STEP TEST APPLY STACK TRACE LESSON PAGE NAME AFRESH MUTANTS SEED JSON STORY PART,$(if $($(word)),$(word)="$($(word))")) $(if $(filter timeline,$@),NODES=$(NODES)) $(if $(filter exam,$@),PORT=$(PORT))
 
 .PHONY: $(PROJECT_GOALS) project-objects
 project-objects: $(PROJECT_GRADER) $(PROJECT_NODE)
@@ -594,6 +594,7 @@ help:
 	'make project-run STAGE=3' 'run it as real processes with a prompt (PORT=, DIR=, SRC=)' \
 	'make project-take STAGE=2' 'continue from the reference as of that stage; your files are kept' \
 	'make mutants' 'do the tests catch the bugs of exercises/*/mutants? (CH=01; NAME=torn: only these; AFRESH=1: all again)' \
+	'make mutate CH=05' 'mutate the holes mechanically and run the tests of their step (STEP=, MUTANTS=5 or all, SEED=, NAME=)' \
 	'make new-chapter' 'a chapter to begin from (CH=15 NAME=tally), see exercises/AUTHORING.md' \
 	'make lessons CH=01' 'fill in the excerpts, transcripts and tables of its pages (LESSON=2: of one; PAGE=README.md)' \
 	'make bench' 'selects, inserts, TPC-B on one node and on three (ARGS="--old=DIR --postgres": beside them)' \

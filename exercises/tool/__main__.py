@@ -1,4 +1,4 @@
-"""What `make start`, `grade`, `hint`, `solution`, `progress`, `reset`, `update`, `debug`, `mutants`,
+"""What `make start`, `grade`, `hint`, `solution`, `progress`, `reset`, `update`, `debug`, `mutants`, `mutate`,
 `new-chapter`, `lessons`, `timeline`, `hunt` and `exam` call: python3 exercises/tool COMMAND [CH=01] [STEP=2] [TEST=name] [APPLY=1] [LESSON=2]."""
 import os
 import sys
@@ -31,6 +31,9 @@ def main(arguments):
         picked = [given["CH"]] if given.get("CH") else with_patches()
         chapters = [Chapter(name, with_patches) for name in picked]
         return mutants.run(chapters, given.get("AFRESH") == "1", given.get("NAME", ""))
+    if command == "mutate":
+        import mutate
+        return mutate.main(given)
     if command == "new-chapter":
         import newchapter
         newchapter.create(given.get("CH"), given.get("NAME"))
