@@ -203,6 +203,9 @@ TEST("4", 5, a_leader_counts_itself_only_when_its_entries_are_durable) {
     fixture_accept(&f, 2, 1);
     assert_commit(&f, 0);
     fixture_persisted(&f);
+    if (raft_status(f.raft).commit == 0)
+        fail_msg("the leader's own sync completes a majority for entry 1, but it is not committed. "
+                 "Check raft_on_persisted of step 2, too: does it count the copies?");
     assert_commit(&f, 1);
     fixture_free(&f);
 }

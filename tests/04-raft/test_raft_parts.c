@@ -107,6 +107,18 @@ TEST("3", 0, a_conflict_is_found_in_one_step_a_term) {
     raft_log_deinit(&follower);
 }
 
+TEST("3", 0, an_index_before_the_start_of_the_log_is_taken_as_it_is) {
+    struct raft_log log;
+    raft_log_init(&log, 10, 2, NULL, 0);
+    append_terms(&log, "2 3");
+    uint64_t found = raft_log_conflict(&log, 7, 1);
+    if (found != 7)
+        fail_msg("the log starts after entry 10, so entry 7 cannot be compared: raft_log_conflict "
+                 "gives %d instead of 7",
+                 (int)found);
+    raft_log_deinit(&log);
+}
+
 static uint64_t conflict_slowly(const struct raft_log *log, uint64_t index, uint64_t term) {
     uint64_t at = index < raft_log_last(log) ? index : raft_log_last(log);
     while (at > log->start_index && raft_log_at(log, at)->term > term)

@@ -1,15 +1,18 @@
 /* replica_bench.c - see replica_bench.h. */
 #include "replica_bench.h"
 
+#include "env_fault.h"
 #include "env_uv.h"
 #include "harness.h"
 
-void bench_open(struct replica_bench *bench, struct replica_set_options options) {
+static void open_parts(struct replica_bench *bench, struct replica_set_options options,
+                       bool faulty) {
     struct log log;
     struct error error;
     harness_limit(60000); /* a verdict must not depend on how busy the machine is */
     log_init_stderr(&log, LOG_ERROR);
-    bench->env = env_uv_new(&log);
+    bench->machine = env_uv_new(&log);
+    bench->env = faulty ? env_fault_new(bench->machine, 1) : bench->machine;
     bench->metrics = metrics_new();
     assert_ok(node_folders_name(harness_tmpdir(), &bench->folders, &error), &error);
     assert_ok(
@@ -27,12 +30,21 @@ void bench_open(struct replica_bench *bench, struct replica_set_options options)
     bench->set = replica_set_new(&options);
 }
 
+void bench_open(struct replica_bench *bench, struct replica_set_options options) {
+    open_parts(bench, options, false);
+}
+
+void bench_open_faulty(struct replica_bench *bench, struct replica_set_options options) {
+    open_parts(bench, options, true);
+}
+
 void bench_close(struct replica_bench *bench) {
     replica_set_free(bench->set);
     engine_close(bench->engine);
     log_store_close(bench->log);
     metrics_free(bench->metrics);
-    env_uv_free(bench->env);
+    env_uv_free(bench->machine);
+    if (bench->env != bench->machine) env_fault_free(bench->env);
 }
 
 struct replica *bench_group(struct replica_bench *bench, uint64_t group, size_t voters,
@@ -64,4 +76,12 @@ void bench_until(struct replica_bench *bench, bool (*condition)(void *arg), void
         env_run(bench->env);
     }
     env_timer_stop(&timer);
+}
+
+static bool is_synced(void *log) { return log_store_synced(log) == log_store_end(log); }
+
+void bench_sync(struct replica_bench *bench) {
+    env_stop(bench->env);
+    env_run(bench->env); /* one turn */
+    bench_until(bench, is_synced, bench->log);
 }

@@ -7,6 +7,7 @@
 
 struct replica_bench {
     struct env *env;
+    struct env *machine; /* the real env behind `env`, or `env` itself */
     struct node_folders folders;
     struct metrics *metrics;
     struct log_store *log;
@@ -16,6 +17,8 @@ struct replica_bench {
 
 /* `options` says what differs from a plain node 1 with short election timeouts. */
 void bench_open(struct replica_bench *bench, struct replica_set_options options);
+/* The same behind env_fault, where env_fatal returns. */
+void bench_open_faulty(struct replica_bench *bench, struct replica_set_options options);
 void bench_close(struct replica_bench *bench);
 
 /* Creates and opens a group of the nodes 1 to `voters`. */
@@ -26,5 +29,7 @@ struct replica *bench_replica(struct replica_bench *bench, const struct replica_
 
 /* Runs the loop until the condition holds, and looks every millisecond. */
 void bench_until(struct replica_bench *bench, bool (*condition)(void *arg), void *arg);
+/* Runs the loop until everything received so far is in the log and synced. */
+void bench_sync(struct replica_bench *bench);
 
 #endif

@@ -469,3 +469,51 @@ TEST("1", 1, the_states_of_all_groups_may_be_larger_than_a_segment) {
     assert_int_equal(GROUPS, log_store_group_count(f.store));
     teardown(&f);
 }
+
+TEST("1", 0, an_entry_keeps_its_type_and_size_across_a_restart) {
+    struct fixture f;
+    uint64_t position;
+    size_t count;
+    setup(&f);
+    create_group(&f, 1);
+    append(&f, 1, 1, 1, "stone");
+    struct raft_entry noop = {.term = 2, .type = RAFT_ENTRY_NOOP};
+    assert_ok(log_store_append(f.store, 1, 2, noop, SLICE_EMPTY, &position, &f.error), &f.error);
+    reopen(&f);
+    const struct raft_entry *replayed = log_store_entries(f.store, 1, &count);
+    assert_int_equal(2, count);
+    if (replayed[0].type != RAFT_ENTRY_NORMAL || replayed[1].type != RAFT_ENTRY_NOOP)
+        fail_msg("A normal entry and a no-op were appended. After a restart one of them has "
+                 "another type.");
+    assert_int_equal(strlen("stone"), replayed[0].size_bytes);
+    teardown(&f);
+}
+
+TEST("1", 0, compaction_exactly_up_to_a_snapshot_forgets_the_snapshot) {
+    struct fixture f;
+    setup(&f);
+    create_group(&f, 1);
+    log_store_install_snapshot(f.store, 1, 50, 8, &log_store_group(f.store, 1)->configuration);
+    log_store_compact(f.store, 1, 50, 8);
+    const struct group_state *state = log_store_group(f.store, 1);
+    if (state->snapshot_index != 0 || state->snapshot_term != 0)
+        fail_msg("The engine's files have everything up to entry 50, but the group's state still "
+                 "names the snapshot up to 50.");
+    teardown(&f);
+}
+
+/* In one of the rounds the first segment kept begins with entry start + 2. */
+TEST("1", 2, an_entry_exactly_at_a_guessed_log_start_moves_the_guess) {
+    for (uint64_t start = 20; start < 24; start++) {
+        struct fixture f;
+        setup(&f);
+        create_group(&f, 1);
+        append_large(&f, 1, start + 2, 1);
+        append_large(&f, start + 1, start + 1, 2);
+        log_store_compact(f.store, 1, start, 1);
+        restart_without_old_segments(&f);
+        assert_int_equal(start, log_store_group(f.store, 1)->log_start_index);
+        assert_large(&f, start + 1, 2);
+        teardown(&f);
+    }
+}

@@ -1,8 +1,12 @@
 /* test_replica_promises.c - a node among two others that the test plays: what leaves it before its
  * disk is done, what does not, and what it applies. */
+#include "env_fault.h"
 #include "harness.h"
+#include "mem.h"
 #include "raft_wire.h"
 #include "replica_bench.h"
+#include "replica_internal.h"
+#include "wal.h"
 
 struct witness {
     struct replica_bench bench;
@@ -47,8 +51,8 @@ static const struct state_machine_ops machine_ops = {
     .apply = apply, .applied = applied, .on_leader = on_leader};
 
 static void witness_open(struct witness *witness, size_t groups) {
-    bench_open(&witness->bench,
-               (struct replica_set_options){.transport = &transport_ops, .transport_arg = witness});
+    bench_open_faulty(&witness->bench, (struct replica_set_options){.transport = &transport_ops,
+                                                                    .transport_arg = witness});
     for (uint64_t group = 1; group <= groups; group++)
         bench_group(&witness->bench, group, 3, &machine_ops, witness);
 }
@@ -79,6 +83,10 @@ TEST("2", 1, a_vote_leaves_when_it_is_durable) {
     bench_until(&witness.bench, voted, &witness);
     assert_int_equal(9, witness.seen.term);
     assert_true(witness.was_durable);
+    struct raft_hard_state logged = log_store_group(witness.bench.log, 1)->hard_state;
+    if (logged.term != 9 || logged.vote != 2)
+        fail_msg("The node voted for node 2 in term 9, but its log does not have that term and "
+                 "vote. After a restart it could vote again.");
     bench_close(&witness.bench);
 }
 
@@ -135,6 +143,102 @@ TEST("2", 0, entries_of_many_groups_that_came_in_one_turn_share_a_sync) {
         append(&witness, group);
     bench_until(&witness.bench, all_acknowledged, &witness);
     assert_int_equal(before + 1, syncs(&witness));
+    bench_close(&witness.bench);
+}
+
+/* The test reports the syncs itself, because it cannot choose where a real one ends. */
+TEST("2", 1, a_record_that_begins_at_the_synced_position_is_not_durable) {
+    struct witness witness = {.awaited = RAFT_MESSAGE_APPEND_REPLY};
+    witness_open(&witness, 1);
+    struct replica_set *set = witness.bench.set;
+    append(&witness, 1);
+    replica_turn_raft(set);
+    if (set->tickets == NULL)
+        fail_msg("An entry arrived, but persist returned no position to wait for.");
+    replica_on_synced(set, set->tickets->position);
+    if (acknowledged(&witness))
+        fail_msg("An entry was acknowledged when the log was synced only up to where its record "
+                 "begins. No byte of that record is durable yet.");
+    replica_on_synced(set, log_store_end(witness.bench.log));
+    if (!acknowledged(&witness))
+        fail_msg("The whole log is synced, but the entry was not acknowledged.");
+    bench_close(&witness.bench);
+}
+
+TEST("2", 1, a_failed_append_stops_the_node_and_is_never_acknowledged) {
+    struct witness witness = {.awaited = RAFT_MESSAGE_APPEND_REPLY};
+    witness_open(&witness, 1);
+    struct raft_entry entry = {.term = 1, .type = RAFT_ENTRY_NORMAL, .size_bytes = WAL_PAYLOAD_MAX};
+    struct raft_message message = {.type = RAFT_MESSAGE_APPEND,
+                                   .from = 2,
+                                   .from_replica = 2,
+                                   .to = 1,
+                                   .term = 1,
+                                   .first_index = 1,
+                                   .entries = &entry,
+                                   .entry_count = 1};
+    struct raft_event event = {.type = RAFT_EVENT_MESSAGE, .message = &message};
+    uint8_t *bytes = mem_zalloc(entry.size_bytes);
+    struct slice too_large = slice_of(bytes, entry.size_bytes);
+    assert_status(STATUS_OK,
+                  replica_step(replica_set_find(witness.bench.set, 1), &event, &too_large));
+    mem_free(bytes);
+    bench_sync(&witness.bench);
+    if (acknowledged(&witness))
+        fail_msg("The log refused an entry, but the node acknowledged it. The leader now counts a "
+                 "copy that does not exist.");
+    if (!env_fault_died(witness.bench.env))
+        fail_msg("The log refused an entry, but the node did not stop with env_fatal.");
+    bench_close(&witness.bench);
+}
+
+TEST("2", 0, the_core_is_told_when_its_entries_are_durable) {
+    struct witness witness = {0};
+    witness_open(&witness, 1);
+    append(&witness, 1);
+    bench_sync(&witness.bench);
+    if (replica_raft_status(replica_set_find(witness.bench.set, 1)).persisted != 1)
+        fail_msg("Entry 1 is synced, but the core has had no RAFT_EVENT_PERSISTED with its index "
+                 "and term. The entry would never be applied.");
+    bench_close(&witness.bench);
+}
+
+TEST("2", 0, a_ticket_is_redeemed_after_the_list_has_been_empty) {
+    struct witness witness = {.awaited = RAFT_MESSAGE_APPEND_REPLY};
+    witness_open(&witness, 2);
+    struct replica_set *set = witness.bench.set;
+    for (uint64_t group = 1; group <= 2; group++) {
+        append(&witness, group);
+        bench_sync(&witness.bench);
+        if (witness.count != group)
+            fail_msg("An entry is synced, but was not acknowledged exactly once.");
+        if (set->tickets_tail != &set->tickets)
+            fail_msg("The last ticket was redeemed, but tickets_tail does not point to the head of "
+                     "the list. The next ticket would be lost.");
+    }
+    bench_close(&witness.bench);
+}
+
+/* Receiving and installing are step 4, so the test supplies the file and the ticket. */
+TEST("2", 0, the_installation_of_a_snapshot_starts_when_its_record_is_durable) {
+    struct witness witness = {0};
+    struct file *file;
+    char path[STAGED_PATH_MAX];
+    witness_open(&witness, 1);
+    struct replica_set *set = witness.bench.set;
+    struct replica *replica = replica_set_find(set, 1);
+    replica_staged_path(replica, 10, "snapshot", path);
+    assert_status(STATUS_OK, env_dir_create(set->env, set->options.snapshot_dir, NULL));
+    assert_status(STATUS_OK, env_file_open(set->env, path, FILE_READ_WRITE, &file, NULL));
+    file_close(file);
+    set->tickets = MEM_NEW(struct persist_ticket);
+    *set->tickets = (struct persist_ticket){
+        .replica = replica, .position = 1, .last_index = 10, .last_term = 3, .install = true};
+    set->tickets_tail = &set->tickets->next;
+    replica_on_synced(set, log_store_end(witness.bench.log));
+    if (replica->installer.index != 10 || replica->installer.term != 3)
+        fail_msg("The ticket of a snapshot up to entry 10 of term 3 is due, but the installation "
+                 "of that snapshot has not started.");
     bench_close(&witness.bench);
 }
 

@@ -1,7 +1,10 @@
-/* test_replica_snapshot.c - a node that is sent a snapshot by the test, which plays its leader. */
+/* test_replica_snapshot.c - a node that receives or sends a snapshot. The test plays its peer. */
+#include "engine_impl.h"
+#include "env_fault.h"
 #include "harness.h"
 #include "raft_message.pb-c.h"
 #include "replica_bench.h"
+#include "replica_internal.h"
 #include "rpc.h"
 
 struct behind {
@@ -118,4 +121,175 @@ TEST("4", 0, a_snapshot_takes_nothing_away_between_the_spans_of_its_group) {
     assert_status(STATUS_NOT_FOUND, look_up(&behind, "slate", &value));
     buf_deinit(&value);
     bench_close(&behind.bench);
+}
+
+/* ---- installing into an engine that refuses writes ------------------------------------------- */
+
+static struct {
+    const struct engine_ops *real;
+    struct engine_ops ops;
+    enum status refusal; /* of every other write */
+    unsigned writes;
+    struct replica *replica;
+    uint64_t applied_after_first;
+} spy;
+
+static void spy_on_engine(struct replica_bench *bench) {
+    spy.real = bench->engine->ops;
+    spy.ops = *spy.real;
+    spy.writes = 0;
+    spy.replica = replica_set_find(bench->set, 1);
+    bench->engine->ops = &spy.ops;
+}
+
+static uint64_t applied_index_in_engine(void) {
+    uint64_t index, term;
+    assert_status(STATUS_OK, replica_read_applied(spy.replica, false, &index, &term, NULL));
+    return index;
+}
+
+static enum status write_at_second_try(struct engine *engine, const struct write_batch *batch,
+                                       struct error *error) {
+    if (++spy.writes % 2 == 1) return error_set(error, spy.refusal, "injected refusal");
+    TRY(spy.real->write(engine, batch, error));
+    if (spy.writes == 2) spy.applied_after_first = applied_index_in_engine();
+    return STATUS_OK;
+}
+
+/* The engine begins with applied index 3. */
+static void install_with_refusals(struct behind *behind, enum status refusal) {
+    struct write_batch old;
+    behind_open(behind);
+    write_batch_init(&old);
+    replica_put_applied(1, 3, 1, &old);
+    assert_status(STATUS_OK, engine_write(behind->bench.engine, &old, NULL));
+    write_batch_deinit(&old);
+    spy_on_engine(&behind->bench);
+    spy.ops.write = write_at_second_try;
+    spy.refusal = refusal;
+    receive_snapshot(behind);
+    bench_until(&behind->bench, is_restored, behind);
+}
+
+TEST("4", 0, a_record_that_the_engine_refuses_is_installed_later) {
+    for (int full = 0; full <= 1; full++) {
+        struct behind behind = {0};
+        struct buf value = BUF_INIT;
+        install_with_refusals(&behind, full ? STATUS_NO_SPACE : STATUS_BUSY);
+        bool has_pairs = look_up(&behind, "stone", &value) == STATUS_OK;
+        if (!has_pairs || applied_index_in_engine() != 10)
+            fail_msg("The engine refused each record once (%s). The snapshot counts as installed, "
+                     "but the engine lacks its %s.",
+                     status_name(spy.refusal), has_pairs ? "applied index" : "pairs");
+        buf_deinit(&value);
+        bench_close(&behind.bench);
+    }
+}
+
+TEST("4", 0, the_applied_index_is_0_while_a_snapshot_is_partly_installed) {
+    struct behind behind = {0};
+    install_with_refusals(&behind, STATUS_BUSY);
+    if (spy.applied_after_first != 0)
+        fail_msg("After the first record of a snapshot the engine's applied index is %d, not 0. "
+                 "The engine does not hold the state of that index.",
+                 (int)spy.applied_after_first);
+    bench_close(&behind.bench);
+}
+
+/* ---- sending --------------------------------------------------------------------------------- */
+
+enum { PAIRS = 8, VALUE_BYTES = 200 * 1024, PAIRS_PER_CHUNK_MAX = 3 };
+
+/* The keys are "a", "b" and so on. */
+static struct {
+    struct replica_bench bench;
+    void (*done)(void *arg, enum status status); /* of the chunk that awaits its answer */
+    void *arg;
+    int pairs;
+    bool last;
+} sent;
+
+static void on_chunk(void *self, uint64_t to, struct slice bytes,
+                     void (*done)(void *arg, enum status status), void *arg) {
+    (void)self, (void)to;
+    SnapshotChunk *chunk = snapshot_chunk__unpack(NULL, bytes.len, bytes.data);
+    struct slice rest = rpc_slice(chunk->pairs);
+    struct write_op op;
+    for (int count = 0; write_batch_next(&rest, &op);) {
+        if (op.value.len != VALUE_BYTES) continue; /* the deletion of the span */
+        if (op.key.data[0] != 'a' + sent.pairs)
+            fail_msg("The snapshot continues with key \"%c\", but the next key is \"%c\".",
+                     op.key.data[0], 'a' + sent.pairs);
+        if (++count > PAIRS_PER_CHUNK_MAX)
+            fail_msg("A chunk took another pair after it had reached CHUNK_BYTES.");
+        sent.pairs++;
+    }
+    sent.last = chunk->last;
+    sent.done = done;
+    sent.arg = arg;
+    snapshot_chunk__free_unpacked(chunk, NULL);
+}
+
+static void open_sender(void) {
+    static const struct raft_transport_ops ops = {.send = on_send, .send_chunk = on_chunk};
+    static uint8_t value[VALUE_BYTES];
+    struct write_batch pairs;
+    bench_open_faulty(&sent.bench, (struct replica_set_options){.transport = &ops});
+    bench_group(&sent.bench, 1, 3, &machine_ops, NULL);
+    write_batch_init(&pairs);
+    for (uint8_t key = 'a'; key < 'a' + PAIRS; key++)
+        write_batch_put(&pairs, slice_of(&key, 1), slice_of(value, sizeof(value)));
+    assert_status(STATUS_OK, engine_write(sent.bench.engine, &pairs, NULL));
+    write_batch_deinit(&pairs);
+}
+
+static bool chunk_has_arrived(void *arg) {
+    (void)arg;
+    return sent.done != NULL;
+}
+
+static void send_snapshot(void) {
+    replica_snapshot_send(replica_set_find(sent.bench.set, 1), 2);
+    for (bool last = false; !last;) {
+        bench_until(&sent.bench, chunk_has_arrived, NULL);
+        void (*done)(void *arg, enum status status) = sent.done;
+        sent.done = NULL;
+        last = sent.last || env_fault_died(sent.bench.env);
+        done(sent.arg, last ? STATUS_NOT_LEADER : STATUS_OK); /* it has won no election */
+    }
+}
+
+TEST("4", 0, a_large_snapshot_is_sent_in_bounded_chunks_with_every_key_once) {
+    open_sender();
+    send_snapshot();
+    if (sent.pairs != PAIRS)
+        fail_msg("The snapshot ended after %d of %d pairs.", sent.pairs, PAIRS);
+    if (env_fault_died(sent.bench.env))
+        fail_msg("The sender stopped, although no read has failed.");
+    bench_close(&sent.bench);
+}
+
+static enum status read_error(const struct engine_iterator *it, struct error *error) {
+    return it->ops->valid(it) ? STATUS_OK : error_set(error, STATUS_IO, "injected read error");
+}
+
+static struct engine_iterator *failing_iterator(struct engine *engine,
+                                                const struct engine_iterator_options *options) {
+    static struct engine_iterator_ops ops;
+    struct engine_iterator *it = spy.real->iterator_new(engine, options);
+    ops = *it->ops;
+    ops.status = read_error;
+    it->ops = &ops;
+    return it;
+}
+
+TEST("4", 0, a_read_error_is_not_taken_for_the_end_of_a_snapshot) {
+    open_sender();
+    spy_on_engine(&sent.bench);
+    spy.ops.iterator_new = failing_iterator;
+    send_snapshot();
+    if (!env_fault_died(sent.bench.env))
+        fail_msg("The iterator ended with a read error, but the node did not stop with env_fatal. "
+                 "The follower would install an incomplete snapshot.");
+    bench_close(&sent.bench);
 }

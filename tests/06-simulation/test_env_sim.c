@@ -122,6 +122,21 @@ TEST("1", 1, the_hash_covers_every_event_and_not_only_the_last) {
            "two histories that differ only in their first event end with the same hash");
 }
 
+TEST("1", 1, a_turn_is_traced_like_any_other_event) {
+    struct sim_machine *machine = new_machine();
+    struct note report;
+    pass_us(machine, 1000);
+    uint64_t before = sim_event_count(machine->sim);
+    schedule(&report, machine, SIM_WORK_DONE, machine->boot, 10);
+    pass_us(machine, 1000);
+    uint64_t traced = sim_event_count(machine->sim) - before;
+    if (traced != 2)
+        fail_msg(
+            "a report arrived and a turn handled it: these are 2 events, but the trace counts %d",
+            (int)traced);
+    sim_free(machine->sim);
+}
+
 TEST("1", 0, a_run_ends_at_its_end_and_not_at_the_last_event) {
     struct sim_machine *machine = new_machine();
     struct note work, late;

@@ -46,3 +46,15 @@ TEST("3", 4, the_checker_finds_a_lost_append) {
     history.lengths[0] = 0;
     assert_non_null(history_check(&history));
 }
+
+TEST("3", 4, the_checker_finds_a_read_of_half_a_transaction) {
+    struct history_txn txns[2] = {plain(1, 4), plain(2, 3)};
+    txns[0].appended[0] = txns[0].appended[1] = true;
+    txns[1].seen[0] = 1;
+    txns[1].last_seen[0] = 0;
+    txns[1].seen[1] = 0;
+    struct history history = {.txns = txns, .count = 2, .lists = {{0}, {0}}, .lengths = {1, 1}};
+    if (history_check(&history) == NULL)
+        fail_msg("a reader saw one append of a concurrent transaction and missed the other, but "
+                 "the history was accepted: a reader comes after the writer of what it saw");
+}

@@ -106,6 +106,24 @@ TEST("2", 6, a_sync_under_way_at_a_crash_makes_nothing_durable) {
     sim_free(sim);
 }
 
+static void write_while_crashing(void *node) {
+    struct notes *notes = node;
+    struct error error;
+    expect(file_write_at(notes->file, 0, SLICE_LITERAL("too late"), &error) != STATUS_OK,
+           "the power has failed, but the disk still accepts a write");
+    notes_end(notes);
+}
+
+TEST("2", 6, a_disk_accepts_no_write_after_the_power_has_failed) {
+    struct node_ops ops = notes_ops;
+    ops.crash = write_while_crashing;
+    struct sim *sim = new_sim(1);
+    uint64_t machine = sim_add(sim, &ops, NULL);
+    start_notes(sim, machine);
+    sim_crash(sim, machine, LOSE_ALL_UNSYNCED);
+    sim_free(sim);
+}
+
 TEST("2", 6, a_sync_covers_only_what_was_written_before_it) {
     struct sim *sim = new_sim(1);
     uint64_t machine = sim_add(sim, &notes_ops, NULL);

@@ -217,3 +217,14 @@ TEST("3.3", 5, a_few_commands_decide_nothing) {
         touch(any_below(KEYS));
     expect_no_cut(LOAD_TOO_LITTLE);
 }
+
+TEST("3.3", 0, slots_beyond_the_count_are_not_candidates) {
+    struct load_finder one = {.candidates = {{.left = 200}, {.left = 100, .right = 100}},
+                              .count = 1};
+    const struct load_candidate *best;
+    enum load_verdict verdict = load_finder_judge(&one, &best);
+    if (verdict != LOAD_ONE_SIDED)
+        fail_msg(
+            "the only candidate is ONE_SIDED, but the finder says %s: does it look beyond `count`?",
+            name_of(verdict));
+}

@@ -5,6 +5,7 @@
 #include "mem.h"
 #include "range_keys.h"
 #include "ranges_world.h"
+#include "rpc.h"
 
 static struct world *one_range(uint64_t seed) {
     struct world *world = MEM_NEW(struct world);
@@ -132,6 +133,35 @@ TEST("3.4", 2, a_split_that_is_asked_for_again_is_recognised) {
             fail_msg("a second split at the same key made another range");
         assert_int_equal(2, ranges_count(ranges_of(world, node)));
     }
+    world_close(world);
+}
+
+static void expect_conflict(struct kv_call *call, enum status status, struct slice reply,
+                            const struct error *error) {
+    (void)reply, (void)error;
+    if (status != STATUS_CONFLICT)
+        fail_msg("a split whose new id is lower than its range's own ended with %s, not CONFLICT: "
+                 "that id may have been used before",
+                 status_name(status));
+    ((struct client *)call->arg)->busy = false;
+}
+
+TEST("3.4", 0, a_split_with_an_old_id_is_refused) {
+    struct world *world = one_range(6);
+    struct client *client = &world->clients[0];
+    Cairn__RangeSplit split = CAIRN__RANGE_SPLIT__INIT;
+    split_at(world, 1, 30);
+    split_at(world, 1, 30); /* draws an id, but does not use it */
+    split.new_id = split_at(world, 1, 40) - 1;
+    split.key = rpc_bytes(SLICE_LITERAL("45"));
+    ask(client, 1, 45, false, NS_PER_S);
+    buf_clear(&client->payload);
+    rpc_pack(&client->payload, &split.base);
+    client->call.command = RANGE_SPLIT;
+    client->call.payload = buf_slice(&client->payload);
+    client->call.request.principal = PRINCIPAL_NODE;
+    client->call.done = expect_conflict;
+    assert_true(sim_run_until(world->sim, is_done, client, 2 * NS_PER_S));
     world_close(world);
 }
 

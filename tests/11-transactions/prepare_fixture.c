@@ -1,6 +1,8 @@
 /* prepare_fixture.c - see prepare_fixture.h. */
 #include "prepare_fixture.h"
 
+#include <stdio.h>
+
 #include "harness.h"
 #include "rpc.h"
 
@@ -29,6 +31,9 @@ static struct verdict ask_for_verdict(struct node *node, size_t range, uint32_t 
         assert_non_null(answer);
         verdict.outcome = answer->outcome;
         verdict.timestamp = answer->commit_timestamp;
+        if (answer->key.len > 0)
+            snprintf(verdict.key, sizeof(verdict.key), "%.*s", (int)answer->key.len,
+                     (const char *)answer->key.data);
     }
     arena_deinit(&arena);
     buf_deinit(&reply);
@@ -60,7 +65,10 @@ static struct verdict send_part(struct node *node, const struct part *part, uint
     Cairn__TxnWrite write = CAIRN__TXN_WRITE__INIT, *writes = &write;
     Cairn__TxnSpan read = CAIRN__TXN_SPAN__INIT, *reads = &read;
     Cairn__TxnCommit message = CAIRN__TXN_COMMIT__INIT;
-    message.id = message.commit_id = &id;
+    /* As at a gateway, the lock table and the record know the transaction by different ids. */
+    Cairn__TxnId lock_id = message_of((struct txn_id){part->id.begin, ~part->id.random});
+    message.id = &lock_id;
+    message.commit_id = &id;
     message.participant = names[0];
     if (part->is_unlisted) names[0] = names[1];
     message.participants = names;

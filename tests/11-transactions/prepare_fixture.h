@@ -22,6 +22,7 @@ struct verdict {
     enum status status;
     Cairn__TxnOutcome outcome;
     hlc_timestamp timestamp;
+    char key[32]; /* that caused a refusal */
 };
 
 /* An id that begins now. */

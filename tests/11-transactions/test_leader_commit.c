@@ -67,6 +67,18 @@ TEST("1.2", 3, a_snapshot_from_before_a_commit_does_not_show_it) {
     stage_close();
 }
 
+TEST("1.2", 4, the_record_of_a_commit_is_found_under_its_commit_id) {
+    stage_open((struct node_options){0});
+    struct part part = {.id = new_id(&stage), .writes = "alice", .value = "home"};
+    struct verdict first = sends_commit(&part);
+    if (sends_commit(&part).timestamp != first.timestamp)
+        fail_msg("A commit arrived twice, and the copy found no record with its ticket under its "
+                 "commit_id.\n"
+                 "A gateway that loses the answer asks for that id; `id` only names the owner of "
+                 "the locks.");
+    stage_close();
+}
+
 TEST("1.2", 4, a_commit_that_arrives_twice_takes_effect_once) {
     stage_open((struct node_options){0});
     struct part leave = {.id = new_id(&stage), .writes = "alice", .value = "home"};
@@ -114,6 +126,23 @@ TEST("1.3", 2, a_key_that_was_absent_must_still_be_absent) {
     somebody_writes("bob", "on");
     expect_commit(STATUS_CONFLICT, alice,
                   "Alice found nothing under \"bob\". Somebody has written it since");
+    stage_close();
+}
+
+TEST("1.3", 0, a_conflict_names_the_key_that_has_changed) {
+    stage_open((struct node_options){0});
+    struct part part = {.id = new_id(&stage),
+                        .reads = "bob",
+                        .read_timestamp = this_moment(),
+                        .writes = "alice",
+                        .value = "home"};
+    somebody_writes("bob", "home");
+    struct verdict verdict = sends_commit(&part);
+    expect_answer(OUTCOME(CONFLICT), verdict, "A commit has read \"bob\", which has changed since");
+    if (strcmp(verdict.key, "bob") != 0)
+        fail_msg(
+            "A commit is refused because \"bob\" has changed, but the reply names the key \"%s\".",
+            verdict.key);
     stage_close();
 }
 

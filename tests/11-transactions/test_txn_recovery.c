@@ -169,6 +169,32 @@ TEST("3.3", 4, a_gateway_that_cannot_find_out_says_so) {
     stage_close();
 }
 
+static enum message_fate cancel_at_probe(void *client, uint32_t command, size_t range) {
+    if (command == TXN_PROBE && network.probes++ == 0) {
+        solo_replicator_hold(stage.ranges[1].solo, true); /* so that the PROBE has to wait */
+        co_cancel(client);
+    }
+    return command == TXN_PREPARE && range == 1 ? MESSAGE_IS_LOST : MESSAGE_ARRIVES;
+}
+
+static void commit_and_get_cancelled(void *txn) {
+    range_kv_judge(stage.kv, cancel_at_probe, co_self());
+    enum status status = txn_commit(txn, NULL);
+    if (status != STATUS_UNKNOWN_OUTCOME)
+        fail_msg("A gateway stops during a PROBE, so txn_ask returns NULL. Its client is told %s, "
+                 "although the outcome is unknown.",
+                 status_name(status));
+}
+
+TEST("3.3", 4, a_gateway_that_stops_during_a_probe_reports_an_unknown_outcome) {
+    open_two_ranges(false);
+    node_spawn(&stage, commit_and_get_cancelled, transfers());
+    node_run(&stage);
+    solo_replicator_hold(stage.ranges[1].solo, false);
+    stage_pass_ms(100);
+    stage_close();
+}
+
 TEST("3.3", 4, a_gateway_whose_prepare_was_lost_aborts_the_other_part) {
     open_two_ranges(false);
     spoil_network(MESSAGE_IS_LOST, 0);

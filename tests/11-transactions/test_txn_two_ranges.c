@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "harness.h"
+#include "leader_internal.h"
 #include "range_kv.h"
 #include "txn_round.h"
 #include "txn_stage.h"
@@ -181,6 +182,34 @@ TEST("2.3", 1, a_decision_to_abort_writes_nothing_and_frees_the_latches) {
     expect_read(NOTHING, "lime", "A write to \"lime\" was prepared, and DECIDE said: aborted");
     expect_answer(OUTCOME(ABANDONED), sends_prepare(&part),
                   "A transaction was aborted, and a copy of its PREPARE arrives");
+    stage_close();
+}
+
+static bool engine_has_prepared_part(void) {
+    struct arena arena;
+    arena_init(&arena, 0);
+    struct span span = leader_prepared_span(&stage.ranges[0].commands, (struct txn_id){0}, &arena);
+    struct engine_iterator_options bounds = {.lower = span.start, .upper = span.end};
+    struct engine_iterator *it = engine_iterator_new(stage.engine, &bounds);
+    bool found = engine_iterator_seek_first(it);
+    engine_iterator_free(it);
+    arena_deinit(&arena);
+    return found;
+}
+
+TEST("2.3", 0, a_decision_removes_the_prepared_part_from_the_engine) {
+    open_two_ranges();
+    for (int committed = 0; committed <= 1; committed++) {
+        struct part part = writes_apple("50");
+        hlc_timestamp ticket = gets_prepared(&part);
+        if (!engine_has_prepared_part())
+            fail_msg("A range voted yes, but its engine has no prepared part.");
+        sends_decide(&part, committed ? ticket : 0);
+        if (engine_has_prepared_part())
+            fail_msg("A transaction was %s, but its prepared part is still in the engine. The next "
+                     "leader would take its latches again.",
+                     committed ? "committed" : "aborted");
+    }
     stage_close();
 }
 

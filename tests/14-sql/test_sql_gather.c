@@ -272,6 +272,23 @@ TEST("2.3", 3, a_filter_over_the_whole_table_runs_at_the_ranges) {
     expect_travel("SELECT id FROM (SELECT id, grams * 2 AS g FROM stones) s WHERE g > 1500", 3);
 }
 
+TEST("2.3", 3, a_filter_node_above_a_scan_counts_like_the_filter_of_the_scan) {
+    struct cluster c;
+    begin(&c, "SELECT id FROM stones WHERE grams > 750");
+    struct sql_plan *plan = plan_query(&c), *node = plan;
+    while (node->kind != SQL_PLAN_SCAN)
+        node = node->left;
+    struct sql_plan scan = *node;
+    node->kind = SQL_PLAN_FILTER;
+    node->left = &scan;
+    node->filter = scan.scan.filter;
+    scan.scan.filter = NULL;
+    if (!has_gather(sql_gather(&c.f.arena, c.statement, plan), 0))
+        fail_msg("%s\nwith its condition in a SQL_PLAN_FILTER node sends no work to the ranges",
+                 c.query);
+    end(&c);
+}
+
 TEST("2.3", 3, a_scan_without_a_filter_sends_no_program) {
     expect_no_gather("SELECT * FROM stones", "every row has to travel anyway");
 }
