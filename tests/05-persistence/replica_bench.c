@@ -15,9 +15,9 @@ static void open_parts(struct replica_bench *bench, struct replica_set_options o
     bench->env = faulty ? env_fault_new(bench->machine, 1) : bench->machine;
     bench->metrics = metrics_new();
     assert_ok(node_folders_name(harness_tmpdir(), &bench->folders, &error), &error);
-    assert_ok(
-        log_store_open(bench->env, bench->folders.log, 0, bench->metrics, &bench->log, &error),
-        &error);
+    assert_ok(log_store_open(bench->env, bench->folders.log, faulty ? 1024 * 1024 : 0,
+                             bench->metrics, &bench->log, &error),
+              &error);
     struct engine_options engine = {.dir = bench->folders.engine};
     assert_ok(engine_open(bench->env, "mem", &engine, &bench->engine, &error), &error);
     options.env = bench->env;

@@ -17,7 +17,7 @@ struct replica_bench {
 
 /* `options` says what differs from a plain node 1 with short election timeouts. */
 void bench_open(struct replica_bench *bench, struct replica_set_options options);
-/* The same behind env_fault, where env_fatal returns. */
+/* The same behind env_fault, where env_fatal returns, and with log segments of 1 MiB. */
 void bench_open_faulty(struct replica_bench *bench, struct replica_set_options options);
 void bench_close(struct replica_bench *bench);
 

@@ -150,7 +150,7 @@ TEST("3", 0, a_flush_removes_the_snapshot_files_that_it_covers) {
     assert_status(STATUS_OK, env_file_open(bench.env, path, FILE_READ_WRITE, &file, NULL));
     file_close(file);
     flush_engine();
-    if (replica->has_staged)
+    if (env_file_exists(bench.env, path))
         fail_msg("The engine has flushed entry 1, but the file of the snapshot up to entry 1 is "
                  "kept. Such files would fill the disk.");
     bench_close(&bench);

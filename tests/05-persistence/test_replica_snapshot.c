@@ -66,6 +66,16 @@ TEST("4", 4, a_snapshot_that_is_complete_becomes_the_state_in_the_log) {
     bench_close(&behind.bench);
 }
 
+TEST("4", 0, the_file_of_a_complete_snapshot_is_closed) {
+    struct behind behind = {0};
+    behind_open(&behind);
+    receive_snapshot(&behind);
+    if (!replica_snapshot_is_staged(replica_set_find(behind.bench.set, 1), 10))
+        fail_msg("The last chunk has arrived, but the staging file is still open, so the snapshot "
+                 "counts as incomplete.");
+    bench_close(&behind.bench);
+}
+
 static void write_old(struct behind *behind, const char *key) {
     struct error error;
     struct write_batch old;

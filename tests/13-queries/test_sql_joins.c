@@ -197,6 +197,12 @@ TEST("2.4", 0, among_tables_without_a_key_the_smallest_goes_first) {
                 "a third of found makes fewer pairs than all of quarry, so it goes first");
 }
 
+TEST("2.4", 0, a_larger_table_later_in_from_does_not_displace_the_smallest) {
+    expect_plan("select 1 from stone, found, quarry where id = 7 and day > 3",
+                "((found? loop stone) loop quarry)",
+                "a third of found makes fewer pairs than all of quarry, so it goes first");
+}
+
 TEST("2.4", 0, a_lateral_query_waits_for_the_table_that_it_speaks_of) {
     expect_plan("select 1 from stone, quarry, lateral (select day from found where quarry = place "
                 "limit 1) one where id = 7",

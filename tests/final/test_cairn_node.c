@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cairn_node_internal.h"
 #include "env_impl.h"
 #include "mem.h"
 #include "sim_client.h"
@@ -180,6 +181,34 @@ TEST("1.2", 1, a_node_that_has_served_leaves_no_timer_behind) {
     sim_client_deinit(&client);
     sim_run(cluster.sim, NS_PER_S); /* a connection that is closing has a timer of its own */
     finish();
+}
+
+static void forbid_steps_after_fatal(void *failed, struct slice line) {
+    char text[256];
+    snprintf(text, sizeof(text), "%.*s", (int)line.len, (const char *)line.data);
+    const char *step = strstr(text, "step=open_");
+    if (step && *(bool *)failed)
+        fail_msg("open_gossip has failed, but the start continues with %s", step);
+    if (strstr(text, "fatal: ")) *(bool *)failed = true;
+}
+
+/* While node 1 waits for the other founder, it gets an address that makes open_gossip fail. */
+TEST("1.2", 0, a_start_ends_at_the_first_step_that_fails) {
+    const char *malformed = "no port";
+    bool failed = false;
+    struct sim_options options = {
+        .seed = 1,
+        .log = {.level = LOG_DEBUG, .write = forbid_steps_after_fatal, .write_arg = &failed}};
+    sim_cluster_prepare(&cluster, &options, 2);
+    sim_cluster_restart(&cluster, 1);
+    struct cairn_node *node = sim_node(cluster.sim, 1);
+    node->options.join = &malformed;
+    node->options.join_count = 1;
+    sim_cluster_restart(&cluster, 2);
+    env_log(sim_env(cluster.sim, 2))->level = LOG_INFO;
+    sim_run(cluster.sim, 2 * NS_PER_S);
+    if (!failed) fail_msg("open_gossip has failed, but the node did not call env_fatal");
+    sim_cluster_stop(&cluster);
 }
 
 static void ignore(void *arg) { (void)arg; }
