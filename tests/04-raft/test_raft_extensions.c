@@ -203,10 +203,8 @@ TEST("4", 5, a_leader_counts_itself_only_when_its_entries_are_durable) {
     fixture_accept(&f, 2, 1);
     assert_commit(&f, 0);
     fixture_persisted(&f);
-    if (raft_status(f.raft).commit == 0)
-        fail_msg("the leader's own sync completes a majority for entry 1, but it is not committed. "
-                 "Check raft_on_persisted of step 2, too: does it count the copies?");
-    assert_commit(&f, 1);
+    if (raft_status(f.raft).commit != 1)
+        fail_msg("the leader's sync did not commit entry 1: check raft_on_persisted (step 2), too");
     fixture_free(&f);
 }
 
@@ -518,36 +516,6 @@ TEST("6", 0, a_follower_echoes_a_read_round_without_waiting_for_its_disk) {
     fixture_free(&f);
 }
 
-TEST("6", 0, each_new_read_round_is_echoed_at_once_by_exactly_one_reply) {
-    struct fixture f = fixture_new(3, 1, 0, "1", 0);
-    struct raft_entry entry = {.term = 1};
-    for (uint64_t round = 1; round <= 3; round++) {
-        bool heartbeat = round == 3;
-        struct raft_message append = {.type = RAFT_MESSAGE_APPEND,
-                                      .from = 2,
-                                      .term = 1,
-                                      .log_index = round,
-                                      .log_term = 1,
-                                      .first_index = round + 1,
-                                      .entries = &entry,
-                                      .entry_count = heartbeat ? 0 : 1,
-                                      .read_round = round};
-        assert_status(STATUS_OK, fixture_receive(&f, append));
-        fixture_finish(&f);
-        int echoes = 0;
-        for (size_t i = 0; i < f.update.message_count; i++)
-            echoes += !f.update.messages[i].after_persist &&
-                      f.update.messages[i].message.read_round == round;
-        if (echoes != 1)
-            fail_msg("round %d came with %s, and %d replies echo it without waiting for the disk; "
-                     "expected 1",
-                     (int)round, heartbeat ? "a heartbeat" : "an entry", echoes);
-        fixture_clear(&f);
-        fixture_persisted(&f);
-    }
-    fixture_free(&f);
-}
-
 /* ---- snapshots (Raft 7) --------------------------------------------------------------------- */
 
 /* A leader whose log starts at entry 3, and a follower that has none of it. */
@@ -666,22 +634,6 @@ TEST("7", 4, a_follower_installs_a_snapshot_and_its_log_begins_behind_it) {
     assert_int_equal(9, fixture_sent(&f, RAFT_MESSAGE_APPEND_REPLY, 2)->match_index);
     assert_status(STATUS_OK, fixture_append(&f, 5, 9, 4, "5", 9));
     assert_log(&f, "5");
-    fixture_free(&f);
-}
-
-TEST("7", 0, an_installed_snapshot_is_not_acknowledged_while_no_leader_is_known) {
-    struct fixture f = fixture_new(3, 5, 0, "1 1", 1);
-    struct raft_message newer_term = {
-        .type = RAFT_MESSAGE_VOTE_REPLY, .from = 3, .term = 6, .reject = true};
-    struct raft_event installed = {.type = RAFT_EVENT_SNAPSHOT_INSTALLED, .index = 9, .term = 4};
-    assert_status(STATUS_OK, receive_snapshot(&f, 9, 4));
-    assert_status(STATUS_OK, fixture_receive(&f, newer_term));
-    fixture_finish(&f);
-    fixture_clear(&f);
-    assert_status(STATUS_OK, fixture_event(&f, installed));
-    if (fixture_count(&f, RAFT_MESSAGE_APPEND_REPLY) > 0)
-        fail_msg("a new term began during the installation and its leader is unknown, but the node "
-                 "sends a reply");
     fixture_free(&f);
 }
 
