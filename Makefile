@@ -317,7 +317,7 @@ include $(wildcard $(LIBCAIRN_OBJ:.o=.d))
 # `make site LIVE=1`: the same sources by emscripten, as one script without any file beside it. What
 # needs a real machine is left out; final/live/browser/ has what takes its place.
 LIVE_ABSENT := lib/env_uv% lib/co_switch.c lib/co_stack.c %/engine_rocksdb.c %/engine_rocksdb_room.c %/engine_rocksdb_guard.c %/group_process.c \
-               %/sql_regex.c %/sql_functions_digest.c chapters/16-etcd/% gen/16-etcd/%
+               %/sql_regex.c %/sql_regex_translate.c %/sql_functions_digest.c chapters/16-etcd/% gen/16-etcd/%
 LIVE_FINAL  := $(wildcard final/server/cairn_node*.c) final/server/cli_key.c $(patsubst %,final/cli/%.c,cli_answer cli_table sql_client)
 LIVE_SRC    := $(filter-out $(LIVE_ABSENT),$(patsubst $(B)/obj/%.o,%.c,$(filter-out $(FINAL_OBJ),$(PRODUCT)))) \
                $(LIVE_FINAL) $(call sources,final/live,*.c)

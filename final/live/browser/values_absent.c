@@ -22,5 +22,12 @@ enum status sql_regex_find(struct sql_regex *regex, struct slice text, size_t fr
     return STATUS_OK;
 }
 
+enum status sql_regex_test(struct sql_regex *regex, struct slice text, bool *matches,
+                           struct sql_error *error) {
+    (void)regex, (void)text, (void)error;
+    *matches = false;
+    return STATUS_OK;
+}
+
 static const struct sql_function none[1];
 const struct sql_function_table sql_functions_digest = {none, 0};
