@@ -87,6 +87,8 @@ translate() {
     dnf:libjemalloc-dev) echo jemalloc-devel ;;
     dnf:librocksdb-dev) echo rocksdb-devel ;;
     dnf:libpcre2-dev) echo pcre2-devel ;;
+    dnf:libutf8proc-dev) echo utf8proc-devel ;;
+    pacman:libutf8proc-dev) echo libutf8proc ;;
     pacman:libedit-dev | brew:libedit-dev) echo libedit ;;
     pacman:libnghttp2-dev | brew:libnghttp2-dev) echo libnghttp2 ;;
     dnf:libjansson-dev) echo jansson-devel ;;
