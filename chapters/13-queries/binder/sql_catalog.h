@@ -91,6 +91,22 @@ struct sql_index {
 
 enum { SQL_PRIMARY_INDEX_ID = 1 };
 
+/* Privileges (sql_ast_access.h) that one role has given to another. Roles are named by OID. */
+struct sql_grant {
+    uint32_t grantee; /* 0: PUBLIC */
+    uint32_t grantor;
+    uint32_t privileges;
+    uint32_t grantable; /* those held WITH GRANT OPTION */
+};
+
+/* The owner and the access control list of an object. */
+struct sql_acl {
+    uint32_t owner;   /* 0: the administrator */
+    bool is_explicit; /* false: the default privileges apply, and there are no grants */
+    const struct sql_grant *grants;
+    uint32_t grant_count;
+};
+
 /* A sequence is a table of one row (sql_sequences.h). */
 struct sql_table {
     enum ast_relation_kind kind;
@@ -124,6 +140,9 @@ struct sql_table {
     uint32_t use_count;
     uint64_t owner_id;        /* of a sequence: it goes when this table goes, */
     uint32_t owner_column_id; /* or this column of it. 0: it has no owner */
+    uint64_t database_id;     /* 0: the default database */
+    bool unicode;             /* the database's LC_CTYPE is C.UTF-8 rather than C */
+    struct sql_acl acl;
 };
 
 /* Clients know tables by numbers of 32 bits, PostgreSQL's OIDs: from 16384 on 256 for each table,

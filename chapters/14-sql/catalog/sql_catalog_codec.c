@@ -127,6 +127,8 @@ void sql_table_encode(const struct sql_table *table, struct buf *out) {
     TableDescriptor wire = TABLE_DESCRIPTOR__INIT;
     wire.id = table->id;
     wire.version = table->version;
+    wire.database_id = table->database_id;
+    wire.unicode = table->unicode;
     wire.name = text_of(table->name);
     wire.schema = text_of(table->schema);
     wire.kind = table->kind;
@@ -324,6 +326,8 @@ static bool copy_table(const TableDescriptor *wire, struct arena *arena, struct 
     }
     table->id = wire->id;
     table->version = wire->version;
+    table->database_id = wire->database_id;
+    table->unicode = wire->unicode;
     table->schema = arena_strdup(arena, wire->schema);
     table->kind = (enum ast_relation_kind)wire->kind;
     table->query = text_or_null(wire->query, arena);

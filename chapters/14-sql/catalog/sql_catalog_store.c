@@ -512,6 +512,8 @@ enum status sql_catalog_create_table(struct sql_catalog_view *view, struct sql_t
                                      struct sql_error *error) {
     if (table->id == 0) TRY(sql_catalog_new_id(view, &table->id, error));
     table->version = 1;
+    table->database_id = view->database_id;
+    table->unicode = view->unicode;
     struct sql_catalog_name name = {.table_id = table->id};
     TRY(sql_catalog_write_name(view, table->schema, table->name, &name, error));
     TRY(sql_catalog_name_indexes(view, table, error));

@@ -67,7 +67,9 @@ struct sql_catalog_view {
     struct sql_catalog_pins *pins; /* of whoever looks: set before a find */
     struct sql_catalog_pins used;  /* what the transaction has gone by */
     const char *const *path;       /* schemas, for names without one; ends with NULL */
-    bool changed; /* this transaction has changed the catalog: the cache is bypassed */
+    bool changed;         /* this transaction has changed the catalog: the cache is bypassed */
+    uint64_t database_id; /* in which names are resolved and objects created */
+    bool unicode;         /* its LC_CTYPE is C.UTF-8 rather than C */
 };
 
 void sql_catalog_view_init(struct sql_catalog_view *view, struct sql_catalog_cache *cache);

@@ -31,6 +31,8 @@
 
 struct sql_server;
 
+enum { SQL_VERIFIER_MAX = 256 };
+
 struct sql_server_options {
     struct env *env;
     struct txn_manager *txns;
@@ -56,6 +58,13 @@ struct sql_server_options {
     uint64_t analyze_after_ns; /* a table has changed much (sql_analyzer.h); 0: never */
     /* without a setting of the client; 0: 60 s to find a leader, no other limit */
     uint64_t statement_timeout_ns;
+    /* Clients prove who they are: unknown roles and database names are refused. */
+    bool authenticates;
+    bool strict_databases; /* unknown database names are refused in any case */
+    /* Makes a SCRAM verifier in PostgreSQL's format, on the session's coroutine. NULL: passwords
+ * are accepted only as verifiers. */
+    enum status (*derive_verifier)(void *arg, const char *password, char out[SQL_VERIFIER_MAX]);
+    void *derive_verifier_arg;
 };
 struct sql_server *sql_server_new(const struct sql_server_options *options);
 /* All sessions must be freed. Not on a coroutine. */
