@@ -61,6 +61,7 @@ PORT ?= 9001
 DIR ?= data
 FROM ?=#                 of `make migrate`: the old data; DIR is the new directory
 KEEP ?=#                 1: `make run` leaves the cluster running
+PEERS ?=#                1: `make bench` runs stock benchmarks beside PostgreSQL, etcd and Redis
 ONLY ?=#                 a diagram, by name: layers
 SERVE ?=#                0: `make site` only builds
 LIVE ?=#                 1: `make site` with the database running on its pages
@@ -475,7 +476,12 @@ migrate: $(FINAL_BINS)
 	exec $(B)/cairn migrate "$(FROM)" "$(DIR)" "$$old/cairnd" --port=$(PORT) $(if $(ENGINE),--engine=$(ENGINE)) $(ARGS)
 
 bench: $(FINAL_BINS) $(BENCH_BINS)
+ifeq ($(PEERS),1)
+	@CC="$(CC)" sh tests/lint/deps.sh install final/bench/deps final/bench/etcd-deps final/bench/peers-deps
+	@BUILD=$(B) python3 -Bu final/bench/peers.py $(ARGS)
+else
 	@BUILD=$(B) exec final/bench/run $(ARGS)
+endif
 
 bench-ranges: $(FINAL_BINS)
 	@CC="$(CC)" sh tests/lint/deps.sh install final/bench/deps

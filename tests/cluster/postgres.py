@@ -17,6 +17,10 @@ def program(name: str) -> str:
 class Postgres:
     """Has the user and the database "cairn". The server refuses to run as root, and runs as "postgres" then."""
 
+    def __init__(self, *settings: str) -> None:
+        """Each setting is name=value. fsync is off unless one turns it on."""
+        self.flags = [f"--{setting}" for setting in settings]
+
     def __enter__(self) -> "Postgres":
         directory = temporary_directory()
         user = "postgres" if os.geteuid() == 0 else None
@@ -27,7 +31,7 @@ class Postgres:
         assert code == 0, text
         self.port = free_ports(1)
         self.process = spawn([program("postgres"), "-D", directory, "-k", directory, "-h", "127.0.0.1", "-F",
-                              "-p", str(self.port), "-c", "timezone=UTC"],
+                              "-p", str(self.port), "-c", "timezone=UTC", *self.flags],
                              user=user, cwd=directory, stderr=subprocess.DEVNULL)
         with until("PostgreSQL serves", lambda: pgwire.Connection(self.port, database="postgres")) as connection:
             connection.query("CREATE DATABASE cairn")

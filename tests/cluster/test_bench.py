@@ -69,3 +69,10 @@ def the_range_benchmarks_run():
 @test
 def the_schema_change_benchmark_runs():
     within(script("schema_change", "--rows=2000", "--changes=index"), "\nindex ")
+
+
+@test
+def the_peer_and_scale_benchmarks_run():
+    text = script("peers.py", "--alone", "--parts=queue", "--rounds=1", "--seconds=1", "--queue-seconds=2")
+    within(text, "| jobs per second after 2 s |")
+    within(succeeds(f"{BUILD}/bench/scale_bench", 4, 100), "updates per second", "the clock's leader")
