@@ -23,6 +23,7 @@
 #include "sql_check_service.h"
 #include "sql_digest.h"
 #include "sql_placement.h"
+#include "sql_retention.h"
 #include "sql_spill.h"
 #include "sql_sweep.h"
 
@@ -144,6 +145,11 @@ static enum status create_first_groups(struct cairn_node *node, struct error *er
     return STATUS_OK;
 }
 
+static hlc_timestamp hold_limit(void *arg) {
+    const struct cairn_node *node = arg;
+    return node->sql != NULL ? sql_retention_limit(node->sql) : 0;
+}
+
 static enum status open_ranges(struct cairn_node *node, struct error *error) {
     tell_step(node, __func__);
     struct row_cache *rows = row_cache_new(node->metrics, node->options.cache_bytes / 2);
@@ -154,6 +160,8 @@ static enum status open_ranges(struct cairn_node *node, struct error *error) {
                                             .retention_ns = node->options.retention_ns,
                                             .digester = &sql_digester,
                                             .row_cache = rows,
+                                            .hold_limit = hold_limit,
+                                            .hold_limit_arg = node,
                                             .extend = node_etcd_extend_store,
                                             .extend_arg = node};
     struct ranges_options ranges = {.env = node->env,
@@ -332,6 +340,8 @@ static void open_sql(struct cairn_node *node) {
                                      .memory_bytes = node->options.sql_memory_bytes,
                                      .analyze_after_ns = node->options.analyze_after_ns,
                                      .spill_dir = node->options.data_dir,
+                                     .retention_ns = node->options.retention_ns,
+                                     .snapshot_hold_ns = node->options.snapshot_hold_ns,
                                      .spill_bytes = node->options.sql_disk_bytes,
                                      .coroutines = node->coroutines,
                                      .catalog_progress = catalog_progress,

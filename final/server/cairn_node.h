@@ -69,6 +69,7 @@ struct cairn_node_options {
     uint32_t writes_per_turn;                            /* replica.h; 0: the default */
     uint64_t analyze_after_ns;                           /* sql_analyzer.h; 0: never */
     uint64_t retention_ns;                               /* mvcc_collect.h; 0: the default */
+    uint64_t snapshot_hold_ns;                           /* sql_retention.h; 0: the default */
     size_t range_size_bytes;     /* above it a range is split (range_splitter.h); 0: the default */
     uint64_t range_load_per_s;   /* likewise for its commands (load_splitter.h); 0: never */
     uint64_t commit_piece_bytes; /* txn.h; 0: the default */

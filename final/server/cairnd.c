@@ -68,6 +68,7 @@ static void usage(FILE *out) {
             "  --sql-disk=SIZE       temporary disk space for sorts and hash tables (16G)\n"
             "  --analyze-after=TIME  delay before a changed table is analyzed (1m)\n"
             "  --retention=TIME      how long old row versions and snapshots stay readable (10m)\n"
+            "  --snapshot-hold=TIME  how long a read-only transaction keeps its snapshot (6h)\n"
             "  --etcd-quota=SIZE     refuse etcd puts above this size, history included (2G)\n"
             "  --range-size=SIZE     split ranges above this size (64M)\n"
             "  --range-load=N        with more than 3 nodes, split ranges that sustain N requests\n"
@@ -185,6 +186,8 @@ static bool parse_flag(struct flags *flags, int flag, char *value) {
         return parse_duration(value, &flags->node.analyze_after_ns);
     case 'r':
         return parse_duration(value, &flags->node.retention_ns);
+    case '@':
+        return parse_duration(value, &flags->node.snapshot_hold_ns);
     case 'K':
         return parse_size(value, &flags->node.etcd_quota_bytes);
     case 'R':
@@ -246,6 +249,7 @@ static void parse_flags(int argc, char **argv, struct flags *flags) {
         {"sql-disk", required_argument, NULL, 'T'},
         {"analyze-after", required_argument, NULL, 'Z'},
         {"retention", required_argument, NULL, 'r'},
+        {"snapshot-hold", required_argument, NULL, '@'},
         {"etcd-quota", required_argument, NULL, 'K'},
         {"range-size", required_argument, NULL, 'R'},
         {"range-load", required_argument, NULL, 'Q'},

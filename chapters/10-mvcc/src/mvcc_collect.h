@@ -58,12 +58,18 @@ enum status mvcc_collect_evaluate(struct evaluation *evaluation, struct error *e
 /* Walks over the range in slices, again and again, while this node leads and there were commits. */
 struct mvcc_collector;
 
+#define DEFAULT_RETENTION_NS (600 * NS_PER_S)
+
 struct mvcc_collector_options {
     struct env *env;
     struct mvcc_store *mvcc;
     struct engine *engine; /* asked whether its disk runs short */
     struct metrics *metrics;
     uint64_t retention_ns; /* how long a snapshot can be read; 0: ten minutes */
+    /* The highest threshold that GC holds allow; 0: not known now. Ignored while the disk is nearly
+     * full. May be NULL. */
+    hlc_timestamp (*hold_limit)(void *arg);
+    void *hold_limit_arg;
 };
 struct mvcc_collector *mvcc_collector_new(const struct mvcc_collector_options *options);
 /* Before the store is freed. NULL is fine. */

@@ -8,7 +8,6 @@
 #include "mvcc_commands.h"
 #include "rpc.h"
 
-#define DEFAULT_RETENTION_NS (600 * NS_PER_S)
 #define SLICE_PAUSE_NS (20 * NS_PER_MS) /* between slices: nine tenths of the loop are for others */
 #define SHORT_PAUSE_NS (2 * NS_PER_MS)
 #define SLICE_LIMIT_NS (10 * NS_PER_S)
@@ -111,6 +110,11 @@ static void on_tick(void *arg) {
     if (collector->state != COLLECTOR_RESTS || !store_leads(options->mvcc->store, NULL)) return;
     hlc_timestamp goal = commits[ticks_to_keep(collector)];
     if (goal <= collector->collected) return; /* nothing was written since the last walk */
+    if (options->hold_limit != NULL && !disk_is_short(collector)) {
+        hlc_timestamp limit = options->hold_limit(options->hold_limit_arg);
+        if (limit <= collector->collected) return;
+        if (limit < goal) goal = limit;
+    }
     collector->goal = options->mvcc->threshold.allowed = goal;
     buf_clear(&collector->start);
     take_slice(collector);

@@ -6,6 +6,7 @@
 
 #include "codec.h"
 #include "mem.h"
+#include "mvcc_changes.h"
 #include "mvcc_digest.h"
 #include "recent_writes.h"
 #include "rpc.h"
@@ -326,6 +327,8 @@ void mvcc_store_init(struct mvcc_store *mvcc, const struct store_options *option
             {MVCC_DELETE, COMMAND_WRITE, "mvcc_delete", mvcc, delete_declare, delete_evaluate},
             {MVCC_COLLECT, COMMAND_WRITE, "mvcc_collect", mvcc, mvcc_collect_declare,
              mvcc_collect_evaluate},
+            {MVCC_CHANGES, COMMAND_READ, "mvcc_changes", mvcc, mvcc_changes_declare,
+             mvcc_changes_evaluate},
         }};
     mvcc->threshold.range = store_range(mvcc->store);
     mvcc_fences_init(&mvcc->fences, options->env);

@@ -179,3 +179,20 @@ hlc_timestamp recent_writes_newest(const struct recent_writes *recent, struct sl
     const struct bucket *bucket = &recent->buckets[hash % recent->capacity];
     return bucket->key_hash == hash && bucket->timestamp > recent->oldest ? bucket->timestamp : 0;
 }
+
+bool recent_writes_list(const struct recent_writes *recent, const struct span *span,
+                        hlc_timestamp after, hlc_timestamp upto, struct arena *arena,
+                        struct slice **keys, size_t *count) {
+    *keys = NULL;
+    *count = 0;
+    if (after < recent->oldest) return false;
+    for (size_t i = 1; i <= recent->count && write_at(recent, i)->largest > after; i++) {
+        const struct recent_write *write = write_at(recent, i);
+        struct slice key = slice_of(write->key, write->key_len);
+        if (write->timestamp <= after || write->timestamp > upto || !span_contains(span, key))
+            continue;
+        ARENA_GROW(arena, *keys, *count);
+        (*keys)[(*count)++] = arena_dup_slice(arena, key);
+    }
+    return true;
+}

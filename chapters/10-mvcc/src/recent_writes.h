@@ -17,6 +17,7 @@
 
 #include <stddef.h>
 
+#include "arena.h"
 #include "hlc.h"
 #include "span.h"
 
@@ -49,6 +50,11 @@ enum recent_answer recent_writes_changed(const struct recent_writes *recent,
                                          const struct span *spans, size_t count,
                                          hlc_timestamp after, hlc_timestamp upto,
                                          struct slice *key);
+/* Copies the keys of the span that may have been written in (after, upto] into the arena, unsorted
+ * and with duplicates. False, and no keys, if `after` is too long ago. */
+bool recent_writes_list(const struct recent_writes *recent, const struct span *span,
+                        hlc_timestamp after, hlc_timestamp upto, struct arena *arena,
+                        struct slice **keys, size_t *count);
 /* A timestamp above which the key has no version. Nearly always it has one right there; but that
  * may be under way still, or may have been refused. 0: not known. */
 hlc_timestamp recent_writes_newest(const struct recent_writes *recent, struct slice key);

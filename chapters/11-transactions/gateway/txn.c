@@ -99,9 +99,17 @@ enum status txn_die(struct txn *txn, struct error *error, enum status status, co
     return status;
 }
 
+static enum status refuse_historical(struct error *error) {
+    return error_set(error, STATUS_UNSUPPORTED,
+                     "a historical transaction cannot write or lock rows");
+}
+
 enum status txn_call(struct txn *txn, uint32_t command, struct slice key,
                      const ProtobufCMessage *message, const ProtobufCMessageDescriptor *reply_type,
                      struct arena *arena, ProtobufCMessage **reply, struct error *error) {
+    if (txn->history.fixed &&
+        (command == TXN_LOCK_GET || command == TXN_LOCK_SCAN || command == TXN_LOCK_FREE))
+        return refuse_historical(error);
     buf_clear(&txn->payload);
     rpc_pack(&txn->payload, message);
     struct error cause;
@@ -127,6 +135,7 @@ enum status txn_call(struct txn *txn, uint32_t command, struct slice key,
 static enum status check_write(const struct txn *txn, struct slice key, struct slice value,
                                struct error *error) {
     TRY(check_alive(txn, error));
+    if (txn->history.fixed) return refuse_historical(error);
     if (key.len == 0) return error_set(error, STATUS_INVALID, "a key may not be empty");
     if (key.len > TXN_MAX_KEY_BYTES)
         return error_set(error, STATUS_TOO_LARGE, "a key of %zu bytes; the limit is %d", key.len,

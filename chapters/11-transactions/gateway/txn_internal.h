@@ -54,6 +54,13 @@ struct txn_owned {
     struct txn_owned *next;
 };
 
+/* txn_history.h */
+struct txn_history {
+    bool fixed; /* it reads at a given timestamp, and neither writes nor locks */
+    bool retained;
+    uint64_t retained_since_ns;
+};
+
 struct txn {
     struct txn_manager *manager;
     struct txn *next, *prev;
@@ -79,6 +86,7 @@ struct txn {
     struct txn_owned *owned;
     bool is_outdated, peeks; /* peeks: inside txn_peek */
     size_t cursors;
+    struct txn_history history;
 
     struct arena arena;      /* lives as long as the transaction */
     struct arena call_arena; /* of one call */

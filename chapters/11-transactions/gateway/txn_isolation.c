@@ -13,7 +13,9 @@
 #include "rpc.h"
 #include "txn_internal.h"
 
-void txn_isolate(struct txn *txn, enum txn_isolation isolation) { txn->isolation = isolation; }
+void txn_isolate(struct txn *txn, enum txn_isolation isolation) {
+    if (!txn->history.fixed) txn->isolation = isolation;
+}
 
 void txn_read_at(struct txn *txn, hlc_timestamp moment) {
     if (txn->isolation != TXN_READ_COMMITTED) return;

@@ -36,7 +36,9 @@ static void *open(void *arg, const struct range_descriptor *range) {
                                                .mvcc = &data->mvcc,
                                                .engine = parts->engine,
                                                .metrics = parts->metrics,
-                                               .retention_ns = parts->retention_ns};
+                                               .retention_ns = parts->retention_ns,
+                                               .hold_limit = parts->hold_limit,
+                                               .hold_limit_arg = parts->hold_limit_arg};
     data->old_versions = mvcc_collector_new(&collector);
     return data;
 }

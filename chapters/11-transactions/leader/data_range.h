@@ -19,6 +19,8 @@ struct data_range_parts {
     /* Called with each new store, so that a higher layer can add commands. May be NULL. */
     void (*extend)(void *arg, struct store *store);
     void *extend_arg;
+    hlc_timestamp (*hold_limit)(void *arg); /* mvcc_collect.h; may be NULL */
+    void *hold_limit_arg;
 };
 
 /* Once commands find their way: finishes what needs other ranges, too. The kv outlives the range's

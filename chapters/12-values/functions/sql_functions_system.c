@@ -26,6 +26,10 @@ SCALAR(current_schema) {
     return STATUS_OK;
 }
 
+SCALAR(snapshot_timestamp) {
+    return sql_object_ask(context->objects, SQL_ASK_SNAPSHOT, NULL, 0, context->arena, out, error);
+}
+
 SCALAR(type_of) {
     out->text = slice_of_string(sql_type_info(args[0].type)->format_name);
     return STATUS_OK;
@@ -65,6 +69,10 @@ static const struct sql_function functions[] = {
     ROW("session_user", current_user),
     ROW("user", current_user),
     {.name = "random", .result = SQL_FLOAT8, .volatility = SQL_VOLATILE, .scalar = random_fraction},
+    {.name = "cluster_logical_timestamp",
+     .result = SQL_NUMERIC,
+     .volatility = SQL_VOLATILE,
+     .scalar = snapshot_timestamp},
     {.name = "gen_random_uuid",
      .result = SQL_UUID,
      .volatility = SQL_VOLATILE,

@@ -28,6 +28,7 @@ enum sql_question {
     SQL_ASK_SETTING,     /* a name [, whether NULL will do]: its value. 42704 if there is none */
     SQL_ASK_TO_SET,      /* a name, a value, whether for this transaction only: the value */
     SQL_ASK_IDENTIFIER,  /* a text: how it is written as a name, in quotes if need be */
+    SQL_ASK_SNAPSHOT,    /* nothing: the transaction's read timestamp */
     /* how (enum sql_lock_wish), a key of one number or two: whether it is done */
     SQL_ASK_TO_LOCK,
     SQL_ASK_PATH,    /* whether with pg_catalog: the schemas of the search path */

@@ -272,6 +272,9 @@ enum status sql_bind_fill(struct sql_build *build, const struct sql_table *table
 /* Of PREPARE: the types' OIDs. */
 enum status sql_bind_types(struct arena *arena, const struct ast_type *const *types, size_t count,
                            uint32_t *oids, struct sql_error *error) MUST_CHECK;
+/* A runtime constant of any type, cast to text. `clause` names its place in error messages. */
+enum status sql_bind_text(struct sql_build *build, const char *clause, const struct ast_expr *expr,
+                          struct sql_expr **out, struct sql_error *error) MUST_CHECK;
 /* Of EXECUTE: runtime constants of the parameters' types. */
 enum status sql_bind_arguments(struct sql_build *build, const struct ast_exprs *args,
                                const enum sql_type *types, struct sql_expr **out,

@@ -36,3 +36,20 @@ enum status sql_bind_arguments(struct sql_build *build, const struct ast_exprs *
     }
     return STATUS_OK;
 }
+
+enum status sql_bind_text(struct sql_build *build, const char *clause, const struct ast_expr *expr,
+                          struct sql_expr **out, struct sql_error *error) {
+    struct block block = {.clause = clause, .no_queries = true};
+    struct binder binder = {.build = build,
+                            .arena = build->arena,
+                            .error = error,
+                            .block = &block,
+                            .nodes_left = BIND_NODES_MAX};
+    struct sql_expr *value = NULL;
+    TRY(bind_expr(&binder, expr, &value));
+    TRY(sql_build_coerce(build, value, SQL_TYPED(SQL_TEXT), SQL_CAST_EXPLICIT, out, error));
+    if (*out != NULL) return STATUS_OK;
+    return sql_error_set_at(error, expr->position, SQLSTATE_DATATYPE_MISMATCH,
+                            "type %s is not allowed in %s", sql_type_info(value->type)->format_name,
+                            clause);
+}

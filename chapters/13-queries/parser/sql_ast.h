@@ -235,6 +235,7 @@ struct ast_select {
     size_t target_count;
     struct ast_from **from; /* separated by commas */
     size_t from_count;
+    bool has_as_of; /* the expression is in the statement */
     struct ast_expr *where;
     struct ast_exprs group_by;
     struct ast_expr *having;
@@ -564,6 +565,36 @@ struct ast_tables {
     size_t count;
 };
 
+enum ast_feed_action {
+    AST_FEED_READ,
+    AST_FEED_COPY,
+    AST_FEED_CREATE,
+    AST_FEED_ACKNOWLEDGE,
+    AST_FEED_DROP,
+    AST_HOLD_DROP,
+    AST_HOLD_SHOW
+};
+
+enum ast_feed_option {
+    AST_FEED_CURSOR,
+    AST_FEED_INITIAL_SCAN,
+    AST_FEED_UNTIL,
+    AST_FEED_MAX_ROWS,
+    AST_FEED_WAIT,
+    AST_FEED_TTL,
+    AST_FEED_OPTIONS
+};
+
+/* Change feeds and GC holds. */
+struct ast_feed {
+    enum ast_feed_action action;
+    const char *name; /* NULL: not written */
+    bool if_exists;   /* CREATE: IF NOT EXISTS */
+    struct ast_relation *tables;
+    size_t table_count;
+    struct ast_expr *options[AST_FEED_OPTIONS]; /* NULL: not written */
+};
+
 struct ast_explain {
     bool analyze;
     bool verbose;
@@ -606,6 +637,7 @@ enum ast_statement_kind {
     AST_DISCARD,
     AST_EXPLAIN,
     AST_COPY,
+    AST_FEED,
     AST_PREPARE,
     AST_EXECUTE,
     AST_DEALLOCATE,
@@ -620,7 +652,9 @@ struct ast_statement {
     enum ast_statement_kind kind;
     struct slice text;    /* its source, without the semicolon; borrows from the parser's input */
     uint32_t param_count; /* the highest $n in it */
-    const struct ast_with *with; /* of INSERT, UPDATE, DELETE; NULL: none */
+    const struct ast_with *with;  /* of INSERT, UPDATE, DELETE; NULL: none */
+    const struct ast_expr *as_of; /* AS OF SYSTEM TIME; NULL: none */
+    bool as_of_has_parameters;
     union {
         struct ast_select *select;
         struct ast_insert *insert;
@@ -641,6 +675,7 @@ struct ast_statement {
         struct ast_relation *relation; /* SHOW COLUMNS */
         struct ast_explain *explain;
         struct ast_copy *copy;
+        struct ast_feed *feed;
         struct ast_named *named;
         struct ast_tables *tables;
         bool deferred;    /* SET CONSTRAINTS ALL DEFERRED, else IMMEDIATE */

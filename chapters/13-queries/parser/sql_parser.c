@@ -321,6 +321,7 @@ enum status sql_parse(struct arena *arena, struct slice text, struct ast_script 
         if (parser_accept_self(&parser, ';')) continue;
         size_t begin = parser_begin(&parser);
         parser.param_count = 0;
+        parser.as_of.expr = NULL;
         struct ast_statement *statement = parser_statement(&parser);
         if (parser_peek(&parser, 0)->kind != TOKEN_END && !parser_at_self(&parser, ';')) {
             parser_syntax_error(&parser);

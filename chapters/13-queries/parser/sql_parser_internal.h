@@ -11,6 +11,14 @@
 
 enum { PARSER_LOOKAHEAD = 3 };
 
+/* The AS OF SYSTEM TIME clause of the current statement. */
+struct parser_as_of {
+    const struct ast_expr *expr; /* NULL: none so far */
+    struct slice text;
+    int position;
+    bool has_parameters;
+};
+
 struct parser {
     struct arena *arena;
     struct sql_lexer lexer;
@@ -22,6 +30,7 @@ struct parser {
     uint32_t depth;
     uint32_t tallest; /* tree since parser_subquery began */
     uint32_t param_count;
+    struct parser_as_of as_of;
     size_t last_end; /* byte behind the token consumed last */
 };
 
@@ -185,6 +194,13 @@ void parser_create(struct parser *parser, struct ast_statement *statement);
 void parser_alter(struct parser *parser, struct ast_statement *statement);
 void parser_drop(struct parser *parser, struct ast_statement *statement);
 void parser_copy(struct parser *parser, struct ast_statement *statement);
+/* sql_parser_history.c */
+bool parser_at_as_of(struct parser *parser);
+bool parser_accept_as_of(struct parser *parser);
+/* After a statement: gives it the clause, or refuses the clause. */
+void parser_attach_as_of(struct parser *parser, struct ast_statement *statement);
+bool parser_at_feed(struct parser *parser);
+void parser_feed(struct parser *parser, struct ast_statement *statement);
 /* sql_parser_named.c */
 void parser_prepare(struct parser *parser, struct ast_statement *statement);
 void parser_execute(struct parser *parser, struct ast_statement *statement);

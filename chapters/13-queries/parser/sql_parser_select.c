@@ -53,6 +53,7 @@ static struct ast_from *from_node(struct parser *parser, enum ast_from_kind kind
 
 /* [AS] alias [(columns)] */
 static void from_alias(struct parser *parser, struct ast_from *node) {
+    if (parser_at_as_of(parser)) return;
     bool as = parser_accept(parser, KW_AS);
     if (!as && !parser_at_name(parser)) return;
     bool function = node->kind == AST_FROM_FUNCTION;
@@ -155,7 +156,7 @@ static struct ast_from *from_subquery(struct parser *parser, struct ast_select *
 }
 
 static bool at_alias(struct parser *parser) {
-    return parser_at(parser, KW_AS) || parser_at_name(parser);
+    return (parser_at(parser, KW_AS) && !parser_at_as_of(parser)) || parser_at_name(parser);
 }
 
 /* What stands in parentheses: a join, or a query (then *query, and NULL). Only what follows the
@@ -231,7 +232,7 @@ static void join_condition(struct parser *parser, struct ast_from *join) {
     } else {
         parser_expect(parser, KW_USING);
         join->using_columns = parser_name_list(parser);
-        parser_refuse_if(parser, KW_AS, "an alias for JOIN USING is");
+        if (!parser_at_as_of(parser)) parser_refuse_if(parser, KW_AS, "an alias for JOIN USING is");
     }
 }
 
@@ -349,6 +350,7 @@ void parser_select_clauses(struct parser *parser, struct ast_select *select) {
     }
     parser_refuse_if(parser, KW_INTO, "SELECT INTO is");
     if (parser_accept(parser, KW_FROM)) parser_from(parser, &select->from, &select->from_count);
+    select->has_as_of = parser_accept_as_of(parser);
     if (parser_accept(parser, KW_WHERE)) select->where = parser_expr(parser);
     if (parser_accept(parser, KW_GROUP)) group_clause(parser, select);
     if (parser_accept(parser, KW_HAVING)) select->having = parser_expr(parser);

@@ -37,7 +37,7 @@ static bool transaction_mode(struct parser *parser, struct ast_transaction *tran
         parser_advance(parser);
         parser_expect(parser, KW_DEFERRABLE);
     } else {
-        return parser_accept(parser, KW_DEFERRABLE);
+        return parser_accept(parser, KW_DEFERRABLE) || parser_accept_as_of(parser);
     }
     return true;
 }
@@ -478,11 +478,14 @@ struct ast_statement *parser_statement(struct parser *parser) {
         statement->select = parser_select_with(parser, with);
     } else if (with != NULL && !parser_at_write(parser)) {
         parser_syntax_error(parser);
+    } else if (parser_at_feed(parser)) {
+        parser_feed(parser, statement);
     } else if (i < ARRAY_LEN(statements)) {
         statements[i].parse(parser, statement);
     } else if (!session_statement(parser, statement)) {
         refuse_statement(parser);
     }
+    parser_attach_as_of(parser, statement);
     parser_leave(parser);
     return statement;
 }

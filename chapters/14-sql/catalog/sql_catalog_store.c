@@ -9,6 +9,7 @@
 #include "mem.h"
 #include "sql_catalog_codec.h"
 #include "sql_placement.h"
+#include "txn_history.h"
 
 enum {
     KEY_LAST_ID = 1,
@@ -265,6 +266,9 @@ void sql_catalog_view_end(struct sql_catalog_view *view) {
 /* An older snapshot may have seen another table. */
 static bool is_valid(const struct sql_catalog_view *view, const struct sql_catalog_entry *entry) {
     hlc_timestamp moment = txn_read_timestamp(view->txn);
+    /* A historical reader must not depend on fences: ranges forget the old ones. */
+    if (txn_is_historical(view->txn))
+        return entry->state != ENTRY_PRIVATE && entry->from <= moment && moment <= entry->until;
     return entry->state != ENTRY_PRIVATE && !view->changed &&
            (moment == 0 || moment >= entry->from);
 }
@@ -354,7 +358,7 @@ static enum status read_table(struct sql_catalog_view *view, uint64_t id, bool p
     hlc_timestamp moment = txn_read_timestamp(view->txn);
     const struct sql_catalog_entry *cached =
         cache_find(view->cache, entry->table.schema, entry->table.name);
-    bool news = cached == NULL || cached->until < moment;
+    bool news = !txn_is_historical(view->txn) && (cached == NULL || cached->until < moment);
     if (news) cache_forget(view->cache, &entry->table);
     entry->from = entry->until = moment;
     if (news && !view->changed) cache_add(view->cache, entry);

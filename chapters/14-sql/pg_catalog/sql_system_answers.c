@@ -5,6 +5,7 @@
 #include "range_measure.h"
 #include "sql_advisory.h"
 #include "sql_array.h"
+#include "sql_history.h"
 #include "sql_lexer.h"
 #include "sql_planner.h"
 #include "sql_settings.h"
@@ -358,6 +359,7 @@ static enum status answer(void *context, enum sql_question asked, const struct s
                           struct sql_error *error) {
     if (asked == SQL_ASK_SETTING) return show_setting(context, args, arg_count, arena, out, error);
     if (asked == SQL_ASK_TO_SET) return set_setting(context, args, arena, out, error);
+    if (asked == SQL_ASK_SNAPSHOT) return sql_history_snapshot(context, arena, out, error);
     if (asked == SQL_ASK_TO_LOCK) return sql_advisory_ask(context, args, arg_count, out, error);
     if (asked == SQL_ASK_PATH) return list_path(context, args, arena, out, error);
     if (asked == SQL_ASK_PID) {

@@ -7,7 +7,9 @@
 #include <strings.h>
 
 #include "mem.h"
+#include "sql_retention.h"
 #include "sql_settings.h"
+#include "txn_history.h"
 
 /* As settings spell them. What nobody chose is strict. */
 static const char *const levels[] = {[AST_ISOLATION_DEFAULT] = "serializable",
@@ -20,6 +22,10 @@ static const char *const levels[] = {[AST_ISOLATION_DEFAULT] = "serializable",
 
 static const struct sql_modes *modes_of(const struct sql_session *session) {
     return session->state == TRANSACTION_IDLE ? &session->default_modes : &session->modes;
+}
+
+static bool forbids_writes(const struct sql_session *session) {
+    return modes_of(session)->read_only || txn_is_historical(session->txn);
 }
 
 /* Nobody reads what is not committed: the weakest level is PostgreSQL's. */
@@ -98,12 +104,16 @@ enum status sql_modes_check(struct sql_session *session, const struct ast_statem
     const char *command = writing_command(statement);
     if (command == NULL && writes_in_with) command = "SELECT";
     if (is_query(statement)) session->queried = true;
+    bool only_reads =
+        session->state == TRANSACTION_IDLE ? command == NULL : forbids_writes(session);
+    if (only_reads && statement->kind != AST_FEED)
+        sql_retention_keep(session->server, session->txn);
     return command == NULL ? STATUS_OK : sql_modes_check_write(session, command, error);
 }
 
 enum status sql_modes_check_write(struct sql_session *session, const char *command,
                                   struct sql_error *error) {
-    if (!modes_of(session)->read_only) return STATUS_OK;
+    if (!forbids_writes(session)) return STATUS_OK;
     return sql_error_set(error, SQLSTATE_READ_ONLY_TRANSACTION,
                          "cannot execute %s in a read-only transaction", command);
 }
@@ -170,7 +180,7 @@ enum status sql_modes_set_named(struct sql_session *session, const char *setting
 const char *sql_modes_show(const struct sql_session *session, const char *setting) {
     const struct sql_modes *modes = modes_of(session);
     if (is_isolation(setting)) return levels[modes->isolation];
-    return modes->read_only ? "on" : "off";
+    return forbids_writes(session) ? "on" : "off";
 }
 
 void sql_modes_default_changed(struct sql_session *session, const char *setting,

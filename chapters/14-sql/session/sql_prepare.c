@@ -12,6 +12,7 @@
 #include "mem.h"
 #include "sql_cursor.h"
 #include "sql_gather.h"
+#include "sql_history.h"
 #include "sql_parser.h"
 #include "sql_portal.h"
 #include "sql_statement.h"
@@ -122,6 +123,7 @@ static enum status bind_statement(struct sql_session *session, struct sql_prepar
                                   struct sql_error *error) {
     const struct ast_statement *statement = prepared->statement;
     TRY(declare_parameters(session, prepared, error));
+    TRY(sql_history_bind(prepared, error));
     switch (statement->kind) {
     case AST_COPY:
         TRY(bind_planned(session, prepared, statement, error));
@@ -302,6 +304,8 @@ static enum status bind_first(struct sql_session *session, struct sql_prepared *
     bool control = prepared->statement != NULL && sql_is_transaction_command(prepared->statement);
     if (prepared->statement == NULL || control) return STATUS_OK;
     if (session->state == TRANSACTION_FAILED) return sql_refuse_failed(error);
+    struct sql_execution_request request = {.prepared = prepared, .memory = &prepared->memory};
+    TRY(sql_history_enter(session, &request, error));
     enum status status = sql_prepared_bind(session, prepared, error);
     status = sql_statement_confirm(session, status, error);
     if (status == STATUS_CONFLICT && session->statements_done == 0) {

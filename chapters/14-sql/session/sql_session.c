@@ -10,6 +10,7 @@
 #include "sql_parser.h"
 #include "sql_placement.h"
 #include "sql_portal.h"
+#include "sql_retention.h"
 #include "sql_settings.h"
 #include "sql_statement.h"
 #include "sql_sweep.h"
@@ -42,6 +43,7 @@ struct sql_server *sql_server_new(const struct sql_server_options *options) {
     server->latency_ns = metrics_duration(options->metrics, "cairn_sql_statement_seconds",
                                           "From a statement's start to its end.");
     server->leftovers = true; /* of a crash */
+    sql_retention_start(server);
     sql_sweep_start(server);
     sql_analyzer_start(server);
     sql_advisory_start(server);
@@ -54,6 +56,7 @@ void sql_server_free(struct sql_server *server) {
     sql_advisory_stop(server);
     sql_analyzer_stop(server);
     sql_sweep_stop(server);
+    sql_retention_stop(server);
     sql_catalog_cache_free(server->catalog);
     sql_zones_free(server->zones);
     sql_system_shapes_free(server->system);

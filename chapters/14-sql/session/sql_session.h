@@ -30,6 +30,8 @@
 /* ---- the node's side ------------------------------------------------------------------------- */
 
 struct sql_server;
+struct sql_session;
+struct sql_execution_request;
 
 enum { SQL_VERIFIER_MAX = 256 };
 
@@ -50,6 +52,12 @@ struct sql_server_options {
      * node the search for work that others have left (sql_sweep.c). NULL: it always searches. */
     uint64_t (*catalog_progress)(void *arg);
     void *catalog_progress_arg;
+    uint64_t retention_ns;     /* of the ranges (mvcc_collect.h); 0: the default */
+    uint64_t snapshot_hold_ns; /* sql_retention.h; 0: six hours */
+    /* Runs the statements for change feeds, which belong to a higher layer. May be NULL. */
+    enum status (*execute_feed)(struct sql_session *session,
+                                const struct sql_execution_request *request, struct arena *arena,
+                                char *tag, struct sql_error *error);
     /* Of all sessions together; 0: 1 GiB. One session may have half of it, one statement a quarter,
      * unless its client says less or more by SET statement_memory. Above: 53200. */
     uint64_t memory_bytes;
@@ -75,8 +83,6 @@ struct budget *sql_server_memory(struct sql_server *server);
 struct sql_spill_space *sql_server_spill(struct sql_server *server);
 
 /* ---- sessions -------------------------------------------------------------------------------- */
-
-struct sql_session;
 
 enum sql_notice_severity { SQL_NOTICE, SQL_WARNING };
 
@@ -111,6 +117,8 @@ struct sql_sink_ops {
     enum status (*copy_read)(void *arg, struct slice *data, struct sql_error *error);
     enum status (*copy_write)(void *arg, struct slice data);
     void (*copy_end)(void *arg); /* whatever became of it */
+    /* Sends buffered output now, and suspends while the client is behind. Optional. */
+    enum status (*flush)(void *arg);
 };
 
 /* user, database: shown by current_user and current_database(); copied. */

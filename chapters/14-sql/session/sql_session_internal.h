@@ -34,6 +34,7 @@ struct sql_server {
     struct sql_analyzer *analyzer; /* NULL: it analyzes only when told to */
     struct co *rules_reader;       /* sql_placement.c; NULL: none is at work */
     struct span_rules_call *rules_call;
+    struct sql_retention *retention;
     struct counter *statements, *errors, *retries;
     struct histogram *latency_ns;
 };

@@ -11,12 +11,14 @@
 #include "sql_copy.h"
 #include "sql_cursor.h"
 #include "sql_dml.h"
+#include "sql_history.h"
 #include "sql_load.h"
 #include "sql_modes.h"
 #include "sql_portal.h"
 #include "sql_run.h"
 #include "sql_transaction.h"
 #include "sql_utility.h"
+#include "txn_history.h"
 
 enum { ATTEMPTS_MAX = 30 };
 #define PAUSE_MIN_NS (1 * NS_PER_MS)
@@ -110,6 +112,8 @@ enum status sql_statement_check(struct sql_session *session, struct sql_error *e
 /* An error that only an old catalog made up ("no such column") must not reach the client. */
 enum status sql_statement_confirm(struct sql_session *session, enum status status,
                                   struct sql_error *error) {
+    if (status == STATUS_CONFLICT && txn_is_historical(session->txn))
+        return sql_history_too_old(txn_read_timestamp(session->txn), error);
     bool judged = status == STATUS_INVALID || status == STATUS_UNSUPPORTED ||
                   status == STATUS_NOT_FOUND; /* what a view was made of */
     if (!judged) return status;
@@ -339,6 +343,7 @@ static enum status attempt(struct sql_session *session, const struct sql_executi
                            bool *suspended, char *tag, struct sql_error *error) {
     struct sql_prepared *prepared = request->prepared;
     bool resumed = request->portal != NULL && request->portal->run != NULL;
+    if (!resumed) TRY(sql_history_enter(session, request, error));
     if (!resumed) TRY(begin_attempt(session, prepared, error));
     if (prepared->statement->kind == AST_COPY) TRY(sql_copy_start(session, request, error));
     if (writes(prepared) || prepared->statement->kind == AST_EXPLAIN) {
@@ -376,6 +381,7 @@ static enum status execute(struct sql_session *session, const struct sql_executi
     enum status status = STATUS_OK;
     *suspended = false;
     if (sql_is_transaction_command(request->prepared->statement)) {
+        TRY(sql_history_enter(session, request, error));
         return sql_transaction_command(session, request->prepared->statement, tag, error);
     }
     if (session->state == TRANSACTION_FAILED) return sql_refuse_failed(error);

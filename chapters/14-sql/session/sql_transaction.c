@@ -10,6 +10,7 @@
 #include "sql_settings.h"
 #include "sql_statement.h"
 #include "sql_sweep.h"
+#include "txn_history.h"
 
 void sql_notice(struct sql_session *session, enum sql_notice_severity severity,
                 const char *sqlstate, const char *message) {
@@ -69,6 +70,17 @@ void sql_transaction_restart(struct sql_session *session) {
     drop(session);
     sql_savepoints_restart(session);
     counter_add(session->server->retries, 1);
+}
+
+void sql_transaction_replace(struct sql_session *session, hlc_timestamp as_of) {
+    sql_portals_close(session, SQL_PORTALS_SUSPENDED);
+    drop(session);
+    if (as_of == 0) {
+        sql_transaction(session);
+        return;
+    }
+    session->txn = txn_begin_at(session->server->options.txns, &session->request, as_of);
+    sql_catalog_view_begin(&session->catalog, session->txn);
 }
 
 enum status sql_transaction_commit(struct sql_session *session, const struct sql_table *table,

@@ -16,6 +16,9 @@ enum status sql_transaction_commit(struct sql_session *session, const struct sql
 void sql_transaction_rollback(struct sql_session *session);
 /* Drops the transaction: to be begun again. */
 void sql_transaction_restart(struct sql_session *session);
+/* Drops the transaction, which has written nothing, and begins one that reads at `as_of`; 0: at the
+ * present. */
+void sql_transaction_replace(struct sql_session *session, hlc_timestamp as_of);
 /* A statement failed: the implicit transaction is gone, an open block is failed. */
 void sql_transaction_fail(struct sql_session *session);
 

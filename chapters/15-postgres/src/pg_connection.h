@@ -82,6 +82,8 @@ void pg_flush(struct pg_connection *connection);
 /* For producers of much output: hands over what has become much, and waits while the client does
  * not take it. CLOSED: the client is gone. CANCELLED. */
 enum status pg_write_some(struct pg_connection *connection) MUST_CHECK;
+/* The same, however little there is. */
+enum status pg_write_all(struct pg_connection *connection) MUST_CHECK;
 /* Gives back memory that an unusually large message took. */
 void pg_trim(struct pg_connection *connection);
 /* The session pays for what the connection holds. Called wherever that may have changed much. */

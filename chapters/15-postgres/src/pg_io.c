@@ -47,6 +47,10 @@ void pg_flush(struct pg_connection *connection) {
 enum status pg_write_some(struct pg_connection *connection) {
     if (!connection->stream || connection->ending) return STATUS_CLOSED;
     if (connection->out.len < OUT_BYTES) return STATUS_OK;
+    return pg_write_all(connection);
+}
+
+enum status pg_write_all(struct pg_connection *connection) {
     pg_flush(connection);
     pg_count_memory(connection);
     enum status status = STATUS_OK;

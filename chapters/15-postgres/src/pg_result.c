@@ -91,9 +91,12 @@ static void on_parameter(void *arg, const char *name, const char *value) {
     if (connection->started) pg_put_parameter_status(&connection->out, name, value);
 }
 
+static enum status on_flush(void *connection) { return pg_write_all(connection); }
+
 const struct sql_sink_ops pg_sink = {.columns = on_columns,
                                      .rows = on_rows,
                                      .tag = on_tag,
+                                     .flush = on_flush,
                                      .notice = on_notice,
                                      .parameter = on_parameter,
                                      .copy_begin = pg_copy_begin,

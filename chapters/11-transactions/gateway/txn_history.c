@@ -1,0 +1,77 @@
+/* txn_history.c - fixed read timestamps, and the gateway's side of MVCC_CHANGES. */
+#include "txn_history.h"
+
+#include <assert.h>
+
+#include "mvcc_changes.h"
+#include "rpc.h"
+#include "txn_internal.h"
+
+struct txn *txn_begin_at(struct txn_manager *manager, const struct request *request,
+                         hlc_timestamp timestamp) {
+    assert(timestamp != 0);
+    struct txn *txn = txn_begin(manager, request);
+    txn->read_timestamp = timestamp;
+    txn->history.fixed = true;
+    return txn;
+}
+
+bool txn_is_historical(const struct txn *txn) { return txn != NULL && txn->history.fixed; }
+
+/* The cursor stores a key and no range, so splits and merges between pages do not affect it. */
+static enum status read_changes(struct txn *txn, struct txn_changes *cursor, struct arena *arena,
+                                const Cairn__KvChangesReply **out, struct error *error) {
+    struct slice start = buf_slice(&cursor->start);
+    struct slice boundary = kv_locate(txn->manager->options.kv, start, false).end;
+    bool is_last =
+        boundary.len == 0 || (cursor->end.len > 0 && slice_compare(cursor->end, boundary) <= 0);
+    Cairn__KvChanges request = CAIRN__KV_CHANGES__INIT;
+    request.start = rpc_bytes(start);
+    request.end = rpc_bytes(is_last ? cursor->end : arena_dup_slice(arena, boundary));
+    request.after = cursor->after;
+    request.upto = txn->read_timestamp;
+    request.resume_after = cursor->resume_after;
+    request.limit = cursor->limit;
+    ProtobufCMessage *reply = NULL;
+    TRY(txn_call(txn, MVCC_CHANGES, start, &request.base, &cairn__kv_changes_reply__descriptor,
+                 arena, &reply, error));
+    const Cairn__KvChangesReply *page = *out = (const Cairn__KvChangesReply *)reply;
+    buf_clear(&cursor->start);
+    buf_append_slice(&cursor->start, rpc_slice(page->more ? page->resume_key : request.end));
+    cursor->resume_after = page->resume_after;
+    cursor->done = is_last && !page->more;
+    return STATUS_OK;
+}
+
+enum status txn_changes_next(struct txn *txn, struct txn_changes *cursor, struct arena *arena,
+                             const Cairn__KvChangesReply **page, struct error *error) {
+    assert(txn->history.fixed && !cursor->done);
+    TRY(txn_enter(txn, error));
+    for (unsigned attempts = 0;;) {
+        enum status status = read_changes(txn, cursor, arena, page, error);
+        if (status != STATUS_WRONG_RANGE) return txn_leave(txn, status);
+        status = txn_follow_borders(txn, &attempts, error);
+        if (status != STATUS_OK) return txn_leave(txn, status);
+    }
+}
+
+void txn_retain(struct txn *txn) {
+    if (txn->history.retained) return;
+    txn->history.retained = true;
+    txn->history.retained_since_ns = env_now_ns(txn->manager->options.env);
+}
+
+hlc_timestamp txn_manager_oldest_retained(const struct txn_manager *manager, uint64_t max_ns,
+                                          bool *any) {
+    uint64_t now_ns = env_now_ns(manager->options.env);
+    hlc_timestamp oldest = HLC_MAX;
+    *any = false;
+    for (const struct txn *txn = manager->first; txn != NULL; txn = txn->next) {
+        if (!txn->history.retained || txn_state(txn) != STATUS_OK) continue;
+        *any = true;
+        uint64_t age_ns = now_ns - txn->history.retained_since_ns;
+        if (age_ns > max_ns || txn->read_timestamp == 0) continue;
+        if (txn->read_timestamp < oldest) oldest = txn->read_timestamp;
+    }
+    return oldest;
+}

@@ -1,0 +1,40 @@
+/* txn_history.h - transactions that read the past. The conventions are those of txn.h. */
+#ifndef CAIRN_TXN_HISTORY_H
+#define CAIRN_TXN_HISTORY_H
+
+#include "mvcc_changes.pb-c.h"
+#include "txn.h"
+
+/* Begins a historical transaction: all its reads see the snapshot at `timestamp`, which is not 0.
+ * Writes and locking reads are UNSUPPORTED; reads are INVALID if the timestamp is in the future.
+ * Unless it expects a fence, CONFLICT has one meaning: the versions have been garbage collected.
+ * Never suspends. */
+struct txn *txn_begin_at(struct txn_manager *manager, const struct request *request,
+                         hlc_timestamp timestamp);
+/* False for NULL. */
+bool txn_is_historical(const struct txn *txn);
+
+/* A cursor over the versions of a span in (after, the transaction's timestamp]: by key, then oldest
+ * first, tombstones included. It needs feature level 1. The caller sets the first five fields,
+ * zeroes `done` and frees `start`. */
+struct txn_changes {
+    struct buf start;           /* advances with each page */
+    hlc_timestamp resume_after; /* likewise: versions of `start` up to this one are skipped */
+    struct slice end;           /* borrowed; empty: no bound */
+    hlc_timestamp after;
+    uint32_t limit; /* versions in a page; 0: the server's limit */
+    bool done;
+};
+/* Reads the next page, which may be empty, into the arena. The transaction must be historical and
+ * the cursor not done. CONFLICT: versions above `after` may have been collected. */
+enum status txn_changes_next(struct txn *txn, struct txn_changes *cursor, struct arena *arena,
+                             const Cairn__KvChangesReply **page, struct error *error) MUST_CHECK;
+
+/* Marks the transaction's snapshot as needed, from now until it ends. */
+void txn_retain(struct txn *txn);
+/* The oldest snapshot among live transactions that have been marked for at most
+ * `max_ns`; HLC_MAX if there is none. *any: some transaction is marked. */
+hlc_timestamp txn_manager_oldest_retained(const struct txn_manager *manager, uint64_t max_ns,
+                                          bool *any);
+
+#endif

@@ -1,0 +1,178 @@
+/* sql_history.c - evaluates AS OF SYSTEM TIME and switches the session's transaction. */
+#include "sql_history.h"
+
+#include "mvcc_timestamp.h"
+#include "sql_datetime.h"
+#include "sql_retention.h"
+#include "sql_run.h"
+#include "sql_transaction.h"
+#include "txn_history.h"
+
+static enum status bind_text(struct sql_build *build, const struct ast_statement *statement,
+                             const struct ast_expr *expr, struct sql_expr **out,
+                             struct sql_error *error) {
+    const char *clause = statement->kind == AST_FEED ? "feed options" : "AS OF SYSTEM TIME";
+    return sql_bind_text(build, clause, expr, out, error);
+}
+
+enum status sql_history_bind(struct sql_prepared *prepared, struct sql_error *error) {
+    const struct ast_statement *statement = prepared->statement;
+    struct sql_expr *unused = NULL;
+    if (statement->as_of != NULL)
+        TRY(bind_text(&prepared->build, statement, statement->as_of, &unused, error));
+    for (size_t i = 0; statement->kind == AST_FEED && i < AST_FEED_OPTIONS; i++) {
+        const struct ast_expr *value = statement->feed->options[i];
+        if (value != NULL) TRY(bind_text(&prepared->build, statement, value, &unused, error));
+    }
+    return STATUS_OK;
+}
+
+enum status sql_history_evaluate(struct sql_session *session,
+                                 const struct sql_execution_request *request,
+                                 const struct ast_expr *expr, struct arena *arena, const char **out,
+                                 struct sql_error *error) {
+    struct sql_eval_context context = sql_run_eval_context(session, request, arena);
+    struct sql_build build = {.arena = arena,
+                              .clock = &session->clock,
+                              .param_types = request->prepared->build.param_types,
+                              .param_count = context.param_count,
+                              .params_fixed = true};
+    struct sql_expr *bound = NULL;
+    struct sql_datum value;
+    (void)sql_transaction(session); /* functions may read the catalog */
+    TRY(bind_text(&build, request->prepared->statement, expr, &bound, error));
+    TRY(sql_expr_eval_datum(bound, &context, &value, error));
+    *out = value.is_null ? NULL : arena_string(arena, value.text);
+    return STATUS_OK;
+}
+
+/* The first read of a transaction chooses its timestamp. */
+static enum status read_timestamp(struct txn *txn, hlc_timestamp *out, struct sql_error *error) {
+    struct buf value = BUF_INIT;
+    struct error cause;
+    enum status status = STATUS_OK;
+    if (txn_read_timestamp(txn) == 0)
+        status = txn_peek(txn, SQL_CATALOG_LAST_ID_KEY, &value, &cause);
+    buf_deinit(&value);
+    *out = txn_read_timestamp(txn);
+    if (status == STATUS_OK || status == STATUS_NOT_FOUND) return STATUS_OK;
+    return sql_error_from(error, &cause);
+}
+
+enum status sql_history_now(struct sql_session *session, hlc_timestamp *out,
+                            struct sql_error *error) {
+    struct txn *txn = txn_begin(session->server->options.txns, &session->request);
+    enum status status = read_timestamp(txn, out, error);
+    txn_free(txn);
+    return status;
+}
+
+enum status sql_history_snapshot(struct sql_session *session, struct arena *arena,
+                                 struct sql_datum *out, struct sql_error *error) {
+    hlc_timestamp timestamp = 0;
+    TRY(read_timestamp(sql_transaction(session), &timestamp, error));
+    const char *text = arena_strdup(arena, mvcc_timestamp_format(timestamp).text);
+    return sql_datum_parse(arena, NULL, SQL_TYPED(SQL_NUMERIC), slice_of_string(text), out, error);
+}
+
+static enum status parse_time(const struct sql_clock *clock, const char *text, struct arena *arena,
+                              struct sql_datum *out, struct sql_error *error) {
+    struct slice input = slice_of_string(text);
+    struct sql_datum offset, now = sql_datum_int(SQL_TIMESTAMPTZ, clock->statement_us);
+    struct sql_error ignored = {0};
+    if (sql_datum_parse(arena, clock, SQL_TYPED(SQL_TIMESTAMPTZ), input, out, &ignored) ==
+        STATUS_OK)
+        return STATUS_OK;
+    *out = now;
+    if (sql_datum_parse(arena, clock, SQL_TYPED(SQL_INTERVAL), input, &offset, &ignored) ==
+        STATUS_OK)
+        return sql_add_interval(clock, &now, offset.interval, out, error);
+    (void)sql_error_set(error, SQLSTATE_INVALID_DATETIME_FORMAT, "invalid system time: \"%s\"",
+                        text);
+    sql_error_hint(error, "Use a timestamp, a negative interval such as '-10s', or a value of "
+                          "cluster_logical_timestamp().");
+    return STATUS_INVALID;
+}
+
+static hlc_timestamp timestamp_of(int64_t time_us) {
+    int64_t epoch_us = CALENDAR_UNIX_EPOCH * US_PER_DAY;
+    if (time_us <= epoch_us) return 0;
+    if (time_us > INT64_MAX / (int64_t)NS_PER_US) return HLC_MAX;
+    return hlc_from_wall((uint64_t)(time_us - epoch_us) * NS_PER_US);
+}
+
+enum status sql_history_parse(struct sql_session *session, const char *text, struct arena *arena,
+                              hlc_timestamp *out, struct sql_error *error) {
+    bool is_past_here = false;
+    if (!mvcc_timestamp_parse(slice_of_string(text), out)) {
+        struct sql_datum time;
+        TRY(parse_time(&session->clock, text, arena, &time, error));
+        *out = timestamp_of(time.integer);
+        is_past_here = time.integer <= session->clock.now_us(session);
+    }
+    /* The clock may be in another region. If the wall clock is wrong, the ranges refuse the
+     * read. */
+    uint64_t wall_ns = env_wall_ns(session->server->options.env);
+    if (*out != 0 && hlc_to_wall_ns(*out) + NS_PER_S <= wall_ns) return STATUS_OK;
+    hlc_timestamp now = session->server->options.tickets->known;
+    if (*out > now) TRY(sql_history_now(session, &now, error));
+    /* This node's wall clock may be ahead of the cluster's. */
+    if (*out > now && is_past_here) *out = now;
+    if (*out != 0 && *out <= now) return STATUS_OK;
+    return sql_error_set(error, SQLSTATE_INVALID_PARAMETER_VALUE, "system time \"%s\" is %s", text,
+                         *out == 0 ? "out of range" : "in the future");
+}
+
+static enum status evaluate_as_of(struct sql_session *session,
+                                  const struct sql_execution_request *request, hlc_timestamp *out,
+                                  struct sql_error *error) {
+    struct arena arena;
+    const char *text = NULL;
+    arena_init_from(&arena, request->memory);
+    enum status status = sql_history_evaluate(session, request, request->prepared->statement->as_of,
+                                              &arena, &text, error);
+    if (status == STATUS_OK)
+        status = text != NULL ? sql_history_parse(session, text, &arena, out, error)
+                              : sql_error_set(error, SQLSTATE_NULL_VALUE_NOT_ALLOWED,
+                                              "AS OF SYSTEM TIME must not be null");
+    arena_deinit(&arena);
+    return status;
+}
+
+enum status sql_history_enter(struct sql_session *session,
+                              const struct sql_execution_request *request,
+                              struct sql_error *error) {
+    const struct ast_statement *statement = request->prepared->statement;
+    bool in_block = session->state != TRANSACTION_IDLE;
+    /* Outside a block, the timestamp of the previous statement does not carry over. */
+    if (!in_block && txn_is_historical(session->txn)) sql_transaction_replace(session, 0);
+    if (statement->as_of == NULL || session->state == TRANSACTION_FAILED) return STATUS_OK;
+    bool sets_block = sql_is_transaction_command(statement);
+    /* Until the parameters have values, the statement is described by the current schema. */
+    if (!sets_block && statement->as_of_has_parameters && request->values == NULL &&
+        !request->prepared->simple)
+        return STATUS_OK;
+    hlc_timestamp timestamp = 0;
+    TRY(evaluate_as_of(session, request, &timestamp, error));
+    if (txn_is_historical(session->txn) && txn_read_timestamp(session->txn) == timestamp)
+        return STATUS_OK;
+    if ((in_block && !sets_block) || (session->queried && session->statements_done > 0) ||
+        session->savepoints != NULL) {
+        (void)sql_error_set(error, SQLSTATE_ACTIVE_TRANSACTION,
+                            "AS OF SYSTEM TIME differs from the timestamp of the transaction");
+        sql_error_hint(error, "Run the query by itself in autocommit mode, or use SET TRANSACTION "
+                              "AS OF SYSTEM TIME before any query.");
+        return STATUS_INVALID;
+    }
+    sql_transaction_replace(session, timestamp);
+    sql_retention_keep(session->server, session->txn);
+    return STATUS_OK;
+}
+
+enum status sql_history_too_old(hlc_timestamp timestamp, struct sql_error *error) {
+    (void)sql_error_set(error, SQLSTATE_SNAPSHOT_TOO_OLD, "snapshot too old");
+    sql_error_detail(error, "The versions at %s have been garbage collected.",
+                     mvcc_timestamp_format(timestamp).text);
+    sql_error_hint(error, "Old versions are kept for the period that --retention sets.");
+    return STATUS_INVALID;
+}
