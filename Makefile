@@ -301,13 +301,14 @@ LIBCAIRN      := $(if $(DARWIN),libcairn.1.dylib,libcairn.so.1)
 LIBCAIRN_LINK := $(if $(DARWIN),libcairn.dylib,libcairn.so)
 LIBCAIRN_NAME := $(if $(DARWIN),-install_name @rpath/,-z defs -Xlinker -soname=)$(LIBCAIRN)
 LIBCAIRN_SRC  := $(wildcard final/client/*.c) $(patsubst %,lib/%.c,arena budget buf codec mem message prng slice status) \
-                 $(patsubst %,chapters/03-rpc/src/%.c,redirect retry) $(patsubst %,chapters/16-etcd/transport/%.c,grpc_client grpc_wire) \
+                 $(patsubst %,chapters/03-rpc/src/%.c,redirect retry) $(patsubst %,chapters/16-etcd/transport/%.c,base64 grpc_client grpc_wire) \
+                 $(patsubst %,chapters/17-operations/security/%.c,tls_context tls_session) \
                  $(patsubst %,build/gen/16-etcd/%.pb-c.c,etcd_mvcc etcd_rpc)
 LIBCAIRN_OBJ  := $(LIBCAIRN_SRC:%.c=$(B)/pic/%.o)
 
 $(B)/$(LIBCAIRN): $(LIBCAIRN_OBJ)
 	$(call say,LINK  $@)
-	$(Q)$(CC) $(OPTIMIZE) $(LDFLAGS) -shared $(LIBCAIRN_NAME) -o $@ $^ $$(pkg-config --libs libnghttp2 libprotobuf-c libxxhash)
+	$(Q)$(CC) $(OPTIMIZE) $(LDFLAGS) -shared $(LIBCAIRN_NAME) -o $@ $^ $$(pkg-config --libs libcrypto libnghttp2 libprotobuf-c libssl libxxhash) -pthread
 $(B)/pic/%.o: %.c $(B)/obj/final/.flags | $(call upto,GEN_H,$(TOP))
 	$(call say,CC    $<)
 	$(Q)mkdir -p $(@D) && $(COMPILE.final) -w -fPIC -fvisibility=hidden -MMD -MP -c -o $@ $<
@@ -319,6 +320,7 @@ include $(wildcard $(LIBCAIRN_OBJ:.o=.d))
 # needs a real machine is left out; final/live/browser/ has what takes its place.
 LIVE_ABSENT := lib/env_uv% lib/co_switch.c lib/co_stack.c %/engine_rocksdb.c %/engine_rocksdb_room.c %/engine_rocksdb_guard.c %/group_process.c \
                %/sql_regex.c %/sql_regex_translate.c %/sql_functions_digest.c chapters/16-etcd/% gen/16-etcd/%
+LIVE_ABSENT += chapters/17-operations/security/% %/etcd_auth.pb-c.c
 LIVE_FINAL  := $(wildcard final/server/cairn_node*.c) final/server/cli_key.c $(patsubst %,final/cli/%.c,cli_answer cli_table sql_client)
 LIVE_SRC    := $(filter-out $(LIVE_ABSENT),$(patsubst $(B)/obj/%.o,%.c,$(filter-out $(FINAL_OBJ),$(PRODUCT)))) \
                $(LIVE_FINAL) $(call sources,final/live,*.c)

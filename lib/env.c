@@ -16,6 +16,11 @@ void env_core_init(struct env_core *core) {
 }
 
 void env_core_deinit(struct env_core *core) {
+    while (core->cleanups.oldest != NULL) {
+        struct env_cleanup *cleanup =
+            CONTAINER_OF(core->cleanups.oldest, struct env_cleanup, place);
+        cleanup->run(cleanup);
+    }
     for (size_t i = 1; i <= core->heap_len; i++) {
         core->heap[i]->heap_index = 0;
     }

@@ -14,6 +14,12 @@
 
 /* ---- the core: timers, tasks, hooks --------------------------------------------------------- */
 
+/* Frees an object that outlives its owner, if the env ends first. `run` must leave the place. */
+struct env_cleanup {
+    void (*run)(struct env_cleanup *cleanup);
+    struct place place;
+};
+
 struct env_core {
     struct env_timer **heap; /* heap[1] is the earliest; heap[0] is not used */
     size_t heap_len;         /* timers in it */
@@ -29,6 +35,9 @@ struct env_core {
     struct places readers; /* streams with unread input, in the order of their last progress */
     size_t unread_bytes;   /* of all of them */
     size_t unread_limit_bytes;
+
+    struct places cleanups;
+    struct env_dialer *dialer; /* env_security.h */
 };
 
 void env_core_init(struct env_core *core);
@@ -178,6 +187,10 @@ struct stream {
     bool filled_up;   /* input once filled its buffer: a bulk stream */
 
     char peer[64];
+
+    /* A stream that wraps another counts the pending output of both. NULL without a wrapper. */
+    struct stream *upper, *lower;
+    const struct stream_security *security; /* env_security.h */
 };
 
 /* No more callbacks, and what arrives is dropped. */

@@ -214,6 +214,7 @@ void stream_received(struct stream *stream, size_t len) {
 }
 
 void stream_sent(struct stream *stream) {
+    if (stream->upper != NULL) stream_sent(stream->upper);
     if (stream->output.len == 0 && stream->output.capacity > KEPT_CAPACITY) {
         buf_deinit(&stream->output);
     }
@@ -286,7 +287,8 @@ void stream_write(struct stream *stream, struct slice data) {
 }
 
 size_t stream_pending(const struct stream *stream) {
-    return stream->output.len + stream->in_flight;
+    size_t below = stream->lower != NULL ? stream_pending(stream->lower) : 0;
+    return stream->output.len + stream->in_flight + below;
 }
 
 bool stream_writable(const struct stream *stream) {

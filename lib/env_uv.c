@@ -144,6 +144,19 @@ void env_uv_on_terminate(struct env *env, void (*callback)(void *arg), void *arg
     }
 }
 
+static void on_hangup(uv_signal_t *signal, int number) {
+    (void)number;
+    struct uv_machine *machine = signal->data;
+    machine->on_reload(machine->reload_arg);
+}
+
+void env_uv_on_reload(struct env *env, void (*callback)(void *arg), void *arg) {
+    struct uv_machine *machine = machine_of(env);
+    machine->on_reload = callback;
+    machine->reload_arg = arg;
+    uv_signal_start(&machine->signals[2], on_hangup, SIGHUP);
+}
+
 /* ---- life ----------------------------------------------------------------------------------- */
 
 static const struct env_ops machine_ops = {

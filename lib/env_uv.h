@@ -15,6 +15,8 @@ void env_uv_free(struct env *env);
 void env_uv_settle(struct env *env);
 /* Calls back on the loop when the process gets SIGINT or SIGTERM. */
 void env_uv_on_terminate(struct env *env, void (*callback)(void *arg), void *arg);
+/* Likewise for SIGHUP. */
+void env_uv_on_reload(struct env *env, void (*callback)(void *arg), void *arg);
 /* Memory that this process may use: the machine's, or less where a container or a service has a
  * limit. */
 uint64_t env_uv_memory_bytes(void);

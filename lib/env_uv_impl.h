@@ -34,7 +34,9 @@ struct uv_machine {
     uint64_t armed_ms;     /* what wake_timer is set to; UINT64_MAX: nothing */
     bool stopped;
 
-    uv_signal_t signals[2];
+    uv_signal_t signals[3]; /* SIGINT, SIGTERM, SIGHUP */
+    void (*on_reload)(void *arg);
+    void *reload_arg;
     void (*on_terminate)(void *arg);
     void *terminate_arg;
 

@@ -9,6 +9,7 @@
 #include "address.h"
 #include "cairn_node.h"
 #include "cli_commands.h"
+#include "cli_security.h"
 #include "mem.h"
 #include "rest_request.h"
 
@@ -32,6 +33,9 @@ static const struct option flags[] = {
     {"host", required_argument, NULL, 'h'},
     {"nodes", required_argument, NULL, 'n'},
     {"dir", required_argument, NULL, 'd'},
+    {"secure", no_argument, NULL, 'X'},
+    {"certs", required_argument, NULL, 'C'},
+    {"user", required_argument, NULL, 'U'},
     {"command", required_argument, NULL, 'c'},
     {"wait", required_argument, NULL, 'w'},
     {"force", no_argument, NULL, 'f'},
@@ -99,6 +103,16 @@ static int parse_flags(int argc, char **argv, struct cli_options *options) {
             break;
         case 'd':
             options->dir = optarg;
+            break;
+        case 'X':
+            options->secure = true;
+            break;
+        case 'C':
+            if (*optarg == '\0') return usage_error("%s", "--certs needs a directory");
+            options->certs = optarg;
+            break;
+        case 'U':
+            options->user = optarg;
             break;
         case PASSED_ON:
             pass_on(&flags[index], optarg, options);
@@ -169,5 +183,7 @@ int main(int argc, char **argv) {
         options.arguments[i] = arguments[i];
     }
     cli_recall_cluster(&options);
-    return command->run(&options);
+    status = cli_security_open(command, &options) ? command->run(&options) : 2;
+    cli_security_close();
+    return status;
 }

@@ -25,11 +25,15 @@ void cli_set_node_flag(struct cli_node_flags *flags, const char *flag);
 
 /* What the flags said; commands use what concerns them. */
 struct cli_options {
-    const char *host;     /* --host, 127.0.0.1 */
-    uint16_t port;        /* --port; what the directory remembers; 9001 */
-    unsigned nodes;       /* --nodes; what the directory remembers; 3 */
-    unsigned known_nodes; /* `nodes` if they are known to form one cluster, else 1 */
-    const char *dir;      /* --dir, data */
+    const char *host;           /* --host, 127.0.0.1 */
+    uint16_t port;              /* --port; what the directory remembers; 9001 */
+    unsigned nodes;             /* --nodes; what the directory remembers; 3 */
+    unsigned known_nodes;       /* `nodes` if they are known to form one cluster, else 1 */
+    const char *dir;            /* --dir, data */
+    bool targets_local_cluster; /* host and port are those of a node in `dir` */
+    bool secure;                /* --secure */
+    const char *certs;          /* --certs, or as cli_security_open finds it; NULL: plaintext */
+    const char *user;           /* --user, NULL */
     struct cli_node_flags node_flags;
     const char *sql;          /* -c, NULL: a prompt */
     unsigned wait_s;          /* --wait, 60 */
@@ -57,6 +61,10 @@ void cli_pause_until(struct env *env, uint64_t duration_ns, const bool *done);
 void cli_recall_cluster(struct cli_options *options);
 
 /* Each returns the exit status of the process: 0, or 1 after a line on stderr that says why. */
+int cli_cert_ca(const struct cli_options *options);
+int cli_cert_node(const struct cli_options *options);
+int cli_cert_client(const struct cli_options *options);
+int cli_cert_list(const struct cli_options *options);
 int cli_cluster_start(const struct cli_options *options);
 int cli_cluster_add(const struct cli_options *options);
 int cli_cluster_restart(const struct cli_options *options);

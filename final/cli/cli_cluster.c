@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "cli_process.h"
+#include "cli_security.h"
 #include "env_uv.h"
 
 enum { FIRST_PORT = 9001, NODES = 3 };
@@ -64,6 +65,9 @@ void cli_recall_cluster(struct cli_options *options) {
     options->known_nodes = options->nodes > 0 ? options->nodes : is_local ? shape.nodes : 1;
     if (options->nodes == 0) options->nodes = shape.nodes;
     if (options->port == 0) options->port = (uint16_t)shape.port;
+    options->targets_local_cluster =
+        found && options->port >= shape.port && options->port < shape.port + shape.nodes &&
+        (strcmp(options->host, "127.0.0.1") == 0 || strcmp(options->host, "localhost") == 0);
 }
 
 /* False, after a line on stderr: the flags speak of another cluster than the directory. */
@@ -158,6 +162,7 @@ static bool start_all(const struct cli_options *options, struct env *env) {
         }
     }
     if (!cli_await_serving(options, env, 1, options->nodes, started)) return false;
+    if (options->certs != NULL) cli_cert_print_psql(options);
     shape.founded = true;
     return remember(options, &shape);
 }

@@ -8,7 +8,16 @@
 #define WAIT_FLAG "  --wait=S      timeout in seconds, 1 to 3600 (default: 60)\n"
 #define CONNECT_FLAGS                                                                              \
     "  --host=H      host of any node (default: 127.0.0.1)\n"                                      \
-    "  --port=P      its port (default: the first port of the cluster in DIR, or 9001)\n" DIR_FLAG
+    "  --port=P      its port (default: the first port of the cluster in DIR, or 9001)\n" DIR_FLAG \
+    "  --certs=C     use TLS with these certificates (default: DIR/certs, or $CAIRN_CERTS)\n"      \
+    "  --user=NAME   log in with this user's certificate, or else $CAIRN_PASSWORD\n"
+#define CERTS_FLAG                                                                                 \
+    "  --certs=DIR   certificate directory (default: $CAIRN_CERTS, data/certs, or certs)\n"
+#define ISSUE_FLAGS                                                                                \
+    CERTS_FLAG                                                                                     \
+    "  --output=DIR  write the files there instead, with a copy of ca.crt\n"                       \
+    "  --ttl=TIME    validity, such as 90d (default: 730d)\n"                                      \
+    "  --force       replace an existing certificate and key\n"
 #define KV_FLAGS                                                                                   \
     CONNECT_FLAGS "  --nodes=N     fail over among N ports from P on (default: all in DIR, or 1 "  \
                   "with --port)\n"
@@ -22,6 +31,8 @@ const struct cli_command cli_commands[] = {
     {"cluster", "start", "", cli_cluster_start, "Start a cluster on this machine",
      "Creates the cluster if DIR has none; otherwise starts the nodes that are not running.\n",
      "  --nodes=N     number of nodes, 1 to 15 (default: 3)\n"
+     "  --secure      require TLS and authentication from now on; creates DIR/certs\n"
+     "  --certs=C     the same, with existing certificates\n"
      "  --port=P      port of node 1; node k listens on P+k-1 (default: 9001)\n" DIR_FLAG WAIT_FLAG
          SERVER_FLAGS},
     {"cluster", "add", "", cli_cluster_add, "Add a node to the local cluster",
@@ -47,6 +58,20 @@ const struct cli_command cli_commands[] = {
      "Every node must be up and run this release. Afterwards no older release can join the\n"
      "cluster or open its data. If the command is interrupted, run it again.\n",
      CONNECT_FLAGS WAIT_FLAG},
+
+    {"cert", "ca", "", cli_cert_ca, "Create a certificate authority",
+     "Writes ca.crt and ca.key. Whoever has ca.key controls the cluster; nodes do not need it.\n",
+     CERTS_FLAG "  --ttl=TIME    validity (default: 3650d)\n"},
+    {"cert", "node", "[HOST...]", cli_cert_node, "Create a node certificate",
+     "Writes node.crt and node.key. List every name and address at which the node is reached.\n"
+     "localhost, 127.0.0.1 and ::1 are always included.\n",
+     ISSUE_FLAGS},
+    {"cert", "client", "USER", cli_cert_client, "Create a client certificate",
+     "Writes client.USER.crt and client.USER.key. USER is cairn for the administrator, pg_monitor\n"
+     "for Prometheus, or a role that can log in.\n",
+     ISSUE_FLAGS},
+    {"cert", "list", "", cli_cert_list, "List certificates with their expiry dates", "",
+     CERTS_FLAG},
 
     {"sql", NULL, "", cli_sql, "Open a SQL prompt or run a script",
      "Reads a script from standard input if that is not a terminal.\n"

@@ -9,6 +9,7 @@
 
 #include "cairn.h"
 #include "cli.h"
+#include "cli_security.h"
 #include "etcd_api.h"
 #include "mem.h"
 #include "rest_request.h"
@@ -118,7 +119,9 @@ static struct cairn *open_client(const struct cli_options *options) {
         cairn_open((const char *)list.data, &(struct cairn_options){.timeout_ms = TIMEOUT_MS});
     buf_deinit(&list);
     if (client == NULL) (void)fail(2, "--host and --port do not form an address");
-    return client;
+    if (client == NULL || cli_security_apply(client)) return client;
+    cairn_close(client);
+    return NULL;
 }
 
 /* ---- one command from the command line ------------------------------------------------------ */

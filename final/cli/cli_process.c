@@ -13,6 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "mem.h"
 #include "sql_client.h"
 
 enum { STOP_POLLS = 100, TAIL_LINES = 5, LINE_BYTES = 512 };
@@ -106,10 +107,11 @@ static void exec_node(const struct cli_options *options, unsigned node, unsigned
     snprintf(port, sizeof port, "--port=%u", options->port + node - 1);
     snprintf(data, sizeof data, "--data=%.400s/n%u", options->dir, node);
     list_addresses(options, founders, &others);
-    char *argv[6 + CLI_NODE_FLAGS_MAX] = {program, id, port, data, (char *)others.data};
+    char *argv[7 + CLI_NODE_FLAGS_MAX] = {program, id, port, data, (char *)others.data};
     struct cli_node_flags flags = options->node_flags;
     for (size_t i = 0; i < flags.count; i++)
         argv[5 + i] = flags.items[i];
+    if (options->certs != NULL) argv[5 + flags.count] = mem_printf("--certs=%s", options->certs);
     int output = open(log, O_WRONLY | O_CREAT | O_APPEND, 0644);
     int input = open("/dev/null", O_RDONLY);
     if (output < 0 || input < 0) _exit(1);

@@ -269,7 +269,9 @@ static const char *prompt_text(const struct prompt *prompt, bool more) {
 static void remember(const struct prompt *prompt, struct buf *text) {
     if (!prompt->terminal) return;
     buf_append_byte(text, 0);
-    add_history((const char *)text->data);
+    /* The history is saved in a file. */
+    if (strcasestr((const char *)text->data, "password") == NULL)
+        add_history((const char *)text->data);
     text->len--;
 }
 

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "env_security.h"
 #include "mem.h"
 #include "pg_frontend.h"
 #include "scan.h"
@@ -21,6 +22,7 @@ struct sql_client {
     volatile int *cancel_flag;
     struct stream *cancel_stream;
     uint32_t backend_pid, backend_key;
+    void *login_state;
 
     char transaction_status;
     bool waiting; /* the loop runs for an answer */
@@ -30,6 +32,10 @@ struct sql_client {
     const struct sql_client_handler *handler;
     void *handler_arg;
 };
+
+static const struct sql_client_login *process_login;
+
+void sql_client_set_login(const struct sql_client_login *login) { process_login = login; }
 
 /* ---- COPY FROM STDIN ------------------------------------------------------------------------- */
 
@@ -155,8 +161,6 @@ static void on_answer(struct sql_client *client, const struct pg_answer *answer)
 }
 
 static void give_up(struct sql_client *client) {
-    error_set(&client->broken, STATUS_INVALID, "%s:%u does not speak PostgreSQL's protocol",
-              client->host, client->port);
     stream_abort(client->stream);
     client->stream = NULL;
     if (client->waiting) env_stop(client->env);
@@ -171,6 +175,12 @@ static void on_input(void *arg, struct stream *stream) {
     enum status status;
     while ((status = pg_answer_decode(slice_from(input, used), MESSAGE_LIMIT, &answer, &size,
                                       NULL)) == STATUS_OK) {
+        if (answer.type == 'R' && process_login != NULL &&
+            process_login->respond(&client->login_state, stream, process_login->password,
+                                   answer.body, &client->broken) != STATUS_OK) {
+            give_up(client);
+            return;
+        }
         on_answer(client, &answer);
         used += size;
     }
@@ -178,15 +188,19 @@ static void on_input(void *arg, struct stream *stream) {
     if (status == STATUS_WOULD_BLOCK) {
         stream_set_read_limit(stream, size + STREAM_READ_LIMIT_DEFAULT);
     } else {
+        error_set(&client->broken, STATUS_INVALID, "%s:%u does not speak PostgreSQL's protocol",
+                  client->host, client->port);
         give_up(client);
     }
 }
 
 static void on_close(void *arg, struct stream *stream, enum status reason) {
     struct sql_client *client = arg;
-    (void)stream;
     client->stream = NULL;
-    if (!client->failed) {
+    if (stream_tls_failure(stream) != NULL) {
+        error_set(&client->broken, reason, "TLS with %s:%u failed: %s", client->host, client->port,
+                  stream_tls_failure(stream));
+    } else if (!client->failed) {
         error_set(&client->broken, reason, "%s:%u: %s", client->host, client->port,
                   reason == STATUS_CLOSED        ? "the server closed the connection"
                   : reason == STATUS_UNAVAILABLE ? "no node answers there"
@@ -216,7 +230,7 @@ static void cancel_query(struct sql_client *client) {
     struct buf packet = BUF_INIT;
     pg_send_cancel(&packet, client->backend_pid, client->backend_key);
     client->cancel_stream =
-        env_dial(client->env, client->host, client->port, NS_PER_S, &handler, client);
+        env_dial_node(client->env, client->host, client->port, NS_PER_S, &handler, client);
     stream_write(client->cancel_stream, buf_slice(&packet));
     buf_deinit(&packet);
 }
@@ -273,8 +287,9 @@ struct sql_client *sql_client_dial(struct env *env, const char *host, uint16_t p
     snprintf(client->host, sizeof client->host, "%s", host);
     env_timer_init(&client->timeout, on_timeout, client);
     env_timer_init(&client->poll, on_poll, client);
-    client->stream = env_dial(env, host, port, timeout_ns, &handler, client);
+    client->stream = env_dial_node(env, host, port, timeout_ns, &handler, client);
     struct buf packet = BUF_INIT;
+    if (process_login != NULL && process_login->user != NULL) user = process_login->user;
     pg_send_startup(&packet, user, database, settings);
     stream_write(client->stream, buf_slice(&packet));
     buf_deinit(&packet);
@@ -306,6 +321,7 @@ void sql_client_close(struct sql_client *client) {
     if (client->cancel_stream != NULL) stream_abort(client->cancel_stream);
     env_timer_stop(&client->timeout);
     env_timer_stop(&client->poll);
+    if (client->login_state != NULL) process_login->end(client->login_state);
     mem_free(client);
 }
 

@@ -32,6 +32,19 @@ struct sql_client_handler {
     enum status (*copy_in)(void *arg, bool binary, struct buf *data, struct error *error);
 };
 
+/* How all clients of this process log in. */
+struct sql_client_login {
+    const char *user;     /* replaces the one that a caller passes; NULL: it does not */
+    const char *password; /* may be NULL */
+    /* Handles an Authentication message. *state starts as NULL; `end` frees it if it is set. */
+    enum status (*respond)(void **state, struct stream *stream, const char *password,
+                           struct slice request, struct error *error);
+    void (*end)(void *state);
+};
+
+/* Borrowed. Without it, clients do not authenticate. */
+void sql_client_set_login(const struct sql_client_login *login);
+
 /* UNAVAILABLE: nobody answers there; the message says who was asked. */
 enum status sql_client_connect(struct env *env, const char *host, uint16_t port, const char *user,
                                const char *database, uint64_t timeout_ns, struct sql_client **out,

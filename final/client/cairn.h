@@ -33,7 +33,7 @@ enum cairn_status {
     CAIRN_UNKNOWN_OUTCOME, /* the write may have taken effect, or may yet do so */
     CAIRN_INVALID,         /* an argument is malformed or too large */
     CAIRN_UNAVAILABLE,     /* no node served the call in time; nothing was written */
-    CAIRN_REFUSED          /* for another reason, such as the quota; nothing was written */
+    CAIRN_REFUSED          /* for another reason, such as a quota or login; nothing was written */
 };
 
 /* Any bytes. Those that the library returns are followed by a NUL, which `len` does not count. */
@@ -63,6 +63,13 @@ struct cairn_options {
 /* `endpoints` lists up to 64 nodes of one cluster: "db1:9001,db2:9001,[::1]:9001". `options` may
  * be NULL. Connects on first use. Returns NULL if the list is malformed. */
 struct cairn *cairn_open(const char *endpoints, const struct cairn_options *options);
+/* For a secure cluster; call these before the first request. Each node must present a certificate
+ * for its host, signed by a CA in ca_file. The other two files identify the client, and are both
+ * NULL if it uses a password. All are PEM, and are read at once. CAIRN_INVALID if that fails. */
+enum cairn_status cairn_use_tls(struct cairn *client, const char *ca_file,
+                                const char *certificate_file, const char *key_file);
+/* The strings are copied. CAIRN_INVALID without cairn_use_tls, or if the name contains a colon. */
+enum cairn_status cairn_use_password(struct cairn *client, const char *user, const char *password);
 /* Close its watches first. NULL is fine. */
 void cairn_close(struct cairn *client);
 /* Describes the last failure of the client or of one of its watches. Valid until the next call. */

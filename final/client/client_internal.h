@@ -6,6 +6,7 @@
 #include "etcd_api.h"
 #include "grpc_client.h"
 #include "rpc.h"
+#include "tls.h"
 
 enum { CLIENT_MAX_ENDPOINTS = 64 };
 
@@ -20,9 +21,17 @@ struct client_socket {
     int fd;
     struct buf unsent;
     uint64_t heard_ns;
+    struct tls_session *tls; /* NULL: plaintext */
+    struct stream_security security;
+};
+
+struct client_credentials {
+    struct tls_context *tls;  /* NULL: plaintext */
+    struct buf authorization; /* NUL-terminated; no data without a password */
 };
 
 struct client_endpoint {
+    const struct client_credentials *credentials;
     char address[RPC_ADDRESS_MAX], host[RPC_ADDRESS_MAX];
     uint16_t port;
     struct client_socket socket;
@@ -39,6 +48,7 @@ struct client_cache {
 struct cairn {
     struct client_endpoint endpoints[CLIENT_MAX_ENDPOINTS];
     size_t endpoint_count, next_endpoint;
+    struct client_credentials credentials;
     uint64_t timeout_ns;
     struct prng prng;
     struct client_cache cache;

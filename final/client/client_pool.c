@@ -1,6 +1,7 @@
 /* client_pool.c - chooses a node for each attempt, and decides whether a failed call is retried. */
 #include <stdio.h>
 
+#include "base64.h"
 #include "client_internal.h"
 #include "mem.h"
 #include "message.h"
@@ -12,6 +13,7 @@ enum { TIMEOUT_DEFAULT_MS = 10000, CACHE_DEFAULT_BYTES = 16 * 1024 * 1024 };
 static bool add_endpoint(struct cairn *client, const char *text, size_t len) {
     if (client->endpoint_count == CLIENT_MAX_ENDPOINTS || len >= RPC_ADDRESS_MAX) return false;
     struct client_endpoint *endpoint = &client->endpoints[client->endpoint_count++];
+    endpoint->credentials = &client->credentials;
     memcpy(endpoint->address, text, len);
     return strpbrk(endpoint->address, "/ ") == NULL &&
            address_split(endpoint->address, endpoint->host, &endpoint->port);
@@ -35,10 +37,44 @@ struct cairn *cairn_open(const char *endpoints, const struct cairn_options *opti
     return NULL;
 }
 
+enum cairn_status cairn_use_tls(struct cairn *client, const char *ca_file,
+                                const char *certificate_file, const char *key_file) {
+    struct tls_files files = {ca_file, certificate_file, key_file};
+    struct tls_context *context;
+    struct error error;
+    if (ca_file == NULL || (certificate_file == NULL) != (key_file == NULL))
+        return client_fail(client, CAIRN_INVALID,
+                           "TLS needs a CA, and a certificate needs its key");
+    if (tls_context_load(&files, &context, &error) != STATUS_OK)
+        return client_fail(client, CAIRN_INVALID, error.message);
+    for (size_t i = 0; i < client->endpoint_count; i++)
+        client_socket_close(&client->endpoints[i].socket);
+    tls_context_free(client->credentials.tls);
+    client->credentials.tls = context;
+    return CAIRN_OK;
+}
+
+enum cairn_status cairn_use_password(struct cairn *client, const char *user, const char *password) {
+    if (client->credentials.tls == NULL)
+        return client_fail(client, CAIRN_INVALID, "a password is sent only over TLS");
+    if (user == NULL || password == NULL || strchr(user, ':') != NULL)
+        return client_fail(client, CAIRN_INVALID,
+                           "expected a user name without a colon, and a password");
+    struct buf *header = &client->credentials.authorization;
+    char *pair = mem_printf("%s:%s", user, password);
+    buf_clear(header);
+    buf_append_string(header, "Basic ");
+    base64_encode(slice_of_string(pair), header);
+    mem_free(pair);
+    return CAIRN_OK;
+}
+
 void cairn_close(struct cairn *client) {
     if (client == NULL) return;
     for (size_t i = 0; i < client->endpoint_count; i++)
         client_socket_close(&client->endpoints[i].socket);
+    tls_context_free(client->credentials.tls);
+    buf_deinit(&client->credentials.authorization);
     client_cache_clear(&client->cache);
     arena_deinit(&client->result);
     mem_free(client);
@@ -117,10 +153,14 @@ attempt_once(struct cairn *client, const struct client_operation *operation, uin
 enum cairn_status client_retry(struct cairn *client, const struct client_operation *operation) {
     uint64_t deadline_ns = client_now_ns() + client->timeout_ns;
     for (unsigned round = 0; client_now_ns() < deadline_ns; round++) {
+        size_t tls_failures = 0;
         for (size_t i = 0; i < client->endpoint_count && client_now_ns() < deadline_ns; i++) {
             enum cairn_status status = attempt_once(client, operation, deadline_ns);
             if (status != CAIRN_UNAVAILABLE) return status;
+            tls_failures += client->last_code == GRPC_UNAUTHENTICATED;
         }
+        /* One node may have a bad certificate. If all attempts fail so, waiting will not help. */
+        if (tls_failures == client->endpoint_count) return CAIRN_REFUSED;
         uint64_t pause_ns = backoff_pause_ns(&client->prng, 20 * NS_PER_MS, NS_PER_S, round);
         client_sleep_until(client_deadline_ns(pause_ns, deadline_ns));
     }

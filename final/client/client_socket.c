@@ -47,15 +47,42 @@ void client_socket_close(struct client_socket *link) {
     close(link->fd);
     grpc_client_free(link->grpc);
     buf_deinit(&link->unsent);
+    tls_session_free(link->tls);
+    link->tls = NULL;
     link->grpc = NULL;
+}
+
+static void queue_bytes(void *unsent, struct slice bytes) { buf_append_slice(unsent, bytes); }
+
+static void fill_output(struct client_socket *link) {
+    if (link->tls != NULL && !tls_session_established(link->tls)) return;
+    struct buf plaintext = BUF_INIT, *out = link->tls != NULL ? &plaintext : &link->unsent;
+    struct slice bytes;
+    while (link->unsent.len + plaintext.len < CHUNK_BYTES &&
+           (bytes = grpc_client_output(link->grpc)).len > 0)
+        buf_append_slice(out, bytes);
+    if (link->tls != NULL && tls_session_write(link->tls, buf_slice(&plaintext)) != STATUS_OK)
+        shutdown(link->fd, SHUT_RDWR);
+    buf_deinit(&plaintext);
+}
+
+/* False if the connection is over. */
+static bool process_input(struct client_socket *link, struct slice input) {
+    if (link->tls == NULL) return grpc_client_receive(link->grpc, input);
+    uint8_t plaintext[TLS_RECORD_BYTES];
+    for (;;) {
+        size_t len;
+        enum status status =
+            tls_session_read(link->tls, &input, plaintext, sizeof(plaintext), &len);
+        if (status != STATUS_OK) return status == STATUS_WOULD_BLOCK;
+        if (!grpc_client_receive(link->grpc, slice_of(plaintext, len))) return false;
+    }
 }
 
 /* An error is left for receive_input to find, after whatever the server has still sent. */
 static void send_output(struct client_socket *link) {
     for (;;) {
-        struct slice bytes;
-        while (link->unsent.len < CHUNK_BYTES && (bytes = grpc_client_output(link->grpc)).len > 0)
-            buf_append_slice(&link->unsent, bytes);
+        fill_output(link);
         if (link->unsent.len == 0) return;
         ssize_t len = send(link->fd, link->unsent.data, link->unsent.len, MSG_NOSIGNAL);
         if (len < 0) return;
@@ -69,8 +96,7 @@ static bool receive_input(struct client_socket *link) {
     ssize_t len = recv(link->fd, bytes, sizeof(bytes), 0);
     if (len < 0 && (errno == EAGAIN || errno == EINTR)) return false;
     link->heard_ns = client_now_ns();
-    if (len <= 0 || !grpc_client_receive(link->grpc, slice_of(bytes, (size_t)len)))
-        client_socket_close(link);
+    if (len <= 0 || !process_input(link, slice_of(bytes, (size_t)len))) client_socket_close(link);
     return link->grpc != NULL;
 }
 
@@ -107,6 +133,16 @@ static int connect_address(const struct addrinfo *address, uint64_t deadline_ns,
     return problem;
 }
 
+static void start_tls(struct client_socket *link, const struct client_endpoint *endpoint) {
+    struct tls_session_options options = {.host = endpoint->host,
+                                          .now_s = time(NULL),
+                                          .security = &link->security,
+                                          .send = queue_bytes,
+                                          .arg = &link->unsent};
+    link->tls = tls_session_new(endpoint->credentials->tls, &options);
+    if (!process_input(link, SLICE_EMPTY)) shutdown(link->fd, SHUT_RDWR);
+}
+
 /* Returns NULL or the reason for the failure. */
 static const char *connect_endpoint(struct client_socket *link,
                                     const struct client_endpoint *endpoint, uint64_t deadline_ns) {
@@ -120,8 +156,12 @@ static const char *connect_endpoint(struct client_socket *link,
     freeaddrinfo(addresses);
     if (problem != 0) return strerror(problem);
     link->grpc = grpc_client_new(endpoint->address, NULL, NULL);
+    bool uses_tls = endpoint->credentials->tls != NULL;
+    if (uses_tls) start_tls(link, endpoint);
     client_socket_probe(link, deadline_ns);
-    return link->grpc != NULL ? NULL : "no answer to the gRPC handshake";
+    if (link->grpc != NULL) return NULL;
+    if (link->security.failure[0] != '\0') return link->security.failure;
+    return uses_tls ? "no answer to the TLS handshake" : "no answer to the gRPC handshake";
 }
 
 /* A write that is sent to a dead node has an unknown outcome, so look for signs of that first. */
@@ -134,10 +174,14 @@ struct grpc_client_call *client_socket_start(struct client_socket *link,
     while (link->grpc != NULL && receive_input(link) && client_now_ns() < deadline_ns) {
     }
     const char *problem = link->grpc == NULL ? connect_endpoint(link, endpoint, deadline_ns) : NULL;
-    struct grpc_client_call *call = problem == NULL ? grpc_client_start(link->grpc, options) : NULL;
+    struct grpc_call_options authorized = *options;
+    authorized.authorization = (const char *)endpoint->credentials->authorization.data;
+    struct grpc_client_call *call =
+        problem == NULL ? grpc_client_start(link->grpc, &authorized) : NULL;
     if (call != NULL) return call;
     client_socket_close(link);
     *failure = (struct grpc_result){.code = GRPC_UNAVAILABLE, .unprocessed = true};
+    if (problem == link->security.failure) failure->code = GRPC_UNAUTHENTICATED;
     (void)snprintf(failure->text, sizeof(failure->text), "%s",
                    problem != NULL ? problem : "the connection takes no more calls");
     return NULL;

@@ -346,7 +346,9 @@ static void open_sql(struct cairn_node *node) {
                                      .coroutines = node->coroutines,
                                      .catalog_progress = catalog_progress,
                                      .catalog_progress_arg = node};
+    security_configure_roles(node->security, &sql);
     node->sql = sql_server_new(&sql);
+    security_attach(node->security, node->sql, log_store_node(node->log)->cluster_id);
     sql_server_spill(node->sql)->file_limit = node->limits.spill_files;
     node->index_checks = sql_check_service_new(node->sql, node->rpc_server);
     pg_server_attach(node->pg, node->sql);
@@ -409,6 +411,7 @@ static void open_pages(struct cairn_node *node) {
     struct http_server_options http = {
         .env = node->env, .metrics = node->metrics, .max_connections = node->limits.http_clients};
     node->http = http_server_new(&http);
+    security_guard_pages(node->security, node->http);
     node->pages =
         (struct node_pages){.metrics = node->metrics, .look = cairn_node_look, .arg = node};
     node_pages_add(node->http, &node->pages);
@@ -425,6 +428,7 @@ static enum status open_network(struct cairn_node *node, struct error *error) {
     port.max_strangers = node->limits.unidentified;
     TRY(port_listen(node->env, &port, &node->port, error));
     cairn_node_set_address(node);
+    TRY(cairn_node_load_certificates(node, error));
     rpc_context_init(&node->rpc, node->env, node->metrics);
     node->rpc.self.feature_level = node->options.max_feature_level;
     node->rpc.max_clients = node->limits.rpc_clients;
@@ -441,6 +445,7 @@ static enum status open_network(struct cairn_node *node, struct error *error) {
                                    .metrics = node->metrics,
                                    .max_connections = node->limits.sql_clients,
                                    .max_strangers = node->limits.sql_startups};
+    security_guard_sql(node->security, &pg);
     node->pg = pg_server_new(&pg);
     struct port_protocol postgres = pg_server_protocol(node->pg);
     port_add(node->port, &postgres);
@@ -606,6 +611,7 @@ static void end_clients(struct cairn_node *node) {
     tell_step(node, __func__);
     if (node->pg != NULL) pg_server_free(node->pg);
     node_etcd_disconnect(node);
+    security_detach(node->security);
 }
 
 static void end_clock(struct cairn_node *node) {
@@ -678,6 +684,7 @@ static void end_transactions(struct cairn_node *node) {
 static void free_node(struct cairn_node *node) {
     tell_step(node, __func__);
     node_etcd_close(node);
+    security_free(node->security);
     co_pool_free(node->coroutines);
     metrics_free(node->metrics);
     for (size_t i = 0; i < ARRAY_LEN(node->strings); i++)

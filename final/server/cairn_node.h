@@ -41,6 +41,7 @@ struct cairn_node_options {
     struct locality locality; /* without a host: that of the address */
     uint64_t (*cpu_ns)(void); /* node_vitals.h; may be NULL */
     const char *data_dir;
+    const char *certs_dir;   /* security.h; NULL: no TLS and no authentication */
     const char *engine;      /* kind; NULL: "rocksdb" */
     size_t cache_bytes;      /* half for the engine's blocks, half for rows; 0: 64 and 32 MiB */
     size_t sql_memory_bytes; /* of all SQL sessions; 0: sql_session.h's default */
@@ -95,6 +96,8 @@ void cairn_node_shutdown(struct cairn_node *node, void (*done)(void *arg), void 
 /* Optional, before cairn_node_shutdown: sends gRPC clients to other nodes, and gives their calls up
  * to a second to finish. */
 void cairn_node_drain_grpc(struct cairn_node *node, void (*done)(void *arg), void *arg);
+/* As security_reload. */
+void cairn_node_reload_certificates(struct cairn_node *node);
 /* Closes connections and files without waiting: what is not synced is as after a crash. No work of
  * the node may be under way on the lanes (env_uv_settle). NULL is fine. */
 void cairn_node_stop(struct cairn_node *node);

@@ -29,6 +29,7 @@
 #include "range_service.h"
 #include "range_splitter.h"
 #include "rollback_guard.h"
+#include "security.h"
 #include "sql_session.h"
 #include "txn.h"
 
@@ -67,6 +68,7 @@ struct cairn_node {
     struct rpc_context rpc;
     struct rpc_server *rpc_server;
     struct port *port;
+    struct security *security; /* NULL: insecure */
     struct http_server *http;
     struct node_pages pages;
     struct dashboard *dashboard;
@@ -118,6 +120,8 @@ enum status cairn_node_copy_options(struct cairn_node *node,
                                     struct error *error) MUST_CHECK;
 /* The address that other nodes are told. The port must be open. */
 void cairn_node_set_address(struct cairn_node *node);
+/* Enters secure mode if there are certificates. Follows cairn_node_set_address. */
+enum status cairn_node_load_certificates(struct cairn_node *node, struct error *error) MUST_CHECK;
 
 /* cairn_node_limits.c. INVALID: the process may open too few files to run a node. */
 enum status cairn_node_set_limits(struct cairn_node *node, struct error *error) MUST_CHECK;

@@ -23,13 +23,15 @@ enum status cairn_node_set_limits(struct cairn_node *node, struct error *error) 
             "the limit of %zu open files is too low: raise it to 4096 or more (ulimit -Hn)", total);
     /* An idle node holds a few dozen, which matters only if there are few in all. */
     size_t sql_share = smaller(total / 2, total / 3 * 2 - DESCRIPTORS_MIN / 2);
-    node->limits =
-        (struct client_limits){.sql_clients = smaller(sql_share, SQL_CLIENTS_DEFAULT),
-                               .sql_startups = smaller(total / 8, SQL_STARTUPS_DEFAULT),
-                               .rpc_clients = smaller(total / 16, RPC_CONNECTIONS_DEFAULT),
-                               .http_clients = smaller(total / 32, HTTP_CLIENTS_DEFAULT),
-                               .etcd_clients = total / 8,
-                               .unidentified = smaller(total / 4, PORT_MAX_STRANGERS_DEFAULT),
-                               .spill_files = (uint32_t)smaller(total / 16, SQL_SPILL_FILES_MAX)};
+    /* Handshakes and logins take several round trips, so a burst of clients needs more room. */
+    size_t burst = node->options.certs_dir != NULL ? 4 : 1;
+    node->limits = (struct client_limits){
+        .sql_clients = smaller(sql_share, SQL_CLIENTS_DEFAULT),
+        .sql_startups = smaller(total / 8, burst * SQL_STARTUPS_DEFAULT),
+        .rpc_clients = smaller(total / 16, RPC_CONNECTIONS_DEFAULT),
+        .http_clients = smaller(total / 32, HTTP_CLIENTS_DEFAULT),
+        .etcd_clients = total / 8,
+        .unidentified = smaller(total / 4, burst * PORT_MAX_STRANGERS_DEFAULT),
+        .spill_files = (uint32_t)smaller(total / 16, SQL_SPILL_FILES_MAX)};
     return STATUS_OK;
 }

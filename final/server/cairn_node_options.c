@@ -59,3 +59,18 @@ void cairn_node_set_address(struct cairn_node *node) {
     snprintf(node->address, sizeof node->address, "%.100s:%u",
              all ? "127.0.0.1" : node->options.host, (unsigned)port_number(node->port));
 }
+
+enum status cairn_node_load_certificates(struct cairn_node *node, struct error *error) {
+    char host[MEMBER_ADDRESS_MAX];
+    uint16_t port;
+    if (node->options.certs_dir == NULL) return STATUS_OK;
+    TRY(address_parse(node->address, host, &port, error));
+    struct security_options options = {.env = node->env,
+                                       .metrics = node->metrics,
+                                       .port = node->port,
+                                       .certs_dir = node->options.certs_dir,
+                                       .host = host};
+    return security_open(&options, &node->security, error);
+}
+
+void cairn_node_reload_certificates(struct cairn_node *node) { security_reload(node->security); }

@@ -1,5 +1,6 @@
 /* cairnd.c - the node as a process: flags, signals, exit status. */
 #include <getopt.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -58,6 +59,8 @@ static void usage(FILE *out) {
             "                        Implies --found without --join, or if --join lists this\n"
             "                        node and all listed nodes are empty and started this way\n"
             "  --host=H              address to listen on (127.0.0.1)\n"
+            "  --certs=DIR           require TLS and authentication, with ca.crt, node.crt and\n"
+            "                        node.key from DIR; SIGHUP reloads them\n"
             "  --insecure            allow any --host; whoever can connect has full access\n"
             "  --advertise=A         HOST:PORT at which other nodes reach this one\n"
             "  --locality=L          failure domains: region=eu,zone=a,host=x, or some of these\n"
@@ -165,6 +168,9 @@ static bool parse_flag(struct flags *flags, int flag, char *value) {
     case 'H':
         flags->node.host = address_canonicalize(value);
         return true;
+    case 'C':
+        flags->node.certs_dir = value;
+        return *value != '\0';
     case 'i':
         flags->insecure = true;
         return true;
@@ -220,12 +226,17 @@ static bool only_this_machine_reaches(const char *host) {
            strcmp(host, "localhost") == 0;
 }
 
-/* There are no passwords and no certificates yet: serving others has to be meant. */
+/* Serving other machines without certificates must be requested explicitly. */
 static void check_host(const struct flags *flags) {
-    if (flags->insecure || only_this_machine_reaches(flags->node.host)) return;
+    bool secure = flags->node.certs_dir != NULL;
+    if (secure && flags->insecure) {
+        fputs("cairnd: a node takes --certs or --insecure, not both\n", stderr);
+        exit(2);
+    }
+    if (secure || flags->insecure || only_this_machine_reaches(flags->node.host)) return;
     fprintf(stderr,
             "cairnd: whoever reaches --host=%s could read and write everything; if that is meant, "
-            "add --insecure\n",
+            "add --insecure; otherwise use --certs=DIR\n",
             flags->node.host);
     exit(2);
 }
@@ -243,6 +254,7 @@ static void parse_flags(int argc, char **argv, struct flags *flags) {
         {"locality", required_argument, NULL, 'L'},
         {"engine", required_argument, NULL, 'e'},
         {"log-level", required_argument, NULL, 'l'},
+        {"certs", required_argument, NULL, 'C'},
         {"insecure", no_argument, NULL, 'i'},
         {"cache", required_argument, NULL, 'c'},
         {"sql-memory", required_argument, NULL, 's'},
@@ -320,6 +332,8 @@ static void on_terminate(void *arg) {
     cairn_node_drain_grpc(process->node, on_drained, process);
 }
 
+static void on_reload(void *node) { cairn_node_reload_certificates(node); }
+
 int main(int argc, char **argv) {
     struct flags flags = {.level = LOG_INFO,
                           .node.implicit_bootstrap = true,
@@ -329,6 +343,7 @@ int main(int argc, char **argv) {
     if (range_size != NULL && !parse_size(range_size, &flags.node.range_size_bytes))
         fprintf(stderr, "cairnd: CAIRN_RANGE_SIZE=%s is ignored\n", range_size);
     parse_flags(argc, argv, &flags);
+    if (flags.node.certs_dir != NULL) signal(SIGHUP, SIG_IGN); /* until the node can reload */
     flags.node.cpu_ns = env_uv_cpu_ns;
 
     uint64_t memory_bytes = env_uv_memory_bytes() / nodes_here(&flags.node);
@@ -347,9 +362,11 @@ int main(int argc, char **argv) {
         flags_deinit(&flags);
         return 1;
     }
-    if (!only_this_machine_reaches(flags.node.host))
+    if (flags.node.certs_dir != NULL)
+        env_uv_on_reload(process.env, on_reload, process.node);
+    else if (!only_this_machine_reaches(flags.node.host))
         log_warn(env_log(process.env), "node",
-                 "serves whoever reaches it: there are no passwords and no encryption yet");
+                 "serves whoever reaches it: there are no passwords and no encryption");
     env_uv_on_terminate(process.env, on_terminate, &process);
     env_run(process.env);
     env_uv_settle(process.env);

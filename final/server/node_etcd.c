@@ -14,9 +14,11 @@ static size_t connection_limit(const struct cairn_node *node, size_t most) {
 }
 
 void node_etcd_listen(struct cairn_node *node) {
+    const struct grpc_service *service =
+        security_guard_service(node->security, cairn_node_etcd(node));
     struct grpc_server_options grpc = {.env = node->env,
                                        .metrics = node->metrics,
-                                       .service = cairn_node_etcd(node),
+                                       .service = service,
                                        .max_connections =
                                            connection_limit(node, GRPC_CONNECTIONS_DEFAULT)};
     node->grpc = grpc_server_new(&grpc);
@@ -25,7 +27,7 @@ void node_etcd_listen(struct cairn_node *node) {
 
     struct rest_server_options rest = {.env = node->env,
                                        .metrics = node->metrics,
-                                       .service = cairn_node_etcd(node),
+                                       .service = service,
                                        .max_connections =
                                            connection_limit(node, REST_CONNECTIONS_DEFAULT),
                                        .fallback = http_server_protocol(node->http)};

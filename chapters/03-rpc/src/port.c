@@ -147,6 +147,8 @@ void port_add(struct port *port, const struct port_protocol *protocol) {
     port->protocols[port->protocol_count++] = *protocol;
 }
 
+void port_accept(struct port *port, struct stream *stream) { on_accept(port, stream); }
+
 uint16_t port_number(const struct port *port) { return listener_port(port->listener); }
 
 size_t port_strangers(const struct port *port) { return port->strangers.count; }

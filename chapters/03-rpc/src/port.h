@@ -55,6 +55,8 @@ void port_free(struct port *port);
 /* Copied. Asked in the order in which they were added. More than PORT_MAX_PROTOCOLS is an assert.
  */
 void port_add(struct port *port, const struct port_protocol *protocol);
+/* Treats the stream like a new connection. For a protocol that carries others, such as TLS. */
+void port_accept(struct port *port, struct stream *stream);
 /* The number that was bound. */
 uint16_t port_number(const struct port *port);
 size_t port_strangers(const struct port *port);

@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <inttypes.h>
 
+#include "env_security.h"
 #include "mem.h"
 #include "rpc.pb-c.h"
 
@@ -162,13 +163,27 @@ static void refuse(struct rpc_link *link, const struct error *reason) {
     refuse_with(link, reason, SLICE_EMPTY);
 }
 
+/* RPC reaches raw keys, so a secure node admits only nodes and the administrator. Only a node may
+ * claim a node ID. */
+static enum status check_certificate(const struct rpc_link *link, bool as_node,
+                                     struct error *error) {
+    const struct stream_security *security = stream_security(link->stream);
+    if (!env_is_secure(link->context->env)) return STATUS_OK;
+    if (security == NULL)
+        return error_set(error, STATUS_UNSUPPORTED, "this node requires TLS: use --certs=DIR");
+    if (security->kind >= (as_node ? PEER_NODE : PEER_ADMINISTRATOR)) return STATUS_OK;
+    return error_set(error, STATUS_UNSUPPORTED, "permission denied: this requires %s certificate",
+                     as_node ? "a node" : "the administrator's");
+}
+
 static void on_refusal(struct rpc_link *link, struct slice payload) {
     const struct rpc_extension *extension = link->context->extension;
     struct error error;
     struct arena arena;
     arena_init(&arena, FRAME_HANDSHAKE_LIMIT);
     const RpcError *message = (RpcError *)rpc_unpack(&rpc_error__descriptor, payload, &arena);
-    if (extension && message && message->detail.len > 0)
+    if (extension && message && message->detail.len > 0 &&
+        check_certificate(link, true, NULL) == STATUS_OK)
         extension->on_refused(extension->arg, rpc_slice(message->detail));
     arena_deinit(&arena);
     rpc_error_unpack(payload, &error);
@@ -238,6 +253,8 @@ static void on_greeting(struct rpc_link *link, const struct frame *frame) {
         refuse(link, &error);
     } else if (!decode_handshake(frame->payload, &link->peer, &extra)) {
         (void)error_set(&error, STATUS_INVALID, "malformed handshake");
+        refuse(link, &error);
+    } else if (check_certificate(link, link->peer.node_id != 0, &error) != STATUS_OK) {
         refuse(link, &error);
     } else if (extension && extension->check(extension->arg, &link->peer, buf_slice(&extra),
                                              &detail, &error) != STATUS_OK) {
@@ -400,7 +417,10 @@ static void on_drain(void *arg, struct stream *stream) {
 static void on_close(void *arg, struct stream *stream, enum status reason) {
     struct rpc_link *link = arg;
     struct error error;
-    if (link->state != LINK_OPENING)
+    if (stream_tls_failure(stream) != NULL)
+        (void)error_set(&error, STATUS_UNSUPPORTED, "TLS with %s failed: %s", stream_peer(stream),
+                        stream_tls_failure(stream));
+    else if (link->state != LINK_OPENING)
         (void)error_set(&error, reason, "connection to %s lost: %s", stream_peer(stream),
                         status_text(reason));
     else if (reason == STATUS_DEADLINE)
@@ -472,6 +492,6 @@ struct rpc_link *rpc_link_dial(struct rpc_context *context, const char *host, ui
                                void *arg) {
     struct rpc_link *link = link_new(context, handler, arg);
     link->dialled = true;
-    link->stream = env_dial(context->env, host, port, timeout_ns, &stream_handler, link);
+    link->stream = env_dial_node(context->env, host, port, timeout_ns, &stream_handler, link);
     return link;
 }

@@ -54,6 +54,7 @@ struct pg_connection {
 
 /* NULL: not attached yet. */
 struct sql_server *pg_server_sql(const struct pg_server *server);
+const struct pg_authenticator *pg_server_authenticator(const struct pg_server *server);
 /* The client has said who it is: takes a place among the clients. False: there is none. */
 bool pg_server_admit(struct pg_connection *connection);
 /* The running statement of the connection that has this key, if there is one. */
@@ -73,6 +74,8 @@ enum status pg_read_startup(struct pg_connection *connection, struct pg_startup 
                             struct sql_error *error) MUST_CHECK;
 enum status pg_read_message(struct pg_connection *connection, struct pg_message *out,
                             struct sql_error *error) MUST_CHECK;
+/* As pg_login_receive. */
+enum status pg_read_password(struct pg_connection *connection, struct slice *body) MUST_CHECK;
 /* Bytes received beyond the message in hand. */
 size_t pg_unread(const struct pg_connection *connection);
 /* A Sync has arrived behind the message in hand. Most drivers send it in one piece with Execute. */
@@ -93,6 +96,8 @@ void pg_count_memory(struct pg_connection *connection);
 
 /* From the first byte to the first ReadyForQuery. False: the connection ends. */
 bool pg_start(struct pg_connection *connection);
+/* pg_authentication.c. The startup message stays valid. False: `error` ends the connection. */
+bool pg_authenticate(struct pg_connection *connection, const char *user, struct sql_error *error);
 
 /* ---- pg_connection.c ------------------------------------------------------------------------ */
 

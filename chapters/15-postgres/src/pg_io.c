@@ -163,6 +163,25 @@ enum status pg_read_startup(struct pg_connection *connection, struct pg_startup 
     }
 }
 
+enum status pg_read_password(struct pg_connection *connection, struct slice *body) {
+    for (;;) {
+        if (!connection->stream || connection->ending) return STATUS_CLOSED;
+        struct slice input = stream_input(connection->stream);
+        struct pg_message message;
+        size_t size_bytes;
+        struct error lower;
+        enum status status =
+            pg_message_decode(input, PG_STARTUP_LIMIT, &message, &size_bytes, &lower);
+        if (status == STATUS_OK && message.type == PG_PASSWORD) {
+            *body = slice_from(take(connection, size_bytes), size_bytes - message.body.len);
+            return STATUS_OK;
+        }
+        if (status == STATUS_OK && message.type == PG_TERMINATE) return STATUS_CLOSED;
+        if (status != STATUS_WOULD_BLOCK) return STATUS_UNSUPPORTED;
+        TRY(await_input(connection, input.len, size_bytes));
+    }
+}
+
 /* For a message that is larger than what a stream holds anyway: it lies there and in a copy. */
 static bool has_room(const struct pg_connection *connection, size_t size_bytes,
                      struct sql_error *error) {

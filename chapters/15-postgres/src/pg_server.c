@@ -12,6 +12,7 @@ struct pg_server {
     struct sql_server *sql;
     size_t max_connections, max_strangers;
     uint64_t startup_timeout_ns;
+    struct pg_authenticator authenticator;
     struct pg_connection *connections;
     size_t connection_count;
     struct places strangers, clients; /* before and after the startup message */
@@ -26,6 +27,7 @@ struct pg_server *pg_server_new(const struct pg_server_options *options) {
     server->env = options->env;
     server->coroutines = options->coroutines;
     server->sql = options->sql;
+    server->authenticator = options->authenticator;
     server->max_connections = options->max_connections ? options->max_connections : 500;
     server->max_strangers = options->max_strangers ? options->max_strangers : 128;
     server->startup_timeout_ns =
@@ -45,6 +47,10 @@ void pg_server_attach(struct pg_server *server, struct sql_server *sql) { server
 
 struct sql_server *pg_server_sql(const struct pg_server *server) {
     return server->sql;
+}
+
+const struct pg_authenticator *pg_server_authenticator(const struct pg_server *server) {
+    return &server->authenticator;
 }
 
 bool pg_server_admit(struct pg_connection *connection) {

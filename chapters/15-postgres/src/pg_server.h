@@ -3,7 +3,8 @@
  * A connection is a coroutine that reads messages, lets its session run them and writes what comes
  * of it. The protocol is that of PostgreSQL 15, ch. 55: simple and extended queries, text and
  * binary values, cancel requests. Encryption is refused ('N'), so clients that prefer it go on in
- * clear text; whoever connects is who they say they are.
+ * clear text; a secure node handles the request before it gets here. Without an authenticator,
+ * every client is trusted.
  *
  * Left out, each with a clear error: COPY, function calls, replication, protocol 2.
  *
@@ -20,6 +21,7 @@
 
 #include "co.h"
 #include "metrics.h"
+#include "pg_authentication.h"
 #include "port.h"
 #include "sql_session.h"
 
@@ -34,6 +36,7 @@ struct pg_server_options {
     size_t max_connections;      /* invariant 6; 0: 500 */
     size_t max_strangers;        /* 0: 128 */
     uint64_t startup_timeout_ns; /* for the first messages; 0: 10 s */
+    struct pg_authenticator authenticator;
 };
 
 struct pg_server *pg_server_new(const struct pg_server_options *options);

@@ -168,9 +168,6 @@ static bool check_startup(struct pg_connection *connection, const struct pg_star
     } else if (!pg_server_sql(connection->server)) {
         (void)sql_error_set(error, SQLSTATE_CANNOT_CONNECT_NOW,
                             "the database system is starting up");
-    } else if (!pg_server_admit(connection)) {
-        (void)sql_error_set(error, SQLSTATE_TOO_MANY_CONNECTIONS,
-                            "sorry, too many clients already");
     } else {
         return true;
     }
@@ -184,6 +181,12 @@ static bool open_session(struct pg_connection *connection, const struct pg_start
     if (!check_startup(connection, startup, &who, error)) return false;
     if (startup->minor > 0 || who.unknown_count > 0)
         pg_put_negotiate_version(&connection->out, who.unknown, who.unknown_count);
+    if (!pg_authenticate(connection, who.user, error)) return false;
+    if (!pg_server_admit(connection)) {
+        (void)sql_error_set(error, SQLSTATE_TOO_MANY_CONNECTIONS,
+                            "sorry, too many clients already");
+        return false;
+    }
     pg_put_authentication_ok(&connection->out);
     connection->session = sql_session_new(pg_server_sql(connection->server), who.user, who.database,
                                           &pg_sink, connection);

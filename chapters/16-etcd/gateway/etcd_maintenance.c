@@ -1,6 +1,7 @@
 /* etcd_maintenance.c - MemberList, Defragment and Snapshot. */
 #include <inttypes.h>
 
+#include "env_security.h"
 #include "etcd_gateway.h"
 #include "etcd_snapshot_format.h"
 #include "mem.h"
@@ -11,21 +12,21 @@ enum { SNAPSHOT_CHUNK_BYTES = 64 * 1024 };
 /* ---- MemberList ----------------------------------------------------------------------------- */
 
 /* IPv6 addresses are stored without brackets. */
-static char *url_of(struct arena *arena, const char *address) {
+static char *url_of(struct arena *arena, const char *scheme, const char *address) {
     const char *port = strrchr(address, ':');
-    if (port == strchr(address, ':')) return arena_printf(arena, "http://%s", address);
-    return arena_printf(arena, "http://[%.*s]%s", (int)(port - address), address, port);
+    if (port == strchr(address, ':')) return arena_printf(arena, "%s://%s", scheme, address);
+    return arena_printf(arena, "%s://[%.*s]%s", scheme, (int)(port - address), address, port);
 }
 
 static void add_member(Etcdserverpb__MemberListResponse *response, struct arena *arena,
-                       uint64_t node_id, const char *address) {
+                       uint64_t node_id, const char *scheme, const char *address) {
     Etcdserverpb__Member *member = etcd_message_new(arena, &etcdserverpb__member__descriptor);
     member->id = node_id;
     member->name = arena_printf(arena, "n%" PRIu64, node_id);
     if (address != NULL) {
         member->clienturls = member->peerurls = ARENA_NEW(arena, char *);
         member->n_clienturls = member->n_peerurls = 1;
-        member->clienturls[0] = url_of(arena, address);
+        member->clienturls[0] = url_of(arena, scheme, address);
     }
     ARENA_GROW(arena, response->members, response->n_members);
     response->members[response->n_members++] = member;
@@ -38,17 +39,18 @@ static void on_member_list(struct grpc_call *call, struct slice message) {
     if (!etcd_call_admit(call)) return;
     const struct etcd_server *server = etcd_server_of(call);
     const struct node_directory *directory = server->sources.directory;
+    const char *scheme = env_is_secure(server->env) ? "https" : "http";
     Etcdserverpb__ResponseHeader header = etcd_header(server, server->revision);
     Etcdserverpb__MemberListResponse response = ETCDSERVERPB__MEMBER_LIST_RESPONSE__INIT;
     struct arena arena;
     arena_init(&arena, 0);
     response.header = &header;
-    if (directory == NULL) add_member(&response, &arena, server->sources.node_id, NULL);
+    if (directory == NULL) add_member(&response, &arena, server->sources.node_id, scheme, NULL);
     for (size_t i = 0; directory != NULL && i < directory->count; i++) {
         const struct node_record *node = &directory->entries[i]->record;
         const struct node_row *row = node_roster_find(server->sources.roster, node->id);
         if (row == NULL || row->standing != NODE_REMOVED)
-            add_member(&response, &arena, node->id, node->address);
+            add_member(&response, &arena, node->id, scheme, node->address);
     }
     grpc_call_send_message(call, &response.base);
     etcd_call_finish_with(call, ETCD_OK);

@@ -78,13 +78,14 @@ struct grpc_call_ops {
     const char *(*metadata)(const struct grpc_call *call, const char *name);
 };
 
-/* The transport sets the first four fields and zeroes the last. */
+/* The transport zeroes `state` and sets the other fields. */
 struct grpc_call {
     const struct grpc_call_ops *ops;
     const struct grpc_service *service;
     const struct grpc_method *method;
     uint64_t deadline_ns; /* env_now_ns clock, or REQUEST_NO_DEADLINE; the transport enforces it */
     void *state;          /* owned by the service */
+    const struct stream *socket; /* tells who calls; NULL if the call came over no connection */
 };
 
 /* ---- for transports ------------------------------------------------------------------------- */

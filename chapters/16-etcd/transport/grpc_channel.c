@@ -1,6 +1,7 @@
 /* grpc_channel.c - moves bytes between a grpc_client and a stream of env. */
 #include "grpc_channel.h"
 
+#include "env_security.h"
 #include "mem.h"
 #include "places.h"
 
@@ -65,7 +66,7 @@ static struct link *link_new(struct grpc_channel *channel) {
     link->flush = (struct env_task){.callback = link_flush, .arg = link};
     link->client = grpc_client_new(authority, on_output, link);
     link->socket =
-        env_dial(channel->env, channel->host, channel->port, DIAL_TIMEOUT_NS, &handler, link);
+        env_dial_node(channel->env, channel->host, channel->port, DIAL_TIMEOUT_NS, &handler, link);
     (void)places_take(&channel->links, &link->place, SIZE_MAX);
     mem_free(authority);
     return link;

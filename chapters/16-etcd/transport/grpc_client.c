@@ -63,7 +63,7 @@ struct grpc_client_call *grpc_client_start(struct grpc_client *client,
                                            const struct grpc_call_options *options) {
     if (client->session == NULL || !nghttp2_session_check_request_allowed(client->session))
         return NULL;
-    nghttp2_nv headers[8] = {http2_header(":method", "POST"),
+    nghttp2_nv headers[9] = {http2_header(":method", "POST"),
                              http2_header(":scheme", "http"),
                              http2_header(":path", options->path),
                              http2_header(":authority", client->authority),
@@ -77,6 +77,8 @@ struct grpc_client_call *grpc_client_start(struct grpc_client *client,
     }
     if (options->metadata_name != NULL)
         headers[count++] = http2_header(options->metadata_name, options->metadata_value);
+    if (options->authorization != NULL)
+        headers[count++] = http2_header("authorization", options->authorization);
 
     struct grpc_client_call *call = MEM_NEW(struct grpc_client_call);
     call->client = client;

@@ -28,6 +28,7 @@ struct grpc_call_options {
     const char *path;                           /* "/etcdserverpb.KV/Put" */
     uint64_t timeout_ns;                        /* 0: none */
     const char *metadata_name, *metadata_value; /* optional */
+    const char *authorization;                  /* optional */
     void (*on_message)(void *arg, struct slice message);
     void (*on_end)(void *arg, const struct grpc_result *result); /* the call is no longer valid */
     void *arg;

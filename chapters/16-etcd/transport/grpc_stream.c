@@ -279,6 +279,7 @@ static int on_begin_headers(nghttp2_session *session, const nghttp2_frame *frame
     struct grpc_stream *stream = MEM_NEW(struct grpc_stream);
     stream->call = (struct grpc_call){.ops = &ops,
                                       .service = connection->server->options.service,
+                                      .socket = connection->socket,
                                       .deadline_ns = REQUEST_NO_DEADLINE};
     stream->connection = connection;
     stream->id = frame->hd.stream_id;

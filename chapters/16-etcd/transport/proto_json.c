@@ -5,35 +5,13 @@
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
-#include <openssl/evp.h>
 
+#include "base64.h"
 #include "codec.h"
 #include "grpc_wire.h"
 #include "mem.h"
 
 /* ---- from JSON ------------------------------------------------------------------------------ */
-
-/* OpenSSL decodes only the standard alphabet with padding, and accepts '=' anywhere. */
-static bool decode_base64(struct slice text, struct buf *out) {
-    for (int i = 0; i < 2 && text.len > 0 && text.data[text.len - 1] == '='; i++)
-        text.len--;
-    if (text.len == 0) return true;
-    struct buf padded = BUF_INIT;
-    buf_append_slice(&padded, text);
-    bool valid = text.len % 4 != 1;
-    for (uint8_t *at = padded.data; valid && at < padded.data + padded.len; at++) {
-        if (*at == '-') *at = '+';
-        if (*at == '_') *at = '/';
-        valid = isalnum(*at) || *at == '+' || *at == '/';
-    }
-    while (padded.len % 4 != 0)
-        buf_append_byte(&padded, '=');
-    buf_reserve(out, padded.len);
-    valid = valid && EVP_DecodeBlock(out->data + out->len, padded.data, (int)padded.len) >= 0;
-    if (valid) out->len += text.len * 3 / 4;
-    buf_deinit(&padded);
-    return valid;
-}
 
 static bool read_integer(const json_t *value, bool is_signed, uint64_t *out) {
     if (json_is_integer(value)) {
@@ -83,7 +61,7 @@ static enum status read_value(const ProtobufCFieldDescriptor *field, const json_
         buf_append_slice(bytes, text);
         return expect(json_is_string(value), "a string", error);
     case PROTOBUF_C_TYPE_BYTES:
-        return expect(json_is_string(value) && decode_base64(text, bytes), "base64", error);
+        return expect(json_is_string(value) && base64_decode(text, bytes), "base64", error);
     case PROTOBUF_C_TYPE_MESSAGE:
         return encode_message(field->descriptor, value, depth + 1, bytes, error);
     default:
@@ -179,10 +157,10 @@ enum status proto_json_parse(const ProtobufCMessageDescriptor *descriptor, struc
 /* ---- to JSON -------------------------------------------------------------------------------- */
 
 static json_t *from_bytes(ProtobufCBinaryData bytes) {
-    uint8_t *text = mem_alloc((bytes.len + 2) / 3 * 4 + 1);
-    int len = EVP_EncodeBlock(text, bytes.data, (int)bytes.len);
-    json_t *value = json_stringn_nocheck((const char *)text, (size_t)len);
-    mem_free(text);
+    struct buf text = BUF_INIT;
+    base64_encode(slice_of(bytes.data, bytes.len), &text);
+    json_t *value = json_stringn_nocheck((const char *)text.data, text.len);
+    buf_deinit(&text);
     return value;
 }
 

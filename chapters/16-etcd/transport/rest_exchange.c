@@ -5,6 +5,7 @@
 #include <http_parser.h>
 #include <stdio.h>
 
+#include "env_security.h"
 #include "grpc_wire.h"
 #include "mem.h"
 #include "message.h"
@@ -40,6 +41,8 @@ static void write_head(struct rest_exchange *exchange, int status, const char *h
     struct buf head = BUF_INIT;
     buf_printf(&head, "HTTP/1.1 %d %s\r\n%s%s", status, http_status_str((enum http_status)status),
                headers, framing);
+    if (status == 401 && stream_security(exchange->socket) != NULL)
+        buf_append_string(&head, "WWW-Authenticate: Basic realm=\"Cairn\", charset=\"UTF-8\"\r\n");
     if (!exchange->request.keep_alive) buf_append_string(&head, "Connection: close\r\n");
     buf_append_string(&head, "Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\n\r\n");
     stream_write(exchange->socket, buf_slice(&head));
@@ -169,6 +172,8 @@ static bool call_writable(const struct grpc_call *call) {
 
 static const char *call_metadata(const struct grpc_call *call, const char *name) {
     char header[128];
+    if (strcmp(name, "authorization") == 0)
+        return rest_request_header(&exchange_of(call)->request, name);
     (void)snprintf(header, sizeof(header), "Grpc-Metadata-%s", name);
     return rest_request_header(&exchange_of(call)->request, header);
 }
@@ -181,6 +186,7 @@ void rest_call(struct rest_exchange *exchange, const struct grpc_method *method,
                                              .metadata = call_metadata};
     exchange->call = (struct grpc_call){.ops = &ops,
                                         .service = exchange->service,
+                                        .socket = exchange->socket,
                                         .method = method,
                                         .deadline_ns = REQUEST_NO_DEADLINE};
     exchange->on_response = on_response;

@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <inttypes.h>
 
+#include "env_security.h"
 #include "etcd_api.h"
 #include "grpc_wire.h"
 #include "mem.h"
@@ -47,6 +48,7 @@ static const struct {
     {"maintenance/status", "/etcdserverpb.Maintenance/Status"},
     {"maintenance/defragment", "/etcdserverpb.Maintenance/Defragment"},
     {"maintenance/snapshot", "/etcdserverpb.Maintenance/Snapshot"},
+    {"auth/authenticate", "/etcdserverpb.Auth/Authenticate"},
 };
 
 static const struct grpc_method *find_method(const struct rest_exchange *exchange,
@@ -176,12 +178,21 @@ static void route_key(struct rest_exchange *exchange, struct slice key) {
 
 /* ---- all routes ----------------------------------------------------------------------------- */
 
+static void send_version(struct rest_exchange *exchange, const ProtobufCMessage *unused) {
+    (void)unused;
+    rest_respond_json(
+        exchange, json_pack("{s:s, s:s}", "etcdserver", ETCD_API_VERSION, "etcdcluster", "3.5.0"));
+}
+
+/* Credentials are checked on calls, so a secure node makes the cheapest one first. */
 static void route_version(struct rest_exchange *exchange) {
-    if (is_read(exchange))
-        rest_respond_json(exchange, json_pack("{s:s, s:s}", "etcdserver", ETCD_API_VERSION,
-                                              "etcdcluster", "3.5.0"));
-    else
+    Etcdserverpb__MemberListRequest request = ETCDSERVERPB__MEMBER_LIST_REQUEST__INIT;
+    if (!is_read(exchange))
         rest_refuse_method(exchange, "GET, HEAD");
+    else if (env_is_secure(exchange->env))
+        call_unary(exchange, "cluster/member/list", &request.base, send_version);
+    else
+        send_version(exchange, NULL);
 }
 
 void rest_route(struct rest_exchange *exchange) {

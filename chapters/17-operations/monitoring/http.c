@@ -124,6 +124,8 @@ static enum status read_field(struct slice line, struct http_request *out, unsig
     value = trim(value);
     if (is_word(name, "Host"))
         ++*hosts;
+    else if (is_word(name, "Authorization"))
+        out->authorization = value;
     else if (is_word(name, "Connection"))
         read_connection(value, out);
     else if (is_word(name, "Transfer-Encoding") ||
@@ -172,6 +174,10 @@ static const char *reason_of(unsigned code) {
         return "OK";
     case 400:
         return "Bad Request";
+    case 401:
+        return "Unauthorized";
+    case 403:
+        return "Forbidden";
     case 404:
         return "Not Found";
     case 405:
@@ -196,6 +202,8 @@ void http_answer_write(const struct http_answer *answer, bool head_only, bool ke
     buf_printf(out, "HTTP/1.1 %u %s\r\nDate: %s\r\n", answer->code, reason_of(answer->code), date);
     buf_printf(out, "Content-Type: %s\r\nContent-Length: %zu\r\n", answer->type, answer->body.len);
     if (answer->allow) buf_printf(out, "Allow: %s\r\n", answer->allow);
+    if (answer->code == 401)
+        buf_append_string(out, "WWW-Authenticate: Basic realm=\"Cairn\", charset=\"UTF-8\"\r\n");
     if (answer->headers) buf_append_string(out, answer->headers);
     if (!keep_alive) buf_append_string(out, "Connection: close\r\n");
     buf_append_string(out, "\r\n");

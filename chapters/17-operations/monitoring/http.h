@@ -22,7 +22,8 @@ struct http_request {
     enum http_method method;
     struct slice path; /* borrowed from the input, as it was sent; without "?" and what follows */
     bool has_body;
-    bool keep_alive; /* the client wants to ask more on this connection */
+    bool keep_alive;            /* the client wants to ask more on this connection */
+    struct slice authorization; /* the value of that header, borrowed; empty if there is none */
 };
 
 /* Whether a stream that begins with these bytes is HTTP/1. Certain once a method and the space

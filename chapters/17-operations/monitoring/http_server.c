@@ -36,6 +36,8 @@ struct http_server {
     struct http_page pages[HTTP_MAX_PAGES];
     size_t page_count;
     struct port_protocol delegate; /* zero-filled: none */
+    http_guard *guard;             /* NULL: none */
+    void *guard_arg;
     struct places connections;
     struct counter *requests;
     struct counter *open; /* gauge */
@@ -64,6 +66,11 @@ void http_server_delegate(struct http_server *server, const struct port_protocol
     server->delegate = *protocol;
 }
 
+void http_server_set_guard(struct http_server *server, http_guard *guard, void *arg) {
+    server->guard = guard;
+    server->guard_arg = arg;
+}
+
 /* ---- answers -------------------------------------------------------------------------------- */
 
 static const struct http_page *find_page(const struct http_server *server, struct slice path) {
@@ -78,8 +85,13 @@ static void list_pages(const struct http_server *server, struct buf *body) {
         buf_printf(body, "  %s\n", server->pages[i].path);
 }
 
-static struct http_answer write_page(const struct http_server *server,
+static struct http_answer write_page(const struct http_server *server, const struct stream *stream,
                                      const struct http_request *request, struct buf *body) {
+    if (server->guard != NULL) {
+        unsigned code =
+            server->guard(server->guard_arg, stream, request->path, request->authorization, body);
+        if (code != 200) return (struct http_answer){.code = code, .type = "text/plain"};
+    }
     const struct http_page *page = find_page(server, request->path);
     if (!page) {
         list_pages(server, body);
@@ -145,7 +157,7 @@ static void refuse(struct connection *connection, const struct error *error) {
 static enum progress answer_request(struct connection *connection,
                                     const struct http_request *request) {
     struct buf body = BUF_INIT;
-    struct http_answer answer = write_page(connection->server, request, &body);
+    struct http_answer answer = write_page(connection->server, connection->stream, request, &body);
     bool keep_alive = request->keep_alive && !request->has_body;
     if (answer.code != HTTP_LATER)
         send_answer(connection, &answer, &body, request->method == HTTP_HEAD, keep_alive);

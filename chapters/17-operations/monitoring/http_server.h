@@ -1,6 +1,6 @@
 /* http_server.h - the node's pages: who may ask for them, and for how long.
  *
- * A page is a function that writes what it has to say at this moment. Whoever reaches the port may
+ * A page is a function that writes what it has to say at this moment. Without a guard, anyone may
  * ask; so a page costs little, and shows no rows of the database.
  *
  * Invariants
@@ -46,6 +46,11 @@ void http_server_free(struct http_server *server);
 void http_server_add(struct http_server *server, const struct http_page *page);
 /* Copied. A connection whose next request `protocol` recognizes is handed over to it. */
 void http_server_delegate(struct http_server *server, const struct port_protocol *protocol);
+/* Decides on each request before its page is looked up. Returns 200 to admit it, HTTP_LATER, or
+ * the status of a refusal, whose text it appends. */
+typedef unsigned http_guard(void *arg, const struct stream *stream, struct slice path,
+                            struct slice authorization, struct buf *body);
+void http_server_set_guard(struct http_server *server, http_guard *guard, void *arg);
 /* The requests that were put off are tried again, in later steps. */
 void http_server_resume(struct http_server *server);
 /* Takes over a stream; input may be unread. */

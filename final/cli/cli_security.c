@@ -1,0 +1,123 @@
+/* cli_security.c - finds the certificates and the password of the process. */
+#include "cli_security.h"
+
+#include <openssl/evp.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "certificate.h"
+#include "credentials.h"
+#include "mem.h"
+#include "sql_client.h"
+#include "sql_client_scram.h"
+#include "tls_stream.h"
+
+static struct {
+    char local_dir[CERTIFICATE_PATH_MAX];
+    struct certificate_paths paths;
+    struct tls_files files;
+    struct tls_endpoint endpoint;
+    struct sql_client_login login;
+    char typed_password[CREDENTIALS_PASSWORD_MAX + 1];
+} process;
+
+static const char *variable(const char *name) {
+    const char *value = getenv(name);
+    return value != NULL && value[0] != '\0' ? value : NULL;
+}
+
+static bool is_one_of(const char *word, const char *const *words) {
+    for (; word != NULL && *words != NULL; words++)
+        if (strcmp(word, *words) == 0) return true;
+    return false;
+}
+
+static bool manages_local_nodes(const struct cli_command *command) {
+    static const char *const actions[] = {"start", "add", "restart", "status", NULL};
+    return strcmp(command->name, "cluster") == 0 && is_one_of(command->action, actions);
+}
+
+/* These connect to no node, or only to temporary ones of their own. */
+static bool needs_no_credentials(const struct cli_command *command) {
+    static const char *const names[] = {"chaos", "migrate", "recover", NULL};
+    return is_one_of(command->name, names) || command->run == cli_cluster_stop ||
+           command->run == cli_cluster_logs;
+}
+
+/* A local cluster is secure if DIR/certs exists, even as a dangling link. */
+static const char *choose_dir(const struct cli_command *command,
+                              const struct cli_options *options) {
+    struct stat info;
+    const char *local = lstat(process.local_dir, &info) == 0 ? process.local_dir : NULL;
+    if (needs_no_credentials(command)) return NULL;
+    if (manages_local_nodes(command)) return local;
+    if (options->certs != NULL) return options->certs;
+    if (strcmp(command->name, "cert") == 0)
+        return variable("CAIRN_CERTS") != NULL ? variable("CAIRN_CERTS") : local;
+    return local != NULL && options->targets_local_cluster ? local : variable("CAIRN_CERTS");
+}
+
+/* A password is never a flag, where other users of the machine could read it. */
+static bool find_password(void) {
+    process.login.password = variable("CAIRN_PASSWORD");
+    if (process.login.password == NULL && isatty(STDIN_FILENO) &&
+        EVP_read_pw_string(process.typed_password, CREDENTIALS_PASSWORD_MAX, "Password: ", 0) == 0)
+        process.login.password = process.typed_password;
+    if (process.login.password == NULL)
+        fprintf(stderr, "cairn: %s does not exist, and CAIRN_PASSWORD is not set\n",
+                process.paths.certificate);
+    return process.login.password != NULL;
+}
+
+static bool load_credentials(const char *dir) {
+    struct tls_context *context;
+    struct error error;
+    if (process.login.user == NULL) process.login.user = TLS_NAME_ADMINISTRATOR;
+    process.files = certificate_files(dir, CERTIFICATE_CLIENT, process.login.user, &process.paths);
+    if (access(process.files.certificate, F_OK) != 0)
+        process.files.certificate = process.files.key = NULL;
+    if (tls_context_load(&process.files, &context, &error) != STATUS_OK) {
+        fprintf(stderr, "cairn: %s\n", error.message);
+        return false;
+    }
+    tls_endpoint_init(&process.endpoint, context);
+    env_set_default_dialer(&process.endpoint.dialer);
+    return process.files.certificate != NULL || find_password();
+}
+
+bool cli_security_open(const struct cli_command *command, struct cli_options *options) {
+    bool asks_for_tls = options->secure || options->certs != NULL;
+    (void)snprintf(process.local_dir, sizeof(process.local_dir), "%s/certs", options->dir);
+    if (command->run == cli_cluster_start && asks_for_tls &&
+        !cli_cert_prepare_cluster(options, process.local_dir))
+        return false;
+    options->certs = choose_dir(command, options);
+    if (strcmp(command->name, "cert") == 0 || needs_no_credentials(command)) return true;
+    if (asks_for_tls && options->certs == NULL) {
+        fprintf(stderr, "cairn: there is no secure cluster in %s; see cairn cluster start --help\n",
+                options->dir);
+        return false;
+    }
+    process.login = (struct sql_client_login){
+        .user = options->user, .respond = sql_client_scram_respond, .end = sql_client_scram_end};
+    sql_client_set_login(&process.login);
+    return options->certs == NULL || load_credentials(options->certs);
+}
+
+void cli_security_close(void) {
+    env_set_default_dialer(NULL);
+    tls_context_free(process.endpoint.context);
+}
+
+bool cli_security_apply(struct cairn *client) {
+    const struct tls_files *files = &process.files;
+    const struct sql_client_login *login = &process.login;
+    if (files->ca == NULL) return true;
+    enum cairn_status status = cairn_use_tls(client, files->ca, files->certificate, files->key);
+    if (status == CAIRN_OK && login->password != NULL)
+        status = cairn_use_password(client, login->user, login->password);
+    if (status != CAIRN_OK) fprintf(stderr, "cairn: %s\n", cairn_error(client));
+    return status == CAIRN_OK;
+}
