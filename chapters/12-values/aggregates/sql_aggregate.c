@@ -345,6 +345,7 @@ static const struct sql_aggregate aggregates[] = {
     EXTREMES(SQL_TIMESTAMPTZ),
     EXTREMES(SQL_INTERVAL),
     EXTREMES(SQL_OID),
+    EXTREMES(SQL_ANYENUM),
     ROW("bool_and", SQL_BOOL, SQL_BOOL, bool_state, bool_note, bool_all),
     ROW("every", SQL_BOOL, SQL_BOOL, bool_state, bool_note, bool_all),
     ROW("bool_or", SQL_BOOL, SQL_BOOL, bool_state, bool_note, bool_some),

@@ -181,6 +181,12 @@ enum { PARSED_MAX_BYTES = 1 << 20 };
 static enum status parse_from_text(struct sql_eval_context *context, const struct sql_datum *from,
                                    struct sql_datum *out, struct sql_error *error) {
     if (sql_type_is_object(out->type)) return find_object(context, from, out, error);
+    if (sql_type_has_names(out->type)) {
+        struct sql_datum names;
+        TRY(sql_datum_parse(context->arena, NULL, SQL_TYPED(SQL_ARRAY(SQL_TEXT)), from->text,
+                            &names, error));
+        return sql_cast_datum(context, &names, SQL_TYPED(out->type), SQL_CAST_EXPLICIT, out, error);
+    }
     if (from->text.len > PARSED_MAX_BYTES && sql_type_storage(out->type) != SQL_STORE_BYTES)
         return sql_error_set(error, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                              "a text of %zu bytes is too long for type %s", from->text.len,
@@ -372,8 +378,15 @@ bool sql_cast_needs_clock(enum sql_type from, enum sql_type to) {
 const struct sql_cast *sql_cast_at(size_t i) { return i < ARRAY_LEN(casts) ? &casts[i] : NULL; }
 
 bool sql_can_cast(enum sql_type from, enum sql_type to, enum sql_cast_context context) {
-    if (from == to || from == SQL_UNKNOWN || to >= SQL_TYPE_COUNT) return true;
+    if (from == to || from == SQL_UNKNOWN || sql_type_is_pseudo(to)) return true;
     return sql_find_cast(from, to, context) != NULL;
+}
+
+enum status sql_cast_to_enum(struct sql_eval_context *context, const struct sql_enum *enumeration,
+                             enum sql_type to, struct sql_datum *value, struct sql_error *error) {
+    TRY(sql_cast_datum(context, value, sql_enum_input_type(SQL_TYPED(to)), SQL_CAST_EXPLICIT, value,
+                       error));
+    return sql_enum_convert(context->arena, enumeration, value, error);
 }
 
 enum status sql_cast_datum(struct sql_eval_context *context, const struct sql_datum *from,
@@ -392,8 +405,8 @@ enum status sql_cast_datum(struct sql_eval_context *context, const struct sql_da
     *out = source;
     out->type = to.type;
     if (source.is_null) return STATUS_OK;
-    if (source.type == SQL_UNKNOWN && sql_type_is_object(to.type)) {
-        TRY(find_object(context, &source, out, error));
+    if (source.type == SQL_UNKNOWN && sql_type_has_names(to.type)) {
+        TRY(parse_from_text(context, &source, out, error));
     } else if (source.type == SQL_UNKNOWN && to.type != SQL_UNKNOWN) {
         struct sql_typed type = {to.type, to.type == SQL_INTERVAL ? to.typmod : -1};
         TRY(sql_datum_parse(context->arena, context->clock, type, source.text, out, error));

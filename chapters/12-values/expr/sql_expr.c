@@ -80,6 +80,7 @@ static bool prints_by_clock(const struct sql_expr *call) {
 }
 
 bool sql_expr_node_is_immutable(const struct sql_expr *expr) {
+    if (expr->kind == SQL_EXPR_CAST && expr->enumeration) return false;
     if (expr->kind == SQL_EXPR_CAST) return !sql_cast_needs_clock(expr->args[0]->type, expr->type);
     if (expr->kind != SQL_EXPR_CALL || is_at_fixed_zone(expr)) return true;
     return expr->call.function->volatility == SQL_IMMUTABLE && !prints_by_clock(expr);
@@ -220,8 +221,13 @@ static struct sql_expr *make_constant(struct arena *arena, const struct sql_expr
                                   .type = at->type,
                                   .typmod = at->typmod,
                                   .position = at->position,
+                                  .enumeration = at->enumeration,
                                   .constant = value};
     constant->constant.type = at->type;
+    for (uint32_t i = 0; i < at->arg_count && !constant->enumeration; i++) {
+        if (sql_type_enum(at->args[i]->type) == sql_type_enum(at->type))
+            constant->enumeration = at->args[i]->enumeration;
+    }
     return constant;
 }
 

@@ -57,6 +57,7 @@ struct sql_expr {
     bool negated;
     uint32_t arg_count;
     struct sql_expr **args;
+    const struct sql_enum *enumeration; /* of a constant or cast whose type involves one */
     union {
         struct sql_datum constant;
         struct {

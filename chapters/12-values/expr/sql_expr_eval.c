@@ -204,8 +204,11 @@ static enum status cast_rows(struct sql_expr_state *state, struct sql_evaluation
         struct sql_datum from = sql_column_get(state->inputs[0], row);
         struct sql_datum result = from;
         if (!pace_step(arena_pace(arena), 1 + sql_datum_steps(&from))) break;
-        result.type = expr->type;
-        if (cast != NULL && cast->function != NULL) {
+        result.type = expr->enumeration ? from.type : expr->type;
+        if (expr->enumeration) {
+            TRY(sql_cast_to_enum(evaluation->context, expr->enumeration, expr->type, &result,
+                                 evaluation->error));
+        } else if (cast != NULL && cast->function != NULL) {
             TRY(cast->function(evaluation->context, &from, &result, evaluation->error));
         }
         TRY(sql_datum_apply_typmod(arena, expr->typmod, explicit_cast, &result, evaluation->error));

@@ -12,6 +12,7 @@
 #define CAIRN_SQL_FUNCTION_H
 
 #include "sql_batch.h"
+#include "sql_enum.h"
 #include "sql_window.h"
 
 struct sql_eval_context;
@@ -69,6 +70,8 @@ struct sql_function {
     sql_window_function window;            /* one of the four */
     const struct sql_rows_column *columns; /* of its rows; NULL: one, of type `result` */
     uint32_t column_count;
+    /* The feature level that it needs: calls are stored in descriptors and sent to other nodes. */
+    uint8_t level;
 };
 
 /* What resolution chose: cast each argument to arg_types[i] (implicitly), then call. */
@@ -137,5 +140,10 @@ bool sql_can_cast(enum sql_type from, enum sql_type to, enum sql_cast_context co
 enum status sql_cast_datum(struct sql_eval_context *context, const struct sql_datum *from,
                            struct sql_typed to, enum sql_cast_context cast_context,
                            struct sql_datum *out, struct sql_error *error) MUST_CHECK;
+
+/* Converts a string, or an array of strings, in place to an enum or its array type. 22P02. */
+enum status sql_cast_to_enum(struct sql_eval_context *context, const struct sql_enum *enumeration,
+                             enum sql_type to, struct sql_datum *value,
+                             struct sql_error *error) MUST_CHECK;
 
 #endif

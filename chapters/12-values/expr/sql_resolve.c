@@ -9,7 +9,7 @@
 
 /* Functions that programs know from PostgreSQL and we have not: "does not exist" would mislead. */
 static const char left_out[] =
-    " array_fill cube daterange hashtext hashtextextended inet_client_addr inet_server_addr "
+    " array_fill cube daterange inet_client_addr inet_server_addr "
     "inet_server_port int4range int8range json_populate_record json_populate_recordset "
     "json_strip_nulls jsonb_contains jsonb_exists jsonb_exists_all jsonb_exists_any "
     "jsonb_path_exists jsonb_path_match jsonb_path_query jsonb_path_query_array "
@@ -18,7 +18,9 @@ static const char left_out[] =
     "pg_current_xact_id pg_export_snapshot pg_get_functiondef pg_notify "
     "pg_postmaster_start_time pg_size_bytes pg_sleep pg_sleep_for pg_terminate_backend "
     "plainto_tsquery point rollup setseed timeofday to_number to_tsquery to_tsvector ts_rank "
-    "tsrange tstzrange txid_current websearch_to_tsquery ";
+    "tsrange tstzrange txid_current websearch_to_tsquery "
+    "crypt digest gen_random_bytes gen_salt hmac pgp_sym_decrypt pgp_sym_encrypt "
+    "uuid_generate_v1 uuid_generate_v1mc uuid_generate_v3 uuid_generate_v5 ";
 
 enum { CANDIDATES_MAX = 64 };
 
@@ -73,6 +75,7 @@ static bool settle_element(const struct sql_function *function, const enum sql_t
         if (declared <= SQL_ANY || args[i] == SQL_UNKNOWN) continue;
         if (sql_type_is_array(args[i]) ? declared == SQL_ANYNONARRAY : is_any_array(declared))
             return false;
+        if (declared == SQL_ANYENUM && !sql_type_is_enum(args[i])) return false;
         if (is_any_array(declared)) types[1] = sql_type_element(args[i]);
         if (*out != SQL_UNKNOWN && *out != types[1] && declared < SQL_ANYCOMPATIBLE) return false;
         struct sql_error ignored;
@@ -87,7 +90,8 @@ static bool reachable(const struct sql_function *function, const enum sql_type *
         if (!sql_can_cast(args[i], arg_of(function, i), SQL_CAST_IMPLICIT)) return false;
     }
     enum sql_type element;
-    return settle_element(function, args, arg_count, &element);
+    if (!settle_element(function, args, arg_count, &element)) return false;
+    return function->args[0] != SQL_ANYENUM || element != SQL_UNKNOWN;
 }
 
 static bool exact(const struct sql_function *function, const enum sql_type *args,

@@ -100,6 +100,7 @@ static const struct sql_function functions[] = {
     ROWS(SQL_BYTEA, SQL_BYTEA, texts),
     ROWS(SQL_UUID, SQL_UUID, texts),
     ROWS(SQL_JSONB, SQL_JSONB, own),
+    ROWS(SQL_ANYENUM, SQL_ANYENUM, texts),
 };
 
 const struct sql_function_table sql_functions_compare = {functions, ARRAY_LEN(functions)};

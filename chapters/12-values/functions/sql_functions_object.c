@@ -24,6 +24,7 @@ ASK(get_index, SQL_ASK_INDEX)
 ASK(get_constraint, SQL_ASK_CONSTRAINT)
 ASK(get_view, SQL_ASK_VIEW)
 ASK(is_visible, SQL_ASK_VISIBLE)
+ASK(is_type_visible, SQL_ASK_TYPE_VISIBLE)
 ASK(get_arguments, SQL_ASK_ARGUMENTS)
 ASK(get_result, SQL_ASK_RESULT)
 ASK(get_sequence, SQL_ASK_SEQUENCE)
@@ -91,12 +92,28 @@ SCALAR(get_named_view) {
     return sql_object_ask(context->objects, SQL_ASK_VIEW, &view, 1, context->arena, out, error);
 }
 
+/* All functions and operators are in pg_catalog. */
+SCALAR(is_function_visible) {
+    struct sql_datum function = sql_datum_int(SQL_REGPROC, args[0].integer);
+    struct sql_datum name = {.type = SQL_TEXT};
+    TRY(sql_object_ask(context->objects, SQL_ASK_NAME, &function, 1, context->arena, &name, error));
+    out->is_null = name.is_null;
+    out->boolean = true;
+    return STATUS_OK;
+}
+
 SCALAR(format_type) {
     enum sql_type type;
     out->is_null = args[0].is_null;
     if (out->is_null) return STATUS_OK;
     int32_t typmod = args[1].is_null ? -1 : (int32_t)args[1].integer;
     bool found = sql_type_by_oid((uint32_t)args[0].integer, &type);
+    if (found && sql_type_enum(type)) {
+        struct sql_datum oid = sql_datum_int(SQL_REGTYPE, args[0].integer);
+        TRY(sql_object_ask(context->objects, SQL_ASK_NAME, &oid, 1, context->arena, out, error));
+        if (!out->is_null) return STATUS_OK;
+        out->is_null = found = false;
+    }
     const char *text = found                  ? sql_type_format(context->arena, type, typmod)
                        : args[0].integer == 0 ? "-"
                                               : "???";
@@ -158,6 +175,10 @@ static const struct sql_function functions[] = {
     ROW("to_regtype", SQL_REGTYPE, to_object, SQL_TEXT),
     ROW("to_regnamespace", SQL_REGNAMESPACE, to_object, SQL_TEXT),
     ROW("to_regrole", SQL_REGROLE, to_object, SQL_TEXT),
+    {"to_regproc", SQL_REGPROC, ARGS(SQL_TEXT), .volatility = SQL_STABLE, .scalar = to_object,
+     .level = 1},
+    {"to_regprocedure", SQL_REGPROC, ARGS(SQL_TEXT), .volatility = SQL_STABLE, .scalar = to_object,
+     .level = 1},
     {"format_type",
      SQL_TEXT,
      2,
@@ -170,18 +191,18 @@ static const struct sql_function functions[] = {
     ROW("pg_size_pretty", SQL_TEXT, size_pretty, SQL_NUMERIC),
 
     ROW("pg_table_is_visible", SQL_BOOL, is_visible, SQL_OID),
-    ROW("pg_type_is_visible", SQL_BOOL, always_true, SQL_OID),
-    ROW("pg_function_is_visible", SQL_BOOL, always_true, SQL_OID),
-    ROW("pg_operator_is_visible", SQL_BOOL, always_true, SQL_OID),
+    ROW("pg_type_is_visible", SQL_BOOL, is_type_visible, SQL_OID),
+    ROW("pg_function_is_visible", SQL_BOOL, is_function_visible, SQL_OID),
+    ROW("pg_operator_is_visible", SQL_BOOL, is_function_visible, SQL_OID),
     ROW("pg_opclass_is_visible", SQL_BOOL, always_true, SQL_OID),
     ROW("pg_opfamily_is_visible", SQL_BOOL, always_true, SQL_OID),
     ROW("pg_collation_is_visible", SQL_BOOL, always_true, SQL_OID),
-    ROW("pg_conversion_is_visible", SQL_BOOL, always_true, SQL_OID),
-    ROW("pg_ts_parser_is_visible", SQL_BOOL, always_true, SQL_OID),
-    ROW("pg_ts_dict_is_visible", SQL_BOOL, always_true, SQL_OID),
-    ROW("pg_ts_template_is_visible", SQL_BOOL, always_true, SQL_OID),
-    ROW("pg_ts_config_is_visible", SQL_BOOL, always_true, SQL_OID),
-    ROW("pg_statistics_obj_is_visible", SQL_BOOL, always_true, SQL_OID),
+    ROW("pg_conversion_is_visible", SQL_BOOL, always_null, SQL_OID),
+    ROW("pg_ts_parser_is_visible", SQL_BOOL, always_null, SQL_OID),
+    ROW("pg_ts_dict_is_visible", SQL_BOOL, always_null, SQL_OID),
+    ROW("pg_ts_template_is_visible", SQL_BOOL, always_null, SQL_OID),
+    ROW("pg_ts_config_is_visible", SQL_BOOL, always_null, SQL_OID),
+    ROW("pg_statistics_obj_is_visible", SQL_BOOL, always_null, SQL_OID),
     ROW("pg_relation_is_publishable", SQL_BOOL, always_false, SQL_REGCLASS),
 
     ANY_ROW("acldefault", SQL_ARRAY(SQL_TEXT), always_null),

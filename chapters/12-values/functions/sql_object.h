@@ -6,7 +6,9 @@
 #ifndef CAIRN_SQL_OBJECT_H
 #define CAIRN_SQL_OBJECT_H
 
-#include "sql_datum.h"
+#include "sql_enum.h"
+
+struct feature_gate;
 
 /* Each with what it is asked about. Where there is no such object the answer is NULL, but for
  * SQL_ASK_OID. */
@@ -15,6 +17,9 @@ enum sql_question {
     SQL_ASK_OID,
     /* an OID, whose type says of what: with its schema, unless it is in the path */
     SQL_ASK_NAME,
+    /* an OID: does its type's name find it without a schema? */
+    SQL_ASK_TYPE_VISIBLE,
+
     SQL_ASK_VISIBLE,     /* an OID: does its relation's name find it without a schema? */
     SQL_ASK_COLUMN,      /* an OID, and a column's name or number: the name */
     SQL_ASK_IS_SEQUENCE, /* the OID of a relation */
@@ -56,6 +61,10 @@ struct sql_objects {
     enum status (*answer)(void *context, enum sql_question question, const struct sql_datum *args,
                           uint32_t arg_count, struct arena *arena, struct sql_datum *out,
                           struct sql_error *error);
+    /* NOT_FOUND leaves `error` alone. The result lives as long as the statement's plan. */
+    enum status (*find_enum)(void *context, struct sql_enum_key key, const struct sql_enum **out,
+                             struct sql_error *error);
+    const struct feature_gate *features; /* NULL: all are enabled */
 };
 
 /* 0A000 if `objects` is NULL. */

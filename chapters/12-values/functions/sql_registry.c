@@ -31,6 +31,9 @@ const struct sql_function_table *const sql_function_tables[] = {
     &sql_functions_json_edit,
     &sql_functions_json_make,
     &sql_functions_json_rows,
+    &sql_functions_record,
+    &sql_functions_hash,
+    &sql_functions_enum,
     &sql_functions_sequence,
     &the_end,
 };

@@ -38,6 +38,14 @@
         .scalar = (function), .not_strict = true                                                   \
     }
 
+/* A row that needs feature level 1. `types`: of the arguments, in parentheses. Designated
+ * initializers follow. */
+#define LEVEL_1_ROW(spelled, to, types, ...)                                                       \
+    { .name = (spelled), .result = (to), .level = 1, ROW_ARGS types, __VA_ARGS__ }
+#define ROW_ARGS(...)                                                                              \
+    .args = {__VA_ARGS__},                                                                         \
+    .arg_count = sizeof((enum sql_type[]){__VA_ARGS__}) / sizeof(enum sql_type)
+
 struct sql_function_table {
     const struct sql_function *functions;
     size_t count;
@@ -73,6 +81,9 @@ extern const struct sql_function_table sql_functions_json;
 extern const struct sql_function_table sql_functions_json_edit;
 extern const struct sql_function_table sql_functions_json_make;
 extern const struct sql_function_table sql_functions_json_rows;
+extern const struct sql_function_table sql_functions_record;
+extern const struct sql_function_table sql_functions_hash;
+extern const struct sql_function_table sql_functions_enum;
 
 /* sql_resolve_function over the given tables (ended like sql_function_tables). */
 enum status sql_resolve_among(const struct sql_function_table *const *tables, struct slice name,

@@ -298,7 +298,7 @@ static void send_array(struct pace *pace, const struct sql_datum *datum, struct 
     put_u32be(out, array.dimensions);
     size_t flags = out->len;
     put_u32be(out, 0);
-    put_u32be(out, sql_type_info(array.element)->oid);
+    put_u32be(out, sql_type_oid(array.element));
     for (uint32_t d = 0; d < array.dimensions; d++) {
         put_u32be(out, array.lengths[d]);
         put_u32be(out, (uint32_t)array.first[d]);
@@ -352,7 +352,8 @@ enum status sql_array_recv(const struct sql_input *input, struct slice bytes, st
     uint32_t oid = get_u32be(&reader);
     if (array.dimensions > SQL_ARRAY_DIMENSIONS_MAX)
         return too_many_dimensions(array.dimensions, error);
-    if (reader_ok(&reader) && oid != sql_type_info(array.element)->oid)
+    bool labels = array.element == SQL_TEXT && sql_type_is_enum((enum sql_type)oid);
+    if (reader_ok(&reader) && !labels && oid != sql_type_oid(array.element))
         return sql_error_set(error, SQLSTATE_DATATYPE_MISMATCH, "wrong element type");
     uint64_t count = array.dimensions > 0;
     for (uint32_t d = 0; d < array.dimensions; d++) {

@@ -11,6 +11,7 @@
 
 #include "mem.h"
 #include "scan.h"
+#include "sql_enum.h"
 
 /* ---- text out ------------------------------------------------------------------------------- */
 
@@ -371,6 +372,25 @@ static enum status recv_text(const struct sql_input *input, struct slice bytes,
     return parse_text(input, bytes, out, error);
 }
 
+static void send_enum(const struct sql_datum *value, struct buf *out) {
+    buf_append_slice(out, sql_enum_label(value->text));
+}
+
+static void print_enum(const struct sql_datum *value, const struct sql_clock *clock,
+                       struct buf *out) {
+    (void)clock;
+    send_enum(value, out);
+}
+
+/* Input needs the type's definition: see sql_enum_input_type. */
+static enum status refuse_enum(const struct sql_input *input, struct slice text,
+                               struct sql_datum *out, struct sql_error *error) {
+    (void)input;
+    (void)text;
+    (void)out;
+    return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED, "enum input is not supported here");
+}
+
 /* ---- the table ------------------------------------------------------------------------------ */
 
 #define INTEGER                                                                                    \
@@ -422,7 +442,9 @@ static const struct sql_format formats[SQL_SCALAR_COUNT] = {
 static const struct sql_format *format_of(enum sql_type type) {
     static const struct sql_format array = {sql_array_print, sql_array_parse, sql_array_send,
                                             sql_array_recv};
-    return type < SQL_SCALAR_COUNT ? &formats[type] : &array;
+    static const struct sql_format enumeration = {print_enum, refuse_enum, send_enum, refuse_enum};
+    if (type < SQL_SCALAR_COUNT) return &formats[type];
+    return sql_type_is_enum(type) ? &enumeration : &array;
 }
 
 void sql_datum_print(const struct sql_datum *datum, const struct sql_clock *clock,

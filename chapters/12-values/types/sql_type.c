@@ -51,12 +51,34 @@ static const struct sql_type_info types[] = {
     PSEUDO(SQL_ANY, "any", "\"any\"", 2276),
     PSEUDO(SQL_ANYELEMENT, "anyelement", "anyelement", 2283),
     PSEUDO(SQL_ANYNONARRAY, "anynonarray", "anynonarray", 2776),
+    PSEUDO(SQL_ANYENUM, "anyenum", "anyenum", 3500),
     PSEUDO(SQL_ANYARRAY, "anyarray", "anyarray", 2277),
     PSEUDO(SQL_ANYCOMPATIBLE, "anycompatible", "anycompatible", 5077),
     PSEUDO(SQL_ANYCOMPATIBLEARRAY, "anycompatiblearray", "anycompatiblearray", 5078),
 };
 
+enum { OIDS_PER_ENUM = 256 }; /* the first is its own, the second that of its array type */
+
+bool sql_type_is_pseudo(enum sql_type type) { return type >= SQL_ANY && type < SQL_USER_TYPES; }
+
+bool sql_type_is_enum(enum sql_type type) {
+    return type > SQL_USER_TYPES && type % OIDS_PER_ENUM == 0;
+}
+
+enum sql_type sql_type_enum(enum sql_type type) {
+    return type > SQL_USER_TYPES ? (enum sql_type)(type - type % OIDS_PER_ENUM) : SQL_UNKNOWN;
+}
+
+uint32_t sql_type_oid(enum sql_type type) {
+    if (type < SQL_USER_TYPES) return types[type].oid;
+    return sql_type_is_enum(type) ? type : sql_type_enum(type) + 1;
+}
+
 const struct sql_type_info *sql_type_info(enum sql_type type) {
+    static const struct sql_type_info enums[] = {
+        {"_enum", "enum[]", 0, -1, 'A', false, SQL_STORE_BYTES},
+        {"enum", "enum", 0, 4, 'E', false, SQL_STORE_BYTES}};
+    if (type > SQL_USER_TYPES) return &enums[sql_type_is_enum(type)];
     assert((size_t)type < ARRAY_LEN(types));
     return &types[type];
 }
@@ -78,6 +100,7 @@ bool sql_type_holds(enum sql_type type, int64_t value) {
 bool sql_type_is_object(enum sql_type type) { return type >= SQL_REGCLASS && type <= SQL_REGROLE; }
 
 bool sql_type_is_array(enum sql_type type) {
+    if (type > SQL_USER_TYPES) return !sql_type_is_enum(type);
     bool vector = type == SQL_INT2VECTOR || type == SQL_OIDVECTOR;
     return vector || (type >= SQL_SCALAR_COUNT && type < SQL_TYPE_COUNT);
 }
@@ -89,9 +112,17 @@ enum sql_type sql_type_element(enum sql_type type) {
     return (enum sql_type)(type - SQL_SCALAR_COUNT);
 }
 
+bool sql_type_has_names(enum sql_type type) {
+    return sql_type_is_object(sql_type_is_array(type) ? sql_type_element(type) : type);
+}
+
 bool sql_type_is_string(enum sql_type type) { return sql_type_info(type)->category == 'S'; }
 
 bool sql_type_by_oid(uint32_t oid, enum sql_type *out) {
+    if (oid >= SQL_USER_TYPES + OIDS_PER_ENUM && oid % OIDS_PER_ENUM <= 1) {
+        *out = oid % OIDS_PER_ENUM == 0 ? (enum sql_type)oid : SQL_ARRAY(oid - 1);
+        return true;
+    }
     for (int type = 0; type < SQL_TYPE_COUNT && oid != 0; type++) {
         if (types[type].oid == oid) {
             *out = (enum sql_type)type;

@@ -53,9 +53,12 @@ enum sql_type {
     SQL_ANY = SQL_TYPE_COUNT,
     SQL_ANYELEMENT,
     SQL_ANYNONARRAY,
+    SQL_ANYENUM,
     SQL_ANYARRAY,
     SQL_ANYCOMPATIBLE,
-    SQL_ANYCOMPATIBLEARRAY
+    SQL_ANYCOMPATIBLEARRAY,
+    /* The number of an enum type (sql_enum.h) is its OID: a multiple of 256 above this one. */
+    SQL_USER_TYPES = 16384
 };
 #define SQL_ARRAY(element) ((enum sql_type)(SQL_SCALAR_COUNT + (element)))
 
@@ -103,18 +106,25 @@ struct sql_type_info {
     enum sql_storage storage;
 };
 
-/* Valid for every type and pseudo type. Never NULL. */
+/* Valid for every type and pseudo type. Never NULL. All enum types share one row, with OID 0. */
 const struct sql_type_info *sql_type_info(enum sql_type type);
 enum sql_storage sql_type_storage(enum sql_type type);
 bool sql_type_is_integer(enum sql_type type); /* OID and its kin too; no dates */
 /* Is the value in the type's range? Of an integer type. */
 bool sql_type_holds(enum sql_type type, int64_t value);
 bool sql_type_is_object(enum sql_type type); /* REGCLASS and its kin */
+bool sql_type_has_names(enum sql_type type); /* the same, and their arrays */
 bool sql_type_is_string(enum sql_type type); /* TEXT, VARCHAR, NAME */
 bool sql_type_is_array(enum sql_type type);
 enum sql_type sql_type_element(enum sql_type type); /* of an array type */
 
-/* False if we have no type with this OID. */
+bool sql_type_is_pseudo(enum sql_type type);
+bool sql_type_is_enum(enum sql_type type);
+/* The enum type that `type` is, or is an array of; else SQL_UNKNOWN. */
+enum sql_type sql_type_enum(enum sql_type type);
+
+uint32_t sql_type_oid(enum sql_type type);
+/* False if no type can have this OID. Only the catalog knows whether an enum type exists. */
 bool sql_type_by_oid(uint32_t oid, enum sql_type *out) MUST_CHECK;
 /* Are these the OIDs of a function's arguments, the last one that of its result? */
 bool sql_types_have_oids(const enum sql_type *args, uint32_t arg_count, enum sql_type result,

@@ -64,6 +64,11 @@ static uint64_t find_sequence(const struct sql_expr *expr) {
     return id;
 }
 
+static bool lacks_enum(void *arg, struct sql_expr *node) {
+    (void)arg;
+    return node->enumeration == NULL;
+}
+
 enum status check_default(struct binder *binder, const struct ast_column_def *def,
                           struct sql_table_column *column) {
     struct block alone = {
@@ -82,7 +87,9 @@ enum status check_default(struct binder *binder, const struct ast_column_def *de
     }
     bool null = def->default_value->kind == AST_NULL;
     column->default_text = null ? NULL : default_text(binder, def, expr);
-    return STATUS_OK;
+    if (null || sql_expr_walk(expr, lacks_enum, NULL)) return STATUS_OK;
+    static const struct sql_table no_columns = {.schema = "", .name = ""};
+    return bind_kept_text(binder, &no_columns, def->default_text, &column->default_text);
 }
 
 /* SERIAL and its kin are no types but a column with a sequence. */

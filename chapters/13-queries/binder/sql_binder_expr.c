@@ -7,6 +7,8 @@
 
 #include "mem.h"
 #include "sql_binder_internal.h"
+#include "sql_datetime.h"
+#include "sql_lexer.h"
 
 /* ---- types ---------------------------------------------------------------------------------- */
 
@@ -35,8 +37,8 @@ static const char *foreign_type(const char *name) {
     return NULL;
 }
 
-/* No schema but pg_catalog has types and functions: a name in another one is looked up with its
- * schema, and not found. 3F000 if there is no such schema. */
+/* No schema but pg_catalog has built-in types and functions: a name in another one is looked up
+ * with its schema, and not found. 3F000 if there is no such schema. */
 static enum status qualify(struct binder *binder, const char *schema, int position,
                            const char **name) {
     const struct sql_catalog *catalog = binder->catalog;
@@ -53,10 +55,33 @@ static enum status qualify(struct binder *binder, const char *schema, int positi
                             schema);
 }
 
+/* Stored texts name an enum type with its schema. NOT_FOUND leaves the error alone. */
+static enum status bind_enum(struct binder *binder, const struct ast_type *type,
+                             enum sql_type *out) {
+    struct sql_enum_key key = {.schema = type->schema, .name = type->name};
+    struct sql_expansions *expansions = binder->build->expansions;
+    const struct sql_enum *found;
+    TRY(sql_build_find_enum(binder->build, key, &found, binder->error));
+    *out = found->type;
+    if (!expansions) return STATUS_OK;
+    if (expansions->renamed && expansions->renamed->type == *out) found = expansions->renamed;
+    const char *name = sql_quote_qualified(binder->arena, found->schema, found->name);
+    sql_expansions_add(binder->arena, expansions,
+                       (struct sql_expansion){type->position, type->schema ? 3 : 1, name, true});
+    BIND_APPEND(binder, expansions->tables, expansions->table_count, sql_table_id(*out));
+    return STATUS_OK;
+}
+
 enum status bind_type(struct binder *binder, const struct ast_type *type, struct sql_typed *out) {
     const char *name = type->name;
-    TRY(qualify(binder, type->schema, type->position, &name));
-    bool found = sql_type_by_name(slice_of_string(name), &out->type);
+    bool found = (!type->schema || strcmp(type->schema, "pg_catalog") == 0) &&
+                 sql_type_by_name(slice_of_string(name), &out->type);
+    if (!found) {
+        enum status status = bind_enum(binder, type, &out->type);
+        found = status == STATUS_OK;
+        TRY(status == STATUS_NOT_FOUND ? qualify(binder, type->schema, type->position, &name)
+                                       : status);
+    }
     const char *foreign = found ? NULL : foreign_type(name);
     if (foreign != NULL) {
         return sql_error_set_at(binder->error, type->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
@@ -263,7 +288,9 @@ static enum status bind_call(struct binder *binder, const struct ast_expr *expr,
     const char *name;
     TRY(bind_call_args(binder, expr, &args, &name));
     if (expr->filter != NULL) TRY(bind_filter(binder, expr->filter, &options.filter));
-    if (expr->schema != NULL && strcmp(expr->schema, "information_schema") != 0)
+    /* Dumps qualify the functions of an extension with the schema in which it was installed. */
+    if (expr->schema != NULL && strcmp(expr->schema, "information_schema") != 0 &&
+        !sql_is_among(slice_of_string(name), " gen_random_uuid uuid_generate_v4 "))
         TRY(qualify(binder, expr->schema, expr->position, &name));
     if (expr->within && expr->args.count == 2 && sql_type_is_array(args[0]->type)) {
         return sql_error_set_at(binder->error, expr->position, SQLSTATE_FEATURE_NOT_SUPPORTED,

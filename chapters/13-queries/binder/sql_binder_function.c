@@ -99,16 +99,19 @@ enum status bind_function(struct binder *binder, const struct ast_from *from,
     const char *name = from->alias != NULL ? from->alias : bind_output_name(from->calls.items[0]);
     struct bound_relation relation = {
         .kind = BOUND_FUNCTION, .name = name, .ordinality = from->ordinality};
+    struct bound_record record;
+    TRY(bind_record(binder, from, &record));
     block->select = ARENA_NEW(binder->arena, struct bound_select);
     block->around = around;
     block->in_from = true;
     binder->block = block;
-    enum status status = bind_calls(binder, from, &relation);
+    enum status status = bind_calls(binder, record.source, &relation);
     if (status == STATUS_OK) status = scope_of_relation(binder, relation, NULL, &block->scope);
     if (status == STATUS_OK) status = bind_star(binder, &star);
+    if (status == STATUS_OK && record.fields) status = bind_record_fields(binder, &record);
     binder->block = around;
     block->select->visible_count = block->select->output_count;
     if (status == STATUS_OK) *out = bound_subquery_relation(binder, block->select, name);
-    out->scalar = relation.column_count == 1;
+    out->scalar = relation.column_count == 1 && !record.fields;
     return status;
 }

@@ -11,6 +11,8 @@ enum status sql_bind_table_expr(struct arena *arena, const struct sql_table *tab
                                 const char *text, const char *clause, struct sql_expr **out,
                                 struct sql_error *error) {
     struct sql_build build = {.arena = arena, .params_fixed = true, .sees_write_only = true};
+    build.enums = table->enums;
+    build.enum_count = table->enum_count;
     struct bound_select select = {0};
     struct block block = {.select = &select};
     struct binder binder = {.build = &build,

@@ -317,4 +317,16 @@ void bind_effects_of_select(struct binder *binder, const struct bound_select *se
 /* Records that whoever reads `query` may stop before its last row. */
 void bind_effects_of_partial_read(struct binder *binder, const struct bound_select *query);
 
+/* ---- JSON to records (sql_binder_record.c) --------------------------------------------------- */
+
+struct bound_record {
+    const struct ast_from *source; /* yields the JSON objects */
+    struct bound_column *fields;   /* NULL: the FROM item is no such function, and is `source` */
+    uint32_t field_count;
+};
+enum status bind_record(struct binder *binder, const struct ast_from *from,
+                        struct bound_record *out) MUST_CHECK;
+/* Replaces the block's first output, an object, with its fields. */
+enum status bind_record_fields(struct binder *binder, const struct bound_record *record) MUST_CHECK;
+
 #endif

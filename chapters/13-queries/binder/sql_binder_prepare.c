@@ -3,11 +3,16 @@
 
 enum status sql_bind_types(struct arena *arena, const struct ast_type *const *types, size_t count,
                            uint32_t *oids, struct sql_error *error) {
-    struct binder binder = {.arena = arena, .error = error};
+    return sql_bind_types_in(&(struct sql_build){.arena = arena}, types, count, oids, error);
+}
+
+enum status sql_bind_types_in(struct sql_build *build, const struct ast_type *const *types,
+                              size_t count, uint32_t *oids, struct sql_error *error) {
+    struct binder binder = {.build = build, .arena = build->arena, .error = error};
     for (size_t i = 0; i < count; i++) {
         struct sql_typed type;
         TRY(bind_type(&binder, types[i], &type));
-        oids[i] = sql_type_info(type.type)->oid;
+        oids[i] = sql_type_oid(type.type);
     }
     return STATUS_OK;
 }

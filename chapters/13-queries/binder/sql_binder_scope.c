@@ -157,7 +157,7 @@ struct scope scope_both(struct binder *binder, const struct scope *left,
 
 static void note(struct binder *binder, int position, int tokens, const char *text) {
     sql_expansions_add(binder->arena, binder->build->expansions,
-                       (struct sql_expansion){position, tokens, text});
+                       (struct sql_expansion){position, tokens, text, false});
 }
 
 void note_star(struct binder *binder, const struct ast_expr *star,
@@ -190,6 +190,7 @@ enum status bind_table(struct binder *binder, const struct ast_relation *relatio
                        const struct sql_table **out) {
     enum status status = binder->catalog->find_table(binder->catalog->context, relation->schema,
                                                      relation->name, out, binder->error);
+    if (status == STATUS_OK && (*out)->kind == AST_TYPE) status = STATUS_NOT_FOUND;
     if (status == STATUS_OK) {
         struct sql_expansions *expansions = binder->build->expansions;
         if (expansions == NULL) return STATUS_OK;

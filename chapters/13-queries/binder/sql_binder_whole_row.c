@@ -1,7 +1,8 @@
 /* sql_binder_whole_row.c - row_to_json(t), json_agg(t) and their kin.
  *
  * There are no composite types. Programs use whole rows to make JSON of them, so in these functions
- * a row is bound as the object that it would become: "ROW"(present, 'a', t.a, 'b', t.b). */
+ * a row is bound as the object that it would become: "ROW"(present, 'a', t.a, 'b', t.b).
+ * In count it is bound as a key, which is equal for equal rows. */
 #include "mem.h"
 #include "sql_binder_internal.h"
 
@@ -66,10 +67,40 @@ static const struct json_function *find_json_function(const struct binder *binde
     return NULL;
 }
 
+/* count(t.*), count(DISTINCT (a, b)). NOT_FOUND if the argument is not a row. */
+static enum status bind_counted_row(struct binder *binder, const struct ast_expr *call,
+                                    struct sql_expr **out) {
+    const struct ast_expr *row = call->args.items[0];
+    struct sql_expr **fields;
+    uint32_t count = 1;
+    if (row->kind == AST_ROW) {
+        fields = ARENA_ARRAY(binder->arena, struct sql_expr *, row->args.count + 1);
+        fields[0] = sql_build_const(binder->build, sql_datum_bool(true), row->position);
+        for (size_t i = 0; i < row->args.count; i++)
+            TRY(bind_expr(binder, row->args.items[i], &fields[count++]));
+    } else {
+        TRY(bind_whole_row(binder, row, out));
+        if ((*out)->kind != SQL_EXPR_CALL) return STATUS_OK; /* of an outer query */
+        fields = (*out)->args;
+        for (uint32_t i = 2; i < (*out)->arg_count && call->distinct; i += 2)
+            fields[count++] = fields[i];
+    }
+    TRY(sql_build_function(binder->build, SLICE_LITERAL("RECORD_KEY"), fields, 1,
+                           (struct sql_call_options){0}, row->position, out, binder->error));
+    (*out)->args = fields;
+    (*out)->arg_count = count;
+    return STATUS_OK;
+}
+
 enum status bind_call_args(struct binder *binder, const struct ast_expr *call,
                            struct sql_expr ***out, const char **name) {
     const struct json_function *function = find_json_function(binder, call);
     *name = call->name;
+    if (call->args.count == 1 && strcmp(call->name, "count") == 0) {
+        *out = ARENA_ARRAY(binder->arena, struct sql_expr *, 2);
+        enum status status = bind_counted_row(binder, call, *out);
+        if (status != STATUS_NOT_FOUND) return status;
+    }
     if (!function) return bind_args(binder, call, out);
     *out = ARENA_ARRAY(binder->arena, struct sql_expr *, call->args.count + 1);
     for (size_t i = 0; i < call->args.count; i++) {

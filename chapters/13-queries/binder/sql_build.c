@@ -2,6 +2,9 @@
  *
  * Conversions are in sql_build_convert.c, constructs with a syntax of their own (CASE, IN, BETWEEN)
  * in sql_build_special.c. */
+#include <stdio.h>
+
+#include "feature_level.h"
 #include "sql_build_internal.h"
 
 /* ---- leaves --------------------------------------------------------------------------------- */
@@ -87,8 +90,14 @@ enum status sql_build_operator(struct sql_build *build, struct slice name, struc
     struct sql_resolved resolved;
     enum sql_type right_type = sql_build_type(build, right);
     enum sql_type left_type = left != NULL ? sql_build_type(build, left) : SQL_UNKNOWN;
-    TRY(sql_resolve_operator(name, left != NULL ? &left_type : NULL, right_type, position,
-                             &resolved, error));
+    enum status status = sql_resolve_operator(name, left != NULL ? &left_type : NULL, right_type,
+                                              position, &resolved, error);
+    if (status != STATUS_OK && left && (sql_type_enum(left_type) || sql_type_enum(right_type))) {
+        snprintf(error->message, sizeof error->message, "operator does not exist: %s %.*s %s",
+                 sql_build_type_name(build, left_type), (int)name.len, (const char *)name.data,
+                 sql_build_type_name(build, right_type));
+    }
+    TRY(status);
     struct sql_expr *args[2] = {left != NULL ? left : right, right};
     TRY(make_call(build, &resolved, args, left != NULL ? 2 : 1, position, out, error));
     (*out)->call.is_operator = true;
@@ -202,7 +211,14 @@ static enum status build_plain(struct sql_build *build, struct slice name, struc
     if (!sql_function_exists(name) && is_cast_call(name, types, arg_count, &to)) {
         return sql_build_cast(build, args[0], SQL_TYPED(to), position, out, error);
     }
+    enum status status = sql_build_enum_call(build, name, args, arg_count, position, out, error);
+    if (status != STATUS_NOT_FOUND) return status;
     TRY(sql_resolve_function(name, types, arg_count, position, &resolved, error));
+    struct error lower;
+    if (build->objects && feature_require(build->objects->features, resolved.function->level,
+                                          resolved.function->name, &lower) != STATUS_OK)
+        return sql_error_set_at(error, position, SQLSTATE_FEATURE_NOT_SUPPORTED, "%s",
+                                lower.message);
     if (options.over && options.filter != NULL && resolved.function->window != NULL) {
         return sql_error_set_at(error, position, SQLSTATE_FEATURE_NOT_SUPPORTED,
                                 "FILTER is not implemented for non-aggregate window functions");

@@ -17,6 +17,8 @@ struct sql_build {
     uint32_t param_count;
     bool params_fixed;                 /* true: a number above param_count is an error */
     const struct sql_objects *objects; /* for literals: 'stone'::regclass. NULL: none are known */
+    const struct sql_enum *enums;      /* known without `objects` */
+    uint32_t enum_count;
     struct sql_expansions *expansions; /* where the binder notes them; NULL: nobody asks */
     bool sees_write_only; /* columns: the text is a rule of the table, or enforces one */
 };
@@ -122,5 +124,14 @@ enum status sql_build_common(struct sql_build *build, struct sql_expr **args, ui
  * $1". */
 enum status sql_build_check_params(const struct sql_build *build,
                                    struct sql_error *error) MUST_CHECK;
+
+/* ---- enum types ----------------------------------------------------------------------------- */
+
+/* An unknown name gives NOT_FOUND and leaves `error` alone; an unknown type gives 42704. May
+ * suspend. */
+enum status sql_build_find_enum(const struct sql_build *build, struct sql_enum_key key,
+                                const struct sql_enum **out, struct sql_error *error) MUST_CHECK;
+/* For messages: the name of any type, without its schema. May suspend. */
+const char *sql_build_type_name(const struct sql_build *build, enum sql_type type);
 
 #endif

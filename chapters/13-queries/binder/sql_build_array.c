@@ -22,6 +22,7 @@ enum status sql_build_array(struct sql_build *build, struct sql_expr **args, uin
     struct sql_expr *expr =
         sql_build_node(build, SQL_EXPR_CALL, SQL_ARRAY(element), count, position);
     expr->call.function = resolved.function;
+    TRY(sql_build_attach_enum(build, expr, error));
     for (uint32_t i = 0; i < count; i++)
         TRY(sql_build_cast(build, args[i], SQL_TYPED(common.type), args[i]->position,
                            &expr->args[i], error));
@@ -65,6 +66,7 @@ enum status sql_build_quantified(struct sql_build *build, struct slice op, struc
     enum sql_type type = sql_build_type(build, left);
     if (sql_build_type(build, array) == SQL_UNKNOWN) {
         if (type == SQL_UNKNOWN) type = SQL_TEXT;
+        if (sql_type_is_array(type)) type = sql_type_element(type);
         TRY(sql_build_implicit(build, array, SQL_ARRAY(type), &array, error));
     }
     array = sql_expr_fold(build->arena, array);

@@ -40,7 +40,7 @@ static void note_moment(struct sql_build *build, const struct sql_expr *literal,
     const char *quoted =
         arena_printf(build->arena, "'%.*s'", (int)text.len, (const char *)text.data);
     sql_expansions_add(build->arena, build->expansions,
-                       (struct sql_expansion){literal->position, 1, quoted});
+                       (struct sql_expansion){literal->position, 1, quoted, false});
     buf_deinit(&text);
 }
 
@@ -51,7 +51,9 @@ static enum status settle_literal(struct sql_build *build, struct sql_expr *arg,
     constant->typmod = type.typmod;
     constant->constant = sql_datum_null(type.type);
     *out = constant;
+    TRY(sql_build_attach_enum(build, constant, error));
     if (arg->constant.is_null) return STATUS_OK;
+    if (constant->enumeration) return sql_build_enum_literal(build, arg, constant, error);
     struct sql_eval_context context = {
         .arena = build->arena, .clock = build->clock, .objects = build->objects};
     /* INTERVAL '1' DAY: the modifier says what the number counts. */
@@ -74,8 +76,8 @@ static enum status settle_param(struct sql_build *build, struct sql_expr *arg, e
     if (*settled != type) {
         (void)sql_error_set_at(error, arg->position, SQLSTATE_AMBIGUOUS_PARAMETER,
                                "inconsistent types deduced for parameter $%u", arg->param + 1);
-        sql_error_detail(error, "%s versus %s", sql_type_info(*settled)->format_name,
-                         sql_type_info(type)->format_name);
+        sql_error_detail(error, "%s versus %s", sql_build_type_name(build, *settled),
+                         sql_build_type_name(build, type));
         return STATUS_INVALID;
     }
     arg->type = type;
@@ -100,7 +102,7 @@ enum status sql_build_coerce(struct sql_build *build, struct sql_expr *arg, stru
                              struct sql_error *error) {
     bool explicit_cast = context == SQL_CAST_EXPLICIT;
     *out = arg;
-    if (type.type >= SQL_TYPE_COUNT) return STATUS_OK; /* a pseudo type takes all */
+    if (sql_type_is_pseudo(type.type)) return STATUS_OK; /* a pseudo type takes all */
     if (sql_build_type(build, arg) == SQL_UNKNOWN && type.type != SQL_UNKNOWN) {
         if (arg->kind == SQL_EXPR_CONST) {
             return settle_literal(build, arg, type, explicit_cast, out, error);
@@ -117,7 +119,7 @@ enum status sql_build_coerce(struct sql_build *build, struct sql_expr *arg, stru
     *out = arg;
     if (cast == NULL && !needs_typmod) return STATUS_OK;
     *out = cast_node(build, arg, cast, type, context);
-    return STATUS_OK;
+    return sql_build_attach_enum(build, *out, error);
 }
 
 enum status sql_build_implicit(struct sql_build *build, struct sql_expr *arg, enum sql_type type,
@@ -125,8 +127,8 @@ enum status sql_build_implicit(struct sql_build *build, struct sql_expr *arg, en
     TRY(sql_build_coerce(build, arg, SQL_TYPED(type), SQL_CAST_IMPLICIT, out, error));
     if (*out != NULL) return STATUS_OK;
     return sql_error_set_at(error, arg->position, SQLSTATE_CANNOT_COERCE,
-                            "cannot cast type %s to %s", sql_type_info(arg->type)->format_name,
-                            sql_type_info(type)->format_name);
+                            "cannot cast type %s to %s", sql_build_type_name(build, arg->type),
+                            sql_build_type_name(build, type));
 }
 
 enum status sql_build_cast(struct sql_build *build, struct sql_expr *arg, struct sql_typed type,
@@ -135,8 +137,8 @@ enum status sql_build_cast(struct sql_build *build, struct sql_expr *arg, struct
     TRY(sql_build_coerce(build, arg, type, SQL_CAST_EXPLICIT, out, error));
     if (*out != NULL) return STATUS_OK;
     return sql_error_set_at(error, position, SQLSTATE_CANNOT_COERCE, "cannot cast type %s to %s",
-                            sql_type_info(from)->format_name,
-                            sql_type_info(type.type)->format_name);
+                            sql_build_type_name(build, from),
+                            sql_build_type_name(build, type.type));
 }
 
 enum status sql_build_assignment(struct sql_build *build, struct sql_expr *arg,
@@ -147,7 +149,7 @@ enum status sql_build_assignment(struct sql_build *build, struct sql_expr *arg,
     if (*out != NULL) return STATUS_OK;
     (void)sql_error_set_at(error, arg->position, SQLSTATE_DATATYPE_MISMATCH,
                            "column \"%s\" is of type %s but expression is of type %s", column_name,
-                           sql_type_info(type.type)->format_name, sql_type_info(from)->format_name);
+                           sql_build_type_name(build, type.type), sql_build_type_name(build, from));
     sql_error_hint(error, "You will need to rewrite or cast the expression.");
     return STATUS_INVALID;
 }
@@ -159,7 +161,7 @@ static enum status must_be(struct sql_build *build, struct sql_expr *arg, enum s
     if (*out != NULL) return STATUS_OK;
     return sql_error_set_at(error, arg->position, SQLSTATE_DATATYPE_MISMATCH,
                             "argument of %s must be type %s, not type %s", what,
-                            sql_type_info(type)->format_name, sql_type_info(from)->format_name);
+                            sql_build_type_name(build, type), sql_build_type_name(build, from));
 }
 
 enum status sql_build_boolean(struct sql_build *build, struct sql_expr *arg, const char *what,
@@ -201,8 +203,8 @@ enum status sql_build_common(struct sql_build *build, struct sql_expr **args, ui
         if (coerced == NULL) {
             return sql_error_set_at(error, args[i]->position, SQLSTATE_CANNOT_COERCE,
                                     "%s could not convert type %s to %s", what,
-                                    sql_type_info(types[i])->format_name,
-                                    sql_type_info(out->type)->format_name);
+                                    sql_build_type_name(build, types[i]),
+                                    sql_build_type_name(build, out->type));
         }
         args[i] = coerced;
     }

@@ -14,4 +14,15 @@ enum status sql_build_implicit(struct sql_build *build, struct sql_expr *arg, en
 /* The type of an argument. A parameter may have got one since the node was made. */
 enum sql_type sql_build_type(const struct sql_build *build, struct sql_expr *arg);
 
+/* Sets expr->enumeration if the expression's type involves an enum. */
+enum status sql_build_attach_enum(struct sql_build *build, struct sql_expr *expr,
+                                  struct sql_error *error) MUST_CHECK;
+/* Gives `constant`, which has its enumeration, the value of a string literal. 22P02. */
+enum status sql_build_enum_literal(struct sql_build *build, const struct sql_expr *literal,
+                                   struct sql_expr *constant, struct sql_error *error) MUST_CHECK;
+/* A call that needs the definition of its first argument's type; NOT_FOUND for any other. */
+enum status sql_build_enum_call(struct sql_build *build, struct slice name, struct sql_expr **args,
+                                uint32_t arg_count, int position, struct sql_expr **out,
+                                struct sql_error *error) MUST_CHECK;
+
 #endif

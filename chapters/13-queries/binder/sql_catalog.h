@@ -18,7 +18,7 @@
 #define CAIRN_SQL_CATALOG_H
 
 #include "sql_ast.h"
-#include "sql_datum.h"
+#include "sql_enum.h"
 
 struct sql_expr;
 struct sql_column_statistics;
@@ -138,6 +138,9 @@ struct sql_table {
     uint32_t referrer_count;
     const uint64_t *uses; /* ids of the tables that a view reads */
     uint32_t use_count;
+    /* The enum types in its columns and expressions (sql_catalog_enum.h); of AST_TYPE, itself. */
+    const struct sql_enum *enums;
+    uint32_t enum_count;
     uint64_t owner_id;        /* of a sequence: it goes when this table goes, */
     uint32_t owner_column_id; /* or this column of it. 0: it has no owner */
     uint64_t database_id;     /* 0: the default database */

@@ -36,7 +36,7 @@ enum status sql_expand(struct arena *arena, struct slice text, struct sql_expans
             TRY(sql_lexer_next(&lexer, &token, error));
         bool is_short = token.kind == TOKEN_STRING || slice_equal(token.source, SLICE_LITERAL("*"));
         bool is_qualified = expansions->of_rule && next->tokens > 1;
-        if (next->tokens > 0 && !is_short && !is_qualified) continue;
+        if (next->tokens > 0 && !is_short && !is_qualified && !next->is_type) continue;
         buf_append(out, copied, (size_t)(begin - copied));
         buf_append_string(out, next->text);
         copied = next->tokens > 0 ? token.source.data + token.source.len : begin;

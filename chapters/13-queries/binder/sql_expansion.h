@@ -9,12 +9,14 @@
 #include "arena.h"
 #include "buf.h"
 #include "slice.h"
+#include "sql_enum.h"
 #include "sql_error.h"
 
 struct sql_expansion {
     int position;
     int tokens; /* of what it takes the place of: `t.*`, `t.a`, a string; 0: it goes before them */
     const char *text;
+    bool is_type; /* replaces the name of a type */
 };
 
 /* Noted by the binder (struct sql_build). */
@@ -23,6 +25,7 @@ struct sql_expansions {
     size_t count;
     uint64_t *tables; /* the ids of those that the text names */
     size_t table_count;
+    const struct sql_enum *renamed; /* write this type with its new name and labels; may be NULL */
     uint64_t meaning; /* a hash of the columns that its names stand for, and of their types */
     bool needs_keys;  /* it shows columns that follow from a primary key in its GROUP BY */
     bool of_rule;     /* the text speaks of one table's row, and is kept with that table */

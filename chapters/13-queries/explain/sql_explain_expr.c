@@ -34,6 +34,15 @@ static void print_type(enum sql_type type, int32_t typmod, struct buf *out) {
     arena_deinit(&arena);
 }
 
+static void print_type_of(const struct sql_expr *expr, struct buf *out) {
+    if (!expr->enumeration) {
+        print_type(expr->type, expr->typmod, out);
+        return;
+    }
+    sql_put_qualified(out, expr->enumeration->schema, expr->enumeration->name);
+    if (sql_type_is_array(expr->type)) buf_append_string(out, "[]");
+}
+
 /* Booleans speak for themselves, and so do numbers without a sign; all else says its type. */
 static void print_constant(const struct sql_expr *expr, struct buf *out) {
     const struct sql_datum *value = &expr->constant;
@@ -55,7 +64,7 @@ static void print_constant(const struct sql_expr *expr, struct buf *out) {
     buf_deinit(&text);
     if (plain) return;
     buf_append_string(out, "::");
-    print_type(expr->type, expr->typmod, out);
+    print_type_of(expr, out);
 }
 
 /* a[1], a[1:2] */
@@ -88,7 +97,8 @@ static void print_function(const struct sql_expr *expr, const struct explain_sco
     bool array = strcmp(name, "ARRAY") == 0;
     if (!array) sql_put_identifier(out, name);
     buf_append_string(out, array ? "ARRAY[" : "(");
-    print_list(expr, 0, ", ", scope, out);
+    /* The first argument of enum_range and its relatives comes from the binder. */
+    print_list(expr, strncmp(name, "enum_", 5) == 0, ", ", scope, out);
     buf_append_byte(out, array ? ']' : ')');
 }
 
@@ -128,7 +138,7 @@ static void print_cast(const struct sql_expr *expr, const struct explain_scope *
     if (!bare) buf_append_byte(out, '(');
     explain_expr(expr->args[0], scope, out);
     buf_append_string(out, bare ? "::" : ")::");
-    print_type(expr->type, expr->typmod, out);
+    print_type_of(expr, out);
 }
 
 static void print_case(const struct sql_expr *expr, const struct explain_scope *scope,

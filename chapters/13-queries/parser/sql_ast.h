@@ -148,8 +148,9 @@ struct ast_from {
     enum ast_from_kind kind;
     int position;
     uint32_t depth;
-    const char *alias;              /* NULL if none */
-    struct ast_names alias_columns; /* AS a(x, y) */
+    const char *alias;                   /* NULL if none */
+    struct ast_names alias_columns;      /* AS a(x, y) */
+    const struct ast_type **alias_types; /* AS a(x int, y text); NULL if not written */
     struct ast_relation relation;
     struct ast_select *subquery;
     bool lateral; /* the subquery may use what stands before it */
@@ -436,7 +437,7 @@ struct ast_alter_action {
     struct ast_table_options options;
 };
 
-enum ast_relation_kind { AST_TABLE, AST_SEQUENCE, AST_VIEW, AST_SCHEMA, AST_INDEX };
+enum ast_relation_kind { AST_TABLE, AST_SEQUENCE, AST_VIEW, AST_SCHEMA, AST_INDEX, AST_TYPE };
 
 struct ast_alter_table {
     enum ast_relation_kind kind; /* the word behind ALTER: others than tables are only renamed */
@@ -477,6 +478,25 @@ struct ast_annotation {
     struct ast_relation relation;
     const char *column;  /* NULL: the relation itself */
     const char *comment; /* NULL: none */
+};
+
+/* CREATE TYPE ... AS ENUM, ALTER TYPE. */
+struct ast_enum {
+    struct ast_relation name;
+    const char **labels; /* CREATE */
+    size_t label_count;
+    enum { AST_ENUM_ADD_VALUE, AST_ENUM_RENAME_VALUE, AST_ENUM_RENAME } action;
+    const char *new_label;
+    const char *old_label; /* the renamed label, or the neighbor of the new one; may be NULL */
+    bool before, if_not_exists;
+    struct ast_relation new_name; /* RENAME TO or SET SCHEMA; the other part is NULL */
+};
+
+/* CREATE, DROP and COMMENT ON EXTENSION. */
+struct ast_extension {
+    const char *tag;
+    struct ast_names names;
+    bool drop, if_exists;
 };
 
 struct ast_truncate {
@@ -612,6 +632,9 @@ enum ast_statement_kind {
     AST_CREATE_AS,
     AST_CREATE_SCHEMA,
     AST_TRUNCATE,
+    AST_CREATE_TYPE,
+    AST_ALTER_TYPE,
+    AST_EXTENSION,
     AST_COMMENT,
     AST_SET_OWNER,
     AST_ALTER_TABLE,
@@ -664,6 +687,8 @@ struct ast_statement {
         struct ast_create_as *create_as;
         struct ast_create_schema *create_schema;
         struct ast_truncate *truncate;
+        struct ast_enum *enumeration;
+        struct ast_extension *extension;
         struct ast_annotation *annotation;
         struct ast_alter_table *alter_table;
         struct ast_sequence *sequence; /* CREATE, ALTER */

@@ -88,4 +88,7 @@ bool sql_keyword_is_bare_label(enum sql_keyword keyword);
 /* Lower case. */
 const char *sql_keyword_spelling(enum sql_keyword keyword);
 
+/* A string literal with this value, in `arena`. */
+const char *sql_quote_literal(struct arena *arena, struct slice text);
+
 #endif

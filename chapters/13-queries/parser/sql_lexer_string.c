@@ -243,3 +243,14 @@ enum status sql_lexer_dollar_string(struct sql_lexer *lexer, bool *matched, stru
     return sql_lexer_error(lexer, begin, lexer->text.len, "unterminated dollar-quoted string",
                            error);
 }
+
+const char *sql_quote_literal(struct arena *arena, struct slice text) {
+    char *quoted = arena_alloc(arena, 2 * text.len + 3), *at = quoted;
+    *at++ = '\'';
+    for (size_t i = 0; i < text.len; i++) {
+        if (text.data[i] == '\'') *at++ = '\'';
+        *at++ = (char)text.data[i];
+    }
+    memcpy(at, "'", 2);
+    return quoted;
+}

@@ -338,6 +338,20 @@ enum status sql_parse(struct arena *arena, struct slice text, struct ast_script 
     return parser.status;
 }
 
+enum status sql_parse_types(struct arena *arena, struct slice text, const struct ast_type ***out,
+                            size_t *count, struct sql_error *error) {
+    struct parser parser;
+    parser_init(&parser, arena, text, error);
+    *out = NULL;
+    for (*count = 0; parser_peek(&parser, 0)->kind != TOKEN_END && !parser_failed(&parser);) {
+        if (*count > 0) parser_expect_self(&parser, ',');
+        *out = parser_grow(&parser, *out, *count, sizeof(**out));
+        (*out)[(*count)++] = parser_type(&parser);
+    }
+    check_budget(&parser);
+    return parser.status;
+}
+
 enum status sql_parse_expression(struct arena *arena, struct slice text, struct ast_expr **out,
                                  struct sql_error *error) {
     TRY(sql_text_check(text, error));

@@ -27,4 +27,8 @@ enum status sql_parse(struct arena *arena, struct slice text, struct ast_script 
 enum status sql_parse_expression(struct arena *arena, struct slice text, struct ast_expr **out,
                                  struct sql_error *error) MUST_CHECK;
 
+/* Type names separated by commas, perhaps none. `text` must be valid UTF-8. */
+enum status sql_parse_types(struct arena *arena, struct slice text, const struct ast_type ***out,
+                            size_t *count, struct sql_error *error) MUST_CHECK;
+
 #endif

@@ -100,6 +100,25 @@ void parser_refuse_word(struct parser *parser, int position, const char *command
                  command, what);
 }
 
+/* After the word EXTENSION. Options and comments have no effect on a built-in extension. */
+static void extension(struct parser *parser, struct ast_statement *statement, const char *tag,
+                      enum sql_keyword command) {
+    struct ast_extension *out = ARENA_NEW(parser->arena, struct ast_extension);
+    statement->kind = AST_EXTENSION;
+    statement->extension = out;
+    out->tag = tag;
+    out->drop = command == KW_DROP;
+    out->if_exists = command != KW_COMMENT && parser_if_exists(parser, !out->drop);
+    out->names = parser_names(parser);
+    if (command == KW_COMMENT) return;
+    if (command == KW_CREATE) {
+        (void)parser_accept(parser, KW_WITH);
+        if (parser_accept(parser, KW_SCHEMA)) (void)parser_name(parser);
+        if (parser_accept_word(parser, "version")) (void)parser_primary(parser);
+    }
+    if (!parser_accept(parser, KW_CASCADE) && out->drop) (void)parser_accept(parser, KW_RESTRICT);
+}
+
 void parser_create(struct parser *parser, struct ast_statement *statement) {
     int position = parser_position(parser);
     parser_expect(parser, KW_CREATE);
@@ -108,12 +127,18 @@ void parser_create(struct parser *parser, struct ast_statement *statement) {
     if (replace) parser_expect(parser, KW_REPLACE);
     if (!parser_accept(parser, KW_LOCAL)) (void)parser_accept(parser, KW_GLOBAL);
     bool temporary = parser_accept(parser, KW_TEMPORARY) || parser_accept(parser, KW_TEMP);
-    if (replace || parser_at(parser, KW_VIEW)) {
+    if (parser_at(parser, KW_VIEW)) {
         create_view(parser, statement, replace, temporary);
+    } else if (replace) {
+        parser_refuse_word(parser, position, "CREATE OR REPLACE");
     } else if (parser_accept(parser, KW_TABLE)) {
         create_table(parser, statement, temporary);
     } else if (!temporary && parser_accept(parser, KW_SCHEMA)) {
         create_schema(parser, statement);
+    } else if (!temporary && parser_accept(parser, KW_TYPE)) {
+        parser_create_type(parser, statement);
+    } else if (!temporary && parser_accept_word(parser, "extension")) {
+        extension(parser, statement, "CREATE EXTENSION", KW_CREATE);
     } else if (parser_accept(parser, KW_SEQUENCE)) {
         bool if_not_exists = parser_if_exists(parser, true);
         statement->kind = AST_CREATE_SEQUENCE;
@@ -133,6 +158,8 @@ static bool relation_kind(struct parser *parser, int position, const char *comma
         *kind = (enum ast_relation_kind)i;
         if (parser_accept(parser, words[i])) return true;
     }
+    *kind = AST_TYPE;
+    if (parser_accept(parser, KW_TYPE)) return true;
     parser_refuse_word(parser, position, command);
     return false;
 }
@@ -164,6 +191,8 @@ void parser_alter(struct parser *parser, struct ast_statement *statement) {
     bool renames = parser_at(parser, KW_RENAME) && parser_at_ahead(parser, 1, KW_TO);
     if (kind != AST_INDEX && !alter->if_exists && parser_accept(parser, KW_OWNER)) {
         set_owner(parser, statement, alter);
+    } else if (kind == AST_TYPE) {
+        parser_alter_type(parser, statement, alter->relation);
     } else if (kind == AST_TABLE || (renames && kind != AST_SCHEMA)) {
         parser_alter_table(parser, statement, alter);
     } else if (kind == AST_SEQUENCE && !parser_at(parser, KW_SET)) {
@@ -185,6 +214,8 @@ void parser_comment(struct parser *parser, struct ast_statement *statement) {
         on->column = parser_column_of(parser, &on->relation);
         if (on->relation.name == NULL)
             parser_error(parser, 0, SQLSTATE_SYNTAX_ERROR, "column name must be qualified");
+    } else if (parser_accept_word(parser, "extension")) {
+        extension(parser, statement, "COMMENT", KW_COMMENT);
     } else if (relation_kind(parser, position, "COMMENT ON", &on->kind)) {
         on->relation = parser_relation(parser);
     }
@@ -232,6 +263,10 @@ void parser_drop(struct parser *parser, struct ast_statement *statement) {
     parser_expect(parser, KW_DROP);
     if (parser_accept(parser, KW_INDEX)) {
         parser_drop_index(parser, statement);
+        return;
+    }
+    if (parser_accept_word(parser, "extension")) {
+        extension(parser, statement, "DROP EXTENSION", KW_DROP);
         return;
     }
     if (!relation_kind(parser, position, "DROP", &kind)) return;

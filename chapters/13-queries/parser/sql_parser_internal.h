@@ -155,6 +155,10 @@ void parser_interval_fields(struct parser *parser, struct ast_type *type);
 const struct ast_type *parser_type(struct parser *parser);
 /* COLLATE "C": what all text is compared by, so that it changes nothing. Others are refused. */
 void parser_collation(struct parser *parser);
+/* After CREATE TYPE, and after ALTER TYPE name. */
+void parser_create_type(struct parser *parser, struct ast_statement *statement);
+void parser_alter_type(struct parser *parser, struct ast_statement *statement,
+                       struct ast_relation name);
 /* A type that the grammar spells in words of its own (INTEGER, DOUBLE PRECISION...) starts here. */
 bool parser_at_type_keyword(struct parser *parser);
 

@@ -86,6 +86,7 @@ void parser_declare(struct parser *parser, struct ast_statement *statement) {
     }
     parser_expect(parser, KW_FOR);
     cursor->statement = inner(parser, false);
+    parser->param_count = cursor->statement->param_count;
     if (cursor->scroll && no_scroll)
         parser_error(parser, 0, "42P11", "cannot specify both SCROLL and NO SCROLL");
 }

@@ -51,6 +51,22 @@ static struct ast_from *from_node(struct parser *parser, enum ast_from_kind kind
     return node;
 }
 
+/* (a int, b text) */
+static void column_definitions(struct parser *parser, struct ast_from *node) {
+    struct ast_names *names = &node->alias_columns;
+    parser_expect_self(parser, '(');
+    do {
+        size_t i = names->count++;
+        names->items = parser_grow(parser, names->items, i, sizeof(*names->items));
+        names->positions = parser_grow(parser, names->positions, i, sizeof(*names->positions));
+        node->alias_types = parser_grow(parser, node->alias_types, i, sizeof(*node->alias_types));
+        names->positions[i] = parser_position(parser);
+        names->items[i] = parser_name(parser);
+        node->alias_types[i] = parser_type(parser);
+    } while (parser_accept_self(parser, ','));
+    parser_expect_self(parser, ')');
+}
+
 /* [AS] alias [(columns)] */
 static void from_alias(struct parser *parser, struct ast_from *node) {
     if (parser_at_as_of(parser)) return;
@@ -58,8 +74,10 @@ static void from_alias(struct parser *parser, struct ast_from *node) {
     if (!as && !parser_at_name(parser)) return;
     bool function = node->kind == AST_FROM_FUNCTION;
     if (!function || !parser_at_self(parser, '(')) node->alias = parser_name(parser);
-    if (function && parser_at_self(parser, '(') && parser_peek(parser, 2)->name != NULL)
-        parser_refuse(parser, parser_position(parser), "a column definition list is");
+    if (function && parser_at_self(parser, '(') && parser_peek(parser, 2)->name != NULL) {
+        column_definitions(parser, node);
+        return;
+    }
     if (node->alias == NULL) parser_syntax_error(parser);
     if (parser_at_self(parser, '(')) node->alias_columns = parser_name_list(parser);
 }

@@ -38,7 +38,7 @@ static ColumnDescriptor *pack_column(const struct sql_table_column *column, stru
     wire->id = column->id;
     wire->name = text_of(column->name);
     wire->comment = text_of(column->comment);
-    wire->type_oid = sql_type_info(column->type.type)->oid;
+    wire->type_oid = sql_type_oid(column->type.type);
     wire->typmod = column->type.typmod;
     wire->not_null = column->not_null;
     wire->hidden = column->hidden;
@@ -52,12 +52,32 @@ static ColumnDescriptor *pack_column(const struct sql_table_column *column, stru
     wire->has_missing = column->missing != NULL;
     if (column->missing != NULL) {
         struct buf bytes = BUF_INIT;
-        sql_datum_send(column->missing, &bytes);
+        if (sql_type_enum(column->type.type))
+            buf_append_slice(&bytes, column->missing->text);
+        else
+            sql_datum_send(column->missing, &bytes);
         wire->missing.data = arena_dup(arena, bytes.data, bytes.len);
         wire->missing.len = bytes.len;
         buf_deinit(&bytes);
     }
     return wire;
+}
+
+static void pack_enums(const struct sql_table *table, struct arena *arena, TableDescriptor *out) {
+    out->n_enums = table->enum_count;
+    out->enums = ARENA_ARRAY(arena, EnumDescriptor *, table->enum_count);
+    for (uint32_t i = 0; i < table->enum_count; i++) {
+        const struct sql_enum *from = &table->enums[i];
+        EnumDescriptor *wire = out->enums[i] = ARENA_NEW(arena, EnumDescriptor);
+        enum_descriptor__init(wire);
+        wire->oid = sql_type_oid(from->type);
+        wire->schema = text_of(from->schema);
+        wire->name = text_of(from->name);
+        wire->n_values = from->count;
+        wire->values = ARENA_ARRAY(arena, ProtobufCBinaryData, from->count);
+        for (uint32_t v = 0; v < from->count; v++)
+            wire->values[v] = rpc_bytes(from->values[v]);
+    }
 }
 
 static CheckDescriptor *pack_check(const struct sql_table_check *check, struct arena *arena) {
@@ -76,7 +96,7 @@ static IndexColumnDescriptor *pack_index_column(const struct sql_table *table,
     index_column_descriptor__init(wire);
     wire->column_id = column->expression == NULL ? table->columns[column->column].id : 0;
     wire->expression = text_of(column->expression);
-    wire->type_oid = sql_type_info(column->type.type)->oid;
+    wire->type_oid = sql_type_oid(column->type.type);
     wire->typmod = column->type.typmod;
     wire->descending = column->descending;
     wire->nulls_first = column->nulls_first;
@@ -157,6 +177,7 @@ void sql_table_encode(const struct sql_table *table, struct buf *out) {
         wire.indexes[i - 1] = pack_index(table, &table->indexes[i], &arena);
     wire.next_index_id = table->next_index_id;
     wire.rows = table->rows;
+    pack_enums(table, &arena, &wire);
     wire.n_checks = table->check_count;
     wire.checks = ARENA_ARRAY(&arena, CheckDescriptor *, table->check_count);
     for (uint32_t i = 0; i < table->check_count; i++)
@@ -200,6 +221,10 @@ static bool copy_missing(const ColumnDescriptor *wire, struct arena *arena,
     struct slice bytes = arena_dup_slice(arena, slice_of(wire->missing.data, wire->missing.len));
     if (!wire->has_missing) return true;
     column->missing = value;
+    if (sql_type_enum(column->type.type)) {
+        *value = sql_datum_text(column->type.type, bytes);
+        return true;
+    }
     return sql_datum_recv(arena, column->type, bytes, value, &ignored) == STATUS_OK;
 }
 
@@ -279,6 +304,23 @@ static bool copy_indexes(const TableDescriptor *wire, struct arena *arena,
     return true;
 }
 
+static bool copy_enums(const TableDescriptor *wire, struct arena *arena, struct sql_table *table) {
+    struct sql_enum *enums = ARENA_ARRAY(arena, struct sql_enum, wire->n_enums);
+    for (size_t i = 0; i < wire->n_enums; i++) {
+        const EnumDescriptor *from = wire->enums[i];
+        struct slice *values = ARENA_ARRAY(arena, struct slice, from->n_values);
+        for (size_t v = 0; v < from->n_values; v++)
+            values[v] = arena_dup_slice(arena, slice_of(from->values[v].data, from->values[v].len));
+        enums[i] =
+            (struct sql_enum){(enum sql_type)from->oid, arena_strdup(arena, from->schema),
+                              arena_strdup(arena, from->name), values, (uint32_t)from->n_values};
+        if (!sql_type_is_enum(enums[i].type)) return false;
+    }
+    table->enums = enums;
+    table->enum_count = (uint32_t)wire->n_enums;
+    return wire->kind != AST_TYPE || wire->n_enums == 1;
+}
+
 static void copy_checks(const TableDescriptor *wire, struct arena *arena, struct sql_table *table) {
     struct sql_table_check *checks = ARENA_ARRAY(arena, struct sql_table_check, wire->n_checks);
     for (size_t i = 0; i < wire->n_checks; i++) {
@@ -349,7 +391,7 @@ static bool copy_table(const TableDescriptor *wire, struct arena *arena, struct 
     table->next_index_id = wire->next_index_id;
     table->rows = wire->rows;
     copy_checks(wire, arena, table);
-    if (!copy_foreign_keys(wire, arena, table)) return false;
+    if (!copy_enums(wire, arena, table) || !copy_foreign_keys(wire, arena, table)) return false;
     return copy_indexes(wire, arena, table);
 }
 

@@ -8,6 +8,7 @@
 #include "codec.h"
 #include "mem.h"
 #include "sql_catalog_codec.h"
+#include "sql_catalog_enum.h"
 #include "sql_placement.h"
 #include "txn_history.h"
 
@@ -89,6 +90,10 @@ struct sql_catalog_tables sql_catalog_pinned(const struct sql_catalog_pins *pins
     for (size_t i = 0; i < pins->count; i++)
         tables.items[i] = &pins->entries[i]->table;
     return tables;
+}
+
+const struct sql_table *sql_catalog_pinned_at(const struct sql_catalog_pins *pins, size_t i) {
+    return &pins->entries[i]->table;
 }
 
 uint64_t sql_catalog_pinned_bytes(const struct sql_catalog_pins *pins) {
@@ -485,7 +490,13 @@ static enum status write_by_id(struct sql_catalog_view *view, uint64_t kind, uin
 static enum status write_table(struct sql_catalog_view *view, const struct sql_table *table,
                                struct sql_error *error) {
     if (sql_placement_is_special(table)) TRY(sql_placement_write(view->txn, table, error));
-    return write_by_id(view, KEY_TABLE, table->id, table, error);
+    struct sql_table complete = *table;
+    struct arena arena;
+    arena_init(&arena, 0);
+    enum status status = sql_catalog_copy_enums(view, &arena, &complete, error);
+    if (status == STATUS_OK) status = write_by_id(view, KEY_TABLE, table->id, &complete, error);
+    arena_deinit(&arena);
+    return status;
 }
 
 /* In a transaction of its own: what was written under an id may stay for a while if the one that

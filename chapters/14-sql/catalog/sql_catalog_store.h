@@ -57,6 +57,7 @@ struct sql_catalog_tables;
 /* What is pinned. */
 struct sql_catalog_tables sql_catalog_pinned(const struct sql_catalog_pins *pins,
                                              struct arena *arena);
+const struct sql_table *sql_catalog_pinned_at(const struct sql_catalog_pins *pins, size_t i);
 /* The memory that it takes, which is of no budget. */
 uint64_t sql_catalog_pinned_bytes(const struct sql_catalog_pins *pins);
 void sql_catalog_pins_release(struct sql_catalog_pins *pins);

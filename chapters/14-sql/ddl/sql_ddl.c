@@ -5,7 +5,8 @@
 #include <stdio.h>
 
 #include "mem.h"
-#include "sql_ddl_internal.h"
+#include "sql_datetime.h"
+#include "sql_ddl_alter.h"
 #include "sql_placement.h"
 #include "sql_transaction.h"
 
@@ -29,6 +30,9 @@ static const struct {
     {AST_CREATE_AS, "CREATE TABLE AS", ddl_create_as},
     {AST_CREATE_SCHEMA, "CREATE SCHEMA", ddl_create_schema},
     {AST_TRUNCATE, "TRUNCATE TABLE", ddl_truncate},
+    {AST_CREATE_TYPE, "CREATE TYPE", ddl_create_type},
+    {AST_ALTER_TYPE, "ALTER TYPE", ddl_alter_type},
+    {AST_EXTENSION, NULL, ddl_extension},
     {AST_ALTER_TABLE, NULL, ddl_alter_table},
     {AST_CREATE_SEQUENCE, "CREATE SEQUENCE", ddl_create_sequence},
     {AST_ALTER_SEQUENCE, "ALTER SEQUENCE", ddl_alter_sequence},
@@ -38,13 +42,15 @@ static const struct {
 };
 
 const char *sql_ddl_tag(const struct ast_statement *statement) {
-    static const char *const drops[] = {"DROP TABLE", "DROP SEQUENCE", "DROP VIEW", "DROP SCHEMA"};
-    static const char *const alters[] = {"ALTER TABLE", "ALTER SEQUENCE", "ALTER VIEW",
-                                         "ALTER SCHEMA", "ALTER INDEX"};
+    static const char *const drops[] = {"DROP TABLE",  "DROP SEQUENCE", "DROP VIEW",
+                                        "DROP SCHEMA", "DROP INDEX",    "DROP TYPE"};
+    static const char *const alters[] = {"ALTER TABLE",  "ALTER SEQUENCE", "ALTER VIEW",
+                                         "ALTER SCHEMA", "ALTER INDEX",    "ALTER TYPE"};
     if (statement->kind == AST_ALTER_TABLE) return alters[statement->alter_table->kind];
     if (statement->kind == AST_SET_OWNER) return alters[statement->annotation->kind];
     if (statement->kind == AST_CREATE_AS && statement->create_as->kind == AST_VIEW)
         return "CREATE VIEW";
+    if (statement->kind == AST_EXTENSION) return statement->extension->tag;
     if (statement->kind == AST_DROP) return drops[statement->drop->kind];
     for (size_t i = 0; i < ARRAY_LEN(statements); i++) {
         if (statements[i].kind == statement->kind) return statements[i].tag;
@@ -79,7 +85,7 @@ enum status sql_ddl_execute(struct sql_session *session,
 /* ---- what they share ------------------------------------------------------------------------- */
 
 const char *ddl_kind_name(enum ast_relation_kind kind) {
-    static const char *const names[] = {"table", "sequence", "view", "schema"};
+    static const char *const names[] = {"table", "sequence", "view", "schema", "index", "type"};
     return names[kind];
 }
 
@@ -168,11 +174,59 @@ enum status ddl_create_column_sequences(struct ddl *ddl, const struct bound_crea
     return STATUS_OK;
 }
 
+static bool calls_sequence(const struct ast_expr *expr) {
+    if (!expr) return false;
+    if (expr->kind == AST_CALL &&
+        sql_is_among(slice_of_string(expr->name), " nextval currval setval "))
+        return true;
+    for (size_t i = 0; i < expr->args.count; i++) {
+        if (i > 0 && expr->args.items[i] == expr->args.items[i - 1]) continue;
+        if (calls_sequence(expr->args.items[i])) return true;
+    }
+    return expr->kind == AST_CASE &&
+           (calls_sequence(expr->operand) || calls_sequence(expr->else_result));
+}
+
+/* A default may name the sequence of a serial column of the same table. Such defaults are left out
+ * at first, and bound when the sequences exist. */
+static bool is_late_default(const struct ast_column_def *column) {
+    return column->generation == AST_DEFAULTED && calls_sequence(column->default_value);
+}
+
+static const struct ast_statement *without_late_defaults(struct ddl *ddl) {
+    struct ast_statement *statement = arena_dup(ddl->arena, ddl->statement, sizeof(*statement));
+    struct ast_create_table *create =
+        arena_dup(ddl->arena, statement->create_table, sizeof(*create));
+    struct ast_expr *null = ARENA_NEW(ddl->arena, struct ast_expr);
+    null->kind = AST_NULL;
+    statement->create_table = create;
+    create->columns =
+        arena_dup(ddl->arena, create->columns, create->column_count * sizeof(*create->columns));
+    for (size_t i = 0; i < create->column_count; i++) {
+        if (is_late_default(&create->columns[i])) create->columns[i].default_value = null;
+    }
+    return statement;
+}
+
+static enum status bind_late_defaults(struct ddl *ddl, struct sql_table *table) {
+    const struct ast_create_table *create = ddl->statement->create_table;
+    for (size_t i = 0; i < create->column_count; i++) {
+        const struct ast_column_def *column = &create->columns[i];
+        struct ast_alter_action action = {
+            .kind = AST_CHANGE_DEFAULT, .name = column->name, .column = *column};
+        struct bound_create_table *bound;
+        if (!is_late_default(column)) continue;
+        TRY(alter_describe(&(struct alter){.ddl = ddl, .action = &action, .table = table}, &bound));
+        *table = *bound->table;
+    }
+    return STATUS_OK;
+}
+
 static enum status bind_table(struct ddl *ddl, const struct bound_create_table **out) {
     struct sql_catalog catalog = {.context = ddl->session, .find_table = sql_system_find_table};
     struct bound_statement *bound;
     ddl->catalog->changed = true; /* soon; the cache may hold names that are free by now */
-    TRY(sql_bind(ddl_build(ddl), &catalog, ddl->statement, &bound, ddl->error));
+    TRY(sql_bind(ddl_build(ddl), &catalog, without_late_defaults(ddl), &bound, ddl->error));
     *out = bound->create_table;
     return STATUS_OK;
 }
@@ -195,6 +249,7 @@ enum status ddl_create_table(struct ddl *ddl) {
     }
     TRY(sql_catalog_new_id(ddl->catalog, &table.id, ddl->error));
     TRY(ddl_create_column_sequences(ddl, create, &table));
+    TRY(bind_late_defaults(ddl, &table));
     struct sql_foreign_key *keys =
         arena_dup(ddl->arena, table.foreign_keys, table.foreign_key_count * sizeof *keys);
     for (uint32_t i = 0; i < table.foreign_key_count; i++)

@@ -8,6 +8,7 @@
 
 #include "mem.h"
 #include "sql_binder.h"
+#include "sql_catalog_enum.h"
 #include "sql_ddl_alter.h"
 #include "sql_index_ddl.h"
 #include "sql_inner.h"
@@ -46,6 +47,15 @@ const char *alter_quote(const struct alter *alter, const char *name) {
 const char *alter_table_name(const struct alter *alter) {
     return arena_printf(alter->ddl->arena, "%s.%s", alter_quote(alter, alter->table->schema),
                         alter_quote(alter, alter->table->name));
+}
+
+const char *alter_type_name(struct arena *arena, const struct sql_table *table,
+                            enum sql_type type) {
+    struct sql_enum_key key = {.type = sql_type_enum(type)};
+    const struct sql_enum *found = sql_enum_search(table->enums, table->enum_count, key);
+    if (!found) return sql_type_format(arena, type, -1);
+    return arena_printf(arena, "%s%s", sql_quote_qualified(arena, found->schema, found->name),
+                        type == key.type ? "" : "[]");
 }
 
 /* Rows need a look. True: a job will see to it. */
@@ -148,12 +158,13 @@ static enum status fill_missing(struct alter *alter, struct sql_table_column *co
     struct sql_expr *value;
     *each_row = column->generation != AST_DEFAULTED || column->sequence_id != 0;
     if (column->default_text == NULL || *each_row) return STATUS_OK;
-    TRY(sql_bind_table_expr(ddl->arena, alter->table, column->default_text, NULL, &value,
-                            ddl->error));
+    struct sql_table alone = {.schema = "", .name = "", .columns = column, .column_count = 1};
+    TRY(sql_catalog_copy_enums(ddl->catalog, ddl->arena, &alone, ddl->error));
+    TRY(sql_bind_table_expr(ddl->arena, &alone, column->default_text, NULL, &value, ddl->error));
     *each_row = sql_expr_is_volatile(value);
     if (*each_row) return STATUS_OK;
     inner.text = arena_printf(ddl->arena, "SELECT CAST((%s) AS %s)", column->default_text,
-                              sql_type_format(ddl->arena, column->type.type, -1));
+                              alter_type_name(ddl->arena, &alone, column->type.type));
     TRY(sql_inner_run(ddl->session, &inner, ddl->error));
     if (inner.first->is_null) return STATUS_OK;
     column->missing = inner.first;

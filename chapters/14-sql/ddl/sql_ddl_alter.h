@@ -17,7 +17,8 @@ struct alter {
     const struct ast_alter_action *action;
     const struct sql_table *table; /* as it is now */
     enum alter_mode mode;
-    uint64_t *meanings; /* of the views that read the table, before the action */
+    const char **values; /* for alter_rewrite: an expression for every column, or NULL */
+    uint64_t *meanings;  /* of the views that read the table, before the action */
 };
 
 /* Stores another description and reads it back, with its expressions bound. */
@@ -28,6 +29,7 @@ const struct sql_table_column *alter_find_column(const struct alter *alter, cons
 /* For texts of statements. */
 const char *alter_quote(const struct alter *alter, const char *name);
 const char *alter_table_name(const struct alter *alter);
+const char *alter_type_name(struct arena *arena, const struct sql_table *table, enum sql_type type);
 /* 23514 if a row breaks the rule. */
 enum status alter_check_condition(struct alter *alter,
                                   const struct sql_table_check *check) MUST_CHECK;

@@ -74,6 +74,8 @@ static enum status convert(struct alter *alter, struct sql_table *changed, uint3
     enum status status = alter_rewrite(alter, changed, place, value);
     if (status == STATUS_INVALID && strcmp(ddl->error->sqlstate, SQLSTATE_DATATYPE_MISMATCH) == 0) {
         const char *type = sql_type_format(ddl->arena, column->type.type, column->type.typmod);
+        if (sql_type_enum(column->type.type))
+            type = sql_build_type_name(ddl_build(ddl), column->type.type);
         (void)sql_error_set(ddl->error, SQLSTATE_DATATYPE_MISMATCH,
                             "%scolumn \"%s\" cannot be cast automatically to type %s",
                             def->default_value != NULL ? "result of USING clause for " : "",

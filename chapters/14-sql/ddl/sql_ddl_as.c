@@ -13,7 +13,7 @@
 /* A view counts for the tables that it reads itself. */
 static void take_uses(struct ddl *ddl, const struct sql_catalog_tables *found,
                       const struct sql_expansions *named, struct sql_table *table) {
-    uint64_t *uses = ARENA_ARRAY(ddl->arena, uint64_t, found->count);
+    uint64_t *uses = ARENA_ARRAY(ddl->arena, uint64_t, found->count + named->table_count);
     for (size_t i = 0; i < found->count; i++) {
         bool through_view = false;
         for (size_t v = 0; v < found->count; v++)
@@ -23,6 +23,11 @@ static void take_uses(struct ddl *ddl, const struct sql_catalog_tables *found,
         if (!through_view) uses[table->use_count++] = found->items[i]->id;
     }
     table->uses = uses;
+    /* An enum type may have been found in the descriptor of a table. */
+    for (size_t n = 0; n < named->table_count; n++) {
+        uint64_t id = named->tables[n];
+        if (id < SQL_SYSTEM_TABLES && !sql_table_uses(table, id)) uses[table->use_count++] = id;
+    }
 }
 
 static enum status name_columns(struct ddl *ddl, const struct ast_create_as *create,
@@ -83,9 +88,10 @@ static enum status write_out(struct ddl *ddl, const char *query, struct sql_expa
 
 /* Binds the query, as it would be if a client asked it. */
 static enum status describe_query(struct ddl *ddl, const struct ast_create_as *create,
-                                  struct sql_table *table, uint64_t *meaning) {
+                                  const struct sql_enum *renamed, struct sql_table *table,
+                                  uint64_t *meaning) {
     struct ast_script script;
-    struct sql_expansions expansions = {0};
+    struct sql_expansions expansions = {.renamed = renamed};
     struct sql_table_column *columns;
     struct sql_catalog_pins *outer = ddl->catalog->pins;
     struct sql_prepared *prepared = sql_prepared_new(ddl->session, ddl->arena->budget, "");
@@ -191,14 +197,29 @@ static enum status settle_schema(struct ddl *ddl, const struct ast_create_as *cr
     return STATUS_OK;
 }
 
-enum status ddl_check_view(struct ddl *ddl, const struct sql_table *view, uint64_t *meaning) {
+static struct ast_create_as definition_of(struct ddl *ddl, const struct sql_table *view) {
     const char **names = ARENA_ARRAY(ddl->arena, const char *, view->column_count);
     struct ast_create_as again = {
         .kind = AST_TABLE, .query = view->query, .columns = {names, NULL, view->column_count - 1}};
-    struct sql_table now = {0};
     for (uint32_t i = 0; i + 1 < view->column_count; i++)
         names[i] = view->columns[i].name;
-    TRY(describe_query(ddl, &again, &now, meaning));
+    return again;
+}
+
+enum status ddl_rename_in_view(struct ddl *ddl, const struct sql_enum *renamed,
+                               struct sql_table *view) {
+    struct ast_create_as again = definition_of(ddl, view);
+    struct sql_table now = {0};
+    again.kind = AST_VIEW;
+    TRY(describe_query(ddl, &again, renamed, &now, NULL));
+    view->query = now.query;
+    return STATUS_OK;
+}
+
+enum status ddl_check_view(struct ddl *ddl, const struct sql_table *view, uint64_t *meaning) {
+    struct ast_create_as again = definition_of(ddl, view);
+    struct sql_table now = {0};
+    TRY(describe_query(ddl, &again, NULL, &now, meaning));
     return check_replaced(ddl, view, &now);
 }
 
@@ -230,7 +251,7 @@ enum status ddl_create_as(struct ddl *ddl) {
     if (create->kind == AST_TABLE)
         TRY(ddl_check_free(ddl, table.schema, table.name, create->if_not_exists, &is_free));
     if (!is_free) return STATUS_OK;
-    TRY(describe_query(ddl, create, &table, NULL));
+    TRY(describe_query(ddl, create, NULL, &table, NULL));
     if (create->kind == AST_VIEW) {
         TRY(settle_schema(ddl, create, &table));
         TRY(ddl_check_view(ddl, &table, NULL)); /* names that `*` stands for may not be clear */

@@ -1,4 +1,5 @@
-/* sql_ddl_comment.c - COMMENT ON and OWNER TO: statements that change no object's behavior. */
+/* sql_ddl_comment.c - COMMENT ON, OWNER TO and extensions: statements that change no object's
+ * behavior. */
 #include "sql_ddl_internal.h"
 
 /* It has no descriptor. */
@@ -51,4 +52,23 @@ enum status ddl_comment(struct ddl *ddl) {
         columns[place].comment = on->comment;
     }
     return sql_catalog_change_table(ddl->catalog, &changed, ddl->error);
+}
+
+/* The built-in extensions are always installed, and there are no others. */
+enum status ddl_extension(struct ddl *ddl) {
+    const struct ast_extension *statement = ddl->statement->extension;
+    for (size_t i = 0; i < statement->names.count; i++) {
+        const char *name = statement->names.items[i];
+        if (sql_system_has_extension(name)) {
+            if (statement->drop) ddl_notice_skip(ddl, "00000", "extension", name, "is built in");
+        } else if (statement->drop && statement->if_exists) {
+            ddl_notice_skip(ddl, "00000", "extension", name, "does not exist");
+        } else {
+            (void)sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                "extension \"%s\" is not available", name);
+            sql_error_hint(ddl->error, "pg_available_extensions lists the built-in extensions.");
+            return STATUS_UNSUPPORTED;
+        }
+    }
+    return STATUS_OK;
 }

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "buf.h"
+#include "sql_catalog_enum.h"
 #include "sql_ddl_internal.h"
 #include "sql_settings.h"
 #include "sql_transaction.h"
@@ -25,9 +26,9 @@ struct drop {
 /* table: what the name stands for; NULL: an index. */
 static enum status refuse_kind(struct drop *drop, const char *name, const struct sql_table *table,
                                enum ast_relation_kind wanted) {
-    static const char *const uses[] = {"DROP TABLE to remove a table",
-                                       "DROP SEQUENCE to remove a sequence",
-                                       "DROP VIEW to remove a view"};
+    static const char *const uses[] = {
+        "DROP TABLE to remove a table", "DROP SEQUENCE to remove a sequence",
+        "DROP VIEW to remove a view", [AST_TYPE] = "DROP TYPE to remove a type"};
     (void)sql_error_set(drop->ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a %s", name,
                         ddl_kind_name(wanted));
     sql_error_hint(drop->ddl->error, "Use %s.",
@@ -87,7 +88,9 @@ static enum status doom_named(struct drop *drop, const struct ast_drop *statemen
     }
     const char *kind = ddl_kind_name(is_schema ? AST_SCHEMA : statement->kind);
     if (status == STATUS_NOT_FOUND && !statement->if_exists) {
-        return sql_error_set(ddl->error, is_schema ? "3F000" : SQLSTATE_UNDEFINED_TABLE,
+        const char *undefined =
+            statement->kind == AST_TYPE ? SQLSTATE_UNDEFINED_OBJECT : SQLSTATE_UNDEFINED_TABLE;
+        return sql_error_set(ddl->error, is_schema ? "3F000" : undefined,
                              "%s \"%s\" does not exist", kind, name);
     }
     if (status == STATUS_NOT_FOUND) {
@@ -170,17 +173,43 @@ static enum status drop_foreign_keys(struct drop *drop, size_t place,
     return change(drop, place, &changed);
 }
 
+static void list_typed_columns(struct drop *drop, const struct sql_table *table,
+                               const struct sql_table *type) {
+    struct arena *arena = drop->ddl->arena;
+    size_t before = drop->line_count;
+    for (uint32_t c = table->column_count; c > 0; c--) {
+        const struct sql_table_column *column = &table->columns[c - 1];
+        if (sql_type_enum(column->type.type) != type->enums->type) continue;
+        add_line(drop, arena_printf(arena, "column %s of table %s", column->name, table->name),
+                 type);
+    }
+    if (drop->line_count == before)
+        add_line(drop, arena_printf(arena, "an expression of table %s", table->name), type);
+}
+
+/* A type goes last, because storing a table that uses it reads its descriptor. */
+static enum status drop_type(struct drop *drop, const struct sql_table *type) {
+    for (size_t i = 0; i < drop->all.count; i++) {
+        if (!drop->doomed[i] && sql_table_has_enum(drop->all.items[i], type->id))
+            TRY(ddl_drop_enum_columns(drop->ddl, drop->all.items[i]->id, type));
+    }
+    return sql_catalog_drop_table(drop->ddl->catalog, type, drop->ddl->error);
+}
+
 /* Everything that needs the doomed one at `place` is doomed too, or loses what needs it. */
 static enum status follow(struct drop *drop, size_t place) {
     const struct sql_table *gone = drop->all.items[place];
     for (size_t i = 0; i < drop->all.count; i++) {
         const struct sql_table *other = drop->all.items[i];
         if (drop->doomed[i]) continue;
-        bool view = sql_table_uses(other, gone->id);
+        bool typed = sql_table_has_enum(other, gone->id);
+        bool view = sql_table_uses(other, gone->id) || (typed && other->kind == AST_VIEW);
         if (view) add_line(drop, arena_printf(drop->ddl->arena, "view %s", other->name), gone);
         if (view || other->owner_id == gone->id) {
             drop->doomed[i] = true;
             TRY(follow(drop, i));
+        } else if (typed) {
+            list_typed_columns(drop, other, gone);
         } else if (gone->kind == AST_SEQUENCE) {
             TRY(drop_defaults(drop, i, gone));
         } else if (gone->kind == AST_TABLE) {
@@ -260,12 +289,16 @@ static enum status drop_doomed(struct drop *drop) {
     tell_dependents(drop);
     for (size_t i = 0; i < drop->all.count; i++) {
         const struct sql_table *table = drop->all.items[i];
-        if (!drop->doomed[i]) continue;
+        if (!drop->doomed[i] || table->kind == AST_TYPE) continue;
         TRY(sql_portals_refuse_use(ddl->session, table, "DROP TABLE", ddl->arena, ddl->error));
         TRY(sql_catalog_drop_table(ddl->catalog, table, ddl->error));
     }
     for (size_t i = 0; i < drop->all.count; i++) {
         if (drop->doomed[i]) TRY(ddl_tell_parents(ddl, drop->all.items[i], NULL));
+    }
+    for (size_t i = 0; i < drop->all.count; i++) {
+        if (drop->doomed[i] && drop->all.items[i]->kind == AST_TYPE)
+            TRY(drop_type(drop, drop->all.items[i]));
     }
     return STATUS_OK;
 }

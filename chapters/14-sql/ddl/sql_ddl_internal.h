@@ -64,6 +64,14 @@ enum status ddl_check_foreign_key(struct ddl *ddl, const struct sql_table *table
  * as in sql_expansion.h; may be NULL. */
 enum status ddl_check_view(struct ddl *ddl, const struct sql_table *view,
                            uint64_t *meaning) MUST_CHECK;
+/* Rewrites the query of a view for an enum type's new name and labels. */
+enum status ddl_rename_in_view(struct ddl *ddl, const struct sql_enum *renamed,
+                               struct sql_table *view) MUST_CHECK;
+/* DROP TYPE ... CASCADE: drops the columns of this type from a table. */
+enum status ddl_drop_enum_columns(struct ddl *ddl, uint64_t table_id,
+                                  const struct sql_table *type) MUST_CHECK;
+/* The descriptor of an object that has no rows. */
+struct sql_table ddl_rowless(enum ast_relation_kind kind, const char *schema, const char *name);
 
 /* ---- statements ------------------------------------------------------------------------------ */
 
@@ -73,6 +81,9 @@ enum status ddl_create_as(struct ddl *ddl) MUST_CHECK;
 enum status ddl_create_schema(struct ddl *ddl) MUST_CHECK;
 enum status ddl_comment(struct ddl *ddl) MUST_CHECK;
 enum status ddl_set_owner(struct ddl *ddl) MUST_CHECK;
+enum status ddl_create_type(struct ddl *ddl) MUST_CHECK;
+enum status ddl_alter_type(struct ddl *ddl) MUST_CHECK;
+enum status ddl_extension(struct ddl *ddl) MUST_CHECK;
 enum status ddl_truncate(struct ddl *ddl) MUST_CHECK;
 enum status ddl_alter_table(struct ddl *ddl) MUST_CHECK;
 enum status ddl_create_sequence(struct ddl *ddl) MUST_CHECK;

@@ -59,7 +59,8 @@ static enum status copy_rows(struct alter *alter, const struct sql_table *old, u
         if (column->hidden || column->generation == AST_STORED || !has_column(old, column->id))
             continue;
         names = arena_printf(ddl->arena, "%s%s%s", names, comma, name);
-        values = arena_printf(ddl->arena, "%s%s%s", values, comma, i == place ? value : name);
+        const char *kept = alter->values ? alter->values[i] : name;
+        values = arena_printf(ddl->arena, "%s%s%s", values, comma, i == place ? value : kept);
         comma = ", ";
     }
     if (names[0] != 0) names = arena_printf(ddl->arena, "(%s)", names);

@@ -7,20 +7,24 @@ static enum status find_schema(struct ddl *ddl, const char *name, bool *exists) 
     return sql_path_has_schema(ddl->session, name, exists, ddl->error);
 }
 
-static enum status make_schema(struct ddl *ddl, const char *name) {
+struct sql_table ddl_rowless(enum ast_relation_kind kind, const char *schema, const char *name) {
     static const struct sql_table_column column = {
         .id = 1, .name = SQL_ROWID_NAME, .type = {SQL_INT8, -1}, .not_null = true, .hidden = true};
     static const struct sql_index primary = {.id = SQL_PRIMARY_INDEX_ID};
     static const uint32_t key = 0;
-    struct sql_table schema = {.kind = AST_SCHEMA,
-                               .schema = "",
-                               .name = name,
-                               .columns = &column,
-                               .column_count = 1,
-                               .key = &key,
-                               .key_count = 1,
-                               .indexes = &primary,
-                               .index_count = 1};
+    return (struct sql_table){.kind = kind,
+                              .schema = schema,
+                              .name = name,
+                              .columns = &column,
+                              .column_count = 1,
+                              .key = &key,
+                              .key_count = 1,
+                              .indexes = &primary,
+                              .index_count = 1};
+}
+
+static enum status make_schema(struct ddl *ddl, const char *name) {
+    struct sql_table schema = ddl_rowless(AST_SCHEMA, "", name);
     return sql_catalog_create_table(ddl->catalog, &schema, ddl->error);
 }
 

@@ -33,6 +33,14 @@ static void take_columns(struct sql_copy *copy, const struct bound_column *colum
     }
 }
 
+static void take_enums(struct sql_copy *copy, const struct sql_table *table) {
+    for (uint32_t c = 0; c < copy->format.column_count; c++) {
+        struct sql_copy_column *column = &copy->format.columns[c];
+        struct sql_enum_key key = {.type = sql_type_enum(column->type.type)};
+        column->enumeration = sql_enum_search(table->enums, table->enum_count, key);
+    }
+}
+
 static void free_copy(struct sql_session *session) {
     struct sql_copy *copy = session->copy;
     sql_copy_reader_deinit(&copy->reader);
@@ -54,6 +62,7 @@ enum status sql_copy_start(struct sql_session *session, const struct sql_executi
                            struct sql_error *error) {
     const struct bound_statement *bound = request->prepared->bound;
     const struct ast_copy *statement = request->prepared->statement->copy;
+    if (session->copy && statement->from) take_enums(session->copy, bound->insert->table);
     if (session->copy != NULL) return STATUS_OK;
     if (session->sink->copy_begin == NULL) {
         return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
@@ -67,6 +76,7 @@ enum status sql_copy_start(struct sql_session *session, const struct sql_executi
     if (statement->from) {
         const struct bound_relation *received = &bound->insert->source->relations[0];
         take_columns(copy, received->columns, received->column_count);
+        take_enums(copy, bound->insert->table);
     } else {
         take_columns(copy, columns, count);
     }
@@ -139,13 +149,17 @@ static enum status take_value(struct sql_session *session, uint32_t column, stru
     const struct sql_copy *copy = session->copy;
     const struct sql_copy_field *field = &copy->fields[column];
     const struct sql_copy_column *meaning = &copy->format.columns[column];
+    struct sql_typed type =
+        meaning->enumeration ? sql_enum_input_type(meaning->type) : meaning->type;
     enum status status = STATUS_OK;
     if (field->is_null)
         *out = sql_datum_null(meaning->type.type);
     else if (copy->format.kind == SQL_COPY_BINARY)
-        status = sql_datum_recv(arena, meaning->type, field->bytes, out, error);
+        status = sql_datum_recv(arena, type, field->bytes, out, error);
     else
-        status = sql_datum_parse(arena, &session->clock, meaning->type, field->bytes, out, error);
+        status = sql_datum_parse(arena, &session->clock, type, field->bytes, out, error);
+    if (status == STATUS_OK && meaning->enumeration)
+        status = sql_enum_convert(arena, meaning->enumeration, out, error);
     /* Bytes that are no UTF-8 cannot stand in a message. */
     if (status == STATUS_OK || strcmp(error->sqlstate, "22021") == 0) return status;
     sql_error_context(error, ", column %s: \"%.*s\"", meaning->name,

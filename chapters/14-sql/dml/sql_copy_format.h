@@ -14,6 +14,7 @@ enum sql_copy_header { SQL_COPY_NO_HEADER, SQL_COPY_HEADER, SQL_COPY_HEADER_MATC
 struct sql_copy_column {
     const char *name;
     struct sql_typed type;
+    const struct sql_enum *enumeration; /* COPY FROM: borrowed from the plan, or NULL */
     bool force_quote, force_not_null, force_null;
 };
 

@@ -13,9 +13,9 @@
 #include "sql_system_internal.h"
 #include "sql_transaction.h"
 
-static const struct system_schema *const system_schemas[] = {&system_relations, &system_sequences,
-                                                             &system_types,     &system_server,
-                                                             &system_views,     &system_standard};
+static const struct system_schema *const system_schemas[] = {
+    &system_relations,  &system_sequences,      &system_types, &system_server,  &system_enums,
+    &system_extensions, &system_standard_empty, &system_views, &system_standard};
 
 /* ---- descriptors ----------------------------------------------------------------------------- */
 
@@ -177,7 +177,7 @@ static const struct sql_table *find_shape(struct sql_system_shapes *shapes, cons
 }
 
 /* Views that programs know from PostgreSQL and we have not: "does not exist" would mislead. */
-static const char left_out[] = " pg_cursors pg_prepared_statements pg_prepared_xacts pg_stats "
+static const char left_out[] = " pg_cursors pg_prepared_statements pg_stats "
                                "pg_timezone_abbrevs pg_timezone_names ";
 
 enum status sql_system_find_table(void *context, const char *schema, const char *name,
@@ -300,6 +300,11 @@ static enum status read_catalog(struct sql_system *system, struct sql_error *err
         if (stored.items[i]->kind == AST_SCHEMA) {
             ARENA_GROW(&system->arena, system->schemas, system->schema_count);
             system->schemas[system->schema_count++] = stored.items[i];
+            continue;
+        }
+        if (stored.items[i]->kind == AST_TYPE) {
+            ARENA_GROW(&system->arena, system->types, system->type_count);
+            system->types[system->type_count++] = stored.items[i];
             continue;
         }
         add_relations(system, &relations, stored.items[i]);

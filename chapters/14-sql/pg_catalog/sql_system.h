@@ -30,6 +30,7 @@ bool sql_system_is(const struct sql_table *table);
 /* Is this the name of a system schema, or of a system table or view? `schema` may be NULL. */
 bool sql_system_has_schema(const char *name);
 bool sql_system_has_table(struct sql_session *session, const char *schema, const char *name);
+bool sql_system_has_extension(const char *name);
 
 /* ---- what a statement has read --------------------------------------------------------------- */
 

@@ -6,6 +6,7 @@
 #include "sql_advisory.h"
 #include "sql_array.h"
 #include "sql_history.h"
+#include "sql_catalog_enum.h"
 #include "sql_lexer.h"
 #include "sql_planner.h"
 #include "sql_settings.h"
@@ -113,7 +114,9 @@ static bool answer_index(const struct question *question, struct buf *out) {
     const struct sql_index *index = relation->index;
     bool pretty = is_pretty(question);
     if (column == 0) {
-        put_index(out, table, index, pretty,
+        struct sql_index shown = *index;
+        shown.bound_predicate = system_unqualify(question->system, index->bound_predicate);
+        put_index(out, table, &shown, pretty,
                   !pretty || !system_is_visible(question->system, table));
     } else if (column <= index->column_count) {
         put_index_column(out, table, &index->columns[column - 1], !pretty);
@@ -187,7 +190,8 @@ static bool answer_constraint(const struct question *question, struct buf *out) 
     if (constraint->key != NULL) return put_foreign_key(out, question->system, constraint);
     if (constraint->check != NULL) {
         buf_append_string(out, "CHECK (");
-        sql_print_expr(constraint->check->bound, is_pretty(question), out);
+        sql_print_expr(system_unqualify(question->system, constraint->check->bound),
+                       is_pretty(question), out);
         buf_append_byte(out, ')');
         return true;
     }
@@ -385,6 +389,13 @@ static enum status answer(void *context, enum sql_question asked, const struct s
         out->boolean = question.relation && question.relation->table->kind == AST_SEQUENCE;
         return STATUS_OK;
     }
+    if (asked == SQL_ASK_TYPE_VISIBLE) {
+        uint32_t oid = (uint32_t)args[0].integer;
+        const struct sql_table *type = system_find_type(question.system, oid);
+        out->is_null = !type && (oid == 0 || oid >= SQL_USER_TYPES);
+        out->boolean = !type || system_is_enum_visible(question.system, type->enums);
+        return STATUS_OK;
+    }
     if (asked == SQL_ASK_VISIBLE) {
         out->is_null = question.relation == NULL;
         out->boolean = question.relation != NULL &&
@@ -398,6 +409,12 @@ static enum status answer(void *context, enum sql_question asked, const struct s
     return STATUS_OK;
 }
 
+static enum status find_enum(void *context, struct sql_enum_key key, const struct sql_enum **out,
+                             struct sql_error *error) {
+    struct sql_session *session = context;
+    return sql_catalog_find_enum(&session->catalog, key, out, error);
+}
+
 struct sql_objects sql_system_objects(struct sql_session *session) {
-    return (struct sql_objects){session, answer};
+    return (struct sql_objects){session, answer, find_enum, session->server->options.features};
 }

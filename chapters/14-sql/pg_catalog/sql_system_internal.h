@@ -10,6 +10,7 @@ enum {
     OID_OWNER = 10,            /* the user who asks: there are no roles yet */
     OID_DATABASE_OWNER = 6171, /* a role that whoever owns the database has */
     OID_PG_CATALOG = 11,
+    OID_PG_TYPE = 1247,
     OID_PG_CLASS = 1259,
     OID_PG_ATTRDEF = 2604,
     OID_PG_CONSTRAINT = 2606,
@@ -46,6 +47,7 @@ struct system_schema {
 /* One for each file. */
 extern const struct system_schema system_relations, system_sequences, system_types, system_server,
     system_views, system_standard;
+extern const struct system_schema system_enums, system_extensions, system_standard_empty;
 
 /* A table or an index. */
 struct system_relation {
@@ -77,6 +79,8 @@ struct sql_system {
     struct system_rows *made;         /* the tables that were read */
     const struct sql_table **schemas; /* but for those that every database has */
     size_t schema_count;
+    const struct sql_table **types; /* by OID */
+    size_t type_count;
 };
 
 /* All rows of one table, on their way to the executor's format. */
@@ -130,6 +134,23 @@ enum status system_serial_sequence(struct sql_system *system, struct slice table
                                    struct sql_error *error) MUST_CHECK;
 /* NULL if there is none. */
 const char *system_name_of(struct sql_system *system, enum sql_type type, uint32_t oid);
+
+/* What a type's name, or a function's name with its argument types, stands for. */
+enum status system_parse_type(struct sql_session *session, struct arena *arena, struct slice text,
+                              uint32_t *out, struct sql_error *error) MUST_CHECK;
+enum status system_parse_signature(struct arena *arena, struct slice text, uint32_t *out,
+                                   struct sql_error *error) MUST_CHECK;
+
+/* ---- enum types ------------------------------------------------------------------------------ */
+
+/* By the OID of the type or of its array type. NULL if there is none. */
+const struct sql_table *system_find_type(const struct sql_system *system, uint32_t oid);
+/* Does its name find it without a schema? */
+bool system_is_enum_visible(const struct sql_system *system, const struct sql_enum *type);
+/* Of any type, as format_type prints it. NULL if there is none. */
+const char *system_type_name(struct sql_system *system, uint32_t oid);
+/* A copy of the expression, or NULL, that prints visible types without their schemas. */
+const struct sql_expr *system_unqualify(struct sql_system *system, const struct sql_expr *expr);
 
 /* ---- making rows ----------------------------------------------------------------------------- */
 

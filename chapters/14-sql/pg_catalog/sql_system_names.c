@@ -111,7 +111,7 @@ static enum status find_relation(struct sql_session *session, const char *schema
     const struct sql_table *table;
     session->catalog.pins = outer != NULL ? outer : &pins; /* a binding needs it for longer */
     enum status status = sql_system_find_table(session, schema, name, &table, error);
-    if (status == STATUS_OK) *out = sql_table_oid(table->id);
+    if (status == STATUS_OK && table->kind != AST_TYPE) *out = sql_table_oid(table->id);
     session->catalog.pins = outer;
     sql_catalog_pins_release(&pins);
     if (status != STATUS_INVALID) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
@@ -139,10 +139,9 @@ enum status system_find_oid(struct sql_session *session, struct arena *arena, en
         *out = sql_type_info(named)->oid;
         return STATUS_OK;
     }
-    if (type == SQL_REGPROC && text.len > 0 && text.data[text.len - 1] == ')') {
-        return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                             "naming a function by the types of its arguments is not supported");
-    }
+    if (type == SQL_REGTYPE) return system_parse_type(session, arena, text, out, error);
+    if (type == SQL_REGPROC && text.len > 0 && text.data[text.len - 1] == ')')
+        return system_parse_signature(arena, text, out, error);
     if (count == 0 || (count > 1 && most == 1))
         return sql_error_set(error, "42602", "invalid name syntax");
     if (count > most) {
@@ -158,9 +157,6 @@ enum status system_find_oid(struct sql_session *session, struct arena *arena, en
     if (type == SQL_REGPROC && in_catalog) *out = system_function_oid(name);
     if (type == SQL_REGNAMESPACE) TRY(find_schema(session, name, out, error));
     if (type == SQL_REGROLE && strcmp(name, session->user) == 0) *out = OID_OWNER;
-    if (type == SQL_REGTYPE && in_catalog && sql_type_by_name(slice_of_string(name), &named))
-        *out = sql_type_info(named)->oid;
-    if (type == SQL_REGTYPE && in_catalog && strcmp(name, "trigger") == 0) *out = OID_TRIGGER;
     if (*out != 0) return STATUS_OK;
     uint32_t schema_oid = 0;
     if (schema == NULL) return not_found(type, name, error);
@@ -199,10 +195,8 @@ static const char *plain_name(const struct sql_system *system, enum sql_type typ
 }
 
 const char *system_name_of(struct sql_system *system, enum sql_type type, uint32_t oid) {
-    enum sql_type named;
     const char *schema = NULL;
-    if (type == SQL_REGTYPE)
-        return sql_type_by_oid(oid, &named) ? sql_type_info(named)->format_name : NULL;
+    if (type == SQL_REGTYPE) return system_type_name(system, oid);
     const char *name = plain_name(system, type, oid, &schema);
     return name == NULL ? NULL : sql_quote_qualified(&system->arena, schema, name);
 }

@@ -95,10 +95,11 @@ static void add_attribute(struct system_rows *rows, uint32_t relation, uint32_t 
     enum ast_generation generation = column != NULL ? column->generation : AST_DEFAULTED;
     bool is_identity = generation == AST_IDENTITY || generation == AST_IDENTITY_ALWAYS;
     bool has_default = column != NULL && column->default_text != NULL && !is_identity;
-    ROW(rows, number(relation), text(name), number(info->oid), number(info->length_bytes),
-        number(place), number(type.typmod), truth(system_type_by_value(info)),
-        text(system_type_alignment(info)), text(system_type_storage(info)),
-        truth(column != NULL && column->not_null), truth(has_default),
+    ROW(rows, number(relation), text(name), number(sql_type_oid(type.type)),
+        number(info->length_bytes), number(place), number(type.typmod),
+        truth(system_type_by_value(info)), text(system_type_alignment(info)),
+        text(system_type_storage(info)), truth(column != NULL && column->not_null),
+        truth(has_default),
         text(!is_identity                        ? ""
              : generation == AST_IDENTITY_ALWAYS ? "a"
                                                  : "d"),
@@ -169,6 +170,8 @@ static const char *default_text(struct sql_system *system, const struct sql_tabl
                                 const struct sql_table_column *column) {
     struct arena *arena = &system->arena;
     struct sql_build build = {.arena = arena, .params_fixed = true};
+    build.enums = table->enums;
+    build.enum_count = table->enum_count;
     struct sql_error ignored;
     struct sql_expr *value = NULL;
     enum status status = sql_bind_table_expr(arena, table, column->default_text,
@@ -179,7 +182,7 @@ static const char *default_text(struct sql_system *system, const struct sql_tabl
     }
     if (status != STATUS_OK) return column->default_text;
     (void)sql_expr_walk(value, name_object, system);
-    return sql_expr_text(arena, value);
+    return sql_expr_text(arena, system_unqualify(system, value));
 }
 
 static void list_defaults(struct system_rows *rows) {
@@ -240,7 +243,7 @@ static void add_index(struct system_rows *rows, const struct system_relation *re
         truth(index->unique), truth(index->id == SQL_PRIMARY_INDEX_ID),
         truth(index->state == SQL_PUBLIC), truth(true), text(keys), text(collations), text(classes),
         text(orders), text(expressions(arena, index)),
-        text(sql_expr_text(arena, index->bound_predicate)));
+        text(sql_expr_text(arena, system_unqualify(rows->system, index->bound_predicate))));
 }
 
 static void list_indexes(struct system_rows *rows) {
@@ -325,7 +328,9 @@ static void list_constraints(struct system_rows *rows) {
             truth(false), truth(false), number(sql_table_oid(table->id)),
             number(index == NULL ? 0 : constraint->oid), number(0), text(" "), text(" "), text(" "),
             truth(index != NULL), text(arena_printf(arena, "{%s}", columns)), text(NULL),
-            text(index != NULL ? NULL : sql_expr_text(arena, constraint->check->bound)));
+            text(index != NULL ? NULL
+                               : sql_expr_text(arena, system_unqualify(rows->system,
+                                                                       constraint->check->bound))));
     }
 }
 

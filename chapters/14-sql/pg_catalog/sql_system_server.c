@@ -40,6 +40,8 @@ static void list_roles(struct system_rows *rows) {
 const char *system_comment(const struct sql_system *system, uint32_t oid, uint32_t column_id) {
     const struct system_relation *relation = system_find_relation(system, oid);
     if (oid == OID_PUBLIC) return "standard public schema";
+    const struct sql_table *type = system_find_type(system, oid);
+    if (type && sql_table_oid(type->id) == oid) return type->comment;
     for (size_t i = 0; relation == NULL && i < system->schema_count; i++)
         if (sql_table_oid(system->schemas[i]->id) == oid) return system->schemas[i]->comment;
     if (relation == NULL || relation->index != NULL) return NULL;
@@ -57,6 +59,8 @@ static void add_description(struct system_rows *rows, uint32_t class, uint32_t o
 static void list_descriptions(struct system_rows *rows) {
     const struct sql_system *system = rows->system;
     add_description(rows, OID_PG_NAMESPACE, OID_PUBLIC, 0);
+    for (size_t i = 0; i < system->type_count; i++)
+        add_description(rows, OID_PG_TYPE, sql_table_oid(system->types[i]->id), 0);
     for (size_t i = 0; i < system->schema_count; i++)
         add_description(rows, OID_PG_NAMESPACE, sql_table_oid(system->schemas[i]->id), 0);
     for (size_t i = 0; i < system->relation_count; i++) {
@@ -121,14 +125,9 @@ static const struct system_table tables[] = {
     {2964, "pg_db_role_setting", "setdatabase oid, setrole, setconfig _text", NULL},
     {826, "pg_default_acl",
      "oid oid, defaclrole, defaclnamespace, defaclobjtype char, defaclacl _aclitem", NULL},
-    {3501, "pg_enum", "oid oid, enumtypid, enumsortorder float4, enumlabel name", NULL},
     {3466, "pg_event_trigger",
      "oid oid, evtname name, evtevent, evtowner oid, evtfoid, evtenabled char, "
      "evttags _text",
-     NULL},
-    {3079, "pg_extension",
-     "oid oid, extname name, extowner oid, extnamespace, extrelocatable bool, extversion text, "
-     "extconfig _oid, extcondition _text",
      NULL},
     {2328, "pg_foreign_data_wrapper",
      "oid oid, fdwname name, fdwowner oid, fdwhandler, fdwvalidator, fdwacl _aclitem, "

@@ -1,5 +1,7 @@
 /* sql_system_types.c - types, functions, operators and casts: what the registries of values
  * know. */
+#include "sql_binder.h"
+#include "sql_parser.h"
 #include "sql_registry.h"
 #include "sql_system_internal.h"
 
@@ -33,22 +35,54 @@ static const struct {
 } array_formats[] = {
     {750, "array_in"}, {751, "array_out"}, {2400, "array_recv"}, {2401, "array_send"}};
 
+/* `descriptor`: of an enum type; NULL for a built-in one. */
+static void add_type(struct system_rows *rows, enum sql_type type,
+                     const struct sql_table *descriptor) {
+    const struct sql_type_info *info = sql_type_info(type);
+    bool scalar = type < SQL_SCALAR_COUNT || sql_type_is_enum(type);
+    bool array = !scalar && sql_type_is_array(type);
+    const char category[] = {info->category, '\0'};
+    const char *name = descriptor ? descriptor->name : info->name;
+    if (descriptor && array) name = arena_printf(&rows->system->arena, "_%s", name);
+    ROW(rows, number(sql_type_oid(type)), text(name),
+        number(descriptor ? system_schema_oid(rows->system, descriptor->schema) : OID_PG_CATALOG),
+        number(info->length_bytes), truth(system_type_by_value(info)),
+        text(sql_type_is_enum(type)         ? "e"
+             : strchr("XP", info->category) ? "p"
+                                            : "b"),
+        text(category), truth(info->preferred),
+        number(sql_type_is_array(type) ? sql_type_oid(sql_type_element(type)) : 0),
+        number(scalar ? sql_type_oid(SQL_ARRAY(type)) : 0),
+        number(array ? array_formats[0].oid : 0), number(array ? array_formats[1].oid : 0),
+        number(array ? array_formats[2].oid : 0), number(array ? array_formats[3].oid : 0),
+        text(system_type_alignment(info)), text(system_type_storage(info)),
+        number(system_type_collation(type)));
+}
+
 static void list_types(struct system_rows *rows) {
     for (enum sql_type type = SQL_UNKNOWN; type <= SQL_ANYCOMPATIBLEARRAY; type++) {
-        bool array = type >= SQL_SCALAR_COUNT && type < SQL_TYPE_COUNT;
-        const struct sql_type_info *info = sql_type_info(type);
-        if (info->oid == 0) continue; /* there is no array of these */
-        const char category[] = {info->category, '\0'};
-        ROW(rows, number(info->oid), text(info->name), number(info->length_bytes),
-            truth(system_type_by_value(info)), text(strchr("XP", info->category) ? "p" : "b"),
-            text(category), truth(info->preferred),
-            number(sql_type_is_array(type) ? sql_type_info(sql_type_element(type))->oid : 0),
-            number(type < SQL_SCALAR_COUNT ? sql_type_info(SQL_ARRAY(type))->oid : 0),
-            number(array ? array_formats[0].oid : 0), number(array ? array_formats[1].oid : 0),
-            number(array ? array_formats[2].oid : 0), number(array ? array_formats[3].oid : 0),
-            text(system_type_alignment(info)), text(system_type_storage(info)),
-            number(system_type_collation(type)));
+        if (sql_type_oid(type) != 0) add_type(rows, type, NULL); /* some types have no array */
     }
+    for (size_t i = 0; i < rows->system->type_count; i++) {
+        const struct sql_table *descriptor = rows->system->types[i];
+        add_type(rows, descriptor->enums->type, descriptor);
+        add_type(rows, SQL_ARRAY(descriptor->enums->type), descriptor);
+    }
+}
+
+enum status system_parse_type(struct sql_session *session, struct arena *arena, struct slice text,
+                              uint32_t *out, struct sql_error *error) {
+    struct sql_build build = {.arena = arena, .objects = &session->objects};
+    const struct ast_type **types;
+    size_t count;
+    *out = OID_TRIGGER;
+    enum status status = sql_parse_types(arena, text, &types, &count, error);
+    if (status == STATUS_OK && count != 1)
+        status = sql_error_set(error, SQLSTATE_SYNTAX_ERROR, "invalid type name");
+    if (status == STATUS_OK && strcmp(types[0]->name, "trigger") != 0)
+        status = sql_bind_types_in(&build, types, 1, out, error);
+    if (status != STATUS_OK) error->position = 0; /* it is not one in the statement */
+    return status == STATUS_UNSUPPORTED ? STATUS_INVALID : status;
 }
 
 /* ---- operator classes: how an index orders a type -------------------------------------------- */
@@ -58,12 +92,32 @@ static const struct {
     const char *name;
     enum sql_type type;
 } classes[] = {
-    {10003, "bool_ops", SQL_BOOL}, {1979, "int2_ops", SQL_INT2},       {1978, "int4_ops", SQL_INT4},
-    {3124, "int8_ops", SQL_INT8},  {3123, "float8_ops", SQL_FLOAT8},   {3126, "text_ops", SQL_TEXT},
-    {10028, "name_ops", SQL_NAME}, {3125, "numeric_ops", SQL_NUMERIC}, {1981, "oid_ops", SQL_OID},
+    {10003, "bool_ops", SQL_BOOL},
+    {1979, "int2_ops", SQL_INT2},
+    {1978, "int4_ops", SQL_INT4},
+    {3124, "int8_ops", SQL_INT8},
+    {3123, "float8_ops", SQL_FLOAT8},
+    {3126, "text_ops", SQL_TEXT},
+    {10028, "name_ops", SQL_NAME},
+    {3125, "numeric_ops", SQL_NUMERIC},
+    {1981, "oid_ops", SQL_OID},
+    {10069, "enum_ops", SQL_ANYENUM},
+    {10000, "array_ops", SQL_ANYARRAY},
+    {10004, "bpchar_ops", SQL_BPCHAR},
+    {10006, "bytea_ops", SQL_BYTEA},
+    {3122, "date_ops", SQL_DATE},
+    {10012, "float4_ops", SQL_FLOAT4},
+    {10022, "interval_ops", SQL_INTERVAL},
+    {10038, "time_ops", SQL_TIME},
+    {3128, "timestamp_ops", SQL_TIMESTAMP},
+    {3127, "timestamptz_ops", SQL_TIMESTAMPTZ},
+    {10065, "uuid_ops", SQL_UUID},
+    {10088, "jsonb_ops", SQL_JSONB},
 };
 
 uint32_t system_operator_class(enum sql_type type) {
+    if (sql_type_is_array(type)) type = SQL_ANYARRAY;
+    if (sql_type_is_enum(type)) type = SQL_ANYENUM;
     for (size_t i = 0; i < ARRAY_LEN(classes); i++) {
         if (classes[i].type == (type == SQL_VARCHAR ? SQL_TEXT : type)) return classes[i].oid;
     }
@@ -109,6 +163,38 @@ uint32_t system_function_oid(const char *name) {
         if (strcmp(function->name, name) == 0) return FIRST_FUNCTION_OID + i;
     }
     return 0;
+}
+
+static bool has_signature(const struct sql_function *function, const struct ast_type **types,
+                          size_t count) {
+    if (function->arg_count != count) return false;
+    for (size_t i = 0; i < count; i++) {
+        enum sql_type type = function->args[i];
+        if (types[i]->array && !sql_type_is_array(type)) return false;
+        if (types[i]->array) type = sql_type_element(type);
+        if (strcmp(types[i]->name, sql_type_info(type)->name) != 0) return false;
+    }
+    return true;
+}
+
+enum status system_parse_signature(struct arena *arena, struct slice text, uint32_t *out,
+                                   struct sql_error *error) {
+    char *name = arena_string(arena, slice_of(text.data, text.len - 1));
+    char *arguments = strchr(name, '(');
+    const struct ast_type **types;
+    size_t count;
+    if (!arguments) return sql_error_set(error, "22P02", "expected a left parenthesis");
+    *arguments++ = '\0';
+    if (strncmp(name, "pg_catalog.", strlen("pg_catalog.")) == 0) name += strlen("pg_catalog.");
+    TRY(sql_parse_types(arena, slice_of_string(arguments), &types, &count, error));
+    *out = system_function_oid(name);
+    if (*out != 0 && *out < FIRST_FUNCTION_OID) return STATUS_OK; /* not overloaded */
+    for (const struct sql_function *function; (function = system_function(*out)); ++*out) {
+        if (strcmp(function->name, name) == 0 && has_signature(function, types, count))
+            return STATUS_OK;
+    }
+    return sql_error_set(error, SQLSTATE_UNDEFINED_FUNCTION, "function \"%s(%s)\" does not exist",
+                         name, arguments);
 }
 
 const struct sql_function *system_function(uint32_t oid) {
@@ -172,7 +258,7 @@ static void list_casts(struct system_rows *rows) {
 
 static const struct system_table tables[] = {
     {1247, "pg_type",
-     "oid oid, typname name, typnamespace oid=11, typowner=10, typlen int2, typbyval bool, "
+     "oid oid, typname name, typnamespace oid, typowner=10, typlen int2, typbyval bool, "
      "typtype char, typcategory, typispreferred bool, typisdefined=t, typdelim char=,, "
      "typrelid oid=0, typsubscript regproc=0, typelem oid, typarray, "
      "typinput regproc, typoutput, typreceive, typsend, typmodin=0, typmodout=0, "

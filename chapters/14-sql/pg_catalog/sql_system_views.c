@@ -79,7 +79,8 @@ static const struct system_table standard[] = {
      "CASE a.attgenerated WHEN '' THEN pg_get_expr(d.adbin, d.adrelid) END::varchar"
      " AS column_default, "
      "CASE WHEN a.attnotnull THEN 'NO' ELSE 'YES' END::varchar(3) AS is_nullable, "
-     "CASE WHEN t.typelem <> 0 AND t.typlen = -1 THEN 'ARRAY' ELSE format_type(t.oid, NULL) "
+     "CASE WHEN t.typelem <> 0 AND t.typlen = -1 THEN 'ARRAY' "
+     "WHEN t.typtype = 'e' THEN 'USER-DEFINED' ELSE format_type(t.oid, NULL) "
      "END::varchar AS data_type, "
      "CASE WHEN t.typname IN ('varchar', 'bpchar') AND a.atttypmod > 0 THEN a.atttypmod - 4 END"
      " AS character_maximum_length, "
@@ -104,7 +105,7 @@ static const struct system_table standard[] = {
      NAMES("character_set_catalog", "character_set_schema", "character_set_name")
      NAMES("collation_catalog", "collation_schema", "collation_name")
      NAMES("domain_catalog", "domain_schema", "domain_name")
-     "current_database()::name AS udt_catalog, 'pg_catalog'::name AS udt_schema, "
+     "current_database()::name AS udt_catalog, tn.nspname AS udt_schema, "
      "t.typname AS udt_name, "
      NAMES("scope_catalog", "scope_schema", "scope_name")
      "NULL::int4 AS maximum_cardinality, a.attnum::text::name AS dtd_identifier, "
@@ -121,6 +122,7 @@ static const struct system_table standard[] = {
      "CASE c.relkind WHEN 'v' THEN 'NO' ELSE 'YES' END::varchar(3) AS is_updatable"
      RELATIONS
      "JOIN pg_attribute a ON a.attrelid = c.oid JOIN pg_type t ON t.oid = a.atttypid "
+     "JOIN pg_namespace tn ON tn.oid = t.typnamespace "
      "LEFT JOIN pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum "
      "WHERE c.relkind IN ('r', 'v') AND a.attnum > 0 AND NOT a.attisdropped", NULL},
     {13010, "sequences",
@@ -158,6 +160,10 @@ static const struct system_table standard[] = {
      "JOIN pg_namespace n ON n.oid = c.relnamespace "
      "JOIN pg_attribute a ON a.attrelid = c.oid AND "
      "a.attnum = ANY (CASE k.contype WHEN 'f' THEN k.confkey ELSE k.conkey END)", NULL},
+    {13100, "constraint_table_usage",
+     "SELECT " OF_TABLE ", " OF_CONSTRAINT RELATIONS "JOIN pg_constraint k "
+     "ON c.oid = CASE k.contype WHEN 'f' THEN k.confrelid ELSE k.conrelid END "
+     "WHERE k.contype <> 'c'", NULL},
     {13008, "check_constraints",
      "SELECT " OF_CONSTRAINT ", substr(pg_get_constraintdef(k.oid), 7)::varchar AS check_clause"
      CONSTRAINTS "WHERE k.contype = 'c'", NULL},

@@ -17,7 +17,7 @@ struct packer {
 
 static char *text_of(const char *text) { return (char *)(uintptr_t)text; }
 
-static uint32_t oid_of(enum sql_type type) { return sql_type_info(type)->oid; }
+static uint32_t oid_of(enum sql_type type) { return sql_type_oid(type); }
 
 /* ---- expressions ----------------------------------------------------------------------------- */
 

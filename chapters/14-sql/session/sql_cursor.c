@@ -23,9 +23,10 @@ static enum status find_prepared(struct sql_session *session, const char *name,
 }
 
 /* The part that gets a name, with a tree of its own: the script's is gone when it has run. */
-static enum status keep_inner(struct sql_session *session, const struct ast_statement *whole,
+static enum status keep_inner(struct sql_session *session, const struct sql_prepared *outer,
                               const char *name, struct sql_prepared **out,
                               struct sql_error *error) {
+    const struct ast_statement *whole = outer->statement;
     struct sql_prepared *prepared = sql_prepared_new(session, &session->memory, name);
     struct ast_script script;
     struct slice text = arena_dup_slice(&prepared->syntax, whole->text);
@@ -33,19 +34,25 @@ static enum status keep_inner(struct sql_session *session, const struct ast_stat
     TRY(sql_parse(&prepared->syntax, text, &script, error));
     const struct ast_named *named = script.statements[0]->named;
     uint32_t *oids = ARENA_ARRAY(&prepared->syntax, uint32_t, named->type_count + 1);
-    TRY(sql_bind_types(&prepared->syntax, named->types, named->type_count, oids, error));
+    struct sql_build build = {.arena = &prepared->syntax, .objects = &session->objects};
+    TRY(sql_bind_types_in(&build, named->types, named->type_count, oids, error));
     prepared->statement = named->statement;
-    prepared->simple = whole->kind == AST_DECLARE; /* nobody would give it values */
     prepared->type_oids = oids;
     prepared->type_count = (uint32_t)named->type_count;
+    if (whole->kind == AST_DECLARE) { /* it has the parameters of the DECLARE, and no others */
+        prepared->simple = true;
+        prepared->type_count = outer->type_count;
+        prepared->type_oids =
+            arena_dup(&prepared->syntax, outer->type_oids, outer->type_count * sizeof(*oids));
+    }
     return sql_prepared_bind(session, prepared, error);
 }
 
-static enum status prepare(struct sql_session *session, const struct ast_statement *statement,
+static enum status prepare(struct sql_session *session, const struct sql_prepared *outer,
                            struct sql_error *error) {
-    const char *name = statement->named->name;
+    const char *name = outer->statement->named->name;
     struct sql_prepared *prepared;
-    enum status status = keep_inner(session, statement, name, &prepared, error);
+    enum status status = keep_inner(session, outer, name, &prepared, error);
     if (status == STATUS_OK) status = sql_prepared_check_name(session, name, error);
     if (status == STATUS_OK)
         sql_prepared_add(session, prepared);
@@ -69,7 +76,10 @@ enum status sql_execute_resolve(struct sql_session *session,
                                 struct sql_execution_request *out, struct sql_error *error) {
     const struct ast_named *named = execute->prepared->statement->named;
     struct sql_eval_context context = sql_run_eval_context(session, execute, arena);
-    struct sql_build build = {.arena = arena, .clock = &session->clock, .params_fixed = true};
+    struct sql_build build = {.arena = arena,
+                              .clock = &session->clock,
+                              .objects = &session->objects,
+                              .params_fixed = true};
     struct sql_prepared *prepared;
     TRY(find_prepared(session, named->name, &prepared, error));
     /* The protocol prepares anything: also nothing, an EXECUTE of itself, or its own end. */
@@ -127,9 +137,9 @@ static enum status open_run(struct sql_session *session, struct sql_portal *port
     return STATUS_OK;
 }
 
-static enum status declare(struct sql_session *session, const struct ast_statement *statement,
+static enum status declare(struct sql_session *session, const struct sql_execution_request *request,
                            struct sql_error *error) {
-    const struct ast_named *named = statement->named;
+    const struct ast_named *named = request->prepared->statement->named;
     struct sql_prepared *prepared;
     struct sql_portal *portal;
     if (session->state == TRANSACTION_IDLE && !named->hold) {
@@ -148,9 +158,9 @@ static enum status declare(struct sql_session *session, const struct ast_stateme
     if (sql_session_portal(session, named->name) != NULL) {
         return sql_error_set(error, "42P03", "cursor \"%s\" already exists", named->name);
     }
-    enum status status = keep_inner(session, statement, "", &prepared, error);
+    enum status status = keep_inner(session, request->prepared, "", &prepared, error);
     if (status == STATUS_OK)
-        status = sql_session_bind(session, named->name, prepared, NULL, &portal, error);
+        status = sql_session_bind(session, named->name, prepared, request->values, &portal, error);
     sql_prepared_release(prepared); /* the portal has it */
     TRY(status);
     portal->keeps_all = named->scroll || named->hold;
@@ -262,13 +272,13 @@ enum status sql_named_command(struct sql_session *session,
     switch (statement->kind) {
     case AST_PREPARE:
         sql_set_tag(tag, "PREPARE");
-        return prepare(session, statement, error);
+        return prepare(session, request->prepared, error);
     case AST_DEALLOCATE:
         sql_set_tag(tag, name == NULL ? "DEALLOCATE ALL" : "DEALLOCATE");
         return deallocate(session, name, error);
     case AST_DECLARE:
         sql_set_tag(tag, "DECLARE CURSOR");
-        return declare(session, statement, error);
+        return declare(session, request, error);
     case AST_CLOSE:
         sql_set_tag(tag, name == NULL ? "CLOSE CURSOR ALL" : "CLOSE CURSOR");
         if (name && request->portal && strcmp(name, request->portal->name) == 0)

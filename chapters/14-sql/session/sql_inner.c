@@ -33,7 +33,7 @@ static enum status run(struct sql_session *session, struct sql_prepared *prepare
     struct sql_execution_request request = {
         .prepared = prepared, .values = inner->values, .memory = inner->arena->budget};
     for (uint32_t i = 0; i < inner->value_count; i++)
-        oids[i] = sql_type_info(inner->values[i].type)->oid;
+        oids[i] = sql_type_oid(inner->values[i].type);
     prepared->sees_write_only = inner->sees_write_only;
     prepared->type_oids = oids;
     prepared->type_count = inner->value_count;

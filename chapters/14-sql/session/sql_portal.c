@@ -83,6 +83,36 @@ void sql_portals_adopt(struct sql_session *session, unsigned savepoints) {
         if (portal->savepoints > savepoints) portal->savepoints = savepoints;
 }
 
+static bool is_unresolved(const struct sql_datum *value, enum sql_type type) {
+    return value->type != type && (sql_type_enum(type) || sql_type_has_names(type));
+}
+
+static enum status resolve_value(struct sql_portal *portal, uint32_t i, struct sql_error *error) {
+    const struct sql_build *build = &portal->prepared->build;
+    struct sql_eval_context context = {.arena = &portal->arena, .objects = build->objects};
+    struct sql_datum value = portal->unresolved[i];
+    enum sql_type type = build->param_types[i];
+    struct sql_enum_key key = {.type = sql_type_enum(type)};
+    const struct sql_enum *enumeration;
+    if (!is_unresolved(&value, type)) return STATUS_OK;
+    if (!key.type)
+        return sql_cast_datum(&context, &value, SQL_TYPED(type), SQL_CAST_EXPLICIT,
+                              &portal->values[i], error);
+    portal->session->catalog.pins = &portal->prepared->pins;
+    enum status status = sql_build_find_enum(build, key, &enumeration, error);
+    portal->session->catalog.pins = NULL;
+    TRY(status);
+    TRY(sql_cast_to_enum(&context, enumeration, type, &value, error));
+    portal->values[i] = sql_datum_dup(&portal->arena, &value);
+    return STATUS_OK;
+}
+
+enum status sql_portal_resolve(struct sql_portal *portal, struct sql_error *error) {
+    for (uint32_t i = 0; portal->unresolved && i < portal->prepared->build.param_count; i++)
+        TRY(resolve_value(portal, i, error));
+    return STATUS_OK;
+}
+
 enum status sql_session_bind(struct sql_session *session, const char *name,
                              struct sql_prepared *prepared, const struct sql_datum *values,
                              struct sql_portal **out, struct sql_error *error) {
@@ -107,6 +137,10 @@ enum status sql_session_bind(struct sql_session *session, const char *name,
     portal->values = ARENA_ARRAY(&portal->arena, struct sql_datum, count + 1);
     for (size_t i = 0; i < count; i++)
         portal->values[i] = sql_datum_dup(&portal->arena, &values[i]);
+    for (size_t i = 0; i < count && !portal->unresolved; i++) {
+        if (is_unresolved(&values[i], prepared->build.param_types[i]))
+            portal->unresolved = arena_dup(&portal->arena, portal->values, count * sizeof(*values));
+    }
     portal->session = session;
     portal->name = arena_strdup(&portal->arena, name);
     portal->savepoints = session->savepoint_count;

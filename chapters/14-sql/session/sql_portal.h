@@ -13,7 +13,8 @@ struct sql_portal {
     struct budget memory; /* of name, values and run */
     struct arena arena;
     struct sql_datum *values;
-    struct sql_run *run; /* under way, suspended; NULL otherwise */
+    const struct sql_datum *unresolved; /* the values as bound, if some need the catalog; or NULL */
+    struct sql_run *run;                /* under way, suspended; NULL otherwise */
     bool done;
     bool declared; /* by SQL, as a cursor */
     /* Then all rows may be in `run`. */
@@ -22,6 +23,10 @@ struct sql_portal {
     bool hold, held; /* it outlives its transaction; it has */
     char tag[SQL_TAG_MAX];
 };
+
+/* Converts the parameters that were bound as text: enum labels, and names for regclass and its
+ * relatives. Called for each attempt, after the statement is bound. May suspend. */
+enum status sql_portal_resolve(struct sql_portal *portal, struct sql_error *error) MUST_CHECK;
 
 /* Which portals end with something. */
 enum sql_portals {

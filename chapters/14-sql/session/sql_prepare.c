@@ -139,6 +139,12 @@ static enum status bind_statement(struct sql_session *session, struct sql_prepar
         TRY(bind_planned(session, prepared, statement->explain->statement, error));
         text_column(prepared, "QUERY PLAN");
         return STATUS_OK;
+    case AST_DECLARE: /* to infer the types of its parameters; the cursor gets a plan of its own */
+        if (prepared->build.param_count == 0) return STATUS_OK;
+        TRY(bind_planned(session, prepared, statement->named->statement, error));
+        prepared->plan = NULL;
+        prepared->column_count = 0;
+        return STATUS_OK;
     case AST_FETCH:
     case AST_EXECUTE:
         copy_columns(prepared, sql_named_result(session, statement));
@@ -163,7 +169,7 @@ static void remember(struct sql_prepared *prepared) {
     /* Values are read as these types before a later binding could choose others. */
     uint32_t *oids = ARENA_ARRAY(arena, uint32_t, prepared->build.param_count + 1);
     for (uint32_t i = 0; i < prepared->build.param_count; i++)
-        oids[i] = sql_type_info(prepared->build.param_types[i])->oid;
+        oids[i] = sql_type_oid(prepared->build.param_types[i]);
     prepared->type_oids = oids;
     prepared->type_count = prepared->build.param_count;
 }
@@ -291,7 +297,7 @@ static enum status parse_one(struct sql_session *session, struct sql_prepared *p
 static void declare_types(struct sql_prepared *prepared, const uint32_t *type_oids, size_t count) {
     uint32_t *declared = arena_dup(&prepared->syntax, type_oids, count * sizeof *type_oids);
     for (size_t i = 0; i < count; i++) {
-        if (declared[i] == sql_type_info(SQL_UNKNOWN)->oid) declared[i] = 0;
+        if (declared[i] == sql_type_oid(SQL_UNKNOWN)) declared[i] = 0;
     }
     prepared->type_oids = declared;
     prepared->type_count = (uint32_t)count;

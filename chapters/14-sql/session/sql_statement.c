@@ -345,6 +345,7 @@ static enum status attempt(struct sql_session *session, const struct sql_executi
     bool resumed = request->portal != NULL && request->portal->run != NULL;
     if (!resumed) TRY(sql_history_enter(session, request, error));
     if (!resumed) TRY(begin_attempt(session, prepared, error));
+    if (!resumed && request->portal) TRY(sql_portal_resolve(request->portal, error));
     if (prepared->statement->kind == AST_COPY) TRY(sql_copy_start(session, request, error));
     if (writes(prepared) || prepared->statement->kind == AST_EXPLAIN) {
         return resumed ? return_more(session, request, suspended, tag, error)

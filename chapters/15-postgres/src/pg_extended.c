@@ -4,6 +4,7 @@
 #include "co.h"
 #include "mem.h"
 #include "pg_connection.h"
+#include "sql_enum.h"
 
 /* The message holds the NUL of every string it carries. */
 static const char *text(struct slice cstring) { return (const char *)cstring.data; }
@@ -130,6 +131,9 @@ static enum status read_values(const struct pg_bind *bind, const struct sql_prep
     for (uint16_t i = 0; pg_value_next(&rest, &is_null, &bytes); i++) {
         struct sql_typed type = sql_prepared_parameter(prepared, i);
         uint16_t format = pg_format_at(bind->formats, bind->format_count, i);
+        /* Labels and names need the catalog, so they stay text until the portal runs. */
+        if (!is_null) type = sql_enum_input_type(type);
+        if (!is_null && format == PG_TEXT && sql_type_has_names(type.type)) type.type = SQL_TEXT;
         if (is_null)
             values[i] = sql_datum_null(type.type);
         else if (format == PG_BINARY)
@@ -193,7 +197,7 @@ static void describe_parameters(struct pg_connection *connection,
     size_t count = sql_prepared_parameter_count(prepared);
     uint32_t *oids = mem_alloc(count * sizeof *oids);
     for (size_t i = 0; i < count; i++)
-        oids[i] = sql_type_info(sql_prepared_parameter(prepared, i).type)->oid;
+        oids[i] = sql_type_oid(sql_prepared_parameter(prepared, i).type);
     pg_put_parameter_description(&connection->out, oids, (uint16_t)count);
     mem_free(oids);
 }

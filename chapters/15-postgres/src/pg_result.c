@@ -21,7 +21,7 @@ void pg_describe_columns(struct pg_connection *connection, const struct sql_resu
             .name = slice_of_string(columns[i].name),
             .table_oid = sql_table_oid(columns[i].table_id),
             .column_number = (uint16_t)columns[i].column_id,
-            .type_oid = type->oid,
+            .type_oid = sql_type_oid(columns[i].type.type),
             .type_length = type->length_bytes,
             .typmod = columns[i].type.typmod,
             .format = format_of(formats, i),

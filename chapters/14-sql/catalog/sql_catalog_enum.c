@@ -1,0 +1,120 @@
+/* sql_catalog_enum.c - see sql_catalog_enum.h. */
+#include "sql_catalog_enum.h"
+
+#include "sql_parser.h"
+
+bool sql_table_has_enum(const struct sql_table *table, uint64_t type_id) {
+    struct sql_enum_key key = {.type = (enum sql_type)sql_table_oid(type_id)};
+    return sql_enum_search(table->enums, table->enum_count, key) != NULL;
+}
+
+static enum status find_qualified(struct sql_catalog_view *view, struct sql_enum_key key,
+                                  const struct sql_enum **out, struct sql_error *error) {
+    struct sql_catalog_pins *pins = view->pins;
+    const struct sql_table *table;
+    for (size_t i = pins ? pins->count : 0; i > 0; i--) {
+        table = sql_catalog_pinned_at(pins, i - 1);
+        *out = sql_enum_search(table->enums, table->enum_count, key);
+        if (*out) return STATUS_OK;
+    }
+    if (!pins) view->pins = &view->used;
+    enum status status =
+        key.name ? sql_catalog_view_find(view, key.schema, key.name, &table, error)
+                 : sql_catalog_view_find_id(view, sql_table_id(key.type), &table, error);
+    view->pins = pins;
+    TRY(status);
+    *out = table->enums;
+    return table->kind == AST_TYPE ? STATUS_OK : STATUS_NOT_FOUND;
+}
+
+enum status sql_catalog_find_enum(struct sql_catalog_view *view, struct sql_enum_key key,
+                                  const struct sql_enum **out, struct sql_error *error) {
+    if (!key.name || key.schema) return find_qualified(view, key, out, error);
+    enum status status = STATUS_NOT_FOUND;
+    for (size_t i = 0; view->path[i] && status == STATUS_NOT_FOUND; i++) {
+        key.schema = view->path[i];
+        status = find_qualified(view, key, out, error);
+    }
+    return status;
+}
+
+struct enum_collector {
+    struct sql_catalog_view *view;
+    struct arena *arena;
+    const struct sql_table *table;
+    struct sql_enum *enums;
+    uint32_t count;
+    struct sql_error *error;
+};
+
+static enum status collect_type(struct enum_collector *collector, enum sql_type type) {
+    struct sql_enum_key key = {.type = sql_type_enum(type)};
+    if (!key.type || sql_enum_search(collector->enums, collector->count, key)) return STATUS_OK;
+    struct sql_table descriptor = {0};
+    TRY(sql_catalog_read_uncached(collector->view->txn, sql_table_id(key.type), collector->arena,
+                                  &descriptor, collector->error));
+    if (descriptor.kind != AST_TYPE) return STATUS_NOT_FOUND;
+    ARENA_GROW(collector->arena, collector->enums, collector->count);
+    collector->enums[collector->count++] = descriptor.enums[0];
+    return STATUS_OK;
+}
+
+static enum status collect_named(struct enum_collector *collector, const struct ast_type *type) {
+    if (!type->schema || strcmp(type->schema, "pg_catalog") == 0) return STATUS_OK;
+    struct sql_enum_key key = {.schema = type->schema, .name = type->name};
+    const struct sql_enum *known =
+        sql_enum_search(collector->table->enums, collector->table->enum_count, key);
+    if (known) return collect_type(collector, known->type);
+    struct sql_catalog_name name;
+    TRY(sql_catalog_read_name(collector->view, key.schema, key.name, &name, collector->error));
+    return collect_type(collector, (enum sql_type)sql_table_oid(name.table_id));
+}
+
+static enum status collect_casts(struct enum_collector *collector, const struct ast_expr *expr) {
+    if (!expr) return STATUS_OK;
+    if (expr->kind == AST_CAST) TRY(collect_named(collector, expr->type));
+    for (size_t i = 0; i < expr->args.count; i++) {
+        /* A subscript is listed twice, as both of its bounds. */
+        if (i > 0 && expr->args.items[i] == expr->args.items[i - 1]) continue;
+        TRY(collect_casts(collector, expr->args.items[i]));
+    }
+    if (expr->kind != AST_CASE) return STATUS_OK;
+    TRY(collect_casts(collector, expr->operand));
+    return collect_casts(collector, expr->else_result);
+}
+
+/* Stored expressions qualify every enum type, so a text without a dot names none. */
+static enum status collect_text(struct enum_collector *collector, const char *text) {
+    struct ast_expr *expr;
+    if (!text || !strchr(text, '.')) return STATUS_OK;
+    TRY(sql_parse_expression(collector->arena, slice_of_string(text), &expr, collector->error));
+    return collect_casts(collector, expr);
+}
+
+static enum status collect_table(struct enum_collector *collector, const struct sql_table *table) {
+    for (uint32_t i = 0; i < table->column_count; i++) {
+        TRY(collect_type(collector, table->columns[i].type.type));
+        TRY(collect_text(collector, table->columns[i].default_text));
+    }
+    for (uint32_t i = 0; i < table->check_count; i++)
+        TRY(collect_text(collector, table->checks[i].text));
+    for (uint32_t i = 1; i < table->index_count; i++) {
+        TRY(collect_text(collector, table->indexes[i].predicate));
+        for (uint32_t c = 0; c < table->indexes[i].column_count; c++)
+            TRY(collect_text(collector, table->indexes[i].columns[c].expression));
+    }
+    return STATUS_OK;
+}
+
+enum status sql_catalog_copy_enums(struct sql_catalog_view *view, struct arena *arena,
+                                   struct sql_table *table, struct sql_error *error) {
+    struct enum_collector collector = {
+        .view = view, .arena = arena, .table = table, .error = error};
+    if (table->kind == AST_TYPE) return STATUS_OK;
+    enum status status = collect_table(&collector, table);
+    /* The statement was bound with a cached type that has since been dropped. */
+    if (status == STATUS_NOT_FOUND) return sql_error_from_status(error, STATUS_CONFLICT);
+    table->enums = collector.enums;
+    table->enum_count = collector.count;
+    return status;
+}

@@ -1,0 +1,78 @@
+/* sql_system_enums.c - pg_enum, and the names of enum types. */
+#include <stdlib.h>
+
+#include "mem.h"
+#include "sql_lexer.h"
+#include "sql_system_internal.h"
+
+static int compare_type(const void *key, const void *item) {
+    enum sql_type left = *(const enum sql_type *)key;
+    enum sql_type right = (*(const struct sql_table *const *)item)->enums->type;
+    return (left > right) - (left < right);
+}
+
+const struct sql_table *system_find_type(const struct sql_system *system, uint32_t oid) {
+    enum sql_type type;
+    if (system->type_count == 0 || !sql_type_by_oid(oid, &type)) return NULL;
+    type = sql_type_enum(type);
+    const struct sql_table *const *found =
+        bsearch(&type, system->types, system->type_count, sizeof(struct sql_table *), compare_type);
+    return found ? *found : NULL;
+}
+
+bool system_is_enum_visible(const struct sql_system *system, const struct sql_enum *type) {
+    enum sql_type built_in;
+    if (sql_type_by_name(slice_of_string(type->name), &built_in)) return false;
+    for (const char *const *at = system->session->catalog.path; *at; at++) {
+        struct sql_enum_key key = {.schema = *at, .name = type->name};
+        if (strcmp(*at, type->schema) == 0) return true;
+        for (size_t i = 0; i < system->type_count; i++) {
+            if (sql_enum_search(system->types[i]->enums, 1, key)) return false;
+        }
+    }
+    return false;
+}
+
+const char *system_type_name(struct sql_system *system, uint32_t oid) {
+    enum sql_type type;
+    if (!sql_type_by_oid(oid, &type)) return NULL;
+    if (!sql_type_enum(type)) return sql_type_info(type)->format_name;
+    const struct sql_table *found = system_find_type(system, oid);
+    if (!found) return NULL;
+    const char *schema = system_is_enum_visible(system, found->enums) ? NULL : found->schema;
+    const char *name = sql_quote_qualified(&system->arena, schema, found->name);
+    return sql_type_is_enum(type) ? name : arena_printf(&system->arena, "%s[]", name);
+}
+
+static bool unqualify_node(void *arg, struct sql_expr *node) {
+    struct sql_system *system = arg;
+    if (!node->enumeration || !system_is_enum_visible(system, node->enumeration)) return true;
+    struct sql_enum *copy = arena_dup(&system->arena, node->enumeration, sizeof(*copy));
+    copy->schema = NULL;
+    node->enumeration = copy;
+    return true;
+}
+
+const struct sql_expr *system_unqualify(struct sql_system *system, const struct sql_expr *expr) {
+    if (!expr || system->type_count == 0) return expr;
+    struct sql_expr *copy = sql_expr_copy(&system->arena, expr);
+    (void)sql_expr_walk(copy, unqualify_node, system);
+    return copy;
+}
+
+/* Values do not refer to these OIDs, so the rows are simply numbered. */
+static void list_labels(struct system_rows *rows) {
+    int64_t oid = SQL_USER_TYPES;
+    for (size_t t = 0; t < rows->system->type_count; t++) {
+        const struct sql_enum *type = rows->system->types[t]->enums;
+        for (uint32_t i = 0; i < type->count; i++)
+            ROW(rows, number(oid++), number(sql_type_oid(type->type)), sql_datum_float(i + 1),
+                sql_datum_text(SQL_NAME, sql_enum_label(type->values[i])));
+    }
+}
+
+static const struct system_table tables[] = {
+    {3501, "pg_enum", "oid oid, enumtypid, enumsortorder float4, enumlabel name", list_labels},
+};
+
+const struct system_schema system_enums = {"pg_catalog", tables, ARRAY_LEN(tables)};
