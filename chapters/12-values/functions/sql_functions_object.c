@@ -102,6 +102,13 @@ SCALAR(is_function_visible) {
     return STATUS_OK;
 }
 
+/* psql's \dx+ applies it to the members of an extension, and pg_depend lists none. */
+SCALAR(describe_object) {
+    (void)out;
+    return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                         "function pg_describe_object is not supported");
+}
+
 SCALAR(format_type) {
     enum sql_type type;
     out->is_null = args[0].is_null;
@@ -205,6 +212,8 @@ static const struct sql_function functions[] = {
     ROW("pg_statistics_obj_is_visible", SQL_BOOL, always_null, SQL_OID),
     ROW("pg_relation_is_publishable", SQL_BOOL, always_false, SQL_REGCLASS),
 
+    LEVEL_1_ROW("pg_describe_object", SQL_TEXT, (SQL_OID, SQL_OID, SQL_INT4),
+                .scalar = describe_object, .volatility = SQL_STABLE),
     ANY_ROW("acldefault", SQL_ARRAY(SQL_TEXT), always_null),
     ANY_ROW("shobj_description", SQL_TEXT, always_null),
     ANY_ROW("pg_get_function_sqlbody", SQL_TEXT, always_null),

@@ -74,8 +74,10 @@ static enum status convert_label(const struct sql_enum *enumeration, struct sql_
     if (value->is_null) return STATUS_OK;
     int index = sql_enum_find(enumeration, value->text);
     if (index < 0) {
+        const char *name = enumeration->name;
+        const char *quote = name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_")] ? "\"" : "";
         return sql_error_set(error, SQLSTATE_INVALID_TEXT_REPRESENTATION,
-                             "invalid input value for enum %s: \"%.*s\"", enumeration->name,
+                             "invalid input value for enum %s%s%s: \"%.*s\"", quote, name, quote,
                              sql_shown_bytes(value->text), (const char *)value->text.data);
     }
     value->text = enumeration->values[index];

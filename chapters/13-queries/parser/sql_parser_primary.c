@@ -410,6 +410,10 @@ static struct ast_expr *name_or_typed_string(struct parser *parser) {
     }
     struct ast_expr *node = name_expr(parser);
     bool typed = parser_peek(parser, 0)->kind == TOKEN_STRING && node != NULL;
+    if (typed && node->kind == AST_COLUMN && !node->schema) { /* schema.type 'text' */
+        node->schema = node->table;
+        return typed_by_call(parser, node);
+    }
     return typed && node->kind == AST_CALL ? typed_by_call(parser, node) : node;
 }
 

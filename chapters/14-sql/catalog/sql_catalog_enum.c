@@ -1,11 +1,24 @@
 /* sql_catalog_enum.c - see sql_catalog_enum.h. */
 #include "sql_catalog_enum.h"
 
+#include "sql_expr.h"
 #include "sql_parser.h"
 
 bool sql_table_has_enum(const struct sql_table *table, uint64_t type_id) {
     struct sql_enum_key key = {.type = (enum sql_type)sql_table_oid(type_id)};
     return sql_enum_search(table->enums, table->enum_count, key) != NULL;
+}
+
+static bool expr_needs_enum(const struct sql_expr *expr, enum sql_type type) {
+    bool needs = sql_type_enum(expr->type) == type;
+    for (uint32_t i = 0; i < expr->arg_count && !needs; i++)
+        needs = expr_needs_enum(expr->args[i], type);
+    return needs;
+}
+
+bool sql_column_needs_enum(const struct sql_table_column *column, enum sql_type type) {
+    return sql_type_enum(column->type.type) == type ||
+           (column->bound_value && expr_needs_enum(column->bound_value, type));
 }
 
 static enum status find_qualified(struct sql_catalog_view *view, struct sql_enum_key key,

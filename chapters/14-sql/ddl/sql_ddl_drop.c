@@ -179,7 +179,7 @@ static void list_typed_columns(struct drop *drop, const struct sql_table *table,
     size_t before = drop->line_count;
     for (uint32_t c = table->column_count; c > 0; c--) {
         const struct sql_table_column *column = &table->columns[c - 1];
-        if (sql_type_enum(column->type.type) != type->enums->type) continue;
+        if (!sql_column_needs_enum(column, type->enums->type)) continue;
         add_line(drop, arena_printf(arena, "column %s of table %s", column->name, table->name),
                  type);
     }

@@ -223,7 +223,7 @@ enum status ddl_drop_enum_columns(struct ddl *ddl, uint64_t table_id,
     TRY(sql_alter_refuse_busy(before, ddl->error));
     TRY(sql_portals_refuse_use(ddl->session, before, "ALTER TABLE", ddl->arena, ddl->error));
     for (uint32_t i = before->column_count; i > 0; i--) {
-        if (sql_type_enum(before->columns[i - 1].type.type) != type->enums->type) continue;
+        if (!sql_column_needs_enum(&before->columns[i - 1], type->enums->type)) continue;
         action.name = before->columns[i - 1].name;
         TRY(alter_note_views(&alter));
         TRY(alter_act(&alter, &action));

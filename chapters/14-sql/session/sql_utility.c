@@ -138,6 +138,10 @@ static enum status show_tables(struct sql_session *session,
     TRY(sql_catalog_list(&session->catalog, rows->arena, &names, error));
     for (size_t i = 0; i < names.count; i++) {
         if (names.items[i].what.index_id != 0 || names.items[i].schema[0] == '\0') continue;
+        struct sql_table table = {0};
+        TRY(sql_catalog_read_uncached(session->txn, names.items[i].what.table_id, rows->arena,
+                                      &table, error));
+        if (table.kind == AST_TYPE) continue;
         const char **row = add_row(rows);
         row[0] = names.items[i].schema;
         row[1] = names.items[i].name;

@@ -150,10 +150,10 @@ SQL_TEST("4", 0, what_postgresql_would_do_and_we_cannot_is_refused_by_name) {
         "INSERT INTO v VALUES (1)",           "ALTER TABLE t RENAME TO u",
         "ALTER TABLE t DROP b CASCADE",       "ALTER TABLE t ADD UNIQUE USING INDEX i",
         "ALTER TABLE t ALTER a RESTART",      "ALTER SEQUENCE s SET SCHEMA r",
-        "SET TIME ZONE INTERVAL '1' HOUR",    "SELECT * FROM jsonb_to_record('{}') AS r (a int)",
+        "SET TIME ZONE INTERVAL '1' HOUR",    "SELECT * FROM json_populate_record(1, '{}')",
         "SELECT a FROM t GROUP BY ()",        "SELECT a FROM t GROUP BY a, ROLLUP (b)",
         "SELECT pg_get_functiondef(1)", /* psql's \sf asks these two */
-        "SELECT 'lower(text)'::regprocedure",
+        "CREATE TYPE pair AS (a int, b int)",
     };
     (void)run(client, "CREATE TABLE t (a int, b int); CREATE VIEW v AS SELECT * FROM t");
     for (size_t i = 0; i < sizeof(statements) / sizeof(statements[0]); i++)
@@ -194,7 +194,7 @@ SQL_TEST("4", 0, a_refusal_names_what_is_left_out) {
         {"SELECT array_fill(0, ARRAY[3])", "array_fill"},
         {"SELECT a FROM t ORDER BY a USING >", "ORDER BY USING"},
         {"SELECT * FROM t JOIN v USING (a) AS j", "an alias for JOIN USING"},
-        {"SELECT count(DISTINCT (a, b)) FROM t", "row expressions"},
+        {"SELECT max((a, b)) FROM t", "row expressions"},
         {"SELECT U&'e'", "U&"},
     };
     (void)run(client, "CREATE TABLE t (a int PRIMARY KEY, b int, at timestamptz);"

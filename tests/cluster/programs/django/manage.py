@@ -1,0 +1,7 @@
+"""Django's command line for this project."""
+import os
+
+from django.core.management import execute_from_command_line
+
+os.environ["DJANGO_SETTINGS_MODULE"] = "settings"
+execute_from_command_line()

@@ -1,0 +1,46 @@
+"""Enum types across nodes, as parameters, and below their feature level."""
+import pgwire
+from check import equal, test
+from processes import Cluster
+
+
+def sqlstate_of(run, *arguments):
+    try:
+        run(*arguments)
+    except pgwire.PgError as error:
+        return error.sqlstate
+    return None
+
+
+@test
+def prepared_statements_follow_an_enum_that_another_node_alters():
+    with Cluster() as cluster, cluster[1].connect() as admin, cluster[2].connect() as user:
+        admin.run("CREATE TYPE size AS ENUM ('small'); CREATE TABLE shirt (s size PRIMARY KEY)")
+        user.prepare("add", "INSERT INTO shirt VALUES ($1)")
+        user.prepare("all", "SELECT enum_range(NULL::size)")
+        user.execute("add", "small")
+        equal("{small}", user.execute("all").value)
+        admin.run("ALTER TYPE size ADD VALUE 'tiny' BEFORE 'small'")
+        user.execute("add", "tiny")
+        equal("{tiny,small}", user.execute("all").value)
+        admin.run("ALTER TYPE size RENAME VALUE 'small' TO 'medium'")
+        equal("22P02", sqlstate_of(user.execute, "add", "small"))
+        equal("23505", sqlstate_of(user.execute, "add", "medium"))
+
+        user.run("BEGIN")
+        user.query("DECLARE c CURSOR FOR SELECT s || ' ' || $2::regclass FROM shirt WHERE s > $1", "tiny", "shirt")
+        equal("medium shirt", user.query("FETCH c").value)
+        user.run("COMMIT")
+
+        admin.run("CREATE TYPE color AS ENUM ('red')")
+        user.run("BEGIN; CREATE TABLE hat (c color)")
+        admin.run("DROP TYPE color")
+        equal("40001", sqlstate_of(user.run, "COMMIT"))
+
+
+@test
+def enums_and_new_functions_wait_for_feature_level_1():
+    with Cluster(nodes=1, flags=["--max-feature-level=0"]) as cluster, cluster[1].connect() as connection:
+        for statement in ("CREATE TYPE size AS ENUM ('small')", "CREATE TABLE t (s text CHECK (hashtext(s) > 0))",
+                          "CREATE TABLE t (id uuid DEFAULT uuid_generate_v4())"):
+            equal("0A000", sqlstate_of(connection.run, statement), statement)
