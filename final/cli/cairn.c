@@ -51,6 +51,7 @@ static const struct option flags[] = {
     {"log-level", required_argument, NULL, PASSED_ON},
     {"max-feature-level", required_argument, NULL, PASSED_ON},
     {"leaders-apart", no_argument, NULL, PASSED_ON},
+    {"strict-databases", no_argument, NULL, PASSED_ON},
     {"lines", required_argument, NULL, 'l'},
     {"ttl", required_argument, NULL, 'T'},
     {"revision", required_argument, NULL, 'R'},

@@ -339,6 +339,7 @@ static void open_sql(struct cairn_node *node) {
                                      .features = log_store_features(node->log),
                                      .memory_bytes = node->options.sql_memory_bytes,
                                      .analyze_after_ns = node->options.analyze_after_ns,
+                                     .strict_databases = node->options.strict_databases,
                                      .spill_dir = node->options.data_dir,
                                      .retention_ns = node->options.retention_ns,
                                      .snapshot_hold_ns = node->options.snapshot_hold_ns,

@@ -60,6 +60,7 @@ struct cairn_node_options {
     /* The node acts like a binary that supports no level above `max_feature_level`. */
     bool limits_feature_level;
     uint32_t max_feature_level;
+    bool strict_databases; /* as in sql_server_options */
     /* Keys at which the tables are cut as well when the cluster is born (ranges_create), the same
      * on all nodes; borrowed as long as the node lives. */
     const struct slice *borders;

@@ -80,6 +80,7 @@ static void usage(FILE *out) {
             "  --dead-after=TIME     replace the replicas of a node unreachable for so long (5m)\n"
             "  --placed-by-hand      disable rebalancing; move replicas with cairn range move\n"
             "  --max-feature-level=N act like a release that supports no higher feature level\n"
+            "  --strict-databases    refuse database names that were never created\n"
             "  --log-level=LEVEL     debug, info, warn or error (info)\n"
             "  --version             print the version and exit\n",
             engine_kinds());
@@ -207,6 +208,9 @@ static bool parse_flag(struct flags *flags, int flag, char *value) {
         flags->node.limits_feature_level = true;
         flags->node.max_feature_level = (uint32_t)number;
         return true;
+    case 'N':
+        flags->node.strict_databases = true;
+        return true;
     case 'B':
         flags->node.placed_by_hand = true;
         return true;
@@ -266,6 +270,7 @@ static void parse_flags(int argc, char **argv, struct flags *flags) {
         {"range-size", required_argument, NULL, 'R'},
         {"range-load", required_argument, NULL, 'Q'},
         {"leaders-apart", no_argument, NULL, 'A'},
+        {"strict-databases", no_argument, NULL, 'N'},
         {"dead-after", required_argument, NULL, 'D'},
         {"placed-by-hand", no_argument, NULL, 'B'},
         {"max-feature-level", required_argument, NULL, 'M'},

@@ -78,6 +78,19 @@ void client_open(struct client *client, struct fixture *fixture) {
     client->printer.session = client->session;
 }
 
+const char *client_connect(struct client *client, struct fixture *fixture, const char *user,
+                           const char *database) {
+    struct sql_error error = {0};
+    *client = (struct client){.fixture = fixture};
+    client->session = sql_session_new(sql_solo_server(fixture->solo), user, database,
+                                      &sql_printer_sink, &client->printer);
+    client->printer.session = client->session;
+    if (sql_session_connect(client->session, &error) != STATUS_OK)
+        sql_printer_error(&client->printer, &error);
+    buf_append_byte(&client->printer.out, 0);
+    return (const char *)client->printer.out.data;
+}
+
 void client_close(struct client *client) {
     sql_session_free(client->session);
     buf_deinit(&client->printer.out);

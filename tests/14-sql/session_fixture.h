@@ -32,6 +32,10 @@ void fixture_test(void (*body)(struct client *client));
     static void body_##name(struct client *client)
 
 void client_open(struct client *client, struct fixture *fixture);
+/* Opens it as a network client would. Returns the notices, or the error; close it in either
+ * case. */
+const char *client_connect(struct client *client, struct fixture *fixture, const char *user,
+                           const char *database);
 void client_close(struct client *client);
 /* What the session answered (sql_printer.h); valid until the next call. On a coroutine. */
 const char *run(struct client *client, const char *script);

@@ -27,7 +27,7 @@ def finish():
 
 
 def environment(node, **more):
-    return {**os.environ, "PGHOST": "127.0.0.1", "PGPORT": str(node.port), "PGUSER": "anna", "PGDATABASE": "stones",
+    return {**os.environ, "PGHOST": "127.0.0.1", "PGPORT": str(node.port), "PGUSER": "anna", "PGDATABASE": "cairn",
             "PGCONNECT_TIMEOUT": "10", "PGOPTIONS": "", **more}
 
 
@@ -46,7 +46,7 @@ def psql_runs_statements_scripts_and_errors():
     equal((0, "1|Ada|t\n2|Émilie|f\n3||t\n"), (code, text))
     code, text = psql(cluster[1], "-c", "SELECT current_user, current_database()")
     equal(0, code, text)
-    within(text, "anna", "stones", "(1 row)")
+    within(text, "anna", "cairn", "(1 row)")
     code, text = psql(cluster[2], "-c", "SELECT nme FROM people")
     equal(1, code, text)
     within(text, 'ERROR:  column "nme" does not exist', "LINE 1: SELECT nme FROM people", "               ^")

@@ -469,6 +469,7 @@ struct ast_create_as {
 
 struct ast_create_schema {
     const char *name;
+    const char *owner; /* AUTHORIZATION, or NULL */
     bool if_not_exists;
 };
 
@@ -478,6 +479,7 @@ struct ast_annotation {
     struct ast_relation relation;
     const char *column;  /* NULL: the relation itself */
     const char *comment; /* NULL: none */
+    const char *owner;
 };
 
 /* CREATE TYPE ... AS ENUM, ALTER TYPE. */
@@ -642,6 +644,9 @@ enum ast_statement_kind {
     AST_ALTER_SEQUENCE,
     AST_DROP,
     AST_DROP_INDEX,
+    AST_DATABASE, /* CREATE, ALTER, DROP */
+    AST_ROLE,     /* likewise */
+    AST_GRANT,    /* and REVOKE */
     AST_BEGIN,
     AST_COMMIT,
     AST_ROLLBACK,
@@ -695,6 +700,8 @@ struct ast_statement {
         struct ast_drop *drop;
         struct ast_create_index *create_index;
         struct ast_drop_index *drop_index;
+        struct ast_global *global; /* sql_ast_access.h */
+        struct ast_grant *grant;
         struct ast_transaction *transaction;
         struct ast_variable *variable;
         struct ast_relation *relation; /* SHOW COLUMNS */
@@ -714,6 +721,7 @@ struct ast_script {
     size_t count;
     const char **notices; /* for the client: names that were cut */
     size_t notice_count;
+    struct ast_names databases; /* the first parts of three-part names, for the caller to check */
 };
 
 #endif

@@ -219,8 +219,13 @@ struct ast_relation parser_relation(struct parser *parser) {
         relation.schema = relation.name;
         relation.name = parser_label(parser);
     }
-    if (parser_at_self(parser, '.')) {
-        parser_refuse(parser, relation.position, "cross-database references are");
+    if (parser_accept_self(parser, '.')) {
+        struct ast_names *databases = &parser->databases;
+        databases->items =
+            parser_grow(parser, databases->items, databases->count, sizeof(*databases->items));
+        databases->items[databases->count++] = relation.schema;
+        relation.schema = relation.name;
+        relation.name = parser_label(parser);
     }
     return relation;
 }
@@ -332,6 +337,7 @@ enum status sql_parse(struct arena *arena, struct slice text, struct ast_script 
         out->statements = parser_grow(&parser, out->statements, out->count, sizeof(statement));
         out->statements[out->count++] = statement;
     }
+    out->databases = parser.databases;
     out->notices = parser.lexer.notices;
     out->notice_count = parser.lexer.notice_count;
     check_budget(&parser);

@@ -122,6 +122,7 @@ static void extension(struct parser *parser, struct ast_statement *statement, co
 void parser_create(struct parser *parser, struct ast_statement *statement) {
     int position = parser_position(parser);
     parser_expect(parser, KW_CREATE);
+    if (parser_global(parser, statement, "CREATE")) return;
     parser_refuse_if(parser, KW_UNLOGGED, "CREATE UNLOGGED TABLE is");
     bool replace = parser_accept(parser, KW_OR);
     if (replace) parser_expect(parser, KW_REPLACE);
@@ -181,6 +182,7 @@ void parser_alter(struct parser *parser, struct ast_statement *statement) {
     struct ast_alter_table *alter = ARENA_NEW(parser->arena, struct ast_alter_table);
     int position = parser_position(parser);
     parser_expect(parser, KW_ALTER);
+    if (parser_global(parser, statement, "ALTER")) return;
     alter->kind = AST_INDEX;
     if (!parser_accept(parser, KW_INDEX) && !relation_kind(parser, position, "ALTER", &alter->kind))
         return;
@@ -261,6 +263,7 @@ void parser_drop(struct parser *parser, struct ast_statement *statement) {
     enum ast_relation_kind kind;
     int position = parser_position(parser);
     parser_expect(parser, KW_DROP);
+    if (parser_global(parser, statement, "DROP")) return;
     if (parser_accept(parser, KW_INDEX)) {
         parser_drop_index(parser, statement);
         return;

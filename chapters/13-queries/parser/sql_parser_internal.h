@@ -31,7 +31,8 @@ struct parser {
     uint32_t tallest; /* tree since parser_subquery began */
     uint32_t param_count;
     struct parser_as_of as_of;
-    size_t last_end; /* byte behind the token consumed last */
+    struct ast_names databases; /* as in ast_script */
+    size_t last_end;            /* byte behind the token consumed last */
 };
 
 static inline bool parser_failed(const struct parser *parser) {
@@ -205,6 +206,14 @@ bool parser_accept_as_of(struct parser *parser);
 void parser_attach_as_of(struct parser *parser, struct ast_statement *statement);
 bool parser_at_feed(struct parser *parser);
 void parser_feed(struct parser *parser, struct ast_statement *statement);
+/* After `verb`, which is "CREATE", "ALTER" or "DROP". False, with nothing consumed, unless the
+ * statement is about a database or a role. */
+bool parser_global(struct parser *parser, struct ast_statement *statement, const char *verb);
+void parser_grant(struct parser *parser, struct ast_statement *statement); /* REVOKE too */
+/* A word, a string or a number, as text. */
+const char *parser_variable_value(struct parser *parser);
+/* SET ... or RESET ... within ALTER DATABASE or ALTER ROLE. */
+const struct ast_variable *parser_stored_setting(struct parser *parser);
 /* sql_parser_named.c */
 void parser_prepare(struct parser *parser, struct ast_statement *statement);
 void parser_execute(struct parser *parser, struct ast_statement *statement);

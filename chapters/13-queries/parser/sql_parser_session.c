@@ -214,6 +214,19 @@ static void set_variable(struct parser *parser, struct ast_variable *variable) {
         variable->value = variable_values(parser, variable->name);
 }
 
+const char *parser_variable_value(struct parser *parser) { return variable_value(parser); }
+
+const struct ast_variable *parser_stored_setting(struct parser *parser) {
+    struct ast_variable *variable = ARENA_NEW(parser->arena, struct ast_variable);
+    if (parser_accept(parser, KW_RESET)) {
+        variable->name = parser_accept(parser, KW_ALL) ? "all" : variable_name(parser);
+    } else {
+        parser_expect(parser, KW_SET);
+        set_variable(parser, variable);
+    }
+    return variable;
+}
+
 static void set_statement(struct parser *parser, struct ast_statement *statement) {
     parser_advance(parser);
     if (parser_at(parser, KW_TRANSACTION)) {

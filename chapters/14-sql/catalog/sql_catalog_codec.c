@@ -80,6 +80,25 @@ static void pack_enums(const struct sql_table *table, struct arena *arena, Table
     }
 }
 
+AclDescriptor *sql_acl_pack(const struct sql_acl *acl, struct arena *arena) {
+    if (acl->owner == 0 && !acl->is_explicit) return NULL;
+    AclDescriptor *wire = ARENA_NEW(arena, AclDescriptor);
+    acl_descriptor__init(wire);
+    wire->owner = acl->owner;
+    wire->is_explicit = acl->is_explicit;
+    wire->n_grants = acl->grant_count;
+    wire->grants = ARENA_ARRAY(arena, GrantDescriptor *, acl->grant_count);
+    for (uint32_t i = 0; i < acl->grant_count; i++) {
+        GrantDescriptor *grant = wire->grants[i] = ARENA_NEW(arena, GrantDescriptor);
+        grant_descriptor__init(grant);
+        grant->grantee = acl->grants[i].grantee;
+        grant->grantor = acl->grants[i].grantor;
+        grant->privileges = acl->grants[i].privileges;
+        grant->grantable = acl->grants[i].grantable;
+    }
+    return wire;
+}
+
 static CheckDescriptor *pack_check(const struct sql_table_check *check, struct arena *arena) {
     CheckDescriptor *wire = ARENA_NEW(arena, CheckDescriptor);
     check_descriptor__init(wire);
@@ -149,6 +168,7 @@ void sql_table_encode(const struct sql_table *table, struct buf *out) {
     wire.version = table->version;
     wire.database_id = table->database_id;
     wire.unicode = table->unicode;
+    wire.acl = sql_acl_pack(&table->acl, &arena);
     wire.name = text_of(table->name);
     wire.schema = text_of(table->schema);
     wire.kind = table->kind;
@@ -321,6 +341,17 @@ static bool copy_enums(const TableDescriptor *wire, struct arena *arena, struct 
     return wire->kind != AST_TYPE || wire->n_enums == 1;
 }
 
+struct sql_acl sql_acl_unpack(const AclDescriptor *wire, struct arena *arena) {
+    if (wire == NULL) return (struct sql_acl){0};
+    struct sql_grant *grants = ARENA_ARRAY(arena, struct sql_grant, wire->n_grants);
+    for (size_t i = 0; i < wire->n_grants; i++) {
+        const GrantDescriptor *from = wire->grants[i];
+        grants[i] =
+            (struct sql_grant){from->grantee, from->grantor, from->privileges, from->grantable};
+    }
+    return (struct sql_acl){wire->owner, wire->is_explicit, grants, (uint32_t)wire->n_grants};
+}
+
 static void copy_checks(const TableDescriptor *wire, struct arena *arena, struct sql_table *table) {
     struct sql_table_check *checks = ARENA_ARRAY(arena, struct sql_table_check, wire->n_checks);
     for (size_t i = 0; i < wire->n_checks; i++) {
@@ -370,6 +401,7 @@ static bool copy_table(const TableDescriptor *wire, struct arena *arena, struct 
     table->version = wire->version;
     table->database_id = wire->database_id;
     table->unicode = wire->unicode;
+    table->acl = sql_acl_unpack(wire->acl, arena);
     table->schema = arena_strdup(arena, wire->schema);
     table->kind = (enum ast_relation_kind)wire->kind;
     table->query = text_or_null(wire->query, arena);

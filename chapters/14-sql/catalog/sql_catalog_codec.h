@@ -12,4 +12,9 @@ void sql_table_encode(const struct sql_table *table, struct buf *out);
 enum status sql_table_decode(struct slice bytes, struct arena *arena, struct sql_table *out,
                              struct sql_error *error) MUST_CHECK;
 
+struct AclDescriptor;
+/* NULL stands for the zero value of struct sql_acl. */
+struct AclDescriptor *sql_acl_pack(const struct sql_acl *acl, struct arena *arena);
+struct sql_acl sql_acl_unpack(const struct AclDescriptor *wire, struct arena *arena);
+
 #endif

@@ -3,6 +3,7 @@
  * What a table means (types, defaults, keys) is the binder's business; here it is only kept. */
 #include "sql_catalog_store.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "codec.h"
@@ -17,6 +18,7 @@ enum {
     KEY_NAME = 2,
     KEY_TABLE = 4,
     KEY_STATISTICS = 5,
+    KEY_SCOPED_NAME = 20,
     FIRST_TABLE_ID = SQL_RESERVED_ID_MAX
 };
 /* What the keys of all its rows begin with. */
@@ -50,8 +52,14 @@ static void put_catalog_key(struct buf *out, uint64_t kind) {
     put_ordered_u64(out, kind);
 }
 
-static void put_name_key(struct buf *out, const char *schema, const char *name) {
-    put_catalog_key(out, KEY_NAME);
+static void put_names_prefix(struct buf *out, uint64_t database_id) {
+    put_catalog_key(out, database_id == 0 ? KEY_NAME : KEY_SCOPED_NAME);
+    if (database_id != 0) put_ordered_u64(out, database_id);
+}
+
+static void put_name_key(struct buf *out, uint64_t database_id, const char *schema,
+                         const char *name) {
+    put_names_prefix(out, database_id);
     put_ordered_bytes(out, slice_of_string(schema));
     put_ordered_bytes(out, slice_of_string(name));
 }
@@ -161,14 +169,17 @@ void sql_catalog_cache_free(struct sql_catalog_cache *cache) {
     mem_free(cache);
 }
 
-static bool is_named(const struct sql_table *table, const char *schema, const char *name) {
-    return strcmp(table->name, name) == 0 && strcmp(table->schema, schema) == 0;
+static bool is_named(const struct sql_table *table, uint64_t database_id, const char *schema,
+                     const char *name) {
+    return table->database_id == database_id && strcmp(table->name, name) == 0 &&
+           strcmp(table->schema, schema) == 0;
 }
 
 static struct sql_catalog_entry *cache_find(const struct sql_catalog_cache *cache,
-                                            const char *schema, const char *name) {
+                                            uint64_t database_id, const char *schema,
+                                            const char *name) {
     struct sql_catalog_entry *entry = cache->entries;
-    while (entry != NULL && !is_named(&entry->table, schema, name))
+    while (entry != NULL && !is_named(&entry->table, database_id, schema, name))
         entry = entry->next;
     return entry;
 }
@@ -192,7 +203,8 @@ static void cache_add(struct sql_catalog_cache *cache, struct sql_catalog_entry 
 static void cache_forget(struct sql_catalog_cache *cache, const struct sql_table *table) {
     for (struct sql_catalog_entry **at = &cache->entries; *at != NULL;) {
         struct sql_catalog_entry *entry = *at;
-        if (entry->table.id != table->id && !is_named(&entry->table, table->schema, table->name)) {
+        if (entry->table.id != table->id &&
+            !is_named(&entry->table, table->database_id, table->schema, table->name)) {
             at = &entry->next;
             continue;
         }
@@ -318,7 +330,7 @@ static enum status read_name(struct sql_catalog_view *view, const char *schema, 
                              bool peek, struct sql_catalog_name *out, struct sql_error *error) {
     struct buf key = BUF_INIT;
     struct buf value = BUF_INIT;
-    put_name_key(&key, schema, name);
+    put_name_key(&key, view->database_id, schema, name);
     enum status status = read_row(view, &key, peek, &value, error);
     if (status == STATUS_OK) *out = decode_name(buf_slice(&value));
     buf_deinit(&key);
@@ -362,7 +374,7 @@ static enum status read_table(struct sql_catalog_view *view, uint64_t id, bool p
     TRY(read_entry(view, id, peek, &entry, error));
     hlc_timestamp moment = txn_read_timestamp(view->txn);
     const struct sql_catalog_entry *cached =
-        cache_find(view->cache, entry->table.schema, entry->table.name);
+        cache_find(view->cache, entry->table.database_id, entry->table.schema, entry->table.name);
     bool news = !txn_is_historical(view->txn) && (cached == NULL || cached->until < moment);
     if (news) cache_forget(view->cache, &entry->table);
     entry->from = entry->until = moment;
@@ -424,7 +436,8 @@ static enum status find_in_schema(struct sql_catalog_view *view, const char *sch
                                   const char *name, const struct sql_table **out,
                                   struct sql_error *error) {
     struct sql_catalog_name found;
-    if (find_cached(view, cache_find(view->cache, schema, name), out)) return STATUS_OK;
+    if (find_cached(view, cache_find(view->cache, view->database_id, schema, name), out))
+        return STATUS_OK;
     TRY(read_name(view, schema, name, !view->changed, &found, error));
     if (found.index_id != 0) return refuse_index(name, error);
     return read_table(view, found.table_id, !view->changed, out, error);
@@ -463,7 +476,7 @@ enum status sql_catalog_write_name(struct sql_catalog_view *view, const char *sc
                                    struct sql_error *error) {
     struct buf key = BUF_INIT;
     struct buf value = BUF_INIT;
-    put_name_key(&key, schema, name);
+    put_name_key(&key, view->database_id, schema, name);
     if (what != NULL) {
         put_varint(&value, what->table_id);
         put_varint(&value, what->index_id);
@@ -529,6 +542,7 @@ enum status sql_catalog_create_table(struct sql_catalog_view *view, struct sql_t
     table->version = 1;
     table->database_id = view->database_id;
     table->unicode = view->unicode;
+    if (table->acl.owner == 0) table->acl.owner = view->creator;
     struct sql_catalog_name name = {.table_id = table->id};
     TRY(sql_catalog_write_name(view, table->schema, table->name, &name, error));
     TRY(sql_catalog_name_indexes(view, table, error));
@@ -636,15 +650,20 @@ enum status sql_catalog_refresh(struct sql_catalog_cache *cache, struct txn *txn
 typedef enum status take_page(const struct txn_row *rows, size_t count, size_t prefix_len,
                               struct arena *arena, void *out, struct sql_error *error);
 
-static enum status for_each_page(struct sql_catalog_view *view, uint64_t kind, take_page *take,
-                                 struct arena *arena, void *out, struct sql_error *error) {
-    struct buf start = BUF_INIT;
+/* Of the keys that begin with `prefix`; `take` is told to skip `skipped` bytes of each. */
+static enum status scan_prefix(struct sql_catalog_view *view, struct slice prefix, size_t skipped,
+                               uint64_t limit, take_page *take, struct arena *arena, void *out,
+                               struct sql_error *error) {
     struct buf end = BUF_INIT;
     struct error lower;
-    put_catalog_key(&start, kind);
-    put_catalog_key(&end, kind + 1);
-    struct txn_scan scan = {
-        .start = buf_slice(&start), .end = buf_slice(&end), .flags = view->changed ? TXN_KEEP : 0};
+    buf_append_slice(&end, prefix);
+    while (end.data[end.len - 1] == UINT8_MAX)
+        end.len--;
+    end.data[end.len - 1]++;
+    struct txn_scan scan = {.start = prefix,
+                            .end = buf_slice(&end),
+                            .limit = limit,
+                            .flags = view->changed ? TXN_KEEP : 0};
     struct txn_cursor *cursor = txn_scan_open(view->txn, &scan);
     const struct txn_row *rows;
     size_t count = 0;
@@ -654,11 +673,20 @@ static enum status for_each_page(struct sql_catalog_view *view, uint64_t kind, t
         if (status != STATUS_OK)
             sql_error_from(error, &lower);
         else
-            status = take(rows, count, start.len, arena, out, error);
+            status = take(rows, count, skipped, arena, out, error);
     } while (status == STATUS_OK && count > 0);
     txn_scan_close(cursor);
-    buf_deinit(&start);
     buf_deinit(&end);
+    return status;
+}
+
+static enum status for_each_page(struct sql_catalog_view *view, uint64_t kind, take_page *take,
+                                 struct arena *arena, void *out, struct sql_error *error) {
+    struct buf prefix = BUF_INIT;
+    put_catalog_key(&prefix, kind);
+    enum status status =
+        scan_prefix(view, buf_slice(&prefix), prefix.len, 0, take, arena, out, error);
+    buf_deinit(&prefix);
     return status;
 }
 
@@ -698,8 +726,21 @@ static enum status take_tables(const struct txn_row *rows, size_t count, size_t 
 
 enum status sql_catalog_list(struct sql_catalog_view *view, struct arena *arena,
                              struct sql_catalog_names *out, struct sql_error *error) {
+    return sql_catalog_list_some(view, NULL, 0, arena, out, error);
+}
+
+enum status sql_catalog_list_some(struct sql_catalog_view *view, const char *schema, uint64_t limit,
+                                  struct arena *arena, struct sql_catalog_names *out,
+                                  struct sql_error *error) {
+    struct buf prefix = BUF_INIT;
     *out = (struct sql_catalog_names){0};
-    return for_each_page(view, KEY_NAME, take_names, arena, out, error);
+    put_names_prefix(&prefix, view->database_id);
+    size_t skipped = prefix.len;
+    if (schema != NULL) put_ordered_bytes(&prefix, slice_of_string(schema));
+    enum status status =
+        scan_prefix(view, buf_slice(&prefix), skipped, limit, take_names, arena, out, error);
+    buf_deinit(&prefix);
+    return status;
 }
 
 enum status sql_catalog_read_analyzed(struct txn *txn, struct arena *arena,
@@ -709,14 +750,69 @@ enum status sql_catalog_read_analyzed(struct txn *txn, struct arena *arena,
     return for_each_page(&view, KEY_STATISTICS, take_tables, arena, out, error);
 }
 
+enum status sql_catalog_read_cluster(struct sql_catalog_view *view, struct arena *arena,
+                                     struct sql_catalog_tables *out, struct sql_error *error) {
+    *out = (struct sql_catalog_tables){0};
+    return for_each_page(view, KEY_TABLE, take_tables, arena, out, error);
+}
+
+static int compare_keys(const void *a, const void *b) {
+    return slice_compare(*(const struct slice *)a, *(const struct slice *)b);
+}
+
+/* The keys of the descriptors of the view's database, in order. */
+static enum status list_descriptor_keys(struct sql_catalog_view *view, struct arena *arena,
+                                        struct slice **keys, size_t *count,
+                                        struct sql_error *error) {
+    struct sql_catalog_names names;
+    struct buf key = BUF_INIT;
+    TRY(sql_catalog_list(view, arena, &names, error));
+    *keys = ARENA_ARRAY(arena, struct slice, names.count + 1);
+    for (size_t i = 0; i < names.count; i++) {
+        if (names.items[i].what.index_id != 0) continue;
+        buf_clear(&key);
+        put_id_key(&key, KEY_TABLE, names.items[i].what.table_id);
+        (*keys)[(*count)++] = arena_dup_slice(arena, buf_slice(&key));
+    }
+    buf_deinit(&key);
+    qsort(*keys, *count, sizeof(**keys), compare_keys);
+    return STATUS_OK;
+}
+
+/* By way of the names, so that other databases cost nothing and cause no conflict. */
+static enum status read_database(struct sql_catalog_view *view, struct arena *scratch,
+                                 struct arena *arena, struct sql_catalog_tables *out,
+                                 struct sql_error *error) {
+    enum { BATCH = 128 };
+    struct txn_value *values = ARENA_ARRAY(scratch, struct txn_value, BATCH);
+    struct slice *keys;
+    struct error lower;
+    size_t count = 0;
+    TRY(list_descriptor_keys(view, scratch, &keys, &count, error));
+    for (size_t first = 0; first < count; first += BATCH) {
+        size_t batch = count - first < BATCH ? count - first : BATCH;
+        if (txn_get_many(view->txn, keys + first, batch, view->changed ? TXN_KEEP : 0, scratch,
+                         values, &lower) != STATUS_OK)
+            return sql_error_from(error, &lower);
+        for (size_t i = 0; i < batch; i++)
+            TRY(take_tables(&(struct txn_row){.value = values[i].value}, 1, 0, arena, out, error));
+    }
+    return STATUS_OK;
+}
+
 enum status sql_catalog_read_all(struct sql_catalog_view *view, struct arena *arena,
                                  struct sql_catalog_tables *out, struct sql_error *error) {
+    struct arena scratch;
     *out = (struct sql_catalog_tables){0};
-    TRY(for_each_page(view, KEY_TABLE, take_tables, arena, out, error));
+    arena_init_from(&scratch, arena->budget);
+    enum status status = read_database(view, &scratch, arena, out, error);
+    arena_deinit(&scratch);
+    TRY(status);
     /* An old descriptor would end this transaction later, when it can no longer be repeated. */
     for (size_t i = 0; i < out->count && !view->changed; i++) {
         const struct sql_table *now = out->items[i];
-        const struct sql_catalog_entry *cached = cache_find(view->cache, now->schema, now->name);
+        const struct sql_catalog_entry *cached =
+            cache_find(view->cache, now->database_id, now->schema, now->name);
         if (cached && (cached->table.id < now->id ||
                        (cached->table.id == now->id && cached->table.version < now->version)))
             cache_forget(view->cache, now);

@@ -6,6 +6,8 @@
  *
  *   table 0 | 1                  the last table id given out
  *   table 0 | 2 | schema | name  the id of the table of this name, or of its index of this name
+ *   table 0 | 20 | d | schema | name   the same in database d, unless that is 0
+ *   table 0 | 21..24             databases and roles (sql_globals.h)
  *   table 0 | 3 | N | i          rows that nobody needs (i 0), or entries: to be deleted
  *   table 0 | 4 | id             the descriptor of a table (sql_catalog.proto)
  *   table 0 | 10 | id            a job, under way or finished (sql_job.h)
@@ -72,6 +74,7 @@ struct sql_catalog_view {
     bool changed;         /* this transaction has changed the catalog: the cache is bypassed */
     uint64_t database_id; /* in which names are resolved and objects created */
     bool unicode;         /* its LC_CTYPE is C.UTF-8 rather than C */
+    uint32_t creator;     /* the owner of new objects that name none */
 };
 
 void sql_catalog_view_init(struct sql_catalog_view *view, struct sql_catalog_cache *cache);
@@ -88,7 +91,7 @@ enum status sql_catalog_view_find(void *context, const char *schema, const char 
 enum status sql_catalog_view_read(struct sql_catalog_view *view, const char *schema,
                                   const char *name, const struct sql_table **out,
                                   struct sql_error *error);
-/* The same by ids, which are PostgreSQL's OIDs. */
+/* The same by ids, which are PostgreSQL's OIDs. They find the tables of every database. */
 enum status sql_catalog_view_find_id(struct sql_catalog_view *view, uint64_t id,
                                      const struct sql_table **out, struct sql_error *error);
 enum status sql_catalog_view_read_id(struct sql_catalog_view *view, uint64_t id,
@@ -209,7 +212,7 @@ enum status sql_catalog_forget_dropped(struct txn *txn, struct sql_catalog_name 
 
 /* ---- lists ----------------------------------------------------------------------------------- */
 
-/* All names in order of schema and name, into the arena. */
+/* All names of the view's database in order of schema and name, into the arena. */
 struct sql_catalog_listed {
     const char *schema, *name;
     struct sql_catalog_name what;
@@ -220,7 +223,11 @@ struct sql_catalog_names {
 };
 enum status sql_catalog_list(struct sql_catalog_view *view, struct arena *arena,
                              struct sql_catalog_names *out, struct sql_error *error) MUST_CHECK;
-/* All descriptors, by id, into the arena. */
+/* Only those of one schema, unless that is NULL, and at most `limit`, unless that is 0. */
+enum status sql_catalog_list_some(struct sql_catalog_view *view, const char *schema, uint64_t limit,
+                                  struct arena *arena, struct sql_catalog_names *out,
+                                  struct sql_error *error) MUST_CHECK;
+/* All descriptors of the view's database, by id, into the arena. */
 struct sql_catalog_tables {
     const struct sql_table **items;
     size_t count;
@@ -228,6 +235,10 @@ struct sql_catalog_tables {
 enum status sql_catalog_read_all(struct sql_catalog_view *view, struct arena *arena,
                                  struct sql_catalog_tables *out,
                                  struct sql_error *error) MUST_CHECK;
+/* The same for all databases. */
+enum status sql_catalog_read_cluster(struct sql_catalog_view *view, struct arena *arena,
+                                     struct sql_catalog_tables *out,
+                                     struct sql_error *error) MUST_CHECK;
 /* The copies of descriptors that hold background statistics, by id, into the arena. `txn` should be
  * a transaction of its own, so that no client conflicts with the analyzer. */
 enum status sql_catalog_read_analyzed(struct txn *txn, struct arena *arena,

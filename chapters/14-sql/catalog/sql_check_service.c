@@ -41,7 +41,7 @@ static enum status list_indexes(struct sql_check_service *service, struct sql_ca
                                 struct arena *arena, struct sql_error *error) {
     Cairn__CheckedIndexes list = CAIRN__CHECKED_INDEXES__INIT;
     struct sql_catalog_tables tables;
-    TRY(sql_catalog_read_all(catalog, arena, &tables, error));
+    TRY(sql_catalog_read_cluster(catalog, arena, &tables, error));
     for (size_t i = 0; i < tables.count; i++)
         add_indexes(&list, tables.items[i], arena);
     rpc_reply_message(service->call, &list.base);

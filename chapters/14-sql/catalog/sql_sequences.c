@@ -179,6 +179,8 @@ static enum status find_sequence(struct sql_session *session, uint32_t oid,
     sql_transaction(session);
     session->catalog.pins = &pins;
     enum status status = sql_catalog_view_find_id(&session->catalog, id, &table, error);
+    if (status == STATUS_OK && table->database_id != session->catalog.database_id)
+        status = STATUS_NOT_FOUND;
     if (status == STATUS_NOT_FOUND) {
         status = sql_error_set(error, SQLSTATE_UNDEFINED_TABLE,
                                "could not open relation with OID %u", oid);

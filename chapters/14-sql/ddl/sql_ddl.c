@@ -7,6 +7,7 @@
 #include "mem.h"
 #include "sql_datetime.h"
 #include "sql_ddl_alter.h"
+#include "sql_ddl_global.h"
 #include "sql_placement.h"
 #include "sql_transaction.h"
 
@@ -29,6 +30,8 @@ static const struct {
     {AST_CREATE_TABLE, "CREATE TABLE", ddl_create_table},
     {AST_CREATE_AS, "CREATE TABLE AS", ddl_create_as},
     {AST_CREATE_SCHEMA, "CREATE SCHEMA", ddl_create_schema},
+    {AST_DATABASE, NULL, ddl_database},
+    {AST_ROLE, NULL, ddl_role},
     {AST_TRUNCATE, "TRUNCATE TABLE", ddl_truncate},
     {AST_CREATE_TYPE, "CREATE TYPE", ddl_create_type},
     {AST_ALTER_TYPE, "ALTER TYPE", ddl_alter_type},
@@ -51,6 +54,8 @@ const char *sql_ddl_tag(const struct ast_statement *statement) {
     if (statement->kind == AST_CREATE_AS && statement->create_as->kind == AST_VIEW)
         return "CREATE VIEW";
     if (statement->kind == AST_EXTENSION) return statement->extension->tag;
+    if (statement->kind == AST_DATABASE || statement->kind == AST_ROLE)
+        return statement->global->tag;
     if (statement->kind == AST_DROP) return drops[statement->drop->kind];
     for (size_t i = 0; i < ARRAY_LEN(statements); i++) {
         if (statements[i].kind == statement->kind) return statements[i].tag;

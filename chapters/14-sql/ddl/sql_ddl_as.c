@@ -177,6 +177,9 @@ static enum status create_view(struct ddl *ddl, const struct ast_create_as *crea
             columns[i].comment = old->columns[i].comment;
         view->comment = old->comment;
         view->id = old->id;
+        view->database_id = old->database_id;
+        view->unicode = old->unicode;
+        view->acl = old->acl;
         view->version = old->version;
         return sql_catalog_change_table(ddl->catalog, view, ddl->error);
     }

@@ -7,6 +7,7 @@
 #include "mem.h"
 #include "retry.h"
 #include "rpc.h"
+#include "sql_database.h"
 #include "sql_row_writer.h"
 #include "sql_statement.h"
 #include "sql_transaction.h"
@@ -160,6 +161,7 @@ static enum status work(struct worker *worker, struct sql_job_slice *slice, JobD
     mem_free(session->user);
     session->request.principal = session->user = mem_strdup(job->user);
     txn_set_request(session->txn, &session->request);
+    TRY(sql_database_enter_job(session, error));
     TRY(sql_session_set(session, "TimeZone", job->time_zone, error));
     TRY(walk_on(slice, job, worker->max_rows, error));
     if (txn_has_writes(session->txn)) return STATUS_OK;
@@ -175,6 +177,8 @@ static enum status advance(struct worker *worker, struct sql_job_slice *slice, J
     bool failed = worker->why.sqlstate[0] != '\0';
     slice->object_id = job->object_id;
     TRY(sql_catalog_view_read_id(&slice->session->catalog, job->table_id, &slice->table, error));
+    slice->session->catalog.database_id = slice->table->database_id;
+    slice->session->catalog.unicode = slice->table->unicode;
     if (!failed && kind->pass(slice->table, job->pass) != NULL)
         return work(worker, slice, job, error);
     job->finished = true;
@@ -298,7 +302,7 @@ enum status sql_job_run(struct sql_session *session, const struct sql_job_kind *
     job.what = (char *)(uintptr_t)what;
     job.table_id = table_id;
     job.object_id = object_id;
-    job.user = session->user;
+    job.user = session->identity.name;
     job.time_zone = (char *)(uintptr_t)sql_session_show(session, "TimeZone");
     if (write_job(session->server, session->txn, &job, &lower) != STATUS_OK)
         return sql_error_from(error, &lower);

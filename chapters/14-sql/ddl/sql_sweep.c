@@ -16,6 +16,7 @@
 #include "co.h"
 #include "mem.h"
 #include "row_codec.h"
+#include "sql_database.h"
 #include "sql_job.h"
 #include "sql_session_internal.h"
 
@@ -183,10 +184,11 @@ static enum status drop_leftovers(struct sql_server *server) {
     sql_catalog_view_init(&view, server->catalog);
     sql_catalog_view_begin(&view, txn);
     view.pins = &pins;
-    enum status status = sql_catalog_read_all(&view, &arena, &all, &error);
+    enum status status = sql_catalog_read_cluster(&view, &arena, &all, &error);
     for (size_t i = 0; status == STATUS_OK && i < all.count; i++) {
         const struct sql_table *table = all.items[i];
         const char *schema = table->kind == AST_SCHEMA ? table->name : table->schema;
+        view.database_id = table->database_id;
         if (is_leftover(server, schema)) status = sql_catalog_drop_table(&view, table, &error);
     }
     if (status == STATUS_OK) status = txn_commit(txn, NULL);
@@ -207,12 +209,14 @@ static void run(void *arg) {
             sweep->server->leftovers = false;
             if (drop_leftovers(sweep->server) != STATUS_OK) sweep->server->leftovers = true;
         }
+        struct sql_error ignored;
+        bool purged = sql_database_purge(sweep->server, &ignored) == STATUS_OK;
         do { /* in turns, so that no job waits for a large table to be swept */
             swept = sweep_once(sweep);
             if (co_cancelled(sweep->co)) return;
             adopted = sql_job_adopt(sweep->server);
         } while (!co_cancelled(sweep->co) && (swept == STATUS_OK || adopted == STATUS_OK));
-        bool clean = swept == STATUS_NOT_FOUND && adopted == STATUS_NOT_FOUND;
+        bool clean = purged && swept == STATUS_NOT_FOUND && adopted == STATUS_NOT_FOUND;
         sweep->clean_at = clean && !sweep->server->leftovers ? progress : 0;
     }
 }

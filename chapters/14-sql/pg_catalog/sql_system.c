@@ -10,12 +10,13 @@
 #include "sql_binder.h"
 #include "sql_datetime.h"
 #include "sql_parser.h"
-#include "sql_system_internal.h"
+#include "sql_system_globals.h"
 #include "sql_transaction.h"
 
 static const struct system_schema *const system_schemas[] = {
-    &system_relations,  &system_sequences,      &system_types, &system_server,  &system_enums,
-    &system_extensions, &system_standard_empty, &system_views, &system_standard};
+    &system_relations, &system_sequences, &system_types,      &system_server,
+    &system_globals,   &system_enums,     &system_extensions, &system_standard_empty,
+    &system_views,     &system_standard};
 
 /* ---- descriptors ----------------------------------------------------------------------------- */
 
@@ -292,6 +293,7 @@ static enum status read_catalog(struct sql_system *system, struct sql_error *err
         sql_transaction(session);
         session->gave_out = true;
     }
+    TRY(system_read_globals(session, error));
     TRY(sql_catalog_read_all(&session->catalog, &system->arena, &stored, error));
     if (shapes->shapes == NULL) make_shapes(shapes);
     for (size_t i = 0; i < shapes->count; i++)
@@ -345,6 +347,7 @@ void sql_system_release(struct sql_system *system) {
 void sql_system_forget(struct sql_session *session) {
     sql_system_release(session->system);
     session->system = NULL;
+    session->identity.validated = false;
 }
 
 /* ---- rows ------------------------------------------------------------------------------------ */

@@ -1,7 +1,8 @@
 /* sql_system_names.c - names to OIDs and back: what regclass and its kin print and read. */
 #include "mem.h"
+#include "sql_database.h"
 #include "sql_lexer.h"
-#include "sql_system_internal.h"
+#include "sql_system_globals.h"
 
 /* ---- identifiers ----------------------------------------------------------------------------- */
 
@@ -129,12 +130,21 @@ static enum status find_schema(struct sql_session *session, const char *name, ui
     return STATUS_OK;
 }
 
+static enum status find_role(struct sql_session *session, const char *name, uint32_t *out,
+                             struct sql_error *error) {
+    const RoleDescriptor *role;
+    TRY(system_read_globals(session, error));
+    TRY(sql_role_find(session, name, &role, error));
+    *out = role->oid;
+    return STATUS_OK;
+}
+
 enum status system_find_oid(struct sql_session *session, struct arena *arena, enum sql_type type,
                             struct slice text, uint32_t *out, struct sql_error *error) {
     enum sql_type named;
     const char *parts[PARTS_MAX];
     size_t count = split_name(arena, text, parts);
-    size_t most = type == SQL_REGNAMESPACE || type == SQL_REGROLE ? 1 : 2;
+    size_t most = type == SQL_REGNAMESPACE || type == SQL_REGROLE ? 1 : PARTS_MAX;
     if (type == SQL_REGTYPE && sql_type_by_name(text, &named)) { /* double precision */
         *out = sql_type_info(named)->oid;
         return STATUS_OK;
@@ -149,14 +159,15 @@ enum status system_find_oid(struct sql_session *session, struct arena *arena, en
                              "improper relation name (too many dotted names): %.*s", (int)text.len,
                              (const char *)text.data);
     }
-    const char *schema = count == 2 ? parts[0] : NULL;
+    if (count == PARTS_MAX) TRY(sql_database_check_qualifier(session, parts[0], error));
+    const char *schema = count >= 2 ? parts[count - 2] : NULL;
     const char *name = parts[count - 1];
     bool in_catalog = schema == NULL || strcmp(schema, "pg_catalog") == 0;
     *out = 0;
     if (type == SQL_REGCLASS) TRY(find_relation(session, schema, name, out, error));
     if (type == SQL_REGPROC && in_catalog) *out = system_function_oid(name);
     if (type == SQL_REGNAMESPACE) TRY(find_schema(session, name, out, error));
-    if (type == SQL_REGROLE && strcmp(name, session->user) == 0) *out = OID_OWNER;
+    if (type == SQL_REGROLE) TRY(find_role(session, name, out, error));
     if (*out != 0) return STATUS_OK;
     uint32_t schema_oid = 0;
     if (schema == NULL) return not_found(type, name, error);
@@ -188,9 +199,7 @@ static const char *plain_name(const struct sql_system *system, enum sql_type typ
     case SQL_REGNAMESPACE:
         return schema_name(system, oid);
     default: /* REGROLE */
-        return oid == OID_OWNER            ? system->session->user
-               : oid == OID_DATABASE_OWNER ? "pg_database_owner"
-                                           : NULL;
+        return sql_role_name(system->session, oid);
     }
 }
 

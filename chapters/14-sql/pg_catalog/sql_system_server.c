@@ -1,4 +1,4 @@
-/* sql_system_server.c - the database, its users and settings; and tables of what we have none of,
+/* sql_system_server.c - schemas, comments and settings; and tables of what we have none of,
  * which clients read all the same. */
 #include "mem.h"
 #include "sql_settings.h"
@@ -22,19 +22,6 @@ static void list_languages(struct system_rows *rows) {
 static void list_tablespaces(struct system_rows *rows) {
     ROW(rows, number(1663), text("pg_default"));
     ROW(rows, number(1664), text("pg_global"));
-}
-
-static void list_databases(struct system_rows *rows) {
-    ROW(rows, number(OID_DATABASE), text(rows->system->session->database));
-}
-
-static void list_roles(struct system_rows *rows) {
-    const char *names[] = {rows->system->session->user, "pg_database_owner"};
-    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-        struct sql_datum may = truth(i == 0);
-        ROW(rows, number(i == 0 ? OID_OWNER : OID_DATABASE_OWNER), text(names[i]), may, may, may,
-            may, may, may);
-    }
 }
 
 const char *system_comment(const struct sql_system *system, uint32_t oid, uint32_t column_id) {
@@ -93,17 +80,6 @@ static const struct system_table tables[] = {
      "oid oid, spcname name, spcowner oid=10, spcacl _aclitem=NULL, "
      "spcoptions _text=NULL",
      list_tablespaces},
-    {1262, "pg_database",
-     "oid oid, datname name, datdba oid=10, encoding int4=6, datlocprovider char=c, "
-     "datistemplate bool=f, datallowconn=t, datconnlimit int4=-1, datfrozenxid xid=0, "
-     "datminmxid=0, dattablespace oid=1663, datcollate text=C, datctype=C, daticulocale=NULL, "
-     "datcollversion=NULL, datacl _aclitem=NULL",
-     list_databases},
-    {1260, "pg_authid",
-     "oid oid, rolname name, rolsuper bool, rolinherit=t, rolcreaterole, rolcreatedb, rolcanlogin, "
-     "rolreplication, rolbypassrls, rolconnlimit int4=-1, rolpassword text=NULL, "
-     "rolvaliduntil timestamptz=NULL",
-     list_roles},
     {12104, "pg_settings",
      "name text, setting, unit=NULL, category=, short_desc=, extra_desc=NULL, context=user, "
      "vartype=string, source=default, min_val=NULL, max_val=NULL, enumvals _text=NULL, "
@@ -117,12 +93,10 @@ static const struct system_table tables[] = {
      "oid oid, amopfamily, amoplefttype, amoprighttype, amopstrategy int2, amoppurpose char, "
      "amopopr oid, amopmethod, amopsortfamily",
      NULL},
-    {1261, "pg_auth_members", "roleid oid, member, grantor, admin_option bool", NULL},
     {2607, "pg_conversion",
      "oid oid, conname name, connamespace oid, conowner, conforencoding int4, contoencoding, "
      "conproc regproc, condefault bool",
      NULL},
-    {2964, "pg_db_role_setting", "setdatabase oid, setrole, setconfig _text", NULL},
     {826, "pg_default_acl",
      "oid oid, defaclrole, defaclnamespace, defaclobjtype char, defaclacl _aclitem", NULL},
     {3466, "pg_event_trigger",

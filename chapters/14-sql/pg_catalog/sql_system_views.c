@@ -41,15 +41,11 @@ static const struct system_table for_people[] = {
      "SELECT n.nspname AS schemaname, c.relname AS viewname, "
      "pg_get_userbyid(c.relowner) AS viewowner, pg_get_viewdef(c.oid) AS definition"
      RELATIONS "WHERE c.relkind = 'v'", NULL},
-    {12000, "pg_roles",
-     "SELECT rolname, rolsuper, rolinherit, rolcreaterole, rolcreatedb, rolcanlogin, "
-     "rolreplication, rolconnlimit, '********' AS rolpassword, rolvaliduntil, rolbypassrls, "
-     "NULL::text[] AS rolconfig, oid FROM pg_authid", NULL},
     {12014, "pg_user",
      "SELECT rolname AS usename, oid AS usesysid, rolcreatedb AS usecreatedb, "
      "rolsuper AS usesuper, rolreplication AS userepl, rolbypassrls AS usebypassrls, "
-     "'********' AS passwd, rolvaliduntil AS valuntil, NULL::text[] AS useconfig "
-     "FROM pg_authid WHERE rolcanlogin", NULL},
+     "'********' AS passwd, rolvaliduntil AS valuntil, rolconfig AS useconfig "
+     "FROM pg_roles WHERE rolcanlogin", NULL},
 };
 
 static const struct system_table standard[] = {

@@ -21,7 +21,7 @@ struct advisory_lock {
     struct advisory_lock *next;
     struct sql_session *session; /* NULL: to be let go */
     uint64_t owner;              /* of the session, at random */
-    uint64_t class, key;         /* class 0: one number, 1: two */
+    uint64_t class, key;         /* class: twice the database id, plus 1 for a pair of numbers */
     bool shared;
     bool leaving;      /* its entry is being deleted */
     bool visited;      /* by the search for a deadlock */
@@ -339,7 +339,7 @@ enum status sql_advisory_ask(struct sql_session *session, const struct sql_datum
         return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "this node keeps no advisory locks");
     }
-    wanted.class = arg_count > 2;
+    wanted.class = 2 * session->catalog.database_id + (arg_count > 2);
     wanted.key = arg_count < 2   ? 0
                  : arg_count > 2 ? (uint64_t)args[1].integer << 32 | (uint32_t)args[2].integer
                                  : (uint64_t)args[1].integer;

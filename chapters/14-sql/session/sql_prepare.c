@@ -11,6 +11,7 @@
 #include "codec.h"
 #include "mem.h"
 #include "sql_cursor.h"
+#include "sql_database.h"
 #include "sql_gather.h"
 #include "sql_history.h"
 #include "sql_parser.h"
@@ -208,6 +209,7 @@ static bool in_use(const struct sql_session *session, const struct sql_prepared 
 enum status sql_prepared_bind(struct sql_session *session, struct sql_prepared *prepared,
                               struct sql_error *error) {
     if (prepared->statement == NULL) return STATUS_OK;
+    TRY(sql_database_resolve(session, prepared->statement, error));
     sql_transaction(session);
     if (prepared->bound_for_all && prepared->path_version == session->path.version &&
         sql_catalog_view_reuse(&session->catalog, &prepared->pins, false))
@@ -278,6 +280,8 @@ enum status sql_session_parse(struct sql_session *session, struct arena *arena, 
     enum status status = sql_parse(arena, text, out, error);
     for (size_t i = 0; i < out->notice_count; i++)
         sql_notice(session, SQL_NOTICE, "42622", out->notices[i]);
+    for (size_t i = 0; i < out->databases.count && status == STATUS_OK; i++)
+        status = sql_database_check_qualifier(session, out->databases.items[i], error);
     return status;
 }
 

@@ -11,6 +11,7 @@
 #include "sql_placement.h"
 #include "sql_portal.h"
 #include "sql_retention.h"
+#include "sql_roles.h"
 #include "sql_settings.h"
 #include "sql_statement.h"
 #include "sql_sweep.h"
@@ -58,6 +59,7 @@ void sql_server_free(struct sql_server *server) {
     sql_sweep_stop(server);
     sql_retention_stop(server);
     sql_catalog_cache_free(server->catalog);
+    sql_globals_release(server->globals.snapshot);
     sql_zones_free(server->zones);
     sql_system_shapes_free(server->system);
     budget_deinit(&server->memory);
@@ -112,6 +114,7 @@ struct sql_session *sql_session_new(struct sql_server *server, const char *user,
     session->memory.advice = "Close prepared statements and portals that are no longer needed.";
     session->memory.pace = &session->pace;
     sql_catalog_view_init(&session->catalog, server->catalog);
+    sql_roles_log_in(session, SQL_ROLE_ADMINISTRATOR);
     sql_path_changed(session, sql_session_show(session, "search_path"));
     sql_sequences_init(session);
     session->objects = sql_system_objects(session);
@@ -137,6 +140,8 @@ void sql_session_free(struct sql_session *session) {
     mem_free(session->changes.tables);
     mem_free(session->user);
     mem_free(session->database);
+    sql_globals_release(session->identity.globals);
+    arena_deinit(&session->identity.rights.arena);
     mem_free(session);
 }
 

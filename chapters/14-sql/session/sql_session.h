@@ -125,6 +125,10 @@ struct sql_sink_ops {
 struct sql_session *sql_session_new(struct sql_server *server, const char *user,
                                     const char *database, const struct sql_sink_ops *sink,
                                     void *sink_arg);
+/* Looks up the user and the database, and applies their default settings: 28000, 3D000, 42501. Call
+ * it once, after authentication. Without it the session is the administrator's, in the default
+ * database. May suspend. */
+enum status sql_session_connect(struct sql_session *session, struct sql_error *error) MUST_CHECK;
 /* Rolls back. On the session's coroutine or on the loop when none runs; never suspends. */
 void sql_session_free(struct sql_session *session);
 

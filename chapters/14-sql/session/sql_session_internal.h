@@ -8,6 +8,7 @@
 #include "sql_analyzer.h"
 #include "sql_ast.h"
 #include "sql_catalog_store.h"
+#include "sql_identity.h"
 #include "sql_path.h"
 #include "sql_references.h"
 #include "sql_sequences.h"
@@ -21,6 +22,7 @@ struct sql_server {
     struct budget memory; /* of all sessions */
     struct sql_spill_space spill;
     struct sql_catalog_cache *catalog;
+    struct sql_globals_cache globals;
     struct sql_zones *zones;
     struct sql_system_shapes *system;
     struct prng prng;         /* backoff */
@@ -55,6 +57,7 @@ struct sql_session {
     void *sink_arg;
     uint32_t pid;
     char *user, *database;
+    struct sql_identity identity;
     char *settings
         [SQL_SETTINGS_MAX]; /* by index into the table of sql_settings.c; NULL: the default */
     char *first_settings[SQL_SETTINGS_MAX]; /* likewise, for RESET */

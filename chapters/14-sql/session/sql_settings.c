@@ -340,6 +340,20 @@ const char *sql_session_show(const struct sql_session *session, const char *name
     return custom == NULL ? NULL : custom->value;
 }
 
+const char *sql_settings_title(const char *name) {
+    int i = find(name);
+    return i < 0 ? name : sql_settings_name((size_t)i);
+}
+
+bool sql_settings_is_set(const struct sql_session *session, const char *name) {
+    int i = find(name);
+    return i < 0 ? find_custom(session, name) != NULL : session->settings[i] != NULL;
+}
+
+bool sql_settings_is_role(const char *name) {
+    return strcasecmp(name, "role") == 0 || strcasecmp(name, "session_authorization") == 0;
+}
+
 void sql_session_keep_settings(struct sql_session *session) {
     for (size_t i = 0; i < ARRAY_LEN(settings); i++)
         session->first_settings[i] = keep_text(session, session->settings[i]);

@@ -14,6 +14,13 @@ enum status sql_settings_unknown(const char *name, struct sql_error *error) MUST
 /* Does client_min_messages let a notice of this severity through? */
 bool sql_settings_shows(const struct sql_session *session, enum sql_notice_severity severity);
 
+/* The name as PostgreSQL spells it: "TimeZone". */
+const char *sql_settings_title(const char *name);
+/* Has the session given it a value? */
+bool sql_settings_is_set(const struct sql_session *session, const char *name);
+/* Is it "role" or "session_authorization"? */
+bool sql_settings_is_role(const char *name);
+
 void sql_settings_reset_all(struct sql_session *session);
 enum status sql_settings_reset(struct sql_session *session, const char *name,
                                struct sql_error *error) MUST_CHECK;

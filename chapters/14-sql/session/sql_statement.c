@@ -10,6 +10,8 @@
 #include "sql_advisory.h"
 #include "sql_copy.h"
 #include "sql_cursor.h"
+#include "sql_database.h"
+#include "sql_ddl.h"
 #include "sql_dml.h"
 #include "sql_history.h"
 #include "sql_load.h"
@@ -326,7 +328,12 @@ static enum status begin_attempt(struct sql_session *session, struct sql_prepare
     sql_system_forget(session);
     TRY(sql_prepared_bind(session, prepared, error));
     bool writes_in_with = writes(prepared) && prepared->bound->write_count > 0;
-    return sql_modes_check(session, what_runs(prepared), writes_in_with, error);
+    TRY(sql_modes_check(session, what_runs(prepared), writes_in_with, error));
+    const struct ast_statement *statement = prepared->statement;
+    bool is_ddl = statement->kind == AST_CREATE_INDEX || statement->kind == AST_DROP_INDEX ||
+                  (prepared->plan == NULL && sql_ddl_tag(statement) != NULL);
+    if (!is_ddl && !writes(prepared)) return STATUS_OK;
+    return sql_database_prepare_write(session, statement, is_ddl, error);
 }
 
 static bool is_query(const struct sql_prepared *prepared) {

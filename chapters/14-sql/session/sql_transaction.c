@@ -3,6 +3,7 @@
 #include "sql_transaction.h"
 
 #include "sql_advisory.h"
+#include "sql_globals.h"
 #include "sql_modes.h"
 #include "sql_portal.h"
 #include "sql_row_writer.h"
@@ -36,6 +37,8 @@ static void drop(struct sql_session *session) {
     if (session->txn == NULL) return;
     sql_advisory_end(session, SQL_ADVISORY_TRANSACTION);
     sql_catalog_view_end(&session->catalog);
+    if (session->identity.changed_globals) sql_globals_expire(session->server);
+    session->identity.changed_globals = false;
     sql_sequences_end_transaction(session);
     sql_references_forget(session);
     txn_free(session->txn);

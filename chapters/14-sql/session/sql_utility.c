@@ -82,14 +82,6 @@ static const char *const show_jobs_columns[] = {"job", "what", "rows", "state", 
 static const char *const show_columns_columns[] = {"column", "type", "nullable", "default",
                                                    "primary_key"};
 
-/* As PostgreSQL writes the setting's name. */
-static const char *setting_title(const char *name) {
-    for (size_t i = 0; i < sql_settings_count(); i++) {
-        if (strcasecmp(sql_settings_name(i), name) == 0) return sql_settings_name(i);
-    }
-    return name;
-}
-
 static void describe(struct sql_prepared *prepared, const char *const *names, size_t count) {
     prepared->columns = ARENA_ARRAY(&prepared->arena, struct sql_result_column, count + 1);
     prepared->column_count = count;
@@ -113,7 +105,7 @@ void sql_utility_describe(struct sql_prepared *prepared) {
     } else if (statement->kind == AST_SHOW && strcmp(statement->variable->name, "all") == 0) {
         DESCRIBE(prepared, show_all_columns);
     } else if (statement->kind == AST_SHOW) {
-        const char *title = setting_title(statement->variable->name);
+        const char *title = sql_settings_title(statement->variable->name);
         describe(prepared, &title, 1);
     }
 }

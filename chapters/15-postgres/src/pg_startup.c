@@ -190,6 +190,7 @@ static bool open_session(struct pg_connection *connection, const struct pg_start
     pg_put_authentication_ok(&connection->out);
     connection->session = sql_session_new(pg_server_sql(connection->server), who.user, who.database,
                                           &pg_sink, connection);
+    if (sql_session_connect(connection->session, error) != STATUS_OK) return false;
     if (apply_parameters(connection, startup, error) != STATUS_OK) return false;
     if (who.options && apply_options(connection, who.options, error) != STATUS_OK) return false;
     sql_session_keep_settings(connection->session);

@@ -344,7 +344,7 @@ static bool has_received(void *arg) { return ((struct pg_peer *)arg)->received.l
 TEST("1", 0, greeting_tells_what_drivers_need) {
     struct conversation c;
     dial_raw(&c);
-    pg_send_startup(&c.out, "bob", "shop", NULL);
+    pg_send_startup(&c.out, "bob", "cairn", NULL);
     say(&c, "R\n"
             "S application_name=\n"
             "S client_encoding=UTF8\n"
@@ -373,7 +373,7 @@ TEST("1", 0, encryption_is_refused_and_the_client_may_go_on) {
     assert_slice_equal(SLICE_LITERAL("N"), buf_slice(&c.peer.received));
     buf_clear(&c.peer.received);
     c.peer.raw = false;
-    pg_send_startup(&c.out, "bob", "shop", NULL);
+    pg_send_startup(&c.out, "bob", "cairn", NULL);
     pg_send_query(&c.out, SQL("SELECT 1 AS a"));
     pg_peer_send(&c.peer, &c.out);
     c.peer.wanted = 2;
@@ -384,7 +384,7 @@ TEST("1", 0, bytes_behind_an_encryption_request_are_refused) {
     struct conversation c;
     dial_raw(&c);
     pg_send_ssl_request(&c.out);
-    pg_send_startup(&c.out, "bob", "shop", NULL);
+    pg_send_startup(&c.out, "bob", "cairn", NULL);
     say(&c, "E FATAL 08P01 received unencrypted data after encryption request\nclosed\n");
     end(&c);
 }

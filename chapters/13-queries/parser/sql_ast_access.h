@@ -1,0 +1,81 @@
+/* sql_ast_access.h - syntax trees of the statements on databases, roles and privileges.
+ *
+ * Where a role is expected, the keywords PUBLIC, CURRENT_USER, CURRENT_ROLE and SESSION_USER appear
+ * as lower-case names. No role may have such a name. */
+#ifndef CAIRN_SQL_AST_ACCESS_H
+#define CAIRN_SQL_AST_ACCESS_H
+
+#include "sql_ast.h"
+
+/* NOLOGIN is {"login", "false"}, CONNECTION LIMIT 5 is {"connection_limit", "5"}. */
+struct ast_global_option {
+    const char *name;
+    const char *value;      /* NULL: DEFAULT, or PASSWORD NULL */
+    struct ast_names roles; /* of "in_role", "role" and "admin" */
+    int position;
+};
+
+enum ast_global_action {
+    AST_GLOBAL_CREATE,
+    AST_GLOBAL_ALTER,
+    AST_GLOBAL_RENAME,
+    AST_GLOBAL_SET_OWNER,
+    AST_GLOBAL_SET,
+    AST_GLOBAL_DROP
+};
+
+/* CREATE, ALTER or DROP of a database or a role. */
+struct ast_global {
+    enum ast_global_action action;
+    const char *tag; /* "CREATE ROLE" */
+    const char *name;
+    struct ast_names dropped; /* DROP ROLE */
+    bool if_exists;
+    bool force;         /* DROP DATABASE ... WITH (FORCE) */
+    bool is_user;       /* CREATE USER: LOGIN is the default */
+    const char *target; /* the new name or owner */
+    struct ast_global_option *options;
+    size_t option_count;
+    const struct ast_variable *variable; /* SET; RESET has no value */
+    const char *database;                /* ALTER ROLE ... IN DATABASE, or NULL */
+};
+
+/* The bits are stored. Their order is that of the letters in PostgreSQL's aclitem. */
+enum sql_privilege {
+    SQL_PRIVILEGE_INSERT = 1 << 0,
+    SQL_PRIVILEGE_SELECT = 1 << 1,
+    SQL_PRIVILEGE_UPDATE = 1 << 2,
+    SQL_PRIVILEGE_DELETE = 1 << 3,
+    SQL_PRIVILEGE_TRUNCATE = 1 << 4,
+    SQL_PRIVILEGE_REFERENCES = 1 << 5,
+    SQL_PRIVILEGE_TRIGGER = 1 << 6,
+    SQL_PRIVILEGE_EXECUTE = 1 << 7,
+    SQL_PRIVILEGE_USAGE = 1 << 8,
+    SQL_PRIVILEGE_CREATE = 1 << 9,
+    SQL_PRIVILEGE_TEMPORARY = 1 << 10,
+    SQL_PRIVILEGE_CONNECT = 1 << 11
+};
+
+enum ast_grant_target {
+    AST_ON_TABLE,
+    AST_ON_SEQUENCE,
+    AST_ON_SCHEMA,
+    AST_ON_DATABASE,
+    AST_ON_ROLE
+};
+
+/* GRANT and REVOKE. */
+struct ast_grant {
+    bool revoke;
+    enum ast_grant_target target;
+    struct ast_names granted; /* privileges (none: ALL), or roles */
+    bool in_schemas;          /* ALL TABLES IN SCHEMA: the objects are schemas */
+    struct ast_relation *objects;
+    size_t object_count;
+    struct ast_names grantees;
+    const char *grantor; /* GRANTED BY, or NULL */
+    bool option;         /* WITH GRANT OPTION, GRANT OPTION FOR, and the same with ADMIN */
+    bool cascade;
+};
+
+#endif

@@ -1,0 +1,45 @@
+/* sql_identity.h - what a node and a session remember about databases and roles. */
+#ifndef CAIRN_SQL_IDENTITY_H
+#define CAIRN_SQL_IDENTITY_H
+
+#include "arena.h"
+#include "sql_ast.h"
+
+/* Embedded in the server (sql_globals.c). */
+struct sql_globals_cache {
+    struct sql_globals *snapshot; /* NULL: none was read yet */
+    uint64_t validated_ns;        /* the start of the last read that confirmed it */
+    uint64_t expired_ns;          /* the end of this node's last change */
+};
+
+enum sql_connection_state {
+    SQL_INTERNAL,   /* sql_session_connect was not called: the administrator, in database 0 */
+    SQL_UNRESOLVED, /* the catalog was unavailable, so the first query looks the names up */
+    SQL_UNRECORDED, /* in database 0, under a name that is not yet an alias */
+    SQL_CONNECTED
+};
+
+/* What the current role may do, derived from one version of the globals (sql_access.c). */
+struct sql_rights {
+    struct arena arena;
+    uint64_t version;
+    uint32_t role;
+    const struct sql_role_set *roles; /* NULL: nothing was derived yet */
+    const char **schemas;             /* on which it was found to have USAGE */
+    size_t schema_count;
+};
+
+/* Embedded in a session. */
+struct sql_identity {
+    enum sql_connection_state state;
+    uint32_t login_role;   /* as which the client connected */
+    uint32_t session_role; /* session_user; SET SESSION AUTHORIZATION changes it */
+    uint32_t role;         /* current_user, whose privileges apply; SET ROLE changes it */
+    char session_name[SQL_NAME_MAX + 1], name[SQL_NAME_MAX + 1]; /* of these two */
+    struct sql_globals *globals; /* NULL until sql_globals_refresh */
+    bool changed_globals;        /* in this transaction */
+    bool validated;              /* `globals`, during the running statement */
+    struct sql_rights rights;
+};
+
+#endif

@@ -1,0 +1,24 @@
+/* sql_login.h - roles as the authentication of any protocol sees them. */
+#ifndef CAIRN_SQL_LOGIN_H
+#define CAIRN_SQL_LOGIN_H
+
+#include "sql_session.h"
+
+/* The superuser that always exists. It has no password until ALTER ROLE sets one. */
+#define SQL_ADMINISTRATOR "cairn"
+
+struct sql_login {
+    uint32_t oid; /* differs from that of any earlier role of the same name */
+    bool can_login, superuser;
+    /* It has the privileges of pg_read_all_keys, pg_write_all_keys, pg_monitor. A superuser has. */
+    bool reads_keys, writes_keys, monitors;
+    /* "SCRAM-SHA-256$iterations:salt$StoredKey:ServerKey", or "" if there is no valid password. */
+    char verifier[SQL_VERIFIER_MAX];
+};
+
+/* Looks a role up in a snapshot that is at most one second old. NOT_FOUND, or the status of a
+ * failed read. On a coroutine; may suspend. */
+enum status sql_login_find(struct sql_server *server, const struct request *request,
+                           const char *name, struct sql_login *out, struct error *error) MUST_CHECK;
+
+#endif

@@ -1,0 +1,39 @@
+/* sql_database.h - databases as sessions use them.
+ *
+ * A database is a namespace: table ids are global, and names are stored under the database's id.
+ * A name that was never created reaches database 0. Once a client has written through such a name
+ * it is an alias, and CREATE DATABASE refuses it, so that nobody's tables vanish.
+ *
+ * Functions that return a status may suspend. */
+#ifndef CAIRN_SQL_DATABASE_H
+#define CAIRN_SQL_DATABASE_H
+
+#include "sql_globals.h"
+
+enum { SQL_ALIASES_MAX = 100 };
+
+/* Completes a connection that is SQL_UNRESOLVED, unless the statement needs no database. */
+enum status sql_database_resolve(struct sql_session *session, const struct ast_statement *statement,
+                                 struct sql_error *error) MUST_CHECK;
+/* For the session of a job, whose user name and database id are set. Defaults and checks are then
+ * evaluated with the privileges of that user. 42704. */
+enum status sql_database_enter_job(struct sql_session *session, struct sql_error *error) MUST_CHECK;
+/* Before a statement that writes rows or changes the catalog. Records the alias, and makes DDL
+ * conflict with DROP DATABASE. 3D000. */
+enum status sql_database_prepare_write(struct sql_session *session,
+                                       const struct ast_statement *statement, bool is_ddl,
+                                       struct sql_error *error) MUST_CHECK;
+/* In the session's snapshot, where the name under which it connected is always known. 3D000. */
+enum status sql_database_find(const struct sql_session *session, const char *name,
+                              const DatabaseDescriptor **out, struct sql_error *error) MUST_CHECK;
+/* 0A000 unless the first part of a three-part name is the current database. */
+enum status sql_database_check_qualifier(const struct sql_session *session, const char *name,
+                                         struct sql_error *error) MUST_CHECK;
+/* A session in database 0 sees it under the name that the client gave. */
+const char *sql_database_name(const struct sql_session *session,
+                              const DatabaseDescriptor *database);
+/* Drops the tables, and then the row, of each database that is marked as dropped. It takes many
+ * transactions, and any node may repeat or continue it. */
+enum status sql_database_purge(struct sql_server *server, struct sql_error *error) MUST_CHECK;
+
+#endif

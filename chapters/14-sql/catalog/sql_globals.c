@@ -1,0 +1,378 @@
+/* sql_globals.c - the rows of databases and roles, and each node's snapshot of them. */
+#include "sql_globals.h"
+
+#include "codec.h"
+#include "feature_level.h"
+#include "mem.h"
+#include "rpc.h"
+#include "sql_login.h"
+#include "sql_row_writer.h"
+#include "sql_transaction.h"
+
+enum { KEY_DATABASE = 21, KEY_ROLE = 22, KEY_VERSION = 23, KEY_DROPPED_NAME = 24 };
+enum { KEY_BYTES = 24, DESCRIPTOR_MAX_BYTES = 64 * 1024 };
+
+/* ---- rows ------------------------------------------------------------------------------------ */
+
+static struct slice make_key(uint8_t out[KEY_BYTES], uint64_t kind, uint64_t id) {
+    store_u64be(out, SQL_CATALOG_TABLE_ID);
+    store_u64be(out + 8, kind);
+    store_u64be(out + 16, id);
+    return slice_of(out, KEY_BYTES);
+}
+
+static struct buf dropped_name_key(const char *name) {
+    struct buf key = BUF_INIT;
+    put_ordered_u64(&key, SQL_CATALOG_TABLE_ID);
+    put_ordered_u64(&key, KEY_DROPPED_NAME);
+    put_ordered_bytes(&key, slice_of_string(name));
+    return key;
+}
+
+static enum status damaged(struct sql_error *error) {
+    (void)sql_error_set(error, SQLSTATE_DATA_CORRUPTED,
+                        "the catalog of databases and roles is damaged");
+    return STATUS_CORRUPT;
+}
+
+/* No row has an empty value, so an empty `value` means that there is none. */
+static enum status get_row(struct txn *txn, struct slice key, unsigned flags, struct buf *value,
+                           struct sql_error *error) {
+    struct error lower;
+    enum status status = txn_get(txn, key, flags, value, &lower);
+    if (status == STATUS_NOT_FOUND) buf_clear(value);
+    return status == STATUS_OK || status == STATUS_NOT_FOUND ? STATUS_OK
+                                                             : sql_error_from(error, &lower);
+}
+
+static enum status has_row(struct txn *txn, struct slice key, unsigned flags, bool *found,
+                           struct sql_error *error) {
+    struct buf value = BUF_INIT;
+    enum status status = get_row(txn, key, flags, &value, error);
+    *found = value.len > 0;
+    buf_deinit(&value);
+    return status;
+}
+
+/* An empty value deletes the row. */
+static enum status put_row(struct txn *txn, struct slice key, struct slice value,
+                           struct sql_error *error) {
+    struct error lower;
+    enum status status =
+        value.len > 0 ? txn_put(txn, key, value, &lower) : txn_delete(txn, key, &lower);
+    return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
+}
+
+static enum status put_descriptor(struct txn *txn, uint64_t kind, uint64_t id,
+                                  const ProtobufCMessage *message, struct sql_error *error) {
+    uint8_t key[KEY_BYTES];
+    struct buf value = BUF_INIT;
+    size_t size_bytes = message ? protobuf_c_message_get_packed_size(message) : 0;
+    if (size_bytes > DESCRIPTOR_MAX_BYTES) {
+        return sql_error_set(
+            error, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+            "the settings and grants of a database or role are limited to %d bytes",
+            DESCRIPTOR_MAX_BYTES);
+    }
+    if (message) protobuf_c_message_pack(message, buf_extend(&value, size_bytes));
+    enum status status = put_row(txn, make_key(key, kind, id), buf_slice(&value), error);
+    buf_deinit(&value);
+    return status;
+}
+
+enum status sql_globals_put_database(struct txn *txn, const DatabaseDescriptor *database,
+                                     struct sql_error *error) {
+    return put_descriptor(txn, KEY_DATABASE, database->id, &database->base, error);
+}
+
+enum status sql_globals_delete_database(struct txn *txn, uint64_t id, struct sql_error *error) {
+    return put_descriptor(txn, KEY_DATABASE, id, NULL, error);
+}
+
+enum status sql_globals_put_role(struct txn *txn, const RoleDescriptor *role,
+                                 struct sql_error *error) {
+    return put_descriptor(txn, KEY_ROLE, role->oid, &role->base, error);
+}
+
+enum status sql_globals_delete_role(struct txn *txn, uint32_t oid, struct sql_error *error) {
+    return put_descriptor(txn, KEY_ROLE, oid, NULL, error);
+}
+
+enum status sql_globals_note_dropped(struct txn *txn, const char *name, struct sql_error *error) {
+    struct buf key = dropped_name_key(name);
+    enum status status = put_row(txn, buf_slice(&key), SLICE_LITERAL("\1"), error);
+    buf_deinit(&key);
+    return status;
+}
+
+enum status sql_globals_was_dropped(struct txn *txn, const char *name, bool *dropped,
+                                    struct sql_error *error) {
+    struct buf key = dropped_name_key(name);
+    enum status status = has_row(txn, buf_slice(&key), TXN_LOOSE, dropped, error);
+    buf_deinit(&key);
+    return status;
+}
+
+enum status sql_globals_keep_database(struct txn *txn, uint64_t id, struct sql_error *error) {
+    uint8_t key[KEY_BYTES];
+    struct buf value = BUF_INIT;
+    if (id == 0) return STATUS_OK;
+    enum status status = get_row(txn, make_key(key, KEY_DATABASE, id), TXN_KEEP, &value, error);
+    if (status == STATUS_OK) {
+        DatabaseDescriptor *database = database_descriptor__unpack(NULL, value.len, value.data);
+        if (!database)
+            status = damaged(error);
+        else if (value.len == 0 || database->dropped)
+            status = STATUS_NOT_FOUND;
+        database_descriptor__free_unpacked(database, NULL);
+    }
+    buf_deinit(&value);
+    return status;
+}
+
+enum status sql_globals_keep_role(struct txn *txn, uint32_t oid, struct sql_error *error) {
+    uint8_t key[KEY_BYTES];
+    bool found = oid < SQL_ROLE_FIRST_CREATED;
+    if (!found) TRY(has_row(txn, make_key(key, KEY_ROLE, oid), TXN_KEEP, &found, error));
+    return found ? STATUS_OK : STATUS_NOT_FOUND;
+}
+
+/* ---- loading a snapshot ---------------------------------------------------------------------- */
+
+static void add_database(struct sql_globals *globals, const DatabaseDescriptor *database) {
+    ARENA_GROW(&globals->arena, globals->databases, globals->database_count);
+    globals->databases[globals->database_count++] = database;
+}
+
+/* A stored row replaces a predefined role. */
+static void add_role(struct sql_globals *globals, const RoleDescriptor *role) {
+    size_t index = sql_role_index(globals, role->oid);
+    if (index == globals->role_count) {
+        ARENA_GROW(&globals->arena, globals->roles, globals->role_count);
+        globals->role_count++;
+    }
+    globals->roles[index] = role;
+}
+
+static void add_predefined_roles(struct sql_globals *globals) {
+    static const struct {
+        uint32_t oid;
+        const char *name;
+    } predefined[] = {
+        {SQL_ROLE_ADMINISTRATOR, SQL_ADMINISTRATOR},
+        {SQL_ROLE_MONITOR, "pg_monitor"},
+        {SQL_ROLE_SIGNAL_BACKEND, "pg_signal_backend"},
+        {SQL_ROLE_DATABASE_OWNER, "pg_database_owner"},
+        {SQL_ROLE_READ_ALL_DATA, "pg_read_all_data"},
+        {SQL_ROLE_WRITE_ALL_DATA, "pg_write_all_data"},
+        {SQL_ROLE_READ_ALL_KEYS, "pg_read_all_keys"},
+        {SQL_ROLE_WRITE_ALL_KEYS, "pg_write_all_keys"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(predefined); i++) {
+        RoleDescriptor *role = ARENA_NEW(&globals->arena, RoleDescriptor);
+        role_descriptor__init(role);
+        role->oid = predefined[i].oid;
+        role->name = arena_strdup(&globals->arena, predefined[i].name);
+        role->attributes = role->oid == SQL_ROLE_ADMINISTRATOR ? SQL_ALL_ATTRIBUTES : SQL_INHERIT;
+        add_role(globals, role);
+    }
+}
+
+/* Tables that are older than the row of database 0 may have indexes that depend on LC_CTYPE C. */
+static enum status add_default_database(const struct sql_server *server, struct txn *txn,
+                                        struct sql_globals *globals, struct sql_error *error) {
+    DatabaseDescriptor *database = ARENA_NEW(&globals->arena, DatabaseDescriptor);
+    bool had_tables;
+    TRY(has_row(txn, SQL_CATALOG_LAST_ID_KEY, TXN_LOOSE, &had_tables, error));
+    database_descriptor__init(database);
+    database->name = arena_strdup(&globals->arena, SQL_DEFAULT_DATABASE);
+    database->unicode = !had_tables && feature_enabled(server->options.features, FEATURE_LEVEL_1);
+    add_database(globals, database);
+    return STATUS_OK;
+}
+
+static enum status add_row(struct sql_globals *globals, const struct txn_row *row,
+                           struct sql_error *error) {
+    bool is_role = load_u64be(row->key.data + 8) == KEY_ROLE;
+    const void *message =
+        rpc_unpack(is_role ? &role_descriptor__descriptor : &database_descriptor__descriptor,
+                   row->value, &globals->arena);
+    if (!message) return damaged(error);
+    if (is_role)
+        add_role(globals, message);
+    else
+        add_database(globals, message);
+    return STATUS_OK;
+}
+
+static enum status add_stored(struct txn *txn, struct sql_globals *globals,
+                              struct sql_error *error) {
+    uint8_t start[KEY_BYTES], end[KEY_BYTES];
+    struct txn_scan scan = {.start = make_key(start, KEY_DATABASE, 0),
+                            .end = make_key(end, KEY_VERSION, 0),
+                            .flags = TXN_LOOSE};
+    struct txn_cursor *cursor = txn_scan_open(txn, &scan);
+    size_t count = 0;
+    enum status status;
+    do {
+        const struct txn_row *rows;
+        struct error lower;
+        status = txn_scan_next(cursor, &rows, &count, &lower);
+        if (status != STATUS_OK) sql_error_from(error, &lower);
+        for (size_t i = 0; status == STATUS_OK && i < count; i++)
+            status = add_row(globals, &rows[i], error);
+    } while (status == STATUS_OK && count > 0);
+    txn_scan_close(cursor);
+    TRY(status);
+    return sql_database_by_id(globals, 0) ? STATUS_OK : damaged(error);
+}
+
+void sql_globals_release(struct sql_globals *globals) {
+    if (!globals || --globals->references > 0) return;
+    arena_deinit(&globals->arena);
+    mem_free(globals);
+}
+
+static void hold(struct sql_globals **held, struct sql_globals *globals) {
+    globals->references++;
+    sql_globals_release(*held);
+    *held = globals;
+}
+
+static enum status read_version(struct txn *txn, unsigned flags, uint64_t *version,
+                                struct sql_error *error) {
+    uint8_t key[KEY_BYTES];
+    struct buf value = BUF_INIT;
+    enum status status = get_row(txn, make_key(key, KEY_VERSION, 0), flags, &value, error);
+    *version = value.len == sizeof *version ? load_u64be(value.data) : 0;
+    if (status == STATUS_OK && value.len > 0 && *version == 0) status = damaged(error);
+    buf_deinit(&value);
+    return status;
+}
+
+static enum status load(const struct sql_server *server, struct txn *txn, unsigned flags,
+                        struct sql_globals **held, struct sql_error *error) {
+    uint64_t version;
+    TRY(read_version(txn, flags, &version, error));
+    /* At read committed, the statement's snapshot may be older than the row that it has locked. */
+    if (flags & TXN_FOR_UPDATE) txn_read_at(txn, 0);
+    struct sql_globals *known =
+        *held && (*held)->version == version ? *held : server->globals.snapshot;
+    if (version != 0 && known && known->version == version) {
+        hold(held, known);
+        return STATUS_OK;
+    }
+    struct sql_globals *globals = MEM_NEW(struct sql_globals);
+    *globals = (struct sql_globals){.references = 1, .version = version};
+    arena_init(&globals->arena, 0);
+    add_predefined_roles(globals);
+    enum status status = version == 0 ? add_default_database(server, txn, globals, error)
+                                      : add_stored(txn, globals, error);
+    if (status == STATUS_OK) hold(held, globals);
+    sql_globals_release(globals);
+    return status;
+}
+
+/* ---- the cache ------------------------------------------------------------------------------- */
+
+enum status sql_globals_get(struct sql_server *server, const struct request *request,
+                            uint64_t max_age_ns, struct sql_globals **held,
+                            struct sql_error *error) {
+    struct sql_globals_cache *cache = &server->globals;
+    uint64_t now_ns = env_now_ns(server->options.env);
+    if (cache->snapshot && cache->validated_ns > cache->expired_ns &&
+        now_ns - cache->validated_ns < max_age_ns) {
+        hold(held, cache->snapshot);
+        return STATUS_OK;
+    }
+    struct txn *txn = txn_begin(server->options.txns, request);
+    enum status status = load(server, txn, TXN_LOOSE, held, error);
+    txn_free(txn);
+    if (status != STATUS_OK || now_ns < cache->validated_ns) return status;
+    hold(&cache->snapshot, *held);
+    cache->validated_ns = now_ns;
+    return STATUS_OK;
+}
+
+void sql_globals_expire(struct sql_server *server) {
+    server->globals.expired_ns = env_now_ns(server->options.env);
+}
+
+enum status sql_globals_refresh(struct sql_session *session, uint64_t max_age_ns,
+                                struct sql_error *error) {
+    struct sql_globals **held = &session->identity.globals;
+    if (session->identity.changed_globals)
+        return load(session->server, session->txn, TXN_LOOSE, held, error);
+    return sql_globals_get(session->server, &session->request, max_age_ns, held, error);
+}
+
+enum status sql_globals_lock(struct sql_server *server, struct txn *txn, struct sql_globals **held,
+                             struct sql_error *error) {
+    uint8_t key[KEY_BYTES], version[sizeof(uint64_t)];
+    TRY(load(server, txn, TXN_FOR_UPDATE, held, error));
+    if ((*held)->version == 0) TRY(sql_globals_put_database(txn, (*held)->databases[0], error));
+    store_u64be(version, (uint64_t)sql_rowid_next(server));
+    return put_row(txn, make_key(key, KEY_VERSION, 0), slice_of(version, sizeof version), error);
+}
+
+enum status sql_globals_begin_change(struct sql_session *session, struct sql_error *error) {
+    struct txn *txn = sql_transaction(session);
+    session->identity.changed_globals = true;
+    return sql_globals_lock(session->server, txn, &session->identity.globals, error);
+}
+
+/* ---- lookups --------------------------------------------------------------------------------- */
+
+bool sql_database_is_built_in(const char *name) {
+    static const char *const names[] = {SQL_DEFAULT_DATABASE, "postgres", "template0", "template1"};
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        if (strcmp(names[i], name) == 0) return true;
+    }
+    return false;
+}
+
+const DatabaseDescriptor *sql_database_by_id(const struct sql_globals *globals, uint64_t id) {
+    for (size_t i = 0; i < globals->database_count; i++) {
+        const DatabaseDescriptor *database = globals->databases[i];
+        if (database->id == id && !database->dropped) return database;
+    }
+    return NULL;
+}
+
+const DatabaseDescriptor *sql_database_by_name(const struct sql_globals *globals,
+                                               const char *name) {
+    if (sql_database_is_built_in(name)) return globals->databases[0];
+    for (size_t i = 0; i < globals->database_count; i++) {
+        const DatabaseDescriptor *database = globals->databases[i];
+        if (!database->dropped && strcmp(database->name, name) == 0) return database;
+        for (size_t a = 0; a < database->n_aliases; a++) {
+            if (strcmp(database->aliases[a], name) == 0) return database;
+        }
+    }
+    return NULL;
+}
+
+size_t sql_role_index(const struct sql_globals *globals, uint32_t oid) {
+    size_t low = 0, high = globals->role_count;
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        if (globals->roles[middle]->oid == oid) return middle;
+        if (globals->roles[middle]->oid < oid)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return globals->role_count;
+}
+
+const RoleDescriptor *sql_role_by_oid(const struct sql_globals *globals, uint32_t oid) {
+    size_t index = sql_role_index(globals, oid);
+    return index < globals->role_count ? globals->roles[index] : NULL;
+}
+
+const RoleDescriptor *sql_role_by_name(const struct sql_globals *globals, const char *name) {
+    for (size_t i = 0; i < globals->role_count; i++) {
+        if (strcmp(globals->roles[i]->name, name) == 0) return globals->roles[i];
+    }
+    return NULL;
+}

@@ -1,0 +1,118 @@
+/* sql_globals.h - databases and roles: the catalog objects that belong to no database.
+ *
+ *   table 0 | 21 | id     a DatabaseDescriptor
+ *   table 0 | 22 | oid    a RoleDescriptor
+ *   table 0 | 23 | 0      the version: a unique number, replaced by every change
+ *   table 0 | 24 | name   a database of this name was dropped
+ *
+ * They are few and change rarely, so each node caches an immutable snapshot of all of them and
+ * validates it by reading the version. Writers lock the version, so they run one at a time.
+ * Database 0 and the predefined roles are in every snapshot, whether or not they have a row.
+ *
+ * Functions that return a status may suspend. */
+#ifndef CAIRN_SQL_GLOBALS_H
+#define CAIRN_SQL_GLOBALS_H
+
+#include "sql_catalog.pb-c.h"
+#include "sql_session_internal.h"
+
+#define SQL_DEFAULT_DATABASE "cairn"
+/* How long a node may use its snapshot for privilege checks without validating it. */
+#define SQL_GLOBALS_MAX_AGE_NS (1 * NS_PER_S)
+
+enum { SQL_DATABASES_MAX = 1000, SQL_ROLES_MAX = 10000 };
+
+/* OIDs of the predefined roles; PostgreSQL's, where it has the role. */
+enum {
+    SQL_ROLE_PUBLIC = 0,
+    SQL_ROLE_ADMINISTRATOR = 10,
+    SQL_ROLE_MONITOR = 3373,
+    SQL_ROLE_SIGNAL_BACKEND = 4200,
+    SQL_ROLE_DATABASE_OWNER = 6171,
+    SQL_ROLE_READ_ALL_DATA = 6181,
+    SQL_ROLE_WRITE_ALL_DATA = 6182,
+    SQL_ROLE_READ_ALL_KEYS = 9001,
+    SQL_ROLE_WRITE_ALL_KEYS = 9002,
+    SQL_ROLE_FIRST_CREATED = 16384
+};
+
+/* The bits are stored. */
+enum sql_role_attribute {
+    SQL_SUPERUSER = 1 << 0,
+    SQL_INHERIT = 1 << 1,
+    SQL_CREATEROLE = 1 << 2,
+    SQL_CREATEDB = 1 << 3,
+    SQL_LOGIN = 1 << 4,
+    SQL_REPLICATION = 1 << 5,
+    SQL_BYPASSRLS = 1 << 6,
+    SQL_ALL_ATTRIBUTES = (1 << 7) - 1
+};
+
+struct sql_globals {
+    unsigned references;
+    struct arena arena;
+    uint64_t version;                     /* 0: nothing is stored yet */
+    const DatabaseDescriptor **databases; /* by id, including those that are being dropped */
+    size_t database_count;
+    const RoleDescriptor **roles; /* by OID */
+    size_t role_count;
+};
+
+/* ---- reading --------------------------------------------------------------------------------- */
+
+/* Replaces *held (which may be NULL) by a snapshot that was current at most `max_age_ns` ago.
+ * Leaves it unchanged on failure. */
+enum status sql_globals_get(struct sql_server *server, const struct request *request,
+                            uint64_t max_age_ns, struct sql_globals **held,
+                            struct sql_error *error) MUST_CHECK;
+void sql_globals_release(struct sql_globals *globals); /* NULL is allowed */
+/* The same for session->identity.globals, which includes the changes of the session's transaction.
+ * Pointers into the previous snapshot become invalid. */
+enum status sql_globals_refresh(struct sql_session *session, uint64_t max_age_ns,
+                                struct sql_error *error) MUST_CHECK;
+
+/* These return NULL if there is none. A dropped database is not found; an alias finds database
+ * 0. */
+const DatabaseDescriptor *sql_database_by_id(const struct sql_globals *globals, uint64_t id);
+const DatabaseDescriptor *sql_database_by_name(const struct sql_globals *globals, const char *name);
+const RoleDescriptor *sql_role_by_oid(const struct sql_globals *globals, uint32_t oid);
+const RoleDescriptor *sql_role_by_name(const struct sql_globals *globals, const char *name);
+/* The role's index in `roles`, or role_count. */
+size_t sql_role_index(const struct sql_globals *globals, uint32_t oid);
+/* Is this one of the names that always mean database 0? */
+bool sql_database_is_built_in(const char *name);
+static inline uint32_t sql_database_oid(uint64_t id) { return id == 0 ? 5 : sql_table_oid(id); }
+
+/* Makes the commit of `txn` depend on the object's row. NOT_FOUND, with `error` unchanged, if the
+ * object has been dropped. */
+enum status sql_globals_keep_database(struct txn *txn, uint64_t id,
+                                      struct sql_error *error) MUST_CHECK;
+enum status sql_globals_keep_role(struct txn *txn, uint32_t oid,
+                                  struct sql_error *error) MUST_CHECK;
+enum status sql_globals_was_dropped(struct txn *txn, const char *name, bool *dropped,
+                                    struct sql_error *error) MUST_CHECK;
+
+/* ---- changing -------------------------------------------------------------------------------- */
+
+/* Precedes every change: locks and replaces the version, and replaces *held by what `txn` sees.
+ * Changes appear in a snapshot only after the next call. */
+enum status sql_globals_lock(struct sql_server *server, struct txn *txn, struct sql_globals **held,
+                             struct sql_error *error) MUST_CHECK;
+/* The same for the session's transaction and snapshot. */
+enum status sql_globals_begin_change(struct sql_session *session,
+                                     struct sql_error *error) MUST_CHECK;
+/* After a transaction that may have changed them: the node's next reader validates its snapshot. */
+void sql_globals_expire(struct sql_server *server);
+
+enum status sql_globals_put_database(struct txn *txn, const DatabaseDescriptor *database,
+                                     struct sql_error *error) MUST_CHECK;
+enum status sql_globals_delete_database(struct txn *txn, uint64_t id,
+                                        struct sql_error *error) MUST_CHECK;
+enum status sql_globals_note_dropped(struct txn *txn, const char *name,
+                                     struct sql_error *error) MUST_CHECK;
+enum status sql_globals_put_role(struct txn *txn, const RoleDescriptor *role,
+                                 struct sql_error *error) MUST_CHECK;
+enum status sql_globals_delete_role(struct txn *txn, uint32_t oid,
+                                    struct sql_error *error) MUST_CHECK;
+
+#endif

@@ -1,0 +1,223 @@
+/* sql_ddl_database.c - CREATE, ALTER and DROP DATABASE. */
+#include "sql_catalog_codec.h"
+#include "sql_database.h"
+#include "sql_datetime.h"
+#include "sql_ddl_global.h"
+#include "sql_sweep.h"
+#include "sql_transaction.h"
+
+/* ---- options --------------------------------------------------------------------------------- */
+
+static bool is_one_of(const char *word, const char *list) {
+    return sql_is_among(slice_of_string(word), list);
+}
+
+static enum status require_value(struct ddl *ddl, const struct ast_global_option *option,
+                                 const char *accepted, const char *hint) {
+    if (is_one_of(option->value, accepted)) return STATUS_OK;
+    (void)sql_error_set_at(ddl->error, option->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                           "%s \"%s\" is not supported", option->name, option->value);
+    sql_error_hint(ddl->error, "%s", hint);
+    return STATUS_UNSUPPORTED;
+}
+
+static enum status set_owner(struct ddl *ddl, const char *name, DatabaseDescriptor *database) {
+    struct sql_acl acl = sql_acl_unpack(database->acl, ddl->arena);
+    uint32_t owner;
+    TRY(ddl_find_new_owner(ddl, name, &owner));
+    sql_acl_set_owner(&acl, owner, ddl->arena);
+    database->acl = sql_acl_pack(&acl, ddl->arena);
+    return STATUS_OK;
+}
+
+static enum status apply_alterable(struct ddl *ddl, const struct ast_global_option *option,
+                                   DatabaseDescriptor *database) {
+    if (strcmp(option->name, "connection_limit") == 0)
+        return ddl_check_connection_limit(ddl, option->value);
+    if (strcmp(option->name, "is_template") == 0)
+        return require_value(ddl, option, " false off 0 ", "Databases cannot be copied.");
+    if (strcmp(option->name, "allow_connections") != 0)
+        return sql_error_set_at(ddl->error, option->position, SQLSTATE_SYNTAX_ERROR,
+                                "option \"%s\" not recognized", option->name);
+    database->refuses_connections = is_one_of(option->value, " false off 0 ");
+    if (database->refuses_connections || is_one_of(option->value, " true on 1 ")) return STATUS_OK;
+    return sql_error_set(ddl->error, SQLSTATE_SYNTAX_ERROR, "%s requires a Boolean value",
+                         option->name);
+}
+
+static enum status apply_option(struct ddl *ddl, const struct ast_global_option *option,
+                                DatabaseDescriptor *database) {
+    const char *name = option->name;
+    if (strcmp(name, "owner") == 0) return set_owner(ddl, option->value, database);
+    if (strcmp(name, "template") == 0)
+        return require_value(ddl, option, " template0 template1 ",
+                             "A new database is always empty. Copy one with pg_dump.");
+    if (strcmp(name, "encoding") == 0)
+        return require_value(ddl, option, " utf8 utf-8 unicode 6 ",
+                             "Databases store UTF8. Set client_encoding instead.");
+    if (strcmp(name, "tablespace") == 0)
+        return require_value(ddl, option, " pg_default ", "There are no tablespaces.");
+    if (is_one_of(name, " locale lc_collate lc_ctype locale_provider icu_locale builtin_locale "
+                        "collation_version strategy "))
+        return STATUS_OK;
+    return apply_alterable(ddl, option, database);
+}
+
+static const char *option_value(const struct ast_global *statement, const char *name,
+                                const char *otherwise) {
+    for (size_t i = 0; i < statement->option_count; i++) {
+        const struct ast_global_option *option = &statement->options[i];
+        if (option->value && strcmp(option->name, name) == 0) return option->value;
+    }
+    return otherwise;
+}
+
+/* Dumps name the locale of their server, so any locale is accepted and mapped to the nearest. */
+static void apply_locale(struct ddl *ddl, DatabaseDescriptor *database) {
+    const struct ast_global *statement = ddl->statement->global;
+    const char *locale = option_value(statement, "locale", "C.UTF-8");
+    const char *collation =
+        option_value(statement, "icu_locale", option_value(statement, "lc_collate", locale));
+    database->unicode = !is_one_of(option_value(statement, "lc_ctype", locale), " c posix ");
+    if (!is_one_of(collation, " c posix c.utf-8 c.utf8 "))
+        ddl_notice(ddl, "00000", "text will be sorted by code point, not by locale \"%s\"",
+                   collation);
+}
+
+/* ---- CREATE and ALTER ------------------------------------------------------------------------ */
+
+static enum status check_name_is_free(struct ddl *ddl, const char *name) {
+    const DatabaseDescriptor *other = sql_database_by_name(ddl->session->identity.globals, name);
+    if (!other) return STATUS_OK;
+    (void)sql_error_set(ddl->error, "42P04", "database \"%s\" already exists", name);
+    if (other->id == 0 && !sql_database_is_built_in(name)) {
+        sql_error_hint(ddl->error,
+                       "Clients have written to database \"" SQL_DEFAULT_DATABASE
+                       "\" under this name. DROP DATABASE frees the name and deletes no data.");
+    }
+    return STATUS_INVALID;
+}
+
+static enum status create_database(struct ddl *ddl, const struct ast_global *statement) {
+    DatabaseDescriptor database = DATABASE_DESCRIPTOR__INIT;
+    if (!sql_role_has(ddl->session, SQL_CREATEDB))
+        return ddl_deny(ddl, "permission denied to create database");
+    TRY(check_name_is_free(ddl, statement->name));
+    if (ddl->session->identity.globals->database_count >= SQL_DATABASES_MAX)
+        return sql_error_set(ddl->error, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                             "a cluster can have at most %d databases", SQL_DATABASES_MAX);
+    database.name = arena_strdup(ddl->arena, statement->name);
+    TRY(set_owner(ddl, "current_user", &database));
+    for (size_t i = 0; i < statement->option_count; i++) {
+        if (statement->options[i].value) TRY(apply_option(ddl, &statement->options[i], &database));
+    }
+    apply_locale(ddl, &database);
+    TRY(sql_catalog_new_id(ddl->catalog, &database.id, ddl->error));
+    return sql_globals_put_database(ddl->catalog->txn, &database, ddl->error);
+}
+
+static enum status find_owned(struct ddl *ddl, const char *name, DatabaseDescriptor *copy) {
+    const DatabaseDescriptor *database;
+    TRY(sql_database_find(ddl->session, name, &database, ddl->error));
+    *copy = *database;
+    if (sql_roles_include(sql_roles_current(ddl->session), sql_database_owner(database)))
+        return STATUS_OK;
+    return ddl_deny(ddl, "must be owner of database %s", name);
+}
+
+static enum status rename_database(struct ddl *ddl, const char *name,
+                                   DatabaseDescriptor *database) {
+    if (!sql_role_has(ddl->session, SQL_CREATEDB))
+        return ddl_deny(ddl, "permission denied to rename database");
+    TRY(check_name_is_free(ddl, name));
+    if (database->id == 0 || database->id == ddl->catalog->database_id)
+        return sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                             "%s database cannot be renamed",
+                             database->id == 0 ? "the default" : "current");
+    TRY(sql_globals_note_dropped(ddl->catalog->txn, database->name, ddl->error));
+    database->name = arena_strdup(ddl->arena, name);
+    return STATUS_OK;
+}
+
+static enum status alter_database(struct ddl *ddl, const struct ast_global *statement) {
+    DatabaseDescriptor database;
+    TRY(find_owned(ddl, statement->name, &database));
+    if (statement->action == AST_GLOBAL_RENAME)
+        TRY(rename_database(ddl, statement->target, &database));
+    if (statement->action == AST_GLOBAL_SET)
+        TRY(ddl_change_settings(ddl, 0, &database.settings, &database.n_settings));
+    if (statement->action == AST_GLOBAL_SET_OWNER) {
+        TRY(set_owner(ddl, statement->target, &database));
+        if (!sql_role_has(ddl->session, SQL_CREATEDB))
+            return ddl_deny(ddl, "permission denied to change owner of database");
+    }
+    for (size_t i = 0; i < statement->option_count; i++) {
+        if (statement->options[i].value)
+            TRY(apply_alterable(ddl, &statement->options[i], &database));
+    }
+    if (database.refuses_connections &&
+        (database.id == 0 || database.id == ddl->catalog->database_id))
+        return sql_error_set(ddl->error, SQLSTATE_INVALID_PARAMETER_VALUE,
+                             "cannot disallow connections for %s database",
+                             database.id == 0 ? "the default" : "current");
+    return sql_globals_put_database(ddl->catalog->txn, &database, ddl->error);
+}
+
+/* ---- DROP ------------------------------------------------------------------------------------ */
+
+static enum status drop_alias(struct ddl *ddl, const char *name, DatabaseDescriptor *database) {
+    char **kept = ARENA_ARRAY(ddl->arena, char *, database->n_aliases);
+    size_t count = 0;
+    for (size_t i = 0; i < database->n_aliases; i++) {
+        if (strcmp(database->aliases[i], name) != 0) kept[count++] = database->aliases[i];
+    }
+    database->aliases = kept;
+    database->n_aliases = count;
+    ddl_notice(ddl, "00000", "\"%s\" was an alias of database \"%s\"; no data was deleted", name,
+               database->name);
+    return sql_globals_put_database(ddl->catalog->txn, database, ddl->error);
+}
+
+static enum status drop_database(struct ddl *ddl, const struct ast_global *statement) {
+    struct sql_session *session = ddl->session;
+    const char *name = statement->name;
+    DatabaseDescriptor database;
+    if (statement->if_exists && !sql_database_by_name(session->identity.globals, name)) {
+        ddl_notice_skip(ddl, "00000", "database", name, "does not exist");
+        return STATUS_OK;
+    }
+    TRY(find_owned(ddl, name, &database));
+    if (database.id == ddl->catalog->database_id &&
+        (database.id != 0 || strcmp(name, session->database) == 0))
+        return sql_error_set(ddl->error, "55006", "cannot drop the currently open database");
+    if (sql_database_is_built_in(name))
+        return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE,
+                             "cannot drop the default database");
+    TRY(sql_globals_note_dropped(ddl->catalog->txn, name, ddl->error));
+    if (database.id == 0) return drop_alias(ddl, name, &database);
+    database.dropped = true;
+    TRY(sql_globals_put_database(ddl->catalog->txn, &database, ddl->error));
+    TRY(sql_transaction_commit(session, NULL, ddl->error));
+    /* The database is gone. If this node fails now, any node's sweeper drops the tables. */
+    struct sql_error ignored;
+    if (sql_database_purge(session->server, &ignored) != STATUS_OK)
+        ddl_notice(ddl, "00000", "the remaining tables will be dropped in the background");
+    sql_sweep_wake(session->server);
+    return STATUS_OK;
+}
+
+enum status ddl_database(struct ddl *ddl) {
+    const struct ast_global *statement = ddl->statement->global;
+    const struct sql_session *session = ddl->session;
+    bool creates = statement->action == AST_GLOBAL_CREATE,
+         drops = statement->action == AST_GLOBAL_DROP;
+    TRY(ddl_require_globals(ddl));
+    /* DROP commits, which must not take earlier statements of a script with it. */
+    if (((creates || drops) && session->state != TRANSACTION_IDLE) ||
+        (drops && session->statements_done > 0))
+        return sql_error_set(ddl->error, SQLSTATE_ACTIVE_TRANSACTION,
+                             "%s cannot run inside a transaction block", ddl->tag);
+    TRY(sql_globals_begin_change(ddl->session, ddl->error));
+    if (creates) return create_database(ddl, statement);
+    return drops ? drop_database(ddl, statement) : alter_database(ddl, statement);
+}

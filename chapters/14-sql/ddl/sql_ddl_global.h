@@ -1,0 +1,27 @@
+/* sql_ddl_global.h - statements on databases, roles and privileges, and what they share. */
+#ifndef CAIRN_SQL_DDL_GLOBAL_H
+#define CAIRN_SQL_DDL_GLOBAL_H
+
+#include "sql_ddl_internal.h"
+#include "sql_roles.h"
+
+enum status ddl_database(struct ddl *ddl) MUST_CHECK;
+enum status ddl_role(struct ddl *ddl) MUST_CHECK;
+enum status ddl_grant(struct ddl *ddl) MUST_CHECK;
+enum status ddl_grant_roles(struct ddl *ddl) MUST_CHECK;
+
+/* 0A000 below the feature level that introduced these statements. */
+enum status ddl_require_globals(struct ddl *ddl) MUST_CHECK;
+/* 42501 with this message. */
+#define ddl_deny(ddl, ...) sql_error_set((ddl)->error, SQLSTATE_INSUFFICIENT_PRIVILEGE, __VA_ARGS__)
+/* Makes the transaction conflict with a DROP ROLE of a role that it stores a reference to. */
+enum status ddl_keep_role(struct ddl *ddl, uint32_t role) MUST_CHECK;
+/* Finds a role to which the session may give an object, and keeps it. 42704, 42501. */
+enum status ddl_find_new_owner(struct ddl *ddl, const char *name, uint32_t *out) MUST_CHECK;
+/* Applies the statement's SET or RESET to a list of settings, which it replaces by a copy. */
+enum status ddl_change_settings(struct ddl *ddl, uint32_t database_oid,
+                                SettingDescriptor ***settings, size_t *count) MUST_CHECK;
+/* 0A000 unless CONNECTION LIMIT is -1. */
+enum status ddl_check_connection_limit(struct ddl *ddl, const char *value) MUST_CHECK;
+
+#endif

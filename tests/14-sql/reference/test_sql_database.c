@@ -1,0 +1,197 @@
+/* test_sql_database.c - databases, aliases, and what DROP DATABASE does to other sessions. */
+#include <stdio.h>
+
+#include "feature_level.h"
+#include "harness.h"
+#include "session_fixture.h"
+#include "sql_database.h"
+
+/* Connects, runs the script unless that failed, and looks for `part` in the last answer. */
+static void assert_in(struct client *beside, const char *database, const char *script,
+                      const char *part) {
+    struct client client;
+    const char *answer = client_connect(&client, beside->fixture, "anna", database);
+    if (script && !strstr(answer, "ERROR")) answer = run(&client, script);
+    if (!strstr(answer, part)) fail_msg("no \"%s\" in\n%s", part, answer);
+    client_close(&client);
+}
+
+/* What DROP DATABASE has done when its node fails right after the commit. It also stands for a drop
+ * that did not see a session, because that session's node was unreachable. */
+static void mark_dropped(struct client *client, const char *name) {
+    struct sql_server *server = client->session->server;
+    struct request request = request_init(REQUEST_NO_DEADLINE);
+    struct txn *txn = txn_begin(server->options.txns, &request);
+    struct sql_globals *globals = NULL;
+    struct sql_error error;
+    assert_status(STATUS_OK, sql_globals_lock(server, txn, &globals, &error));
+    DatabaseDescriptor database = *sql_database_by_name(globals, name);
+    database.dropped = true;
+    assert_status(STATUS_OK, sql_globals_put_database(txn, &database, &error));
+    assert_status(STATUS_OK, txn_commit(txn, NULL));
+    txn_free(txn);
+    sql_globals_release(globals);
+}
+
+static size_t count_descriptors(struct client *client) {
+    struct request request = request_init(REQUEST_NO_DEADLINE);
+    struct sql_catalog_view view = {.txn =
+                                        txn_begin(client->session->server->options.txns, &request)};
+    struct sql_catalog_tables all;
+    struct sql_error error;
+    struct arena arena = {0};
+    assert_status(STATUS_OK, sql_catalog_read_cluster(&view, &arena, &all, &error));
+    txn_free(view.txn);
+    arena_deinit(&arena);
+    return all.count;
+}
+
+SQL_TEST("1", 0, equal_names_in_two_databases_are_different_tables) {
+    run(client, "CREATE DATABASE a");
+    run(client, "CREATE TABLE t AS SELECT 'default' AS v");
+    assert_in(client, "a", "TABLE t", "42P01");
+    assert_in(client, "a", "CREATE TABLE t AS SELECT 'own' AS v; CREATE SCHEMA s", "CREATE SCHEMA");
+    for (int cached = 0; cached < 2; cached++) {
+        assert_in(client, "a", "TABLE a.public.t", "\nown\n");
+        assert_answer("v\ndefault\nSELECT 1\n", client, "TABLE t");
+    }
+    assert_in(client, "a", "SELECT count(*) FROM pg_class WHERE oid >= 16384", "\n1\n");
+    assert_in(client, "a", "SELECT 'a.public.t'::regclass", "\nt\n");
+    assert_fails("3F000", client, "CREATE TABLE s.t (a int)");
+    assert_fails("0A000", client, "TABLE a.public.t");
+    assert_fails("0A000", client, "SELECT 'a.public.t'::regclass");
+}
+
+SQL_TEST("1", 0, oids_and_advisory_locks_belong_to_one_database) {
+    char script[80];
+    run(client, "CREATE SEQUENCE s");
+    run(client, "CREATE DATABASE a");
+    snprintf(script, sizeof script, "SELECT nextval(%u)", sql_table_oid(SQL_RESERVED_ID_MAX + 1));
+    assert_in(client, "cairn", script, "\n1\n");
+    assert_in(client, "a", script, "42P01");
+    run(client, "SELECT pg_advisory_lock(1)");
+    assert_in(client, "a", "SELECT pg_try_advisory_lock(1)", "\nt\n");
+    assert_in(client, "cairn", "SELECT pg_try_advisory_lock(1)", "\nf\n");
+}
+
+SQL_TEST("1", 0, jobs_and_replaced_views_stay_in_their_database) {
+    run(client, "CREATE DATABASE a");
+    assert_in(client, "a",
+              "CREATE TABLE p (a int PRIMARY KEY); INSERT INTO p VALUES (1); "
+              "CREATE TABLE t AS SELECT 1 AS a FROM generate_series(1, 3000)",
+              "SELECT 3000");
+    assert_in(client, "a", "CREATE UNIQUE INDEX i ON t (a)", "23505");
+    assert_in(client, "a", "CREATE INDEX i ON t (a)", "CREATE INDEX");
+    assert_in(client, "a", "ALTER TABLE t ADD FOREIGN KEY (a) REFERENCES p", "ALTER TABLE");
+    assert_in(client, "a", "CREATE VIEW v AS SELECT 1; CREATE OR REPLACE VIEW v AS SELECT 2",
+              "VIEW");
+    assert_in(client, "a", "TABLE v", "\n2\n");
+    assert_fails("42P01", client, "TABLE v");
+}
+
+SQL_TEST("1", 0, a_name_becomes_an_alias_when_a_client_writes_through_it) {
+    run(client, "CREATE TABLE t AS SELECT 7 AS a");
+    assert_in(client, "reader", NULL, "was never created");
+    assert_in(client, "reader", "TABLE t", "\n7\n");
+    assert_in(client, "writer", "UPDATE t SET a = 8", "UPDATE 1");
+    assert_answer("CREATE DATABASE\n", client, "CREATE DATABASE reader");
+    assert_fails("42P04", client, "CREATE DATABASE writer");
+
+    client->session->server->options.strict_databases = true;
+    assert_in(client, "unknown", NULL, "3D000");
+    assert_in(client, "writer", "TABLE t", "\n8\n");
+    client->session->server->options.strict_databases = false;
+
+    assert_answer_has("no data was deleted", client, "DROP DATABASE writer");
+    assert_in(client, "writer", NULL, "3D000");
+    assert_fails("42809", client, "DROP DATABASE cairn");
+    assert_in(client, "postgres", "TABLE t", "\n8\n");
+}
+
+SQL_TEST("1", 0, aliases_are_bounded_and_writes_are_not) {
+    run(client, "CREATE TABLE t (a int)");
+    for (int i = 0; i <= SQL_ALIASES_MAX; i++) {
+        char name[16];
+        snprintf(name, sizeof name, "n%d", i);
+        assert_in(client, name, "INSERT INTO t VALUES (1)", "INSERT 0 1");
+    }
+    assert_fails("42P04", client, "CREATE DATABASE n99");
+    assert_answer("CREATE DATABASE\n", client, "CREATE DATABASE n100");
+}
+
+SQL_TEST("1", 0, a_session_that_is_older_than_its_database_cannot_write_elsewhere) {
+    struct client early;
+    client_connect(&early, client->fixture, "anna", "a");
+    run(client, "CREATE DATABASE a");
+    assert_fails("3D000", &early, "CREATE TABLE t (a int)");
+    client_close(&early);
+}
+
+SQL_TEST("1", 0, create_table_cannot_commit_after_drop_database) {
+    struct client other;
+    run(client, "CREATE DATABASE a");
+    client_connect(&other, client->fixture, "anna", "a");
+    assert_answer("BEGIN\nCREATE TABLE\n", &other,
+                  "BEGIN ISOLATION LEVEL READ COMMITTED; CREATE TABLE t (a int)");
+    mark_dropped(client, "a");
+    assert_fails("40001", &other, "COMMIT");
+    assert_int_equal(0, count_descriptors(client));
+    client_close(&other);
+}
+
+SQL_TEST("1", 0, the_sweeper_finishes_a_drop_and_old_sessions_do_not_see_the_successor) {
+    struct client old;
+    run(client, "CREATE DATABASE a");
+    client_connect(&old, client->fixture, "anna", "a");
+    for (int i = 0; i < 50; i++) {
+        char script[64];
+        snprintf(script, sizeof script, "CREATE TABLE t%d (a serial PRIMARY KEY)", i);
+        run(&old, script);
+    }
+    assert_answer("INSERT 0 1\n", &old, "INSERT INTO t1 VALUES (1)");
+    mark_dropped(client, "a");
+    assert_answer("CREATE DATABASE\n", client, "CREATE DATABASE a");
+    assert_in(client, "a", "CREATE TABLE t1 (a int)", "CREATE TABLE");
+    while (count_descriptors(client) > 1)
+        assert_status(STATUS_OK, co_sleep(client->fixture->env, NS_PER_MS));
+    assert_fails("42P01", &old, "INSERT INTO t1 VALUES (2)");
+    assert_fails("3D000", &old, "CREATE TABLE u (a int)");
+    client_close(&old);
+    assert_answer("DROP DATABASE\n", client, "DROP DATABASE a");
+    assert_int_equal(0, count_descriptors(client));
+    assert_in(client, "a", NULL, "3D000");
+}
+
+SQL_TEST("1", 0, settings_of_a_role_override_those_of_a_database) {
+    run(client, "CREATE DATABASE a");
+    run(client, "ALTER DATABASE a SET default_transaction_isolation = 'read committed'");
+    assert_in(client, "a", "BEGIN; SHOW transaction_isolation", "read committed");
+    assert_in(client, "cairn", "SHOW transaction_isolation", "serializable");
+    run(client,
+        "CREATE USER anna; ALTER USER anna SET default_transaction_isolation = 'repeatable read'");
+    assert_in(client, "a", "SHOW transaction_isolation", "repeatable read");
+    run(client, "ALTER USER anna RESET ALL; ALTER DATABASE a RESET default_transaction_isolation");
+    assert_in(client, "a", "SHOW transaction_isolation", "serializable");
+}
+
+static const char ctype[] = "SELECT datctype FROM pg_database WHERE datname = current_database()";
+
+SQL_TEST("1", 0, a_new_cluster_keeps_its_unicode_ctype) {
+    assert_in(client, "cairn", "BEGIN; CREATE TABLE t (a int); ROLLBACK", "ROLLBACK");
+    assert_in(client, "cairn", ctype, "\nC.UTF-8\n");
+}
+
+SQL_TEST("1", 0, data_of_level_0_keeps_ctype_c_and_is_found_under_any_name) {
+    struct feature_gate gate = {FEATURE_LEVEL_0};
+    client->session->server->options.features = &gate;
+    assert_in(client, "shop", "CREATE TABLE t AS SELECT 7", "SELECT 1");
+    assert_fails("0A000", client, "CREATE DATABASE a");
+    assert_fails("0A000", client, "CREATE ROLE a");
+    assert_in(client, "shop", ctype, "\nC\n");
+    assert_int_equal(0, client->session->server->globals.snapshot->version);
+    client->session->server->options.features = NULL;
+    run(client, "CREATE DATABASE a");
+    assert_in(client, "other", "TABLE t", "\n7\n");
+    assert_in(client, "shop", ctype, "\nC\n");
+    assert_in(client, "a", ctype, "\nC.UTF-8\n");
+}
