@@ -319,7 +319,7 @@ include $(wildcard $(LIBCAIRN_OBJ:.o=.d))
 # `make site LIVE=1`: the same sources by emscripten, as one script without any file beside it. What
 # needs a real machine is left out; final/live/browser/ has what takes its place.
 LIVE_ABSENT := lib/env_uv% lib/co_switch.c lib/co_stack.c %/engine_rocksdb.c %/engine_rocksdb_room.c %/engine_rocksdb_guard.c %/group_process.c \
-               %/sql_regex.c %/sql_regex_translate.c %/sql_functions_digest.c chapters/16-etcd/% gen/16-etcd/%
+               %/sql_unicode.c %/sql_regex.c %/sql_regex_translate.c %/sql_functions_digest.c chapters/16-etcd/% gen/16-etcd/%
 LIVE_ABSENT += chapters/17-operations/security/% %/etcd_auth.pb-c.c
 LIVE_FINAL  := $(wildcard final/server/cairn_node*.c) final/server/cli_key.c $(patsubst %,final/cli/%.c,cli_answer cli_table sql_client)
 LIVE_SRC    := $(filter-out $(LIVE_ABSENT),$(patsubst $(B)/obj/%.o,%.c,$(filter-out $(FINAL_OBJ),$(PRODUCT)))) \
@@ -340,8 +340,8 @@ build/live/%.o: %.c | headers build/live/include
 build/live/gen/%.o: build/gen/%.c | headers build/live/include
 	$(Q)mkdir -p $(@D) && $(COMPILE_LIVE) -MMD -MP -c -o $@ $<
 # Headers of the system that are the same for every machine.
-build/live/include:
-	$(Q)mkdir -p $@ && ln -s /usr/include/xxhash.h /usr/include/xxh3.h /usr/include/protobuf-c $@
+build/live/include: Makefile
+	$(Q)mkdir -p $@ && ln -sfn /usr/include/xxhash.h /usr/include/xxh3.h /usr/include/protobuf-c /usr/include/utlist.h $@
 include $(if $(filter build/live/%,$(MAKECMDGOALS)),$(wildcard $(LIVE_OBJ:.o=.d)))
 
 NODE_BINS  := $(NODES_OF:%=$(B)/%/node)

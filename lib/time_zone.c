@@ -167,6 +167,17 @@ static struct zone_offset offset_of(const struct time_zone *zone, uint32_t kind)
 
 /* ---- looking -------------------------------------------------------------------------------- */
 
+/* The last use of the zone's abbreviation among the first `count` changes, or else its first
+ * use. */
+static bool find_abbreviated(const struct time_zone *zone, uint32_t count,
+                             struct zone_offset *out) {
+    for (uint32_t i = 0; i < zone->change_count; i++) {
+        *out = offset_of(zone, zone->kinds[i < count ? count - 1 - i : i]);
+        if (strcmp(out->name, zone->abbreviation) == 0) return true;
+    }
+    return false;
+}
+
 struct zone_offset time_zone_at(const struct time_zone *zone, int64_t us) {
     if (zone == NULL) return (struct zone_offset){0, false, "UTC"};
     int64_t second =
@@ -179,6 +190,8 @@ struct zone_offset time_zone_at(const struct time_zone *zone, int64_t us) {
         else
             high = middle;
     }
+    struct zone_offset named;
+    if (zone->abbreviation && find_abbreviated(zone, low, &named)) return named;
     if (low == zone->change_count && zone->has_rule) return by_rule(zone, second);
     return offset_of(zone, low == 0 ? 0 : zone->kinds[low - 1]);
 }
@@ -236,4 +249,47 @@ bool time_zone_abbreviation(struct slice name, int32_t *east_seconds) {
         return true;
     }
     return false;
+}
+
+static const struct varying_abbreviation {
+    const char *name, *zone;
+} varying[] = {
+    /* clang-format off */
+    {"AMST", "Asia/Yerevan"}, {"ANAST", "Asia/Anadyr"}, {"ANAT", "Asia/Anadyr"},
+    {"ARST", "America/Argentina/Buenos_Aires"}, {"ART", "America/Argentina/Buenos_Aires"},
+    {"AZST", "Asia/Baku"}, {"AZT", "Asia/Baku"}, {"CKT", "Pacific/Rarotonga"},
+    {"CLT", "America/Santiago"}, {"DAVT", "Antarctica/Davis"}, {"EASST", "Pacific/Easter"},
+    {"EAST", "Pacific/Easter"}, {"FKST", "Atlantic/Stanley"}, {"FKT", "Atlantic/Stanley"},
+    {"GEST", "Asia/Tbilisi"}, {"GET", "Asia/Tbilisi"}, {"GYT", "America/Guyana"},
+    {"IOT", "Indian/Chagos"}, {"IRKST", "Asia/Irkutsk"}, {"IRKT", "Asia/Irkutsk"},
+    {"KGT", "Asia/Bishkek"}, {"KOST", "Pacific/Kosrae"}, {"KRAST", "Asia/Krasnoyarsk"},
+    {"KRAT", "Asia/Krasnoyarsk"}, {"LHDT", "Australia/Lord_Howe"}, {"LINT", "Pacific/Kiritimati"},
+    {"LKT", "Asia/Colombo"}, {"MAGST", "Asia/Magadan"}, {"MAGT", "Asia/Magadan"},
+    {"MAWT", "Antarctica/Mawson"}, {"MSK", "Europe/Moscow"}, {"NOVST", "Asia/Novosibirsk"},
+    {"NOVT", "Asia/Novosibirsk"}, {"NUT", "Pacific/Niue"}, {"OMSST", "Asia/Omsk"},
+    {"OMST", "Asia/Omsk"}, {"PETST", "Asia/Kamchatka"}, {"PETT", "Asia/Kamchatka"},
+    {"PYT", "America/Asuncion"}, {"SGT", "Asia/Singapore"}, {"TKT", "Pacific/Fakaofo"},
+    {"TMT", "Asia/Ashgabat"}, {"ULAT", "Asia/Ulaanbaatar"}, {"VET", "America/Caracas"},
+    {"VLAST", "Asia/Vladivostok"}, {"VLAT", "Asia/Vladivostok"}, {"VOLT", "Europe/Volgograd"},
+    {"YAKST", "Asia/Yakutsk"}, {"YAKT", "Asia/Yakutsk"}, {"YEKT", "Asia/Yekaterinburg"},
+    /* clang-format on */
+};
+
+static const struct varying_abbreviation *find_varying(struct slice name) {
+    for (size_t i = 0; i < ARRAY_LEN(varying); i++)
+        if (compare_names(varying[i].name, name) == 0) return &varying[i];
+    return NULL;
+}
+
+bool time_zone_abbreviation_varies(struct slice name) { return find_varying(name) != NULL; }
+
+bool time_zone_from_abbreviation(const struct time_zones *zones, struct slice name,
+                                 struct time_zone *out) {
+    const struct varying_abbreviation *found = find_varying(name);
+    const struct time_zone *zone =
+        found ? time_zone_find(zones, slice_of_string(found->zone), out) : NULL;
+    if (!zone) return false;
+    *out = *zone;
+    out->abbreviation = found->name;
+    return true;
 }

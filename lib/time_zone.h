@@ -38,6 +38,7 @@ struct time_zone {
     int32_t east_seconds[2]; /* by the rule: standard, daylight saving */
     char rule_names[2][ZONE_NAME_MAX];
     struct zone_change to_daylight, to_standard;
+    const char *abbreviation; /* if set, only offsets of this name count, provided there are any */
 };
 
 /* All that are known by a name, ascending without regard to case. */
@@ -55,6 +56,12 @@ const struct time_zone *time_zone_find(const struct time_zones *zones, struct sl
                                        struct time_zone *room);
 /* "EST": of the abbreviations in wide use, and "UTC", "Z". False if it is not known. */
 bool time_zone_abbreviation(struct slice name, int32_t *east_seconds) MUST_CHECK;
+/* Has the abbreviation stood for different offsets over the years, as "MSK" has? */
+bool time_zone_abbreviation_varies(struct slice name);
+/* For such an abbreviation, a zone that gives its meaning at each moment. False for other names,
+ * and if `zones`, which may be NULL, lacks its history. */
+bool time_zone_from_abbreviation(const struct time_zones *zones, struct slice name,
+                                 struct time_zone *out) MUST_CHECK;
 
 /* zone NULL: UTC. */
 struct zone_offset time_zone_at(const struct time_zone *zone, int64_t us);

@@ -19,6 +19,7 @@
 #include "mvcc.h"
 #include "range_checksum.h"
 #include "row_cache.h"
+#include "sql_activity_service.h"
 #include "sql_catalog_store.h"
 #include "sql_check_service.h"
 #include "sql_digest.h"
@@ -352,6 +353,7 @@ static void open_sql(struct cairn_node *node) {
     security_attach(node->security, node->sql, log_store_node(node->log)->cluster_id);
     sql_server_spill(node->sql)->file_limit = node->limits.spill_files;
     node->index_checks = sql_check_service_new(node->sql, node->rpc_server);
+    sql_activity_serve(node->sql, node->rpc_server, node->peers);
     pg_server_attach(node->pg, node->sql);
 }
 

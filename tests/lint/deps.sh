@@ -176,6 +176,7 @@ variables() {
         # shellcheck disable=SC2086
         echo "PKG_LIBS.$key += $(pkg-config --libs $names)"
     done
+    [ "$(uname)" != Darwin ] || echo "PKG_LIBS.12-values += -liconv" # elsewhere it is in the C library
     echo "PROTOC ?= $(command -v protoc-c >/dev/null 2>&1 && echo protoc-c || echo protoc)"
     echo "ROCKSDB_STATIC := $(static_rocksdb)"
     echo "QUICK_LINKER := $(quick_linker)"

@@ -14,6 +14,6 @@ stop_postgres() {
 }
 trap stop_postgres EXIT
 start_postgres() {
-    as_postgres "$PGBIN/initdb -D $dir/data -U postgres -A trust --locale=C --encoding=UTF8" >/dev/null
+    as_postgres "$PGBIN/initdb -D $dir/data -U postgres -A trust --locale=C --lc-ctype=C.UTF-8 --encoding=UTF8" >/dev/null
     as_postgres "$PGBIN/pg_ctl -D $dir/data -l $dir/log -w -o '$1 -c fsync=off -c timezone=UTC' start" >/dev/null
 }

@@ -90,13 +90,13 @@ static enum sql_type element_or_self(enum sql_type type) {
     return sql_type_is_array(type) ? sql_type_element(type) : type;
 }
 
-/* The text of a float depends on extra_float_digits. As in PostgreSQL the conversion still counts
- * as immutable, so that an index may use it; but it is not folded. */
-static bool prints_float(const struct sql_expr *expr) {
+/* The text of a float depends on extra_float_digits, and that of an interval on IntervalStyle. The
+ * conversion still counts as immutable, so that an index may use it; but it is not folded. */
+static bool prints_by_setting(const struct sql_expr *expr) {
     if (sql_type_storage(element_or_self(expr->type)) != SQL_STORE_BYTES) return false;
     for (uint32_t i = 0; i < expr->arg_count; i++) {
         enum sql_type type = element_or_self(expr->args[i]->type);
-        if (type == SQL_FLOAT4 || type == SQL_FLOAT8) return true;
+        if (type == SQL_FLOAT4 || type == SQL_FLOAT8 || type == SQL_INTERVAL) return true;
     }
     return false;
 }
@@ -107,7 +107,8 @@ static bool is_constant(const struct sql_expr *expr) {
     if (expr->kind == SQL_EXPR_WINDOW) return false;
     if (expr->kind == SQL_EXPR_PARAM || expr->kind == SQL_EXPR_OUTER) return false;
     if (expr->kind == SQL_EXPR_SUBQUERY || sql_expr_returns_rows(expr)) return false;
-    if (!sql_expr_node_is_immutable(expr) || prints_float(expr)) return false;
+    if (!sql_expr_node_is_immutable(expr) || prints_by_setting(expr)) return false;
+    if (expr->kind == SQL_EXPR_CALL && expr->call.zone_history) return false;
     for (uint32_t i = 0; i < expr->arg_count; i++) {
         if (!is_constant(expr->args[i])) return false;
     }
@@ -157,7 +158,7 @@ static bool same_node(const struct sql_expr *a, const struct sql_expr *b) {
     case SQL_EXPR_SUBQUERY:
         return a->subquery == b->subquery;
     case SQL_EXPR_CALL:
-        return a->call.function == b->call.function;
+        return a->call.function == b->call.function && a->call.zone_history == b->call.zone_history;
     case SQL_EXPR_CAST:
         /* Whether it was written matters only to a text that is too long for the modifier. */
         return a->cast.cast == b->cast.cast &&

@@ -73,6 +73,12 @@ struct sql_expr {
             const struct sql_function *function;
             /* Written as an operator, for EXPLAIN. */
             bool is_operator;
+            /* The database's LC_CTYPE is C.UTF-8, not C. It is bound to the call so that folding,
+             * indexes and ranges, which have no session, all agree. */
+            bool unicode;
+            /* AT TIME ZONE 'MSK' in a session. Indexes and ranges have no tz database and would use
+             * today's offset, so this call is not folded, matched or pushed down. */
+            bool zone_history;
         } call;
         struct {
             const struct sql_cast *cast; /* NULL: only the modifier is applied */
@@ -117,6 +123,7 @@ struct sql_eval_context {
     struct arena *arena; /* results: text, digits; whoever consumes the batch resets it */
     /* what a function keeps in `arena` from row to row; NULL before the first */
     void *kept;
+    bool unicode;                /* of the call that is being evaluated */
     const struct sql_batch *row; /* the one that sql_expr_eval_datum sees; may be NULL */
     /* For version(), current_database(), current_schema(), current_user. NULL: empty text. */
     const char *version, *database, *schema, *user;

@@ -1,5 +1,6 @@
 /* sql_functions_bytes.c - bytea: its operators and functions, and its encodings as text. */
 #include "sql_datetime.h"
+#include "sql_encoding.h"
 #include "sql_registry.h"
 
 /* ---- parts ---------------------------------------------------------------------------------- */
@@ -217,24 +218,34 @@ SCALAR(decode) {
     return encoding->read(context->arena, args[0].text, &out->text, error);
 }
 
-static enum status check_utf8(struct slice name, struct sql_error *error) {
-    char text[8] = "";
-    if (name.len < sizeof text) memcpy(text, name.data, name.len);
-    if (strcasecmp(text, "utf8") == 0 || strcasecmp(text, "utf-8") == 0) return STATUS_OK;
-    return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                         "encoding \"%.*s\" is not supported", (int)name.len,
-                         (const char *)name.data);
+static enum status convert(struct sql_eval_context *context, enum sql_direction direction,
+                           const struct sql_datum *args, struct sql_datum *out,
+                           struct sql_error *error) {
+    struct sql_converter *converter;
+    struct buf converted = BUF_INIT;
+    int encoding = sql_encoding_find(args[1].text);
+    if (encoding < 0)
+        return sql_error_set(error, SQLSTATE_INVALID_PARAMETER_VALUE,
+                             "invalid %s encoding name \"%.*s\"",
+                             direction == SQL_TO_UTF8 ? "source" : "destination",
+                             (int)args[1].text.len, (const char *)args[1].text.data);
+    TRY(sql_converter_new(encoding, &converter, error));
+    out->text = args[0].text;
+    if (!converter) return STATUS_OK;
+    enum status status =
+        sql_budget_check(context->arena->budget, 3 * (uint64_t)out->text.len, error);
+    if (status == STATUS_OK)
+        status = sql_convert(converter, direction, out->text, &converted, error);
+    sql_converter_free(converter);
+    return sql_text_take(context, &converted, status, out, error);
 }
 
 SCALAR(convert_from) {
-    TRY(check_utf8(args[1].text, error));
-    return sql_datum_parse(context->arena, NULL, SQL_TYPED(SQL_TEXT), args[0].text, out, error);
+    TRY(convert(context, SQL_TO_UTF8, args, out, error));
+    return sql_datum_parse(context->arena, NULL, SQL_TYPED(SQL_TEXT), out->text, out, error);
 }
 
-SCALAR(convert_to) {
-    out->text = args[0].text;
-    return check_utf8(args[1].text, error);
-}
+SCALAR(convert_to) { return convert(context, SQL_FROM_UTF8, args, out, error); }
 
 /* ---- the table ------------------------------------------------------------------------------ */
 

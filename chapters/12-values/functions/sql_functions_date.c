@@ -294,6 +294,7 @@ enum status sql_zone_find(const struct sql_clock *clock, struct slice name, stru
                           const struct time_zone **out, struct sql_error *error) {
     int32_t east_seconds;
     *out = room;
+    if (clock && time_zone_from_abbreviation(clock->zones, name, room)) return STATUS_OK;
     if (time_zone_abbreviation(name, &east_seconds)) {
         *room = (struct time_zone){.has_rule = true, .east_seconds = {east_seconds}};
         return STATUS_OK;

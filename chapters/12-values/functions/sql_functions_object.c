@@ -2,6 +2,7 @@
  *
  * What they ask is answered by whoever keeps the catalog (sql_object.h). Many have one answer only,
  * as long as there are no roles and no rules. */
+#include "sql_encoding.h"
 #include "sql_registry.h"
 #include "sql_text.h"
 
@@ -49,7 +50,8 @@ ANSWER(always_null, out->is_null = true)
 ANSWER(always_true, out->boolean = true)
 ANSWER(always_false, out->boolean = false)
 ANSWER(always_utf8, out->text = SLICE_LITERAL("UTF8"))
-ANSWER(always_6, out->integer = 6) /* PostgreSQL's number for UTF8 */
+ANSWER(encoding_number, out->integer = sql_encoding_find(args[0].text))
+ANSWER(encoding_name, out->text = slice_of_string(sql_encoding_name(args[0].integer)))
 
 /* What is stored is the text already. Its outer parentheses are left out where that is asked
  * for. */
@@ -234,8 +236,8 @@ static const struct sql_function functions[] = {
     ANY_ROW("pg_database_size", SQL_INT8, database_size),
     {"pg_backend_pid", SQL_INT4, 0, {0}, false, false, SQL_STABLE, .scalar = get_pid},
 
-    ROW("pg_encoding_to_char", SQL_NAME, always_utf8, SQL_INT4),
-    ROW("pg_char_to_encoding", SQL_INT4, always_6, SQL_NAME),
+    ROW("pg_encoding_to_char", SQL_NAME, encoding_name, SQL_INT4),
+    ROW("pg_char_to_encoding", SQL_INT4, encoding_number, SQL_NAME),
     {"getdatabaseencoding", SQL_NAME, 0, {0}, false, false, SQL_STABLE, .scalar = always_utf8},
     {"pg_is_in_recovery", SQL_BOOL, 0, {0}, false, false, SQL_STABLE, .scalar = always_false},
 };

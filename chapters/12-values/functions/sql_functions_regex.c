@@ -28,7 +28,9 @@ static enum status begin(struct sql_eval_context *context, struct slice text, st
     if (kept == NULL || !slice_equal(kept->pattern, pattern) ||
         !slice_equal(kept->options, options)) {
         kept = context->kept = ARENA_NEW(context->arena, struct kept);
-        TRY(sql_regex_compile(context->arena, pattern, options, &kept->regex, error));
+        TRY(context->unicode
+                ? sql_regex_compile_unicode(context->arena, pattern, options, &kept->regex, error)
+                : sql_regex_compile(context->arena, pattern, options, &kept->regex, error));
         kept->pattern = pattern;
         kept->options = options;
     }

@@ -24,24 +24,11 @@ SCALAR(bit_length) {
     return STATUS_OK;
 }
 
-static bool is_upper(uint8_t c) { return c >= 'A' && c <= 'Z'; }
-static bool is_lower(uint8_t c) { return c >= 'a' && c <= 'z'; }
-static bool is_word(uint8_t c) { return is_upper(c) || is_lower(c) || (c >= '0' && c <= '9'); }
-
 SCALAR(upper) { return sql_text_upper(context, args[0].text, out, error); }
 
 SCALAR(lower) { return sql_text_lower(context, args[0].text, out, error); }
 
-SCALAR(initcap) {
-    TRY(lower(context, args, arg_count, out, error));
-    uint8_t *text = (uint8_t *)(uintptr_t)out->text.data;
-    bool inside = false;
-    for (size_t i = 0; i < out->text.len && pace_step(arena_pace(context->arena), 1); i++) {
-        if (!inside && is_lower(text[i])) text[i] = (uint8_t)(text[i] - 32);
-        inside = is_word(text[i]);
-    }
-    return STATUS_OK;
-}
+SCALAR(initcap) { return sql_text_initcap(context, args[0].text, out, error); }
 
 /* ---- joining -------------------------------------------------------------------------------- */
 

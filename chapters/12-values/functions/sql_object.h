@@ -36,9 +36,12 @@ enum sql_question {
     SQL_ASK_SNAPSHOT,    /* nothing: the transaction's read timestamp */
     /* how (enum sql_lock_wish), a key of one number or two: whether it is done */
     SQL_ASK_TO_LOCK,
-    SQL_ASK_PATH,    /* whether with pg_catalog: the schemas of the search path */
-    SQL_ASK_COMMENT, /* an OID [, a column's number] */
-    SQL_ASK_PID,     /* nothing: the number by which the session's client cancels */
+    SQL_ASK_PATH,         /* whether with pg_catalog: the schemas of the search path */
+    SQL_ASK_COMMENT,      /* an OID [, a column's number] */
+    SQL_ASK_PID,          /* nothing: the number by which the session's client cancels */
+    SQL_ASK_TO_SLEEP,     /* seconds */
+    SQL_ASK_TO_CANCEL,    /* a pid: whether there is such a session */
+    SQL_ASK_TO_TERMINATE, /* the same [, milliseconds to wait for its end] */
     /* The OID of a relation: an estimate of its bytes, old versions of rows included. */
     SQL_ASK_OWN_SIZE,
     SQL_ASK_INDEXES_SIZE,

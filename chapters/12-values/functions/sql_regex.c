@@ -112,13 +112,24 @@ static enum status compile(struct sql_regex *regex, struct sql_error *error) {
     return regex->data != NULL ? STATUS_OK : refuse(regex, PCRE2_ERROR_NOMEMORY, error);
 }
 
-enum status sql_regex_compile(struct arena *arena, struct slice pattern, struct slice options,
-                              struct sql_regex **out, struct sql_error *error) {
+static enum status regex_new(struct arena *arena, struct slice pattern, struct slice options,
+                             bool unicode, struct sql_regex **out, struct sql_error *error) {
     struct sql_regex *regex = *out = ARENA_NEW(arena, struct sql_regex);
-    TRY(sql_regex_translate(arena, pattern, options, &regex->pattern, error));
+    TRY(sql_regex_translate(arena, pattern, options, unicode, &regex->pattern, error));
     regex->arena = arena;
     regex->spans = ARENA_ARRAY(arena, struct sql_span, regex->pattern.groups + 1);
     return compile(regex, error);
+}
+
+enum status sql_regex_compile(struct arena *arena, struct slice pattern, struct slice options,
+                              struct sql_regex **out, struct sql_error *error) {
+    return regex_new(arena, pattern, options, false, out, error);
+}
+
+enum status sql_regex_compile_unicode(struct arena *arena, struct slice pattern,
+                                      struct slice options, struct sql_regex **out,
+                                      struct sql_error *error) {
+    return regex_new(arena, pattern, options, true, out, error);
 }
 
 uint32_t sql_regex_groups(const struct sql_regex *regex) { return regex->pattern.groups; }

@@ -24,6 +24,10 @@ struct sql_span {
  * pattern. Lives in `arena`. */
 enum status sql_regex_compile(struct arena *arena, struct slice pattern, struct slice options,
                               struct sql_regex **out, struct sql_error *error) MUST_CHECK;
+/* The same, but character classes and word boundaries extend beyond ASCII. */
+enum status sql_regex_compile_unicode(struct arena *arena, struct slice pattern,
+                                      struct slice options, struct sql_regex **out,
+                                      struct sql_error *error) MUST_CHECK;
 /* How many pairs of parentheses it has. */
 uint32_t sql_regex_groups(const struct sql_regex *regex);
 /* The first match from byte `from` on: (*out)[0] is the whole, [1] .. [groups] its parts; valid

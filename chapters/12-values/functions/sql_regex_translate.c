@@ -128,9 +128,18 @@ static enum status numeric_escape(struct translation *t, bool in_brackets) {
     return STATUS_OK;
 }
 
+/* PCRE2's Unicode classes include the digits of all scripts; PostgreSQL's only 0 to 9. */
+static bool ascii_digits(struct translation *t, bool in_brackets) {
+    if ((t->flags & PCRE2_UCP) == 0) return false;
+    if (!in_brackets) return replace(t, "\\d", "[0-9]") || replace(t, "\\D", "[^0-9]");
+    return replace(t, "\\d", "0-9") || replace(t, "[:digit:]", "0-9") ||
+           replace(t, "\\D", "\\x00-/:-\\x{10ffff}");
+}
+
 static enum status escape(struct translation *t, bool in_brackets) {
     uint8_t c = at(t, 1);
     t->operand = true;
+    if (ascii_digits(t, in_brackets)) return STATUS_OK;
     if (c == 'x') return code_point(t, 0);
     if (c == 'u' || c == 'U') return code_point(t, c == 'u' ? 4 : 8);
     if (is_digit(c)) return numeric_escape(t, in_brackets);
@@ -157,6 +166,7 @@ static enum status class_name(struct translation *t) {
     if (kind != ':')
         return sql_error_set(t->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "collating elements in regular expressions are not supported");
+    if (ascii_digits(t, true)) return STATUS_OK;
     size_t len = 2;
     while (is_letter(at(t, len)))
         len++;
@@ -397,7 +407,8 @@ static struct sql_regex_pattern result_of(const struct translation *t, struct ar
 }
 
 enum status sql_regex_translate(struct arena *arena, struct slice pattern, struct slice options,
-                                struct sql_regex_pattern *out, struct sql_error *error) {
+                                bool unicode, struct sql_regex_pattern *out,
+                                struct sql_error *error) {
     struct translation t = {.rest = pattern, .flags = PCRE2_DOTALL, .error = error};
     enum status status = STATUS_OK;
     TRY(set_options(&t, options));
@@ -406,6 +417,7 @@ enum status sql_regex_translate(struct arena *arena, struct slice pattern, struc
         t.flags &= ~(uint32_t)(PCRE2_DOTALL | PCRE2_MULTILINE);
         buf_append_slice(&t.out, t.rest);
     } else {
+        if (unicode) t.flags |= PCRE2_UCP;
         /* ENDONLY would hold for lines, too, in the DFA matcher. */
         t.flags |= (t.flags & PCRE2_MULTILINE) != 0 ? PCRE2_ALT_CIRCUMFLEX : PCRE2_DOLLAR_ENDONLY;
         /* In a group, all alternatives pass the callout at the end of the pattern. */

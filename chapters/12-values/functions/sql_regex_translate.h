@@ -19,6 +19,7 @@ struct sql_regex_pattern {
 
 /* Arguments and errors are those of sql_regex_compile. The result lives in `arena`. */
 enum status sql_regex_translate(struct arena *arena, struct slice pattern, struct slice options,
-                                struct sql_regex_pattern *out, struct sql_error *error) MUST_CHECK;
+                                bool unicode, struct sql_regex_pattern *out,
+                                struct sql_error *error) MUST_CHECK;
 
 #endif

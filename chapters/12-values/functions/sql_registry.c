@@ -21,6 +21,7 @@ const struct sql_function_table *const sql_function_tables[] = {
     &sql_functions_privilege,
     &sql_functions_quote,
     &sql_functions_lock,
+    &sql_functions_session,
     &sql_functions_regex,
     &sql_functions_array,
     &sql_functions_rows,

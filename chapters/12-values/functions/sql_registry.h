@@ -72,6 +72,7 @@ extern const struct sql_function_table sql_functions_object;
 extern const struct sql_function_table sql_functions_privilege;
 extern const struct sql_function_table sql_functions_quote;
 extern const struct sql_function_table sql_functions_lock;
+extern const struct sql_function_table sql_functions_session;
 extern const struct sql_function_table sql_functions_regex;
 extern const struct sql_function_table sql_functions_array;
 extern const struct sql_function_table sql_functions_window;

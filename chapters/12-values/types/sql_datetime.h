@@ -30,8 +30,8 @@ struct sql_moment {
     int32_t east_seconds;
 };
 
-/* ISO 8601 and all else that people write: "Jan 8, 1999 4:05 PM PST", "19990108", 'tomorrow'. Where
- * PostgreSQL's DateStyle decides, month comes before day. The type says what must be there: a date,
+/* ISO 8601 and all else that people write: "Jan 8, 1999 4:05 PM PST", "19990108", 'tomorrow'. The
+ * clock's date_order resolves ambiguous dates. The type says what must be there: a date,
  * or for TIME a time of day. 22007, 22008, 22009 or 22023. */
 enum status sql_moment_read(const struct sql_input *input, struct slice text,
                             struct sql_moment *out, struct sql_error *error) MUST_CHECK;

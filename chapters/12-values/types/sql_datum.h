@@ -13,6 +13,9 @@
 struct time_zone;
 struct time_zones;
 
+/* How DateStyle reads 01/02/03. */
+enum sql_date_order { SQL_DATE_MDY, SQL_DATE_DMY, SQL_DATE_YMD };
+
 /* By which time and zone dates are read and shown. Where one is passed it may be NULL: that is the
  * first moment of 2000, UTC. */
 struct sql_clock {
@@ -26,6 +29,8 @@ struct sql_clock {
     /* Floats are printed exactly unless the session's extra_float_digits is 0 or less. */
     bool rounds_floats;
     int extra_float_digits;
+    enum sql_date_order date_order;
+    bool iso_intervals; /* IntervalStyle is iso_8601 */
 };
 
 /* Months and days are of different lengths: each part counts for itself. In comparisons a month is

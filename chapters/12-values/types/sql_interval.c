@@ -275,9 +275,33 @@ static void print_part(int32_t value, const char *unit, bool *negative, struct b
     *negative = value < 0;
 }
 
+static void print_iso_part(int64_t value, char designator, struct buf *out) {
+    if (value != 0) buf_printf(out, "%lld%c", (long long)value, designator);
+}
+
+/* ISO 8601, with a sign on each negative part: P1Y2M-3DT4H5M6.5S */
+static void print_iso(struct sql_interval interval, struct buf *out) {
+    buf_append_byte(out, 'P');
+    print_iso_part(interval.months / 12, 'Y', out);
+    print_iso_part(interval.months % 12, 'M', out);
+    print_iso_part(interval.days, 'D', out);
+    if (interval.us == 0 && (interval.months != 0 || interval.days != 0)) return;
+    buf_append_byte(out, 'T');
+    print_iso_part(interval.us / US_PER_HOUR, 'H', out);
+    print_iso_part(interval.us / US_PER_MINUTE % 60, 'M', out);
+    int64_t us = interval.us % US_PER_MINUTE, magnitude = us < 0 ? -us : us;
+    if (us == 0 && interval.us != 0) return;
+    buf_printf(out, "%s%d", us < 0 ? "-" : "", (int)(magnitude / US_PER_SECOND));
+    sql_fraction_print((int32_t)(magnitude % US_PER_SECOND), out);
+    buf_append_byte(out, 'S');
+}
+
 void sql_interval_print(const struct sql_datum *value, const struct sql_clock *clock,
                         struct buf *out) {
-    (void)clock;
+    if (clock && clock->iso_intervals) {
+        print_iso(value->interval, out);
+        return;
+    }
     struct sql_interval interval = value->interval;
     size_t start = out->len;
     bool negative = false;

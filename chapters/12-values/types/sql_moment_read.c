@@ -168,10 +168,19 @@ static enum outcome take_number(struct scan *scan) {
         if (value < 1 || value > 366) return BAD_SYNTAX;
         return set_date(scan, calendar_day(scan->out->civil.year, 1, value));
     }
-    if (seen == 0) return set(scan, len >= 3 ? YEAR : MONTH, value, len);
+    enum sql_date_order order = scan->clock ? scan->clock->date_order : SQL_DATE_MDY;
+    bool is_year = len >= 3 || order == SQL_DATE_YMD;
+    if (seen == 0)
+        return set(scan, is_year ? YEAR : order == SQL_DATE_DMY ? DAY : MONTH, value, len);
+    if (seen == (YEAR | MONTH) && scan->month_is_word && scan->short_year && len >= 3) {
+        /* 8 Jan 1999 in the order YMD: the first number was the day. */
+        scan->seen &= ~(unsigned)YEAR;
+        (void)set(scan, DAY, scan->out->civil.year, 2);
+        return set(scan, YEAR, value, len);
+    }
     if (seen == YEAR || seen == DAY || seen == (YEAR | DAY)) return set(scan, MONTH, value, len);
     if (seen == MONTH) {
-        return set(scan, scan->month_is_word && len >= 3 ? YEAR : DAY, value, len);
+        return set(scan, scan->month_is_word && is_year ? YEAR : DAY, value, len);
     }
     return set(scan, seen == (MONTH | DAY) ? YEAR : DAY, value, len);
 }
@@ -243,6 +252,7 @@ static enum outcome take_zone(struct scan *scan, struct slice word) {
     struct sql_moment *out = scan->out;
     if (same(word, "dst") && out->has_offset) {
         out->east_seconds += 3600;
+        scan->zone = NULL;
         return GOOD;
     }
     bool compound = false;
@@ -256,8 +266,10 @@ static enum outcome take_zone(struct scan *scan, struct slice word) {
     if ((scan->seen & ZONE) != 0) return BAD_SYNTAX;
     scan->seen |= ZONE;
     out->has_offset = time_zone_abbreviation(word, &out->east_seconds);
-    if (out->has_offset) return GOOD;
     const struct time_zones *zones = scan->clock == NULL ? NULL : scan->clock->zones;
+    bool varies = time_zone_from_abbreviation(zones, word, &scan->room);
+    if (varies && scan->type != SQL_TIME) scan->zone = &scan->room;
+    if (varies || out->has_offset) return GOOD;
     scan->zone = time_zone_find(zones, word, &scan->room);
     scan->name = word;
     return scan->zone != NULL ? GOOD : compound ? NO_SUCH_ZONE : BAD_SYNTAX;

@@ -1,6 +1,7 @@
 /* sql_text.c - making, copying and searching texts that may be huge: in portions, at the pace of
  * the statement. */
 #include "sql_registry.h"
+#include "sql_unicode.h"
 
 enum { PORTION_BYTES = 1 << 20 }; /* between two looks at the pace */
 
@@ -83,13 +84,60 @@ static enum status change_case(struct sql_eval_context *context, struct slice te
     return STATUS_OK;
 }
 
+bool sql_text_is_ascii(struct slice text) {
+    uint8_t bits = 0;
+    for (size_t i = 0; i < text.len; i++)
+        bits |= text.data[i];
+    return bits < 0x80;
+}
+
+/* Removes the first character of a text that is not empty. */
+static uint32_t take_code_point(struct slice *text) {
+    size_t len = sql_utf8_offset(*text, 1);
+    uint32_t code = len == 1 ? text->data[0] : text->data[0] & (0x7FU >> len);
+    for (size_t i = 1; i < len; i++)
+        code = code << 6 | (text->data[i] & 0x3FU);
+    *text = slice_from(*text, len);
+    return code;
+}
+
+enum letter_case { CASE_LOWER, CASE_UPPER, CASE_INITIALS };
+
+static enum status map_characters(struct sql_eval_context *context, struct slice text,
+                                  enum letter_case target, struct sql_datum *out,
+                                  struct sql_error *error) {
+    enum { STEPS_PER_CHARACTER = 10, CHARACTER_BYTES_MAX = 4 };
+    struct buf mapped = BUF_INIT;
+    bool in_word = false;
+    TRY(sql_budget_check(context->arena->budget, 2 * (uint64_t)text.len, error));
+    while (text.len > 0 && pace_step(arena_pace(context->arena), STEPS_PER_CHARACTER)) {
+        uint8_t bytes[CHARACTER_BYTES_MAX];
+        uint32_t code = take_code_point(&text);
+        bool in_locale = context->unicode || code < 0x80;
+        bool upper = target == CASE_UPPER || (target == CASE_INITIALS && !in_word);
+        if (in_locale) code = upper ? sql_unicode_upper(code) : sql_unicode_lower(code);
+        in_word = target == CASE_INITIALS && in_locale && sql_unicode_is_alphanumeric(code);
+        buf_append(&mapped, bytes, sql_utf8_encode(code, bytes));
+    }
+    return sql_text_take(context, &mapped, STATUS_OK, out, error);
+}
+
+enum status sql_text_initcap(struct sql_eval_context *context, struct slice text,
+                             struct sql_datum *out, struct sql_error *error) {
+    return map_characters(context, text, CASE_INITIALS, out, error);
+}
+
 enum status sql_text_lower(struct sql_eval_context *context, struct slice text,
                            struct sql_datum *out, struct sql_error *error) {
+    if (context->unicode && !sql_text_is_ascii(text))
+        return map_characters(context, text, CASE_LOWER, out, error);
     return change_case(context, text, 'A', 'a' - 'A', out, error);
 }
 
 enum status sql_text_upper(struct sql_eval_context *context, struct slice text,
                            struct sql_datum *out, struct sql_error *error) {
+    if (context->unicode && !sql_text_is_ascii(text))
+        return map_characters(context, text, CASE_UPPER, out, error);
     return change_case(context, text, 'a', 'A' - 'a', out, error);
 }
 

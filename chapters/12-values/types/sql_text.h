@@ -21,8 +21,10 @@ uint8_t *sql_text_put_repeated(struct sql_eval_context *context, uint8_t *to, st
 /* A text result that is a copy of `text`. */
 enum status sql_text_result(struct sql_eval_context *context, struct slice text,
                             struct sql_datum *out, struct sql_error *error) MUST_CHECK;
-/* The same in lower case, or in upper case: that of ASCII, as PostgreSQL has it with the collation
- * "C". */
+/* The same with capital initials, in lower case, or in upper case. Only ASCII letters change unless
+ * context->unicode is set. */
+enum status sql_text_initcap(struct sql_eval_context *context, struct slice text,
+                             struct sql_datum *out, struct sql_error *error) MUST_CHECK;
 enum status sql_text_lower(struct sql_eval_context *context, struct slice text,
                            struct sql_datum *out, struct sql_error *error) MUST_CHECK;
 enum status sql_text_upper(struct sql_eval_context *context, struct slice text,
@@ -48,6 +50,7 @@ enum status sql_read_hex(struct arena *arena, struct slice text, struct slice *o
 enum status sql_read_escaped(struct arena *arena, struct slice text, struct slice *out,
                              struct sql_error *error) MUST_CHECK;
 
+bool sql_text_is_ascii(struct slice text);
 /* Characters of valid UTF-8. */
 size_t sql_utf8_length(struct slice text);
 /* Bytes of the first `count` characters. */

@@ -28,13 +28,15 @@ const char *bind_object_name(struct binder *binder, const char *table, const cha
  * table's making, and midnight that of its maker's time zone. */
 static const char *default_text(struct binder *binder, const struct ast_column_def *def,
                                 const struct sql_expr *value) {
-    bool date = value->kind == SQL_EXPR_CONST && sql_type_info(value->type)->category == 'D';
+    enum sql_type type =
+        sql_type_is_array(value->type) ? sql_type_element(value->type) : value->type;
+    bool date = value->kind == SQL_EXPR_CONST && sql_type_info(type)->category == 'D';
     if (!date || value->constant.is_null) return arena_string(binder->arena, def->default_text);
     struct buf text = BUF_INIT;
     sql_datum_print(&value->constant, NULL, &text);
     const char *kept =
         arena_printf(binder->arena, "'%.*s'::%s", (int)text.len, (const char *)text.data,
-                     sql_type_info(value->type)->format_name);
+                     sql_type_format(binder->arena, value->type, -1));
     buf_deinit(&text);
     return kept;
 }
@@ -87,9 +89,13 @@ enum status check_default(struct binder *binder, const struct ast_column_def *de
     }
     bool null = def->default_value->kind == AST_NULL;
     column->default_text = null ? NULL : default_text(binder, def, expr);
-    if (null || sql_expr_walk(expr, lacks_enum, NULL)) return STATUS_OK;
+    const struct sql_clock *clock = binder->build->clock;
+    /* Stored text is read in the order MDY, so dates inside an expression are rewritten too. */
+    bool reorders = clock && clock->date_order != SQL_DATE_MDY;
+    if (null || (!reorders && sql_expr_walk(expr, lacks_enum, NULL))) return STATUS_OK;
     static const struct sql_table no_columns = {.schema = "", .name = ""};
-    return bind_kept_text(binder, &no_columns, def->default_text, &column->default_text);
+    return bind_kept_text(binder, &no_columns, slice_of_string(column->default_text),
+                          &column->default_text);
 }
 
 /* SERIAL and its kin are no types but a column with a sequence. */

@@ -13,6 +13,7 @@ enum status sql_bind_table_expr(struct arena *arena, const struct sql_table *tab
     struct sql_build build = {.arena = arena, .params_fixed = true, .sees_write_only = true};
     build.enums = table->enums;
     build.enum_count = table->enum_count;
+    build.unicode = table->unicode;
     struct bound_select select = {0};
     struct block block = {.select = &select};
     struct binder binder = {.build = &build,

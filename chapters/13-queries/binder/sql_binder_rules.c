@@ -107,7 +107,10 @@ enum status bind_default(struct binder *binder, const struct sql_table_column *c
         TRY(sql_parse_expression(binder->arena, slice_of_string(column->default_text), &parsed,
                                  binder->error));
         binder->block = &alone;
+        bool stored_text = binder->build->stored_text;
+        binder->build->stored_text = true;
         enum status status = bind_expr(binder, parsed, &expr);
+        binder->build->stored_text = stored_text;
         binder->block = outer;
         if (status != STATUS_OK) return status;
     }

@@ -21,7 +21,10 @@ static enum status bind_query(struct binder *binder, const struct sql_table *vie
     binder->block = NULL;
     binder->withs = NULL;
     binder->build->expansions = NULL; /* they are of another text */
+    bool stored_text = binder->build->stored_text;
+    binder->build->stored_text = true;
     enum status status = bind_select(binder, script.statements[0]->select, 0, out);
+    binder->build->stored_text = stored_text;
     binder->block = around;
     binder->withs = withs;
     binder->build->expansions = expansions;

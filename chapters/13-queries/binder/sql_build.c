@@ -6,6 +6,7 @@
 
 #include "feature_level.h"
 #include "sql_build_internal.h"
+#include "time_zone.h"
 
 /* ---- leaves --------------------------------------------------------------------------------- */
 
@@ -71,6 +72,13 @@ enum status sql_build_param(struct sql_build *build, uint32_t number, int positi
 
 /* ---- operators ------------------------------------------------------------------------------ */
 
+static bool needs_zone_history(const struct sql_expr *call) {
+    if (strcmp(call->call.function->name, "timezone") != 0) return false;
+    const struct sql_expr *zone = call->args[0];
+    return zone->kind == SQL_EXPR_CONST && zone->type == SQL_TEXT && !zone->constant.is_null &&
+           time_zone_abbreviation_varies(zone->constant.text);
+}
+
 static enum status make_call(struct sql_build *build, const struct sql_resolved *resolved,
                              struct sql_expr *const *args, uint32_t arg_count, int position,
                              struct sql_expr **out, struct sql_error *error) {
@@ -80,6 +88,8 @@ static enum status make_call(struct sql_build *build, const struct sql_resolved 
     for (uint32_t i = 0; i < arg_count; i++) {
         TRY(sql_build_implicit(build, args[i], resolved->arg_types[i], &call->args[i], error));
     }
+    call->call.unicode = build->unicode;
+    call->call.zone_history = build->clock && needs_zone_history(call);
     *out = call;
     return STATUS_OK;
 }

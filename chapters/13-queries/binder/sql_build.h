@@ -21,6 +21,8 @@ struct sql_build {
     uint32_t enum_count;
     struct sql_expansions *expansions; /* where the binder notes them; NULL: nobody asks */
     bool sees_write_only; /* columns: the text is a rule of the table, or enforces one */
+    bool unicode;         /* the database's LC_CTYPE is C.UTF-8, not C */
+    bool stored_text;     /* of a view or default: its dates do not follow DateStyle */
 };
 
 /* ---- leaves --------------------------------------------------------------------------------- */

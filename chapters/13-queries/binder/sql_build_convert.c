@@ -27,14 +27,24 @@ enum sql_type sql_build_type(const struct sql_build *build, struct sql_expr *arg
 
 /* ---- unknown becomes known ------------------------------------------------------------------ */
 
-/* What midnight is depends on the time zone, what 'today' is on the day. A text that is kept must
- * go on saying what it said to its writer. */
+static bool begins_with_year(struct slice text) {
+    size_t digits = 0;
+    while (digits < text.len && isdigit(text.data[digits]))
+        digits++;
+    return digits >= 3;
+}
+
+/* What midnight is depends on the time zone, what 'today' is on the day, and 01/02/03 on DateStyle.
+ * A text that is kept must go on saying what it said to its writer. */
 static void note_moment(struct sql_build *build, const struct sql_expr *literal,
                         const struct sql_datum *value) {
     struct slice written = literal->constant.text;
     bool zoned = value->type == SQL_TIMESTAMPTZ || value->type == SQL_ARRAY(SQL_TIMESTAMPTZ);
     bool word = sql_type_info(value->type)->category == 'D' && isalpha(written.data[0]);
-    if (!zoned && !word) return;
+    enum sql_type type =
+        sql_type_is_array(value->type) ? sql_type_element(value->type) : value->type;
+    bool ambiguous = (type == SQL_DATE || type == SQL_TIMESTAMP) && !begins_with_year(written);
+    if (!zoned && !word && !ambiguous) return;
     struct buf text = BUF_INIT;
     sql_datum_print(value, build->clock, &text);
     const char *quoted =
@@ -54,8 +64,10 @@ static enum status settle_literal(struct sql_build *build, struct sql_expr *arg,
     TRY(sql_build_attach_enum(build, constant, error));
     if (arg->constant.is_null) return STATUS_OK;
     if (constant->enumeration) return sql_build_enum_literal(build, arg, constant, error);
+    struct sql_clock clock = build->clock ? *build->clock : (struct sql_clock){0};
+    if (build->stored_text) clock.date_order = SQL_DATE_MDY;
     struct sql_eval_context context = {
-        .arena = build->arena, .clock = build->clock, .objects = build->objects};
+        .arena = build->arena, .clock = &clock, .objects = build->objects};
     /* INTERVAL '1' DAY: the modifier says what the number counts. */
     struct sql_typed read_as = type.type == SQL_INTERVAL ? type : SQL_TYPED(type.type);
     enum status status = sql_cast_datum(&context, &arg->constant, read_as, SQL_CAST_IMPLICIT,

@@ -663,6 +663,7 @@ enum ast_statement_kind {
     AST_SHOW_COLUMNS, /* Cairn's own: SHOW COLUMNS FROM t, for \d t */
     AST_SET_CONSTRAINTS,
     AST_DISCARD,
+    AST_UNLISTEN,
     AST_EXPLAIN,
     AST_COPY,
     AST_FEED,

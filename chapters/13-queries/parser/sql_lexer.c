@@ -315,7 +315,12 @@ static enum status lex_prefixed_string(struct sql_lexer *lexer, struct sql_token
         return sql_lexer_string(lexer, begin, true, token, error);
     }
     if ((c == 'b' || c == 'x') && next == '\'') what = "bit string constants";
-    if (c == 'n' && next == '\'') what = "national character constants";
+    if (c == 'n' && next == '\'') { /* N'text' is the typed constant bpchar 'text' */
+        lexer->at++;
+        token->kind = TOKEN_IDENTIFIER;
+        token->name = "bpchar";
+        return STATUS_OK;
+    }
     if (c == 'u' && next == '&') {
         int quote = byte_at(lexer, lexer->at + 2);
         if (quote == '\'' || quote == '"') what = "Unicode escape constants (U&)";

@@ -57,6 +57,11 @@ void sql_lexer_init(struct sql_lexer *lexer, struct arena *arena, struct slice t
 enum status sql_lexer_next(struct sql_lexer *lexer, struct sql_token *token,
                            struct sql_error *error) MUST_CHECK;
 
+/* For standard_conforming_strings = off: returns the text with an E before each plain string that
+ * contains a backslash, so that it means the same under the standard rules. Errors are left for the
+ * parser. */
+struct slice sql_mark_escape_strings(struct arena *arena, struct slice text);
+
 /* For sql_lexer.c and sql_lexer_string.c: "MESSAGE at or near "TEXT"", 42601, where TEXT is the
  * source from byte `begin` to `end`. */
 enum status sql_lexer_error(struct sql_lexer *lexer, size_t begin, size_t end, const char *message,

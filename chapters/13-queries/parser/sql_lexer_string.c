@@ -254,3 +254,36 @@ const char *sql_quote_literal(struct arena *arena, struct slice text) {
     memcpy(at, "'", 2);
     return quoted;
 }
+
+struct slice sql_mark_escape_strings(struct arena *arena, struct slice text) {
+    enum { STEPS_PER_TOKEN = 100 };
+    struct sql_lexer lexer;
+    struct sql_token token = {0};
+    struct sql_error ignored;
+    struct buf out = BUF_INIT;
+    size_t copied = 0;
+    if (text.len == 0 || !memchr(text.data, '\\', text.len) ||
+        sql_text_check(text, &ignored) != STATUS_OK)
+        return text;
+    sql_lexer_init(&lexer, arena, text);
+    enum status status = STATUS_OK;
+    while (status == STATUS_OK && !arena->over_budget &&
+           pace_step(arena_pace(arena), STEPS_PER_TOKEN)) {
+        if (sql_lexer_skip_space(&lexer, &ignored) != STATUS_OK || lexer.at == text.len) break;
+        size_t begin = lexer.at;
+        if (text.data[begin] != '\'') {
+            status = sql_lexer_next(&lexer, &token, &ignored);
+            continue;
+        }
+        bool national = token.source.len == 1 && (text.data[begin - 1] | 0x20) == 'n';
+        status = sql_lexer_string(&lexer, begin, true, &token, &ignored);
+        if (status == STATUS_OK && !memchr(text.data + begin, '\\', lexer.at - begin)) continue;
+        buf_append(&out, text.data + copied, begin - copied - national);
+        buf_append_string(&out, national ? "bpchar E" : " E");
+        copied = begin;
+    }
+    buf_append_slice(&out, slice_from(text, copied));
+    text = arena_dup_slice(arena, buf_slice(&out));
+    buf_deinit(&out);
+    return text;
+}

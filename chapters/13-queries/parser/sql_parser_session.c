@@ -4,6 +4,7 @@
  * What a variable means is the session's matter; here a value is a text. */
 #include "buf.h"
 #include "mem.h"
+#include "sql_datetime.h"
 #include "sql_parser_internal.h"
 
 /* ---- transactions --------------------------------------------------------------------------- */
@@ -175,15 +176,37 @@ static const char *variable_values(struct parser *parser, const char *name) {
     return joined;
 }
 
+/* A zone's name, or INTERVAL '...' [HOUR [TO MINUTE]], which becomes a number of hours. */
+static const char *zone_value(struct parser *parser) {
+    if (!parser_accept(parser, KW_INTERVAL)) return variable_value(parser);
+    if (parser_peek(parser, 0)->kind != TOKEN_STRING) parser_syntax_error(parser);
+    const char *text = variable_value(parser);
+    int32_t fields = parser_accept(parser, KW_HOUR) ? SQL_FIELD_HOUR : SQL_FIELDS_ALL;
+    if (fields == SQL_FIELD_HOUR && parser_accept(parser, KW_TO)) {
+        parser_expect(parser, KW_MINUTE);
+        fields |= SQL_FIELD_MINUTE;
+    }
+    if (parser_failed(parser)) return text;
+    struct sql_typed type = {.type = SQL_INTERVAL, .typmod = fields << 16 | SQL_PRECISION_ANY};
+    struct sql_datum offset = {0};
+    struct sql_error error;
+    if (sql_datum_parse(parser->arena, NULL, type, slice_of_string(text), &offset, &error) !=
+        STATUS_OK)
+        parser_error(parser, 0, error.sqlstate, "%s", error.message);
+    else if (offset.interval.months != 0 || offset.interval.days != 0)
+        parser_error(parser, 0, SQLSTATE_INVALID_PARAMETER_VALUE,
+                     "a time zone interval cannot have months or days");
+    return arena_printf(parser->arena, "%f", (double)offset.interval.us / (double)US_PER_HOUR);
+}
+
 /* SET TIME ZONE x, SET NAMES x, SET SCHEMA x: spellings of their own. False if it is none. */
 static bool set_special(struct parser *parser, struct ast_variable *variable) {
     if (parser_at(parser, KW_TIME) && parser_at_ahead(parser, 1, KW_ZONE)) {
         parser_advance(parser);
         parser_advance(parser);
         variable->name = "timezone";
-        parser_refuse_if(parser, KW_INTERVAL, "SET TIME ZONE INTERVAL is");
         bool to_default = parser_accept(parser, KW_DEFAULT) || parser_accept(parser, KW_LOCAL);
-        if (!to_default) variable->value = variable_value(parser);
+        if (!to_default) variable->value = zone_value(parser);
         return true;
     }
     if (parser_at(parser, KW_NAMES)) {
@@ -417,7 +440,6 @@ static void refuse_statement(struct parser *parser) {
         {KW_REINDEX, "REINDEX is"},
         {KW_REVOKE, "REVOKE is"},
         {KW_SECURITY, "SECURITY LABEL is"},
-        {KW_UNLISTEN, "UNLISTEN is"},
     };
     parser_refuse_any(parser, refused, ARRAY_LEN(refused));
     parser_syntax_error(parser);
@@ -450,6 +472,11 @@ static bool session_statement(struct parser *parser, struct ast_statement *state
         return true;
     case KW_RESET:
         show_statement(parser, statement, AST_RESET);
+        return true;
+    case KW_UNLISTEN:
+        parser_advance(parser);
+        statement->kind = AST_UNLISTEN;
+        if (!parser_accept_operator(parser, "*")) (void)parser_name(parser);
         return true;
     case KW_DISCARD:
         discard_statement(parser, statement);

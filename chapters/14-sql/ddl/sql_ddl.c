@@ -15,6 +15,7 @@ struct sql_build *ddl_build(struct ddl *ddl) {
     struct sql_build *build = ARENA_NEW(ddl->arena, struct sql_build);
     *build = (struct sql_build){.arena = ddl->arena,
                                 .clock = &ddl->session->clock,
+                                .unicode = ddl->session->catalog.unicode,
                                 .objects = &ddl->session->objects,
                                 .params_fixed = true};
     return build;

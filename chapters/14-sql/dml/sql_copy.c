@@ -17,8 +17,66 @@ struct sql_copy {
     struct sql_copy_field *fields;
     struct buf row;
     bool received_all;
-    uint64_t lines[SQL_BATCH_ROWS]; /* of the rows that were received last */
+    struct sql_converter *converter; /* NULL: the data is in UTF-8 */
+    struct buf unconverted;          /* input or output that is not converted yet */
+    struct sql_error bad_input;      /* reported when the rows before it have been read */
+    uint64_t lines[SQL_BATCH_ROWS];  /* of the rows that were received last */
 };
+
+/* ---- encodings ------------------------------------------------------------------------------- */
+
+/* As in PostgreSQL, the binary format always uses the client's encoding. */
+static enum status choose_converter(struct sql_session *session, struct sql_error *error) {
+    struct sql_copy *copy = session->copy;
+    copy->converter = sql_session_converter(session);
+    if (copy->format.encoding < 0 || copy->format.kind == SQL_COPY_BINARY) return STATUS_OK;
+    TRY(sql_client_text_open(session->server, copy->format.encoding, error));
+    copy->converter = session->server->converters[copy->format.encoding];
+    return STATUS_OK;
+}
+
+struct sql_converter *sql_copy_converter(const struct sql_session *session) {
+    return session->copy->converter;
+}
+
+/* Converts copy->row, which holds `rows`' columns, or the header if `rows` is NULL. */
+static enum status encode_row(struct sql_copy *copy, const struct sql_batch *rows,
+                              struct sql_error *error) {
+    bool binary = copy->format.kind == SQL_COPY_BINARY;
+    if (!copy->converter || (binary && !rows)) return STATUS_OK;
+    buf_swap(&copy->row, &copy->unconverted);
+    buf_clear(&copy->row);
+    if (!binary)
+        return sql_convert(copy->converter, SQL_FROM_UTF8, buf_slice(&copy->unconverted),
+                           &copy->row, error);
+    struct reader fields = reader_of(buf_slice(&copy->unconverted));
+    put_u16be(&copy->row, get_u16be(&fields));
+    for (uint32_t c = 0; c < copy->format.column_count; c++)
+        TRY(sql_convert_field(copy->converter, SQL_FROM_UTF8, rows->columns[c].type, &fields,
+                              &copy->row, error));
+    return STATUS_OK;
+}
+
+/* Text is converted before it is split: the second byte of a character may look like a
+ * backslash. */
+static void feed_reader(struct sql_copy *copy, struct slice data) {
+    if (!copy->converter || copy->format.kind == SQL_COPY_BINARY ||
+        data.len + copy->unconverted.len == 0) {
+        sql_copy_feed(&copy->reader, data);
+        return;
+    }
+    buf_append_slice(&copy->unconverted, data);
+    buf_clear(&copy->row);
+    struct slice rest = buf_slice(&copy->unconverted);
+    enum status status =
+        data.len > 0
+            ? sql_convert_piece(copy->converter, &rest, &copy->row, &copy->bad_input)
+            : sql_convert(copy->converter, SQL_TO_UTF8, rest, &copy->row, &copy->bad_input);
+    if (copy->row.len > 0) sql_copy_feed(&copy->reader, buf_slice(&copy->row));
+    if (status != STATUS_OK) return;
+    memmove(copy->unconverted.data, rest.data, rest.len);
+    copy->unconverted.len = rest.len;
+}
 
 /* ---- beginning and end ----------------------------------------------------------------------- */
 
@@ -45,6 +103,7 @@ static void free_copy(struct sql_session *session) {
     struct sql_copy *copy = session->copy;
     sql_copy_reader_deinit(&copy->reader);
     buf_deinit(&copy->row);
+    buf_deinit(&copy->unconverted);
     arena_deinit(&copy->arena);
     mem_free(copy);
     session->copy = NULL;
@@ -81,6 +140,7 @@ enum status sql_copy_start(struct sql_session *session, const struct sql_executi
         take_columns(copy, columns, count);
     }
     enum status status = sql_copy_format_init(&copy->format, statement, error);
+    if (status == STATUS_OK) status = choose_converter(session, error);
     if (status == STATUS_OK) status = sql_statement_check(session, error);
     if (status != STATUS_OK) {
         free_copy(session);
@@ -92,6 +152,7 @@ enum status sql_copy_start(struct sql_session *session, const struct sql_executi
                                   copy->format.kind == SQL_COPY_BINARY, copy->format.column_count);
     if (status != STATUS_OK) return sql_error_from_status(error, status);
     if (!statement->from) sql_copy_put_begin(&copy->format, &copy->row);
+    TRY(encode_row(copy, NULL, error));
     return write_row(session, error);
 }
 
@@ -139,6 +200,7 @@ enum status sql_copy_give(struct sql_session *session, const struct sql_batch *b
     for (uint32_t i = 0; i < sql_batch_rows(batch); i++) {
         sql_copy_put_row(&copy->format, batch, sql_selected(batch->selection, i), &session->clock,
                          &copy->row);
+        TRY(encode_row(copy, batch, error));
         TRY(write_row(session, error));
     }
     return STATUS_OK;
@@ -147,11 +209,13 @@ enum status sql_copy_give(struct sql_session *session, const struct sql_batch *b
 static enum status take_value(struct sql_session *session, uint32_t column, struct arena *arena,
                               struct sql_datum *out, struct sql_error *error) {
     const struct sql_copy *copy = session->copy;
-    const struct sql_copy_field *field = &copy->fields[column];
+    struct sql_copy_field *field = &copy->fields[column];
     const struct sql_copy_column *meaning = &copy->format.columns[column];
     struct sql_typed type =
         meaning->enumeration ? sql_enum_input_type(meaning->type) : meaning->type;
     enum status status = STATUS_OK;
+    if (copy->format.kind == SQL_COPY_BINARY)
+        TRY(sql_convert_input(copy->converter, arena, meaning->type.type, &field->bytes, error));
     if (field->is_null)
         *out = sql_datum_null(meaning->type.type);
     else if (copy->format.kind == SQL_COPY_BINARY)
@@ -202,11 +266,15 @@ enum status sql_copy_receive(struct sql_session *session, struct arena *arena,
             break;
         }
         if (status != STATUS_WOULD_BLOCK) return locate(copy, copy->reader.line, status, error);
+        if (copy->bad_input.sqlstate[0]) {
+            *error = copy->bad_input;
+            return locate(copy, copy->reader.line + 1, STATUS_INVALID, error);
+        }
         TRY(session->sink->copy_read(session->sink_arg, &data, error));
         sql_statement_go_on(session);
         TRY(sql_budget_check(&session->memory, copy->reader.input.len + data.len, error));
         copy->received_all = data.len == 0;
-        sql_copy_feed(&copy->reader, data);
+        feed_reader(copy, data);
     }
     sql_batch_set_rows(batch, rows);
     return sql_arena_check(arena, error);

@@ -24,5 +24,7 @@ bool sql_copy_has_received(const struct sql_session *session);
 /* The next rows that the client has sent, with values in the arena; none at the end. */
 enum status sql_copy_receive(struct sql_session *session, struct arena *arena,
                              struct sql_batch *batch, struct sql_error *error) MUST_CHECK;
+/* For the data of the COPY under way; NULL if it needs no conversion. */
+struct sql_converter *sql_copy_converter(const struct sql_session *session);
 
 #endif

@@ -23,6 +23,7 @@ struct sql_copy_format {
     char delimiter, quote, escape;
     struct slice null;
     enum sql_copy_header header;
+    int encoding; /* sql_encoding.h; -1: the client's. Readers and writers see only UTF-8 */
     struct sql_copy_column *columns;
     uint32_t column_count;
 };

@@ -4,6 +4,7 @@
 
 #include "mem.h"
 #include "sql_copy_format.h"
+#include "sql_encoding.h"
 
 /* What an option's value is, and where it goes. */
 enum option_type {
@@ -128,9 +129,10 @@ static enum status take(struct sql_copy_format *format, const struct ast_copy_op
         return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "COPY %s must be a single one-byte character", meaning->name);
     case OPTION_ENCODING:
-        if (strcasecmp(value, "utf8") == 0 || strcasecmp(value, "utf-8") == 0) return STATUS_OK;
-        return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                             "COPY in another encoding than UTF8 is not supported");
+        format->encoding = sql_encoding_find(slice_of_string(value));
+        if (format->encoding >= 0) return STATUS_OK;
+        return sql_error_set_at(error, option->position, SQLSTATE_INVALID_PARAMETER_VALUE,
+                                "argument to option \"encoding\" must be a valid encoding name");
     default:
         return STATUS_OK;
     }
@@ -205,6 +207,7 @@ enum status sql_copy_format_init(struct sql_copy_format *format, const struct as
     format->delimiter = csv ? ',' : '\t';
     format->null = csv ? SLICE_EMPTY : SLICE_LITERAL("\\N");
     format->quote = '"';
+    format->encoding = -1;
     for (size_t i = 0; i < copy->option_count; i++) {
         const struct option *meaning = &known[find(copy->options[i].name)];
         TRY(check_place(format, meaning, copy->from, error));

@@ -223,6 +223,7 @@ static enum status next_row(struct sql_node *node, struct function_call *call,
             call->out[c].is_null = false;
             if (function->columns != NULL) call->out[c].type = function->columns[c].type;
         }
+        node->context.unicode = call->expr->call.unicode;
         TRY(function->rows(&node->context, &call->rows, call->out, &more, error));
     }
     call->ended = !more;

@@ -366,6 +366,9 @@ static enum status answer(void *context, enum sql_question asked, const struct s
     if (asked == SQL_ASK_SNAPSHOT) return sql_history_snapshot(context, arena, out, error);
     if (asked == SQL_ASK_TO_LOCK) return sql_advisory_ask(context, args, arg_count, out, error);
     if (asked == SQL_ASK_PATH) return list_path(context, args, arena, out, error);
+    if (asked == SQL_ASK_TO_SLEEP) return sql_activity_sleep(context, args[0].float8, error);
+    if (asked == SQL_ASK_TO_CANCEL || asked == SQL_ASK_TO_TERMINATE)
+        return system_signal_backend(context, asked, args, arg_count, &out->boolean, error);
     if (asked == SQL_ASK_PID) {
         out->integer = sql_session_pid(context);
         return STATUS_OK;

@@ -49,6 +49,12 @@ extern const struct system_schema system_relations, system_sequences, system_typ
     system_views, system_standard;
 extern const struct system_schema system_enums, system_extensions, system_standard_empty;
 
+/* sql_system_activity.c: pg_stat_activity, and SQL_ASK_TO_CANCEL and SQL_ASK_TO_TERMINATE. */
+extern const struct system_schema system_activity;
+enum status system_signal_backend(struct sql_session *session, enum sql_question asked,
+                                  const struct sql_datum *args, uint32_t arg_count, bool *done,
+                                  struct sql_error *error) MUST_CHECK;
+
 /* A table or an index. */
 struct system_relation {
     uint32_t oid;

@@ -146,13 +146,6 @@ static const struct system_table tables[] = {
     {3596, "pg_seclabel", "objoid oid, classoid, objsubid int4, provider text, label", NULL},
     {2396, "pg_shdescription", "objoid oid, classoid, description text", NULL},
     {3592, "pg_shseclabel", "objoid oid, classoid, provider text, label", NULL},
-    {12222, "pg_stat_activity",
-     "datid oid, datname name, pid int4, leader_pid, usesysid oid, usename name, "
-     "application_name text, client_addr inet, client_hostname text, client_port int4, "
-     "backend_start timestamptz, xact_start, query_start, state_change, wait_event_type text, "
-     "wait_event, state, backend_xid xid, backend_xmin, query_id int8, query text, "
-     "backend_type",
-     NULL},
     {3381, "pg_statistic_ext",
      "oid oid, stxrelid, stxname name, stxnamespace oid, stxowner, stxstattarget int4, "
      "stxkeys int2vector, stxkind _char, stxexprs pg_node_tree",

@@ -52,13 +52,28 @@ static enum status add_exprs(struct packer *packer, struct sql_expr *const *expr
                              ProgramNode *node);
 
 /* What the kind needs; the arguments are in the node already. */
+/* Ranges have neither the tz database nor the session's IntervalStyle. */
+static bool needs_session(const struct sql_expr *expr, const struct sql_clock *clock) {
+    if (expr->kind == SQL_EXPR_CALL && expr->call.zone_history) return true;
+    if (!clock || !clock->iso_intervals || sql_type_storage(expr->type) != SQL_STORE_BYTES)
+        return false;
+    for (uint32_t i = 0; i < expr->arg_count; i++) {
+        enum sql_type type = expr->args[i]->type;
+        if (type == SQL_INTERVAL || type == SQL_ARRAY(SQL_INTERVAL)) return true;
+    }
+    return false;
+}
+
 static enum status pack_kind(struct packer *packer, const struct sql_expr *expr, ProgramNode *node,
                              ProgramExpr *wire) {
+    if (needs_session(expr, packer->context->clock))
+        return sql_error_from_status(packer->error, STATUS_UNSUPPORTED);
     if (expr->kind == SQL_EXPR_COLUMN) wire->column = expr->column.index;
     if (expr->kind == SQL_EXPR_CAST) wire->cast_context = expr->cast.context;
     if (expr->kind == SQL_EXPR_CALL || expr->kind == SQL_EXPR_DISTINCT ||
         expr->kind == SQL_EXPR_NULLIF) {
         const struct sql_function *function = expr->call.function;
+        wire->unicode = expr->call.unicode && function->scalar != NULL;
         name_function(packer, function->name, function->args, function->arg_count, function->result,
                       wire);
     }

@@ -29,6 +29,7 @@ static bool unpack_function(const ProgramExpr *wire, uint32_t first, struct sql_
     const struct sql_function *function = sql_find_function(
         slice_of_string(wire->function), wire->function_oids, (uint32_t)wire->n_function_oids);
     expr->call.function = function;
+    expr->call.unicode = wire->unicode;
     return function != NULL && (function->scalar != NULL || function->vector != NULL) &&
            fits(function, expr, first, expr->kind == SQL_EXPR_NULLIF ? SQL_BOOL : expr->type);
 }

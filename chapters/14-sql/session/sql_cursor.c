@@ -79,6 +79,7 @@ enum status sql_execute_resolve(struct sql_session *session,
     struct sql_build build = {.arena = arena,
                               .clock = &session->clock,
                               .objects = &session->objects,
+                              .unicode = session->catalog.unicode,
                               .params_fixed = true};
     struct sql_prepared *prepared;
     TRY(find_prepared(session, named->name, &prepared, error));

@@ -96,7 +96,8 @@ static const char *writing_command(const struct ast_statement *statement) {
 /* SET and SHOW need no snapshot, so the modes may still change behind them. */
 static bool is_query(const struct ast_statement *statement) {
     return statement->kind != AST_SET && statement->kind != AST_RESET &&
-           statement->kind != AST_SHOW && statement->kind != AST_DISCARD;
+           statement->kind != AST_SHOW && statement->kind != AST_DISCARD &&
+           statement->kind != AST_UNLISTEN;
 }
 
 enum status sql_modes_check(struct sql_session *session, const struct ast_statement *statement,

@@ -49,6 +49,7 @@ static enum status declare_parameters(const struct sql_session *session,
     if (prepared->type_count > count) count = prepared->type_count;
     *build = (struct sql_build){.arena = &prepared->arena,
                                 .clock = &session->clock,
+                                .unicode = session->catalog.unicode,
                                 .objects = &session->objects,
                                 .expansions = prepared->expansions,
                                 .sees_write_only = prepared->sees_write_only,
@@ -277,6 +278,8 @@ void sql_prepared_close_all(struct sql_session *session) {
 
 enum status sql_session_parse(struct sql_session *session, struct arena *arena, struct slice text,
                               struct ast_script *out, struct sql_error *error) {
+    *out = (struct ast_script){0};
+    TRY(sql_client_text_normalize(session, arena, &text, error));
     enum status status = sql_parse(arena, text, out, error);
     for (size_t i = 0; i < out->notice_count; i++)
         sql_notice(session, SQL_NOTICE, "42622", out->notices[i]);

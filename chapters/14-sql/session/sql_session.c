@@ -60,6 +60,8 @@ void sql_server_free(struct sql_server *server) {
     sql_retention_stop(server);
     sql_catalog_cache_free(server->catalog);
     sql_globals_release(server->globals.snapshot);
+    for (size_t i = 0; i < SQL_ENCODING_COUNT; i++)
+        sql_converter_free(server->converters[i]);
     sql_zones_free(server->zones);
     sql_system_shapes_free(server->system);
     budget_deinit(&server->memory);
@@ -100,7 +102,6 @@ struct sql_session *sql_session_new(struct sql_server *server, const char *user,
                                     void *sink_arg) {
     struct sql_session *session = MEM_NEW(struct sql_session);
     session->server = server;
-    session->pid = server->last_pid = server->last_pid % INT32_MAX + 1;
     session->sink = sink;
     session->sink_arg = sink_arg;
     session->user = mem_strdup(user);
@@ -121,6 +122,7 @@ struct sql_session *sql_session_new(struct sql_server *server, const char *user,
     env_timer_init(&session->timeout, on_statement_timeout, session);
     env_timer_init(&session->lock_timer, on_lock_timeout, session);
     cancel_token_init(&session->cancel);
+    sql_activity_init(session);
     server->sessions++;
     return session;
 }
@@ -134,6 +136,7 @@ void sql_session_free(struct sql_session *session) {
     sql_sequences_forget(session);
     sql_path_deinit(session);
     env_timer_stop(&session->timeout);
+    sql_activity_deinit(session);
     sql_settings_deinit(session);
     budget_deinit(&session->memory);
     session->server->sessions--;

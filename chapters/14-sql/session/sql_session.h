@@ -119,6 +119,11 @@ struct sql_sink_ops {
     void (*copy_end)(void *arg); /* whatever became of it */
     /* Sends buffered output now, and suspends while the client is behind. Optional. */
     enum status (*flush)(void *arg);
+    /* The session is to be disconnected, with this FATAL error. Called from the loop or from any
+     * coroutine; must neither suspend nor free the session. Optional. */
+    void (*terminate)(void *arg, const struct sql_error *reason);
+    /* Likewise: another session has canceled the statement, so stop waiting for the client. */
+    void (*interrupt)(void *arg);
 };
 
 /* user, database: shown by current_user and current_database(); copied. */
@@ -132,7 +137,7 @@ enum status sql_session_connect(struct sql_session *session, struct sql_error *e
 /* Rolls back. On the session's coroutine or on the loop when none runs; never suspends. */
 void sql_session_free(struct sql_session *session);
 
-/* pg_backend_pid(): tells it from the other sessions of this node. Positive. */
+/* pg_backend_pid(): tells it from the other sessions of the cluster. Positive. */
 uint32_t sql_session_pid(const struct sql_session *session);
 /* 'I' idle, 'T' in a transaction, 'E' in a failed one. */
 char sql_session_transaction_status(const struct sql_session *session);
@@ -146,6 +151,14 @@ void sql_session_keep_settings(struct sql_session *session);
 struct budget *sql_session_memory(struct sql_session *session);
 /* By which values are read and shown. */
 const struct sql_clock *sql_session_clock(const struct sql_session *session);
+/* For client_encoding (sql_encoding.h); NULL: none is needed. The session converts statements and
+ * COPY data. The caller converts parameters, rows and messages. */
+struct sql_converter *sql_session_converter(const struct sql_session *session);
+/* The client's "host:port", for pg_stat_activity; copied. */
+void sql_session_set_peer(struct sql_session *session, const char *address);
+/* The client has been told that the session is ready (true), or has sent a message (false). The
+ * idle timeouts run in between. */
+void sql_session_set_idle(struct sql_session *session, bool idle);
 /* NULL: no such setting. Valid until it changes. */
 const char *sql_session_show(const struct sql_session *session, const char *name);
 /* From the loop: the running statement ends with 57014. False: there is none that could be

@@ -5,9 +5,11 @@
 
 #include "hlc.h"
 #include "prng.h"
+#include "sql_activity.h"
 #include "sql_analyzer.h"
 #include "sql_ast.h"
 #include "sql_catalog_store.h"
+#include "sql_client_text.h"
 #include "sql_identity.h"
 #include "sql_path.h"
 #include "sql_references.h"
@@ -28,7 +30,8 @@ struct sql_server {
     struct prng prng;         /* backoff */
     uint64_t last_rowid_time; /* sql_row_writer.c */
     size_t sessions;
-    uint32_t last_pid;
+    struct sql_activity_registry registry;
+    struct sql_converter *converters[SQL_ENCODING_COUNT]; /* opened on first use */
     struct sql_advisory *advisory; /* NULL: this node keeps no advisory locks */
     struct sql_session *temporary; /* sessions with temporary tables */
     bool leftovers;                /* there may be such tables of sessions that have ended */
@@ -49,7 +52,7 @@ struct sql_modes {
     bool read_only;
 };
 
-enum { SQL_SETTINGS_MAX = 40 };
+enum { SQL_SETTINGS_MAX = 72 };
 
 struct sql_session {
     struct sql_server *server;
@@ -93,6 +96,8 @@ struct sql_session {
     const struct advisory_lock *advisory_wanted; /* that it waits for; or NULL */
     struct sql_copy *copy;                       /* of the running statement, if it is a COPY */
 
+    struct sql_activity activity;
+    struct sql_client_text client_text;
     struct sql_path path;
     struct sql_session_sequences sequences;
     struct sql_references *references, *deferred; /* to be settled now, and at the commit */

@@ -2,17 +2,15 @@
  *
  * Settings that change nothing here are accepted because drivers set them; a value that would
  * promise something we do not do is refused. */
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "mem.h"
-#include "scan.h"
 #include "sql_datetime.h"
 #include "sql_modes.h"
 #include "sql_session_internal.h"
+#include "sql_setting_types.h"
 #include "sql_settings.h"
 #include "sql_zones.h"
 
@@ -20,10 +18,11 @@ enum { CUSTOM_MAX = 1000, TEXT_OVERHEAD_BYTES = 64 };
 
 struct setting {
     const char *name;
-    const char *initial; /* NULL: it is the open transaction's */
-    bool reported;       /* clients are told when it changes */
-    bool fixed;          /* cannot be changed */
-    const char *only;    /* the one value that is accepted, NULL: any */
+    const char *initial;    /* NULL: it is the open transaction's */
+    bool reported;          /* clients are told when it changes */
+    bool fixed;             /* cannot be changed */
+    bool only_initial;      /* no other value is supported */
+    sql_setting_type *type; /* NULL: any text */
 };
 
 struct sql_setting_value {
@@ -34,50 +33,72 @@ struct sql_setting_value {
 };
 
 static const struct setting settings[] = {
-    {"application_name", "", true, false, NULL},
-    {"bytea_output", "hex", false, false, "hex"},
-    {"check_function_bodies", "on", false, false, NULL},
-    {"client_encoding", "UTF8", true, false, NULL},
-    {"client_min_messages", "notice", false, false, NULL},
-    {"DateStyle", "ISO, MDY", true, false, "ISO, MDY"},
-    {"default_table_access_method", "heap", false, false, "heap"},
-    {"default_tablespace", "", false, false, ""},
-    {"default_transaction_isolation", "serializable", false, false, NULL},
-    {"default_transaction_read_only", "off", true, false, NULL},
-    {"extra_float_digits", "1", false, false, NULL},
-    {"idle_in_transaction_session_timeout", "0", false, false, NULL},
-    {"integer_datetimes", "on", true, true, NULL},
-    {"IntervalStyle", "postgres", true, false, "postgres"},
-    {"is_superuser", "on", true, true, NULL},
-    {"lock_timeout", "0", false, false, NULL},
-    {"max_identifier_length", "63", false, true, NULL},
-    {"max_index_keys", "32", false, true, NULL},
-    {"row_security", "on", false, false, NULL},
-    {"search_path", SQL_PATH_DEFAULT, false, false, NULL},
-    {"server_encoding", "UTF8", true, true, NULL},
-    {"server_version", "15.0 (Cairn)", true, true, NULL},
-    {"server_version_num", "150000", false, true, NULL},
-    {"standard_conforming_strings", "on", true, false, "on"},
-    {"synchronize_seqscans", "on", false, false, NULL},
-    {"statement_memory", "0", false, false, NULL},
-    {"statement_timeout", "0", false, false, NULL},
-    {"TimeZone", "UTC", true, false, NULL},
-    {"transaction_isolation", NULL, false, false, NULL},
-    {"transaction_read_only", NULL, false, false, NULL},
-    {"work_mem", "0", false, false, NULL},
-    {"xmloption", "content", false, false, NULL},
+    {"application_name", "", .reported = true},
+    {"array_nulls", "on", .only_initial = true, .type = sql_setting_boolean},
+    {"backslash_quote", "safe_encoding", .only_initial = true},
+    {"bytea_output", "hex", .only_initial = true},
+    {"check_function_bodies", "on", .type = NULL},
+    {"client_encoding", "UTF8", .reported = true, .type = sql_setting_encoding},
+    {"client_min_messages", "notice", .type = sql_setting_message_level},
+    {"DateStyle", "ISO, MDY", .reported = true, .type = sql_setting_date_style},
+    {"default_table_access_method", "heap", .only_initial = true},
+    {"default_tablespace", "", .only_initial = true},
+    {"default_toast_compression", "pglz", .type = NULL},
+    {"default_transaction_deferrable", "off", .type = sql_setting_boolean},
+    {"default_transaction_isolation", "serializable", .type = NULL},
+    {"default_transaction_read_only", "off", .reported = true},
+    {"default_with_oids", "off", .only_initial = true, .type = sql_setting_boolean},
+    {"escape_string_warning", "on", .type = sql_setting_boolean},
+    {"extra_float_digits", "1", .type = sql_setting_float_digits},
+    {"idle_in_transaction_session_timeout", "0", .type = sql_setting_duration},
+    {"idle_session_timeout", "0", .type = sql_setting_duration},
+    {"in_hot_standby", "off", .fixed = true},
+    {"integer_datetimes", "on", .reported = true, .fixed = true},
+    {"IntervalStyle", "postgres", .reported = true, .type = sql_setting_interval_style},
+    {"is_superuser", "on", .reported = true, .fixed = true},
+    {"jit", "off", .type = sql_setting_boolean},
+    {"lc_collate", "C", .fixed = true},
+    {"lc_ctype", "C", .fixed = true},
+    {"lc_messages", "C", .type = NULL},
+    {"lc_monetary", "C", .only_initial = true},
+    {"lc_numeric", "C", .only_initial = true},
+    {"lc_time", "C", .only_initial = true},
+    {"lock_timeout", "0", .type = sql_setting_duration},
+    {"log_min_duration_statement", "-1", .type = sql_setting_threshold},
+    {"maintenance_work_mem", "64MB", .type = sql_setting_size},
+    {"max_identifier_length", "63", .fixed = true},
+    {"max_index_keys", "32", .fixed = true},
+    {"max_parallel_maintenance_workers", "0", .type = sql_setting_workers},
+    {"max_parallel_workers_per_gather", "0", .type = sql_setting_workers},
+    {"password_encryption", "scram-sha-256", .only_initial = true},
+    {"row_security", "on", .type = NULL},
+    {"search_path", SQL_PATH_DEFAULT, .type = NULL},
+    {"server_encoding", "UTF8", .reported = true, .fixed = true},
+    {"server_version", "15.0 (Cairn)", .reported = true, .fixed = true},
+    {"server_version_num", "150000", .fixed = true},
+    {"session_replication_role", "origin", .only_initial = true},
+    {"ssl_renegotiation_limit", "0", .only_initial = true},
+    {"standard_conforming_strings", "on", .reported = true, .type = sql_setting_boolean},
+    {"synchronize_seqscans", "on", .type = NULL},
+    {"synchronous_commit", "on", .type = sql_setting_commit_level},
+    {"statement_memory", "0", .type = sql_setting_size},
+    {"statement_timeout", "0", .type = sql_setting_duration},
+    {"TimeZone", "UTC", .reported = true, .type = sql_setting_zone},
+    {"transaction_isolation", NULL, .type = NULL},
+    {"transaction_read_only", NULL, .type = NULL},
+    {"transaction_timeout", "0", .type = sql_setting_duration},
+    {"work_mem", "0", .type = sql_setting_size},
+    {"xmloption", "content", .type = NULL},
 };
 
 _Static_assert(ARRAY_LEN(settings) <= SQL_SETTINGS_MAX, "room for every setting");
 
 /* Those that programs know from PostgreSQL and we have not: "unrecognized" would mislead. */
 static const char left_out[] =
-    " default_statistics_target default_text_search_config default_transaction_deferrable "
-    "deadlock_timeout effective_cache_size enable_bitmapscan enable_hashjoin enable_indexscan "
-    "enable_mergejoin enable_nestloop enable_seqscan idle_session_timeout jit lc_collate lc_ctype "
-    "lc_messages lc_monetary lc_numeric lc_time log_min_duration_statement log_statement "
-    "maintenance_work_mem max_connections max_parallel_workers_per_gather plan_cache_mode "
-    "random_page_cost role session_replication_role shared_buffers synchronous_commit ";
+    " default_statistics_target default_text_search_config deadlock_timeout effective_cache_size "
+    "enable_bitmapscan enable_hashjoin enable_indexscan enable_mergejoin enable_nestloop "
+    "enable_seqscan log_statement max_connections plan_cache_mode random_page_cost role "
+    "shared_buffers ";
 
 enum status sql_settings_unknown(const char *name, struct sql_error *error) {
     if (sql_is_among(slice_of_string(name), left_out))
@@ -105,155 +126,55 @@ static struct sql_setting_value *find_custom(const struct sql_session *session, 
     return value;
 }
 
-struct unit {
-    const char *name; /* "": what a number alone means */
-    uint64_t size;
-};
-
-/* As PostgreSQL writes them: "10s", "5min", "64 MB". */
-static const struct unit durations_ms[] = {{"", 1},        {"ms", 1},      {"s", 1000},
-                                           {"min", 60000}, {"h", 3600000}, {"d", 86400000}};
-static const struct unit sizes_bytes[] = {
-    {"", 1 << 10}, {"B", 1}, {"kB", 1 << 10}, {"MB", 1 << 20}, {"GB", 1 << 30}};
-
-static bool parse_quantity(const char *text, const struct unit *units, size_t count,
-                           uint64_t *out) {
-    char *end;
-    unsigned long long number = strtoull(text, &end, 10);
-    if (end == text || *text == '-' || number > INT32_MAX) return false;
-    while (*end == ' ')
-        end++;
-    for (size_t i = 0; i < count; i++) {
-        if (strcmp(end, units[i].name) != 0) continue;
-        *out = number * units[i].size;
-        return true;
-    }
-    return false;
-}
-
-static bool parse_duration_ms(const char *text, uint64_t *out) {
-    return parse_quantity(text, durations_ms, ARRAY_LEN(durations_ms), out);
-}
-
-static bool parse_size_bytes(const char *text, uint64_t *out) {
-    return parse_quantity(text, sizes_bytes, ARRAY_LEN(sizes_bytes), out);
-}
-
-/* In the largest unit of which it is a whole number: "60000" is shown as "1min". */
-static void spell_quantity(const char **value, const struct unit *units, size_t count,
-                           char spelled[SQL_ZONE_SPELLED_MAX]) {
-    uint64_t quantity;
-    if (!parse_quantity(*value, units, count, &quantity)) return;
-    size_t i = quantity == 0 ? 0 : count - 1;
-    while (quantity % units[i].size != 0)
-        i--;
-    snprintf(spelled, SQL_ZONE_SPELLED_MAX, "%" PRIu64 "%s", quantity / units[i].size,
-             units[i].name);
-    *value = spelled;
-}
-
-/* ISO dates, months before days: the style in which values are shown, in any of its spellings. */
-static bool same_date_style(const char *value) {
-    static const char *const words[] = {"ISO", "MDY", "US", "NonEuro", "NonEuropean"};
-    while (*value != 0) {
-        size_t len = strcspn(value, ", "), i = 0;
-        while (i < ARRAY_LEN(words) &&
-               (strlen(words[i]) != len || strncasecmp(words[i], value, len) != 0))
-            i++;
-        if (i == ARRAY_LEN(words)) return false;
-        value += len + strspn(value + len, ", ");
-    }
-    return true;
-}
-
-/* Only the letters and digits of an encoding's name count. Neither encoding needs a conversion:
- * with SQL_ASCII the client's bytes are taken as they are, and must be valid UTF-8. */
-static enum status spell_encoding(const char **value, struct sql_error *error) {
-    char name[16] = "";
-    size_t len = 0;
-    for (const char *c = *value; *c != '\0' && len + 1 < sizeof name; c++) {
-        if (is_letter(*c) || is_digit(*c)) name[len++] = *c;
-    }
-    bool utf8 = strcasecmp(name, "utf8") == 0 || strcasecmp(name, "unicode") == 0;
-    if (!utf8 && strcasecmp(name, "sqlascii") != 0) {
-        return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                             "client encoding \"%s\" is not supported: use UTF8", *value);
-    }
-    *value = utf8 ? "UTF8" : "SQL_ASCII";
-    return STATUS_OK;
-}
-
-static enum status refuse_value(const char *name, const char *value, struct sql_error *error) {
-    return sql_error_set(error, SQLSTATE_INVALID_PARAMETER_VALUE,
-                         "invalid value for parameter \"%s\": \"%s\"", name, value);
-}
-
-static enum status spell_float_digits(const char **value, char spelled[SQL_ZONE_SPELLED_MAX],
-                                      struct sql_error *error) {
-    char *end;
-    long digits = strtol(*value, &end, 10);
-    if (end == *value || *end != '\0') return refuse_value("extra_float_digits", *value, error);
-    if (digits < -15 || digits > 3) {
-        return sql_error_set(
-            error, SQLSTATE_INVALID_PARAMETER_VALUE,
-            "%ld is outside the valid range for parameter \"extra_float_digits\" (-15 .. 3)",
-            digits);
-    }
-    snprintf(spelled, SQL_ZONE_SPELLED_MAX, "%ld", digits);
-    *value = spelled;
-    return STATUS_OK;
-}
-
-static enum status spell_message_level(const char **value, struct sql_error *error) {
-    static const char *const levels[] = {"debug5", "debug4", "debug3", "debug2",  "debug1",
-                                         "log",    "info",   "notice", "warning", "error"};
-    if (strcasecmp(*value, "debug") == 0) *value = "debug2";
-    for (size_t i = 0; i < ARRAY_LEN(levels); i++) {
-        if (strcasecmp(*value, levels[i]) != 0) continue;
-        *value = levels[i];
-        return STATUS_OK;
-    }
-    return refuse_value("client_min_messages", *value, error);
-}
-
 bool sql_settings_shows(const struct sql_session *session, enum sql_notice_severity severity) {
     const char *least = sql_session_show(session, "client_min_messages");
     if (strcmp(least, "error") == 0) return false;
     return severity == SQL_WARNING || strcmp(least, "warning") != 0;
 }
 
-static enum status check(const struct setting *setting, const char *value,
+/* Validates input->value, and replaces it by the spelling that SHOW gives. */
+static enum status check(const struct setting *setting, struct sql_setting_input *input,
                          struct sql_error *error) {
-    uint64_t parsed;
     if (setting->fixed) {
         return sql_error_set(error, "55P02", "parameter \"%s\" cannot be changed", setting->name);
     }
-    bool valid = setting->only == NULL || strcasecmp(setting->only, value) == 0;
-    if (strcmp(setting->name, "DateStyle") == 0) valid = same_date_style(value);
-    if (strstr(setting->name, "timeout") != NULL) valid = parse_duration_ms(value, &parsed);
-    if (strstr(setting->name, "_mem") != NULL) valid = parse_size_bytes(value, &parsed);
-    if (valid) return STATUS_OK;
-    if (setting->only != NULL)
+    TRY(sql_modes_spell(setting->name, &input->value, error));
+    if (setting->type) TRY(setting->type(input, error));
+    if (!setting->only_initial) return STATUS_OK;
+    if (strcasecmp(setting->initial, input->value) != 0)
         return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "a value other than \"%s\" for parameter \"%s\" is not supported",
-                             setting->only, setting->name);
-    return refuse_value(setting->name, value, error);
+                             setting->initial, setting->name);
+    input->value = setting->initial;
+    return STATUS_OK;
 }
 
 /* Tells whoever has to know: statements, which must not look for it each time, and the client. */
 static void changed(struct sql_session *session, int i) {
     const char *name = settings[i].name;
     const char *value = sql_session_show(session, name);
-    uint64_t ms;
-    if (strcmp(name, "statement_timeout") == 0 && parse_duration_ms(value, &ms)) {
-        session->statement_timeout_ns = ms * NS_PER_MS;
-    }
-    if (strcmp(name, "lock_timeout") == 0 && parse_duration_ms(value, &ms))
-        session->lock_timeout_ns = ms * NS_PER_MS;
-    if (strcmp(name, "statement_memory") == 0) {
-        (void)parse_size_bytes(value, &session->statement_memory_bytes);
-    }
-    if (strcmp(name, "work_mem") == 0) (void)parse_size_bytes(value, &session->work_bytes);
+    struct sql_activity *activity = &session->activity;
+    const struct {
+        const char *name;
+        uint64_t *field;
+    } quantities[] = {
+        {"statement_timeout", &session->statement_timeout_ns},
+        {"lock_timeout", &session->lock_timeout_ns},
+        {"transaction_timeout", &activity->transaction_timeout_ns},
+        {"idle_session_timeout", &activity->idle_timeout_ns},
+        {"idle_in_transaction_session_timeout", &activity->idle_in_transaction_timeout_ns},
+        {"log_min_duration_statement", &activity->log_threshold_ns},
+        {"statement_memory", &session->statement_memory_bytes},
+        {"work_mem", &session->work_bytes},
+    };
+    for (size_t q = 0; q < ARRAY_LEN(quantities); q++)
+        if (strcmp(name, quantities[q].name) == 0)
+            *quantities[q].field = sql_setting_quantity(value);
+    if (strcmp(name, "DateStyle") == 0) session->clock.date_order = sql_setting_date_order(value);
+    if (strcmp(name, "IntervalStyle") == 0)
+        session->clock.iso_intervals = strcmp(value, "iso_8601") == 0;
+    if (strcmp(name, "standard_conforming_strings") == 0)
+        session->client_text.backslash_escapes = strcmp(value, "off") == 0;
     if (strcmp(name, "extra_float_digits") == 0) {
         session->clock.extra_float_digits = (int)strtol(value, NULL, 10);
         session->clock.rounds_floats = session->clock.extra_float_digits <= 0;
@@ -261,8 +182,12 @@ static void changed(struct sql_session *session, int i) {
     if (strcmp(name, "TimeZone") == 0) sql_zone_changed(session, value);
     if (strcmp(name, "search_path") == 0) sql_path_changed(session, value);
     sql_modes_default_changed(session, name, value);
-    if (!settings[i].reported || session->sink->parameter == NULL) return;
-    session->sink->parameter(session->sink_arg, name, value);
+    if (settings[i].reported && session->sink->parameter)
+        session->sink->parameter(session->sink_arg, name, value);
+    /* Last, so that the sink can still send its pending output in the old encoding. */
+    if (strcmp(name, "client_encoding") == 0)
+        session->client_text.converter =
+            session->server->converters[sql_encoding_find(slice_of_string(value))];
 }
 
 /* A client chooses how many such texts there are, and how long: they count as its memory. */
@@ -299,7 +224,6 @@ static void put_back(struct sql_session *session, int i, const char *value) {
 
 enum status sql_session_set(struct sql_session *session, const char *name, const char *value,
                             struct sql_error *error) {
-    char spelled[SQL_ZONE_SPELLED_MAX];
     int i = find(name);
     if (i < 0 && strchr(name, '.') != NULL) {
         if (session->custom_count >= CUSTOM_MAX && !find_custom(session, name)) {
@@ -311,29 +235,20 @@ enum status sql_session_set(struct sql_session *session, const char *name, const
         return STATUS_OK;
     }
     if (i < 0) return sql_settings_unknown(name, error);
-    TRY(check(&settings[i], value, error));
-    TRY(sql_modes_spell(settings[i].name, &value, error));
-    if (strcmp(settings[i].name, "client_encoding") == 0) TRY(spell_encoding(&value, error));
-    if (strcmp(settings[i].name, "client_min_messages") == 0)
-        TRY(spell_message_level(&value, error));
-    if (strcmp(settings[i].name, "extra_float_digits") == 0)
-        TRY(spell_float_digits(&value, spelled, error));
-    if (strcmp(settings[i].name, "TimeZone") == 0)
-        TRY(sql_zone_spell(session, &value, spelled, error));
-    if (strstr(settings[i].name, "timeout") != NULL)
-        spell_quantity(&value, durations_ms, ARRAY_LEN(durations_ms), spelled);
-    if (strstr(settings[i].name, "_mem") != NULL)
-        spell_quantity(&value, sizes_bytes, ARRAY_LEN(sizes_bytes), spelled);
+    struct sql_setting_input input = {.session = session, .name = settings[i].name, .value = value};
+    TRY(check(&settings[i], &input, error));
+    value = input.value;
     if (settings[i].initial == NULL)
         return sql_modes_set_named(session, settings[i].name, value, error);
     mem_free(session->settings[i]);
-    session->settings[i] = mem_strdup(settings[i].only != NULL ? settings[i].only : value);
+    session->settings[i] = mem_strdup(value);
     changed(session, i);
     return STATUS_OK;
 }
 
 const char *sql_session_show(const struct sql_session *session, const char *name) {
     int i = find(name);
+    if (session->catalog.unicode && strcasecmp(name, "lc_ctype") == 0) return "C.UTF-8";
     if (i >= 0 && settings[i].initial == NULL) return sql_modes_show(session, settings[i].name);
     if (i >= 0) return session->settings[i] != NULL ? session->settings[i] : settings[i].initial;
     const struct sql_setting_value *custom = find_custom(session, name);

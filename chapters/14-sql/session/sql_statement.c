@@ -71,6 +71,7 @@ void sql_statement_begin(struct sql_session *session) {
     session->clock.statement_us = session->clock.now_us(session);
     if (session->txn == NULL && session->state == TRANSACTION_IDLE)
         session->clock.transaction_us = session->clock.statement_us;
+    sql_activity_time_transaction(session);
     if (limit_ns > 0) env_timer_start(env, &session->timeout, env_deadline_ns(env, limit_ns));
     sql_statement_go_on(session);
 }
@@ -141,6 +142,8 @@ enum status sql_give_rows(struct sql_session *session, const struct sql_batch *b
     arena_init_from(&names, &session->memory);
     enum status status = sql_system_show(session, &names, &shown, error);
     if (status == STATUS_OK) status = sql_batch_check_width(&shown, &session->memory, error);
+    if (status == STATUS_OK && !session->copy)
+        status = sql_client_text_check(session, &shown, error);
     if (status == STATUS_OK) {
         session->gave_out = true;
         status = session->copy != NULL ? sql_copy_give(session, &shown, error)
@@ -287,6 +290,7 @@ static enum status write_rows(struct sql_session *session,
     TRY(explains ? sql_run_explain(session, request, returned, error)
                  : sql_dml_execute(session, request, &rows, returned, error));
     TRY(sql_statement_check(session, error));
+    TRY(sql_client_text_check_returned(session, *returned, error));
     const char *verb = request->prepared->plan->kind == SQL_PLAN_INSERT   ? "INSERT 0"
                        : request->prepared->plan->kind == SQL_PLAN_UPDATE ? "UPDATE"
                        : request->prepared->plan->kind == SQL_PLAN_DELETE ? "DELETE"
@@ -426,9 +430,11 @@ enum status sql_statement_run(struct sql_session *session,
     struct sql_server *server = session->server;
     uint64_t start_ns = env_now_ns(server->options.env);
     sql_statement_begin(session);
+    sql_activity_begin_statement(session, request->prepared->statement->text);
     enum status status = execute(session, request, suspended, tag, error);
     status = sql_copy_finish(session, status, tag, error);
     status = sql_statement_end(session, status, error);
+    sql_activity_end_statement(session, env_now_ns(server->options.env) - start_ns);
     counter_add(server->statements, 1);
     histogram_record(server->latency_ns, env_now_ns(server->options.env) - start_ns);
     if (status == STATUS_OK) return STATUS_OK;

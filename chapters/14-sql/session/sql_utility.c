@@ -336,6 +336,9 @@ static enum status execute(struct sql_session *session, const struct sql_executi
         sql_set_tag(tag, "SET CONSTRAINTS");
         session->deferral.mode = statement->deferred ? CONSTRAINTS_DEFERRED : CONSTRAINTS_IMMEDIATE;
         return statement->deferred ? STATUS_OK : sql_references_settle_deferred(session, error);
+    case AST_UNLISTEN: /* LISTEN is refused, so there is never a subscription to end */
+        sql_set_tag(tag, "UNLISTEN");
+        return STATUS_OK;
     case AST_DISCARD:
         return discard(session, statement, tag, error);
     case AST_SHOW:

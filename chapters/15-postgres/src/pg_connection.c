@@ -8,6 +8,8 @@
 enum { MESSAGES_PER_SLICE = 32 };
 
 void pg_report_fatal(struct pg_connection *connection, const struct sql_error *error) {
+    if (connection->muted) buf_clear(&connection->out);
+    connection->muted = false;
     pg_put_error(&connection->out, "FATAL", error);
     pg_flush(connection);
 }
@@ -17,6 +19,7 @@ static void ready(struct pg_connection *connection) {
     pg_put_ready(&connection->out, sql_session_transaction_status(connection->session));
     pg_flush(connection);
     pg_trim(connection);
+    sql_session_set_idle(connection->session, true);
 }
 
 /* ---- simple queries ------------------------------------------------------------------------- */
@@ -124,14 +127,24 @@ static bool on_message(struct pg_connection *connection, const struct pg_message
     return true;
 }
 
+static bool is_copy_message(enum pg_frontend type) {
+    return type == PG_COPY_DATA || type == PG_COPY_DONE || type == PG_COPY_FAIL;
+}
+
 static void converse(struct pg_connection *connection) {
     struct sql_error error;
     sql_error_clear(&error);
+    if (connection->stream)
+        sql_session_set_peer(connection->session, stream_peer(connection->stream));
+    sql_session_set_idle(connection->session, true);
     for (;;) {
         struct pg_message message;
         enum status status = pg_read_message(connection, &message, &error);
         if (status == STATUS_CLOSED) return;
         connection->at_work = true;
+        /* no ReadyForQuery follows */
+        bool stray = status == STATUS_OK && is_copy_message(message.type);
+        if (!stray) sql_session_set_idle(connection->session, false);
         if (status == STATUS_OK) {
             if (!on_message(connection, &message)) return;
         } else if (status != STATUS_TOO_LARGE || !on_dropped(connection, message.type, &error)) {

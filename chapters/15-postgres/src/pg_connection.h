@@ -8,6 +8,7 @@
 #include "pg_server.h"
 #include "pg_wire.h"
 #include "places.h"
+#include "sql_encoding.h"
 
 enum pg_awaiting { PG_AWAIT_NOTHING, PG_AWAIT_INPUT, PG_AWAIT_DRAIN };
 
@@ -29,6 +30,7 @@ struct pg_connection {
     bool ending;  /* read no more messages: shutdown, or too late with the first ones */
     bool at_work; /* from a message until the client is told that no transaction is open */
     struct sql_error farewell; /* why, if it is we who end it; sent as FATAL */
+    bool muted;                /* terminated: no output but the farewell is sent */
     bool cancelled;            /* a cancel request came while output waited for the client */
     unsigned in_a_row;         /* messages since it last waited for one, or let others run */
     size_t read_limit;
@@ -59,6 +61,9 @@ const struct pg_authenticator *pg_server_authenticator(const struct pg_server *s
 bool pg_server_admit(struct pg_connection *connection);
 /* The running statement of the connection that has this key, if there is one. */
 void pg_server_cancel(struct pg_server *server, uint32_t pid, uint32_t cancel_key);
+/* As in struct sql_sink_ops. */
+void pg_server_terminate(void *connection, const struct sql_error *reason);
+void pg_server_interrupt(void *connection);
 /* The connection's coroutine is about to return: forgets and frees it. */
 void pg_server_forget(struct pg_connection *connection);
 
@@ -113,6 +118,15 @@ extern const struct sql_sink_ops pg_sink;
 /* RowDescription, or NoData without columns. formats NULL: all text. */
 void pg_describe_columns(struct pg_connection *connection, const struct sql_result_column *columns,
                          size_t count, const struct pg_portal_formats *formats);
+
+/* ---- pg_encoding.c -------------------------------------------------------------------------- */
+
+/* Converts the value at the end of `out`, from offset `start` on, to the client's encoding. For the
+ * text format, pass SQL_TEXT. */
+void pg_encode_value(struct sql_converter *converter, enum sql_type type, struct buf *out,
+                     size_t start);
+/* Converts the errors, notices, settings and column names in `out`, which holds whole messages. */
+void pg_encode_messages(struct sql_converter *converter, struct buf *out);
 
 /* ---- pg_copy.c ------------------------------------------------------------------------------ */
 

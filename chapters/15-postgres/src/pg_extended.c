@@ -123,8 +123,9 @@ static bool check_formats(struct slice formats, uint16_t count, struct sql_error
 }
 
 static enum status read_values(const struct pg_bind *bind, const struct sql_prepared *prepared,
-                               const struct sql_clock *clock, struct arena *arena,
+                               const struct sql_session *session, struct arena *arena,
                                struct sql_datum *values, struct sql_error *error) {
+    const struct sql_clock *clock = sql_session_clock(session);
     struct slice rest = bind->values;
     struct slice bytes;
     bool is_null;
@@ -134,6 +135,9 @@ static enum status read_values(const struct pg_bind *bind, const struct sql_prep
         /* Labels and names need the catalog, so they stay text until the portal runs. */
         if (!is_null) type = sql_enum_input_type(type);
         if (!is_null && format == PG_TEXT && sql_type_has_names(type.type)) type.type = SQL_TEXT;
+        if (!is_null)
+            TRY(sql_convert_input(sql_session_converter(session), arena,
+                                  format == PG_BINARY ? type.type : SQL_TEXT, &bytes, error));
         if (is_null)
             values[i] = sql_datum_null(type.type);
         else if (format == PG_BINARY)
@@ -168,8 +172,7 @@ static bool on_bind(struct pg_connection *connection, struct slice body, struct 
     arena_init_from(&arena, &memory);
     struct sql_datum *values = ARENA_ARRAY(&arena, struct sql_datum, (size_t)bind.value_count + 1);
     struct sql_portal *portal;
-    enum status status =
-        read_values(&bind, prepared, sql_session_clock(connection->session), &arena, values, error);
+    enum status status = read_values(&bind, prepared, connection->session, &arena, values, error);
     if (status == STATUS_OK)
         status = sql_session_bind(connection->session, text(bind.portal), prepared, values, &portal,
                                   error);

@@ -39,7 +39,10 @@ const struct stream_handler pg_stream_handler = {NULL, on_input, on_drain, on_cl
 /* ---- out ------------------------------------------------------------------------------------ */
 
 void pg_flush(struct pg_connection *connection) {
-    if (connection->stream && connection->out.len > 0)
+    struct sql_converter *converter =
+        connection->session ? sql_session_converter(connection->session) : NULL;
+    if (converter) pg_encode_messages(converter, &connection->out);
+    if (connection->stream && connection->out.len > 0 && !connection->muted)
         stream_write(connection->stream, buf_slice(&connection->out));
     buf_clear(&connection->out);
 }

@@ -43,6 +43,7 @@ static enum status on_columns(void *arg, const struct sql_result_column *columns
 
 static void put_row(struct pg_connection *connection, const struct sql_batch *batch, uint32_t row) {
     const struct sql_clock *clock = sql_session_clock(connection->session);
+    struct sql_converter *converter = sql_session_converter(connection->session);
     struct buf *out = &connection->out;
     size_t at = pg_row_begin(out, (uint16_t)batch->column_count);
     for (uint32_t i = 0; i < batch->column_count; i++) {
@@ -53,10 +54,13 @@ static void put_row(struct pg_connection *connection, const struct sql_batch *ba
         }
         struct sql_datum value = sql_column_get(column, row);
         size_t value_at = pg_value_begin(out);
-        if (format_of(connection->formats, i) == PG_BINARY)
+        size_t start = out->len;
+        bool binary = format_of(connection->formats, i) == PG_BINARY;
+        if (binary)
             sql_datum_send_at(clock->pace, &value, out);
         else
             sql_datum_print(&value, clock, out);
+        if (converter) pg_encode_value(converter, binary ? value.type : SQL_TEXT, out, start);
         pg_value_end(out, value_at);
     }
     pg_row_end(out, at);
@@ -88,7 +92,9 @@ static void on_notice(void *arg, enum sql_notice_severity severity,
 
 static void on_parameter(void *arg, const char *name, const char *value) {
     struct pg_connection *connection = arg;
-    if (connection->started) pg_put_parameter_status(&connection->out, name, value);
+    if (!connection->started) return;
+    if (strcmp(name, "client_encoding") == 0) pg_flush(connection); /* still in the old one */
+    pg_put_parameter_status(&connection->out, name, value);
 }
 
 static enum status on_flush(void *connection) { return pg_write_all(connection); }
@@ -99,6 +105,8 @@ const struct sql_sink_ops pg_sink = {.columns = on_columns,
                                      .flush = on_flush,
                                      .notice = on_notice,
                                      .parameter = on_parameter,
+                                     .terminate = pg_server_terminate,
+                                     .interrupt = pg_server_interrupt,
                                      .copy_begin = pg_copy_begin,
                                      .copy_read = pg_copy_read,
                                      .copy_write = pg_copy_write,

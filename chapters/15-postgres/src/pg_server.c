@@ -63,12 +63,17 @@ bool pg_server_admit(struct pg_connection *connection) {
     return true;
 }
 
+void pg_server_interrupt(void *arg) {
+    struct pg_connection *connection = arg;
+    connection->cancelled = true;
+    if (connection->awaiting != PG_AWAIT_NOTHING) co_wake(connection->co);
+}
+
 void pg_server_cancel(struct pg_server *server, uint32_t pid, uint32_t cancel_key) {
     for (struct pg_connection *c = server->connections; c; c = c->next) {
         if (c->pid != pid || c->cancel_key != cancel_key) continue;
         if (c->session && !sql_session_cancel(c->session)) return;
-        c->cancelled = true;
-        if (c->awaiting != PG_AWAIT_NOTHING) co_wake(c->co);
+        pg_server_interrupt(c);
         return;
     }
 }
@@ -102,6 +107,13 @@ static void end_connection(struct pg_connection *connection) {
     connection->ending = true;
     if (connection->session) sql_session_disconnect(connection->session);
     if (connection->awaiting != PG_AWAIT_NOTHING) co_wake(connection->co);
+}
+
+void pg_server_terminate(void *arg, const struct sql_error *reason) {
+    struct pg_connection *connection = arg;
+    connection->farewell = *reason;
+    connection->muted = true;
+    end_connection(connection);
 }
 
 static void on_startup_timeout(void *arg) { end_connection(arg); }

@@ -1,13 +1,22 @@
-/* values_absent.c - what takes the place of the sources that need PCRE2 and OpenSSL on a page:
- * there regular expressions are refused, and nothing computes digests. */
+/* values_absent.c - what takes the place of the sources that need PCRE2, utf8proc and OpenSSL on a
+ * page: there regular expressions are refused, and nothing computes digests. */
+#include <wctype.h>
+
 #include "sql_regex.h"
 #include "sql_registry.h"
+#include "sql_unicode.h"
 
 enum status sql_regex_compile(struct arena *arena, struct slice pattern, struct slice options,
                               struct sql_regex **out, struct sql_error *error) {
     (void)arena, (void)pattern, (void)options, (void)out;
     return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                          "regular expressions need a machine of their own, not a page");
+}
+
+enum status sql_regex_compile_unicode(struct arena *arena, struct slice pattern,
+                                      struct slice options, struct sql_regex **out,
+                                      struct sql_error *error) {
+    return sql_regex_compile(arena, pattern, options, out, error);
 }
 
 uint32_t sql_regex_groups(const struct sql_regex *regex) {
@@ -28,6 +37,11 @@ enum status sql_regex_test(struct sql_regex *regex, struct slice text, bool *mat
     *matches = false;
     return STATUS_OK;
 }
+
+/* Emscripten's C library knows Unicode in every locale. */
+uint32_t sql_unicode_lower(uint32_t code) { return (uint32_t)towlower(code); }
+uint32_t sql_unicode_upper(uint32_t code) { return (uint32_t)towupper(code); }
+bool sql_unicode_is_alphanumeric(uint32_t code) { return iswalnum(code) != 0; }
 
 static const struct sql_function none[1];
 const struct sql_function_table sql_functions_digest = {none, 0};

@@ -150,7 +150,7 @@ SQL_TEST("4", 0, what_postgresql_would_do_and_we_cannot_is_refused_by_name) {
         "INSERT INTO v VALUES (1)",           "ALTER TABLE t RENAME TO u",
         "ALTER TABLE t DROP b CASCADE",       "ALTER TABLE t ADD UNIQUE USING INDEX i",
         "ALTER TABLE t ALTER a RESTART",      "ALTER SEQUENCE s SET SCHEMA r",
-        "SET TIME ZONE INTERVAL '1' HOUR",    "SELECT * FROM json_populate_record(1, '{}')",
+        "SET intervalstyle = sql_standard",   "SELECT * FROM json_populate_record(1, '{}')",
         "SELECT a FROM t GROUP BY ()",        "SELECT a FROM t GROUP BY a, ROLLUP (b)",
         "SELECT pg_get_functiondef(1)", /* psql's \sf asks these two */
         "CREATE TYPE pair AS (a int, b int)",

@@ -650,7 +650,7 @@ SQL_TEST("6", 0, settings_are_set_shown_and_reset) {
     assert_answer("TimeZone\nUTC\nSHOW\n", client, "SHOW timezone");
     assert_fails("42704", client, "SHOW nosuch");
     assert_fails("42704", client, "SET nosuch = 1");
-    assert_fails("0A000", client, "SET client_encoding = 'latin1'");
+    assert_fails("0A000", client, "SET client_encoding = 'mule_internal'");
     assert_answer("WARNING:  25P01: SET LOCAL can only be used in transaction blocks\nSET\n",
                   client, "SET LOCAL application_name = 'x'");
     assert_non_null(strstr(run(client, "SHOW ALL"), "server_encoding|UTF8|"));
@@ -693,11 +693,11 @@ SQL_TEST("6", 0, functions_of_postgres_that_are_left_out_are_refused_by_name) {
 }
 
 SQL_TEST("6", 0, settings_of_postgres_that_are_left_out_are_refused_by_name) {
-    assert_fails("0A000", client, "SET synchronous_commit = off");
+    assert_fails("0A000", client, "SET enable_seqscan = off");
     assert_fails("0A000", client, "SHOW max_connections");
     assert_fails("0A000", client, "RESET ROLE");
-    assert_fails("0A000", client, "SELECT current_setting('jit')");
-    assert_fails("0A000", client, "SET datestyle = 'ISO, DMY'");
+    assert_fails("0A000", client, "SELECT current_setting('shared_buffers')");
+    assert_fails("0A000", client, "SET datestyle = 'SQL, DMY'");
 }
 
 SQL_TEST("6", 0, grammar_of_postgres_that_is_left_out_is_no_syntax_error) {

@@ -1,0 +1,14 @@
+/* sql_unicode.h - case mapping and character classes of the locale C.UTF-8.
+ *
+ * Each code point maps to exactly one, whatever its context or language. Pure. */
+#ifndef CAIRN_SQL_UNICODE_H
+#define CAIRN_SQL_UNICODE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+uint32_t sql_unicode_lower(uint32_t code);
+uint32_t sql_unicode_upper(uint32_t code);
+bool sql_unicode_is_alphanumeric(uint32_t code);
+
+#endif

@@ -1,0 +1,184 @@
+/* sql_activity_service.c - both ends of the calls that list and signal sessions. */
+#include "sql_activity_service.h"
+
+#include <inttypes.h>
+
+#include "feature_level.h"
+#include "mem.h"
+#include "peers.h"
+#include "rpc_client.h"
+#include "sql_session_internal.h"
+#include "sql_transaction.h"
+
+enum { REQUEST_BYTES_MAX = 256 };
+#define CALL_TIMEOUT_NS (2 * NS_PER_S)
+
+/* ---- at the session's node ------------------------------------------------------------------- */
+
+static void refuse_call(struct rpc_call *call, enum status status, const char *reason) {
+    struct error error;
+    error_set(&error, status, "%s", reason);
+    rpc_reply_error(call, &error);
+}
+
+/* NULL: the call has been refused. */
+static const void *unpack_request(struct rpc_call *call, const ProtobufCMessageDescriptor *type,
+                                  struct slice payload, struct arena *arena) {
+    const void *request =
+        payload.len <= REQUEST_BYTES_MAX ? rpc_unpack(type, payload, arena) : NULL;
+    if (!request) refuse_call(call, STATUS_INVALID, "malformed session request");
+    return request;
+}
+
+static void on_list(void *server, struct rpc_call *call, struct slice payload) {
+    struct arena arena;
+    arena_init(&arena, 0);
+    const Cairn__SessionListRequest *request =
+        unpack_request(call, &cairn__session_list_request__descriptor, payload, &arena);
+    if (request) {
+        Cairn__SessionList list = CAIRN__SESSION_LIST__INIT;
+        sql_activity_list_local(server, request->locks, &arena, &list);
+        if (!rpc_shed_reply(call, cairn__session_list__get_packed_size(&list)))
+            rpc_reply_message(call, &list.base);
+    }
+    arena_deinit(&arena);
+}
+
+static void on_signal(void *server, struct rpc_call *call, struct slice payload) {
+    struct arena arena;
+    arena_init(&arena, 0);
+    const Cairn__SessionSignalRequest *request =
+        unpack_request(call, &cairn__session_signal_request__descriptor, payload, &arena);
+    if (request && sql_activity_signal_local(server, request->pid, request->signal))
+        rpc_reply(call, SLICE_EMPTY);
+    else if (request)
+        refuse_call(call, STATUS_NOT_FOUND, "no such session");
+    arena_deinit(&arena);
+}
+
+void sql_activity_serve(struct sql_server *server, struct rpc_server *rpc, struct peers *peers) {
+    const struct rpc_method methods[] = {
+        {.id = METHOD_SESSION_LIST, .name = "session list", .on_call = on_list, .arg = server},
+        {.id = METHOD_SESSION_SIGNAL,
+         .name = "session signal",
+         .on_call = on_signal,
+         .arg = server}};
+    for (size_t i = 0; i < ARRAY_LEN(methods); i++)
+        rpc_server_register(rpc, &methods[i]);
+    server->registry.peers = peers;
+}
+
+/* ---- at the gateway -------------------------------------------------------------------------- */
+
+struct list_call {
+    uint64_t node_id;
+    struct co *co;
+    struct arena *arena;
+    struct rpc_pending *pending;     /* NULL: it has ended */
+    const Cairn__SessionList *reply; /* NULL: it has failed */
+};
+
+static struct request call_request(const struct sql_session *session) {
+    struct request request = session->request;
+    request.deadline_ns = env_deadline_ns(session->server->options.env, CALL_TIMEOUT_NS);
+    return request;
+}
+
+static void on_listed(void *arg, enum status status, struct slice reply,
+                      const struct error *error) {
+    struct list_call *call = arg;
+    (void)error;
+    call->pending = NULL;
+    if (status == STATUS_OK)
+        call->reply =
+            (Cairn__SessionList *)rpc_unpack(&cairn__session_list__descriptor, reply, call->arena);
+    co_wake(call->co);
+}
+
+/* Asks all peers in parallel. No call is pending afterwards. */
+static enum status list_peers(struct sql_session *session, bool locks, struct arena *arena,
+                              struct list_call *calls, size_t count) {
+    struct peers *peers = session->server->registry.peers;
+    struct request request = call_request(session);
+    Cairn__SessionListRequest message = CAIRN__SESSION_LIST_REQUEST__INIT;
+    message.locks = locks;
+    for (size_t i = 0; i < count; i++) {
+        calls[i] =
+            (struct list_call){.node_id = peers_at(peers, i), .co = co_self(), .arena = arena};
+        struct rpc_client *client = peers_client(peers, calls[i].node_id);
+        if (client)
+            calls[i].pending = rpc_call_message(client, METHOD_SESSION_LIST, &message.base,
+                                                &request, on_listed, &calls[i]);
+    }
+    enum status status = STATUS_OK;
+    for (size_t i = 0; i < count; i++) {
+        while (calls[i].pending && status == STATUS_OK)
+            status = co_await();
+        if (calls[i].pending) rpc_cancel(calls[i].pending);
+    }
+    return session->cancel.cancelled ? STATUS_CANCELLED : status;
+}
+
+enum status sql_activity_list(struct sql_session *session, bool locks, struct arena *arena,
+                              Cairn__SessionList *out, struct sql_error *error) {
+    const struct sql_server *server = session->server;
+    struct error lower;
+    cairn__session_list__init(out);
+    sql_activity_list_local(server, locks, arena, out);
+    size_t count = server->registry.peers ? peers_count(server->registry.peers) : 0;
+    if (count == 0) return STATUS_OK;
+    if (feature_require(server->options.features, FEATURE_LEVEL_1,
+                        "listing the sessions of other nodes", &lower) != STATUS_OK) {
+        sql_notice(session, SQL_WARNING, "01000", lower.message);
+        return STATUS_OK;
+    }
+    struct list_call *calls = ARENA_ARRAY(arena, struct list_call, count);
+    enum status status = list_peers(session, locks, arena, calls, count);
+    if (status != STATUS_OK) return sql_error_from_status(error, status);
+    TRY(sql_arena_check(arena, error));
+    for (size_t i = 0; i < count; i++) {
+        const Cairn__SessionList *reply = calls[i].reply;
+        if (!reply)
+            sql_notice(session, SQL_WARNING, "01000",
+                       arena_printf(arena,
+                                    "node %" PRIu64 " did not answer; its sessions are not listed",
+                                    calls[i].node_id));
+        for (size_t s = 0; reply && s < reply->n_sessions; s++) {
+            ARENA_GROW(arena, out->sessions, out->n_sessions);
+            out->sessions[out->n_sessions++] = reply->sessions[s];
+        }
+    }
+    return STATUS_OK;
+}
+
+enum status sql_activity_signal(struct sql_session *session, uint32_t pid,
+                                Cairn__SessionSignal signal, bool *found, struct sql_error *error) {
+    struct sql_server *server = session->server;
+    uint64_t node_id = (pid - 1) / SQL_PIDS_PER_NODE + 1;
+    struct rpc_client *client =
+        server->registry.peers ? peers_client(server->registry.peers, node_id) : NULL;
+    struct error lower;
+    if (!client) {
+        *found = sql_activity_signal_local(server, pid, signal);
+        return session->cancel.cancelled ? sql_error_from_status(error, STATUS_CANCELLED)
+                                         : STATUS_OK;
+    }
+    if (feature_require(server->options.features, FEATURE_LEVEL_1,
+                        "signaling a session of another node", &lower) != STATUS_OK)
+        return sql_error_from(error, &lower);
+    Cairn__SessionSignalRequest message = CAIRN__SESSION_SIGNAL_REQUEST__INIT;
+    struct request request = call_request(session);
+    struct buf payload = BUF_INIT, reply = BUF_INIT;
+    message.pid = pid;
+    message.signal = signal;
+    rpc_pack(&payload, &message.base);
+    enum status status =
+        rpc_call_co(client, METHOD_SESSION_SIGNAL, buf_slice(&payload), &request, &reply, &lower);
+    buf_deinit(&payload);
+    buf_deinit(&reply);
+    *found = status == STATUS_OK;
+    if (*found || status == STATUS_NOT_FOUND) return STATUS_OK;
+    if (status == STATUS_CANCELLED) return sql_error_from_status(error, status);
+    return sql_error_set(error, "58000", "could not signal PID %u on node %" PRIu64 ": %s", pid,
+                         node_id, lower.message);
+}

@@ -1,0 +1,29 @@
+/* sql_activity_service.h - listing and signaling the sessions of all nodes.
+ *
+ *   METHOD_SESSION_LIST     SessionListRequest   -> SessionList
+ *   METHOD_SESSION_SIGNAL   SessionSignalRequest -> nothing; NOT_FOUND: no such session
+ *
+ * Nothing is stored: nodes are asked directly. Other nodes are asked only at feature level 1. */
+#ifndef CAIRN_SQL_ACTIVITY_SERVICE_H
+#define CAIRN_SQL_ACTIVITY_SERVICE_H
+
+#include "rpc_server.h"
+#include "sql_activity.h"
+
+enum { METHOD_SESSION_LIST = 0x0E10, METHOD_SESSION_SIGNAL = 0x0E11 }; /* never reused */
+
+/* `peers` outlives the sessions. Free `rpc` in the same step as `server`. */
+void sql_activity_serve(struct sql_server *server, struct rpc_server *rpc, struct peers *peers);
+
+/* The rest runs within a statement of `session`, and suspends. */
+
+/* The client sessions of the cluster, in `arena`. A node that does not answer in time is left out,
+ * with a warning to the client. CANCELLED, 53200. */
+enum status sql_activity_list(struct sql_session *session, bool locks, struct arena *arena,
+                              Cairn__SessionList *out, struct sql_error *error) MUST_CHECK;
+/* 58000 if the pid's node does not answer; the signal may have arrived nevertheless. */
+enum status sql_activity_signal(struct sql_session *session, uint32_t pid,
+                                Cairn__SessionSignal signal, bool *found,
+                                struct sql_error *error) MUST_CHECK;
+
+#endif

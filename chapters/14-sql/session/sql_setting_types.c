@@ -1,0 +1,189 @@
+/* sql_setting_types.c - one function for each type of setting. */
+#include "sql_setting_types.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#include "mem.h"
+#include "sql_datetime.h"
+
+static enum status refuse_value(const struct sql_setting_input *input, struct sql_error *error) {
+    return sql_error_set(error, SQLSTATE_INVALID_PARAMETER_VALUE,
+                         "invalid value for parameter \"%s\": \"%s\"", input->name, input->value);
+}
+
+static enum status refuse_style(const struct sql_setting_input *input, const char *supported,
+                                struct sql_error *error) {
+    return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                         "%s \"%s\" is not supported: use %s", input->name, input->value,
+                         supported);
+}
+
+struct unit {
+    const char *name; /* "": what a number alone means */
+    uint64_t size;
+};
+
+/* As PostgreSQL writes them: "10s", "5min", "64 MB". */
+static const struct unit durations_ms[] = {{"", 1},        {"ms", 1},      {"s", 1000},
+                                           {"min", 60000}, {"h", 3600000}, {"d", 86400000}};
+static const struct unit sizes_bytes[] = {
+    {"", 1 << 10}, {"B", 1}, {"kB", 1 << 10}, {"MB", 1 << 20}, {"GB", 1 << 30}};
+
+static bool parse_quantity(const char *text, const struct unit *units, size_t count,
+                           uint64_t *out) {
+    char *end;
+    unsigned long long number = strtoull(text, &end, 10);
+    if (end == text || *text == '-' || number > INT32_MAX) return false;
+    while (*end == ' ')
+        end++;
+    for (size_t i = 0; i < count; i++) {
+        if (strcmp(end, units[i].name) != 0) continue;
+        *out = number * units[i].size;
+        return true;
+    }
+    return false;
+}
+
+/* In the largest unit of which it is a whole number: "60000" is shown as "1min". */
+static enum status spell_quantity(struct sql_setting_input *input, const struct unit *units,
+                                  size_t count, struct sql_error *error) {
+    uint64_t quantity;
+    if (!parse_quantity(input->value, units, count, &quantity)) return refuse_value(input, error);
+    size_t i = quantity == 0 ? 0 : count - 1;
+    while (i > 0 && quantity % units[i].size != 0)
+        i--;
+    (void)snprintf(input->spelled, sizeof input->spelled, "%" PRIu64 "%s", quantity / units[i].size,
+                   units[i].name);
+    input->value = input->spelled;
+    return STATUS_OK;
+}
+
+enum status sql_setting_size(struct sql_setting_input *input, struct sql_error *error) {
+    return spell_quantity(input, sizes_bytes, ARRAY_LEN(sizes_bytes), error);
+}
+
+enum status sql_setting_duration(struct sql_setting_input *input, struct sql_error *error) {
+    return spell_quantity(input, durations_ms, ARRAY_LEN(durations_ms), error);
+}
+
+enum status sql_setting_threshold(struct sql_setting_input *input, struct sql_error *error) {
+    return strcmp(input->value, "-1") == 0 ? STATUS_OK : sql_setting_duration(input, error);
+}
+
+uint64_t sql_setting_quantity(const char *value) {
+    /* over a century: deadlines cannot overflow */
+    const uint64_t longest_ms = INT64_MAX / 2 / NS_PER_MS;
+    uint64_t quantity;
+    if (parse_quantity(value, durations_ms, ARRAY_LEN(durations_ms), &quantity))
+        return (quantity < longest_ms ? quantity : longest_ms) * NS_PER_MS;
+    return parse_quantity(value, sizes_bytes, ARRAY_LEN(sizes_bytes), &quantity) ? quantity
+                                                                                 : UINT64_MAX;
+}
+
+static enum status spell_integer(struct sql_setting_input *input, long low, long high,
+                                 struct sql_error *error) {
+    char *end;
+    long number = strtol(input->value, &end, 10);
+    if (end == input->value || *end != '\0') return refuse_value(input, error);
+    if (number < low || number > high)
+        return sql_error_set(error, SQLSTATE_INVALID_PARAMETER_VALUE,
+                             "%ld is outside the valid range for parameter \"%s\" (%ld .. %ld)",
+                             number, input->name, low, high);
+    (void)snprintf(input->spelled, sizeof input->spelled, "%ld", number);
+    input->value = input->spelled;
+    return STATUS_OK;
+}
+
+enum status sql_setting_float_digits(struct sql_setting_input *input, struct sql_error *error) {
+    return spell_integer(input, -15, 3, error);
+}
+
+enum status sql_setting_workers(struct sql_setting_input *input, struct sql_error *error) {
+    return spell_integer(input, 0, 1024, error);
+}
+
+enum status sql_setting_boolean(struct sql_setting_input *input, struct sql_error *error) {
+    struct slice word = slice_of_string(input->value);
+    bool on = sql_is_among(word, " on true t yes y 1 ");
+    if (!on && !sql_is_among(word, " off false f no n 0 "))
+        return sql_error_set(error, SQLSTATE_INVALID_PARAMETER_VALUE,
+                             "parameter \"%s\" requires a Boolean value", input->name);
+    input->value = on ? "on" : "off";
+    return STATUS_OK;
+}
+
+static enum status spell_choice(struct sql_setting_input *input, const char *const *choices,
+                                size_t count, struct sql_error *error) {
+    for (size_t i = 0; i < count; i++) {
+        if (strcasecmp(input->value, choices[i]) != 0) continue;
+        input->value = choices[i];
+        return STATUS_OK;
+    }
+    return refuse_value(input, error);
+}
+
+enum status sql_setting_message_level(struct sql_setting_input *input, struct sql_error *error) {
+    static const char *const levels[] = {"debug5", "debug4", "debug3", "debug2",  "debug1",
+                                         "log",    "info",   "notice", "warning", "error"};
+    if (strcasecmp(input->value, "debug") == 0) input->value = "debug2";
+    return spell_choice(input, levels, ARRAY_LEN(levels), error);
+}
+
+enum status sql_setting_commit_level(struct sql_setting_input *input, struct sql_error *error) {
+    static const char *const levels[] = {"local", "remote_write", "remote_apply"};
+    struct sql_error ignored;
+    if (sql_setting_boolean(input, &ignored) == STATUS_OK) return STATUS_OK;
+    return spell_choice(input, levels, ARRAY_LEN(levels), error);
+}
+
+enum status sql_setting_interval_style(struct sql_setting_input *input, struct sql_error *error) {
+    static const char *const styles[] = {"postgres", "iso_8601"};
+    if (sql_is_among(slice_of_string(input->value), " sql_standard postgres_verbose "))
+        return refuse_style(input, "postgres or iso_8601", error);
+    return spell_choice(input, styles, ARRAY_LEN(styles), error);
+}
+
+static const struct {
+    const char *canonical, *words;
+} date_orders[] = {
+    [SQL_DATE_MDY] = {"ISO, MDY", " MDY US NonEuro NonEuropean Default "},
+    [SQL_DATE_DMY] = {"ISO, DMY", " DMY Euro European "},
+    [SQL_DATE_YMD] = {"ISO, YMD", " YMD "},
+};
+
+/* An output style and a field order. If the order is left out, it stays as it is. */
+enum status sql_setting_date_style(struct sql_setting_input *input, struct sql_error *error) {
+    const char *chosen = NULL;
+    for (const char *at = input->value; *(at += strspn(at, ", ")) != '\0';) {
+        struct slice word = slice_of(at, strcspn(at, ", "));
+        const char *order = NULL;
+        at += word.len;
+        if (sql_is_among(word, " ISO ")) continue;
+        if (sql_is_among(word, " SQL Postgres German ")) return refuse_style(input, "ISO", error);
+        for (size_t i = 0; i < ARRAY_LEN(date_orders); i++)
+            if (sql_is_among(word, date_orders[i].words)) order = date_orders[i].canonical;
+        if (!order || (chosen && chosen != order)) return refuse_value(input, error);
+        chosen = order;
+    }
+    input->value = chosen ? chosen : date_orders[input->session->clock.date_order].canonical;
+    return STATUS_OK;
+}
+
+enum sql_date_order sql_setting_date_order(const char *value) {
+    return strstr(value, "DMY") ? SQL_DATE_DMY : strstr(value, "YMD") ? SQL_DATE_YMD : SQL_DATE_MDY;
+}
+
+enum status sql_setting_zone(struct sql_setting_input *input, struct sql_error *error) {
+    return sql_zone_spell(input->session, &input->value, input->spelled, error);
+}
+
+/* Opens the converter now, because applying or restoring a setting must not fail. */
+enum status sql_setting_encoding(struct sql_setting_input *input, struct sql_error *error) {
+    int encoding = sql_encoding_find(slice_of_string(input->value));
+    if (encoding < 0) return refuse_value(input, error);
+    input->value = sql_encoding_name(encoding);
+    return sql_client_text_open(input->session->server, encoding, error);
+}

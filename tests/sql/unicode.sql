@@ -1,0 +1,32 @@
+-- Case mapping and character classes in a C.UTF-8 database, wherever an expression is evaluated.
+\set VERBOSITY sqlstate
+SHOW lc_ctype;
+SELECT upper('crème straße ÿ ǆ ı ɐ 𐐨'), lower('ÄPFEL İ Ⱥ ΟΔΟΣ ẞ'), initcap('grüne äPFEL-öl 1é 日本é «éa»');
+SELECT md5(upper(s)), md5(lower(s)) FROM (SELECT string_agg(chr(i), '' ORDER BY i) s FROM generate_series(1, 1327) i WHERE i NOT IN (411, 612)) t;
+SELECT 'ЧАЙ' ILIKE 'ч_й', 'ЧАЙ' NOT ILIKE '%а%', 'É' ILIKE ANY (ARRAY['x', 'é']), 'É'::char(2) ILIKE 'é ', 'É' LIKE 'é';
+SELECT regexp_replace('crème brûlée', '\W+', '-', 'g'), 'é' ~ '^[[:lower:]]$', 'É' ~* 'é', 'éa' ~ '\ma', 'é' SIMILAR TO '\w', 'é.' ~ '***=é.';
+SELECT '٣' ~ '\d', '٣' ~ '\D', '٣' ~ '[[:digit:]]', '٣' ~ '[\D]', '3' ~ '[a\d]', '3' ~ '[\D]', '٣' ~ '\w';
+SELECT regexp_matches('où êtes', '\w+', 'g');
+SELECT * FROM regexp_split_to_table('où, êtes', '\W+');
+CREATE TABLE words (id int PRIMARY KEY, word text CHECK (word ~ '^\w+$'), loud text GENERATED ALWAYS AS (upper(word)) STORED, tag text DEFAULT lower('Ö'));
+INSERT INTO words (id, word) VALUES (1, 'Äpfel'), (2, 'ÄPFEL'), (3, 'чай');
+SELECT count(*), min(upper(word)) FROM words WHERE lower(word) = 'äpfel';
+CREATE UNIQUE INDEX ON words (lower(word), tag);
+DELETE FROM words WHERE id = 2;
+CREATE UNIQUE INDEX ON words (lower(word));
+CREATE INDEX CONCURRENTLY ON words (tag) WHERE word ILIKE 'ЧАЙ';
+INSERT INTO words (id, word) VALUES (4, 'äpfel');
+INSERT INTO words (id, word) VALUES (4, 'ЧАЙ') ON CONFLICT (lower(word)) DO UPDATE SET tag = upper(words.tag);
+SELECT id FROM words WHERE lower(word) = lower('ÄPFEL');
+SELECT id FROM words WHERE tag = 'Ö' AND word ILIKE 'ЧАЙ';
+ALTER TABLE words ADD CHECK (upper(word) <> 'ЧАЙ');
+ALTER TABLE words ADD COLUMN title text GENERATED ALWAYS AS (initcap(word)) STORED;
+ALTER TABLE words ALTER tag TYPE varchar(5) USING upper(tag);
+CREATE VIEW quiet AS SELECT *, lower(loud) FROM words;
+SELECT * FROM quiet ORDER BY id;
+PREPARE echo (text) AS SELECT $1;
+EXECUTE echo (upper('é'));
+BEGIN;
+CREATE TABLE fresh (word text CHECK (word = lower(word)));
+INSERT INTO fresh VALUES ('É');
+ROLLBACK;
