@@ -319,7 +319,7 @@ include $(wildcard $(LIBCAIRN_OBJ:.o=.d))
 # `make site LIVE=1`: the same sources by emscripten, as one script without any file beside it. What
 # needs a real machine is left out; final/live/browser/ has what takes its place.
 LIVE_ABSENT := lib/env_uv% lib/co_switch.c lib/co_stack.c %/engine_rocksdb.c %/engine_rocksdb_room.c %/engine_rocksdb_guard.c %/group_process.c \
-               %/sql_unicode.c %/sql_regex.c %/sql_regex_translate.c %/sql_functions_digest.c chapters/16-etcd/% gen/16-etcd/%
+               %/sql_unicode.c chapters/17-operations/demo/% %/sql_regex.c %/sql_regex_translate.c %/sql_functions_digest.c chapters/16-etcd/% gen/16-etcd/%
 LIVE_ABSENT += chapters/17-operations/security/% %/etcd_auth.pb-c.c
 LIVE_FINAL  := $(wildcard final/server/cairn_node*.c) final/server/cli_key.c $(patsubst %,final/cli/%.c,cli_answer cli_table sql_client)
 LIVE_SRC    := $(filter-out $(LIVE_ABSENT),$(patsubst $(B)/obj/%.o,%.c,$(filter-out $(FINAL_OBJ),$(PRODUCT)))) \
@@ -493,6 +493,11 @@ bench-etcd: $(FINAL_BINS) $(B)/bench/etcd_bench
 	@CC="$(CC)" sh tests/lint/deps.sh install final/bench/etcd-deps
 	@BUILD=$(B) python3 -Bu final/bench/etcd.py $(ARGS)
 
+.PHONY: bench-feed
+bench-feed: $(FINAL_BINS)
+	@CC="$(CC)" sh tests/lint/deps.sh install tests/cluster/deps
+	@BUILD=$(B) python3 -Bu final/bench/feed.py $(ARGS)
+
 bench-engines: $(B)/bench/engine_bench
 	@python3 -B final/bench/engines.py --bench=$(B)/bench/engine_bench $(ARGS)
 
@@ -607,6 +612,7 @@ help:
 	'make lessons CH=01' 'fill in the excerpts, transcripts and tables of its pages (LESSON=2: of one; PAGE=README.md)' \
 	'make bench' 'selects, inserts, TPC-B on one node and on three (ARGS="--old=DIR --postgres": beside them)' \
 	'make bench-etcd' 'puts, reads and watchers on three nodes, beside three of etcd; two minutes' \
+	'make bench-feed' 'the lag of a change feed at 5,000 updates a second; one minute' \
 	'make bench-ranges' 'what ranges cost: a commit in two, 5,000 idle ones, large loads, old versions (ARGS=commit, idle, load, bulk or garbage)' \
 	'make bench-engines' 'the four engines side by side: a table and a chart, two minutes (ARGS=--publish)' \
 	'make diagrams' 'draw diagrams/*.svg anew: from *.dot, the source, a store (ONLY=name)' \

@@ -5,10 +5,13 @@
  *          --join=127.0.0.1:9171,127.0.0.1:9172,127.0.0.1:9173
  *     node --client 127.0.0.1:9171,127.0.0.1:9172,127.0.0.1:9173
  *     curl 127.0.0.1:9171/health
+ *     node --demo=history
  *
  * `make node CH=17` starts three and a client. */
 #include "group_process.h"
+#include "history_demo.h"
 #include "log_store.h"
+#include "mem.h"
 #include "node_pages.h"
 #include "plain_commands.h"
 #include "plain_prompt.h"
@@ -52,7 +55,17 @@ static void close_node(void *store) {
     plain_store.close(store);
 }
 
+/* The lessons' demonstrations, which run instead of the server. */
+static const struct {
+    const char *flag;
+    int (*run)(void);
+} demos[] = {
+    {"--demo=history", history_demo_run},
+};
+
 int main(int argc, char **argv) {
+    for (size_t i = 0; argc == 2 && i < ARRAY_LEN(demos); i++)
+        if (strcmp(argv[1], demos[i].flag) == 0) return demos[i].run();
     struct group_machine machine = plain_store;
     machine.open = open_node;
     machine.close = close_node;

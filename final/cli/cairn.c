@@ -22,6 +22,8 @@ static int usage_error(const char *format, const char *what) {
 
 enum { PASSED_ON = 256 }; /* what getopt says of a flag that is for cairnd */
 
+enum { FEED_NAME = 420, FEED_CURSOR, FEED_UNTIL, FEED_INITIAL_SCAN, DATABASE };
+
 static void pass_on(const struct option *flag, const char *value, struct cli_options *options) {
     char text[sizeof(options->node_flags.items[0])];
     snprintf(text, sizeof(text), "--%s%s%s", flag->name, value ? "=" : "", value ? value : "");
@@ -46,6 +48,7 @@ static const struct option flags[] = {
     {"range-load", required_argument, NULL, PASSED_ON},
     {"dead-after", required_argument, NULL, PASSED_ON},
     {"retention", required_argument, NULL, PASSED_ON},
+    {"snapshot-hold", required_argument, NULL, PASSED_ON},
     {"cache", required_argument, NULL, PASSED_ON},
     {"sql-memory", required_argument, NULL, PASSED_ON},
     {"log-level", required_argument, NULL, PASSED_ON},
@@ -54,6 +57,11 @@ static const struct option flags[] = {
     {"strict-databases", no_argument, NULL, PASSED_ON},
     {"lines", required_argument, NULL, 'l'},
     {"ttl", required_argument, NULL, 'T'},
+    {"name", required_argument, NULL, FEED_NAME},
+    {"cursor", required_argument, NULL, FEED_CURSOR},
+    {"until", required_argument, NULL, FEED_UNTIL},
+    {"database", required_argument, NULL, DATABASE},
+    {"initial-scan", no_argument, NULL, FEED_INITIAL_SCAN},
     {"revision", required_argument, NULL, 'R'},
     {"follow", no_argument, NULL, 'F'},
     {"version", no_argument, NULL, 'V'},
@@ -90,6 +98,21 @@ static int parse_flags(int argc, char **argv, struct cli_options *options) {
         case 'T':
             if (!ttl_parse(slice_of_string(optarg), &options->ttl_s))
                 return usage_error("--ttl=%s: expected a time such as 30s, 5m, 2h or 7d", optarg);
+            break;
+        case DATABASE:
+            options->database = optarg;
+            break;
+        case FEED_NAME:
+            options->feed.name = optarg;
+            break;
+        case FEED_CURSOR:
+            options->feed.cursor = optarg;
+            break;
+        case FEED_UNTIL:
+            options->feed.until = optarg;
+            break;
+        case FEED_INITIAL_SCAN:
+            options->feed.initial_scan = true;
             break;
         case 'R':
             if (!cli_parse_number(optarg, LONG_MAX, &value))
@@ -163,8 +186,12 @@ static int print_help(char **words) {
 }
 
 int main(int argc, char **argv) {
-    struct cli_options options = {
-        .host = "127.0.0.1", .dir = "data", .wait_s = 60, .log_lines = 20, .program = argv[0]};
+    struct cli_options options = {.host = "127.0.0.1",
+                                  .dir = "data",
+                                  .database = "cairn",
+                                  .wait_s = 60,
+                                  .log_lines = 20,
+                                  .program = argv[0]};
     int status = parse_flags(argc, argv, &options);
     if (status != 0) return status;
     char **words = argv + optind;

@@ -23,6 +23,11 @@ struct cli_node_flags {
 /* "--name=value" or "--name", in place of any other of that name. */
 void cli_set_node_flag(struct cli_node_flags *flags, const char *flag);
 
+struct cli_feed_options {
+    const char *name, *cursor, *until; /* NULL: not given */
+    bool initial_scan;
+};
+
 /* What the flags said; commands use what concerns them. */
 struct cli_options {
     const char *host;           /* --host, 127.0.0.1 */
@@ -34,7 +39,9 @@ struct cli_options {
     bool secure;                /* --secure */
     const char *certs;          /* --certs, or as cli_security_open finds it; NULL: plaintext */
     const char *user;           /* --user, NULL */
+    const char *database;       /* --database, cairn */
     struct cli_node_flags node_flags;
+    struct cli_feed_options feed;
     const char *sql;          /* -c, NULL: a prompt */
     unsigned wait_s;          /* --wait, 60 */
     bool force;               /* --force */
@@ -79,6 +86,7 @@ enum status cli_ask_health(struct env *env, const char *host, uint16_t port, uin
 int cli_cluster_wait(const struct cli_options *options);
 int cli_cluster_level(const struct cli_options *options);
 int cli_cluster_upgrade(const struct cli_options *options);
+int cli_feed(const struct cli_options *options);
 int cli_migrate(const struct cli_options *options);
 int cli_node_list(const struct cli_options *options);
 int cli_node_drain(const struct cli_options *options);

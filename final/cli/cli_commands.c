@@ -5,6 +5,7 @@
 #include <string.h>
 
 #define DIR_FLAG "  --dir=DIR     directory of the local cluster (default: data)\n"
+#define DATABASE_FLAG "  --database=DB the database to connect to (default: cairn)\n"
 #define WAIT_FLAG "  --wait=S      timeout in seconds, 1 to 3600 (default: 60)\n"
 #define CONNECT_FLAGS                                                                              \
     "  --host=H      host of any node (default: 127.0.0.1)\n"                                      \
@@ -25,7 +26,7 @@
     "\nPassed on to the nodes (see cairnd --help):\n"                                              \
     "  --engine=KIND, --cache=SIZE, --sql-memory=SIZE, --retention=TIME, --range-size=SIZE,\n"     \
     "  --range-load=N, --dead-after=TIME, --log-level=LEVEL, --leaders-apart,\n"                   \
-    "  --max-feature-level=N, --etcd-quota=SIZE, --strict-databases\n"
+    "  --max-feature-level=N, --etcd-quota=SIZE, --strict-databases, --snapshot-hold=TIME\n"
 
 const struct cli_command cli_commands[] = {
     {"cluster", "start", "", cli_cluster_start, "Start a cluster on this machine",
@@ -76,7 +77,17 @@ const struct cli_command cli_commands[] = {
     {"sql", NULL, "", cli_sql, "Open a SQL prompt or run a script",
      "Reads a script from standard input if that is not a terminal.\n"
      "COPY uses standard input and output. The exit status is 1 if any statement failed.\n",
-     "  -c SQL        run these statements and exit\n" CONNECT_FLAGS},
+     "  -c SQL        run these statements and exit\n" DATABASE_FLAG CONNECT_FLAGS},
+
+    {"feed", NULL, "TABLE...", cli_feed, "Print the changes of tables as JSON lines",
+     "Runs until interrupted, and resumes on another node after a failure. TIME is a resolved\n"
+     "timestamp, a date and time, a negative interval such as -5m, or now.\n",
+     "  --initial-scan  start with the existing rows, unless the feed resumes\n"
+     "  --cursor=TIME start after this time (default: now)\n"
+     "  --until=TIME  exit at this time, which must not be in the future\n"
+     "  --name=NAME   create or resume a named feed, whose position the cluster stores\n"
+     "  --ttl=TIME    how long a new named feed keeps unread changes (default: 24h)\n"
+     "  --wait=S      seconds to retry after a failure (default: 60)\n" DATABASE_FLAG KV_FLAGS},
 
     {"kv", NULL, "", cli_kv_prompt, "Open a key-value prompt",
      "Its commands also work as arguments: cairn kv put, get, delete, scan or watch. The keys are\n"

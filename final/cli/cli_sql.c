@@ -147,8 +147,8 @@ static void skip_copy_data(struct prompt *prompt, unsigned copies) {
 static bool connect_to(struct prompt *prompt, unsigned port, struct error *error) {
     const char *user = getenv("USER");
     if (sql_client_connect(prompt->env, prompt->options->host, (uint16_t)port,
-                           user == NULL ? "cairn" : user, "cairn", CONNECT_TIMEOUT_NS,
-                           &prompt->client, error) != STATUS_OK) {
+                           user == NULL ? "cairn" : user, prompt->options->database,
+                           CONNECT_TIMEOUT_NS, &prompt->client, error) != STATUS_OK) {
         prompt->client = NULL;
         return false;
     }

@@ -15,6 +15,7 @@
 #include "cli_key.h"
 #include "directory_fence.h"
 #include "engine_combining.h"
+#include "feed_statements.h"
 #include "mem.h"
 #include "mvcc.h"
 #include "range_checksum.h"
@@ -344,6 +345,7 @@ static void open_sql(struct cairn_node *node) {
                                      .spill_dir = node->options.data_dir,
                                      .retention_ns = node->options.retention_ns,
                                      .snapshot_hold_ns = node->options.snapshot_hold_ns,
+                                     .execute_feed = feed_execute,
                                      .spill_bytes = node->options.sql_disk_bytes,
                                      .coroutines = node->coroutines,
                                      .catalog_progress = catalog_progress,

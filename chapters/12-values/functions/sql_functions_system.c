@@ -72,6 +72,7 @@ static const struct sql_function functions[] = {
     {.name = "cluster_logical_timestamp",
      .result = SQL_NUMERIC,
      .volatility = SQL_VOLATILE,
+     .level = 1,
      .scalar = snapshot_timestamp},
     {.name = "gen_random_uuid",
      .result = SQL_UUID,

@@ -69,6 +69,8 @@ static void put_id_key(struct buf *out, uint64_t kind, uint64_t id) {
     put_ordered_u64(out, id);
 }
 
+void sql_catalog_descriptor_key(struct buf *out, uint64_t id) { put_id_key(out, KEY_TABLE, id); }
+
 static struct slice table_prefix(const struct sql_table *table, uint8_t out[TABLE_PREFIX_BYTES]) {
     store_u64be(out, sql_table_storage(table));
     return slice_of(out, TABLE_PREFIX_BYTES);

@@ -115,6 +115,8 @@ bool sql_catalog_view_reuse(struct sql_catalog_view *view, const struct sql_cata
 /* Statistics that nobody asked for must disturb nobody. So they have a row of their own, which
  * raises no fence and which readers do not validate. It overrides those in the descriptor. */
 
+/* Appends the key of a descriptor. */
+void sql_catalog_descriptor_key(struct buf *out, uint64_t id);
 /* A descriptor as it is stored, into the arena. NOT_FOUND leaves `error` alone. */
 enum status sql_catalog_read_uncached(struct txn *txn, uint64_t id, struct arena *arena,
                                       struct sql_table *out, struct sql_error *error) MUST_CHECK;

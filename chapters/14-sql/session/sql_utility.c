@@ -77,6 +77,8 @@ static enum status give_texts(struct sql_session *session,
 /* ---- what a statement returns ---------------------------------------------------------------- */
 
 static const char *const show_all_columns[] = {"name", "setting", "description"};
+static const char *const read_feed_columns[] = {"message"};
+static const char *const show_holds_columns[] = {"name", "timestamp", "time", "expires", "state"};
 static const char *const show_tables_columns[] = {"schema", "name"};
 static const char *const show_jobs_columns[] = {"job", "what", "rows", "state", "node", "error"};
 static const char *const show_columns_columns[] = {"column", "type", "nullable", "default",
@@ -98,6 +100,10 @@ void sql_utility_describe(struct sql_prepared *prepared) {
     prepared->column_count = 0;
     if (statement->kind == AST_SHOW_TABLES) {
         DESCRIBE(prepared, show_tables_columns);
+    } else if (statement->kind == AST_FEED && statement->feed->action == AST_FEED_READ) {
+        DESCRIBE(prepared, read_feed_columns);
+    } else if (statement->kind == AST_FEED && statement->feed->action == AST_HOLD_SHOW) {
+        DESCRIBE(prepared, show_holds_columns);
     } else if (statement->kind == AST_SHOW_JOBS) {
         DESCRIBE(prepared, show_jobs_columns);
     } else if (statement->kind == AST_SHOW_COLUMNS) {
@@ -319,6 +325,8 @@ static enum status execute(struct sql_session *session, const struct sql_executi
         sql_set_tag(tag, sql_ddl_tag(statement));
         return sql_ddl_execute(session, request, arena, tag, error);
     }
+    if (statement->kind == AST_FEED && session->server->options.execute_feed != NULL)
+        return session->server->options.execute_feed(session, request, arena, tag, error);
     switch (statement->kind) {
     case AST_CREATE_INDEX:
         sql_set_tag(tag, "CREATE INDEX");

@@ -1,0 +1,40 @@
+/* feed_catalog.h - what a feed follows, and the storage of named feeds.
+ *
+ * A named feed is a GC hold (sql_holds.h) called feed/DATABASE_ID/NAME, whose details list the
+ * tables. So a feed cannot exist without its hold. On the session's coroutine; may suspend. */
+#ifndef CAIRN_FEED_CATALOG_H
+#define CAIRN_FEED_CATALOG_H
+
+#include "feed_rules.h"
+#include "sql_session.h"
+
+enum { FEED_TABLES_MAX = 256 };
+
+struct feed_table {
+    uint64_t id;
+    const char *label; /* its qualified name when the feed was defined */
+};
+
+struct feed_definition {
+    struct feed_table *tables; /* by ID */
+    size_t table_count;
+    struct feed_progress progress;
+};
+
+/* Looks up the statement's tables in the committed catalog, and sets the position to now.
+ * 42P01, 42809, 54000. */
+enum status feed_resolve_tables(struct sql_session *session, const struct ast_feed *statement,
+                                struct arena *arena, struct feed_definition *out,
+                                struct sql_error *error) MUST_CHECK;
+
+/* These use the session's transaction. */
+const char *feed_hold_name(const struct sql_session *session, const char *name,
+                           struct arena *arena);
+/* NOT_FOUND, with 42704, if there is no such feed. */
+enum status feed_load(struct sql_session *session, const char *name, struct arena *arena,
+                      struct feed_definition *out, struct sql_error *error) MUST_CHECK;
+enum status feed_store(struct sql_session *session, const char *name,
+                       const struct feed_definition *feed, struct arena *arena,
+                       struct sql_error *error) MUST_CHECK;
+
+#endif

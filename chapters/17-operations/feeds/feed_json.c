@@ -1,0 +1,122 @@
+/* feed_json.c - values are written as to_json() writes them. */
+#include "feed_json.h"
+
+#include "mvcc_timestamp.h"
+#include "sql_entry.h"
+#include "sql_enum.h"
+#include "sql_json.h"
+#include "sql_lexer.h"
+#include "sql_registry.h"
+
+void feed_encoder_init(struct feed_encoder *encoder, struct arena *arena, const char *label,
+                       const struct sql_table *table) {
+    /* No setting applies, because a key must have the same text in every session. */
+    *encoder =
+        (struct feed_encoder){.label = label, .table = table, .clock.pace = arena_pace(arena)};
+    encoder->columns = ARENA_ARRAY(arena, uint32_t, table->column_count);
+    enum sql_type *types = ARENA_ARRAY(arena, enum sql_type, table->column_count);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < table->column_count; i++) {
+        if (!sql_column_is_visible(&table->columns[i]) && i != table->key[0]) continue;
+        types[count] = table->columns[i].type.type;
+        encoder->columns[count++] = i;
+    }
+    sql_entry_decoder_init(&encoder->decoder, arena, table, &table->indexes[0], encoder->columns,
+                           count);
+    sql_batch_init(&encoder->row, arena, types, count, 1);
+}
+
+static void put_string(struct buf *out, const char *before, const char *text) {
+    buf_append_string(out, before);
+    json_put_string(NULL, slice_of_string(text), out);
+}
+
+/* The hidden key gets a name that a visible column is unlikely to have. */
+static const char *name_of(const struct sql_table_column *column) {
+    return column->hidden ? "$rowid" : column->name;
+}
+
+static const char *type_name(const struct sql_table *table, struct sql_typed type,
+                             struct arena *arena) {
+    bool is_array = sql_type_is_array(type.type);
+    struct sql_enum_key key = {.type = is_array ? sql_type_element(type.type) : type.type};
+    const struct sql_enum *found = sql_enum_search(table->enums, table->enum_count, key);
+    if (found == NULL) return sql_type_format(arena, type.type, type.typmod);
+    return arena_printf(arena, "%s%s", sql_quote_qualified(arena, found->schema, found->name),
+                        is_array ? "[]" : "");
+}
+
+static void end_message(struct buf *out, hlc_timestamp timestamp) {
+    buf_printf(out, ",\"timestamp\":\"%s\"}", mvcc_timestamp_format(timestamp).text);
+}
+
+void feed_encode_reset(const struct feed_encoder *encoder, hlc_timestamp timestamp,
+                       struct arena *scratch, struct buf *out) {
+    const struct sql_table *table = encoder->table;
+    put_string(out, "{\"table\":", encoder->label);
+    buf_append_string(out, ",\"reset\":{\"columns\":[");
+    for (uint32_t i = 0; i < encoder->row.column_count; i++) {
+        const struct sql_table_column *column = &table->columns[encoder->columns[i]];
+        put_string(out, i == 0 ? "{\"name\":" : ",{\"name\":", name_of(column));
+        put_string(out, ",\"type\":", type_name(table, column->type, scratch));
+        buf_append_byte(out, '}');
+    }
+    for (uint32_t i = 0; i < table->key_count; i++)
+        put_string(out, i == 0 ? "],\"key\":[" : ",", name_of(&table->columns[table->key[i]]));
+    buf_append_string(out, "]}");
+    end_message(out, timestamp);
+}
+
+static enum status put_member(const struct feed_encoder *encoder, bool first, uint32_t column,
+                              struct sql_datum value, struct arena *scratch, struct buf *out,
+                              struct sql_error *error) {
+    put_string(out, first ? "{" : ",", name_of(&encoder->table->columns[column]));
+    buf_append_byte(out, ':');
+    size_t start = out->len;
+    TRY(sql_put_json(scratch, &encoder->clock, &value, out, error));
+    /* A value of type json keeps its white space, which may include line breaks. */
+    for (size_t i = start; i < out->len; i++)
+        if (out->data[i] == '\n' || out->data[i] == '\r') out->data[i] = ' ';
+    return STATUS_OK;
+}
+
+static enum status put_key(const struct feed_encoder *encoder, struct slice key,
+                           struct arena *scratch, struct buf *out, struct sql_error *error) {
+    const struct sql_table *table = encoder->table;
+    struct reader reader = reader_of(key);
+    (void)get_raw(&reader, ROW_KEY_PREFIX_BYTES);
+    for (uint32_t i = 0; i < table->key_count; i++) {
+        uint32_t column = table->key[i];
+        struct sql_datum value = row_key_get(&reader, table->columns[column].type.type, scratch);
+        TRY(put_member(encoder, i == 0, column, value, scratch, out, error));
+    }
+    buf_append_byte(out, '}');
+    if (reader_done(&reader)) return STATUS_OK;
+    return sql_error_set(error, SQLSTATE_DATA_CORRUPTED, "a key of table %s is malformed",
+                         encoder->label);
+}
+
+static enum status put_row(struct feed_encoder *encoder, struct slice key, struct slice value,
+                           struct arena *scratch, struct buf *out, struct sql_error *error) {
+    struct error cause;
+    if (row_decode(&encoder->decoder, key, value, &encoder->row, 0, scratch, &cause) != STATUS_OK)
+        return sql_error_from(error, &cause);
+    for (uint32_t i = 0; i < encoder->row.column_count; i++) {
+        struct sql_datum datum = sql_column_get(&encoder->row.columns[i], 0);
+        TRY(put_member(encoder, i == 0, encoder->columns[i], datum, scratch, out, error));
+    }
+    buf_append_byte(out, '}');
+    return STATUS_OK;
+}
+
+enum status feed_encode_change(struct feed_encoder *encoder, struct slice key,
+                               const struct slice *value, hlc_timestamp timestamp,
+                               struct arena *scratch, struct buf *out, struct sql_error *error) {
+    put_string(out, "{\"table\":", encoder->label);
+    buf_append_string(out, ",\"key\":");
+    TRY(put_key(encoder, key, scratch, out, error));
+    buf_append_string(out, value != NULL ? ",\"row\":" : ",\"row\":null");
+    if (value != NULL) TRY(put_row(encoder, key, *value, scratch, out, error));
+    end_message(out, timestamp);
+    return STATUS_OK;
+}

@@ -1,0 +1,243 @@
+/* cli_feed.c - `cairn feed`: copies a change feed to standard output.
+ *
+ * After a failure it continues on the next node, from the last resolved timestamp. A COPY occupies
+ * its connection, so a named feed is acknowledged through a second one. */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "cli.h"
+#include "env_uv.h"
+#include "mvcc_timestamp.h"
+#include "pg_frontend.h"
+#include "sql_client.h"
+#include "sql_lexer.h"
+
+#define CALL_TIMEOUT_NS (10 * NS_PER_S)
+#define POLL_NS (100 * NS_PER_MS)
+#define ACKNOWLEDGE_INTERVAL_NS NS_PER_S
+#define RESOLVED_PREFIX SLICE_LITERAL("{\"resolved\":\"")
+
+struct consumer {
+    const struct cli_options *options;
+    struct env *env;
+    struct arena arena;
+    const char *name, *tables; /* as SQL; NULL: not given */
+    struct sql_client *stream, *control;
+    bool created;
+    hlc_timestamp resolved; /* 0: none yet */
+    uint64_t heard_ns, progress_ns, acknowledge_ns;
+    uint64_t silence_limit_ns; /* grows, because catching up on a large table may be silent */
+    struct error error;        /* the first of this attempt. INVALID: a retry would not help */
+};
+
+static void check_output(bool written) {
+    if (written) return;
+    if (errno != EPIPE) perror("cairn: cannot write the feed");
+    exit(1);
+}
+
+static void on_line(void *arg, struct slice line) {
+    struct consumer *consumer = arg;
+    bool is_progress = true;
+    check_output(fwrite(line.data, 1, line.len, stdout) == line.len);
+    if (slice_has_prefix(line, RESOLVED_PREFIX)) {
+        struct slice text = slice_from(line, RESOLVED_PREFIX.len);
+        const uint8_t *quote = memchr(text.data, '"', text.len);
+        hlc_timestamp resolved = 0;
+        check_output(fflush(stdout) == 0);
+        text.len = quote != NULL ? (size_t)(quote - text.data) : 0;
+        is_progress = mvcc_timestamp_parse(text, &resolved) && resolved > consumer->resolved;
+        if (is_progress) consumer->resolved = resolved;
+    }
+    consumer->heard_ns = env_now_ns(consumer->env);
+    if (is_progress) consumer->progress_ns = consumer->heard_ns;
+}
+
+/* Connection exceptions, rollbacks, overload, shutdowns and timeouts. */
+static bool is_transient(struct slice sqlstate) {
+    return slice_has_prefix(sqlstate, SLICE_LITERAL("08")) ||
+           slice_has_prefix(sqlstate, SLICE_LITERAL("40")) ||
+           slice_has_prefix(sqlstate, SLICE_LITERAL("53")) ||
+           slice_has_prefix(sqlstate, SLICE_LITERAL("57"));
+}
+
+static void on_message(void *arg, bool is_error, struct slice body) {
+    struct consumer *consumer = arg;
+    struct slice code = pg_answer_field(body, 'C'), text = pg_answer_field(body, 'M');
+    struct slice advice = pg_answer_field(body, 'H');
+    if (!is_error || consumer->error.status != STATUS_OK) return;
+    if (advice.len == 0) advice = pg_answer_field(body, 'D');
+    struct arena *arena = &consumer->arena;
+    error_set(&consumer->error, is_transient(code) ? STATUS_UNAVAILABLE : STATUS_INVALID,
+              "%s (SQLSTATE %s)%s%s", arena_string(arena, text), arena_string(arena, code),
+              advice.len > 0 ? "\n" : "", arena_string(arena, advice));
+}
+
+static const struct sql_client_handler handler = {.message = on_message, .copy_out = on_line};
+
+static const char *literal(struct consumer *consumer, const char *text) {
+    return text != NULL ? sql_quote_literal(&consumer->arena, slice_of_string(text)) : "NULL";
+}
+
+/* Runs the statement on the control connection and frees it. */
+static enum status execute(struct consumer *consumer, struct buf *sql) {
+    enum status status = sql_client_query(consumer->control, buf_slice(sql), &handler, consumer,
+                                          CALL_TIMEOUT_NS, NULL, &consumer->error);
+    buf_deinit(sql);
+    return status != STATUS_OK ? status : consumer->error.status;
+}
+
+static enum status create_feed(struct consumer *consumer) {
+    const struct cli_options *options = consumer->options;
+    struct buf sql = BUF_INIT;
+    buf_printf(&sql, "CREATE FEED IF NOT EXISTS %s FOR %s WITH (", consumer->name,
+               consumer->tables);
+    if (options->feed.initial_scan) buf_append_string(&sql, "initial_scan, ");
+    if (options->ttl_s != 0) buf_printf(&sql, "ttl = '%" PRId64 "s', ", options->ttl_s);
+    buf_printf(&sql, "cursor = %s", literal(consumer, options->feed.cursor));
+    buf_append_byte(&sql, ')');
+    TRY(execute(consumer, &sql));
+    consumer->created = true;
+    return STATUS_OK;
+}
+
+static enum status acknowledge(struct consumer *consumer) {
+    if (consumer->name == NULL || consumer->resolved == 0) return STATUS_OK;
+    /* Pipes and terminals cannot be synced. */
+    check_output(fsync(STDOUT_FILENO) == 0 || errno == EINVAL || errno == ENOTSUP);
+    struct buf sql = BUF_INIT;
+    buf_printf(&sql, "ACKNOWLEDGE FEED %s TO %s", consumer->name,
+               mvcc_timestamp_format(consumer->resolved).text);
+    consumer->acknowledge_ns = env_deadline_ns(consumer->env, ACKNOWLEDGE_INTERVAL_NS);
+    return execute(consumer, &sql);
+}
+
+static void start_stream(struct consumer *consumer) {
+    const struct cli_feed_options *options = &consumer->options->feed;
+    struct buf sql = BUF_INIT;
+    if (consumer->name != NULL)
+        buf_printf(&sql, "COPY (READ FEED %s WITH (", consumer->name);
+    else
+        buf_printf(&sql, "COPY (READ FEED FOR %s WITH (%s", consumer->tables,
+                   options->initial_scan ? "initial_scan, " : "");
+    struct mvcc_timestamp_text resolved = mvcc_timestamp_format(consumer->resolved);
+    const char *first = consumer->created ? NULL : options->cursor;
+    buf_printf(&sql, "cursor = %s",
+               literal(consumer, consumer->resolved != 0 ? resolved.text : first));
+    /* The cluster's clock, unlike the node's, is never behind an acknowledged commit. */
+    if (options->until != NULL && strcmp(options->until, "now") == 0)
+        buf_append_string(&sql, ", until = cluster_logical_timestamp()");
+    else
+        buf_printf(&sql, ", until = %s", literal(consumer, options->until));
+    buf_append_string(&sql, ")) TO STDOUT");
+    sql_client_ask(consumer->stream, buf_slice(&sql), &handler, consumer);
+    buf_deinit(&sql);
+    consumer->heard_ns = env_now_ns(consumer->env);
+}
+
+static enum status connect_to(struct consumer *consumer, uint16_t port, struct sql_client **out) {
+    const struct cli_options *options = consumer->options;
+    return sql_client_connect(consumer->env, options->host, port, "cairn", options->database,
+                              CALL_TIMEOUT_NS, out, &consumer->error);
+}
+
+/* Returns OK when the feed has reached --until. */
+static enum status follow(struct consumer *consumer, uint16_t port) {
+    consumer->error.status = STATUS_OK;
+    TRY(connect_to(consumer, port, &consumer->stream));
+    if (consumer->name != NULL) TRY(connect_to(consumer, port, &consumer->control));
+    if (consumer->name != NULL && consumer->tables != NULL && !consumer->created)
+        TRY(create_feed(consumer));
+    start_stream(consumer);
+    while (sql_client_look(consumer->stream, &consumer->error) == STATUS_WOULD_BLOCK) {
+        if (env_now_ns(consumer->env) - consumer->heard_ns > consumer->silence_limit_ns) {
+            consumer->silence_limit_ns *= 2;
+            consumer->progress_ns = env_now_ns(consumer->env);
+            return error_set(&consumer->error, STATUS_DEADLINE, "port %u sends nothing", port);
+        }
+        if (env_now_ns(consumer->env) >= consumer->acknowledge_ns) TRY(acknowledge(consumer));
+        cli_pause(consumer->env, POLL_NS);
+    }
+    TRY(consumer->error.status);
+    return acknowledge(consumer);
+}
+
+static int follow_with_failover(struct consumer *consumer) {
+    const struct cli_options *options = consumer->options;
+    for (unsigned attempt = 0;; attempt++) {
+        uint64_t earlier_ns = consumer->progress_ns;
+        enum status status =
+            follow(consumer, (uint16_t)(options->port + attempt % options->known_nodes));
+        sql_client_close(consumer->stream);
+        sql_client_close(consumer->control);
+        consumer->stream = consumer->control = NULL;
+        if (status == STATUS_OK) return 0;
+        /* A feed that has never started tries each node once. */
+        bool exhausted =
+            consumer->progress_ns == 0
+                ? attempt + 1 >= options->known_nodes
+                : env_now_ns(consumer->env) - consumer->progress_ns > options->wait_s * NS_PER_S;
+        if (status == STATUS_INVALID || exhausted) {
+            fprintf(stderr, "cairn: %s\n", consumer->error.message);
+            return 1;
+        }
+        if (consumer->progress_ns != earlier_ns)
+            fprintf(stderr, "cairn: %s; reconnecting\n", consumer->error.message);
+        cli_pause(consumer->env, POLL_NS);
+    }
+}
+
+/* Rewrites `name` or `schema.name` with the necessary quotes. NULL if it is anything else. */
+static const char *quote_table(struct arena *arena, const char *text) {
+    struct sql_lexer lexer;
+    struct sql_token word, next;
+    struct sql_error error;
+    const char *schema = NULL;
+    sql_lexer_init(&lexer, arena, slice_of_string(text));
+    while (sql_lexer_next(&lexer, &word, &error) == STATUS_OK &&
+           (word.kind == TOKEN_IDENTIFIER || word.kind == TOKEN_KEYWORD) &&
+           sql_lexer_next(&lexer, &next, &error) == STATUS_OK) {
+        if (next.kind == TOKEN_END)
+            return schema != NULL ? sql_quote_qualified(arena, schema, word.name)
+                                  : sql_quote_name(arena, word.name);
+        if (schema != NULL || next.self != '.') break;
+        schema = word.name;
+    }
+    return NULL;
+}
+
+/* Returns what is wrong with the arguments, or NULL. */
+static const char *take_arguments(struct consumer *consumer) {
+    const struct cli_options *options = consumer->options;
+    struct arena *arena = &consumer->arena;
+    for (const char *const *word = options->list; *word != NULL; word++) {
+        const char *table = quote_table(arena, *word);
+        if (table == NULL) return arena_printf(arena, "\"%s\" is not a table name", *word);
+        consumer->tables =
+            consumer->tables ? arena_printf(arena, "%s, %s", consumer->tables, table) : table;
+    }
+    if (options->feed.name != NULL) consumer->name = sql_quote_name(arena, options->feed.name);
+    if (consumer->tables == NULL && consumer->name == NULL) return "feed needs a table or --name";
+    if (consumer->tables == NULL && options->feed.initial_scan)
+        return "--initial-scan needs a table";
+    if (options->ttl_s != 0 && (consumer->tables == NULL || consumer->name == NULL))
+        return "--ttl needs a table and --name";
+    return NULL;
+}
+
+int cli_feed(const struct cli_options *options) {
+    struct log log;
+    log_init_null(&log);
+    struct consumer consumer = {
+        .options = options, .env = env_uv_new(&log), .silence_limit_ns = CALL_TIMEOUT_NS};
+    arena_init(&consumer.arena, 0);
+    const char *problem = take_arguments(&consumer);
+    if (problem != NULL) fprintf(stderr, "cairn: %s\n", problem);
+    int exit_status = problem != NULL ? 2 : follow_with_failover(&consumer);
+    arena_deinit(&consumer.arena);
+    env_uv_free(consumer.env);
+    return exit_status;
+}

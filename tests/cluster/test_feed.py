@@ -1,0 +1,233 @@
+"""Change feeds and historical reads through `cairn feed` and stock drivers."""
+import json
+import os
+import random
+import subprocess
+import time
+
+import pgwire
+from check import equal, fails, say, skip, test, within
+from postgres import Postgres, program
+from processes import CAIRN, ROOT, Cluster, run_program, spawn, until
+from test_bank import ACCOUNTS, TOTAL, Bank
+
+ROUNDS = int(os.environ.get("CLUSTER_FEED_ROUNDS", "1"))
+NOW = "SELECT cluster_logical_timestamp()"
+PYTHON = "/usr/bin/python3" if os.path.exists("/usr/bin/python3") else "python3"  # the one that has the drivers
+
+
+def messages_of(result):
+    return [json.loads(row[0]) for row in result.rows]
+
+
+def brief(messages):
+    return ["reset" if "reset" in m else m["row"] or ("deleted", *m["key"].values()) for m in messages if "table" in m]
+
+
+def run_feed(cluster, *words):
+    code, text = cluster.cairn("feed", "--until=now", *words)
+    equal(0, code, text)
+    return [json.loads(line) for line in text.splitlines()]
+
+
+@test
+def a_named_feed_resumes_through_schema_changes_and_ends_at_a_drop():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        sql.query('CREATE TABLE "T x" (id int PRIMARY KEY, v json)')
+        sql.query('INSERT INTO "T x" VALUES (1, $1)', '[\n"a\\\\b\\né"]')
+        equal(["reset", {"id": 1, "v": ["a\\b\né"]}], brief(run_feed(cluster, '"T x"', "--name=f", "--initial-scan")))
+        for statement in ('ALTER TABLE "T x" RENAME TO t', "UPDATE t SET id = 2, v = NULL", "CREATE INDEX ON t (id)",
+                          "ALTER TABLE t DROP v"):
+            sql.query(statement)
+        messages = run_feed(cluster, "--name=f")
+        equal([("deleted", 1), {"id": 2, "v": None}, "reset", {"id": 2}], brief(messages))
+        equal({'public."T x"'}, {message["table"] for message in messages if "table" in message})
+        rows = "".join(f"{i}\n" for i in range(3000))
+        subprocess.run([CAIRN, "sql", f"--port={cluster.port}", "-c", "TRUNCATE t; COPY t FROM STDIN"],
+                       input=rows.encode(), check=True, capture_output=True)
+        sql.query("DELETE FROM t WHERE id < 2000")  # too large for the ring of recent writes
+        equal(["reset", *({"id": i} for i in range(3000)), *(("deleted", i) for i in range(2000))],
+              brief(run_feed(cluster, "--name=f")))
+        sql.query("INSERT INTO t VALUES (7)")
+        sql.query("DROP TABLE t")
+        equal([{"id": 7}], brief(messages_of(sql.query("READ FEED f"))))
+        code, text = cluster.cairn("feed", "--name=f")
+        equal(1, code)
+        within(text, '"row":{"id":7}', "42P01")
+
+
+@test
+def a_feed_belongs_to_its_database_and_follows_enum_labels():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as first:
+        first.query("CREATE DATABASE other")
+        with cluster[1].connect(database="other") as sql:
+            sql.query("CREATE TYPE mood AS ENUM ('ok'); CREATE TABLE t (m mood PRIMARY KEY, a mood[])")
+            sql.query("INSERT INTO t VALUES ('ok', '{ok}')")
+            reset, *_, resolved = run_feed(cluster, "t", "--database=other", "--name=f", "--initial-scan")
+            equal(["public.mood", "public.mood[]"], [column["type"] for column in reset["reset"]["columns"]])
+            sql.query("ALTER TYPE mood RENAME VALUE 'ok' TO 'fine'")
+            equal(["reset", {"m": "fine", "a": ["fine"]}], brief(run_feed(cluster, "--database=other", "--name=f")))
+            equal("ok", sql.query(f"SELECT m FROM t AS OF SYSTEM TIME {resolved['resolved']} WHERE m = 'ok'").value)
+        fails("42704", lambda: first.query("READ FEED f"))
+
+
+ASYNCPG = """
+import asyncio, asyncpg, json, sys
+async def main():
+    sql = await asyncpg.connect(host="127.0.0.1", port=int(sys.argv[1]), user="cairn")
+    kind, cursor = None, None
+    while kind != "resolved":
+        rows = await sql.fetch("READ FEED FOR t WITH (initial_scan, cursor = $1, max_rows = 2)", cursor)
+        (kind, cursor), = json.loads(rows[-1][0]).items()
+        print(len(rows) - 1, end=" ")
+    await sql.execute("DELETE FROM t")
+    print(await sql.fetchval("SELECT count(*) FROM t AS OF SYSTEM TIME $1", cursor), end=" ")
+    await sql.execute("DROP TABLE t")
+    print(await sql.fetchval(f"SELECT count(*) FROM t AS OF SYSTEM TIME {cursor} WHERE v > $1", 1))
+asyncio.run(main())
+"""
+
+
+@test
+def a_driver_pages_through_a_feed_and_bad_input_is_refused():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        sql.query("CREATE TABLE t AS SELECT generate_series(1, 4) v; CREATE TABLE u (a int); CREATE SEQUENCE s")
+        sql.query("CREATE FEED f FOR u")
+        reset, row, last = messages_of(sql.query("READ FEED FOR t WITH (initial_scan, max_rows = $1)", 2))
+        equal((["$rowid"], 1), (reset["reset"]["key"], row["row"]["v"]))
+        token = last["continue"]
+        for sqlstate, statement in (
+                ("42P01", "READ FEED FOR missing"), ("42809", "READ FEED FOR s"), ("42704", "READ FEED g"),
+                ("42601", "READ FEED f WITH (colour = 1)"), ("42601", "READ FEED f WITH (initial_scan)"),
+                ("22023", "READ FEED f WITH (max_rows = 0)"), ("22023", "READ FEED f WITH (wait = '-1s')"),
+                ("22023", "READ FEED f WITH (cursor = '1h')"), ("42P01", "READ FEED f WITH (cursor = '-1h')"),
+                ("22023", f"READ FEED f WITH (cursor = '{token}')"), ("22023", f"ACKNOWLEDGE FEED f TO '{token}'"),
+                ("22023", f"READ FEED FOR t WITH (cursor = '{token[:-2]}')"), ("42710", "CREATE FEED f FOR u"),
+                ("42710", "CREATE FEED IF NOT EXISTS f FOR t"), ("42704", "DROP HOLD 'f'"),
+                ("54000", "READ FEED FOR t" + ", t" * 256), ("25006", "BEGIN READ ONLY; DROP FEED f")):
+            fails(sqlstate, lambda: sql.query(statement))
+        sql.query("ROLLBACK; SET statement_timeout = 50")
+        fails("57014", lambda: sql.query("COPY (READ FEED f) TO STDOUT"))
+        equal(2, cluster.cairn("feed", "t; DROP TABLE t")[0])
+        equal(2, cluster.cairn("feed")[0])
+        equal((0, "2 2 1 4 3\n"), run_program([PYTHON, "-c", ASYNCPG, cluster.port]))
+
+
+@test
+def a_stalled_feed_does_not_block_writers_and_gets_an_error_instead_of_a_gap():
+    with Cluster(nodes=1, flags=["--retention=1s", "--snapshot-hold=1s"]) as cluster, \
+            cluster[1].connect() as sql, cluster[1].connect() as consumer:
+        sql.query("CREATE TABLE t (id int PRIMARY KEY, n int, v text)")
+        # In JSON this takes 36 MB, more than the sockets buffer.
+        sql.query("INSERT INTO t SELECT i, 0, repeat(chr(1), 200000) FROM generate_series(1, 30) i")
+        consumer.deadline = time.monotonic() + 120
+        consumer.send(pgwire.message(b"Q", b"COPY (READ FEED FOR t WITH (initial_scan)) TO STDOUT\0"))
+        equal(b"H", consumer.receive()[0])
+        start = sql.query(NOW).value
+        for _ in range(20):
+            equal(1, sql.query("UPDATE t SET n = n + 1, v = '' WHERE id = 1").count)
+        until("the changes are collected", lambda: is_collected(sql, start))
+        while (answer := consumer.receive())[0] != b"E":
+            if answer[0] == b"d":
+                message = json.loads(answer[1])
+                assert message.get("resolved", message.get("timestamp")) < start
+        equal("72000", pgwire.fields_of(answer[1])["C"])
+
+
+def is_collected(sql, timestamp):
+    try:
+        sql.query(f"SELECT n FROM t AS OF SYSTEM TIME {timestamp} WHERE id = 1")
+    except pgwire.PgError as error:
+        return error.sqlstate == "72000"
+    return False
+
+
+def disturb(bank, rounds):
+    """Yields after each round of a split and a kill. The first victim is the consumer's gateway."""
+    try:
+        for client in bank.tellers + bank.auditors:
+            client.start()
+        bank.await_progress()
+        for k in range(rounds):
+            key = f"/101/1/{random.randrange(ACCOUNTS)}"
+            until("a split", lambda: bank.cluster.cairn("range", "split", key)[0] == 0)
+            victim = bank.cluster[k % 3 + 1]
+            victim.kill()
+            victim.start().await_serving()
+            bank.await_progress()
+            yield
+    finally:
+        bank.books.stopping.set()
+
+
+@test
+def a_feeds_copy_equals_the_bank_at_every_resolved_timestamp_through_kills_and_splits():
+    with Cluster() as cluster, open(f"{cluster.directory}/feed", "w") as output, open(output.name) as lines:
+        bank = Bank(cluster)
+        feed = spawn([CAIRN, "feed", "accounts", "--initial-scan", "--name=f", f"--port={cluster.port}", "--nodes=3"],
+                     stdout=output, stderr=subprocess.DEVNULL)
+        copy, pending, resolved, checks = {}, [], "", 0
+        for _ in disturb(bank, ROUNDS):
+            with cluster[1].connect() as sql:
+                target = sql.query(NOW).value
+                while resolved < target:
+                    line = ""
+                    while not line.endswith("\n"):
+                        line += until("the feed goes on", lines.readline)
+                    message = json.loads(line)
+                    if "table" in message:
+                        assert message["timestamp"] > resolved, f"{message} after {resolved}"
+                        pending.append(message)
+                        continue
+                    resolved, checks = message["resolved"], checks + 1
+                    copy.update((m["key"]["id"], m["row"]["balance"]) for m in pending
+                                if "row" in m and m["timestamp"] <= resolved)
+                    pending.clear()
+                    rows = sql.query(f"SELECT * FROM accounts AS OF SYSTEM TIME {resolved}").rows
+                    equal({int(key): int(balance) for key, balance in rows}, copy, resolved)
+                    equal(TOTAL, sum(copy.values()))
+        feed.kill()
+        say(f"{sum(teller.steps for teller in bank.tellers)} transfers, {checks} resolved timestamps, {ROUNDS} kills")
+
+
+@test
+def the_example_mirrors_a_feed_in_postgresql():
+    if ROUNDS == 1:
+        skip("set CLUSTER_FEED_ROUNDS")
+    with Cluster() as cluster, Postgres() as postgres, postgres.connect() as target:
+        bank = Bank(cluster)
+        hosts = ",".join(f"127.0.0.1:{node.port}" for node in cluster.nodes)
+        command = [PYTHON, f"{ROOT}/final/client/example/mirror.py", f"postgresql://cairn@{hosts}",
+                   "accounts", f"postgresql://cairn@127.0.0.1:{postgres.port}", "copy"]
+        mirror = spawn(command, stderr=subprocess.DEVNULL)
+        columns = iter(("a numeric DEFAULT 0.12345678901234567890, ADD b bytea DEFAULT '\\x00ff'",
+                        "c timestamptz DEFAULT now(), ADD \"d%s\" text[] DEFAULT '{it''s,NULL}'",
+                        "e jsonb DEFAULT '{\"a\": [1]}', ADD f float8 DEFAULT 'NaN', ADD g interval DEFAULT '1 day'"))
+        for _ in disturb(bank, 3):
+            with cluster[1].connect() as sql:
+                sql.query(f"ALTER TABLE accounts ADD {next(columns)}")
+                now = sql.query(NOW).value
+                until("the mirror", lambda: target.query("SELECT resolved FROM mirror_positions").value > now, 120)
+                mirror.kill()
+                rows = target.query("SELECT resolved, copy.* FROM mirror_positions, copy ORDER BY id").rows
+                equal(sql.query(f"SELECT * FROM accounts AS OF SYSTEM TIME {rows[0][0]} ORDER BY id").rows,
+                      [row[1:] for row in rows])
+                mirror = spawn(command, stderr=subprocess.DEVNULL)
+        mirror.kill()
+
+
+@test
+def a_slow_pg_dump_outlasts_the_retention():
+    if ROUNDS == 1:
+        skip("set CLUSTER_FEED_ROUNDS")
+    with Cluster(nodes=1, flags=["--retention=2s"]) as cluster, cluster[1].connect() as sql:
+        sql.query("CREATE TABLE first AS SELECT repeat('x', 1000) FROM generate_series(1, 1000)")
+        sql.query("CREATE TABLE t AS SELECT 1 id, 'before the dump' n")
+        dump = spawn([program("pg_dump"), f"postgresql://cairn@127.0.0.1:{cluster.port}"], stdout=subprocess.PIPE)
+        dump.stdout.readline()
+        start = sql.query(NOW).value
+        sql.query("DELETE FROM t")
+        time.sleep(6)  # the dump is blocked on its pipe, in the first table
+        assert b"before the dump" in dump.stdout.read()
+        equal(0, dump.wait())
+        until("the hold is released", lambda: is_collected(sql, start))

@@ -1,0 +1,118 @@
+/* test_sim_holds.c - what keeps old versions from being collected, and for how long. */
+#include "harness.h"
+#include "sim_client.h"
+
+#define RETENTION_NS (2 * NS_PER_S)
+#define SNAPSHOT_HOLD_NS (200 * NS_PER_S)
+
+struct scene {
+    struct sim_cluster cluster;
+    struct sim_client writer, reader;
+    struct arena arena;
+};
+
+static const char *read_ok(struct scene *scene, const char *sql) {
+    if (sim_client_run(&scene->reader, 2, sql, 10 * NS_PER_S) != SIM_OK)
+        fail_msg("%s: SQLSTATE %s", sql, scene->reader.sqlstate);
+    return arena_string(&scene->arena, buf_slice(&scene->reader.rows));
+}
+
+static void read_fails(struct scene *scene, const char *sqlstate, const char *sql) {
+    assert_int_equal(SIM_FAILED, sim_client_run(&scene->reader, 2, sql, 10 * NS_PER_S));
+    assert_string_equal(sqlstate, scene->reader.sqlstate);
+}
+
+/* Returns a query that reads the table as it is now. */
+static const char *open_scene(struct scene *scene, uint32_t level) {
+    sim_cluster_prepare(&scene->cluster, &(struct sim_options){.seed = 1}, 3);
+    for (uint64_t node = 1; node <= 3; node++) {
+        struct cairn_node_options *options = &scene->cluster.options[node];
+        options->retention_ns = RETENTION_NS;
+        options->snapshot_hold_ns = SNAPSHOT_HOLD_NS;
+        options->limits_feature_level = true;
+        options->max_feature_level = level;
+    }
+    sim_cluster_form(&scene->cluster);
+    arena_init(&scene->arena, 0);
+    sim_client_init(&scene->writer, &scene->cluster);
+    sim_client_init(&scene->reader, &scene->cluster);
+    sim_client_surely(&scene->writer, "CREATE TABLE t (id int PRIMARY KEY, v int)");
+    sim_client_surely(&scene->writer, "INSERT INTO t VALUES (1, 0)");
+    sim_run(scene->cluster.sim, NS_PER_S);
+    return arena_printf(&scene->arena, "SELECT v FROM t AS OF SYSTEM TIME %s",
+                        read_ok(scene, "SELECT quote_literal(now() + '100ms')"));
+}
+
+static void close_scene(struct scene *scene) {
+    sim_client_deinit(&scene->writer);
+    sim_client_deinit(&scene->reader);
+    sim_cluster_stop(&scene->cluster);
+    arena_deinit(&scene->arena);
+}
+
+static void write_and_wait(struct scene *scene, const char *sql, uint64_t wait_ns) {
+    sim_run(scene->cluster.sim, NS_PER_S);
+    sim_client_surely(&scene->writer, sql);
+    sim_run(scene->cluster.sim, wait_ns);
+}
+
+TEST("1", 0, a_read_only_transaction_outlasts_the_retention_but_not_its_limit) {
+    struct scene scene;
+    const char *query = open_scene(&scene, 1);
+    read_ok(&scene, "BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY; SELECT v FROM t");
+    write_and_wait(&scene, "UPDATE t SET v = 1", SNAPSHOT_HOLD_NS - 5 * RETENTION_NS);
+    assert_string_equal("0\n", read_ok(&scene, "SELECT v FROM t"));
+    sim_run(scene.cluster.sim, 10 * RETENTION_NS);
+    read_fails(&scene, "40001", "SELECT v FROM t");
+    assert_string_equal("", read_ok(&scene, "ROLLBACK; SHOW HOLDS"));
+    read_fails(&scene, "72000", query);
+    close_scene(&scene);
+}
+
+TEST("1", 0, the_hold_of_a_crashed_node_expires) {
+    struct scene scene;
+    const char *query = open_scene(&scene, 1);
+    read_ok(&scene, "BEGIN READ ONLY; SELECT v FROM t");
+    write_and_wait(&scene, "UPDATE t SET v = 1", 5 * RETENTION_NS);
+    sim_crash(scene.cluster.sim, 2, LOSE_SOME);
+    sim_run(scene.cluster.sim, 130 * NS_PER_S);
+    assert_int_equal(SIM_FAILED, sim_client_run(&scene.writer, 1, query, 10 * NS_PER_S));
+    assert_string_equal("72000", scene.writer.sqlstate);
+    close_scene(&scene);
+}
+
+TEST("1", 0, a_hold_keeps_a_dropped_table_until_it_is_released) {
+    struct scene scene;
+    const char *query = open_scene(&scene, 1);
+    read_ok(&scene, "CREATE FEED f FOR t");
+    write_and_wait(&scene, "DROP TABLE t", 20 * RETENTION_NS);
+    assert_string_equal("0\n", read_ok(&scene, query));
+    write_and_wait(&scene, "DROP HOLD 'feed/0/f'", 20 * RETENTION_NS);
+    read_fails(&scene, "72000", query);
+    close_scene(&scene);
+}
+
+TEST("1", 0, a_feed_that_is_not_acknowledged_within_its_ttl_fails) {
+    struct scene scene;
+    open_scene(&scene, 1);
+    read_ok(&scene, "CREATE FEED f FOR t WITH (ttl = '20s')");
+    write_and_wait(&scene, "DELETE FROM t", 15 * NS_PER_S);
+    assert_non_null(strstr(read_ok(&scene, "READ FEED f"), "\"row\":null"));
+    sim_run(scene.cluster.sim, 10 * NS_PER_S);
+    assert_non_null(strstr(read_ok(&scene, "SHOW HOLDS"), "|expired"));
+    read_fails(&scene, "72000", "READ FEED f");
+    close_scene(&scene);
+}
+
+TEST("1", 0, feature_level_0_has_historical_reads_but_neither_holds_nor_feeds) {
+    struct scene scene;
+    const char *query = open_scene(&scene, 0);
+    read_fails(&scene, "0A000", "READ FEED FOR t");
+    read_fails(&scene, "0A000", "CREATE FEED f FOR t");
+    write_and_wait(&scene, "UPDATE t SET v = 1", NS_PER_MS);
+    assert_string_equal("0\n", read_ok(&scene, query));
+    read_ok(&scene, "BEGIN READ ONLY; SELECT v FROM t");
+    write_and_wait(&scene, "UPDATE t SET v = 2", 5 * RETENTION_NS);
+    read_fails(&scene, "40001", "SELECT v FROM t");
+    close_scene(&scene);
+}
