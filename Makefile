@@ -341,7 +341,7 @@ build/live/gen/%.o: build/gen/%.c | headers build/live/include
 	$(Q)mkdir -p $(@D) && $(COMPILE_LIVE) -MMD -MP -c -o $@ $<
 # Headers of the system that are the same for every machine.
 build/live/include: Makefile
-	$(Q)mkdir -p $@ && ln -sfn /usr/include/xxhash.h /usr/include/xxh3.h /usr/include/protobuf-c /usr/include/utlist.h $@
+	$(Q)mkdir -p $@ && ln -sfn /usr/include/xxhash.h /usr/include/xxh3.h /usr/include/protobuf-c /usr/include/utlist.h /usr/include/uthash.h $@
 include $(if $(filter build/live/%,$(MAKECMDGOALS)),$(wildcard $(LIVE_OBJ:.o=.d)))
 
 NODE_BINS  := $(NODES_OF:%=$(B)/%/node)

@@ -9,6 +9,7 @@
 #include "address.h"
 #include "cairn_node.h"
 #include "cli_commands.h"
+#include "cli_region.h"
 #include "cli_security.h"
 #include "mem.h"
 #include "rest_request.h"
@@ -56,6 +57,9 @@ static const struct option flags[] = {
     {"leaders-apart", no_argument, NULL, PASSED_ON},
     {"strict-databases", no_argument, NULL, PASSED_ON},
     {"lines", required_argument, NULL, 'l'},
+    {"regions", required_argument, NULL, 'G'},
+    {"round-trip", required_argument, NULL, 'D'},
+    {"remove", no_argument, NULL, 'v'},
     {"ttl", required_argument, NULL, 'T'},
     {"name", required_argument, NULL, FEED_NAME},
     {"cursor", required_argument, NULL, FEED_CURSOR},
@@ -94,6 +98,17 @@ static int parse_flags(int argc, char **argv, struct cli_options *options) {
             if (!cli_parse_number(optarg, 1000000000, &value))
                 return usage_error("--lines=%s: 1 to 1000000000 lines", optarg);
             options->log_lines = (unsigned)value;
+            break;
+        case 'G':
+            options->regions = optarg;
+            break;
+        case 'D':
+            if (!cli_parse_number(optarg, CLI_ROUND_TRIP_MAX_MS, &value))
+                return usage_error("--round-trip=%s: 1 to 300 milliseconds", optarg);
+            options->round_trip_ms = (unsigned)value;
+            break;
+        case 'v':
+            options->remove = true;
             break;
         case 'T':
             if (!ttl_parse(slice_of_string(optarg), &options->ttl_s))

@@ -46,6 +46,9 @@ struct cli_options {
     unsigned wait_s;          /* --wait, 60 */
     bool force;               /* --force */
     bool help;                /* --help */
+    bool remove;              /* --remove */
+    const char *regions;      /* --regions, NULL */
+    unsigned round_trip_ms;   /* --round-trip; 0: not given */
     bool follow;              /* --follow */
     unsigned log_lines;       /* --lines, 20 */
     int64_t ttl_s;            /* --ttl; 0: none */

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "cli_process.h"
+#include "cli_region.h"
 #include "cli_security.h"
 #include "env_uv.h"
 
@@ -140,10 +141,12 @@ static bool start_all(const struct cli_options *options, struct env *env) {
     pid_t started[CLI_NODES_MAX + 1] = {0};
     struct shape shape;
     if (!cli_make_dir(options->dir)) return false;
-    if (!recall(options, &shape))
+    bool is_new = !recall(options, &shape);
+    if (is_new)
         shape = (struct shape){
             .nodes = options->nodes, .port = options->port, .founders = options->nodes};
     if (!agrees(options, &shape) || !has_ports(options, env)) return false;
+    if (!cli_regions_prepare(options, is_new)) return false;
     shape.founded = is_founded(options, &shape);
     for (unsigned node = 1; node <= options->nodes; node++) {
         pid_t pid = cli_process_pid(options, node);
@@ -163,6 +166,7 @@ static bool start_all(const struct cli_options *options, struct env *env) {
     }
     if (!cli_await_serving(options, env, 1, options->nodes, started)) return false;
     if (options->certs != NULL) cli_cert_print_psql(options);
+    if (!shape.founded && !cli_regions_configure(options)) return false;
     shape.founded = true;
     return remember(options, &shape);
 }

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli_region.h"
+
 #define DIR_FLAG "  --dir=DIR     directory of the local cluster (default: data)\n"
 #define DATABASE_FLAG "  --database=DB the database to connect to (default: cairn)\n"
 #define WAIT_FLAG "  --wait=S      timeout in seconds, 1 to 3600 (default: 60)\n"
@@ -34,6 +36,10 @@ const struct cli_command cli_commands[] = {
      "  --nodes=N     number of nodes, 1 to 15 (default: 3)\n"
      "  --secure      require TLS and authentication from now on; creates DIR/certs\n"
      "  --certs=C     the same, with existing certificates\n"
+     "  --regions=A,B,...\n"
+     "                assign the nodes to these simulated regions in turn; A is the home region\n"
+     "  --round-trip=MS\n"
+     "                round trip between those regions, 1 to 300 (default: 150)\n"
      "  --port=P      port of node 1; node k listens on P+k-1 (default: 9001)\n" DIR_FLAG WAIT_FLAG
          SERVER_FLAGS},
     {"cluster", "add", "", cli_cluster_add, "Add a node to the local cluster",
@@ -52,6 +58,14 @@ const struct cli_command cli_commands[] = {
      "  --follow      keep printing new lines until interrupted\n" DIR_FLAG},
     {"cluster", "wait", "", cli_cluster_wait, "Wait until rebalancing has finished", "",
      CONNECT_FLAGS WAIT_FLAG},
+    {"cluster", "settings", "", cli_cluster_settings, "Show the cluster-wide settings", "",
+     CONNECT_FLAGS},
+    {"cluster", "set", "NAME VALUE", cli_cluster_set, "Change a cluster-wide setting",
+     "Nodes apply it within seconds. The VALUE default resets it.\n\n"
+     "  clock_bound       200ms to 5s; at least 3 round trips between regions\n"
+     "  election_timeout  250ms to 5s; at least 6 round trips between regions\n"
+     "  home_region       where the clock is led, and tables without a leader_region\n",
+     CONNECT_FLAGS},
     {"cluster", "level", "", cli_cluster_level, "Show the feature levels of the nodes",
      "A node can be rolled back to any release that supports the level in its format column.\n",
      CONNECT_FLAGS},
@@ -129,6 +143,15 @@ const struct cli_command cli_commands[] = {
     {"node", "resume", "NODE", cli_node_resume, "Cancel a drain or an unfinished removal", "",
      CONNECT_FLAGS},
 
+    {"region", "list", "", cli_region_list, "List the regions with their nodes and leaders",
+     "A region is needed for quorum if it has half or more of the voters of some range.\n",
+     CONNECT_FLAGS},
+    {"region", "evacuate", "REGION", cli_region_evacuate, "Move all leaders out of a region",
+     "Its nodes are drained and keep their replicas. If interrupted, run it again.\n",
+     "  --remove      also move the replicas, and remove the nodes permanently\n" CONNECT_FLAGS
+         WAIT_FLAG},
+    {"region", "resume", "REGION", cli_region_resume, "Cancel the evacuation of a region", "",
+     CONNECT_FLAGS},
     {"range", "list", "", cli_range_list, "List the ranges with their leader, size and load", "",
      CONNECT_FLAGS},
     {"range", "split", "KEY", cli_range_split, "Split a range at a key",

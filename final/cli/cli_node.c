@@ -5,8 +5,8 @@
 
 #include "address.h"
 #include "cairn_node.h"
-#include "cli.h"
 #include "cli_ask.h"
+#include "cli_node.h"
 #include "env_uv.h"
 #include "mem.h"
 #include "node_service.h"
@@ -14,24 +14,14 @@
 #define ANSWER_TIMEOUT_NS (10 * NS_PER_S)
 #define POLL_INTERVAL_NS (500 * NS_PER_MS)
 
-struct talk {
-    const struct cli_options *options;
-    struct log log;
-    struct metrics *metrics;
-    struct rpc_context rpc;
-    struct arena arena; /* of the last answer */
-    struct error error;
-};
-
-static void begin_talk(struct talk *talk, const struct cli_options *options) {
+void begin_talk(struct talk *talk, const struct cli_options *options) {
     *talk = (struct talk){.options = options, .metrics = metrics_new()};
     log_init_null(&talk->log);
     rpc_context_init(&talk->rpc, env_uv_new(&talk->log), talk->metrics);
     arena_init(&talk->arena, 0);
 }
 
-/* Returns the exit status. */
-static int end_talk(struct talk *talk, enum status status) {
+int end_talk(struct talk *talk, enum status status) {
     fflush(stdout);
     if (status != STATUS_OK) fprintf(stderr, "cairn: %s\n", talk->error.message);
     arena_deinit(&talk->arena);
@@ -41,8 +31,7 @@ static int end_talk(struct talk *talk, enum status status) {
 }
 
 /* Any node can answer, so the first that is up and has a majority behind it does. */
-static enum status ask_any(struct talk *talk, uint32_t method, struct slice payload,
-                           struct slice *reply) {
+enum status ask_any(struct talk *talk, uint32_t method, struct slice payload, struct slice *reply) {
     const struct cli_options *options = talk->options;
     arena_reset(&talk->arena);
     for (unsigned k = 0; k < options->nodes; k++) {
@@ -59,7 +48,7 @@ static enum status ask_any(struct talk *talk, uint32_t method, struct slice payl
     return talk->error.status;
 }
 
-static enum status fetch_nodes(struct talk *talk, const Cairn__NodeSummaries **out) {
+enum status fetch_nodes(struct talk *talk, const Cairn__NodeSummaries **out) {
     struct slice reply = SLICE_EMPTY;
     TRY(ask_any(talk, METHOD_NODE_LIST, SLICE_EMPTY, &reply));
     *out =
@@ -130,7 +119,7 @@ int cli_node_list(const struct cli_options *options) {
 
 /* ---- drain, remove, resume ------------------------------------------------------------------ */
 
-static enum status tell_wish(struct talk *talk, uint64_t node_id, enum node_standing standing) {
+enum status tell_wish(struct talk *talk, uint64_t node_id, enum node_standing standing) {
     Cairn__NodeWish wish = CAIRN__NODE_WISH__INIT;
     struct buf payload = BUF_INIT;
     struct slice reply;
@@ -169,7 +158,7 @@ static enum status check_progress(struct talk *talk, uint64_t node_id, enum node
                      node->holds_clock ? " and the clock" : "");
 }
 
-static enum status await_wish(struct talk *talk, uint64_t node_id, enum node_standing wish) {
+enum status await_wish(struct talk *talk, uint64_t node_id, enum node_standing wish) {
     struct env *env = talk->rpc.env;
     uint64_t deadline_ns = env_deadline_ns(env, talk->options->wait_s * NS_PER_S);
     for (;;) {

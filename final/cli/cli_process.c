@@ -13,6 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cli_region.h"
 #include "mem.h"
 #include "sql_client.h"
 
@@ -107,11 +108,14 @@ static void exec_node(const struct cli_options *options, unsigned node, unsigned
     snprintf(port, sizeof port, "--port=%u", options->port + node - 1);
     snprintf(data, sizeof data, "--data=%.400s/n%u", options->dir, node);
     list_addresses(options, founders, &others);
-    char *argv[7 + CLI_NODE_FLAGS_MAX] = {program, id, port, data, (char *)others.data};
+    char *argv[7 + CLI_NODE_FLAGS_MAX + CLI_REGION_FLAGS_MAX] = {program, id, port, data,
+                                                                 (char *)others.data};
     struct cli_node_flags flags = options->node_flags;
+    char **next = &argv[5];
     for (size_t i = 0; i < flags.count; i++)
-        argv[5 + i] = flags.items[i];
-    if (options->certs != NULL) argv[5 + flags.count] = mem_printf("--certs=%s", options->certs);
+        *next++ = flags.items[i];
+    if (options->certs != NULL) *next++ = mem_printf("--certs=%s", options->certs);
+    cli_regions_add_flags(options, node, next);
     int output = open(log, O_WRONLY | O_CREAT | O_APPEND, 0644);
     int input = open("/dev/null", O_RDONLY);
     if (output < 0 || input < 0) _exit(1);

@@ -70,6 +70,12 @@ static void open_replicas(struct cairn_node *node) {
         set.transport_arg = node->guard;
     }
     node->replicas = replica_set_new(&set);
+    node->election_timeout =
+        (struct election_timeout){.env = node->env,
+                                  .log = node->log,
+                                  .replicas = node->replicas,
+                                  .min_ms = node->options.min_election_timeout_ms};
+    election_timeout_start(&node->election_timeout, set.election_timeout_ns, node->metrics);
 }
 
 static struct rpc_client *client_of(void *arg, uint64_t node_id) {
@@ -152,6 +158,12 @@ static hlc_timestamp hold_limit(void *arg) {
     return node->sql != NULL ? sql_retention_limit(node->sql) : 0;
 }
 
+static void extend_store(void *arg, struct store *store) {
+    const struct cairn_node *node = arg;
+    node_etcd_extend_store(arg, store);
+    closer_register(node->closer, store);
+}
+
 static enum status open_ranges(struct cairn_node *node, struct error *error) {
     tell_step(node, __func__);
     struct row_cache *rows = row_cache_new(node->metrics, node->options.cache_bytes / 2);
@@ -164,7 +176,7 @@ static enum status open_ranges(struct cairn_node *node, struct error *error) {
                                             .row_cache = rows,
                                             .hold_limit = hold_limit,
                                             .hold_limit_arg = node,
-                                            .extend = node_etcd_extend_store,
+                                            .extend = extend_store,
                                             .extend_arg = node};
     struct ranges_options ranges = {.env = node->env,
                                     .log = node->log,
@@ -177,7 +189,9 @@ static enum status open_ranges(struct cairn_node *node, struct error *error) {
                                     .on_gone = on_range_gone,
                                     .watcher = node,
                                     .clock = &node->clock_group};
+    node->closer = closer_new(node->env, node->metrics);
     TRY(ranges_open(&ranges, &node->ranges, error));
+    closer_attach(node->closer, node->ranges);
     if (!node->options.leaders_apart)
         node->colocation = colocation_new(node->env, node->ranges, node->options.node_id);
     for (size_t i = 0; node->colocation != NULL && i < ranges_count(node->ranges); i++)
@@ -192,6 +206,8 @@ static void open_transactions(struct cairn_node *node) {
                                        .metrics = node->metrics,
                                        .node_id = node->options.node_id,
                                        .ranges = ranges_routes(node->ranges),
+                                       .nearest = follower_routing_choose,
+                                       .nearest_arg = &node->follower_routing,
                                        .client = client_of,
                                        .other_node = other_node,
                                        .client_arg = node};
@@ -267,6 +283,12 @@ static void on_node_removed(void *arg, uint64_t node_id) {
     if (node->guard != NULL) rollback_guard_forget(node->guard, node_id);
 }
 
+static void on_settings(void *arg, const struct cluster_settings *settings) {
+    struct cairn_node *node = arg;
+    election_timeout_set(&node->election_timeout, settings->election_timeout_ms);
+    cluster_clock_set_ahead(node->clock, settings->clock_bound_ms * NS_PER_MS);
+}
+
 static void open_roster(struct cairn_node *node) {
     tell_step(node, __func__);
     struct node_roster_options roster = {.rpc = &node->rpc,
@@ -275,8 +297,15 @@ static void open_roster(struct cairn_node *node) {
                                          .gossip = node->gossip,
                                          .kv = node->router,
                                          .on_removed = on_node_removed,
+                                         .on_settings = on_settings,
                                          .arg = node};
     node->roster = node_roster_new(&roster);
+    node->follower_routing = (struct follower_routing){.env = node->env,
+                                                       .node_id = node->options.node_id,
+                                                       .directory = gossip_directory(node->gossip),
+                                                       .features = log_store_features(node->log),
+                                                       .kv = node->router,
+                                                       .ranges = ranges_routes(node->ranges)};
     node->join_service =
         (struct node_join_service){.rpc = &node->rpc, .kv = node->router, .cluster = node->cluster};
     node_join_service_register(&node->join_service, node->rpc_server);
@@ -339,6 +368,7 @@ static void open_sql(struct cairn_node *node) {
                                      .metrics = node->metrics,
                                      .node_id = node->options.node_id,
                                      .features = log_store_features(node->log),
+                                     .nodes = node->gossip ? gossip_directory(node->gossip) : NULL,
                                      .memory_bytes = node->options.sql_memory_bytes,
                                      .analyze_after_ns = node->options.analyze_after_ns,
                                      .strict_databases = node->options.strict_databases,
@@ -659,12 +689,14 @@ static void end_port(struct cairn_node *node) {
 static void end_ranges(struct cairn_node *node) {
     tell_step(node, __func__);
     ranges_free(node->ranges);
+    closer_free(node->closer);
     checksum_service_free(node->checksums);
     row_cache_free(node->parts.row_cache);
 }
 
 static void end_replicas(struct cairn_node *node) {
     tell_step(node, __func__);
+    election_timeout_stop(&node->election_timeout);
     replica_set_free(node->replicas);
 }
 
@@ -673,6 +705,7 @@ static void end_router(struct cairn_node *node) {
     tell_step(node, __func__);
     node_join_service_stop(&node->join_service);
     if (node->router != NULL) kv_router_free(node->router);
+    follower_routing_deinit(&node->follower_routing);
 }
 
 static void end_sql(struct cairn_node *node) {

@@ -66,6 +66,7 @@ struct cairn_node_options {
     const struct slice *borders;
     size_t border_count;
     uint64_t election_timeout_ns, heartbeat_interval_ns; /* 0: Raft's */
+    uint32_t min_election_timeout_ms;                    /* election_timeout.h */
     uint64_t log_segment_bytes, flush_log_bytes;         /* 0: the defaults */
     uint64_t keep_log_bytes;                             /* replica.h; 0: the default */
     uint32_t writes_per_turn;                            /* replica.h; 0: the default */

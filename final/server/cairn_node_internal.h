@@ -5,12 +5,15 @@
 
 #include "cairn_node.h"
 #include "clock_group.h"
+#include "closer.h"
 #include "cluster.h"
 #include "cluster_clock.h"
 #include "co.h"
 #include "colocation.h"
 #include "dashboard.h"
 #include "data_range.h"
+#include "election_timeout.h"
+#include "follower_routing.h"
 #include "kv_router.h"
 #include "level_service.h"
 #include "load_splitter.h"
@@ -89,6 +92,9 @@ struct cairn_node {
     struct data_range_parts parts; /* of each range */
     struct ranges *ranges;
     struct kv *router;
+    struct closer *closer;
+    struct follower_routing follower_routing;
+    struct election_timeout election_timeout;
     struct gossip *gossip;
     struct node_vitals vitals;
     struct node_roster *roster;

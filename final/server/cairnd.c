@@ -13,6 +13,7 @@
 #include "node_registry.h"
 #include "placer.h"
 #include "redirect.h"
+#include "simulated_network.h"
 
 /* Of the machine's memory, for the engines' caches of all nodes on it. The files that they read lie
  * in the system's cache, too, compressed. */
@@ -42,6 +43,7 @@ struct flags {
     struct address_list founders, join;
     bool insecure;
     enum log_level level;
+    const char *simulated_network;
 };
 
 static void usage(FILE *out) {
@@ -79,6 +81,10 @@ static void usage(FILE *out) {
             "  --leaders-apart       disable the automatic placement of leaders\n"
             "  --dead-after=TIME     replace the replicas of a node unreachable for so long (5m)\n"
             "  --placed-by-hand      disable rebalancing; move replicas with cairn range move\n"
+            "  --min-election-timeout=TIME\n"
+            "                        overrides a lower election_timeout setting (250ms)\n"
+            "  --simulated-network=FILE\n"
+            "                        delay or cut connections to other nodes, for experiments\n"
             "  --max-feature-level=N act like a release that supports no higher feature level\n"
             "  --strict-databases    refuse database names that were never created\n"
             "  --log-level=LEVEL     debug, info, warn or error (info)\n"
@@ -211,6 +217,12 @@ static bool parse_flag(struct flags *flags, int flag, char *value) {
     case 'N':
         flags->node.strict_databases = true;
         return true;
+    case 'E':
+        return setting_parse_time(value, ELECTION_TIMEOUT_MIN_MS,
+                                  &flags->node.min_election_timeout_ms);
+    case 'W':
+        flags->simulated_network = value;
+        return true;
     case 'B':
         flags->node.placed_by_hand = true;
         return true;
@@ -272,6 +284,8 @@ static void parse_flags(int argc, char **argv, struct flags *flags) {
         {"leaders-apart", no_argument, NULL, 'A'},
         {"strict-databases", no_argument, NULL, 'N'},
         {"dead-after", required_argument, NULL, 'D'},
+        {"min-election-timeout", required_argument, NULL, 'E'},
+        {"simulated-network", required_argument, NULL, 'W'},
         {"placed-by-hand", no_argument, NULL, 'B'},
         {"max-feature-level", required_argument, NULL, 'M'},
         {"version", no_argument, NULL, 'V'},
@@ -321,6 +335,18 @@ struct process {
     struct cairn_node *node;
 };
 
+/* Exits if the file is unusable. NULL without the flag. */
+static struct simulated_network *simulate_network(struct env *env, const struct flags *flags) {
+    struct simulated_network *network = NULL;
+    struct error error;
+    if (flags->simulated_network == NULL ||
+        simulated_network_install(env, flags->simulated_network, flags->node.port, &network,
+                                  &error) == STATUS_OK)
+        return network;
+    fprintf(stderr, "cairnd: %s\n", error.message);
+    exit(2);
+}
+
 static void on_clients_gone(void *arg) {
     struct process *process = arg;
     env_stop(process->env);
@@ -360,9 +386,11 @@ int main(int argc, char **argv) {
     log_init_stderr(&log, flags.level);
     if (flags.node.found) log.node_id = flags.node.node_id; /* else it is only a wish */
     struct process process = {.env = env_uv_new(&log)};
+    struct simulated_network *network = simulate_network(process.env, &flags);
     flags.node.descriptor_limit = env_uv_descriptor_limit();
     if (cairn_node_start(process.env, &flags.node, &process.node, &error) != STATUS_OK) {
         fprintf(stderr, "cairnd: %s\n", error.message);
+        simulated_network_remove(network);
         env_uv_free(process.env);
         flags_deinit(&flags);
         return 1;
@@ -376,6 +404,7 @@ int main(int argc, char **argv) {
     env_run(process.env);
     env_uv_settle(process.env);
     cairn_node_stop(process.node);
+    simulated_network_remove(network);
     env_uv_free(process.env);
     flags_deinit(&flags);
     return 0;

@@ -275,6 +275,7 @@ void raft_finish(struct raft *raft, struct raft_update *update) {
     update->deadline_ns = raft->election_deadline_ns;
     if (raft->role == RAFT_LEADER && !raft_rests(raft, update)) finish_leader(raft, update);
     raft_stamp_read_round(raft, update);
+    raft_stamp_extension(raft, update);
     raft_resign_if_removed(raft, update);
     raft_address(raft, NULL, posted, update);
     raft_keep_promises(raft, update);

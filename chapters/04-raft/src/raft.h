@@ -117,6 +117,7 @@ struct raft_message {
     /* APPEND, SNAPSHOT: the leader's latest read round; APPEND_REPLY: echoed (Thesis 6.4). SLEEP:
      * the number of the question; SLEEP_REPLY: echoed. */
     uint64_t read_round;
+    uint32_t extension_ms; /* APPEND_REPLY: raft_extension.promised_ms, for the echoed round */
     bool transfer; /* VOTE: the leader wishes it; no promise to wait for it stands against it */
     /* Replica ids; 0 in a group whose members are fixed. to_replica 0: whichever is there. */
     uint64_t from_replica, to_replica;
@@ -357,6 +358,16 @@ struct raft_status raft_status(const struct raft *raft);
 /* A leader with leases: until then, by its clock, no other leader can arise, and reads need no
  * round. 0: there is no lease. In a group that sleeps it runs out, and the next read wakes all. */
 uint64_t raft_lease_end(const struct raft *raft);
+
+/* Time added to the election timeout of raft_options. Members may differ in it, because a lease
+ * counts only on what each follower has promised in its reply. */
+struct raft_extension {
+    uint32_t timeout_ms;  /* how much longer this member withholds its vote */
+    uint32_t promised_ms; /* how much of that it tells its leader; at most timeout_ms */
+};
+/* The caller keeps timeout_ms at or above every promise that has not expired, across restarts too.
+ * A leader that sleeps without a member must be woken first. */
+void raft_extend_timeout(struct raft *raft, struct raft_extension extension);
 
 /* Replication progress of a member, for operators. */
 struct raft_progress_view {

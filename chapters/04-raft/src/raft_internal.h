@@ -96,6 +96,7 @@ struct raft {
     /* Settings. */
     uint64_t node_id;
     uint64_t heartbeat_interval_ns, election_timeout_ns, sleep_after_ns;
+    struct raft_extension extension; /* election_timeout_ns includes its timeout_ms */
     uint32_t max_append_bytes;
     bool plain, leases;
     raft_listener listener; /* NULL: nobody listens */
@@ -260,10 +261,16 @@ bool raft_tick_meanwhile(struct raft *, const struct raft_event *, struct raft_u
 /* Leader: the follower says that it is installing what we staged. */
 bool raft_hear_installing(struct raft *, const struct raft_message *, struct raft_update *);
 
+static inline uint64_t raft_extension_ns(const struct raft *raft) {
+    return raft->extension.timeout_ms * UINT64_C(1000000);
+}
+
 /* ---- raft_lease.c --------------------------------------------------------------------------- */
 
 /* Leader, end of turn, after raft_begin_read_round. */
 void raft_begin_lease_round(struct raft *raft);
+/* Follower, end of turn: its replies say how long its promise lasts. */
+void raft_stamp_extension(const struct raft *raft, struct raft_update *update);
 /* True: the read may go on as it is. */
 bool raft_read_by_lease(struct raft *, const struct raft_event *, struct raft_update *);
 /* For the rest of this term. */

@@ -65,8 +65,11 @@ static uint64_t end_of_lease(const struct raft *raft) {
     return 0;
 }
 
+static uint64_t unpromised_ns(const struct raft *raft);
+
 uint64_t raft_lease_end(const struct raft *raft) {
-    return may_hold_lease(raft) ? end_of_lease(raft) : 0;
+    uint64_t end_ns = may_hold_lease(raft) ? end_of_lease(raft) : 0;
+    return end_ns > 0 ? end_ns - unpromised_ns(raft) : 0;
 }
 
 bool raft_read_by_lease(struct raft *raft, const struct raft_event *event,
@@ -77,3 +80,38 @@ bool raft_read_by_lease(struct raft *raft, const struct raft_event *event,
 }
 
 void raft_give_up_lease(struct raft *raft) { raft->lease.given_up_term = raft->term; }
+
+/* ---- members with different timeouts -------------------------------------------------------- */
+
+/* The part of a full lease that some member of the answering majority has not promised. */
+static uint64_t unpromised_ns(const struct raft *raft) {
+    uint32_t shortest_ms = raft->extension.timeout_ms;
+    if (shortest_ms == 0) return 0;
+    uint64_t answered = raft_quorum_reached(&raft->quorum, raft->reads.round, echoed_by);
+    for (size_t i = 0; i < raft->quorum.peer_count; i++) {
+        const struct progress *peer = &raft->quorum.peers[i];
+        if (peer->read_round >= answered && peer->extension_ms < shortest_ms)
+            shortest_ms = peer->extension_ms;
+    }
+    uint64_t missing_ns = (raft->extension.timeout_ms - shortest_ms) * UINT64_C(1000000);
+    return missing_ns - missing_ns / MARGIN_DIVISOR;
+}
+
+void raft_stamp_extension(const struct raft *raft, struct raft_update *update) {
+    if (raft->extension.promised_ms == 0 || raft->role != RAFT_FOLLOWER) return;
+    for (size_t i = 0; i < update->message_count; i++) {
+        struct raft_message *message = &update->messages[i].message;
+        if (message->type == RAFT_MESSAGE_APPEND_REPLY && message->term == raft->term)
+            message->extension_ms = raft->extension.promised_ms;
+    }
+}
+
+void raft_extend_timeout(struct raft *raft, struct raft_extension extension) {
+    uint64_t before_ns = raft_extension_ns(raft);
+    raft->extension = extension;
+    uint64_t after_ns = raft_extension_ns(raft);
+    raft->election_timeout_ns = raft->election_timeout_ns - before_ns + after_ns;
+    /* A candidate votes for itself, so its own election has to wait as well. */
+    if (after_ns > before_ns && raft->election_deadline_ns != UINT64_MAX)
+        raft->election_deadline_ns += after_ns - before_ns;
+}

@@ -48,6 +48,7 @@ struct progress {
     bool hurry;              /* something waits for the next message: send one this turn */
     uint64_t sent_commit;    /* the highest commit index sent to it */
     uint64_t read_round;     /* the latest one it echoed */
+    uint32_t extension_ms;   /* promised with that echo (raft_extension) */
     uint64_t sleep_question; /* the latest one to which it agreed (raft_sleep.c) */
 
     uint64_t replica; /* which replica on the node, and how it counts (raft_membership.c) */

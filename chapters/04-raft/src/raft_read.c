@@ -73,6 +73,7 @@ bool raft_hear_echo(struct raft *raft, const struct raft_message *message,
     struct progress *progress = raft_quorum_peer(&raft->quorum, message->from);
     if (raft->role != RAFT_LEADER || message->read_round <= progress->read_round) return false;
     if (message->read_round > raft->reads.round) return true; /* we began no such round */
+    progress->extension_ms = message->extension_ms;
     progress->read_round = message->read_round;
     release_reads(raft, update);
     return false;

@@ -118,7 +118,9 @@ static void put_off(struct raft *raft, uint64_t duration_ns) {
 
 void raft_rouse(struct raft *raft, const struct raft_event *event, struct raft_update *update) {
     if (!event_rouses(raft, event)) return;
-    put_off(raft, is_wanted(event) ? raft->sleep_after_ns : PAUSE * raft->heartbeat_interval_ns);
+    /* Waking costs a round trip, so a group that is configured for long ones stays awake longer. */
+    uint64_t idle_ns = raft->sleep_after_ns + 10 * raft_extension_ns(raft);
+    put_off(raft, is_wanted(event) ? idle_ns : PAUSE * raft->heartbeat_interval_ns);
     if (raft->sleep.state != RAFT_AWAKE) wake(raft, event, update);
 }
 
@@ -172,7 +174,8 @@ static bool may_ask(const struct raft *raft) {
 static void ask_to_sleep(struct raft *raft, struct raft_update *update) {
     raft->sleep.state = RAFT_ASKING;
     raft->sleep.question = ++raft->reads.round;
-    raft->sleep.give_up_ns = raft->now_ns + PATIENCE * raft->heartbeat_interval_ns;
+    raft->sleep.give_up_ns =
+        raft->now_ns + PATIENCE * raft->heartbeat_interval_ns + raft_extension_ns(raft) / 2;
     for (size_t i = 0; i < raft->quorum.peer_count; i++) {
         struct raft_message *message =
             raft_post(raft, update, RAFT_MESSAGE_SLEEP, raft->quorum.peers[i].node);

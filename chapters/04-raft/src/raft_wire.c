@@ -76,6 +76,7 @@ void raft_wire_encode(uint64_t group, const struct raft_message *message,
     wire.hint_index = message->hint_index;
     wire.hint_term = message->hint_term;
     wire.read_round = message->read_round;
+    wire.extension_ms = message->extension_ms;
     wire.transfer = message->transfer;
     wire.from_replica = message->from_replica;
     wire.to_replica = message->to_replica;
@@ -107,6 +108,7 @@ static void copy_fields(const RaftMessage *wire, struct raft_message *message) {
         .hint_index = wire->hint_index,
         .hint_term = wire->hint_term,
         .read_round = wire->read_round,
+        .extension_ms = wire->extension_ms,
         .transfer = wire->transfer,
         .from_replica = wire->from_replica,
         .to_replica = wire->to_replica,

@@ -55,6 +55,7 @@ void node_state_encode(const struct node_state *state, struct buf *out) {
     wire.contacts = members_to_wire(state->contacts, state->contact_count, &contacts);
     wire.has_first_groups = state->has_first_groups;
     wire.feature_level = state->feature_level;
+    wire.timeout_extension_ms = state->timeout_extension_ms;
     rpc_pack(out, &wire.base);
 }
 
@@ -75,7 +76,8 @@ static enum status state_from_wire(const NodeState *wire, struct node_state *out
                                .instance_id = wire->instance_id,
                                .cluster_id = wire->cluster_id,
                                .has_first_groups = wire->has_first_groups,
-                               .feature_level = wire->feature_level};
+                               .feature_level = wire->feature_level,
+                               .timeout_extension_ms = wire->timeout_extension_ms};
     TRY(copy_members(wire->members, wire->n_members, out->members));
     TRY(copy_members(wire->contacts, wire->n_contacts, out->contacts));
     out->member_count = wire->n_members;

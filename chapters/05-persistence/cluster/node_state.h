@@ -29,7 +29,8 @@ struct node_state {
     /* This founder has made the groups that the cluster is born with. If they are missing now, they
      * have moved away, and must not be made again. */
     bool has_first_groups;
-    uint32_t feature_level; /* the active one, as far as this node knows (feature_level.h) */
+    uint32_t feature_level;        /* the active one, as far as this node knows (feature_level.h) */
+    uint32_t timeout_extension_ms; /* the most that it may have promised (raft_extension) */
 };
 
 /* The folders in a node's data directory. */

@@ -201,12 +201,23 @@ static bool hands_over(struct replicator *base) {
     return raft_status(from_base(base)->raft).heir != 0;
 }
 
+static bool is_readable(struct replicator *base) {
+    const struct replica *replica = from_base(base);
+    return replica_is_readable(replica) && replica->fate == REPLICA_MEMBER;
+}
+
+static uint64_t slack_ns(struct replicator *base) {
+    return from_base(base)->set->extension.timeout_ms * NS_PER_MS;
+}
+
 static const struct replicator_ops replica_ops = {.propose = propose,
                                                   .read_barrier = read_barrier,
                                                   .is_up_to_date = is_up_to_date,
                                                   .leads = leads,
                                                   .lease_end = lease_end,
-                                                  .hands_over = hands_over};
+                                                  .hands_over = hands_over,
+                                                  .is_readable = is_readable,
+                                                  .slack_ns = slack_ns};
 
 /* ---- messages -------------------------------------------------------------------------------- */
 
@@ -509,7 +520,8 @@ static enum status open_raft(struct replica *replica, struct error *error) {
         .seed = prng_u64(&prng) + replica->group,
         .now_ns = env_now_ns(set->env),
         .heartbeat_interval_ns = set->options.heartbeat_interval_ns,
-        .election_timeout_ns = set->options.election_timeout_ns,
+        .election_timeout_ns =
+            set->options.election_timeout_ns - set->extension.timeout_ms * NS_PER_MS,
         .hard_state = state->hard_state,
         .log_start_index = state->log_start_index,
         .log_start_term = state->log_start_term,
@@ -525,6 +537,7 @@ static enum status open_raft(struct replica *replica, struct error *error) {
     enum status status = replica_read_changes(replica, &changes, &options.change_count, error);
     options.changes = changes;
     if (status == STATUS_OK) status = raft_new(&options, &replica->raft, error);
+    if (status == STATUS_OK) raft_extend_timeout(replica->raft, set->extension);
     mem_free(changes);
     return status;
 }

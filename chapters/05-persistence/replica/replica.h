@@ -70,6 +70,8 @@ struct replica_set *replica_set_new(const struct replica_set_options *options);
 /* Proposals and reads under way are not answered. No chunk may be under way: free the transport
  * first. Close the engine next, before the loop goes on: a flush under way must not report. */
 void replica_set_free(struct replica_set *set);
+/* Calls raft_extend_timeout for all groups, including those that are opened later. */
+void replica_set_extend_timeout(struct replica_set *set, struct raft_extension extension);
 
 /* Keys of the engine, from `start` to below `end`. */
 struct data_span {

@@ -167,6 +167,7 @@ struct deferred_answer {
 
 struct replica_set {
     struct replica_set_options options;
+    struct raft_extension extension; /* options.election_timeout_ns includes its timeout_ms */
     struct env *env;
     uint64_t started_ns;
     struct replica *replicas; /* all, for the start and the end */

@@ -153,6 +153,17 @@ static void wake_some(void *arg) {
         env_timer_start(set->env, &set->watch.wake_timer, env_now_ns(set->env) + pause_ns);
 }
 
+void replica_set_extend_timeout(struct replica_set *set, struct raft_extension extension) {
+    set->options.election_timeout_ns -= set->extension.timeout_ms * NS_PER_MS;
+    set->options.election_timeout_ns += extension.timeout_ms * NS_PER_MS;
+    set->extension = extension;
+    for (struct replica *replica = set->replicas; replica != NULL; replica = replica->next) {
+        if (replica->fate == REPLICA_DOOMED) continue;
+        if (raft_status(replica->raft).sleeps_without != 0) wake(replica);
+        raft_extend_timeout(replica->raft, extension);
+    }
+}
+
 /* ---- heartbeats ----------------------------------------------------------------------------- */
 
 static void send_heartbeat(struct replica_set *set, uint64_t to, bool is_echo) {

@@ -68,6 +68,11 @@ struct replicator_ops {
     uint64_t (*lease_end)(struct replicator *self);
     /* True while this leader is asking another node to take over. NULL: it never does. */
     bool (*hands_over)(struct replicator *self);
+    /* True if the engine holds a complete prefix of the log, and this node is still a member. NULL:
+     * always. */
+    bool (*is_readable)(struct replicator *self);
+    /* How much longer than on a local network a round of replication may take. NULL: 0. */
+    uint64_t (*slack_ns)(struct replicator *self);
 };
 
 struct replicator {

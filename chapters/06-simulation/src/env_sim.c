@@ -389,6 +389,11 @@ void sim_cut(struct sim *sim, uint64_t a, uint64_t b, bool cut) {
     if (!cut) sim_net_release_held(sim);
 }
 
+void sim_set_delay(struct sim *sim, uint64_t a, uint64_t b, uint64_t delay_ns) {
+    assert(delay_ns >= sim->delay_ns[a][b]);
+    sim->delay_ns[a][b] = sim->delay_ns[b][a] = delay_ns;
+}
+
 void sim_heal(struct sim *sim) {
     memset(sim->cut, 0, sizeof(sim->cut));
     sim_net_release_held(sim);

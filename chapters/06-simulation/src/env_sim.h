@@ -87,6 +87,8 @@ void sim_copy_directory(struct sim *sim, uint64_t from, const char *from_path, u
 /* While cut, nothing passes between the two, and new connections are not answered. What was sent
  * meanwhile arrives when the cut is healed. */
 void sim_cut(struct sim *sim, uint64_t a, uint64_t b, bool cut);
+/* Adds so much latency in each direction. It can only be raised, or bytes would be reordered. */
+void sim_set_delay(struct sim *sim, uint64_t a, uint64_t b, uint64_t delay_ns);
 /* Ends all cuts. */
 void sim_heal(struct sim *sim);
 /* Models TCP's retransmission: connections with unacknowledged data for an earlier boot of this

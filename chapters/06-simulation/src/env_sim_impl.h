@@ -80,6 +80,7 @@ struct sim {
     struct sim_machine *machines[SIM_MAX_MACHINES + 1];
     uint64_t machine_count;
     bool cut[SIM_MAX_MACHINES + 1][SIM_MAX_MACHINES + 1];
+    uint64_t delay_ns[SIM_MAX_MACHINES + 1][SIM_MAX_MACHINES + 1];
     struct sim_event *heap;
     size_t heap_count, heap_capacity;
     struct sim_segment *held, **held_tail; /* behind a cut, in order */

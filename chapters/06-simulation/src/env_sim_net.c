@@ -94,6 +94,11 @@ static void segment_free(struct sim_segment *segment) {
 static void drop_segment(void *arg) { segment_free(arg); }
 static void deliver_segment(void *arg);
 
+static uint64_t delay_of(const struct sim *sim, const struct sim_segment *segment) {
+    const struct sim_end *ends = segment->connection->ends;
+    return sim->delay_ns[ends[0].machine->id][ends[1].machine->id];
+}
+
 static bool behind_cut(const struct sim *sim, const struct sim_segment *segment) {
     const struct sim_end *ends = segment->connection->ends;
     return sim->cut[ends[0].machine->id][ends[1].machine->id];
@@ -110,7 +115,7 @@ static uint64_t draw_arrival(struct sim *sim, struct sim_end *end) {
 static void put_on_wire(struct sim *sim, struct sim_segment *segment) {
     struct sim_end *to = &segment->connection->ends[segment->to];
     sim_schedule(sim, (struct sim_event){
-                          .at_ns = draw_arrival(sim, to),
+                          .at_ns = draw_arrival(sim, to) + delay_of(sim, segment),
                           .kind = SIM_SEGMENT,
                           .machine = to->machine,
                           .detail = checksum64(buf_slice(&segment->data), (uint64_t)segment->kind),

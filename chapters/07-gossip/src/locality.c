@@ -74,3 +74,8 @@ enum locality_distance locality_distance(const struct locality *a, const struct 
     if (strcmp(a->host, b->host) != 0) return LOCALITY_OTHER_HOST;
     return LOCALITY_SAME_HOST;
 }
+
+bool locality_name_is_valid(const char *name) {
+    size_t len = strlen(name);
+    return len > 0 && len < LOCALITY_NAME_MAX && strspn(name, name_characters) == len;
+}

@@ -31,5 +31,7 @@ enum status locality_parse(const char *text, struct locality *out, struct error 
 /* The text that parses to `locality`. Returns `out`. */
 char *locality_format(const struct locality *locality, char out[LOCALITY_TEXT_MAX]);
 enum locality_distance locality_distance(const struct locality *a, const struct locality *b);
+/* Whether a region, zone or host may have this name. */
+bool locality_name_is_valid(const char *name);
 
 #endif

@@ -26,6 +26,12 @@ struct node_entry *node_directory_find(const struct node_directory *directory, u
     return directory->entries[at];
 }
 
+bool node_directory_has_region(const struct node_directory *directory, const char *region) {
+    for (size_t i = 0; i < directory->count; i++)
+        if (strcmp(directory->entries[i]->record.locality.region, region) == 0) return true;
+    return false;
+}
+
 void node_directory_add(struct node_directory *directory, struct node_entry *entry) {
     assert(entry->record.id != 0 && !node_directory_find(directory, entry->record.id));
     assert(directory->count < NODE_DIRECTORY_MAX);

@@ -71,6 +71,7 @@ enum node_change {
 
 /* NULL: not there. */
 struct node_entry *node_directory_find(const struct node_directory *directory, uint64_t id);
+bool node_directory_has_region(const struct node_directory *directory, const char *region);
 /* There must be room, and no entry with this id. `entry` must live until it is removed. */
 void node_directory_add(struct node_directory *directory, struct node_entry *entry);
 /* It must be there. */

@@ -35,7 +35,8 @@ struct kv_call {
     void (*done)(struct kv_call *call, enum status status, struct slice reply,
                  const struct error *error);
     void *arg;
-    void *state; /* the kv's */
+    bool follower_read; /* a read in the past: the nearest replica is tried before the leader */
+    void *state;        /* the kv's */
 };
 
 /* A range, as far as this node knows. */
@@ -62,9 +63,9 @@ static inline struct kv_range kv_locate(struct kv *kv, struct slice key, bool be
     return range;
 }
 
-/* The same for a coroutine: suspends until the answer. Of `call` the first five fields count; it is
- * copied. `reply` is overwritten. CANCELLED when the coroutine is cancelled: for a write that has
- * the sense of UNKNOWN_OUTCOME. `error` may be NULL. */
+/* The same for a coroutine: suspends until the answer. Of `call` all but `done` and `arg` count; it
+ * is copied. `reply` is overwritten. CANCELLED when the coroutine is cancelled: for a write that
+ * has the sense of UNKNOWN_OUTCOME. `error` may be NULL. */
 enum status kv_await(struct kv *kv, const struct kv_call *call, struct buf *reply,
                      struct error *error) MUST_CHECK;
 

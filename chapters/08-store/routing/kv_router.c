@@ -18,6 +18,8 @@
 #define WATCH_INTERVAL_NS (100 * NS_PER_MS)
 /* An attempt that takes longer raises the question whether its target still leads. */
 #define SLOW_ATTEMPT_NS (200 * NS_PER_MS)
+/* A follower read that takes longer is sent to the leader instead. */
+#define FOLLOWER_TIMEOUT_NS NS_PER_S
 /* So many pauses are longer than most elections. Then this node's replica may be the one that is
  * out of date: it is no member any more, and nobody tells it anything. */
 enum { PAUSES_UNTIL_DOUBT = 16 };
@@ -58,7 +60,8 @@ struct routed {
     uint64_t hint;          /* whom the next attempt is to ask; 0: whoever seems best */
     size_t next_member;
     unsigned pauses;
-    bool followed; /* a hint, without a pause */
+    bool followed;   /* a hint, without a pause */
+    bool at_nearest; /* the attempt went to the nearest replica, whether or not it leads */
     struct env_timer timer;
     struct cancel_waiter cancel;
     struct error error; /* of the last attempt */
@@ -137,6 +140,10 @@ static void pause_then_retry(struct routed *routed) {
 /* At once if there is a hint to follow, but only once, since hints may lead round in circles. */
 static void try_again(struct routed *routed, bool hint) {
     counter_add(routed->router->retries, 1);
+    if (routed->at_nearest) {
+        attempt(routed);
+        return;
+    }
     if (hint && !routed->followed) {
         routed->followed = true;
         attempt(routed);
@@ -206,7 +213,8 @@ static void on_store(void *arg, const struct store_result *result) {
 
 /* Without a replica here nothing else tells the next call where to go. */
 static void note_success(const struct routed *routed) {
-    if (routed->raft_leader != routed->target) note_leader(routed, routed->target);
+    if (!routed->at_nearest && routed->raft_leader != routed->target)
+        note_leader(routed, routed->target);
 }
 
 static void learn_from(const struct routed *routed, const Cairn__StoreExecuteReply *reply) {
@@ -295,12 +303,22 @@ static void search_if_lost(struct kv_router *router, struct routed *routed) {
     if (leader != 0 && routed->state == ATTEMPT_PAUSING) routed->hint = leader;
 }
 
+static void watch_nearest(const struct kv_router *router, struct routed *routed) {
+    if (env_now_ns(router->options.env) - routed->sent_ns < FOLLOWER_TIMEOUT_NS) return;
+    rpc_cancel(routed->pending);
+    retry(routed, 0);
+}
+
 /* A node that hangs, or is cut off, answers nothing, not even that it no longer leads. But the
  * others elect a new leader, and we hear of it: then there is nothing to wait for from the
  * old one. */
 static void watch_one(struct kv_router *router, struct routed *routed) {
     search_if_lost(router, routed);
     if (routed->state != ATTEMPT_REMOTE) return;
+    if (routed->at_nearest) {
+        watch_nearest(router, routed);
+        return;
+    }
     uint64_t leader = successor(router, routed);
     if (leader == 0) return;
     rpc_cancel(routed->pending);
@@ -342,6 +360,16 @@ static uint64_t choose_target(struct routed *routed, const struct kv_route *rout
     return self;
 }
 
+/* A follower read alternates between the nearest replica and the leader. 0: the leader's turn. */
+static uint64_t choose_nearest(struct routed *routed, const struct kv_route *route) {
+    const struct kv_router_options *options = &routed->router->options;
+    uint64_t nearest = 0;
+    if (routed->call->follower_read && options->nearest && !routed->at_nearest && routed->hint == 0)
+        nearest = options->nearest(options->nearest_arg, route, routed->call->key);
+    routed->at_nearest = nearest != 0;
+    return nearest;
+}
+
 static void attempt_remote(struct routed *routed) {
     struct kv_router *router = routed->router;
     struct rpc_client *client = router->options.client(router->options.client_arg, routed->target);
@@ -374,7 +402,8 @@ static void attempt(struct routed *routed) {
     }
     struct kv_route route = find_route(router, routed->call->key, false);
     routed->range = route.range.id;
-    routed->target = choose_target(routed, &route);
+    routed->target = choose_nearest(routed, &route);
+    if (routed->target == 0) routed->target = choose_target(routed, &route);
     if (route.store != NULL && routed->target == router->options.node_id) {
         counter_add(router->local, 1);
         routed->state = ATTEMPT_IN_STORE;

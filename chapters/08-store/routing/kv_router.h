@@ -47,6 +47,10 @@ struct kv_router_options {
     /* As in leader_poll_options: whom to ask for a range that is lost. NULL: only its members. */
     uint64_t (*other_node)(void *arg, size_t turn);
     void *client_arg; /* of both */
+    /* Chooses a member for a call marked `follower_read`; 0: the leader. It must not call the
+     * router. May be NULL. */
+    uint64_t (*nearest)(void *arg, const struct kv_route *route, struct slice key);
+    void *nearest_arg;
 };
 
 struct kv *kv_router_new(const struct kv_router_options *options);

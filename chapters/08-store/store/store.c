@@ -81,6 +81,8 @@ static void register_metrics(struct store *store, struct metrics *metrics) {
                                         "Evaluations that went to the read lane.");
     store->early_total = metrics_counter(metrics, "cairn_store_early_applies_total",
                                          "Decisions that took effect before they were in the log.");
+    store->closed_timestamp.follower_reads = metrics_counter(
+        metrics, "cairn_store_follower_reads_total", "Reads that this node served as a follower.");
     store->command_ns = metrics_duration(metrics, "cairn_store_command_seconds",
                                          "From taking a command to its answer.");
 }
@@ -133,6 +135,7 @@ void store_free(struct store *store) {
 
 enum status store_attach(struct store *store, struct replicator *replicator, struct error *error) {
     store->replicator = replicator;
+    TRY(store_load_closed(store, error));
     return store_load_bound(store, error);
 }
 
@@ -245,6 +248,11 @@ hlc_timestamp store_applied_timestamp(const struct store *store) {
     return store->applied_timestamp;
 }
 
+uint64_t store_slack_ns(const struct store *store) {
+    struct replicator *replicator = store->replicator;
+    return replicator->ops->slack_ns ? replicator->ops->slack_ns(replicator) : 0;
+}
+
 bool store_is_applying(const struct store *store) { return store->applying; }
 
 struct store_churn store_churn(const struct store *store) {
@@ -255,6 +263,7 @@ struct store_status store_status(const struct store *store) {
     return (struct store_status){
         .leads = store->leads,
         .term = store->term,
+        .span_changes = store->spans,
         .applied_timestamp = store->applied_timestamp,
         .requests = store->request_count,
         .request_bytes = store->request_bytes,

@@ -120,6 +120,11 @@ struct evaluation {
     uint64_t latch_patience_ns;
     /* declare, WRITE: it writes no versions of keys. So no read has to wait for it. */
     bool stamps_nothing;
+    /* declare, READ: its result depends only on the versions at or below `ticket`. Any replica
+     * whose closed timestamp has reached that ticket evaluates it at once. */
+    bool is_historical;
+    /* evaluate: this node does not lead, so nothing that a leader caches may be used. */
+    bool on_follower;
     /* declare: it is evaluated in a frozen store, too. */
     bool despite_freeze;
     /* declare, or evaluate with WOULD_BLOCK: it takes many milliseconds, so its lane is
@@ -161,6 +166,7 @@ struct evaluation {
 /* The principal of a request that comes from a node of the cluster, and not from a client. */
 #define PRINCIPAL_NODE "cairnd"
 bool evaluation_is_for_node(const struct evaluation *evaluation);
+struct store *evaluation_store(const struct evaluation *evaluation);
 
 /* declare: latches a span. The slices must live in the arena. */
 void declaration_add(struct evaluation *evaluation, struct span span, enum span_access access);
@@ -344,6 +350,10 @@ const struct span *store_reserved_span(const struct store *store, struct slice k
 /* True while commands are evaluated here. `leader` (may be NULL) as replicator_ops.leads. */
 bool store_leads(struct store *store, uint64_t *leader);
 hlc_timestamp store_applied_timestamp(const struct store *store);
+/* This replica has every version of its span at or below it; 0: none was published. */
+hlc_timestamp store_closed_timestamp(const struct store *store);
+/* What to add to a timeout that was chosen for a local network (replicator.h). */
+uint64_t store_slack_ns(const struct store *store);
 
 /* From now on `watch` hears of each write to STORE_SPACE_DATA that is applied here, as leader or as
  * follower, just before it goes into the engine. After a snapshot, and when the borders move, it
@@ -365,6 +375,7 @@ struct store_churn store_churn(const struct store *store);
 struct store_status {
     bool leads;
     uint64_t term;
+    uint64_t span_changes; /* calls of store_set_span */
     hlc_timestamp applied_timestamp;
     size_t requests, request_bytes; /* under way */
     uint64_t commands_per_s;        /* its load, over the last second or so */
@@ -396,7 +407,8 @@ enum store_space {
 
 /* A range's own state lies together, under its id. The key for one of a kind; whoever has more of
  * it appends. Kinds: 't' bound of all tickets, 'v' threshold of old versions, 's' fences, 'f' floor
- * of commit ids, 'i' a commit id (for latches alone), 'u' undecided transactions.
+ * of commit ids, 'i' a commit id (for latches alone), 'u' undecided transactions, 'c' closed
+ * timestamp.
  *
  * Both halves of a split inherit all of it. Of what a range keeps when nothing is undecided, each
  * value is a row of tickets, u64le, that may rise without harm: a merge keeps the larger ones. */

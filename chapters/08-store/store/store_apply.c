@@ -72,7 +72,10 @@ static void note_rejection(struct store *store, const struct applied_entry *appl
 static void note_data_writes(struct store *store, struct slice writes) {
     struct write_op op;
     while (write_batch_next(&writes, &op)) {
-        if (op.key.len == 0 || op.key.data[0] != STORE_SPACE_DATA) continue;
+        if (op.key.len == 0 || op.key.data[0] != STORE_SPACE_DATA) {
+            store_note_closed(store, &op);
+            continue;
+        }
         if (op.kind == WRITE_PUT)
             store->churn.put_bytes += op.key.len + op.value.len;
         else
@@ -176,6 +179,8 @@ static void applied(void *self, uint64_t index) {
     note_change(store);
     while (store->effects != NULL)
         take_first_effect(store, true);
+    /* Last: a timestamp that was closed after a split holds only for the narrower span. */
+    store->closed_timestamp.applied = store->closed_timestamp.applying;
 }
 
 static void on_leader(void *self, bool leads, uint64_t term) {
@@ -213,6 +218,8 @@ static void restored(void *self, uint64_t index) {
     struct error error;
     if (store_load_bound(store, &error) != STATUS_OK)
         env_fatal(store->env, "the timestamp bound cannot be read: %s", error.message);
+    if (store_load_closed(store, &error) != STATUS_OK)
+        env_fatal(store->env, "the closed timestamp cannot be read: %s", error.message);
     note_change(store);
     if (store->owner != NULL) store->owner->on_restored(store->owner_arg);
 }

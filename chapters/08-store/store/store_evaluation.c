@@ -55,6 +55,10 @@ void evaluation_set_members(struct evaluation *evaluation,
     evaluation->operation->proposal.members = members;
 }
 
+struct store *evaluation_store(const struct evaluation *evaluation) {
+    return evaluation->operation->store;
+}
+
 bool evaluation_is_for_node(const struct evaluation *evaluation) {
     const char *principal = evaluation->operation->request.principal;
     return principal && strcmp(principal, PRINCIPAL_NODE) == 0;

@@ -92,6 +92,7 @@ void operations_answer_all(struct store *store) {
 
 bool operation_is_current(const struct operation *operation) {
     const struct store *store = operation->store;
+    if (operation->is_closed_read) return !store->closed;
     return !store->closed && store->leads && store->term == operation->term;
 }
 
@@ -189,7 +190,7 @@ static enum status admit(struct store *store, uint32_t command_id, size_t payloa
     if (store->closed) return error_set(error, STATUS_CANCELLED, "the node is stopping");
     if (store_command(store, command_id) == NULL && !is_for_extension(store, command_id))
         return error_set(error, STATUS_UNSUPPORTED, "no command %u", command_id);
-    if (!store->leads)
+    if (!store->leads && !store_may_serve_closed(store, command_id))
         return error_set(error, STATUS_NOT_LEADER, "this node does not lead the range");
     enum status status = request_check(request, env_now_ns(store->env));
     if (status != STATUS_OK) return error_set(error, status, "%s", status_text(status));
@@ -259,7 +260,12 @@ void store_execute(struct store *store, uint32_t command_id, struct slice payloa
     if (operation->evaluation.stamps_nothing) operation->guard.above = HLC_MAX;
     if (store->observe && status == STATUS_OK && lies_here(operation))
         store->observe(store->observe_arg, operation->guard.latches, operation->guard.count);
-    if (status != STATUS_OK) {
+    if (status == STATUS_OK && operation->evaluation.is_historical && lies_here(operation) &&
+        operation_admit_closed(operation)) {
+        operation_read_closed(operation);
+    } else if (!store->leads) {
+        operation_answer_plain(operation, STATUS_NOT_LEADER);
+    } else if (status != STATUS_OK) {
         if (status == STATUS_INVALID) complain(store, operation);
         operation_answer(operation, status);
     } else if (!lies_here(operation)) {

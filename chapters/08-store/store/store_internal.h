@@ -98,6 +98,7 @@ struct operation {
     bool wants_later_ticket; /* the last evaluation has called evaluation_redate */
     unsigned redatings;      /* how many have */
 
+    bool is_closed_read; /* store_closed.c: it does not depend on a leadership */
     bool is_early;       /* store_early.c has applied its batch */
     unsigned lane_runs;  /* how often the engine said WOULD_BLOCK */
     hlc_timestamp stamp; /* of the versions that it writes; 0: none */
@@ -131,6 +132,12 @@ struct kept_iterator {
     bool lent;                  /* to an evaluation */
 };
 
+struct closed_timestamp {
+    hlc_timestamp applied, applying; /* in the engine; in the turn's batch */
+    uint64_t reads;
+    struct counter *follower_reads;
+};
+
 enum { COMMAND_BUCKETS = 64 };
 
 struct store {
@@ -147,6 +154,7 @@ struct store {
     uint64_t term;
     hlc_timestamp applied_timestamp, applying_timestamp;
     hlc_timestamp bound; /* store_apply.c */
+    struct closed_timestamp closed_timestamp;
     uint64_t proposal_sequence;
     size_t owed_count; /* batches of this term that were applied early and are not in the log */
     enum status owed_refusal; /* what the replicator last said to one of them */
@@ -291,6 +299,18 @@ void operation_on_proposed(struct proposal *proposal, enum status status, uint64
 /* Of a command that `is_foregone`: writes its versions and releases the transaction's latches and
  * row locks. False: it has done none of this, and the batch takes the usual way. */
 bool operation_apply_early(struct operation *operation);
+
+/* ---- store_closed.c ------------------------------------------------------------------------- */
+
+enum status store_load_closed(struct store *store, struct error *error) MUST_CHECK;
+/* For each applied write outside STORE_SPACE_DATA. */
+void store_note_closed(struct store *store, const struct write_op *op);
+/* False if a follower need not even decode the command. */
+bool store_may_serve_closed(struct store *store, uint32_t command_id);
+/* Whether this replica can evaluate a historical read by itself. Marks the operation if so. */
+bool operation_admit_closed(struct operation *operation);
+/* Evaluates such a read. */
+void operation_read_closed(struct operation *operation);
 
 /* ---- store_lookup.c ------------------------------------------------------------------------- */
 

@@ -71,7 +71,7 @@ void operation_recycle(struct operation *operation) {
     operation->guard.count = 0;
     operation->wanted = NULL;
     operation->effects = NULL;
-    operation->is_early = false;
+    operation->is_early = operation->is_closed_read = false;
     operation->lane_runs = operation->redatings = 0;
     operation->stamp = 0;
     operation->guard.above = operation->guard.rank = 0;

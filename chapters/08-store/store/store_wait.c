@@ -110,7 +110,7 @@ void operation_arm_impatient(struct operation *operation, uint64_t patience_ns) 
     struct env *env = operation->store->env;
     operation_arm(operation);
     if (patience_ns == 0) return;
-    uint64_t until_ns = env_deadline_ns(env, patience_ns);
+    uint64_t until_ns = env_deadline_ns(env, patience_ns + store_slack_ns(operation->store));
     if (until_ns < operation->request.deadline_ns)
         env_timer_start(env, &operation->deadline, until_ns);
 }

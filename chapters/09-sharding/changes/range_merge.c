@@ -93,6 +93,7 @@ static void on_answer(struct kv_call *call, enum status status, struct slice rep
 static enum status send_step(struct merge *merge, enum merge_step step, uint64_t epoch,
                              struct slice key) {
     uint64_t limit_ns = step == MERGE_ABSORB ? ABSORB_LIMIT_NS : CALL_LIMIT_NS;
+    limit_ns += store_slack_ns(ranges_find(merge->merger->ranges, merge->wish.left)->store);
     Cairn__RangeMergeStep message = CAIRN__RANGE_MERGE_STEP__INIT;
     message.step = merge->step = step;
     message.key = rpc_bytes(key);

@@ -195,7 +195,9 @@ void clock_step(struct clock_core *core, const struct clock_event *event,
         seek_proof(core, event, update);
         serve(core, event, update);
     }
-    raise_bound(core, event, update);
+    struct clock_event ahead = *event;
+    ahead.wall_ns = wall_of(event) + core->extra_ahead_ns;
+    raise_bound(core, &ahead, update);
 }
 
 void clock_check_invariants(const struct clock_core *core) {

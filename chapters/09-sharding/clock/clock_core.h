@@ -19,8 +19,8 @@
  *  2. A ticket is below the bound that is committed.
  *  3. Nothing is given out unless this node led at some moment after it was asked for. So a leader
  *     that was deposed, and has not heard of it, stays silent.
- *  4. The bound is at most CLOCK_AHEAD_NS ahead of the wall clock, unless that went back: then
- *     tickets count on from where they are.
+ *  4. The bound is at most CLOCK_AHEAD_NS + extra_ahead_ns ahead of the wall clock, unless that
+ *     went back: then tickets count on from where they are.
  *
  * None of them depends on wall clocks. Invariant 3 depends on the rates of monotonic clocks as far
  * as Raft's lease does (raft_lease.c). Pure. */
@@ -92,6 +92,7 @@ struct clock_core {
     uint64_t raise_again_ns; /* not before: the last try failed */
     struct clock_asker askers[CLOCK_ASKERS_MAX];
     size_t asker_count;
+    uint64_t extra_ahead_ns; /* for groups that replicate slowly; may be set at any time */
 };
 
 /* `update` need not be initialized. */

@@ -284,6 +284,10 @@ struct ticket_clock *cluster_clock_tickets(struct cluster_clock *clock) {
     return &clock->tickets;
 }
 
+void cluster_clock_set_ahead(struct cluster_clock *clock, uint64_t ahead_ns) {
+    clock->core.extra_ahead_ns = ahead_ns - CLOCK_AHEAD_NS;
+}
+
 uint64_t cluster_clock_messages(const struct cluster_clock *clock) {
     return clock->draws.messages->value;
 }

@@ -66,6 +66,8 @@ void cluster_clock_free(struct cluster_clock *clock);
 extern const struct state_machine_ops cluster_clock_machine;
 
 struct ticket_clock *cluster_clock_tickets(struct cluster_clock *clock);
+/* How far ahead of the wall clock this node raises the bound; at least CLOCK_AHEAD_NS. */
+void cluster_clock_set_ahead(struct cluster_clock *clock, uint64_t ahead_ns);
 /* How many messages this node has sent to draw tickets. */
 uint64_t cluster_clock_messages(const struct cluster_clock *clock);
 /* Frames carry the largest ticket that the node knows (rpc.h), and believe none above the bound,

@@ -1,4 +1,4 @@
-/* level_service.c - the handlers of the three methods. They keep no state between calls. */
+/* level_service.c - the handlers of the methods. They keep no state between calls. */
 #include "level_service.h"
 
 #include <inttypes.h>
@@ -71,8 +71,8 @@ static void on_level_committed(struct kv_call *command, enum status status, stru
     mem_free(commit);
 }
 
-static void on_level_commit(void *arg, struct rpc_call *call, struct slice payload) {
-    const struct level_service *service = arg;
+static void forward_to_registry(const struct level_service *service, uint32_t command,
+                                struct rpc_call *call, struct slice payload) {
     if (payload.len > REQUEST_MEMORY_BYTES) {
         struct error error;
         error_set(&error, STATUS_TOO_LARGE, "the request exceeds %d bytes", REQUEST_MEMORY_BYTES);
@@ -82,7 +82,7 @@ static void on_level_commit(void *arg, struct rpc_call *call, struct slice paylo
     struct level_commit *commit = MEM_NEW(struct level_commit);
     commit->call = call;
     buf_append_slice(&commit->payload, payload);
-    commit->command = (struct kv_call){.command = NODE_SET_LEVEL,
+    commit->command = (struct kv_call){.command = command,
                                        .payload = buf_slice(&commit->payload),
                                        .idempotent = true,
                                        .request = *rpc_call_request(call),
@@ -92,11 +92,26 @@ static void on_level_commit(void *arg, struct rpc_call *call, struct slice paylo
     kv_start(service->kv, &commit->command);
 }
 
+static void on_level_commit(void *arg, struct rpc_call *call, struct slice payload) {
+    forward_to_registry(arg, NODE_SET_LEVEL, call, payload);
+}
+
+static void on_set_setting(void *arg, struct rpc_call *call, struct slice payload) {
+    const struct level_service *service = arg;
+    struct error error;
+    if (feature_require(log_store_features(service->log), FEATURE_LEVEL_1,
+                        "changing a cluster setting", &error) == STATUS_OK)
+        forward_to_registry(service, NODE_SET_SETTING, call, payload);
+    else
+        rpc_reply_error(call, &error);
+}
+
 void level_service_register(struct level_service *service, struct rpc_server *server) {
     struct rpc_method methods[] = {
         {.id = METHOD_LEVEL_STATUS, .name = "level status", .on_call = on_level_status},
         {.id = METHOD_LEVEL_PREPARE, .name = "level prepare", .on_call = on_level_prepare},
-        {.id = METHOD_LEVEL_COMMIT, .name = "level commit", .on_call = on_level_commit}};
+        {.id = METHOD_LEVEL_COMMIT, .name = "level commit", .on_call = on_level_commit},
+        {.id = METHOD_SET_SETTING, .name = "set setting", .on_call = on_set_setting}};
     for (size_t i = 0; i < ARRAY_LEN(methods); i++) {
         methods[i].arg = service;
         rpc_server_register(server, &methods[i]);

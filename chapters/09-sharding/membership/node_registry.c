@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "cluster.h"
+#include "cluster_settings.pb-c.h"
 #include "codec.h"
 #include "mem.h"
 #include "node_registry.pb-c.h"
@@ -17,6 +18,7 @@
 #define NODE_ROWS_START "~nodes/"
 #define NODE_ROWS_END "~nodes0"
 #define LEVEL_NAME "~level"
+#define SETTINGS_NAME "~options"
 
 enum { ROW_MEMORY_BYTES = 4096 };
 
@@ -89,6 +91,15 @@ uint32_t node_rows_level(struct slice bytes, struct arena *arena) {
     const Cairn__NodeRows *wire =
         (Cairn__NodeRows *)rpc_unpack(&cairn__node_rows__descriptor, bytes, arena);
     return wire ? wire->feature_level : 0;
+}
+
+struct cluster_settings node_rows_settings(struct slice bytes, struct arena *arena) {
+    const Cairn__NodeRows *wire =
+        (Cairn__NodeRows *)rpc_unpack(&cairn__node_rows__descriptor, bytes, arena);
+    struct cluster_settings settings;
+    bool valid =
+        wire && cluster_settings_decode(rpc_slice(wire->settings), &settings, NULL) == STATUS_OK;
+    return valid ? settings : cluster_settings_default();
 }
 
 /* ---- rows in the engine --------------------------------------------------------------------- */
@@ -340,6 +351,44 @@ static enum status set_level_evaluate(struct evaluation *evaluation, struct erro
     return STATUS_OK;
 }
 
+/* ---- NODE_SET_SETTING ----------------------------------------------------------------------- */
+
+/* The key is read too often to be cold, so this may wait for the engine. */
+static enum status read_settings(const struct evaluation *evaluation, struct slice *out,
+                                 struct error *error) {
+    const struct store_reader *reader = &evaluation->reader;
+    struct buf value = BUF_INIT;
+    enum status status =
+        engine_get(reader->engine, reader->snapshot,
+                   border_of_rows(evaluation->arena, SETTINGS_NAME), 0, &value, error);
+    *out =
+        status == STATUS_OK ? arena_dup_slice(evaluation->arena, buf_slice(&value)) : SLICE_EMPTY;
+    buf_deinit(&value);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+static enum status set_setting_declare(struct evaluation *evaluation, struct error *error) {
+    TRY(latch_registry(evaluation, error));
+    evaluation->decoded =
+        rpc_unpack(&cairn__setting_change__descriptor, evaluation->payload, evaluation->arena);
+    return evaluation->decoded ? STATUS_OK : error_set(error, STATUS_INVALID, "malformed setting");
+}
+
+static enum status set_setting_evaluate(struct evaluation *evaluation, struct error *error) {
+    const Cairn__SettingChange *change = evaluation->decoded;
+    struct cluster_settings settings;
+    struct slice stored;
+    struct buf value = BUF_INIT;
+    TRY(read_settings(evaluation, &stored, error));
+    TRY(cluster_settings_decode(stored, &settings, error));
+    TRY(cluster_settings_set(&settings, change->name, change->value, error));
+    cluster_settings_encode(&settings, &value);
+    write_batch_put(evaluation->batch, border_of_rows(evaluation->arena, SETTINGS_NAME),
+                    buf_slice(&value));
+    buf_deinit(&value);
+    return STATUS_OK;
+}
+
 /* ---- NODE_LIST ------------------------------------------------------------------------------ */
 
 static enum status list_declare(struct evaluation *evaluation, struct error *error) {
@@ -356,6 +405,9 @@ static enum status list_evaluate(struct evaluation *evaluation, struct error *er
     struct node_rows rows;
     TRY(read_rows(evaluation, &rows, error));
     TRY(read_level(evaluation, &reply.feature_level, error));
+    struct slice settings;
+    TRY(read_settings(evaluation, &settings, error));
+    reply.settings = rpc_bytes(settings);
     reply.n_rows = rows.count;
     reply.rows = ARENA_ARRAY(evaluation->arena, Cairn__NodeRow *, rows.count);
     for (size_t i = 0; i < rows.count; i++) {
@@ -403,6 +455,9 @@ void node_commands_register(struct held_range *range) {
         (struct command){NODE_LIST, COMMAND_READ, "node_list", range, list_declare, list_evaluate};
     commands[3] = (struct command){NODE_SET_LEVEL, COMMAND_WRITE,     "node_set_level",
                                    range,          set_level_declare, set_level_evaluate};
+    commands[4] =
+        (struct command){NODE_SET_SETTING,    COMMAND_WRITE,       "node_set_setting", range,
+                         set_setting_declare, set_setting_evaluate};
     for (size_t i = 0; i < ARRAY_LEN(range->node_commands); i++)
         store_register(range->seen.store, &commands[i]);
 }

@@ -15,6 +15,7 @@
  *                                                 node; INVALID: invariant 3 or 4
  *   NODE_SET_LEVEL     NodeSetLevel -> nothing    raises the active feature level, which is
  *                                                 stored beside the rows. INVALID: invariant 5
+ *   NODE_SET_SETTING   SettingChange -> nothing   see cluster_settings.h. Needs feature level 1
  *
  * Invariants
  *  1. An id is given once, to one data directory. No row is ever deleted.
@@ -29,6 +30,7 @@
 #define CAIRN_NODE_REGISTRY_H
 
 #include "arena.h"
+#include "cluster_settings.h"
 #include "engine.h"
 #include "node_state.h"
 #include "write_batch.h"
@@ -38,7 +40,8 @@ enum {
     NODE_REGISTER = 0x921,
     NODE_LIST = 0x922,
     NODE_SET_STANDING = 0x923,
-    NODE_SET_LEVEL = 0x940
+    NODE_SET_LEVEL = 0x940,
+    NODE_SET_SETTING = 0x941
 };
 
 enum {
@@ -82,6 +85,8 @@ enum status node_rows_decode(struct slice bytes, struct arena *arena, struct nod
                              size_t *count, struct error *error) MUST_CHECK;
 /* The active feature level in such a reply; 0 if it is malformed. */
 uint32_t node_rows_level(struct slice bytes, struct arena *arena);
+/* The settings in such a reply; the defaults if it is malformed. */
+struct cluster_settings node_rows_settings(struct slice bytes, struct arena *arena);
 
 /* Adds the rows of the founders to the first entry of the first range. */
 void node_registry_put_founders(const struct member *founders, size_t count,

@@ -21,6 +21,7 @@ struct node_roster {
     /* rows of nodes that are not removed; before the first fetch, the most that there can be */
     size_t listed;
     bool is_current;
+    struct cluster_settings settings;
     struct env_timer look, fetch; /* the second runs while `call` is not under way */
     struct kv_call call;
     struct buf payload;
@@ -36,6 +37,10 @@ const struct node_row *node_roster_find(const struct node_roster *roster, uint64
     for (size_t i = 0; i < roster->row_count; i++)
         if (roster->rows[i].node_id == node_id) return &roster->rows[i];
     return NULL;
+}
+
+const struct cluster_settings *node_roster_settings(const struct node_roster *roster) {
+    return &roster->settings;
 }
 
 void node_roster_refresh(struct node_roster *roster) {
@@ -212,6 +217,12 @@ static void follow_level(struct node_roster *roster, uint32_t level) {
     }
 }
 
+static void follow_settings(struct node_roster *roster, struct cluster_settings settings) {
+    if (settings.version > roster->settings.version) roster->settings = settings;
+    if (roster->options.on_settings)
+        roster->options.on_settings(roster->options.arg, &roster->settings);
+}
+
 static void take_rows(struct node_roster *roster, struct slice reply) {
     struct node_row *rows;
     size_t count;
@@ -227,6 +238,7 @@ static void take_rows(struct node_roster *roster, struct slice reply) {
         for (size_t i = 0; i < count; i++)
             follow_row(roster, &rows[i]);
         follow_level(roster, node_rows_level(reply, &arena));
+        follow_settings(roster, node_rows_settings(reply, &arena));
     }
     arena_deinit(&arena);
 }
@@ -274,6 +286,7 @@ struct node_roster *node_roster_new(const struct node_roster_options *options) {
     Cairn__NodeList list = CAIRN__NODE_LIST__INIT;
     roster->options = *options;
     roster->env = env;
+    roster->settings = cluster_settings_default();
     roster->listed = NODES_AT_ONCE_MAX;
     list.may_be_old = true;
     rpc_pack(&roster->payload, &list.base);

@@ -36,6 +36,8 @@ struct node_roster_options {
     struct kv *kv;
     /* Once for each removed node, in a later step; also for those of before this start. */
     void (*on_removed)(void *arg, uint64_t node_id);
+    /* After each fetch of the registry, whether or not they have changed. May be NULL. */
+    void (*on_settings)(void *arg, const struct cluster_settings *settings);
     void *arg;
 };
 
@@ -48,6 +50,8 @@ void node_roster_free(struct node_roster *roster);
 const struct node_row *node_roster_rows(const struct node_roster *roster, size_t *count);
 /* NULL: not in the copy. */
 const struct node_row *node_roster_find(const struct node_roster *roster, uint64_t node_id);
+/* The newest that were fetched; the defaults before the first fetch. */
+const struct cluster_settings *node_roster_settings(const struct node_roster *roster);
 /* The registry may have changed: fetches it now, unless that is under way. */
 void node_roster_refresh(struct node_roster *roster);
 /* Whether the first range answered when it was last asked. */

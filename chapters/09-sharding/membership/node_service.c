@@ -19,6 +19,7 @@ struct inquiry {
     struct node_row *rows;
     size_t row_count;
     bool may_be_old;
+    struct cluster_settings settings;
     struct range_census *census;
 };
 
@@ -91,6 +92,39 @@ static void count_range(Cairn__NodeSummaries *all, const struct census_range *ra
     all->ranges++;
     all->ranges_without_leader += !range->led;
     all->ranges_with_silent_replica += has_silent_replica;
+}
+
+static const char *region_of(const struct inquiry *inquiry, uint64_t node_id) {
+    const struct node_entry *entry =
+        node_directory_find(inquiry->service->options.directory, node_id);
+    return entry ? entry->record.locality.region : "";
+}
+
+static bool needs_region(const struct inquiry *inquiry, const struct census_range *range,
+                         const char *region) {
+    size_t voters = 0, inside = 0;
+    for (size_t i = 0; i < range->replica_count; i++) {
+        if (range->replicas[i].learner) continue;
+        voters++;
+        inside += strcmp(region_of(inquiry, range->replicas[i].node_id), region) == 0;
+    }
+    return 2 * inside >= voters;
+}
+
+static void count_region_needs(const struct inquiry *inquiry, const struct census *census,
+                               Cairn__NodeSummaries *all) {
+    for (size_t i = 0; i < all->n_nodes; i++) {
+        Cairn__NodeSummary *node = all->nodes[i];
+        const char *region = region_of(inquiry, node->node_id);
+        size_t first = 0;
+        while (strcmp(region_of(inquiry, all->nodes[first]->node_id), region) != 0)
+            first++;
+        node->needing_region = all->nodes[first]->needing_region;
+        if (first < i) continue;
+        node->needing_region = census->clock && needs_region(inquiry, census->clock, region);
+        for (size_t r = 0; r < census->range_count; r++)
+            node->needing_region += needs_region(inquiry, census->ranges[r], region);
+    }
 }
 
 static void summarize(struct inquiry *inquiry, const struct census *census,
@@ -173,6 +207,9 @@ static void on_counted(void *arg, const struct census *census) {
     if (inquiry->wish.node_id == 0) {
         Cairn__NodeSummaries all = CAIRN__NODE_SUMMARIES__INIT;
         summarize(inquiry, census, &all);
+        count_region_needs(inquiry, census, &all);
+        cluster_settings_encode(&inquiry->settings, &inquiry->payload);
+        all.settings = rpc_bytes(buf_slice(&inquiry->payload));
         rpc_reply_message(inquiry->call, &all.base);
         forget(inquiry);
     } else if (check_wish(inquiry, census, &error) != STATUS_OK) {
@@ -189,6 +226,7 @@ static void make_do_with_the_copy(struct inquiry *inquiry) {
         node_roster_rows(inquiry->service->options.roster, &inquiry->row_count);
     inquiry->rows = arena_dup(&inquiry->arena, rows, inquiry->row_count * sizeof(*rows));
     inquiry->may_be_old = true;
+    inquiry->settings = *node_roster_settings(inquiry->service->options.roster);
 }
 
 static void on_rows(struct kv_call *call, enum status status, struct slice reply,
@@ -205,6 +243,7 @@ static void on_rows(struct kv_call *call, enum status status, struct slice reply
         refuse(inquiry, &error);
         return;
     }
+    if (status == STATUS_OK) inquiry->settings = node_rows_settings(reply, &inquiry->arena);
     if (status != STATUS_OK) make_do_with_the_copy(inquiry);
     inquiry->census = placer_take_census(&inquiry->service->options, inquiry->rows,
                                          inquiry->row_count, on_counted, inquiry);

@@ -325,7 +325,9 @@ void allocator_plan(const struct allocator_input *input, struct plan *plan) {
         add_range(&draft, &input->ranges[i]);
     allocator_repair(&draft);
     if (draft.taker_count > 0) {
+        allocator_resolve_regions(&draft, input->home_region);
         allocator_merge(&draft);
+        allocator_move_between_regions(&draft);
         allocator_balance(&draft);
         allocator_place_leaders(&draft);
     }

@@ -5,6 +5,7 @@
  *
  *   allocator_repair.c    every range has as many replicas as it should, on nodes that stay
  *   allocator_merge.c     small, quiet neighbours come to the same nodes, and become one range
+ *   allocator_regions.c   no region holds a majority, and the leader region has a voter
  *   allocator_balance.c   replicas are far apart, no disk runs full, and size and load are even
  *   allocator_leaders.c   all nodes lead about as many, and none has too much to do
  *
@@ -79,6 +80,7 @@ struct allocator_range {
     /* not 0: it is one of the shards of a table, which follow each other and all have this
      * number */
     uint64_t family;
+    char leader_region[LOCALITY_NAME_MAX]; /* where it should be led; "": in the home region */
     enum allocator_leave leave;
     uint64_t adding, removing; /* the nodes of a move under way, which counts as done; or 0 */
 };
@@ -93,7 +95,8 @@ struct allocator_input {
     /* The last plan had steps, so the margins are narrower. A cluster that came to rest right at
      * the edge of a margin would be pushed over it by every error of a measurement. */
     bool settling;
-    bool leaders_stay; /* no leadership is moved for balance */
+    bool leaders_stay;                   /* no leadership is moved for balance */
+    char home_region[LOCALITY_NAME_MAX]; /* cluster_settings.h */
 };
 
 enum step_kind {
@@ -106,6 +109,7 @@ enum step_kind {
 struct plan_step {
     enum step_kind kind;
     uint64_t range, from, to, right;
+    bool is_required;             /* a transfer that row locks may delay, but not prevent */
     char reason[PLAN_REASON_MAX]; /* "node 3 has been silent for 312 s" */
 };
 

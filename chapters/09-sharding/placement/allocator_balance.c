@@ -41,6 +41,7 @@ static void move_apart(struct draft *draft, struct draft_range *range) {
             struct draft_node *node = draft->takers[i];
             unsigned then = draft_closeness(range, node, voter);
             if (then >= now || now - then < best_gain || !may_enter(range, node)) continue;
+            if (!region_lets_move(range, voter, node)) continue;
             if (now - then == best_gain &&
                 voter->weight + to->weight <= from->weight + node->weight)
                 continue;
@@ -57,7 +58,7 @@ static void move_apart(struct draft *draft, struct draft_range *range) {
 
 bool draft_may_go(const struct draft_range *range, const struct draft_node *from,
                   const struct draft_node *to) {
-    return may_leave(range, from) && may_enter(range, to) &&
+    return may_leave(range, from) && may_enter(range, to) && region_lets_move(range, from, to) &&
            draft_closeness(range, to, from) <= draft_closeness(range, from, NULL);
 }
 

@@ -57,6 +57,7 @@ static void spread_leader_of(struct draft *draft, struct draft_range *range) {
     for (size_t v = 0; v < range->voter_count; v++) {
         struct draft_node *node = range->voters[v];
         if (!node->takes || range->family[node->index].leaders >= fewest) continue;
+        if (!region_lets_lead(range, node)) continue;
         fewest = range->family[node->index].leaders;
         to = node;
     }

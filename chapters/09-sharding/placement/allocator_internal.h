@@ -52,7 +52,9 @@ struct draft_range {
 
     /* of its run (allocator_merge.c), perhaps itself; NULL: it is in none */
     struct draft_range *head;
-    uint64_t run_bytes, run_load; /* of a head: the sums of the run */
+    uint64_t run_bytes, run_load;           /* of a head: the sums of the run */
+    const struct draft_node *leader_region; /* as draft_node.region; NULL: any */
+    bool spans_regions; /* there are enough regions for it to survive the loss of one */
 };
 
 struct draft {
@@ -113,6 +115,18 @@ void draft_trouble(struct draft *draft, const struct draft_range *range, enum tr
 /* The range is sound, and the move neither fills a disk nor brings its replicas closer. */
 bool draft_may_go(const struct draft_range *range, const struct draft_node *from,
                   const struct draft_node *to);
+
+/* ---- allocator_regions.c -------------------------------------------------------------------- */
+
+/* Sets leader_region and spans_regions of all ranges. */
+void allocator_resolve_regions(struct draft *draft, const char *home_region);
+/* Whether the step preserves what the next two functions achieve. */
+bool region_lets_move(const struct draft_range *range, const struct draft_node *from,
+                      const struct draft_node *to);
+bool region_lets_lead(const struct draft_range *range, const struct draft_node *to);
+void allocator_move_between_regions(struct draft *draft);
+/* Transfers the leadership to the range's leader region, if that is needed and possible. */
+void allocator_lead_from_region(struct draft *draft, struct draft_range *range);
 
 /* ---- allocator_families.c ------------------------------------------------------------------- */
 

@@ -1,6 +1,7 @@
 /* allocator_leaders.c - hands leaderships to other voters.
  *
  * In this order, and none undoes what one before it has achieved (invariant 4):
+ *  - a range is led from its leader region (allocator_regions.c);
  *  - a node that drains or leaves leads nothing;
  *  - the shards of a table have different leaders (allocator_families.c);
  *  - the number that a node leads lies in a band around the mean;
@@ -28,7 +29,8 @@ static bool can_lead(const struct draft_range *range, const struct draft_node *n
     for (size_t i = 0; i < range->voter_count; i++)
         if (range->voters[i] == node)
             return node != range->leader && node->takes && draft_is_ready(range, i) &&
-                   (range->leader->given->standing != NODE_ACTIVE || family_lets_lead(range, node));
+                   (range->leader->given->standing != NODE_ACTIVE ||
+                    (family_lets_lead(range, node) && region_lets_lead(range, node)));
     return false;
 }
 
@@ -59,6 +61,7 @@ static struct draft_range *find_clock(const struct draft *draft) {
 
 /* `home` gets it if it can; it may be NULL. */
 static void drain_range(struct draft *draft, struct draft_range *range, struct draft_node *home) {
+    allocator_lead_from_region(draft, range);
     if (!range->open || range->leader->given->standing == NODE_ACTIVE) return;
     struct draft_node *heir = home && can_lead(range, home) ? home : idlest_heir(range);
     if (heir)

@@ -77,10 +77,19 @@ static size_t count_staying(const struct placer_options *options) {
     return staying;
 }
 
+static bool is_in_own_region(const struct placer_options *options, uint64_t node_id) {
+    const struct node_entry *self = node_directory_find(options->directory, options->node_id);
+    const struct node_entry *other = node_directory_find(options->directory, node_id);
+    return !self || !other ||
+           locality_distance(&self->record.locality, &other->record.locality) !=
+               LOCALITY_OTHER_REGION;
+}
+
 bool placer_lets_leaders_gather(void *placer, uint64_t node_id) {
     const struct placer_options *options = &((struct placer *)placer)->options;
     const struct node_row *row = node_roster_find(options->roster, node_id);
-    return row && row->standing == NODE_ACTIVE && count_staying(options) <= COLOCATED_NODES_MAX;
+    if (!row || row->standing != NODE_ACTIVE) return false;
+    return is_in_own_region(options, node_id) && count_staying(options) <= COLOCATED_NODES_MAX;
 }
 
 /* Changes with the rules, and when something happens to a node that the allocator would want to
@@ -97,7 +106,8 @@ static uint64_t digest_cluster(const struct placer *placer) {
         for (size_t k = 0; k < ARRAY_LEN(facts); k++)
             digest = (digest ^ facts[k]) * UINT64_C(0x100000001B3);
     }
-    return digest + placer_rules_version(placer->rules);
+    return digest + placer_rules_version(placer->rules) +
+           node_roster_settings(options->roster)->version;
 }
 
 static struct rpc_client *client_of(void *peers, uint64_t node_id) {
@@ -270,6 +280,7 @@ static uint64_t longest_pause_ns(const struct placer *placer) {
     for (size_t i = 0; i < placer->input.node_count; i++) {
         enum node_standing standing = placer->input.nodes[i].standing;
         if (standing == NODE_DRAINING || standing == NODE_LEAVING) watchful = true;
+        if (!is_in_own_region(&placer->options, placer->input.nodes[i].id)) watchful = true;
     }
     uint64_t pause_ns = PAUSE_WATCHFUL_NS + placer->input.range_count * PAUSE_PER_RANGE_NS;
     return watchful && pause_ns < PAUSE_MAX_NS ? pause_ns : PAUSE_MAX_NS;
@@ -357,6 +368,8 @@ static void on_counted(void *arg, const struct census *census) {
     placer->input = (struct allocator_input){.dead_after_ns = placer->options.dead_after_ns,
                                              .settling = placer_steps_were_recent(placer->steps),
                                              .leaders_stay = placer->options.leaders_stay};
+    memcpy(placer->input.home_region, node_roster_settings(placer->options.roster)->home_region,
+           LOCALITY_NAME_MAX);
     placer->saw_all = true;
     tell_of_limits(placer);
     tell_of_nodes(placer, census);

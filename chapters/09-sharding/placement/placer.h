@@ -57,7 +57,7 @@ enum { METHOD_PLACER_RESTS = 0x0932 };
 void placer_register(struct placer *placer, struct rpc_server *server);
 
 /* For colocation_set_gate, with the placer as its argument: the cluster is small, and that node is
- * active. Any node's placer can tell. */
+ * active and in this node's region. Any node's placer can tell. */
 bool placer_lets_leaders_gather(void *placer, uint64_t node_id);
 
 /* A row of the registry, together with what gossip says of that node. */

@@ -38,6 +38,7 @@ static uint64_t digest_rules(const struct span_rules *list) {
         const struct span_rule *rule = &list->items[i];
         digest = checksum64(rule->start, digest + rule->factor);
         digest = checksum64(rule->end, digest + rule->family);
+        digest = checksum64(slice_of_string(rule->leader_region), digest);
     }
     return digest;
 }
@@ -137,6 +138,7 @@ void placer_rules_apply(const struct placer_rules *rules, const struct census_ra
         lies_well = slice_compare(rule->start, seen->start) <= 0 && !ends_above(seen, rule->end);
         if (lies_well && rule->factor != 0) range->factor = rule->factor; /* invariant 3 */
         if (lies_well) range->family = rule->family;
+        if (lies_well) memcpy(range->leader_region, rule->leader_region, LOCALITY_NAME_MAX);
     }
     /* What is about to be cut is not worth moving. */
     if (!lies_well && range->leave == RANGE_IS_FREE) range->leave = RANGE_RESTS;

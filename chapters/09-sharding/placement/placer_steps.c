@@ -207,8 +207,8 @@ static void ask_to_transfer(struct errand *errand, uint64_t node, const struct r
     struct error error;
     message.range = errand->step.range;
     message.node_id = errand->step.to;
-    message.force =
-        errand->failures >= FAILURES_UNTIL_FORCE && leader && leader->standing != NODE_ACTIVE;
+    message.force = errand->failures >= FAILURES_UNTIL_FORCE &&
+                    (errand->step.is_required || (leader && leader->standing != NODE_ACTIVE));
     if (node == options->node_id)
         on_answer(errand, range_service_transfer(options->local, &message, &error), &error);
     else

@@ -8,14 +8,16 @@
 #ifndef CAIRN_SPAN_RULES_H
 #define CAIRN_SPAN_RULES_H
 
+#include "locality.h"
 #include "slice.h"
 #include "status.h"
 
 /* A range begins at `start`, and another one at `end`. There may be more borders between them. */
 struct span_rule {
-    struct slice start, end; /* end exclusive; neither is empty */
-    unsigned factor;         /* of its ranges; 0: the usual one */
-    uint64_t family;         /* 0: none. The rules of a family follow each other */
+    struct slice start, end;               /* end exclusive; neither is empty */
+    unsigned factor;                       /* of its ranges; 0: the usual one */
+    uint64_t family;                       /* 0: none. The rules of a family follow each other */
+    char leader_region[LOCALITY_NAME_MAX]; /* "": the cluster's home region */
 };
 
 /* In the order of their keys, and no two share a key. */

@@ -138,7 +138,8 @@ static enum status quiesce_declare(struct evaluation *evaluation, struct error *
     start = range_own_key(evaluation, range->seen.id, "");
     end = range_own_key(evaluation, range->seen.id + 1, "");
     declaration_add(evaluation, span_range(STORE_SPACE_LOCAL, start, end), SPAN_WRITE);
-    bool is_stuck = store_undecided_ns(range->seen.store) > evaluation->latch_patience_ns;
+    bool is_stuck = store_undecided_ns(range->seen.store) >
+                    evaluation->latch_patience_ns + store_slack_ns(range->seen.store);
     return is_stuck ? range_check_decided(evaluation, error) : STATUS_OK;
 }
 

@@ -50,7 +50,8 @@ enum status range_latch_everything(struct evaluation *evaluation, struct error *
     const struct range_descriptor *range = held->seen.descriptor;
     const struct range_layout *layout = held->ranges->options.layout;
     struct arena *arena = evaluation->arena;
-    if (store_undecided_ns(held->seen.store) > STUCK_NS) return say_undecided(evaluation, error);
+    if (store_undecided_ns(held->seen.store) > STUCK_NS + store_slack_ns(held->seen.store))
+        return say_undecided(evaluation, error);
     evaluation->latch_patience_ns = PATIENCE_NS;
     struct slice start = arena_dup_slice(arena, range->start);
     struct slice end = arena_dup_slice(arena, range->end);

@@ -41,7 +41,7 @@ struct held_range {
     struct local_range seen; /* by everybody else; the first member */
     struct ranges *ranges;
     enum held_standing standing;
-    struct command commands[7], node_commands[4], measure, quiesce;
+    struct command commands[7], node_commands[5], measure, quiesce;
     struct range_size size;
     struct agenda_item items[CHORE_COUNT];
     struct ranges_load load;           /* its share of the node's */

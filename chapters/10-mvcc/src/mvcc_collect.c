@@ -22,8 +22,8 @@ enum {
 enum status mvcc_threshold_read(const struct evaluation *evaluation,
                                 struct mvcc_threshold *threshold, hlc_timestamp *out,
                                 struct error *error) {
-    bool on_loop = evaluation->reader.snapshot == NULL;
-    if (on_loop && threshold->term == evaluation->term) {
+    bool cacheable = evaluation->reader.snapshot == NULL && !evaluation->on_follower;
+    if (cacheable && threshold->term == evaluation->term) {
         *out = threshold->value;
         return STATUS_OK;
     }
@@ -37,7 +37,7 @@ enum status mvcc_threshold_read(const struct evaluation *evaluation,
         status = error_set(error, STATUS_CORRUPT, "the threshold of old versions is malformed");
     if (status == STATUS_NOT_FOUND) status = STATUS_OK;
     buf_deinit(&value);
-    if (status == STATUS_OK && on_loop) {
+    if (status == STATUS_OK && cacheable) {
         threshold->value = *out;
         threshold->term = evaluation->term;
     }

@@ -146,6 +146,7 @@ static enum status get_declare(struct evaluation *evaluation, struct error *erro
     const Cairn__KvGet *get = evaluation->decoded;
     TRY(mvcc_check_get(get, error));
     mvcc_declare_get(evaluation, evaluation->command->context, get);
+    evaluation->is_historical = get->read_timestamp != 0 && get->n_fences == 0;
     return STATUS_OK;
 }
 
@@ -226,6 +227,7 @@ static enum status scan_declare(struct evaluation *evaluation, struct error *err
     const Cairn__KvScan *scan = evaluation->decoded;
     TRY(mvcc_check_scan(scan, error));
     mvcc_declare_scan(evaluation, evaluation->command->context, scan);
+    evaluation->is_historical = scan->read_timestamp != 0 && scan->n_fences == 0;
     evaluation->is_long = scan->program.len > 0;
     return STATUS_OK;
 }

@@ -238,7 +238,7 @@ enum status mvcc_evaluate_digest(struct evaluation *evaluation, hlc_timestamp ti
                                         .tombstones = true,
                                         .timestamp = timestamp};
     if (evaluation->reader.snapshot == NULL) {
-        borrow_rows(evaluation, &options);
+        if (!evaluation->on_follower) borrow_rows(evaluation, &options);
         return STATUS_WOULD_BLOCK; /* not on the loop */
     }
     cairn__kv_scan_reply__init(reply);

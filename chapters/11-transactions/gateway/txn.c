@@ -117,6 +117,7 @@ enum status txn_call(struct txn *txn, uint32_t command, struct slice key,
                            .key = key,
                            .payload = buf_slice(&txn->payload),
                            .idempotent = true,
+                           .follower_read = txn_reads_from_followers(txn, command),
                            .request = txn->request};
     bool locks = command == TXN_LOCK_GET || command == TXN_LOCK_SCAN;
     enum status status = locks ? txn_await_locks(txn, &call, &cause)

@@ -46,6 +46,7 @@ struct txn_future *txn_future_send(struct txn *txn, uint32_t command, struct sli
                                     .key = buf_slice(&future->key),
                                     .payload = buf_slice(&future->payload),
                                     .idempotent = true,
+                                    .follower_read = txn_reads_from_followers(txn, command),
                                     .request = txn->request,
                                     .done = future_done,
                                     .arg = future};

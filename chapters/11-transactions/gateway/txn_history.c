@@ -18,6 +18,12 @@ struct txn *txn_begin_at(struct txn_manager *manager, const struct request *requ
 
 bool txn_is_historical(const struct txn *txn) { return txn != NULL && txn->history.fixed; }
 
+/* A more recent timestamp is unlikely to be closed, so asking a follower would only add a hop. */
+bool txn_reads_from_followers(const struct txn *txn, uint32_t command) {
+    return txn->history.fixed && (command == MVCC_GET || command == MVCC_SCAN) &&
+           hlc_to_wall_ns(txn->read_timestamp) + NS_PER_S <= env_wall_ns(txn->manager->options.env);
+}
+
 /* The cursor stores a key and no range, so splits and merges between pages do not affect it. */
 static enum status read_changes(struct txn *txn, struct txn_changes *cursor, struct arena *arena,
                                 const Cairn__KvChangesReply **out, struct error *error) {

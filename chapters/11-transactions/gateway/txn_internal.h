@@ -242,4 +242,7 @@ enum status txn_commit_in_ranges(struct txn *txn, const struct txn_parts *parts,
                                  struct txn_patience *patience, enum txn_sequel *sequel,
                                  struct error *error) MUST_CHECK;
 
+/* txn_history.c: the value of kv_call.follower_read for this command. */
+bool txn_reads_from_followers(const struct txn *txn, uint32_t command);
+
 #endif

@@ -284,6 +284,13 @@ SCALAR(statement_time) {
     return STATUS_OK;
 }
 
+/* Old enough to be closed on every healthy replica. The lag is CockroachDB's default. */
+SCALAR(follower_read_time) {
+    enum { LAG_US = 4200 * 1000 };
+    out->integer = context->clock == NULL ? 0 : context->clock->statement_us - LAG_US;
+    return STATUS_OK;
+}
+
 SCALAR(clock_time) {
     const struct sql_clock *clock = context->clock;
     out->integer = clock == NULL || clock->now_us == NULL ? 0 : clock->now_us(clock->arg);
@@ -375,6 +382,11 @@ static const struct sql_function functions[] = {
     NOW("localtimestamp", SQL_TIMESTAMP, SQL_STABLE, transaction_time),
     NOW("localtime", SQL_TIME, SQL_STABLE, transaction_time),
     NOW("current_date", SQL_DATE, SQL_STABLE, transaction_time),
+    {.name = "follower_read_timestamp",
+     .result = SQL_TIMESTAMPTZ,
+     .volatility = SQL_STABLE,
+     .scalar = follower_read_time,
+     .level = 1},
     NOW("statement_timestamp", SQL_TIMESTAMPTZ, SQL_STABLE, statement_time),
     NOW("clock_timestamp", SQL_TIMESTAMPTZ, SQL_VOLATILE, clock_time),
     STABLE_ROW("timezone", SQL_TIMESTAMP, at_named_zone, SQL_TEXT, SQL_TIMESTAMPTZ),

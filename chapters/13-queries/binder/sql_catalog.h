@@ -115,7 +115,8 @@ struct sql_table {
     uint64_t version;
     uint8_t hash_shards; /* over how many its rows are spread (sql_shards.h); 0: they are not */
     uint8_t replicas;    /* of its ranges; 0: as many as usual */
-    const char *schema;  /* "public" */
+    const char *leader_region; /* where its ranges should be led; NULL: no preference */
+    const char *schema;        /* "public" */
     const char *name;
     const char *comment;                    /* NULL: none */
     const struct sql_table_column *columns; /* in order of declaration */

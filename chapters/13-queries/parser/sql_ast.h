@@ -376,6 +376,7 @@ struct ast_constraint {
 enum { AST_OPTION_RESET = -1 };
 struct ast_table_options {
     int hash_shards, replicas;
+    const char *leader_region; /* "": RESET */
 };
 
 struct ast_create_table {

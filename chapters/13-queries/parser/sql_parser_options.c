@@ -1,5 +1,6 @@
 /* sql_parser_options.c - a table's storage parameters: WITH (hash_shards = 16, replicas = 5), and
  * the same behind SET and RESET. */
+#include "locality.h"
 #include "sql_parser_internal.h"
 
 /* A scan asks every shard, and a write waits for a majority of the replicas. */
@@ -23,6 +24,24 @@ static int option_value(struct parser *parser, const char *name, int min, int ma
     return (int)value;
 }
 
+/* `= 'eu'`, or as pg_dump writes it, `= eu`. */
+static const char *region_value(struct parser *parser) {
+    if (!parser_accept_operator(parser, "=")) parser_syntax_error(parser);
+    const struct sql_token *token = parser_peek(parser, 0);
+    const char *name =
+        token->kind == TOKEN_IDENTIFIER || token->kind == TOKEN_KEYWORD ? token->name : "";
+    if (token->kind == TOKEN_STRING && token->value.len > 0 && token->value.len < LOCALITY_NAME_MAX)
+        name = arena_printf(parser->arena, "%.*s", (int)token->value.len,
+                            (const char *)token->value.data);
+    if (locality_name_is_valid(name))
+        parser_advance(parser);
+    else
+        parser_error(parser, token->position, SQLSTATE_INVALID_PARAMETER_VALUE,
+                     "leader_region must have 1 to %d letters, digits, '.', '-' or '_'",
+                     LOCALITY_NAME_MAX - 1);
+    return name;
+}
+
 static void one_option(struct parser *parser, bool reset, struct ast_table_options *options) {
     int position = parser_position(parser);
     struct ast_table_options before = *options;
@@ -35,11 +54,15 @@ static void one_option(struct parser *parser, bool reset, struct ast_table_optio
     } else if (parser_accept_word(parser, "replicas")) {
         options->replicas =
             reset ? AST_OPTION_RESET : option_value(parser, "replicas", REPLICAS_MIN, REPLICAS_MAX);
+    } else if (parser_accept_word(parser, "leader_region")) {
+        options->leader_region = reset ? "" : region_value(parser);
     } else {
         parser_error(parser, position, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                     "this storage parameter is not supported: there are hash_shards and replicas");
+                     "this storage parameter is not supported: there are hash_shards, "
+                     "leader_region and replicas");
     }
     if ((before.hash_shards != 0 && before.hash_shards != options->hash_shards) ||
+        (before.leader_region && strcmp(before.leader_region, options->leader_region) != 0) ||
         (before.replicas != 0 && before.replicas != options->replicas))
         parser_error(parser, position, SQLSTATE_INVALID_PARAMETER_VALUE,
                      "this parameter has been given another value already");

@@ -24,6 +24,7 @@ enum status sql_placement_write(struct txn *txn, const struct sql_table *table,
     put_varint(&value, sql_table_storage(table));
     put_u8(&value, table->hash_shards);
     put_u8(&value, table->replicas);
+    if (table->leader_region) put_bytes(&value, slice_of_string(table->leader_region));
     enum status status = sql_placement_is_special(table)
                              ? txn_put(txn, buf_slice(&key), buf_slice(&value), &lower)
                              : txn_delete(txn, buf_slice(&key), &lower);
@@ -52,12 +53,14 @@ static enum status add_rules(struct slice row, struct arena *arena, struct span_
     uint64_t storage = get_varint(&reader);
     uint32_t shards = get_u8(&reader);
     struct span_rule rule = {.start = border_at(arena, storage, 0), .factor = get_u8(&reader)};
-    if (!reader_done(&reader))
+    struct slice region = reader_done(&reader) ? SLICE_EMPTY : get_bytes(&reader);
+    if (!reader_done(&reader) || region.len >= sizeof(rule.leader_region))
         return error_set(error, STATUS_CORRUPT, "a table's placement is malformed");
+    if (region.len > 0) memcpy(rule.leader_region, region.data, region.len);
     for (uint32_t i = 0; i <= shards; i++) {
         rule.end = i < shards ? border_at(arena, storage, ROW_FIRST_SHARD_ID + i)
                               : border_at(arena, storage + 1, 0);
-        if (rule.factor != 0 || rule.family != 0) {
+        if (rule.factor != 0 || rule.family != 0 || region.len > 0) {
             ARENA_GROW(arena, rules->items, rules->count);
             rules->items[rules->count++] = rule;
         }

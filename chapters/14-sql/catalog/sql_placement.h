@@ -1,5 +1,5 @@
-/* sql_placement.h - what tables ask of the placer: hash_shards and replicas, as rules for spans of
- * keys (span_rules.h).
+/* sql_placement.h - what tables ask of the placer: hash_shards, replicas and leader_region, as
+ * rules for spans of keys (span_rules.h).
  *
  * A table that has one of them has a small row in the catalog beside its descriptor, written by the
  * same transaction. So the placer need not read the descriptors of all tables. */
@@ -16,7 +16,7 @@ struct sql_server;
 enum { SQL_PLACEMENT_RANGES_MAX = 4096 };
 
 static inline bool sql_placement_is_special(const struct sql_table *table) {
-    return table->hash_shards > 0 || table->replicas > 0;
+    return table->hash_shards > 0 || table->replicas > 0 || table->leader_region != NULL;
 }
 
 /* Writes the table's row, or deletes it if the table is not special. Never suspends. */

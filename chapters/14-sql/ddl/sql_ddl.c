@@ -4,7 +4,9 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "feature_level.h"
 #include "mem.h"
+#include "node_directory.h"
 #include "sql_datetime.h"
 #include "sql_ddl_alter.h"
 #include "sql_ddl_global.h"
@@ -142,11 +144,30 @@ enum status ddl_check_free(struct ddl *ddl, const char *schema, const char *name
     return STATUS_OK;
 }
 
-void ddl_take_options(struct sql_table *table, struct ast_table_options options) {
+/* An unknown region is no error, so that a dump can be loaded into any cluster. */
+static enum status check_leader_region(struct ddl *ddl, const char *region) {
+    const struct sql_server_options *server = &ddl->session->server->options;
+    struct error lower;
+    if (feature_require(server->features, FEATURE_LEVEL_1, "leader_region", &lower) != STATUS_OK)
+        return sql_error_from(ddl->error, &lower);
+    if (server->nodes && !node_directory_has_region(server->nodes, region))
+        ddl_notice(ddl, SQLSTATE_UNDEFINED_OBJECT,
+                   "no node is in region \"%s\"; leader_region has no effect until one joins",
+                   region);
+    return STATUS_OK;
+}
+
+enum status ddl_take_options(struct ddl *ddl, struct sql_table *table,
+                             struct ast_table_options options) {
+    if (options.leader_region != NULL) {
+        table->leader_region = options.leader_region[0] != '\0' ? options.leader_region : NULL;
+        if (table->leader_region) TRY(check_leader_region(ddl, table->leader_region));
+    }
     if (options.hash_shards != 0)
         table->hash_shards = options.hash_shards > 0 ? (uint8_t)options.hash_shards : 0;
     if (options.replicas != 0)
         table->replicas = options.replicas > 0 ? (uint8_t)options.replicas : 0;
+    return STATUS_OK;
 }
 
 /* ---- CREATE TABLE ---------------------------------------------------------------------------- */
@@ -248,7 +269,7 @@ enum status ddl_create_table(struct ddl *ddl) {
     TRY(bind_table(ddl, &create));
     struct sql_table table = *create->table;
     table.schema = schema;
-    ddl_take_options(&table, written->options);
+    TRY(ddl_take_options(ddl, &table, written->options));
     if (written->temporary && table.foreign_key_count > 0) {
         return sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "foreign keys of temporary tables are not supported");

@@ -369,7 +369,7 @@ static enum status change_description(struct alter *alter) {
 /* With other shards the rows have other keys. Other replicas are the placer's business. */
 static enum status set_options(struct alter *alter) {
     struct sql_table changed = *alter->table;
-    ddl_take_options(&changed, alter->action->options);
+    TRY(ddl_take_options(alter->ddl, &changed, alter->action->options));
     TRY(sql_placement_write(alter->ddl->catalog->txn, &changed, alter->ddl->error));
     TRY(sql_placement_check(alter->ddl->catalog->txn, &changed, alter->ddl->error));
     if (changed.hash_shards == alter->table->hash_shards) return alter_save(alter, &changed);

@@ -232,7 +232,7 @@ static enum status create_table(struct ddl *ddl, const struct ast_create_as *cre
                                 struct sql_table *table) {
     struct sql_inner inner = {.arena = ddl->arena};
     table->use_count = 0; /* its rows are its own */
-    ddl_take_options(table, create->options);
+    TRY(ddl_take_options(ddl, table, create->options));
     TRY(sql_catalog_create_table(ddl->catalog, table, ddl->error));
     TRY(sql_placement_check(ddl->catalog->txn, table, ddl->error));
     if (create->no_data) return STATUS_OK;

@@ -75,7 +75,8 @@ struct sql_table ddl_rowless(enum ast_relation_kind kind, const char *schema, co
 
 /* ---- statements ------------------------------------------------------------------------------ */
 
-void ddl_take_options(struct sql_table *table, struct ast_table_options options);
+enum status ddl_take_options(struct ddl *ddl, struct sql_table *table,
+                             struct ast_table_options options) MUST_CHECK;
 enum status ddl_create_table(struct ddl *ddl) MUST_CHECK;
 enum status ddl_create_as(struct ddl *ddl) MUST_CHECK;
 enum status ddl_create_schema(struct ddl *ddl) MUST_CHECK;

@@ -28,11 +28,12 @@ static uint32_t public_checks(const struct sql_table *table) {
 }
 
 static const char *table_options(struct arena *arena, const struct sql_table *table) {
-    const char *shards = arena_printf(arena, "hash_shards=%u", table->hash_shards);
-    const char *replicas = arena_printf(arena, "replicas=%u", table->replicas);
-    return arena_printf(arena, "{%s%s%s}", table->hash_shards ? shards : "",
-                        table->hash_shards && table->replicas ? "," : "",
-                        table->replicas ? replicas : "");
+    const char *list = "";
+    if (table->hash_shards) list = arena_printf(arena, ",hash_shards=%u", table->hash_shards);
+    if (table->replicas) list = arena_printf(arena, "%s,replicas=%u", list, table->replicas);
+    if (table->leader_region)
+        list = arena_printf(arena, "%s,leader_region=%s", list, table->leader_region);
+    return arena_printf(arena, "{%s}", list + (list[0] == ','));
 }
 
 /* Background statistics are newer than a descriptor's, unless this transaction has changed it. */

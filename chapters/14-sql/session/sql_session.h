@@ -45,6 +45,7 @@ struct sql_server_options {
     struct engine *engine;
     struct metrics *metrics;
     uint64_t node_id;
+    const struct node_directory *nodes;  /* for the names of regions; may be NULL */
     const struct feature_gate *features; /* feature_level.h; NULL: everything is enabled */
     /* for deleting the rows of dropped tables; NULL: left to other nodes */
     struct co_pool *coroutines;

@@ -148,6 +148,45 @@ const view = (() => {
     reconcile(byId("nodes"), nodes, createNode, (card, node) => updateNode(card, node, most));
   }
 
+  // A region is needed if some range has a majority of live voters, but none without the region.
+  function isNeeded(ids, ranges) {
+    return ranges.some((range) => {
+      const voters = range.replicas.filter(({ learner }) => !learner), live = voters.filter(({ up }) => up);
+      return 2 * live.length > voters.length &&
+             2 * live.filter(({ node }) => !ids.includes(node)).length <= voters.length;
+    });
+  }
+
+  function updateRegion(card, { id: name, members }, ranges) {
+    const ids = members.map(({ id }) => id), up = members.filter(({ answered }) => answered).length;
+    const leads = sum(members, (node) => node.columns.leader.length);
+    const badges = [
+      ranges.some(({ clock, leader }) => clock && ids.includes(leader)) && "leads the clock",
+      members.every(({ standing }) => standing !== "active") && (leads ? "evacuating" : "evacuated"),
+      isNeeded(ids, ranges) && "needed for quorum",
+    ];
+    card.classList.toggle("down", up === 0);
+    card.replaceChildren(
+      el("h3", el("bdi", name)),
+      el("p.badges", el("span.badge.health", up ? `${up} of ${members.length} up` : "down"),
+         ...badges.map((text) => text && el("span.badge.standing", text))),
+      el("dl", ...facts([
+        ["nodes", ids.join(", ")],
+        ["replicas", words.number(sum(members, (node) => node.replicas))],
+        ["leads", words.number(leads)],
+        ["load", words.rate(sum(members, (node) => node.load))],
+      ])));
+  }
+
+  function showRegions(nodes, ranges) {
+    const regionOf = (node) => /^region=([^,]+)/.exec(node.locality)?.[1];
+    const regions = [...new Set(nodes.map(regionOf))].filter(Boolean).map((id) =>
+      ({ id, members: nodes.filter((node) => regionOf(node) === id) }));
+    byId("of-regions").hidden = regions.length < 2;
+    reconcile(byId("regions"), regions, () => el("li.panel.region"),
+              (card, region) => updateRegion(card, region, ranges));
+  }
+
   // A replica on the map, as a piece of a path: `pitch` pixels are its range's.
   function mapMark(column, pitch, height) {
     const gap = pitch < 4 ? 0 : Math.min(4, pitch / 5), width = Math.max(0.6, pitch - gap);
@@ -213,6 +252,7 @@ const view = (() => {
     document.querySelector("main").hidden = false;
     const mapWidth = byId("map").clientWidth; // now, while that needs no new layout
     showSummary(cluster);
+    showRegions(nodes, cluster.ranges);
     showNodes(nodes);
     showMap(nodes, cluster.ranges.length, mapWidth);
     showEvents(cluster.events);

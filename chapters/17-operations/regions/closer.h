@@ -1,0 +1,29 @@
+/* closer.h - closes timestamps in the ranges that this node leads (closed_core.h).
+ *
+ * Commands of every range; none has a payload:
+ *
+ *   CLOSE_DEMAND    from a gateway: keep closing. The reply describes the range (kv_ranges.h)
+ *   CLOSE_READ      the first step of a round: a read of the whole span that fetches nothing
+ *   CLOSE_PUBLISH   the second: replicates that read's ticket. CONFLICT: it may not be published
+ *
+ * The ticket stays in the leader's memory between the steps, so no caller can choose it. On the
+ * loop; nothing suspends. */
+#ifndef CAIRN_CLOSER_H
+#define CAIRN_CLOSER_H
+
+#include "ranges.h"
+
+/* Never reused. They need feature level 1. */
+enum { CLOSE_DEMAND = 0x1720, CLOSE_READ = 0x1721, CLOSE_PUBLISH = 0x1722 };
+
+struct closer;
+
+struct closer *closer_new(struct env *env, struct metrics *metrics);
+/* For each new store. */
+void closer_register(struct closer *closer, struct store *store);
+/* Once, before any command is executed. */
+void closer_attach(struct closer *closer, struct ranges *ranges);
+/* After the ranges, in the same step. NULL is fine. */
+void closer_free(struct closer *closer);
+
+#endif

@@ -1,0 +1,30 @@
+/* election_timeout.h - applies the cluster's election timeout to this node (timeout_core.h), and
+ * keeps it in the log for the next start. On the loop; nothing suspends. */
+#ifndef CAIRN_ELECTION_TIMEOUT_H
+#define CAIRN_ELECTION_TIMEOUT_H
+
+#include "replica.h"
+#include "timeout_core.h"
+
+/* Embedded in its owner, which sets the first four fields and zeroes the rest. */
+struct election_timeout {
+    struct env *env;
+    struct log_store *log;
+    struct replica_set *replicas;
+    uint32_t min_ms; /* overrides a lower setting; 0: no such limit */
+
+    struct timeout_change change;
+    uint64_t durable_from; /* the stored timeout is durable when the log is synced this far */
+    struct env_timer timer;
+    struct counter *gauge;
+};
+
+/* Before any group receives a message. `base_ns` is the set's own timeout; 0: Raft's default. */
+void election_timeout_start(struct election_timeout *timeout, uint64_t base_ns,
+                            struct metrics *metrics);
+/* Begins a change, or continues one that had to wait for feature level 1. */
+void election_timeout_set(struct election_timeout *timeout, uint32_t setting_ms);
+/* Fine on one that is zero-filled. */
+void election_timeout_stop(struct election_timeout *timeout);
+
+#endif

@@ -1,0 +1,29 @@
+/* follower_routing.h - the gateway's side of follower reads.
+ *
+ * It chooses the replica for each read. A leader does not see the reads that its followers serve,
+ * so the gateway also sends it CLOSE_DEMAND (closer.h), in the background and at most once in two
+ * seconds for each range. On the loop; nothing suspends. */
+#ifndef CAIRN_FOLLOWER_ROUTING_H
+#define CAIRN_FOLLOWER_ROUTING_H
+
+#include "feature_level.h"
+#include "kv_ranges.h"
+#include "node_directory.h"
+
+/* Embedded in its owner, which sets all fields but the last. */
+struct follower_routing {
+    struct env *env;
+    uint64_t node_id;
+    const struct node_directory *directory; /* includes this node */
+    const struct feature_gate *features;
+    struct kv *kv;
+    struct kv_ranges *ranges;
+    struct range_demand *demands;
+};
+
+/* For kv_router_options.nearest, with the struct as its argument. */
+uint64_t follower_routing_choose(void *arg, const struct kv_route *route, struct slice key);
+/* After the kv, in the same step. Fine on one that is zero-filled. */
+void follower_routing_deinit(struct follower_routing *routing);
+
+#endif
