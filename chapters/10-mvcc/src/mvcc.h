@@ -95,6 +95,8 @@ struct mvcc_scan *mvcc_scan_new(const struct store_reader *reader,
 void mvcc_scan_free(struct mvcc_scan *scan);
 /* To the next key. False at the end or on an error: ask mvcc_scan_status. */
 bool mvcc_scan_next(struct mvcc_scan *scan);
+/* The next key will be the first at or after `key`; in reverse, the last before it. */
+void mvcc_scan_seek(struct mvcc_scan *scan, struct slice key);
 /* The same, but mvcc_scan_key is only there after mvcc_scan_decode_key: for those who need few of
  * the keys. Both false as above. */
 bool mvcc_scan_step(struct mvcc_scan *scan);

@@ -8,6 +8,7 @@
 #include "mem.h"
 #include "mvcc_changes.h"
 #include "mvcc_digest.h"
+#include "mvcc_gaps.h"
 #include "recent_writes.h"
 #include "rpc.h"
 
@@ -71,9 +72,10 @@ void mvcc_declare_scan(struct evaluation *evaluation, const struct mvcc_store *m
                        const Cairn__KvScan *scan) {
     declare_moment(evaluation, scan->read_timestamp);
     mvcc_fences_declare(evaluation, mvcc, scan->fences, scan->n_fences);
-    declaration_add(evaluation,
-                    span_range(STORE_SPACE_DATA, rpc_slice(scan->start), rpc_slice(scan->end)),
-                    SPAN_READ);
+    Cairn__KvScan trimmed = *scan;
+    if (!mvcc_gaps_trim(&trimmed)) trimmed.n_gaps = 0; /* a command needs at least one span */
+    for (size_t i = 0; i <= trimmed.n_gaps / 2; i++)
+        declaration_add(evaluation, mvcc_gaps_span(&trimmed, i), SPAN_READ);
 }
 
 /* A row that many update was written a moment ago, and the ring knows when. `recent` may be
@@ -198,6 +200,11 @@ enum status mvcc_evaluate_scan(struct evaluation *evaluation, hlc_timestamp time
     struct mvcc_scan *scan = mvcc_scan_new(&evaluation->reader, &options);
     size_t bytes = 0, visited = 0;
     while (mvcc_scan_next(scan)) {
+        struct slice resume;
+        if (mvcc_gaps_contain(request, mvcc_scan_key(scan), &resume)) {
+            mvcc_scan_seek(scan, resume);
+            continue;
+        }
         if (mvcc_scan_version(scan) > reply->newest) reply->newest = mvcc_scan_version(scan);
         if (!mvcc_scan_is_tombstone(scan)) {
             add_row(arena, reply, scan);
@@ -219,7 +226,7 @@ enum status mvcc_check_scan(const Cairn__KvScan *scan, struct error *error) {
     if (scan->start.len > MVCC_MAX_KEY_BYTES + 1 || scan->end.len > MVCC_MAX_KEY_BYTES + 1)
         return error_set(error, STATUS_TOO_LARGE, "the bound of a scan is over the limit of %d",
                          MVCC_MAX_KEY_BYTES);
-    return STATUS_OK;
+    return mvcc_gaps_check(scan, error);
 }
 
 static enum status scan_declare(struct evaluation *evaluation, struct error *error) {

@@ -19,7 +19,7 @@ struct mvcc_scan {
     bool met_newer, corrupt;
     uint64_t moves;     /* of the engine's iterator */
     struct buf prefix;  /* of the current row's engine key */
-    struct buf seek;    /* scratch */
+    struct buf seek;    /* scratch; until a forward scan has started, where it will */
     struct buf key;     /* the current row's user key */
     struct buf stored;  /* reverse: the current row's stored value */
     struct slice value; /* with its kind in front */
@@ -164,7 +164,8 @@ static bool take_row(struct mvcc_scan *scan, struct slice value, hlc_timestamp v
 static bool skip_forward(struct mvcc_scan *scan, struct slice *prefix, hlc_timestamp *version) {
     if (!scan->started) {
         scan->started = true;
-        return move(scan, engine_iterator_seek_first(scan->it)) && current(scan, prefix, version);
+        return move(scan, engine_iterator_seek(scan->it, buf_slice(&scan->seek))) &&
+               current(scan, prefix, version);
     }
     for (int steps = 0; steps < MAX_STEPS; steps++) {
         if (!move(scan, engine_iterator_next(scan->it)) || !current(scan, prefix, version))
@@ -263,6 +264,13 @@ static bool next_backward(struct mvcc_scan *scan) {
             return take_row(scan, buf_slice(&scan->stored), version);
     }
     return false;
+}
+
+void mvcc_scan_seek(struct mvcc_scan *scan, struct slice key) {
+    buf_clear(&scan->seek);
+    mvcc_encode_prefix(&scan->seek, key);
+    scan->started = scan->reverse;
+    if (scan->reverse) move(scan, engine_iterator_seek_for_prev(scan->it, buf_slice(&scan->seek)));
 }
 
 bool mvcc_scan_step(struct mvcc_scan *scan) {

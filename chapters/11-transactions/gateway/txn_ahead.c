@@ -3,6 +3,7 @@
 
 #include "mem.h"
 #include "mvcc.h"
+#include "mvcc_gaps.h"
 #include "txn_future.h"
 #include "txn_internal.h"
 
@@ -64,13 +65,21 @@ static bool piece_cut(struct txn_ahead *ahead, struct piece *piece, struct slice
     return true;
 }
 
-static void piece_request(struct txn_ahead *ahead, struct piece *piece, Cairn__KvScan scan) {
-    struct kv *kv = ahead->txn->manager->options.kv;
-    struct kv_range range = kv_locate(kv, scan.reverse ? piece->end : piece->start, scan.reverse);
-    piece_cut(ahead, piece, scan.reverse ? range.start : range.end, scan.reverse);
+static Cairn__KvScan piece_scan(const struct piece *piece, Cairn__KvScan scan) {
     scan.start = rpc_bytes(piece->start);
     scan.end = rpc_bytes(piece->end);
-    piece->future = txn_future_send(ahead->txn, MVCC_SCAN, piece->start, &scan.base);
+    mvcc_gaps_trim(&scan);
+    return scan;
+}
+
+static void piece_request(struct txn_ahead *ahead, struct piece *piece, Cairn__KvScan rest) {
+    struct kv *kv = ahead->txn->manager->options.kv;
+    Cairn__KvScan scan = piece_scan(piece, rest);
+    struct kv_range range =
+        kv_locate(kv, rpc_slice(scan.reverse ? scan.end : scan.start), scan.reverse);
+    piece_cut(ahead, piece, scan.reverse ? range.start : range.end, scan.reverse);
+    scan = piece_scan(piece, rest);
+    piece->future = txn_future_send(ahead->txn, MVCC_SCAN, rpc_slice(scan.start), &scan.base);
     piece->state = PIECE_REQUESTED;
     piece_charge(ahead, piece, scan.limit_bytes);
     ahead->pages++;

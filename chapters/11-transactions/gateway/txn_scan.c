@@ -8,6 +8,7 @@
 #include "leader_commands.h"
 #include "mem.h"
 #include "mvcc.h"
+#include "mvcc_gaps.h"
 #include "rpc.h"
 #include "txn_ahead.h"
 #include "txn_internal.h"
@@ -22,6 +23,9 @@ struct txn_cursor {
     uint32_t page_rows;
     struct buf program;
     uint64_t upto; /* own writes numbered above are not seen */
+
+    Cairn__KvScan base; /* what all requests share: the direction and the gaps */
+    struct arena gap_arena;
 
     /* What is not yet asked of the leader. */
     struct buf start, end; /* end empty: no bound */
@@ -50,6 +54,18 @@ bool txn_has_written(const struct txn *txn, struct slice start, struct slice end
            (end.len == 0 || slice_compare(write_iterator_key(&own), end) < 0);
 }
 
+static void init_base(struct txn_cursor *cursor, const struct txn_scan *scan) {
+    Cairn__KvScan *base = &cursor->base;
+    cairn__kv_scan__init(base);
+    base->reverse = scan->reverse;
+    arena_init(&cursor->gap_arena, 0);
+    if (scan->gap_count == 0) return;
+    base->n_gaps = 2 * scan->gap_count;
+    base->gaps = ARENA_ARRAY(&cursor->gap_arena, ProtobufCBinaryData, base->n_gaps);
+    for (size_t i = 0; i < base->n_gaps; i++)
+        base->gaps[i] = rpc_bytes(arena_dup_slice(&cursor->gap_arena, scan->gaps[i]));
+}
+
 struct txn_cursor *txn_scan_open(struct txn *txn, const struct txn_scan *scan) {
     struct txn_cursor *cursor = MEM_NEW(struct txn_cursor);
     cursor->txn = cursor->ahead.txn = txn;
@@ -64,6 +80,7 @@ struct txn_cursor *txn_scan_open(struct txn *txn, const struct txn_scan *scan) {
     buf_append_slice(&cursor->program, scan->program);
     cursor->exhausted = scan->end.len > 0 && slice_compare(scan->start, scan->end) >= 0;
     arena_init(&cursor->arena, 0);
+    init_base(cursor, scan);
     txn->cursors++;
     return cursor;
 }
@@ -81,6 +98,7 @@ void txn_scan_close(struct txn_cursor *cursor) {
     buf_deinit(&cursor->piece_start);
     buf_deinit(&cursor->piece_end);
     arena_deinit(&cursor->arena);
+    arena_deinit(&cursor->gap_arena);
     mem_free(cursor->rows);
     mem_free(cursor);
 }
@@ -92,9 +110,24 @@ static void set(struct buf *buf, struct slice slice) {
     buf_append_slice(buf, slice);
 }
 
+/* The request for all that is left, regardless of borders and fences. */
+static Cairn__KvScan rest_of(const struct txn_cursor *cursor) {
+    Cairn__KvScan scan = cursor->base;
+    scan.read_timestamp = cursor->txn->read_timestamp;
+    scan.start = rpc_bytes(buf_slice(&cursor->start));
+    scan.end = rpc_bytes(buf_slice(&cursor->end));
+    scan.limit_rows =
+        cursor->remaining < cursor->page_rows ? (uint32_t)cursor->remaining : cursor->page_rows;
+    scan.limit_bytes = PAGE_BYTES;
+    scan.program = rpc_bytes(buf_slice(&cursor->program));
+    mvcc_gaps_trim(&scan);
+    return scan;
+}
+
 static void find_range(struct txn_cursor *cursor) {
     struct kv *kv = cursor->txn->manager->options.kv;
-    struct slice start = buf_slice(&cursor->start), end = buf_slice(&cursor->end);
+    Cairn__KvScan rest = rest_of(cursor);
+    struct slice start = rpc_slice(rest.start), end = rpc_slice(rest.end);
     if (cursor->reverse) {
         struct kv_range range = kv_locate(kv, end, true);
         cursor->has_border = slice_compare(range.start, start) > 0;
@@ -109,20 +142,6 @@ static void find_range(struct txn_cursor *cursor) {
     }
 }
 
-/* The request for all that is left, regardless of borders and fences. */
-static Cairn__KvScan rest_of(const struct txn_cursor *cursor) {
-    Cairn__KvScan scan = CAIRN__KV_SCAN__INIT;
-    scan.read_timestamp = cursor->txn->read_timestamp;
-    scan.start = rpc_bytes(buf_slice(&cursor->start));
-    scan.end = rpc_bytes(buf_slice(&cursor->end));
-    scan.reverse = cursor->reverse;
-    scan.limit_rows =
-        cursor->remaining < cursor->page_rows ? (uint32_t)cursor->remaining : cursor->page_rows;
-    scan.limit_bytes = PAGE_BYTES;
-    scan.program = rpc_bytes(buf_slice(&cursor->program));
-    return scan;
-}
-
 static enum status call_scan(struct txn_cursor *cursor, Cairn__KvScanReply **reply,
                              struct error *error) {
     struct txn *txn = cursor->txn;
@@ -130,6 +149,7 @@ static enum status call_scan(struct txn_cursor *cursor, Cairn__KvScanReply **rep
     Cairn__KvScan scan = rest_of(cursor);
     struct slice key = buf_slice(&cursor->range_key), border = buf_slice(&cursor->border);
     if (cursor->has_border) *(cursor->reverse ? &scan.start : &scan.end) = rpc_bytes(border);
+    mvcc_gaps_trim(&scan);
     scan.fences =
         txn_fences_of_span(txn, rpc_slice(scan.start), rpc_slice(scan.end), &scan.n_fences);
     ProtobufCMessage *message = NULL;
@@ -190,6 +210,18 @@ static enum status take_ahead(struct txn_cursor *cursor, Cairn__KvScanReply **re
     return txn_ahead_take(&cursor->ahead, &rest, reply, error);
 }
 
+/* A write into a gap is no conflict. */
+static void keep_spans(struct txn_cursor *cursor, const Cairn__KvScanReply *reply) {
+    Cairn__KvScan piece = cursor->base;
+    piece.start = rpc_bytes(buf_slice(&cursor->piece_start));
+    piece.end = rpc_bytes(buf_slice(&cursor->piece_end));
+    if (!mvcc_gaps_trim(&piece)) return;
+    for (size_t i = 0; i <= piece.n_gaps / 2; i++) {
+        struct span span = mvcc_gaps_span(&piece, i);
+        txn_keep_piece(cursor->txn, cursor->flags, span.start, span.end, reply);
+    }
+}
+
 static enum status fetch(struct txn_cursor *cursor, struct error *error) {
     struct txn *txn = cursor->txn;
     arena_reset(&txn->call_arena);
@@ -203,8 +235,7 @@ static enum status fetch(struct txn_cursor *cursor, struct error *error) {
     txn_adopt_timestamp(txn, reply->read_timestamp);
     TRY(txn_reconcile(txn, cursor->flags, reply->newest, reply->read_timestamp, error));
     divide(cursor, reply);
-    txn_keep_piece(txn, cursor->flags, buf_slice(&cursor->piece_start),
-                   buf_slice(&cursor->piece_end), reply);
+    keep_spans(cursor, reply);
     cursor->page = reply;
     cursor->page_next = 0;
     /* Pieces are adjacent. Seeking again would step over all later writes once for every page. */
@@ -218,7 +249,11 @@ static enum status fetch(struct txn_cursor *cursor, struct error *error) {
 /* ---- merging -------------------------------------------------------------------------------- */
 
 /* The next own write in the piece, or none. */
-static bool peek_own(const struct txn_cursor *cursor, struct slice *key) {
+static bool peek_own(struct txn_cursor *cursor, struct slice *key) {
+    struct slice resume;
+    while (write_iterator_valid(&cursor->own) &&
+           mvcc_gaps_contain(&cursor->base, write_iterator_key(&cursor->own), &resume))
+        cursor->own = write_set_seek(&cursor->txn->writes, resume, cursor->reverse, cursor->upto);
     if (!write_iterator_valid(&cursor->own)) return false;
     *key = write_iterator_key(&cursor->own);
     if (cursor->reverse) return slice_compare(*key, buf_slice(&cursor->piece_start)) >= 0;

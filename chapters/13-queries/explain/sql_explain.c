@@ -134,6 +134,7 @@ static void print_node_name(const struct sql_plan *plan, struct buf *out) {
         break;
     case SQL_PLAN_AGGREGATE:
         if (plan->aggregate.group_count > 0) name = "HashAggregate";
+        if (plan->aggregate.presorted.count > 0) name = "GroupAggregate";
         break;
     case SQL_PLAN_SORT:
         if (plan->sort.limit != NULL) name = "Top-N Sort";
@@ -217,6 +218,24 @@ static void print_values(const struct explain *explain, const struct sql_plan_sc
     buf_append_string(out, "))");
 }
 
+static void print_range(const struct explain *explain, const struct sql_plan_scan *scan,
+                        const struct sql_scan_bounds *range, bool first, struct buf *out) {
+    uint32_t i = scan->bounds.equal_count;
+    print_bound(explain, scan, i, range->low_inclusive ? ">=" : ">", range->low, &first, out);
+    print_bound(explain, scan, i, range->high_inclusive ? "<=" : "<", range->high, &first, out);
+}
+
+static void print_ranges(const struct explain *explain, const struct sql_plan_scan *scan,
+                         bool first, struct buf *out) {
+    buf_append_string(out, first ? "(" : " AND (");
+    for (const struct sql_scan_bounds *range = &scan->bounds; range; range = range->or_range) {
+        if (range->low && range->high) buf_append_byte(out, '(');
+        print_range(explain, scan, range, true, out);
+        if (range->low && range->high) buf_append_byte(out, ')');
+        buf_append_string(out, range->or_range ? " OR " : ")");
+    }
+}
+
 static void add_scan_details(struct explain *explain, uint32_t indent,
                              const struct sql_plan *plan) {
     const struct sql_plan_scan *scan = &plan->scan;
@@ -226,14 +245,15 @@ static void add_scan_details(struct explain *explain, uint32_t indent,
         bool first = true;
         uint32_t terms =
             bounds->equal_count + (bounds->low != NULL) + (bounds->high != NULL) + bounds->not_null;
+        if (bounds->or_range) terms = bounds->equal_count + 1;
         buf_printf(&text, "Index Cond: %s", terms > 1 ? "(" : "");
         for (uint32_t i = 0; i < bounds->equal_count; i++) {
             print_values(explain, scan, i, &first, &text);
         }
-        print_bound(explain, scan, bounds->equal_count, bounds->low_inclusive ? ">=" : ">",
-                    bounds->low, &first, &text);
-        print_bound(explain, scan, bounds->equal_count, bounds->high_inclusive ? "<=" : "<",
-                    bounds->high, &first, &text);
+        if (bounds->or_range)
+            print_ranges(explain, scan, first, &text);
+        else
+            print_range(explain, scan, bounds, first, &text);
         if (bounds->not_null) print_test(explain, scan, bounds->equal_count, "IS NOT NULL", &text);
         if (terms > 1) buf_append_byte(&text, ')');
         add_line(explain, indent, &text);

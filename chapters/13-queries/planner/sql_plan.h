@@ -104,6 +104,7 @@ struct sql_scan_bounds {
     bool low_inclusive;
     struct sql_expr *high; /* NULL: to the end */
     bool high_inclusive;
+    const struct sql_scan_bounds *or_range; /* a list of further ranges, from an OR; or NULL */
     /* Where the column equals `low` or `high`, no entry is wanted whose next column is beyond
      * these: (a, b) > (5, 7) begins at b = 7 among those with a = 5. Or NULL. */
     struct sql_expr *low_next, *high_next;
@@ -150,12 +151,20 @@ struct sql_plan_project {
     struct sql_expr **exprs; /* column_count of them */
 };
 
+/* Columns by which the input of a grouping is sorted, and in which the rows of a group agree. The
+ * operator finishes each run of equal values before it reads on, and so keeps that order. */
+struct sql_presorted {
+    uint32_t *columns;
+    uint32_t count; /* 0: the input is in any order */
+};
+
 /* Output: the values of the groups, then the aggregates. No groups: exactly one row. */
 struct sql_plan_aggregate {
     struct sql_expr **groups;
     uint32_t group_count;
     struct sql_expr **aggregates; /* SQL_EXPR_AGGREGATE: args and filter are over the input */
     uint32_t aggregate_count;
+    struct sql_presorted presorted;
 };
 
 /* Output: the input, then a column for each call. They agree in how the rows are partitioned and
@@ -175,6 +184,7 @@ struct sql_plan_distinct {
     struct sql_expr **keys; /* over the input; none: all of its columns */
     uint32_t key_count;
     bool sorted; /* rows with equal keys are neighbours, and the order must stay */
+    struct sql_presorted presorted;
 };
 
 struct sql_plan_sort {

@@ -207,6 +207,8 @@ static struct sql_plan *aggregate_node(struct planner *planner, const struct pla
     node->aggregates = ARENA_ARRAY(planner->arena, struct sql_expr *, aggregates->count + 1);
     node->group_count = select->group_count;
     node->aggregate_count = aggregates->count;
+    if (input->sorted && select->group_count > 0)
+        node->presorted = planner_presorted(planner, input);
     for (uint32_t i = 0; i < count; i++) {
         bool group = i < select->group_count;
         const struct sql_expr *bound =
@@ -348,7 +350,8 @@ static struct sql_plan *plan_distinct_on(struct planner *planner, struct sql_pla
         input->sort = (struct sql_plan_sort){.keys = order, .key_count = given + count};
     }
     struct sql_plan *plan = planner_distinct(planner, input);
-    plan->distinct = (struct sql_plan_distinct){keys, count, given > 0};
+    plan->distinct =
+        (struct sql_plan_distinct){.keys = keys, .key_count = count, .sorted = given > 0};
     return plan;
 }
 
@@ -423,7 +426,10 @@ enum status planner_select(struct arena *arena, const struct bound_select *selec
     struct sql_plan *scan = ordered_scan(folded, plan);
     plan = planner_project(planner, plan, outputs, folded->output_count);
     bool first_rows = folded->distinct_on_count > 0; /* they are known in the order of ORDER BY */
-    if (folded->distinct && !first_rows) plan = planner_distinct(planner, plan);
+    if (folded->distinct && !first_rows) {
+        plan = planner_distinct(planner, plan);
+        if (input.sorted) plan->distinct.presorted = planner_presorted(planner, NULL);
+    }
     bool sorted = folded->order_count == 0 || input.sorted;
     if (!sorted) plan = plan_sort(planner, plan, folded->order, !first_rows);
     if (first_rows) plan = plan_distinct_on(planner, plan);

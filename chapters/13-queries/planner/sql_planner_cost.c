@@ -4,6 +4,7 @@
  * taken to be alike, and the fractions are those that Selinger et al. (1979) proposed for that
  * case. A row handled by an operator costs 1, a row fetched by its own key costs a visit to the
  * range's leader. */
+#include "calendar.h"
 #include "sql_planner_internal.h"
 #include "sql_statistics.h"
 
@@ -19,6 +20,7 @@ static const double ROW_COST = 0.01;
 static const double FETCH_COST = 1.0;    /* one more key or range to ask for */
 static const double BUILD_COST = 0.02;   /* a row put into a hash table */
 static const double LOOKUP_COST = 0.015; /* a row fetched by an entry, one of many */
+static const double SEEK_COST = 0.08;    /* one more span in a request, or key of a join */
 static const double SORT_COST = 0.01;
 static const double WALK_CAUTION = 10; /* the rows that a filter keeps may all lie at the far end */
 static const double JOINED_ARMS_COST = 20; /* at most: a join cannot look rows up in an OR's arms */
@@ -26,7 +28,9 @@ static const double PAIR_COST = 0.0001;    /* tested in a nested loop */
 static const double BAND_FRACTION = 0.2;   /* of a BETWEEN, if a join supplies both ends */
 static const double PAGE_ROWS = 50;        /* a LIMIT or OFFSET that is not known yet */
 static const double PAGE_DOUBT = 0.02;     /* of the rows that a filter is thought to let pass */
-static const double PAGE_RISK = 0.01;      /* that a page is not full before all is read */
+/* grouping run by run is neither batched nor pushed down */
+static const double PAGE_GROUP_WEIGHT = 4;
+static const double PAGE_RISK = 0.01; /* that a page is not full before all is read */
 
 /* A table without statistics may be far larger than TABLE_ROWS. Needless index probes waste
  * microseconds, whereas a needless full scan has no bound. So the probes of a list or an OR are
@@ -94,26 +98,47 @@ static const struct sql_column_statistics *statistics_for(const struct sql_plan_
     return scan->table->columns[column].statistics;
 }
 
+/* day < date '2020-01-01' + interval '1 year' casts the column, whose statistics still apply. */
+static const struct sql_expr *strip_date_cast(const struct sql_expr *side) {
+    bool cast = side->kind == SQL_EXPR_CAST && side->type == SQL_TIMESTAMP;
+    return cast && side->args[0]->type == SQL_DATE ? side->args[0] : side;
+}
+
 /* The upper end that a part of the filter sets to `side`; or NULL. */
 static const struct sql_expr *upper_end(const struct sql_expr *filter,
                                         const struct sql_expr *side) {
     for (uint32_t i = 0; filter->kind == SQL_EXPR_AND && i < filter->arg_count; i++) {
         struct comparison other = planner_comparison(filter->args[i]);
-        if (other.op[0] == '<' && sql_expr_equal(other.side, side)) return other.value;
+        if (other.op[0] == '<' && sql_expr_equal(strip_date_cast(other.side), side))
+            return other.value;
     }
     return NULL;
+}
+
+/* A timestamp constant as a date, in `room`; anything else as it is. */
+static const struct sql_expr *as_date(const struct sql_expr *value, struct sql_expr *room) {
+    if (!known(value) || value->type != SQL_TIMESTAMP) return value;
+    *room = *value;
+    room->type = room->constant.type = SQL_DATE;
+    room->constant.integer /= US_PER_DAY;
+    return room;
 }
 
 /* As the same condition would count in bounds. A lower end counts among the rows that its upper end
  * lets through: the two are far from independent. */
 static double comparison_fraction(const struct sql_plan_scan *scan, struct comparison test) {
     if (test.op[0] == 0) return FILTER_FRACTION;
-    const struct sql_column_statistics *column = statistics_for(scan, test.side);
-    if (test.op[0] == '=') return equal_fraction(column, test.value);
-    if (test.op[0] == '<') return range_fraction(column, NULL, test.value);
-    const struct sql_expr *high = upper_end(scan->filter, test.side);
-    return range_fraction(column, test.value, high) /
-           (high ? range_fraction(column, NULL, high) : 1);
+    const struct sql_expr *side = strip_date_cast(test.side), *value = test.value;
+    const struct sql_expr *high = test.op[0] == '>' ? upper_end(scan->filter, side) : NULL;
+    struct sql_expr dates[2];
+    if (side->type == SQL_DATE) {
+        value = as_date(value, &dates[0]);
+        high = as_date(high, &dates[1]);
+    }
+    const struct sql_column_statistics *column = statistics_for(scan, side);
+    if (test.op[0] == '=') return equal_fraction(column, value);
+    if (test.op[0] == '<') return range_fraction(column, NULL, value);
+    return range_fraction(column, value, high) / (high ? range_fraction(column, NULL, high) : 1);
 }
 
 static double condition_fraction(const struct sql_plan_scan *scan, const struct sql_expr *expr) {
@@ -132,6 +157,8 @@ static double condition_fraction(const struct sql_plan_scan *scan, const struct 
         fraction = null_fraction(statistics_for(scan, planner_strip(expr->args[0])));
     } else if (planner_operator(expr) && strcmp(planner_operator(expr), "~~") == 0) {
         fraction = LIKE_FRACTION;
+    } else if (planner_operator(expr) && strcmp(planner_operator(expr), "!~~") == 0) {
+        fraction = 1 - LIKE_FRACTION;
     } else {
         fraction = comparison_fraction(scan, planner_comparison(expr));
     }
@@ -144,6 +171,14 @@ static double filter_fraction(const struct sql_plan_scan *scan) {
 }
 
 /* ---- operators ------------------------------------------------------------------------------- */
+
+static double ranges_fraction(const struct sql_plan_scan *scan) {
+    const struct sql_column_statistics *column = statistics_of(scan, scan->bounds.equal_count);
+    double fraction = 0;
+    for (const struct sql_scan_bounds *range = &scan->bounds; range; range = range->or_range)
+        fraction += (1 - fraction) * range_fraction(column, range->low, range->high);
+    return fraction;
+}
 
 static void estimate_scan(struct sql_plan *plan) {
     const struct sql_plan_scan *scan = &plan->scan;
@@ -165,9 +200,10 @@ static void estimate_scan(struct sql_plan *plan) {
         spans = 1 + (spans * counted - 1) * UNANALYZED_PROBE_WEIGHT;
     } else if (scan->points && spans > POINT_FETCHES_MAX) {
         spans = POINT_FETCHES_MAX + (spans - POINT_FETCHES_MAX) * LOOKUP_COST / FETCH_COST;
+    } else if (!scan->points) {
+        spans = 1 + (spans - 1) * SEEK_COST / FETCH_COST;
     }
-    if (bounds->low != NULL || bounds->high != NULL)
-        rows *= range_fraction(statistics_of(scan, bounds->equal_count), bounds->low, bounds->high);
+    if (bounds->low != NULL || bounds->high != NULL) rows *= ranges_fraction(scan);
     rows = at_least_one(rows);
     plan->cost = FETCH_COST * spans + ROW_COST * rows * counted;
     if (scan->index != &scan->table->indexes[0] && !scan->index_only)
@@ -218,6 +254,10 @@ static void estimate_join(struct sql_plan *plan) {
         plan->rows = smaller(plan->rows, plan->left->rows);
     if (kind == SQL_JOIN_RIGHT_SEMI || kind == SQL_JOIN_RIGHT_ANTI)
         plan->rows = smaller(plan->rows, plan->right->rows);
+    if (kind == SQL_JOIN_ANTI || kind == SQL_JOIN_RIGHT_ANTI) {
+        double tested = (kind == SQL_JOIN_ANTI ? plan->left : plan->right)->rows;
+        plan->rows = at_least_one(larger(tested - plan->rows, tested * FILTER_FRACTION));
+    }
     if (kind == SQL_JOIN_LEFT || kind == SQL_JOIN_FULL)
         plan->rows = larger(plan->rows, plan->left->rows);
     if (kind == SQL_JOIN_RIGHT || kind == SQL_JOIN_FULL)
@@ -234,13 +274,17 @@ void planner_estimate_lookup(struct sql_plan *scan, bool batched) {
     double found = scan->rows;
     if (planner_asked_ends(&scan->scan) == 2) found = at_least_one(found * BAND_FRACTION);
     found *= asked;
-    double trips = scan->scan.points ? 1 + asked / SQL_BATCH_ROWS : asked;
-    unsigned shards = sql_index_shards(scan->scan.table, scan->scan.index);
-    if (!scan->scan.points && shards > 0) trips *= shards;
+    unsigned shards = scan->scan.points ? 0 : sql_index_shards(scan->scan.table, scan->scan.index);
+    double trips = (1 + asked / SQL_BATCH_ROWS) * at_least_one(shards);
+    double seeks = asked * at_least_one(shards) - 1;
     scan->rows = found;
     scan->cost = FETCH_COST * trips + (ROW_COST + LOOKUP_COST) * found;
-    if (scan->scan.index != &scan->scan.table->indexes[0] && !scan->scan.index_only)
+    if (scan->scan.index != &scan->scan.table->indexes[0] && !scan->scan.index_only) {
         scan->cost += FETCH_COST + LOOKUP_COST * found;
+        seeks += found;
+    }
+    bool guessed = scan->scan.table->rows == 0 && scan->scan.points;
+    scan->cost += SEEK_COST * seeks * (guessed ? UNANALYZED_PROBE_WEIGHT : 1);
 }
 
 void planner_estimate_lookups(struct sql_plan *join, const struct sql_plan *found) {
@@ -264,18 +308,39 @@ bool planner_worth_lookups(const struct sql_plan *join, const struct sql_plan *o
 /* A whole unique key is taken to be a foreign key: each row has a partner. */
 void planner_estimate_page(struct sql_plan *join, const struct sql_plan *outer,
                            const struct sql_plan *inner, enum sql_join_kind kind) {
+    join->rows = outer->rows;
+    if (kind == SQL_JOIN_LEFT) return;
     double met = join->join.in_order ? outer->rows * inner->rows / table_rows(inner->scan.table)
                                      : smaller(outer->rows, inner->rows);
-    join->rows = kind == SQL_JOIN_LEFT ? outer->rows : at_least_one(met);
+    join->rows = at_least_one(met);
 }
 
 static double page_rows(const struct sql_expr *count) {
     return !count ? 0 : known(count) ? (double)count->constant.integer : PAGE_ROWS;
 }
 
-int64_t planner_page_rows(const struct page *page, const struct bound_select *select) {
+static bool is_full_scan(const struct sql_plan_scan *scan) {
+    return scan->bounds.equal_count == 0 && !scan->bounds.low && !scan->bounds.high;
+}
+
+/* A lower bound of the groups: the distinct values of the keys that the driver is sorted by. */
+static double page_groups(const struct planner *planner, const struct page *page) {
+    double groups = 1;
+    for (uint32_t i = 0; i < planner_page_key_count(planner->select); i++)
+        groups *= estimate_key(planner, planner_page_key(planner->select, i), page->driver).values;
+    if (!is_full_scan(&page->driver->scan)) /* the bounds may be on these very keys */
+        groups *= page->driver->rows / table_rows(page->driver->scan.table);
+    return at_least_one(smaller(groups, smaller(page->driver->rows, page->joined.plan->rows)));
+}
+
+int64_t planner_page_rows(const struct planner *planner, const struct page *page) {
+    const struct bound_select *select = planner->select;
     const struct sql_plan *plan = page->joined.plan, *other = page->instead_of;
-    double share = at_least_one(page_rows(select->limit) + page_rows(select->offset)) / plan->rows;
+    double wanted = at_least_one(page_rows(select->limit) + page_rows(select->offset));
+    double share = wanted / plan->rows;
+    if (select->grouped || select->distinct)
+        share = PAGE_GROUP_WEIGHT * wanted / page_groups(planner, page);
+    if (select->having) share /= PAGE_DOUBT;
     for (uint32_t i = 0; i < page->doubts; i++)
         share /= PAGE_DOUBT;
     double all = other->cost + (select->order_count > 0 ? SORT_COST * other->rows : 0);
@@ -314,10 +379,6 @@ bool planner_stops_early(const struct sql_plan *scan, const struct bound_select 
     estimate_scan(&whole);
     double fraction = scan->scan.filter ? condition_fraction(&scan->scan, scan->scan.filter) : 1;
     return share_read(whole.rows, at_least_one(whole.rows * fraction), select) < 1;
-}
-
-static bool is_full_scan(const struct sql_plan_scan *scan) {
-    return scan->bounds.equal_count == 0 && !scan->bounds.low && !scan->bounds.high;
 }
 
 /* The fixed costs of the scans in a plan. */

@@ -95,12 +95,55 @@ static void derive(struct planner *planner, const struct sql_expr *condition, in
     if (!is_known(planner, derived)) planner_add_conjunct(planner, derived);
 }
 
+/* A comparison of a column with constants, which cannot fail for any row. */
+static bool is_safe_test(const struct sql_expr *expr) {
+    bool unary = expr->kind == SQL_EXPR_IN || expr->kind == SQL_EXPR_IS_NULL;
+    const struct sql_expr *side = unary ? expr->args[0] : planner_comparison(expr).side;
+    if (!side || planner_strip(side)->kind != SQL_EXPR_COLUMN) return false;
+    uint32_t constants = 0;
+    for (uint32_t i = 0; i < expr->arg_count; i++) {
+        enum sql_expr_kind kind = planner_strip(expr->args[i])->kind;
+        constants += kind == SQL_EXPR_CONST || kind == SQL_EXPR_PARAM;
+    }
+    return constants + 1 == expr->arg_count;
+}
+
+/* What a tree of ANDs and ORs implies for one relation alone; NULL: nothing. */
+static struct sql_expr *implied_filter(struct planner *planner, struct sql_expr *expr,
+                                       relation_set relation) {
+    if (expr->kind != SQL_EXPR_AND && expr->kind != SQL_EXPR_OR)
+        return planner_relations(expr) == relation && is_safe_test(expr) ? expr : NULL;
+    struct sql_expr **parts = NULL;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < expr->arg_count; i++) {
+        struct sql_expr *part = implied_filter(planner, expr->args[i], relation);
+        if (!part && expr->kind == SQL_EXPR_OR) return NULL;
+        if (!part) continue;
+        ARENA_GROW(planner->arena, parts, count);
+        parts[count++] = part;
+    }
+    struct sql_expr *filter = planner_and(planner, parts, count);
+    if (count > 1) filter->kind = expr->kind;
+    return filter;
+}
+
+/* (t.a = 1 AND u.x = 2) OR (t.a = 3 AND u.x = 4) implies t.a = 1 OR t.a = 3, and likewise for u. */
+static void derive_from_or(struct planner *planner, struct conjunct either) {
+    for (uint32_t i = 0; i < planner->select->relation_count; i++) {
+        relation_set relation = (relation_set)1 << i;
+        if ((either.relations & relation) == 0 || either.relations == relation) continue;
+        struct sql_expr *filter = implied_filter(planner, either.expr, relation);
+        if (filter && !is_known(planner, filter)) planner_add_conjunct(planner, filter);
+    }
+}
+
 /* Goes on through what it adds, so that a chain of equalities is followed to its end. */
 void planner_derive(struct planner *planner) {
     uint32_t limit = planner->conjunct_count + DERIVED_MAX;
     if (planner->select->relation_count < 2 || planner->conjunct_count > DERIVED_MAX) return;
     for (uint32_t i = 0; i < planner->conjunct_count && planner->conjunct_count < limit; i++) {
         const struct sql_expr *condition = planner->conjuncts[i].expr;
+        if (condition->kind == SQL_EXPR_OR) derive_from_or(planner, planner->conjuncts[i]);
         int column = compared_column(condition);
         if (column < 0) continue;
         for (uint32_t j = 0; j < planner->conjunct_count; j++) {

@@ -20,8 +20,36 @@ struct planned {
     relation_set relations;
     struct bound_outer *outer; /* values of other relations that it is still to be asked with */
     uint32_t outer_count;
-    bool sorted;       /* the rows come in the order that the block wants */
-    struct page *page; /* or NULL */
+    bool sorted;                      /* the rows come in the order that the block wants */
+    struct page *page;                /* or NULL */
+    const struct join_recipe *recipe; /* or NULL */
+};
+
+/* How a join was made, so that it can be planned again with lookups. */
+struct join_recipe {
+    const struct sql_plan *plan;   /* the result; void once another node is put on top */
+    const struct planner *planner; /* with the join's conditions still unused */
+    const struct planned *inputs;
+    uint32_t count;
+    enum sql_join_kind kind; /* INNER, or LEFT with two inputs */
+};
+
+/* An EXISTS or IN whose query is planned, but not joined yet. */
+struct semi_join {
+    const struct planner *planner; /* of the join's conditions */
+    struct planned query;
+    bool negated, tests_any;
+    bool keyed;     /* a row matches at most one distinct row of the query */
+    bool movable;   /* it has no side effects, so it may be tested after other joins */
+    uint32_t input; /* the one that it filters */
+};
+
+/* The inputs of an inner join, each with its own filter. */
+struct join_inputs {
+    struct planned *items;
+    uint32_t count;
+    struct semi_join *semi_joins;
+    uint32_t semi_join_count;
 };
 
 /* A second plan for a join: it gives the first rows soon, in the order that the block wants. */
@@ -81,6 +109,8 @@ enum status planner_init(struct planner *planner, struct arena *arena,
                          const struct bound_select *select, struct sql_error *error) MUST_CHECK;
 /* The same planner with no conjuncts: each side of an outer join has its own, and so has its ON. */
 struct planner *planner_below(const struct planner *planner);
+/* For a plan that may be thrown away: it uses up conditions of its own. */
+struct planner *planner_trial(const struct planner *planner);
 /* The same for one more scan of a table, in `select`, with its own copy of `needed`. */
 struct planner *planner_fork(const struct planner *planner, uint32_t relation,
                              const struct bound_select *select);
@@ -161,7 +191,8 @@ bool planner_is_hashable(const struct sql_expr *expr);
 void planner_add_conjunct(struct planner *planner, struct sql_expr *expr);
 /* Folds it first, which may make several conjuncts of one, or none. */
 void planner_add_folded(struct planner *planner, struct sql_expr *expr);
-/* Adds what follows from equalities: t.a = u.x AND t.a = 5 gives u.x = 5. */
+/* Adds what follows from equalities: t.a = u.x AND t.a = 5 gives u.x = 5. Likewise the filters
+ * for single tables that follow from an OR. */
 void planner_derive(struct planner *planner);
 
 /* ---- one table (sql_planner_access.c, _scan.c, _ends.c, _arms.c, _extreme.c) ----------------- */
@@ -188,14 +219,25 @@ void planner_try_arms(struct planner *planner, uint32_t relation, struct planned
 enum status planner_extremes(struct planner *planner, struct sql_expr **calls, uint32_t count,
                              struct planned *out) MUST_CHECK;
 
-/* ---- joins (sql_planner_join.c, _lookup.c) --------------------------------------------------- */
+/* ---- joins (sql_planner_join.c, _order.c, _lookup.c) ----------------------------------------- */
 
 /* FROM and WHERE, or one side of an outer join: everything in it joined. `from` is used up. */
 enum status planner_joins(struct planner *planner, struct bound_from *from,
                           struct planned *out) MUST_CHECK;
+/* Joins all inputs and their semi-joins, in the cheapest order that it finds. */
+struct planned planner_order_joins(struct planner *planner, const struct join_inputs *inputs);
 /* Joins two inputs on the conditions at hand. */
 struct planned planner_join(struct planner *planner, struct planned a, struct planned b,
                             enum sql_join_kind kind);
+/* The same without a second plan for the first rows. */
+struct planned planner_join_cheapest(struct planner *planner, struct planned a, struct planned b,
+                                     enum sql_join_kind kind);
+/* A copy of the inputs without number `first`. */
+struct planned *planner_others(struct planner *planner, const struct planned *inputs,
+                               uint32_t count, uint32_t first);
+/* Removes from `others` the input that is best joined next, and returns it. */
+struct planned planner_take_next(const struct planner *planner, const struct planned *joined,
+                                 struct planned *others, uint32_t *count);
 /* The same with the sides as they are given, and without lookups. `hashed`: on keys, if any. */
 struct planned planner_pair(struct planner *planner, struct planned left, struct planned right,
                             enum sql_join_kind kind, bool hashed);
@@ -205,6 +247,8 @@ enum sql_join_kind planner_mirrored(enum sql_join_kind kind);
  * serves. `in_order`: they keep theirs. */
 struct planned planner_look_up(struct planner *planner, struct planned outer, struct planned inner,
                                enum sql_join_kind kind, bool in_order);
+/* Keeps a copy of the recipe in the join that was made by it. */
+void planner_note_join(struct planned *join, struct join_recipe recipe);
 
 /* ---- outer joins (sql_planner_outer.c) ------------------------------------------------------- */
 
@@ -243,6 +287,11 @@ struct page *planner_page_of(struct planner *planner, const struct planned *inpu
 /* With one more input; NULL if there is no page, or no index for that input. */
 struct page *planner_page_join(struct planner *planner, const struct page *page,
                                struct planned inner, enum sql_join_kind kind);
+/* What a page is sorted by: ORDER BY, or else the first expression of GROUP BY. */
+uint32_t planner_page_key_count(const struct bound_select *select);
+struct sql_expr *planner_page_key(const struct bound_select *select, uint32_t i);
+/* These keys as columns of `input`; if that is NULL, of the block's outputs. */
+struct sql_presorted planner_presorted(struct planner *planner, const struct planned *input);
 /* Puts its page in the place of the block's whole join, if that is cheaper. */
 void planner_choose_page(struct planner *planner, struct planned *input);
 
@@ -291,9 +340,11 @@ void planner_keep(struct planner *planner, struct planned *input);
 bool planner_stands_alone(const struct bound_relation *relation);
 /* Does the condition ask a query that may be joined instead? */
 bool planner_can_unnest(const struct sql_expr *expr);
-/* Leaves the rows of `input` for which the condition is true. */
-enum status planner_unnest(struct planner *planner, const struct sql_expr *expr,
-                           struct planned *input) MUST_CHECK;
+/* Plans the query of such a condition. */
+enum status planner_unnest(struct planner *planner, struct sql_expr *expr,
+                           struct semi_join *out) MUST_CHECK;
+/* The rows of `input` for which the condition is true. Can be tried on several inputs. */
+struct planned planner_semi_join(const struct semi_join *semi, struct planned input);
 
 /* ---- locks and writes (sql_planner_lock.c, _write.c) ----------------------------------------- */
 
@@ -343,6 +394,6 @@ bool planner_worth_lookups(const struct sql_plan *join, const struct sql_plan *o
 void planner_estimate_page(struct sql_plan *join, const struct sql_plan *outer,
                            const struct sql_plan *inner, enum sql_join_kind kind);
 /* How many rows the driver should read at a time; 0: the page is not worth it. */
-int64_t planner_page_rows(const struct page *page, const struct bound_select *select);
+int64_t planner_page_rows(const struct planner *planner, const struct page *page);
 
 #endif

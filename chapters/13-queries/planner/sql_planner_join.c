@@ -1,10 +1,10 @@
 /* sql_planner_join.c - FROM and WHERE: the inputs, the order of joins, where each condition is
  * tested.
  *
- * Greedy: begin with the smallest input, then always add the one that makes the smallest result,
- * those connected by an equality before others. A condition is tested as soon as all it speaks of
- * is there: an equality between what was joined and what is added is a key of a hash join.
- * Each join may look rows up instead (sql_planner_lookup.c), and under a LIMIT the inputs are
+ * Greedy: from a first input (sql_planner_order.c), always add the one that makes the smallest
+ * result, those connected by an equality before others. A condition is tested as soon as all it
+ * speaks of is there: an equality between what was joined and what is added is a key of a hash
+ * join. Each join may look rows up instead (sql_planner_lookup.c), and under a LIMIT the inputs are
  * joined a second time, for their first rows (sql_planner_page.c).
  *
  * Invariants (1 is the binder's: a name means one column, of the innermost query that has one)
@@ -189,8 +189,7 @@ struct planned planner_pair(struct planner *planner, struct planned left, struct
     return out;
 }
 
-/* For a plan that may be thrown away: it uses up conditions of its own. */
-static struct planner *on_trial(const struct planner *planner) {
+struct planner *planner_trial(const struct planner *planner) {
     struct planner *trial = arena_dup(planner->arena, planner, sizeof(*planner));
     trial->conjuncts = arena_dup(planner->arena, planner->conjuncts,
                                  planner->conjunct_count * sizeof(*planner->conjuncts));
@@ -199,12 +198,13 @@ static struct planner *on_trial(const struct planner *planner) {
 
 /* Both inputs are read whole, with the smaller one on the right, where it is kept in memory; unless
  * it is cheaper that the rows of one look up those of the other. */
-static struct planned join_cheapest(struct planner *planner, struct planned a, struct planned b,
-                                    enum sql_join_kind kind) {
+struct planned planner_join_cheapest(struct planner *planner, struct planned a, struct planned b,
+                                     enum sql_join_kind kind) {
     bool lateral = planner_asks(&b, &a);
     bool swap = lateral ? false : planner_asks(&a, &b) || a.plan->rows < b.plan->rows;
-    struct planned lookups[2] = {planner_look_up(on_trial(planner), a, b, kind, false)};
-    if (kind == SQL_JOIN_INNER) lookups[1] = planner_look_up(on_trial(planner), b, a, kind, false);
+    struct planned lookups[2] = {planner_look_up(planner_trial(planner), a, b, kind, false)};
+    if (kind == SQL_JOIN_INNER)
+        lookups[1] = planner_look_up(planner_trial(planner), b, a, kind, false);
     struct planned out = swap ? planner_pair(planner, b, a, planner_mirrored(kind), true)
                               : planner_pair(planner, a, b, kind, true);
     for (int i = 0; i < 2; i++)
@@ -214,8 +214,9 @@ static struct planned join_cheapest(struct planner *planner, struct planned a, s
 
 struct planned planner_join(struct planner *planner, struct planned a, struct planned b,
                             enum sql_join_kind kind) {
-    struct page *page = planner_page_join(on_trial(planner), planner_page_of(planner, &a), b, kind);
-    struct planned out = join_cheapest(planner, a, b, kind);
+    struct page *page =
+        planner_page_join(planner_trial(planner), planner_page_of(planner, &a), b, kind);
+    struct planned out = planner_join_cheapest(planner, a, b, kind);
     out.page = page;
     if (page) page->instead_of = out.plan;
     return out;
@@ -271,26 +272,19 @@ static struct planned take(struct planned *inputs, uint32_t *count, uint32_t i) 
     return taken;
 }
 
-/* All inputs joined for their first rows, beginning with the first one that can drive the others;
- * or NULL. */
-static struct page *join_for_page(struct planner *planner, relation_set all,
-                                  const struct planned *inputs, uint32_t count) {
-    enum { TRIES_MAX = 8 }; /* each takes as long as planning the whole join */
-    for (uint32_t driver = 0, tries = 0; driver < count && tries < TRIES_MAX; driver++) {
-        struct page *page = planner_page_of(planner, &inputs[driver]);
-        if (!page) continue;
-        tries++;
-        struct planner *trial = on_trial(planner);
-        struct planned *others = arena_dup(planner->arena, inputs, count * sizeof(*inputs));
-        uint32_t left = count;
-        (void)take(others, &left, driver);
-        while (page && left > 0) {
-            uint32_t next = choose(trial, all, &page->joined, others, left);
-            page = planner_page_join(trial, page, take(others, &left, next), SQL_JOIN_INNER);
-        }
-        if (page) return page;
-    }
-    return NULL;
+struct planned *planner_others(struct planner *planner, const struct planned *inputs,
+                               uint32_t count, uint32_t first) {
+    struct planned *others = arena_dup(planner->arena, inputs, count * sizeof(*inputs));
+    (void)take(others, &count, first);
+    return others;
+}
+
+struct planned planner_take_next(const struct planner *planner, const struct planned *joined,
+                                 struct planned *others, uint32_t *count) {
+    relation_set all = joined->relations;
+    for (uint32_t i = 0; i < *count; i++)
+        all |= others[i].relations;
+    return take(others, count, choose(planner, all, joined, others, *count));
 }
 
 /* ---- everything in FROM --------------------------------------------------------------------- */
@@ -331,7 +325,7 @@ static enum status plan_relation(struct planner *planner, uint32_t relation, str
     return plan_subquery(planner, relation, out);
 }
 
-/* Conditions on one input that ask queries: these are joined with it once it is filtered. */
+/* Conditions on one input that ask queries: these become semi-joins. */
 static void mark_asking(struct planner *planner, relation_set input) {
     uint32_t relations = *planner->relation_total; /* each query becomes one more */
     for (uint32_t i = 0; i < planner->conjunct_count && relations < PLANNER_RELATIONS_MAX; i++) {
@@ -344,11 +338,14 @@ static void mark_asking(struct planner *planner, relation_set input) {
     }
 }
 
-static enum status join_asked(struct planner *planner, struct planned *input) {
+static enum status plan_asked(struct planner *planner, uint32_t input, struct join_inputs *all) {
     for (uint32_t i = 0; i < planner->conjunct_count; i++) {
         if (!planner->conjuncts[i].asks) continue;
         planner->conjuncts[i].asks = false;
-        TRY(planner_unnest(planner, planner->conjuncts[i].expr, input));
+        ARENA_GROW(planner->arena, all->semi_joins, all->semi_join_count);
+        struct semi_join *semi = &all->semi_joins[all->semi_join_count++];
+        TRY(planner_unnest(planner, planner->conjuncts[i].expr, semi));
+        semi->input = input;
     }
     return STATUS_OK;
 }
@@ -367,7 +364,8 @@ static void keep_steady(struct planner *planner, uint32_t relation, struct plann
 
 /* Each input by itself, with the conditions that speak of it alone. */
 static enum status plan_inputs(struct planner *planner, struct bound_from *from,
-                               struct planned *inputs) {
+                               struct join_inputs *out) {
+    struct planned *inputs = out->items;
     for (uint32_t i = 0; i < from->relation_count; i++)
         TRY(plan_relation(planner, from->relations[i], &inputs[i]));
     inputs += from->relation_count;
@@ -380,7 +378,7 @@ static enum status plan_inputs(struct planner *planner, struct bound_from *from,
             keep_steady(planner, from->relations[0], &inputs[i]);
         struct sql_expr *condition = take_conditions(planner, &inputs[i], false);
         inputs[i].plan = planner_filter(planner, inputs[i].plan, condition);
-        TRY(join_asked(planner, &inputs[i]));
+        TRY(plan_asked(planner, i, out));
     }
     return STATUS_OK;
 }
@@ -417,24 +415,9 @@ enum status planner_joins(struct planner *above, struct bound_from *from, struct
         plan_nothing(planner, out);
         return STATUS_OK;
     }
-    struct planned *inputs = ARENA_ARRAY(planner->arena, struct planned, count);
-    TRY(plan_inputs(planner, from, inputs));
-    uint32_t smallest = UINT32_MAX;
-    relation_set all = planner_from_relations(from);
-    for (uint32_t i = 0; i < count; i++) {
-        if (planner_waits(&inputs[i], all, 0)) continue;
-        if (smallest == UINT32_MAX || inputs[i].plan->rows < inputs[smallest].plan->rows)
-            smallest = i;
-    }
-    struct page *page = count > 1 ? join_for_page(planner, all, inputs, count) : NULL;
-    *out = take(inputs, &count, smallest);
-    while (count > 0) {
-        uint32_t next = choose(planner, all, out, inputs, count);
-        *out = join_cheapest(planner, *out, take(inputs, &count, next), SQL_JOIN_INNER);
-    }
-    if (page) {
-        page->instead_of = out->plan;
-        out->page = page;
-    }
+    struct join_inputs inputs = {.items = ARENA_ARRAY(planner->arena, struct planned, count),
+                                 .count = count};
+    TRY(plan_inputs(planner, from, &inputs));
+    *out = planner_order_joins(planner, &inputs);
     return STATUS_OK;
 }

@@ -6,7 +6,10 @@
  * all of its conditions.
  *
  * If only equalities became bounds, a batch of rows asks at a time, and what is found meets them as
- * in any hash join. Otherwise an APPLY asks for one row after the other. */
+ * in any hash join. Otherwise an APPLY asks for one row after the other.
+ *
+ * The inner side may itself be a join, as in t LEFT JOIN (u JOIN v ON ...) ON u.x = t.a. It is then
+ * planned again as a chain of lookups: t looks up u, and those rows of u look up v. */
 #include "sql_planner_internal.h"
 
 /* A node among the conditions that stands for a value of the asking rows. */
@@ -74,25 +77,89 @@ static struct sql_plan *plan_lookup(struct lookup *lookup, uint32_t *taken, bool
     return ends == 1 && *taken == 1 ? NULL : scan; /* half of the table for each row */
 }
 
+/* The inner side of a join, planned to yield only the rows that the outer side asks for. */
+struct probe {
+    struct planned found; /* without a plan if no index serves */
+    uint32_t taken;       /* conditions that became bounds */
+    bool batched;
+};
+
+enum probe_order {
+    PROBE_UNORDERED,
+    PROBE_IN_ORDER,  /* a batch can be put in order again if each of its rows meets one at most */
+    PROBE_ROW_BY_ROW /* in order, and later joins may multiply the rows */
+};
+
+static struct probe probe_table(struct planner *planner, const struct planned *outer,
+                                const struct planned *inner, enum probe_order order) {
+    struct lookup lookup = {planner_reopen(planner, inner), outer, inner, NULL, 0};
+    struct probe probe = {0};
+    if (!lookup.table) return probe;
+    offer_conditions(planner, &lookup);
+    bool equal = true;
+    struct sql_plan *scan = plan_lookup(&lookup, &probe.taken, &equal);
+    if (!scan) return probe;
+    probe.batched =
+        equal && (order == PROBE_UNORDERED || (order == PROBE_IN_ORDER && scan->scan.points));
+    planner_estimate_lookup(scan, probe.batched);
+    probe.found = *inner;
+    probe.found.plan = planner_replace_scan(planner, inner->plan, scan);
+    return probe;
+}
+
+void planner_note_join(struct planned *join, struct join_recipe recipe) {
+    const struct planner *planner = recipe.planner;
+    for (uint32_t i = 0; i < planner->conjunct_count; i++)
+        if (!planner_may_repeat(planner->conjuncts[i].expr)) return;
+    join->recipe = arena_dup(planner->arena, &recipe, sizeof(recipe));
+}
+
+/* `found` takes the place of input number `first`, and looks up all the others. */
+static struct planned look_up_others(const struct join_recipe *recipe, uint32_t first,
+                                     struct planned found) {
+    struct planner *trial = planner_trial(recipe->planner);
+    struct planned *others = planner_others(trial, recipe->inputs, recipe->count, first);
+    for (uint32_t left = recipe->count - 1; found.plan && left > 0;) {
+        struct planned next = planner_take_next(trial, &found, others, &left);
+        found = planner_look_up(trial, found, next, recipe->kind, false);
+    }
+    return found;
+}
+
+static struct probe probe_input(struct planner *planner, const struct planned *outer,
+                                const struct planned *inner, enum probe_order order) {
+    const struct join_recipe *recipe = inner->recipe;
+    if (inner->outer_count > 0) return (struct probe){0};
+    if (!recipe || recipe->plan != inner->plan) return probe_table(planner, outer, inner, order);
+    if (order == PROBE_IN_ORDER) order = PROBE_ROW_BY_ROW;
+    uint32_t candidates = recipe->kind == SQL_JOIN_LEFT ? 1 : recipe->count;
+    for (uint32_t first = 0; first < candidates; first++) {
+        struct probe probe = probe_input(planner, outer, &recipe->inputs[first], order);
+        if (!probe.found.plan) continue;
+        probe.found = look_up_others(recipe, first, probe.found);
+        return probe;
+    }
+    return (struct probe){0};
+}
+
 struct planned planner_look_up(struct planner *planner, struct planned outer, struct planned inner,
                                enum sql_join_kind kind, bool in_order) {
-    struct lookup lookup = {planner_reopen(planner, &inner), &outer, &inner, NULL, 0};
-    if (!lookup.table || kind == SQL_JOIN_FULL || outer.outer_count + inner.outer_count > 0)
-        return (struct planned){0};
-    offer_conditions(planner, &lookup);
-    uint32_t taken = 0;
-    bool equal = true;
-    struct sql_plan *scan = plan_lookup(&lookup, &taken, &equal);
-    if (!scan) return (struct planned){0};
-    /* A batch can be put in order again if each of its rows meets one at most. */
-    bool batched = equal && (!in_order || scan->scan.points);
-    planner_estimate_lookup(scan, batched);
-    struct sql_plan *found = planner_replace_scan(planner, inner.plan, scan);
+    if (kind == SQL_JOIN_FULL || outer.outer_count > 0) return (struct planned){0};
+    struct probe probe =
+        probe_input(planner, &outer, &inner, in_order ? PROBE_IN_ORDER : PROBE_UNORDERED);
+    struct sql_plan *found = probe.found.plan;
+    if (!found) return (struct planned){0};
+    /* The join yields as many rows as it would with the whole inner side. */
+    struct sql_plan whole = *found;
+    whole.rows = inner.plan->rows;
+    inner = probe.found;
+    inner.plan = &whole;
+    bool batched = probe.batched;
     struct planned out = batched ? planner_pair(planner, inner, outer, planner_mirrored(kind), true)
                                  : planner_pair(planner, outer, inner, kind, false);
     struct sql_plan *join = out.plan;
     join->kind = batched ? SQL_PLAN_HASH_JOIN : SQL_PLAN_APPLY;
-    join->join.looked_up = taken;
+    join->join.looked_up = probe.taken;
     join->join.in_order = in_order && batched;
     planner_estimate_lookups(join, found);
     *(batched ? &join->left : &join->right) = found;

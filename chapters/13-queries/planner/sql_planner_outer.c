@@ -172,6 +172,12 @@ enum status planner_outer_join(struct planner *above, struct bound_join *join,
     need_conjuncts(planner);
     TRY(planner_joins(planner, &join->left, &left));
     TRY(planner_joins(planner, &join->right, &right));
-    *out = planner_join(planner, left, right, join->full ? SQL_JOIN_FULL : SQL_JOIN_LEFT);
+    *out = planner_join(planner_trial(planner), left, right,
+                        join->full ? SQL_JOIN_FULL : SQL_JOIN_LEFT);
+    if (join->full) return STATUS_OK;
+    struct planned *sides = ARENA_ARRAY(planner->arena, struct planned, 2);
+    sides[0] = left;
+    sides[1] = right;
+    planner_note_join(out, (struct join_recipe){out->plan, planner, sides, 2, SQL_JOIN_LEFT});
     return STATUS_OK;
 }

@@ -181,6 +181,39 @@ static void take_next(struct planner *planner, struct access *access, const stru
         *(low ? &bounds->low_next : &bounds->high_next) = next;
 }
 
+/* Does the condition set one or both ends of `range`, and say nothing else? */
+static bool match_range(struct planner *planner, const struct sql_expr *expr,
+                        const struct sql_expr *indexed, struct sql_scan_bounds *range) {
+    if (expr->kind == SQL_EXPR_AND)
+        return expr->arg_count == 2 && match_range(planner, expr->args[0], indexed, range) &&
+               match_range(planner, expr->args[1], indexed, range);
+    struct key_term term;
+    if (!match_comparison(planner, expr, indexed, &term)) return false;
+    if (term.op[0] != '=') return take_bound(range, term.op, term.args[0]);
+    return take_bound(range, ">=", term.args[0]) && take_bound(range, "<=", term.args[0]);
+}
+
+/* a BETWEEN 1 AND 5 OR a = 7 OR a > 90, for bounds that have no range yet. */
+static bool take_ranges(struct planner *planner, struct access *access,
+                        const struct sql_expr *expr) {
+    struct sql_scan_bounds *bounds = &access->bounds;
+    if (expr->kind != SQL_EXPR_OR || bounds->low || bounds->high) return false;
+    size_t points = 1;
+    for (uint32_t i = 0; i < bounds->equal_count; i++)
+        points *= bounds->equal[i].count;
+    if (!planner_worth_points(points, expr->arg_count)) return false;
+    const struct sql_scan_bounds *list = NULL;
+    for (uint32_t i = expr->arg_count; i-- > 0;) {
+        struct sql_scan_bounds range = *bounds;
+        if (!match_range(planner, expr->args[i], access->indexed[bounds->equal_count], &range))
+            return false;
+        range.or_range = list;
+        list = arena_dup(planner->arena, &range, sizeof(range));
+    }
+    *bounds = *list;
+    return true;
+}
+
 static void find_range(struct planner *planner, struct access *access,
                        const struct sql_expr *indexed) {
     for (uint32_t i = 0; i < planner->conjunct_count; i++) {
@@ -192,6 +225,8 @@ static void find_range(struct planner *planner, struct access *access,
     }
     for (uint32_t i = 0; i < planner->conjunct_count; i++) {
         if (!planner_is_available(planner, access, i)) continue;
+        access->taken[i] = take_ranges(planner, access, planner->conjuncts[i].expr);
+        if (access->taken[i]) return;
         take_implied(planner, access, planner->conjuncts[i].expr, true);
         take_implied(planner, access, planner->conjuncts[i].expr, false);
         take_next(planner, access, planner->conjuncts[i].expr);

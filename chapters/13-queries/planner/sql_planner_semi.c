@@ -159,8 +159,7 @@ static void hash_with_nulls(struct planner *planner, const struct planned *aroun
     planner_estimate(plan);
 }
 
-enum status planner_unnest(struct planner *around, const struct sql_expr *expr,
-                           struct planned *input) {
+enum status planner_unnest(struct planner *around, struct sql_expr *expr, struct semi_join *out) {
     struct planner *planner = planner_below(around);
     bool negated = expr->kind == SQL_EXPR_NOT;
     struct unnest unnest = {planner, asking_part(expr), (*planner->relation_total)++, NULL};
@@ -172,13 +171,24 @@ enum status planner_unnest(struct planner *around, const struct sql_expr *expr,
     query.layout = ARENA_ARRAY(planner->arena, struct layout_column, query.plan->column_count + 1);
     for (uint32_t i = 0; i < query.plan->column_count; i++)
         query.layout[i] = (struct layout_column){unnest.relation, i};
-    enum sql_join_kind kind = negated ? SQL_JOIN_ANTI : SQL_JOIN_SEMI;
-    if (!negated && query.plan->rows < input->plan->rows && is_keyed(planner, unnest.relation)) {
+    *out = (struct semi_join){.planner = planner,
+                              .query = query,
+                              .negated = negated,
+                              .tests_any = unnest.query->tests_any,
+                              .keyed = is_keyed(planner, unnest.relation),
+                              .movable = planner_may_repeat(expr)};
+    return STATUS_OK;
+}
+
+struct planned planner_semi_join(const struct semi_join *semi, struct planned input) {
+    struct planner *planner = planner_trial(semi->planner);
+    struct planned query = semi->query;
+    enum sql_join_kind kind = semi->negated ? SQL_JOIN_ANTI : SQL_JOIN_SEMI;
+    if (!semi->negated && query.plan->rows < input.plan->rows && semi->keyed) {
         query.plan = planner_distinct(planner, query.plan);
         kind = SQL_JOIN_INNER;
     }
-    struct planned joined = planner_join(planner, *input, query, kind);
-    if (negated && unnest.query->tests_any) hash_with_nulls(planner, input, &query, joined.plan);
-    *input = joined;
-    return STATUS_OK;
+    struct planned joined = planner_join(planner, input, query, kind);
+    if (semi->negated && semi->tests_any) hash_with_nulls(planner, &input, &query, joined.plan);
+    return joined;
 }

@@ -5,9 +5,11 @@
 #include "sql_spans.h"
 
 #include <assert.h>
+#include <math.h>
 #include <stdlib.h>
 
 #include "sql_array.h"
+#include "sql_statistics.h"
 
 /* The values that one key column may have. */
 struct value_list {
@@ -102,18 +104,76 @@ static enum status compute_next(struct arena *arena, const struct sql_plan_scan 
     return STATUS_OK;
 }
 
-/* The product of the lists, each with the same range behind it. */
+static int compare_low_ends(const void *a, const void *b) {
+    const struct sql_span *x = a, *y = b;
+    if (!x->low || !y->low) return !y->low - !x->low;
+    int order = sql_datum_compare(x->low, y->low);
+    return order != 0 ? order : y->low_inclusive - x->low_inclusive;
+}
+
+/* Extends `range` over `next`, which starts no earlier, unless there is a gap between them. */
+static bool absorb_range(struct sql_span *range, const struct sql_span *next) {
+    if (!range->high) return true;
+    int gap = next->low ? sql_datum_compare(next->low, range->high) : -1;
+    if (gap > 0 || (gap == 0 && !next->low_inclusive && !range->high_inclusive)) return false;
+    int beyond = next->high ? sql_datum_compare(next->high, range->high) : 1;
+    if (beyond > 0 || (beyond == 0 && next->high_inclusive)) {
+        range->high = next->high;
+        range->high_inclusive = next->high_inclusive;
+    }
+    return true;
+}
+
+/* The disjoint ranges of the column behind the prefix, by ascending value. */
+struct range_list {
+    struct sql_span *ranges;
+    size_t count;
+    bool descending; /* the index has them in the opposite order */
+};
+
+static enum status compute_ranges(struct arena *arena, const struct sql_plan_scan *scan,
+                                  struct sql_eval_context *context, struct range_list *out,
+                                  struct sql_error *error) {
+    const struct sql_index_column *column = &scan->index->columns[scan->bounds.equal_count];
+    struct sql_span *ranges = NULL;
+    size_t count = 0, kept = 0;
+    for (const struct sql_scan_bounds *bounds = &scan->bounds; bounds; bounds = bounds->or_range) {
+        struct sql_span range = {0};
+        bool empty = false;
+        TRY(compute_range(arena, bounds, column->type.type, context, &range, &empty, error));
+        TRY(compute_next(arena, scan, bounds->low_next, context, &range.low_next, error));
+        TRY(compute_next(arena, scan, bounds->high_next, context, &range.high_next, error));
+        if (empty) continue;
+        ARENA_GROW(arena, ranges, count);
+        ranges[count++] = range;
+    }
+    if (count > 1) qsort(ranges, count, sizeof(*ranges), compare_low_ends);
+    for (size_t i = 0; i < count; i++)
+        if (i == 0 || !absorb_range(&ranges[kept - 1], &ranges[i])) ranges[kept++] = ranges[i];
+    *out = (struct range_list){ranges, kept, column->descending};
+    return STATUS_OK;
+}
+
+static enum status check_span_count(const struct sql_plan_scan *scan, size_t count,
+                                    struct sql_error *error) {
+    if (count <= SQL_SPANS_MAX) return STATUS_OK;
+    return sql_error_set(error, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                         "the conditions on table \"%s\" name more than %d keys", scan->table->name,
+                         SQL_SPANS_MAX);
+}
+
+/* The product of the lists and the ranges. */
 static void expand(struct arena *arena, const struct value_list *lists, uint32_t list_count,
-                   const struct sql_span *pattern, size_t total, struct sql_span **out) {
+                   const struct range_list *last, size_t total, struct sql_span **out) {
     struct sql_span *spans = ARENA_ARRAY(arena, struct sql_span, total);
     struct sql_datum *values = ARENA_ARRAY(arena, struct sql_datum, total * list_count + 1);
     for (size_t i = 0; i < total; i++) {
-        size_t rest = i;
+        size_t range = i % last->count, rest = i / last->count;
         for (uint32_t j = list_count; j > 0; j--) {
             values[i * list_count + j - 1] = lists[j - 1].values[rest % lists[j - 1].count];
             rest /= lists[j - 1].count;
         }
-        spans[i] = *pattern;
+        spans[i] = last->ranges[last->descending ? last->count - 1 - range : range];
         spans[i].prefix = values + i * list_count;
         spans[i].prefix_count = list_count;
     }
@@ -125,29 +185,37 @@ enum status sql_spans_compute(struct arena *arena, const struct sql_plan_scan *s
                               size_t *count, struct sql_error *error) {
     const struct sql_scan_bounds *bounds = &scan->bounds;
     struct value_list *lists = ARENA_ARRAY(arena, struct value_list, bounds->equal_count + 1);
-    struct sql_span pattern = {0};
+    struct sql_span unbounded = {0};
+    struct range_list last = {.ranges = &unbounded, .count = 1};
     size_t total = 1;
-    bool empty = false;
     for (uint32_t i = 0; i < bounds->equal_count; i++) {
         TRY(compute_list(arena, &bounds->equal[i], &scan->index->columns[i], context, &lists[i],
                          error));
         total *= lists[i].count;
-        if (total > SQL_SPANS_MAX) {
-            return sql_error_set(error, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                                 "the conditions on table \"%s\" name more than %d keys",
-                                 scan->table->name, SQL_SPANS_MAX);
-        }
+        TRY(check_span_count(scan, total, error));
     }
-    if (bounds->low != NULL || bounds->high != NULL) {
-        TRY(compute_range(arena, bounds, scan->index->columns[bounds->equal_count].type.type,
-                          context, &pattern, &empty, error));
-        TRY(compute_next(arena, scan, bounds->low_next, context, &pattern.low_next, error));
-        TRY(compute_next(arena, scan, bounds->high_next, context, &pattern.high_next, error));
-    }
-    *count = empty ? 0 : total;
+    if (bounds->low != NULL || bounds->high != NULL)
+        TRY(compute_ranges(arena, scan, context, &last, error));
+    TRY(check_span_count(scan, total * last.count, error));
+    *count = total * last.count;
     *out = NULL;
-    if (*count > 0) expand(arena, lists, bounds->equal_count, &pattern, total, out);
+    if (*count > 0) expand(arena, lists, bounds->equal_count, &last, *count, out);
     return STATUS_OK;
+}
+
+double sql_span_rows(const struct sql_plan_scan *scan, const struct sql_span *span) {
+    const struct sql_table *table = scan->table;
+    bool last_column = span->prefix_count + 1 == table->key_count;
+    if (last_column && span->low && span->high && sql_type_is_integer(span->low->type))
+        return (double)span->high->integer - (double)span->low->integer + 1;
+    /* Only the most selective column counts: those of a key are seldom independent. */
+    double rows = INFINITY;
+    for (uint32_t i = 0; i < span->prefix_count && table->rows > 0; i++) {
+        const struct sql_column_statistics *column = table->columns[table->key[i]].statistics;
+        if (column && !span->prefix[i].is_null)
+            rows = fmin(rows, table->rows * sql_statistics_equal(column, &span->prefix[i]));
+    }
+    return rows;
 }
 
 /* ---- lookups --------------------------------------------------------------------------------- */

@@ -27,6 +27,9 @@ enum status sql_spans_compute(struct arena *arena, const struct sql_plan_scan *s
                               struct sql_eval_context *context, struct sql_span **out,
                               size_t *count, struct sql_error *error) MUST_CHECK;
 
+/* A generous estimate of the rows in a span of the primary key; infinite if there is none. */
+double sql_span_rows(const struct sql_plan_scan *scan, const struct sql_span *span);
+
 /* Of a lookup: the spans of several rows, which differ in their prefixes alone. Sorts them and
  * leaves each place once; returns how many that are. */
 size_t sql_spans_merge(struct sql_span *spans, size_t count);

@@ -3,7 +3,11 @@
  *
  * Of each column: how many values are NULL, how many differ, and a hundred of the sorted values at
  * equal distances. That last list says both which values are common (they stand there several
- * times) and what lies between two bounds. Pure. */
+ * times) and what lies between two bounds. Pure.
+ *
+ * Invariants
+ *  1. A selectivity is a fraction of all rows, between 0 and 1. NULLs satisfy no comparison.
+ *  2. Statistics describe the table, not the sample. */
 #ifndef CAIRN_SQL_STATISTICS_H
 #define CAIRN_SQL_STATISTICS_H
 

@@ -128,6 +128,7 @@ static enum status aggregate_init(struct sql_node *node, struct sql_error *error
     struct aggregate_state *state = ARENA_NEW(arena, struct aggregate_state);
     node->state = state;
     sql_partitions_init(&state->parts, node, SQL_LEFT, plan->groups, plan->group_count, false);
+    state->parts.runs = sql_runs_new(node, plan->presorted);
     state->aggregates = ARENA_ARRAY(arena, struct aggregate, plan->aggregate_count + 1);
     state->types = sql_exec_types(node->exec, node->plan);
     for (uint32_t a = 0; a < plan->aggregate_count; a++) {

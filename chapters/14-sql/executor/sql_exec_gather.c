@@ -29,6 +29,16 @@ static struct sql_node *scan_below(struct sql_node *node) {
     return node;
 }
 
+/* A program costs a request and two thread switches for each span. Reading a few rows costs less:
+ * the leader does it on its loop, for many spans at once. */
+static bool spans_are_small(const struct sql_plan_scan *scan, const struct sql_span *spans,
+                            size_t count) {
+    enum { SMALL_SPAN_ROWS = 128, SAMPLED_SPANS = 64 };
+    for (size_t i = 0; i < count; i += 1 + count / SAMPLED_SPANS)
+        if (sql_span_rows(scan, &spans[i]) > SMALL_SPAN_ROWS) return false;
+    return true;
+}
+
 /* Asks the ranges, if they can answer. What goes wrong while the program is made goes wrong here,
  * too, if it comes to that. */
 static enum status open_results(struct sql_node *node, struct sql_error *error) {
@@ -41,10 +51,11 @@ static enum status open_results(struct sql_node *node, struct sql_error *error) 
     context.arena = &node->memory;
     state->open = state->here = true;
     buf_clear(&state->program);
-    if (source->results_open == NULL ||
+    if (source->results_open == NULL) return STATUS_OK;
+    TRY(sql_spans_compute(&node->memory, scan, &context, &state->spans, &span_count, error));
+    if (spans_are_small(scan, state->spans, span_count) ||
         sql_program_pack(node->plan->left, &context, &state->program, &ignored) != STATUS_OK)
         return STATUS_OK;
-    TRY(sql_spans_compute(&node->memory, scan, &context, &state->spans, &span_count, error));
     enum status status = source->results_open(source->context, scan, state->spans, span_count,
                                               buf_slice(&state->program), &state->cursor, error);
     state->here = status == STATUS_TOO_LARGE;

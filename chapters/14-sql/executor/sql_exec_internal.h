@@ -100,8 +100,8 @@ void sql_exec_pair(struct sql_node *node, const struct sql_batch *left, uint32_t
 
 /* Begins anew a side of a join whose scan has a lookup, for the rows of the other side that are
  * selected. They must live until it begins again. */
-enum status sql_exec_look_up(struct sql_node *side, const struct sql_column *columns,
-                             struct sql_selection rows, struct sql_error *error) MUST_CHECK;
+enum status sql_exec_look_up(struct sql_node *side, struct sql_batch *const *batches,
+                             uint32_t count, struct sql_error *error) MUST_CHECK;
 /* A scan that has not begun reads from this cursor, and closes it. */
 void sql_exec_scan_from(struct sql_node *scan, void *cursor);
 /* Counts rows of work; every so often others run, and it may turn out that the statement is no

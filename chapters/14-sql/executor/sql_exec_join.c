@@ -53,6 +53,7 @@ struct join_state {
     enum sql_type *types;           /* of the output */
     bool lookup;                    /* the left rows are looked up */
     bool right_ended;               /* else more batches of it follow */
+    uint64_t asked_rows;            /* right rows of the lookups so far */
 
     /* all but inner joins */
     struct join_output output;
@@ -115,6 +116,7 @@ static void join_rescan(struct sql_node *node) {
     struct join_state *state = node->state;
     sql_partitions_reset(&state->parts);
     state->right_ended = false;
+    state->asked_rows = 0;
     memset(state->seen, 0, sizeof(state->seen));
     begin_build(node);
 }
@@ -150,8 +152,19 @@ static enum status look_up(struct sql_node *node, struct sql_error *error) {
     if (node->plan->join.in_order)
         sql_batch_init(&state->partners, &node->memory, state->types,
                        node->plan->left->column_count, state->store.row_count);
-    const struct sql_batch *rows = state->store.chunks[0];
-    return sql_exec_look_up(node->left, rows->columns, rows->selection, error);
+    state->asked_rows += state->store.row_count;
+    return sql_exec_look_up(node->left, state->store.chunks, state->store.chunk_count, error);
+}
+
+/* A selective filter leaves small batches, which are worth collecting for one request. Never more
+ * rows are awaited than have asked before, so the first results are not delayed. */
+static bool has_enough_to_look_up(const struct sql_node *node) {
+    enum { ENOUGH_ROWS = 256, ENOUGH_BYTES = 64 * 1024 };
+    const struct join_state *state = node->state;
+    uint32_t rows = state->store.row_count;
+    return rows > 0 &&
+           (node->plan->join.in_order || node->exec->row_by_row || rows >= state->asked_rows ||
+            rows >= ENOUGH_ROWS || node->memory.used_bytes >= ENOUGH_BYTES);
 }
 
 /* Where the only question is whether a key is there, one right row of each key will do. */
@@ -228,8 +241,8 @@ static enum status build(struct sql_node *node, struct sql_error *error) {
         state->right_ended = input == NULL;
         if (input == NULL) break;
         TRY(take_rows(node, SQL_RIGHT, error));
-        if (state->lookup && state->store.row_count > 0) break;
-        if (state->divisible) TRY(sql_partitions_check(&state->parts, error));
+        if (state->lookup && has_enough_to_look_up(node)) break;
+        if (state->divisible && !state->lookup) TRY(sql_partitions_check(&state->parts, error));
         if (state->parts.split) return spill_all(node, error);
     }
     state->phase = state->store.row_count == 0 && !state->keeps_left ? JOIN_DONE : JOIN_PULL;

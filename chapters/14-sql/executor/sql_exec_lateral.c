@@ -60,9 +60,9 @@ static enum status ask(struct sql_node *node, uint32_t row, struct sql_error *er
     state->asking = true;
     state->met = false;
     uint16_t one = (uint16_t)row;
-    if (node->plan->join.looked_up > 0)
-        return sql_exec_look_up(node->right, state->left->columns, (struct sql_selection){&one, 1},
-                                error);
+    struct sql_batch *asking =
+        &(struct sql_batch){.columns = state->left->columns, .selection = {&one, 1}};
+    if (node->plan->join.looked_up > 0) return sql_exec_look_up(node->right, &asking, 1, error);
     sql_exec_rescan_node(node->right);
     return STATUS_OK;
 }

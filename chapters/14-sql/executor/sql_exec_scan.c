@@ -129,17 +129,26 @@ static enum status add_spans(struct sql_node *node, const struct sql_column *col
     return sql_exec_check_memory(node, error);
 }
 
-enum status sql_exec_look_up(struct sql_node *side, const struct sql_column *columns,
-                             struct sql_selection rows, struct sql_error *error) {
+/* The first scan of a chain of lookups. In a hash join it is the right side that asks. */
+static struct sql_node *driving_scan(struct sql_node *node) {
+    while (node->left)
+        node = node->plan->kind == SQL_PLAN_HASH_JOIN ? node->right : node->left;
+    return node;
+}
+
+enum status sql_exec_look_up(struct sql_node *side, struct sql_batch *const *batches,
+                             uint32_t count, struct sql_error *error) {
     sql_exec_rescan_node(side);
-    while (side->left)
-        side = side->left;
-    struct scan_state *state = side->state;
+    struct sql_node *scan = driving_scan(side);
+    struct scan_state *state = scan->state;
+    uint32_t rows = 0;
     state->spans = NULL;
     state->span_count = 0;
-    for (uint32_t i = 0; i < rows.count; i++)
-        TRY(add_spans(side, columns, sql_selected(rows, i), error));
-    if (rows.count > 1) state->span_count = sql_spans_merge(state->spans, state->span_count);
+    for (uint32_t b = 0; b < count; b++)
+        for (uint32_t i = 0; i < sql_batch_rows(batches[b]); i++, rows++)
+            TRY(add_spans(scan, batches[b]->columns, sql_selected(batches[b]->selection, i),
+                          error));
+    if (rows > 1) state->span_count = sql_spans_merge(state->spans, state->span_count);
     return STATUS_OK;
 }
 

@@ -71,6 +71,7 @@ static enum status set_init(struct sql_node *node, struct sql_error *error) {
     else
         sql_partitions_init(&state->parts, node, SQL_RIGHT, NULL, 0, true);
     sql_partitions_init(&state->parts, node, SQL_LEFT, on.keys, on.key_count, on.key_count == 0);
+    state->parts.runs = sql_runs_new(node, on.presorted);
     set_clear(node);
     return STATUS_OK;
 }

@@ -1,11 +1,13 @@
 /* sql_exec_window.c - functions OVER (...): keeps whole partitions, finds peers, and for
  * each row its frame.
  *
- * An aggregate goes on from the row before as long as its frame only grows at the end; else it
- * begins anew. */
+ * An aggregate goes on from the row before as long as its frame only grows at the end; a long
+ * frame that slides is read from a segment tree; any other is folded anew. */
 #include <math.h>
 
-#include "sql_exec_internal.h"
+#include "sql_segment_tree.h"
+
+enum { LONG_FRAME_ROWS = 64 };
 
 struct span {
     uint32_t first, end;
@@ -21,6 +23,8 @@ struct call {
     struct span folded;
     struct sql_datum result; /* of the frame that is folded */
     bool has_result;
+    bool may_use_tree;
+    struct sql_segment_tree *tree; /* of the rows that are kept; NULL until it is needed */
 };
 
 struct window_state {
@@ -61,6 +65,9 @@ static enum status window_init(struct sql_node *node, struct sql_error *error) {
         if (frame->start == SQL_BOUND_BEFORE || frame->start == SQL_BOUND_AFTER)
             call->start_arg = next++;
         if (frame->end == SQL_BOUND_BEFORE || frame->end == SQL_BOUND_AFTER) call->end_arg = next;
+        bool slides = frame->start != SQL_BOUND_FIRST || frame->exclusion != SQL_EXCLUDE_NOTHING;
+        call->may_use_tree =
+            slides && !call->expr->window.function && sql_segment_tree_supports(call->expr);
     }
     for (uint32_t i = 0; i < SQL_BATCH_ROWS; i++)
         state->rows[i] = (uint16_t)i;
@@ -130,8 +137,10 @@ static enum status load(struct sql_node *node, struct sql_error *error) {
     struct window_state *state = node->state;
     arena_reset(&node->memory);
     sql_row_store_init(&state->store, &node->memory, state->types, node->plan->left->column_count);
-    for (uint32_t i = 0; i < node->plan->window.call_count; i++)
+    for (uint32_t i = 0; i < node->plan->window.call_count; i++) {
         state->calls[i].state = NULL;
+        state->calls[i].tree = NULL;
+    }
     state->partition_count = state->peer_count = 0;
     state->partition = state->group = state->first_group = state->chunk = 0;
     for (;; state->taken++) {
@@ -255,11 +264,11 @@ static enum status place(const struct window_state *state, const struct call *ca
 
 /* ---- aggregates ------------------------------------------------------------------------------ */
 
-/* Folds rows [first, end) into the call's state, chunk by chunk. */
-static enum status fold(struct sql_node *node, struct call *call, uint32_t first, uint32_t end,
-                        struct sql_error *error) {
+/* Folds rows [first, end) into a state of `function`, chunk by chunk. */
+static enum status fold_into(struct sql_node *node, const struct sql_expr *expr,
+                             const struct sql_aggregate *function, void *into, struct arena *memory,
+                             uint32_t first, uint32_t end, struct sql_error *error) {
     struct window_state *state = node->state;
-    const struct sql_expr *expr = call->expr;
     while (first < end) {
         const struct sql_batch *chunk = sql_row_store_chunk(&state->store, first);
         uint32_t at = first % SQL_BATCH_ROWS, count = SQL_BATCH_ROWS - at;
@@ -278,12 +287,34 @@ static enum status fold(struct sql_node *node, struct call *call, uint32_t first
             }
         }
         for (uint32_t i = 0; i < rows.count; i++)
-            state->states[i] = call->state;
-        TRY(expr->window.aggregate->update(state->states, args, rows, &call->memory, error));
+            state->states[i] = into;
+        TRY(function->update(state->states, args, rows, memory, error));
         TRY(sql_exec_pause(node, count, error));
         first += count;
     }
     return sql_exec_check_memory(node, error);
+}
+
+static enum status fold(struct sql_node *node, struct call *call, uint32_t first, uint32_t end,
+                        struct sql_error *error) {
+    return fold_into(node, call->expr, call->expr->window.aggregate, call->state, &call->memory,
+                     first, end, error);
+}
+
+static bool is_long_frame(const struct sql_window_row *at) {
+    return at->piece_count > 0 &&
+           at->frame[at->piece_count - 1].end - at->frame[0].first > LONG_FRAME_ROWS;
+}
+
+static enum status aggregate_by_tree(struct sql_node *node, struct call *call,
+                                     const struct sql_window_row *at, struct sql_datum *out,
+                                     struct sql_error *error) {
+    const struct window_state *state = node->state;
+    struct sql_segment_source source = {node, call->expr, state->store.row_count, fold_into,
+                                        &call->memory};
+    call->state = NULL; /* the tree resets its memory */
+    if (!call->tree) TRY(sql_segment_tree_build(&source, &call->tree, error));
+    return sql_segment_tree_query(call->tree, state->partitions[state->partition], at, out, error);
 }
 
 static enum status aggregate(struct sql_node *node, struct call *call,
@@ -298,6 +329,8 @@ static enum status aggregate(struct sql_node *node, struct call *call,
             (struct span){base + (uint32_t)at->frame[0].first, base + (uint32_t)at->frame[0].end};
     bool grows = call->state != NULL && call->folded.first == frame.first &&
                  call->folded.end <= frame.end && at->piece_count <= 1;
+    if (!grows && call->may_use_tree && is_long_frame(at))
+        return aggregate_by_tree(node, call, at, out, error);
     if (!grows) {
         arena_reset(&call->memory);
         call->state = arena_zalloc(&call->memory, function->state_size_bytes + 1);

@@ -30,6 +30,7 @@ void sql_partitions_init(struct sql_partitions *parts, struct sql_node *node, en
 static enum status pull_rows(struct sql_partitions *parts, enum sql_side side,
                              struct sql_batch **out, struct sql_error *error) {
     struct sql_node *node = parts->node;
+    if (parts->current.level == 0 && parts->runs) return sql_runs_pull(parts->runs, out, error);
     if (parts->current.level == 0) return sql_exec_pull(node, parts->sides[side].input, out, error);
     *out = NULL;
     arena_reset(&node->scratch);
@@ -114,10 +115,13 @@ bool sql_partitions_next(struct sql_partitions *parts) {
         parts->current = parts->waiting[--parts->waiting_count];
         if (tapes[SQL_LEFT] || tapes[SQL_RIGHT]) return true;
     }
-    return false;
+    if (!parts->runs || !sql_runs_next(parts->runs)) return false;
+    parts->current.level = 0;
+    return true;
 }
 
 void sql_partitions_reset(struct sql_partitions *parts) {
+    if (parts->runs) sql_runs_reset(parts->runs);
     while (sql_partitions_next(parts)) {
     }
     parts->current.level = 0;

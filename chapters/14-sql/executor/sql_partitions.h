@@ -14,7 +14,7 @@
 #ifndef CAIRN_SQL_PARTITIONS_H
 #define CAIRN_SQL_PARTITIONS_H
 
-#include "sql_exec_internal.h"
+#include "sql_runs.h"
 
 enum sql_side { SQL_LEFT, SQL_RIGHT, SQL_SIDES };
 
@@ -41,6 +41,7 @@ struct sql_partitions {
     struct sql_partition *waiting; /* a stack */
     uint32_t waiting_count;
     struct sql_partition *split; /* those that this pass fills; NULL: it has not split */
+    struct sql_runs *runs; /* or NULL. Each run is a first pass, followed by its own partitions */
 };
 
 /* Once for each input of the node. The keys are `exprs`; if `whole`, all columns are. */

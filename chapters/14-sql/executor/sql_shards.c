@@ -19,14 +19,15 @@ struct shard_cursor {
 /* ---- keys ------------------------------------------------------------------------------------ */
 
 /* Also for the key behind all rows, which has the next index id. */
-static void move_to_shard(struct buf *key, unsigned shard) {
-    uint32_t beyond = load_u32be(key->data + INDEX_ID_AT) - SQL_PRIMARY_INDEX_ID;
-    store_u32be(key->data + INDEX_ID_AT, ROW_FIRST_SHARD_ID + shard + beyond);
+static void move_to_shard(uint8_t *key, unsigned shard) {
+    uint32_t beyond = load_u32be(key + INDEX_ID_AT) - SQL_PRIMARY_INDEX_ID;
+    store_u32be(key + INDEX_ID_AT, ROW_FIRST_SHARD_ID + shard + beyond);
 }
 
 void sql_shard_key(const struct sql_table *table, struct buf *key) {
     struct slice columns = slice_from(buf_slice(key), ROW_KEY_PREFIX_BYTES);
-    if (table->hash_shards > 0) move_to_shard(key, hash_ring_shard(columns, table->hash_shards));
+    if (table->hash_shards > 0)
+        move_to_shard(key->data, hash_ring_shard(columns, table->hash_shards));
 }
 
 void sql_index_span(const struct sql_table *table, uint32_t index_id, struct buf *start,
@@ -41,19 +42,25 @@ void sql_index_span(const struct sql_table *table, uint32_t index_id, struct buf
 
 /* ---- scans ----------------------------------------------------------------------------------- */
 
+static struct slice key_in_shard(struct arena *arena, struct slice key, unsigned shard) {
+    uint8_t *copy = arena_dup(arena, key.data, key.len);
+    move_to_shard(copy, shard);
+    return slice_of(copy, key.len);
+}
+
 static struct txn_cursor *open_shards(const struct sql_shard_scan *scan, unsigned first,
                                       unsigned last) {
     struct txn_scan piece = scan->scan;
-    struct buf start = BUF_INIT, end = BUF_INIT;
-    buf_append_slice(&start, piece.start);
-    buf_append_slice(&end, piece.end);
-    move_to_shard(&start, first);
-    move_to_shard(&end, last);
-    piece.start = buf_slice(&start);
-    piece.end = buf_slice(&end);
+    struct arena arena;
+    arena_init(&arena, 0);
+    piece.start = key_in_shard(&arena, piece.start, first);
+    piece.end = key_in_shard(&arena, piece.end, last);
+    struct slice *gaps = ARENA_ARRAY(&arena, struct slice, 2 * piece.gap_count + 1);
+    for (size_t i = 0; i < 2 * piece.gap_count; i++)
+        gaps[i] = key_in_shard(&arena, piece.gaps[i], first);
+    piece.gaps = gaps;
     struct txn_cursor *cursor = txn_scan_open(scan->txn, &piece);
-    buf_deinit(&start);
-    buf_deinit(&end);
+    arena_deinit(&arena);
     return cursor;
 }
 

@@ -2,12 +2,18 @@
  * business. */
 #include "sql_source.h"
 
+#include <stdlib.h>
+
+#include "feature_level.h"
 #include "mem.h"
 #include "row_codec.h"
+#include "span.h"
 #include "sql_catalog_store.h"
 #include "sql_copy.h"
 #include "sql_shards.h"
 #include "sql_system.h"
+
+enum { REQUEST_SPANS_MAX = 256, REQUEST_KEY_BYTES_MAX = 64 * 1024 };
 
 struct source_cursor {
     struct sql_source *source;
@@ -27,8 +33,7 @@ struct source_cursor {
 
     struct sql_system_cursor system; /* the table is computed: no spans */
 
-    /* points */
-    struct arena arena;
+    struct arena arena;          /* the keys of the points or ranges that are being read */
     struct slice *keys, *values; /* the page that is given */
 
     struct arena rows_arena; /* what the entries of the page lead to */
@@ -255,20 +260,60 @@ static void end_range(struct source_cursor *cursor) {
     cursor->row_count = cursor->row_at = 0;
 }
 
-static void begin_range(struct source_cursor *cursor, const struct sql_span *span) {
-    put_range(cursor, span);
-    struct slice start = buf_slice(&cursor->start);
-    struct slice end = buf_slice(&cursor->end);
-    if (end.len > 0 && slice_compare(start, end) >= 0) return; /* nothing lies between */
+/* How many of the next spans one request may carry. */
+static size_t spans_per_request(const struct source_cursor *cursor) {
+    const struct feature_gate *features = cursor->source->session->server->options.features;
+    bool locks = cursor->scan->for_write && reads_rows(cursor->scan);
+    if (locks || cursor->program.len > 0 || !feature_enabled(features, FEATURE_LEVEL_1)) return 1;
+    size_t left = cursor->span_count - cursor->next_span;
+    return left < REQUEST_SPANS_MAX ? left : REQUEST_SPANS_MAX;
+}
+
+static int compare_starts(const void *a, const void *b) { return span_compare_start(a, b); }
+
+/* Encodes the spans of the next request, in key order. Returns how many are not empty. */
+static size_t take_ranges(struct source_cursor *cursor, struct span **out) {
+    size_t most = spans_per_request(cursor), count = 0, key_bytes = 0;
+    struct arena *arena = &cursor->arena;
+    arena_reset(arena);
+    *out = ARENA_ARRAY(arena, struct span, most);
+    for (size_t i = 0; i < most && key_bytes < REQUEST_KEY_BYTES_MAX; i++) {
+        put_range(cursor, take_span(cursor));
+        struct slice start = buf_slice(&cursor->start), end = buf_slice(&cursor->end);
+        if (end.len > 0 && slice_compare(start, end) >= 0) continue;
+        (*out)[count++] = span_range(0, arena_dup_slice(arena, start), arena_dup_slice(arena, end));
+        key_bytes += start.len + end.len;
+    }
+    qsort(*out, count, sizeof(**out), compare_starts);
+    return count;
+}
+
+static void set_gaps(struct arena *arena, const struct span *ranges, size_t count,
+                     struct txn_scan *scan) {
+    struct slice *gap = ARENA_ARRAY(arena, struct slice, 2 * count);
+    scan->gaps = gap;
+    for (size_t i = 1; i < count; i++) {
+        if (slice_equal(ranges[i - 1].end, ranges[i].start)) continue;
+        *gap++ = ranges[i - 1].end;
+        *gap++ = ranges[i].start;
+        scan->gap_count++;
+    }
+}
+
+static void begin_ranges(struct source_cursor *cursor) {
+    struct span *ranges;
+    size_t count = take_ranges(cursor, &ranges);
+    if (count == 0) return;
     uint64_t page_rows =
         cursor->wanted == 0 || cursor->wanted > SQL_BATCH_ROWS ? SQL_BATCH_ROWS : cursor->wanted;
-    struct txn_scan scan = {.start = start,
-                            .end = end,
+    struct txn_scan scan = {.start = ranges[0].start,
+                            .end = ranges[count - 1].end,
                             .reverse = cursor->scan->reverse,
                             .flags = scan_flags(cursor),
                             .page_rows = (uint32_t)page_rows,
                             .savepoint = &cursor->opened,
                             .program = cursor->program};
+    set_gaps(&cursor->arena, ranges, count, &scan);
     unsigned shards = sql_index_shards(cursor->scan->table, cursor->scan->index);
     if (shards > 0)
         sql_shard_scan_open(&cursor->shards, cursor->source->txn, shards, &scan);
@@ -281,7 +326,7 @@ static enum status fetch_rows(struct source_cursor *cursor, struct sql_error *er
     while (cursor->row_at == cursor->row_count) {
         if (!cursor->range && cursor->shards.shard_count == 0) {
             if (cursor->next_span == cursor->span_count) return STATUS_OK;
-            begin_range(cursor, take_span(cursor));
+            begin_ranges(cursor);
             continue;
         }
         struct error lower = {.status = STATUS_OK};

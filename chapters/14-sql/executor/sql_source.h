@@ -1,7 +1,7 @@
 /* sql_source.h - tables as the executor reads them: through a transaction.
  *
  * Spans of key values become keys (row_codec.h). Points are read many at a time, one round trip a
- * page; ranges by one cursor after the other, in the scan's direction. Runs on a coroutine; pages
+ * page; ranges likewise, many to a cursor, in the scan's direction. Runs on a coroutine; pages
  * are valid until the next call for the same cursor, whatever else is awaited meanwhile. */
 #ifndef CAIRN_SQL_SOURCE_H
 #define CAIRN_SQL_SOURCE_H

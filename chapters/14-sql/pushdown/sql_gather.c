@@ -79,6 +79,19 @@ static struct sql_plan *gather_best(struct arena *arena, struct sql_plan *plan) 
     return plan;
 }
 
+/* A join of large tables needs all rows, but seldom all columns. */
+static void gather_columns(struct arena *arena, struct sql_plan *join) {
+    enum { LARGE_SCAN_ROWS = 5000 };
+    struct sql_plan **inputs[] = {&join->left, &join->right};
+    for (size_t i = 0; i < ARRAY_LEN(inputs); i++) {
+        struct sql_plan *input = *inputs[i];
+        if (input->kind == SQL_PLAN_SCAN && input->rows > LARGE_SCAN_ROWS &&
+            input->scan.bounds.equal_count == 0 &&
+            input->column_count < input->scan.table->column_count && plan_travels(input))
+            *inputs[i] = gather(arena, input);
+    }
+}
+
 /* ---- aggregates ------------------------------------------------------------------------------ */
 
 /* Can each range compute its share of all the node's groups and aggregates? */
@@ -175,12 +188,14 @@ static struct sql_plan *descend(struct arena *arena, struct sql_plan *plan) {
     /* A select list may make more of a row than it was. */
     if (plan->kind != SQL_PLAN_PROJECT && plan_travels(plan))
         return saves_rows(plan) ? gather(arena, plan) : plan;
-    if (plan->kind == SQL_PLAN_AGGREGATE && plan_travels(plan->left) && can_split(&plan->aggregate))
+    if (plan->kind == SQL_PLAN_AGGREGATE && plan->aggregate.presorted.count == 0 &&
+        plan_travels(plan->left) && can_split(&plan->aggregate))
         return gather_groups(arena, plan);
     if (plan->kind == SQL_PLAN_SORT && plan->sort.limit != NULL && plan_travels(plan->left))
         return gather_best(arena, plan);
     plan->left = descend(arena, plan->left);
     plan->right = descend(arena, plan->right);
+    if (plan->kind == SQL_PLAN_HASH_JOIN) gather_columns(arena, plan);
     return plan;
 }
 

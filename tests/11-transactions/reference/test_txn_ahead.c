@@ -2,8 +2,10 @@
 #include <stdio.h>
 
 #include "harness.h"
+#include "mvcc_gaps.h"
 #include "node_borders.h"
 #include "range_kv.h"
+#include "rpc.h"
 #include "txn_ahead.h"
 #include "txn_internal.h"
 
@@ -235,3 +237,69 @@ static void get_from_all_ranges(void *txn) {
     get_all(txn);
 }
 TEST("11", 0, keys_in_64_ranges_are_read_in_three_round_trips) { run(get_from_all_ranges); }
+
+/* ---- many spans ----------------------------------------------------------------------------- */
+
+/* Rows 0, 2, 99 to 101 and 255: four spans in four ranges. */
+static void scan_spans(struct txn *txn, bool reverse, uint32_t page_rows, const char *expected) {
+    struct slice gaps[] = {SLICE_LITERAL("001"), SLICE_LITERAL("002"), SLICE_LITERAL("003"),
+                           SLICE_LITERAL("099"), SLICE_LITERAL("102"), SLICE_LITERAL("255")};
+    struct txn_cursor *cursor = txn_scan_open(
+        txn, &(struct txn_scan){
+                 .reverse = reverse, .page_rows = page_rows, .gaps = gaps, .gap_count = 3});
+    struct buf found = BUF_INIT;
+    for (size_t count = 1; count > 0;) {
+        const struct txn_row *rows;
+        assert_status(STATUS_OK, txn_scan_next(cursor, &rows, &count, NULL));
+        for (size_t i = 0; i < count; i++)
+            buf_printf(&found, " %.*s", (int)rows[i].key.len, (const char *)rows[i].key.data);
+    }
+    buf_append_byte(&found, 0);
+    assert_string_equal(expected, (const char *)found.data + 1);
+    buf_deinit(&found);
+    txn_scan_close(cursor);
+}
+
+static void skip_gaps(void *txn) {
+    scan_spans(txn, false, 0, "000 002 099 100 101 255");
+    scan_spans(txn, true, 0, "255 101 100 099 002 000");
+    assert_int_equal(2 * 4, scans_sent);
+    assert_true(node_cut_range(&node, "101", false));
+    const char *own[] = {"001", "002a", "050", "102"};
+    for (size_t i = 0; i < ARRAY_LEN(own); i++)
+        assert_status(STATUS_OK, put(txn, own[i], "own"));
+    scan_spans(txn, false, 1, "000 002 002a 099 100 101 255");
+    scan_spans(txn, true, 1, "255 101 100 099 002a 002 000");
+}
+TEST("11", 0, a_scan_skips_the_rows_ranges_and_own_writes_in_its_gaps) { run(skip_gaps); }
+
+static enum status commit_spans_after_write(struct txn *txn, const char *key) {
+    scan_spans(txn, false, 0, "000 002 099 100 101 255");
+    put_alone(&node, key, "new");
+    assert_status(STATUS_OK, put(txn, "x", "1"));
+    return txn_commit(txn, NULL);
+}
+
+static void write_into_gap(void *txn) {
+    assert_status(STATUS_OK, commit_spans_after_write(txn, "001"));
+}
+TEST("11", 0, a_write_into_a_gap_is_no_conflict) { run(write_into_gap); }
+
+static void write_into_span(void *txn) {
+    assert_status(STATUS_CONFLICT, commit_spans_after_write(txn, "002a"));
+}
+TEST("11", 0, a_phantom_between_two_gaps_is_a_conflict) { run(write_into_span); }
+
+TEST("11", 0, malformed_gaps_are_refused) {
+    ProtobufCBinaryData a = rpc_bytes(SLICE_LITERAL("a")), b = rpc_bytes(SLICE_LITERAL("b"));
+    ProtobufCBinaryData gaps[] = {a, b, a, b};
+    Cairn__KvScan request = {.gaps = gaps};
+    for (request.n_gaps = 1; request.n_gaps <= 4; request.n_gaps++)
+        assert_status(request.n_gaps == 2 ? STATUS_OK : STATUS_INVALID,
+                      mvcc_gaps_check(&request, NULL));
+    request.n_gaps = 2;
+    request.program = a;
+    assert_status(STATUS_INVALID, mvcc_gaps_check(&request, NULL));
+    request.n_gaps = 2 * MVCC_MAX_GAPS + 2;
+    assert_status(STATUS_TOO_LARGE, mvcc_gaps_check(&request, NULL));
+}

@@ -126,8 +126,14 @@ TEST("4", 3, a_list_of_values_uses_an_index_of_a_table_without_statistics) {
     }
 }
 
-TEST("4", 3, each_of_up_to_64_ranges_with_parameters_gets_an_index_scan) {
-    const char *range = "b between ? and ?";
+TEST("4", 3, an_or_of_ranges_of_one_column_is_one_index_scan) {
+    const char *plan = explain_repeated("select * from w where", "b between ? and ?", " or ", 65);
+    assert_int_equal(1, count_of(plan, "Index Scan"));
+    assert_int_equal(0, count_of(plan, "Filter"));
+}
+
+TEST("4", 3, each_of_up_to_64_arms_with_parameters_gets_an_index_scan) {
+    const char *range = "b between ? and ? and b <> 7";
     const char *plan = explain_repeated("select count(b) from w where", range, " or ", 10);
     assert_int_equal(10, count_of(plan, "Index Only Scan"));
     plan = explain_repeated("select * from w where", range, " or ", 64);
