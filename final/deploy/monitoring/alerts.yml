@@ -1,0 +1,62 @@
+# Alert rules for Prometheus. final/docs/runbook.md has the remedies.
+groups:
+  - name: cairn
+    rules:
+      - alert: CairnNodeDown
+        expr: up{job="cairn"} == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} does not answer."}
+      - alert: CairnNodeUnhealthy
+        expr: cairn_healthy == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} cannot serve SQL. Its /health page gives the reason."}
+      - alert: CairnRangeWithoutLeader
+        expr: cairn_raft_groups_leaderless > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} has Raft groups without a leader. Run cairn status."}
+      - alert: CairnStorageFailed
+        expr: cairn_storage_state > 1
+        labels: {severity: critical}
+        annotations: {summary: "The disk of {{ $labels.instance }} is damaged or full. Run cairn status."}
+      - alert: CairnDiskLow
+        expr: cairn_storage_state == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} is low on disk space."}
+      - alert: CairnDiskFillsWithinADay
+        expr: predict_linear(cairn_disk_free_bytes[6h], 86400) < 0
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "The disk of {{ $labels.instance }} will be full within a day."}
+      - alert: CairnPlacementStuck
+        expr: cairn_placer_troubled_ranges > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "Ranges need an operator. The log of {{ $labels.instance }} gives the reason."}
+      - alert: CairnFollowerLags
+        expr: cairn_raft_follower_lag_entries > 10000
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "Node {{ $labels.node }} is far behind {{ $labels.instance }}."}
+      - alert: CairnSlowSyncs
+        expr: histogram_quantile(0.99, rate(cairn_wal_sync_seconds_bucket[5m])) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "Log syncs on {{ $labels.instance }} take more than 100 ms."}
+      - alert: CairnSqlMemoryLow
+        expr: cairn_sql_memory_bytes / cairn_sql_memory_limit_bytes > 0.9
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} is close to its --sql-memory limit."}
+      - alert: CairnCertificateExpires
+        expr: (cairn_tls_certificate_expiry_timestamp_seconds - time()) / 86400 < 30
+        labels: {severity: warning}
+        annotations: {summary: "The certificate of {{ $labels.instance }} expires within 30 days."}
+      - alert: CairnFailedLogins
+        expr: rate(cairn_login_failures_total[5m]) > 0.2
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "Logins at {{ $labels.instance }} keep failing. Its log names the users."}
