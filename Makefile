@@ -248,7 +248,7 @@ FAST_LIBS  := $(if $(ROCKSDB_STATIC),$(patsubst -lrocksdb,$(ROCKSDB_STATIC),$(WH
 OWN_LIBS.cairnd := $(if $(VARIANT),,$(if $(filter Linux,$(MACHINE)),-ljemalloc))
 PRODUCT       := $(filter-out $(call upto,DEMO,$(TOP)) $(B)/obj/final/live/%,$(WHOLE))
 LINKED.cairn  := $(call object,final/cli/cairn.c) $(PRODUCT)
-LINKED.cairnd := $(call object,final/server/cairnd.c) $(filter-out $(B)/obj/final/cli/% $(B)/obj/final/client/%,$(PRODUCT))
+LINKED.cairnd := $(call object,final/server/cairnd.c) $(filter-out $(B)/obj/final/chaos/% $(B)/obj/final/cli/% $(B)/obj/final/client/%,$(PRODUCT))
 $(foreach p,$(basename $(notdir $(FINAL_MAINS)) $(BENCHES:final/%=%)),$(if $(call needed,$(p)),\
   $(eval $(call program,$(p),$(or $(LINKED.$(p)),$(call object,final/$(p).c) $(WHOLE)),$(OWN_LIBS.$(p)) $(FAST_LIBS)))))
 # For `make run MINE=1`: a learner's files may call anything that their tests link, demo/ included.

@@ -41,6 +41,7 @@ static const struct option flags[] = {
     {"user", required_argument, NULL, 'U'},
     {"command", required_argument, NULL, 'c'},
     {"wait", required_argument, NULL, 'w'},
+    {"faults", required_argument, NULL, 'Z'},
     {"force", no_argument, NULL, 'f'},
     {"output", required_argument, NULL, 'o'},
     {"engine", required_argument, NULL, PASSED_ON},
@@ -93,6 +94,11 @@ static int parse_flags(int argc, char **argv, struct cli_options *options) {
             if (!cli_parse_number(optarg, 3600, &value))
                 return usage_error("--wait=%s: 1 to 3600 seconds", optarg);
             options->wait_s = (unsigned)value;
+            break;
+        case 'Z':
+            if (!cli_parse_number(optarg, 1000, &value))
+                return usage_error("--faults=%s: 1 to 1000 faults", optarg);
+            options->faults = (unsigned)value;
             break;
         case 'l':
             if (!cli_parse_number(optarg, 1000000000, &value))
@@ -225,6 +231,7 @@ int main(int argc, char **argv) {
         if (i == max) return usage_error("unexpected argument \"%s\"", arguments[i]);
         options.arguments[i] = arguments[i];
     }
+    if (command->run == cli_chaos) return cli_chaos(&options); /* uses no existing cluster */
     cli_recall_cluster(&options);
     status = cli_security_open(command, &options) ? command->run(&options) : 2;
     cli_security_close();

@@ -45,6 +45,8 @@ struct cli_options {
     const char *sql;          /* -c, NULL: a prompt */
     unsigned wait_s;          /* --wait, 60 */
     bool force;               /* --force */
+    unsigned faults;          /* --faults; 0: the default */
+    bool scratch;             /* on Linux, the nodes started exit with this process */
     bool help;                /* --help */
     bool remove;              /* --remove */
     const char *regions;      /* --regions, NULL */
@@ -116,6 +118,8 @@ int cli_kv_scan(const struct cli_options *options);
 int cli_kv_watch(const struct cli_options *options);
 /* 0: no differences; 1: a difference or damage; 3: none found, but the check is incomplete. */
 int cli_check(const struct cli_options *options);
+/* 1: a violation, or the cluster did not recover; 2: wrong usage; 3: no verdict. */
+int cli_chaos(const struct cli_options *options);
 
 /* ---- tables ---------------------------------------------------------------------------------- */
 

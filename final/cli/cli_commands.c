@@ -133,6 +133,13 @@ const struct cli_command cli_commands[] = {
      "something could not be checked.\n",
      CONNECT_FLAGS
      "  --wait=S      seconds to retry a range or index that is busy (default: 60)\n"},
+    {"chaos", NULL, "", cli_chaos, "Test a scratch cluster under faults",
+     "Starts a temporary cluster without TLS on this machine. Under a bank workload, it kills,\n"
+     "pauses and partitions the leader in turn, and reports failover times and lost writes.\n"
+     "The exit status is 1 for wrong data or a failed recovery, and 3 if there is no verdict.\n",
+     "  --faults=N    number of faults, 1 to 1000 (default: 9)\n"
+     "  --nodes=N     number of nodes, 3 to 15 (default: 3)\n"
+     "  --port=P      first port; each node needs two (default: 9601)\n" WAIT_FLAG SERVER_FLAGS},
 
     {"node", "list", "", cli_node_list, "List the nodes with their state and replicas", "",
      CONNECT_FLAGS},

@@ -1,7 +1,6 @@
 /* cli_migrate.c - `cairn migrate` (migrate.h). Everything happens in NEW_DIR.migrating, from which
  * the result is renamed into place. */
 #include <errno.h>
-#include <ftw.h>
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
@@ -13,7 +12,7 @@
 #include "env_uv.h"
 #include "migrate.h"
 
-enum { NEW_PATH_BYTES_MAX = 380 /* cli_process.c adds to it */, OPEN_DIRS_MAX = 16 };
+enum { NEW_PATH_BYTES_MAX = 380 /* cli_process.c adds to it */ };
 
 struct migration {
     const struct cli_options *options;
@@ -104,11 +103,6 @@ static enum status migrate_in_work_dir(struct migration *migration, struct error
     return publish(migration, &cluster, error);
 }
 
-static int remove_entry(const char *path, const struct stat *info, int type, struct FTW *walk) {
-    (void)info, (void)type, (void)walk;
-    return remove(path);
-}
-
 static enum status migrate(struct migration *migration, struct error *error) {
     struct migrate_source *source = &migration->source;
     TRY(check_arguments(migration, error));
@@ -122,7 +116,7 @@ static enum status migrate(struct migration *migration, struct error *error) {
                                          : strerror(errno));
     enum status status = migrate_in_work_dir(migration, error);
     migrate_source_stop(source);
-    if (nftw(source->work_dir, remove_entry, OPEN_DIRS_MAX, FTW_DEPTH | FTW_PHYS) != 0)
+    if (!cli_remove_dir(source->work_dir))
         fprintf(stderr, "cairn: cannot remove %s: %s\n", source->work_dir, strerror(errno));
     return status;
 }

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <ftw.h>
 #include <libgen.h>
 #include <signal.h>
 #include <stdio.h>
@@ -12,12 +13,15 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#ifdef __linux__
+#include <sys/prctl.h>
+#endif
 
 #include "cli_region.h"
 #include "mem.h"
 #include "sql_client.h"
 
-enum { STOP_POLLS = 100, TAIL_LINES = 5, LINE_BYTES = 512 };
+enum { STOP_POLLS = 100, TAIL_LINES = 5, LINE_BYTES = 512, OPEN_DIRS_MAX = 16 };
 #define POLL_NS (100 * NS_PER_MS)
 
 static void node_path(const struct cli_options *options, unsigned node, const char *suffix,
@@ -123,6 +127,9 @@ static void exec_node(const struct cli_options *options, unsigned node, unsigned
     dup2(output, 1);
     dup2(output, 2);
     setsid();
+#ifdef __linux__
+    if (options->scratch) prctl(PR_SET_PDEATHSIG, SIGKILL);
+#endif
     execv(program, argv);
     fprintf(stderr, "cairn: cannot run %s: %s\n", program, strerror(errno));
     _exit(127);
@@ -137,6 +144,15 @@ bool cli_make_dir(const char *path) {
     if (mkdir(path, 0755) == 0 || errno == EEXIST) return true;
     fprintf(stderr, "cairn: cannot create %s: %s\n", path, strerror(errno));
     return false;
+}
+
+static int remove_entry(const char *path, const struct stat *info, int type, struct FTW *walk) {
+    (void)info, (void)type, (void)walk;
+    return remove(path);
+}
+
+bool cli_remove_dir(const char *path) {
+    return nftw(path, remove_entry, OPEN_DIRS_MAX, FTW_DEPTH | FTW_PHYS) == 0;
 }
 
 /* ---- waiting --------------------------------------------------------------------------------- */

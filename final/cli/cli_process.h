@@ -16,6 +16,8 @@ enum { CLI_PATH_BYTES = 512 };
 
 /* With the directories above it. */
 bool cli_make_dir(const char *path);
+/* With everything in it; symbolic links are not followed. Prints nothing, and sets errno. */
+bool cli_remove_dir(const char *path);
 
 /* The number by which people know it: its id in the cluster, or `node` until it has told one. */
 unsigned cli_process_id(const struct cli_options *options, unsigned node);

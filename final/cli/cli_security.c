@@ -41,7 +41,7 @@ static bool manages_local_nodes(const struct cli_command *command) {
 
 /* These connect to no node, or only to temporary ones of their own. */
 static bool needs_no_credentials(const struct cli_command *command) {
-    static const char *const names[] = {"chaos", "migrate", "recover", NULL};
+    static const char *const names[] = {"migrate", "recover", NULL};
     return is_one_of(command->name, names) || command->run == cli_cluster_stop ||
            command->run == cli_cluster_logs;
 }

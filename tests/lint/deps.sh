@@ -73,6 +73,9 @@ translate() {
     dnf:node-pg | pacman:node-pg) echo npm ;; # which gets it
     brew:node-pg) ;;
     brew:nodejs) echo node ;;
+    brew:systemd | brew:python3-yaml) ;;
+    dnf:python3-yaml) echo python3-pyyaml ;;
+    *:redis-server) echo redis ;;
     *:python3-etcd3) ;; # pip has it
     pacman:python3) echo python ;;
     pacman:python3-*) echo "python-${2#python3-}" ;;
