@@ -1,7 +1,7 @@
 /* sql_functions_object.c - functions about tables and all else that has an OID.
  *
  * What they ask is answered by whoever keeps the catalog (sql_object.h). Many have one answer only,
- * as long as there are no roles and no rules. */
+ * as long as there are no rules. */
 #include "sql_encoding.h"
 #include "sql_registry.h"
 #include "sql_text.h"
@@ -32,6 +32,7 @@ ASK(get_sequence, SQL_ASK_SEQUENCE)
 ASK(get_path, SQL_ASK_PATH)
 ASK(get_comment, SQL_ASK_COMMENT)
 ASK(get_pid, SQL_ASK_PID)
+ASK(default_acl, SQL_ASK_DEFAULT_ACL)
 ASK(own_size, SQL_ASK_OWN_SIZE)
 ASK(indexes_size, SQL_ASK_INDEXES_SIZE)
 ASK(total_size, SQL_ASK_TOTAL_SIZE)
@@ -71,7 +72,7 @@ SCALAR(name_character) {
 
 SCALAR(get_user) {
     struct sql_datum role = sql_datum_int(SQL_REGROLE, args[0].integer);
-    TRY(sql_object_ask(context->objects, SQL_ASK_NAME, &role, 1, context->arena, out, error));
+    TRY(sql_object_ask(context->objects, SQL_ASK_USER, &role, 1, context->arena, out, error));
     if (!out->is_null) return STATUS_OK;
     const char *text = arena_printf(context->arena, "unknown (OID=%u)", (uint32_t)role.integer);
     *out = sql_datum_text(SQL_NAME, slice_of_string(text));
@@ -216,7 +217,7 @@ static const struct sql_function functions[] = {
 
     LEVEL_1_ROW("pg_describe_object", SQL_TEXT, (SQL_OID, SQL_OID, SQL_INT4),
                 .scalar = describe_object, .volatility = SQL_STABLE),
-    ANY_ROW("acldefault", SQL_ARRAY(SQL_TEXT), always_null),
+    ROW("acldefault", SQL_ARRAY(SQL_TEXT), default_acl, SQL_TEXT, SQL_OID),
     ANY_ROW("shobj_description", SQL_TEXT, always_null),
     ANY_ROW("pg_get_function_sqlbody", SQL_TEXT, always_null),
     ANY_ROW("pg_get_triggerdef", SQL_TEXT, always_null),
@@ -233,7 +234,8 @@ static const struct sql_function functions[] = {
     ROW("pg_table_size", SQL_INT8, own_size, SQL_REGCLASS),
     ROW("pg_indexes_size", SQL_INT8, indexes_size, SQL_REGCLASS),
     ROW("pg_total_relation_size", SQL_INT8, total_size, SQL_REGCLASS),
-    ANY_ROW("pg_database_size", SQL_INT8, database_size),
+    ROW("pg_database_size", SQL_INT8, database_size, SQL_TEXT),
+    ROW("pg_database_size", SQL_INT8, database_size, SQL_OID),
     {"pg_backend_pid", SQL_INT4, 0, {0}, false, false, SQL_STABLE, .scalar = get_pid},
 
     ROW("pg_encoding_to_char", SQL_NAME, encoding_name, SQL_INT4),

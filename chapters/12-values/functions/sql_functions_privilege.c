@@ -1,8 +1,7 @@
 /* sql_functions_privilege.c - has_table_privilege and the other privilege inquiry functions.
  *
- * Every user has every privilege, so what remains is to check the arguments as PostgreSQL does: an
- * unknown name or privilege is an error, and an unknown OID gives NULL. Users and databases are not
- * looked up, because a client may connect under any name. */
+ * The arguments are checked here, as PostgreSQL does: an unknown name or privilege is an error, and
+ * an unknown OID gives NULL. The catalog has the answer. Everyone may use functions and types. */
 #include <ctype.h>
 
 #include "scan.h"
@@ -23,10 +22,30 @@ static bool is_privilege(struct slice text, const char *known) {
             (of_role && strcmp(lower + len, " with admin option") == 0));
 }
 
-/* Answers true if the comma-separated `list` has only known privileges. */
-static enum status grant(struct slice list, const char *known, struct sql_datum *out,
+/* Who is asked about, and on what. */
+struct inquiry {
+    enum sql_question question;
+    struct sql_datum user, object;
+};
+
+/* The user is the first argument if there are more than `without_user`. */
+#define USER(without_user) (arg_count > (without_user) ? args[0] : sql_datum_null(SQL_OID))
+
+static enum status ask(struct sql_eval_context *context, const struct inquiry *inquiry,
+                       struct slice privilege, struct sql_datum *out, struct sql_error *error) {
+    size_t len = strcspn(arena_string(context->arena, privilege), " ");
+    const struct sql_datum args[] = {inquiry->user, inquiry->object,
+                                     sql_datum_text(SQL_TEXT, slice_of(privilege.data, len)),
+                                     sql_datum_bool(len < privilege.len)};
+    return sql_object_ask(context->objects, inquiry->question, args, ARRAY_LEN(args),
+                          context->arena, out, error);
+}
+
+/* Answers whether any privilege of the comma-separated `list` is held. */
+static enum status grant(struct sql_eval_context *context, struct inquiry inquiry,
+                         struct slice list, const char *known, struct sql_datum *out,
                          struct sql_error *error) {
-    out->boolean = true;
+    out->boolean = inquiry.object.type == SQL_REGPROC || inquiry.object.type == SQL_REGTYPE;
     do {
         size_t len = 0;
         while (len < list.len && list.data[len] != ',')
@@ -37,6 +56,7 @@ static enum status grant(struct slice list, const char *known, struct sql_datum 
                                  "unrecognized privilege type: \"%.*s\"", (int)item.len,
                                  (const char *)item.data);
         }
+        if (!out->boolean && !out->is_null) TRY(ask(context, &inquiry, item, out, error));
         list = slice_from(list, len);
     } while (scan_take(&list, ','));
     return STATUS_OK;
@@ -62,24 +82,26 @@ static enum status find_object(struct sql_eval_context *context, enum sql_type k
 }
 
 /* `args`: the object and the list of privileges. */
-static enum status grant_on(struct sql_eval_context *context, enum sql_type kind,
-                            const struct sql_datum *args, const char *known, struct sql_datum *out,
-                            struct sql_error *error) {
+static enum status grant_on(struct sql_eval_context *context, struct sql_datum user,
+                            enum sql_type kind, const struct sql_datum *args, const char *known,
+                            struct sql_datum *out, struct sql_error *error) {
     struct object object;
     TRY(find_object(context, kind, &args[0], &object, error));
     out->is_null = object.name.is_null;
-    return grant(args[1].text, known, out, error);
+    return grant(context, (struct inquiry){SQL_ASK_PRIVILEGE, user, object.oid}, args[1].text,
+                 known, out, error);
 }
 
 static const char column_privileges[] = " select insert update references ";
 
 SCALAR(on_table) {
-    return grant_on(context, SQL_REGCLASS, args + arg_count - 2,
+    return grant_on(context, USER(2), SQL_REGCLASS, args + arg_count - 2,
                     " select insert update delete truncate references trigger rule ", out, error);
 }
 
 SCALAR(on_any_column) {
-    return grant_on(context, SQL_REGCLASS, args + arg_count - 2, column_privileges, out, error);
+    return grant_on(context, USER(2), SQL_REGCLASS, args + arg_count - 2, column_privileges, out,
+                    error);
 }
 
 SCALAR(on_column) {
@@ -96,7 +118,8 @@ SCALAR(on_column) {
                              arena_string(context->arena, table.name.text));
     }
     out->is_null = found.is_null;
-    return grant(args[arg_count - 1].text, column_privileges, out, error);
+    return grant(context, (struct inquiry){SQL_ASK_PRIVILEGE, USER(3), table.oid},
+                 args[arg_count - 1].text, column_privileges, out, error);
 }
 
 SCALAR(on_sequence) {
@@ -109,7 +132,8 @@ SCALAR(on_sequence) {
         return sql_error_set(error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a sequence",
                              arena_string(context->arena, sequence.name.text));
     }
-    return grant(args[arg_count - 1].text, " usage select update ", out, error);
+    return grant(context, (struct inquiry){SQL_ASK_PRIVILEGE, USER(2), sequence.oid},
+                 args[arg_count - 1].text, " usage select update ", out, error);
 }
 
 /* Unlike the other names, that of a schema is not parsed as an identifier. */
@@ -119,7 +143,7 @@ SCALAR(on_schema) {
         TRY(sql_object_ask(context->objects, SQL_ASK_IDENTIFIER, &args[arg_count - 2], 1,
                            context->arena, &quoted[0], error));
     }
-    return grant_on(context, SQL_REGNAMESPACE, quoted, " create usage ", out, error);
+    return grant_on(context, USER(2), SQL_REGNAMESPACE, quoted, " create usage ", out, error);
 }
 
 /* Of a signature, only the name is looked up. */
@@ -127,18 +151,22 @@ SCALAR(on_function) {
     struct sql_datum named[] = {args[arg_count - 2], args[arg_count - 1]};
     if (named[0].type == SQL_TEXT)
         named[0].text.len = strcspn(arena_string(context->arena, named[0].text), "(");
-    return grant_on(context, SQL_REGPROC, named, " execute ", out, error);
+    return grant_on(context, USER(2), SQL_REGPROC, named, " execute ", out, error);
 }
 
 SCALAR(on_type) {
-    return grant_on(context, SQL_REGTYPE, args + arg_count - 2, " usage ", out, error);
+    return grant_on(context, USER(2), SQL_REGTYPE, args + arg_count - 2, " usage ", out, error);
 }
 
 SCALAR(on_database) {
-    return grant(args[arg_count - 1].text, " create connect temporary temp ", out, error);
+    return grant(context, (struct inquiry){SQL_ASK_PRIVILEGE, USER(2), args[arg_count - 2]},
+                 args[arg_count - 1].text, " create connect temporary temp ", out, error);
 }
 
-SCALAR(on_role) { return grant(args[arg_count - 1].text, " member usage ", out, error); }
+SCALAR(on_role) {
+    return grant(context, (struct inquiry){SQL_ASK_MEMBERSHIP, USER(2), args[arg_count - 2]},
+                 args[arg_count - 1].text, " member usage ", out, error);
+}
 
 /* The user is the current one, or is given by name or by OID. */
 #define FOR_USERS(name, function, ...)                                                             \

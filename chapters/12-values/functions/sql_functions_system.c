@@ -14,6 +14,12 @@ FUNCTION(version, version)
 FUNCTION(current_database, database)
 FUNCTION(current_user, user)
 
+SCALAR(session_user) {
+    struct sql_datum name = sql_datum_text(SQL_TEXT, SLICE_LITERAL("session_authorization"));
+    if (context->objects == NULL) return context_text(context->user, out);
+    return sql_object_ask(context->objects, SQL_ASK_SETTING, &name, 1, context->arena, out, error);
+}
+
 /* The first of the search path that exists. */
 SCALAR(current_schema) {
     if (context->objects == NULL) return context_text(context->schema, out);
@@ -66,7 +72,7 @@ static const struct sql_function functions[] = {
     ROW("current_catalog", current_database),
     ROW("current_schema", current_schema),
     ROW("current_user", current_user),
-    ROW("session_user", current_user),
+    ROW("session_user", session_user),
     ROW("user", current_user),
     {.name = "random", .result = SQL_FLOAT8, .volatility = SQL_VOLATILE, .scalar = random_fraction},
     {.name = "cluster_logical_timestamp",

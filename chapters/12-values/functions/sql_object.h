@@ -19,6 +19,12 @@ enum sql_question {
     SQL_ASK_NAME,
     /* an OID: does its type's name find it without a schema? */
     SQL_ASK_TYPE_VISIBLE,
+    /* a user (NULL: the current one); a REGCLASS, a REGNAMESPACE or else a database; one privilege;
+ * whether with grant option: is it held? */
+    SQL_ASK_PRIVILEGE,
+    SQL_ASK_MEMBERSHIP,  /* the same for a role, and MEMBER or USAGE */
+    SQL_ASK_DEFAULT_ACL, /* a letter for the kind of object, and the OID of its owner */
+    SQL_ASK_USER,        /* the OID of a role: its name, without quotes */
 
     SQL_ASK_VISIBLE,     /* an OID: does its relation's name find it without a schema? */
     SQL_ASK_COLUMN,      /* an OID, and a column's name or number: the name */
@@ -46,7 +52,7 @@ enum sql_question {
     SQL_ASK_OWN_SIZE,
     SQL_ASK_INDEXES_SIZE,
     SQL_ASK_TOTAL_SIZE,
-    SQL_ASK_DATABASE_SIZE, /* anything */
+    SQL_ASK_DATABASE_SIZE, /* the name or the OID of a database */
     SQL_QUESTIONS
 };
 

@@ -57,6 +57,8 @@ enum status sql_bind(struct sql_build *build, const struct sql_catalog *catalog,
     (*out)->subqueries = binder.subqueries;
     (*out)->subquery_count = binder.subquery_count;
     (*out)->effects = binder.effects.level;
+    (*out)->accesses = binder.accesses;
+    (*out)->access_count = binder.access_count;
     (*out)->writes = binder.writes;
     (*out)->write_count = binder.write_count;
     TRY(sql_build_check_params(build, error));
@@ -86,4 +88,15 @@ enum status bind_check_count(struct binder *binder, size_t count, const char *wh
     if (count <= BIND_LIST_MAX) return sql_arena_check(binder->arena, binder->error);
     return sql_error_set(binder->error, SQLSTATE_STATEMENT_TOO_COMPLEX,
                          "a statement can have at most %d %s", BIND_LIST_MAX, what);
+}
+
+void bind_require(struct binder *binder, const struct sql_table *table, uint32_t privileges) {
+    for (uint32_t i = binder->access_count; i > 0; i--) {
+        struct bound_access *known = &binder->accesses[i - 1];
+        if (known->table != table || known->view != binder->view) continue;
+        known->privileges |= privileges;
+        return;
+    }
+    struct bound_access access = {table, binder->view, privileges};
+    BIND_APPEND(binder, binder->accesses, binder->access_count, access);
 }

@@ -225,7 +225,16 @@ enum sql_effects {
     SQL_EFFECTS_ROW_BY_ROW
 };
 
+/* The privileges that a statement needs on one table. */
+struct bound_access {
+    const struct sql_table *table;
+    const struct sql_table *view; /* whose query names the table; NULL: the statement does */
+    uint32_t privileges;          /* enum sql_privilege */
+};
+
 struct bound_statement {
+    struct bound_access *accesses;
+    uint32_t access_count;
     enum sql_effects effects;
     struct sql_subquery **subqueries; /* all, by number */
     uint32_t subquery_count;

@@ -127,6 +127,7 @@ enum status bind_conflict(struct binder *binder, const struct ast_conflict *conf
     if (conflict->target.count > 0) {
         TRY(by_columns(binder, conflict, table, out));
     } else if (conflict->constraint != NULL) {
+        bind_require(binder, table, SQL_PRIVILEGE_SELECT);
         TRY(by_constraint(binder, conflict, table, out));
     } else {
         TRY(by_any(binder, conflict, table, out));

@@ -109,6 +109,7 @@ enum status bind_copy(struct binder *binder, const struct ast_copy *copy,
         if (!copy->from) sql_error_hint(binder->error, "Try the COPY (SELECT ...) TO variant.");
         return STATUS_INVALID;
     }
+    bind_require(binder, table, copy->from ? SQL_PRIVILEGE_INSERT : SQL_PRIVILEGE_SELECT);
     TRY(copied_columns(binder, &copy->columns, table, &columns, &count));
     for (size_t i = 0; i < copy->option_count; i++) { /* FORCE_QUOTE (a, b) */
         const struct ast_names *names = &copy->options[i].names;

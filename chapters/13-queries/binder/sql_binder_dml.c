@@ -231,6 +231,7 @@ enum status bind_insert(struct binder *binder, const struct ast_insert *insert,
     struct block block = {.select = ARENA_NEW(binder->arena, struct bound_select)};
     struct insert_map map = {.overriding = insert->overriding};
     TRY(bind_written_table(binder, &insert->relation, &map.table));
+    bind_require(binder, map.table, SQL_PRIVILEGE_INSERT);
     TRY(map_columns(binder, insert, &map));
     const struct ast_select *source = insert->source;
     bool values = source == NULL || (source->rows != NULL && source->order_count == 0 &&
@@ -287,6 +288,7 @@ static enum status bind_assignment(struct binder *binder, const struct sql_table
 enum status bind_assignments(struct binder *binder, const struct sql_table *table,
                              const struct ast_assignments *assignments,
                              struct bound_assignments *out) {
+    bind_require(binder, table, SQL_PRIVILEGE_UPDATE);
     out->items = ARENA_ARRAY(binder->arena, struct sql_plan_assignment,
                              assignments->count + table->column_count);
     for (size_t i = 0; i < assignments->count; i++) {
@@ -336,6 +338,7 @@ enum status bind_delete(struct binder *binder, const struct ast_delete *delete_,
     binder->block = &block;
     enum status status = bind_rows_of(binder, &delete_->relation, delete_->alias, delete_->from,
                                       delete_->from_count, delete_->where, &(*out)->table);
+    if (status == STATUS_OK) bind_require(binder, (*out)->table, SQL_PRIVILEGE_DELETE);
     if (status == STATUS_OK)
         status = bind_returning(binder, delete_->returning, delete_->returning_count);
     binder->block = NULL;

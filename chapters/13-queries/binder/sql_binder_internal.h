@@ -2,6 +2,7 @@
 #ifndef CAIRN_SQL_BINDER_INTERNAL_H
 #define CAIRN_SQL_BINDER_INTERNAL_H
 
+#include "sql_ast_access.h"
 #include "sql_binder.h"
 #include "sql_build_internal.h"
 
@@ -65,6 +66,9 @@ struct binder {
     uint32_t outer_count;  /* values that queries are asked with */
     uint32_t fickle_calls;
     struct bind_effects effects;
+    const struct sql_table *view; /* the innermost one that is being bound, or NULL */
+    struct bound_access *accesses;
+    uint32_t access_count;
     struct sql_subquery **subqueries;
     uint32_t subquery_count;
     struct bound_with *withs;     /* that can be referred to, the newest first */
@@ -99,6 +103,8 @@ struct bound_relation bound_subquery_relation(struct binder *binder,
 /* The query that a view stands for, with the names of the view's columns: sql_binder_view.c. */
 enum status bind_view(struct binder *binder, const struct sql_table *view, const char *alias,
                       struct bound_relation *out) MUST_CHECK;
+/* Notes that the statement needs these privileges. */
+void bind_require(struct binder *binder, const struct sql_table *table, uint32_t privileges);
 /* 42P01 if there is none. */
 enum status bind_table(struct binder *binder, const struct ast_relation *relation,
                        const struct sql_table **out) MUST_CHECK;

@@ -307,8 +307,9 @@ struct sql_expr *scope_column_expr(struct binder *binder, const struct scope_col
         merged->position = position;
         return merged;
     }
-    const struct bound_column *bound =
-        &relation_at(binder, column->relation)->columns[column->index];
+    const struct bound_relation *relation = relation_at(binder, column->relation);
+    const struct bound_column *bound = &relation->columns[column->index];
+    if (relation->kind == BOUND_TABLE) bind_require(binder, relation->table, SQL_PRIVILEGE_SELECT);
     return sql_build_column(binder->build, column->relation, column->index, bound->type,
                             bound->name, position);
 }

@@ -181,6 +181,7 @@ static enum status bind_from_item(struct binder *binder, const struct ast_from *
         bool found = false;
         TRY(bind_with_reference(binder, from, &relation, &found));
         if (!found) TRY(bind_table(binder, &from->relation, &table));
+        if (!found) bind_require(binder, table, SQL_PRIVILEGE_SELECT);
         if (!found) relation = bound_table_relation(binder, table, from->alias);
         if (!found && table->query != NULL) TRY(bind_view(binder, table, from->alias, &relation));
     } else if (from->kind == AST_FROM_FUNCTION) {

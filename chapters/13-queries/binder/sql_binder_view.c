@@ -17,6 +17,8 @@ static enum status bind_query(struct binder *binder, const struct sql_table *vie
         return sql_error_set(binder->error, SQLSTATE_STATEMENT_TOO_COMPLEX,
                              "views are nested deeper than %d", VIEWS_DEPTH_MAX);
     }
+    const struct sql_table *outer_view = binder->view;
+    binder->view = view;
     binder->views++;
     binder->block = NULL;
     binder->withs = NULL;
@@ -29,6 +31,7 @@ static enum status bind_query(struct binder *binder, const struct sql_table *vie
     binder->withs = withs;
     binder->build->expansions = expansions;
     binder->views--;
+    binder->view = outer_view;
     return status;
 }
 

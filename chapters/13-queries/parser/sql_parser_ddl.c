@@ -48,9 +48,12 @@ static void create_schema(struct parser *parser, struct ast_statement *statement
     statement->kind = AST_CREATE_SCHEMA;
     statement->create_schema = create;
     create->if_not_exists = parser_if_exists(parser, true);
-    parser_refuse_if(parser, KW_AUTHORIZATION, "AUTHORIZATION is");
-    create->name = parser_name(parser);
-    parser_refuse_if(parser, KW_AUTHORIZATION, "AUTHORIZATION is");
+    if (parser_accept(parser, KW_AUTHORIZATION)) {
+        create->owner = create->name = parser_name(parser);
+    } else {
+        create->name = parser_name(parser);
+        if (parser_accept(parser, KW_AUTHORIZATION)) create->owner = parser_label(parser);
+    }
     parser_refuse_if(parser, KW_CREATE, "CREATE SCHEMA with what belongs to it is");
 }
 
@@ -169,11 +172,10 @@ static bool relation_kind(struct parser *parser, int position, const char *comma
 static void set_owner(struct parser *parser, struct ast_statement *statement,
                       const struct ast_alter_table *alter) {
     parser_expect(parser, KW_TO);
-    (void)parser_label(parser);
     statement->kind = AST_SET_OWNER;
     statement->annotation = ARENA_NEW(parser->arena, struct ast_annotation);
-    *statement->annotation =
-        (struct ast_annotation){.kind = alter->kind, .relation = alter->relation};
+    *statement->annotation = (struct ast_annotation){
+        .kind = alter->kind, .relation = alter->relation, .owner = parser_label(parser)};
 }
 
 void parser_alter(struct parser *parser, struct ast_statement *statement) {
@@ -183,6 +185,7 @@ void parser_alter(struct parser *parser, struct ast_statement *statement) {
     int position = parser_position(parser);
     parser_expect(parser, KW_ALTER);
     if (parser_global(parser, statement, "ALTER")) return;
+    parser_refuse_if(parser, KW_DEFAULT, "ALTER DEFAULT PRIVILEGES is");
     alter->kind = AST_INDEX;
     if (!parser_accept(parser, KW_INDEX) && !relation_kind(parser, position, "ALTER", &alter->kind))
         return;

@@ -226,8 +226,27 @@ static bool set_special(struct parser *parser, struct ast_variable *variable) {
     return false;
 }
 
+static bool accept_session_authorization(struct parser *parser) {
+    return parser_at_ahead(parser, 1, KW_AUTHORIZATION) && parser_accept(parser, KW_SESSION) &&
+           parser_accept(parser, KW_AUTHORIZATION);
+}
+
+/* SET ROLE x, SET SESSION AUTHORIZATION x. False if it is neither. */
+static bool set_role(struct parser *parser, struct ast_variable *variable) {
+    bool has_value =
+        parser_peek(parser, 1)->kind == TOKEN_STRING || parser_at_name_ahead(parser, 1);
+    if (accept_session_authorization(parser))
+        variable->name = "session_authorization";
+    else if (has_value && parser_accept_word(parser, "role"))
+        variable->name = "role";
+    else
+        return false;
+    if (!parser_accept(parser, KW_DEFAULT)) variable->value = variable_value(parser);
+    return true;
+}
+
 static void set_variable(struct parser *parser, struct ast_variable *variable) {
-    if (set_special(parser, variable)) return;
+    if (set_special(parser, variable) || set_role(parser, variable)) return;
     variable->position = parser_position(parser);
     variable->name = variable_name(parser);
     if (!parser_accept(parser, KW_TO) && !parser_accept_operator(parser, "=")) {
@@ -279,11 +298,6 @@ static void set_statement(struct parser *parser, struct ast_statement *statement
         if (!statement->deferred) parser_expect(parser, KW_IMMEDIATE);
         return;
     }
-    if (parser_at(parser, KW_SESSION) && parser_at_ahead(parser, 1, KW_AUTHORIZATION)) {
-        parser_refuse(parser, parser_position(parser), "SET SESSION AUTHORIZATION is");
-    }
-    if (parser_at_word(parser, "role") && parser_peek(parser, 1)->self != '.')
-        parser_refuse(parser, parser_position(parser), "SET ROLE is");
     struct ast_variable *variable = variable_node(parser, statement, AST_SET);
     variable->local = local;
     set_variable(parser, variable);
@@ -312,6 +326,8 @@ static void show_statement(struct parser *parser, struct ast_statement *statemen
     struct ast_variable *variable = variable_node(parser, statement, kind);
     if (parser_accept(parser, KW_ALL)) {
         variable->name = "all";
+    } else if (accept_session_authorization(parser)) {
+        variable->name = "session_authorization";
     } else if (parser_at(parser, KW_TIME) && parser_at_ahead(parser, 1, KW_ZONE)) {
         parser_advance(parser);
         parser_advance(parser);
@@ -429,7 +445,6 @@ static void refuse_statement(struct parser *parser) {
         {KW_CHECKPOINT, "CHECKPOINT is"},
         {KW_CLUSTER, "CLUSTER is"},
         {KW_DO, "DO is"},
-        {KW_GRANT, "GRANT is"},
         {KW_IMPORT, "IMPORT is"},
         {KW_LISTEN, "LISTEN is"},
         {KW_LOAD, "LOAD is"},
@@ -438,7 +453,6 @@ static void refuse_statement(struct parser *parser) {
         {KW_REASSIGN, "REASSIGN is"},
         {KW_REFRESH, "REFRESH is"},
         {KW_REINDEX, "REINDEX is"},
-        {KW_REVOKE, "REVOKE is"},
         {KW_SECURITY, "SECURITY LABEL is"},
     };
     parser_refuse_any(parser, refused, ARRAY_LEN(refused));
@@ -504,6 +518,7 @@ struct ast_statement *parser_statement(struct parser *parser) {
         {KW_VACUUM, parser_vacuum},     {KW_ANALYZE, parser_vacuum},
         {KW_ANALYSE, parser_vacuum},    {KW_LOCK, parser_lock},
         {KW_TRUNCATE, parser_truncate}, {KW_COMMENT, parser_comment},
+        {KW_GRANT, parser_grant},       {KW_REVOKE, parser_grant},
     };
     struct ast_statement *statement = ARENA_NEW(parser->arena, struct ast_statement);
     parser_enter(parser);

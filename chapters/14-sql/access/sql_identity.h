@@ -25,8 +25,7 @@ struct sql_rights {
     uint64_t version;
     uint32_t role;
     const struct sql_role_set *roles; /* NULL: nothing was derived yet */
-    const char **schemas;             /* on which it was found to have USAGE */
-    size_t schema_count;
+    struct sql_table_rights *tables;  /* a direct-mapped cache, or NULL */
 };
 
 /* Embedded in a session. */
@@ -39,6 +38,9 @@ struct sql_identity {
     struct sql_globals *globals; /* NULL until sql_globals_refresh */
     bool changed_globals;        /* in this transaction */
     bool validated;              /* `globals`, during the running statement */
+    bool hides_rows;             /* this transaction writes a table that it may not read */
+    bool
+        applies_defaults; /* stored settings, whose privileges were checked when they were stored */
     struct sql_rights rights;
 };
 

@@ -2,6 +2,7 @@
 #include "sql_analyze.h"
 
 #include "sql_analyzer.h"
+#include "sql_roles.h"
 #include "sql_shards.h"
 #include "sql_statistics.h"
 #include "sql_transaction.h"
@@ -77,6 +78,20 @@ static enum status analyze_table(struct sql_session *session, const struct sql_t
     return sql_catalog_change_table(&session->catalog, &changed, error);
 }
 
+static enum status analyze_owned(struct sql_session *session, const struct sql_table *table,
+                                 struct arena *arena, struct sql_error *error) {
+    const struct sql_role_set *roles = sql_roles_current(session);
+    if (sql_roles_include(roles, sql_acl_owner(&table->acl)) ||
+        sql_roles_include(roles, SQL_ROLE_DATABASE_OWNER))
+        return analyze_table(session, table, arena, error);
+    if (table->kind == AST_TABLE)
+        sql_notice(session, SQL_WARNING, "01000",
+                   arena_printf(arena,
+                                "skipping \"%s\" --- only table or database owner can analyze it",
+                                table->name));
+    return STATUS_OK;
+}
+
 static enum status analyze_named(struct sql_session *session, const struct ast_relation *name,
                                  struct arena *arena, struct sql_error *error) {
     const struct sql_table *table;
@@ -87,7 +102,7 @@ static enum status analyze_named(struct sql_session *session, const struct ast_r
                              name->name);
     }
     TRY(status);
-    return analyze_table(session, table, arena, error);
+    return analyze_owned(session, table, arena, error);
 }
 
 static enum status analyze_all(struct sql_session *session, struct arena *arena,
@@ -95,7 +110,7 @@ static enum status analyze_all(struct sql_session *session, struct arena *arena,
     struct sql_catalog_tables tables;
     TRY(sql_catalog_read_all(&session->catalog, arena, &tables, error));
     for (size_t i = 0; i < tables.count; i++)
-        TRY(analyze_table(session, tables.items[i], arena, error));
+        TRY(analyze_owned(session, tables.items[i], arena, error));
     return STATUS_OK;
 }
 

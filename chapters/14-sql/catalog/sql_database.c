@@ -122,10 +122,12 @@ static enum status resolve_names(struct sql_session *session, uint64_t max_age_n
     session->identity.state = named ? SQL_CONNECTED : SQL_UNRECORDED;
     session->catalog.database_id = database->id;
     session->catalog.unicode = database->unicode;
+    session->identity.applies_defaults = true;
     sql_roles_log_in(session, role->oid);
     apply_settings(session, role->settings, role->n_settings, sql_database_oid(database->id));
     apply_settings(session, role->settings, role->n_settings, 0);
     apply_settings(session, database->settings, database->n_settings, 0);
+    session->identity.applies_defaults = false;
     if (database->id == 0) report_substitution(session);
     return STATUS_OK;
 }

@@ -41,7 +41,7 @@ void sql_path_changed(struct sql_session *session, const char *value) {
             name = path->temporary; /* it is sought here, and not first */
         }
         if (strcmp(name, "$user") == 0)
-            name = strcmp(value, SQL_PATH_DEFAULT) == 0 ? "" : session->user;
+            name = strcmp(value, SQL_PATH_DEFAULT) == 0 ? "" : session->identity.name;
         if (name[0] != '\0') path->names[count++] = name;
     }
     path->names[count] = NULL;

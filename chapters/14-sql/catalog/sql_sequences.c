@@ -8,6 +8,7 @@
 #include "mem.h"
 #include "retry.h"
 #include "row_codec.h"
+#include "sql_access.h"
 #include "sql_modes.h"
 #include "sql_transaction.h"
 
@@ -168,14 +169,15 @@ enum status sql_sequence_alter(struct sql_session *session, uint64_t id,
 
 /* Finds the sequence's name, and what the session remembers of it. An OID may be that of any table:
  * this is found out once in a session, as OIDs are not reused. */
-static enum status find_sequence(struct sql_session *session, uint32_t oid,
+static enum status find_sequence(struct sql_session *session, uint32_t oid, uint32_t privileges,
                                  struct sql_session_sequence **out, struct sql_error *error) {
     struct sql_catalog_pins pins = {0};
     struct sql_catalog_pins *outer = session->catalog.pins;
     const struct sql_table *table;
     uint64_t id = sql_table_id(oid);
     *out = remembered(session, id);
-    if ((*out)->name[0] != '\0') return STATUS_OK;
+    if ((*out)->name[0] != '\0')
+        return sql_access_check_sequence(session, id, (*out)->name, privileges, error);
     sql_transaction(session);
     session->catalog.pins = &pins;
     enum status status = sql_catalog_view_find_id(&session->catalog, id, &table, error);
@@ -192,7 +194,8 @@ static enum status find_sequence(struct sql_session *session, uint32_t oid,
     }
     session->catalog.pins = outer;
     sql_catalog_pins_release(&pins);
-    return status;
+    TRY(status);
+    return sql_access_check_sequence(session, id, (*out)->name, privileges, error);
 }
 
 static enum status refuse_end(const char *name, const struct sql_sequence *sequence,
@@ -273,7 +276,9 @@ static enum status next(void *context, uint32_t oid, uint32_t count, int64_t *va
     struct sql_session *session = context;
     struct sql_session_sequence *mine;
     uint32_t given = 0;
-    TRY(find_sequence(session, oid, &mine, error));
+    TRY(find_sequence(session, oid,
+                      SQL_PRIVILEGE_USAGE | SQL_PRIVILEGE_UPDATE | SQL_PRIVILEGE_INSERT, &mine,
+                      error));
     TRY(sql_modes_check_write(session, "nextval()", error));
     for (; given < count && mine->kept > 0; mine->kept--)
         values[given++] = mine->last += mine->increment;
@@ -290,7 +295,7 @@ static enum status current(void *context, uint32_t oid, int64_t *value, struct s
     if (oid == 0) oid = session->sequences.last_oid;
     if (oid == 0)
         return sql_error_set(error, "55000", "lastval is not yet defined in this session");
-    TRY(find_sequence(session, oid, &mine, error));
+    TRY(find_sequence(session, oid, SQL_PRIVILEGE_USAGE | SQL_PRIVILEGE_SELECT, &mine, error));
     *value = mine->last;
     if (mine->known) return STATUS_OK;
     return sql_error_set(error, "55000",
@@ -323,7 +328,7 @@ static enum status set(void *context, uint32_t oid, int64_t value, bool is_calle
                        struct sql_error *error) {
     struct sql_session *session = context;
     struct sql_session_sequence *mine;
-    TRY(find_sequence(session, oid, &mine, error));
+    TRY(find_sequence(session, oid, SQL_PRIVILEGE_UPDATE, &mine, error));
     TRY(sql_modes_check_write(session, "setval()", error));
     struct setting setting = {value, is_called};
     TRY(change_now(session, mine, put, &setting, error));

@@ -7,6 +7,7 @@
 #include "feature_level.h"
 #include "mem.h"
 #include "node_directory.h"
+#include "sql_access.h"
 #include "sql_datetime.h"
 #include "sql_ddl_alter.h"
 #include "sql_ddl_global.h"
@@ -35,6 +36,7 @@ static const struct {
     {AST_CREATE_SCHEMA, "CREATE SCHEMA", ddl_create_schema},
     {AST_DATABASE, NULL, ddl_database},
     {AST_ROLE, NULL, ddl_role},
+    {AST_GRANT, NULL, ddl_grant},
     {AST_TRUNCATE, "TRUNCATE TABLE", ddl_truncate},
     {AST_CREATE_TYPE, "CREATE TYPE", ddl_create_type},
     {AST_ALTER_TYPE, "ALTER TYPE", ddl_alter_type},
@@ -59,11 +61,21 @@ const char *sql_ddl_tag(const struct ast_statement *statement) {
     if (statement->kind == AST_EXTENSION) return statement->extension->tag;
     if (statement->kind == AST_DATABASE || statement->kind == AST_ROLE)
         return statement->global->tag;
+    if (statement->kind == AST_GRANT) {
+        static const char *const tags[2][2] = {{"GRANT", "REVOKE"}, {"GRANT ROLE", "REVOKE ROLE"}};
+        return tags[statement->grant->target == AST_ON_ROLE][statement->grant->revoke];
+    }
     if (statement->kind == AST_DROP) return drops[statement->drop->kind];
     for (size_t i = 0; i < ARRAY_LEN(statements); i++) {
         if (statements[i].kind == statement->kind) return statements[i].tag;
     }
     return NULL;
+}
+
+bool sql_is_ddl(const struct ast_statement *statement) {
+    if (statement->kind <= AST_DELETE) return false;
+    return statement->kind == AST_CREATE_INDEX || statement->kind == AST_DROP_INDEX ||
+           sql_ddl_tag(statement) != NULL;
 }
 
 enum status sql_ddl_execute(struct sql_session *session,
@@ -177,6 +189,7 @@ static enum status create_column_sequence(struct ddl *ddl, const struct bound_se
                                           struct sql_table_column *column) {
     struct sql_table sequence = {.schema = table->schema,
                                  .name = bound->name,
+                                 .acl.owner = table->acl.owner,
                                  .owner_id = table->id,
                                  .owner_column_id = column->id};
     bool is_free;
@@ -270,6 +283,7 @@ enum status ddl_create_table(struct ddl *ddl) {
     struct sql_table table = *create->table;
     table.schema = schema;
     TRY(ddl_take_options(ddl, &table, written->options));
+    TRY(ddl_check_references(ddl, NULL, &table));
     if (written->temporary && table.foreign_key_count > 0) {
         return sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "foreign keys of temporary tables are not supported");

@@ -6,6 +6,10 @@
 
 /* "CREATE TABLE"; NULL if the statement is none of these. */
 const char *sql_ddl_tag(const struct ast_statement *statement);
+/* One of these, CREATE INDEX or DROP INDEX. */
+bool sql_is_ddl(const struct ast_statement *statement);
+/* "table", "sequence", "view", "schema" */
+const char *ddl_kind_name(enum ast_relation_kind kind);
 /* `arena`: for the execution. `tag` is sql_ddl_tag's, unless it must say more. */
 enum status sql_ddl_execute(struct sql_session *session,
                             const struct sql_execution_request *request, struct arena *arena,

@@ -30,6 +30,7 @@ enum status alter_describe(struct alter *alter, struct bound_create_table **out)
     struct sql_catalog catalog = {.context = ddl->session, .find_table = sql_system_find_table};
     ddl->catalog->changed = true; /* soon; the cache may hold names that are free by now */
     TRY(sql_bind_alter(ddl_build(ddl), &catalog, alter->table, alter->action, out, ddl->error));
+    TRY(ddl_check_references(ddl, alter->table, (*out)->table));
     return ddl_create_column_sequences(ddl, *out, (*out)->table);
 }
 

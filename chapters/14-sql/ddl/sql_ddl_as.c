@@ -1,6 +1,7 @@
 /* sql_ddl_as.c - tables and views made from queries: CREATE VIEW, CREATE TABLE ... AS. */
 #include <stdio.h>
 
+#include "sql_access.h"
 #include "sql_binder.h"
 #include "sql_ddl_internal.h"
 #include "sql_inner.h"
@@ -103,6 +104,10 @@ static enum status describe_query(struct ddl *ddl, const struct ast_create_as *c
         prepared->statement = script.statements[0];
         status = sql_prepared_bind(ddl->session, prepared, ddl->error);
     }
+    if (status == STATUS_OK && ddl->statement->kind == AST_CREATE_AS &&
+        create == ddl->statement->create_as) {
+        status = sql_access_check_query(ddl->session, prepared->bound, false, ddl->error);
+    }
     if (status == STATUS_OK && prepared->bound->write_count > 0) {
         status = sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                                "%s must not contain data-modifying statements in WITH",
@@ -171,6 +176,9 @@ static enum status create_view(struct ddl *ddl, const struct ast_create_as *crea
         if (status != STATUS_OK && status != STATUS_NOT_FOUND) return status;
     }
     if (old != NULL) {
+        if (!sql_roles_include(sql_roles_current(ddl->session), sql_acl_owner(&old->acl)))
+            return sql_error_set(ddl->error, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                                 "must be owner of %s %s", ddl_kind_name(old->kind), old->name);
         TRY(check_replaced(ddl, old, view));
         struct sql_table_column *columns = (struct sql_table_column *)(uintptr_t)view->columns;
         for (uint32_t i = 0; i < old->column_count; i++)
@@ -230,7 +238,7 @@ enum status ddl_check_view(struct ddl *ddl, const struct sql_table *view, uint64
 
 static enum status create_table(struct ddl *ddl, const struct ast_create_as *create,
                                 struct sql_table *table) {
-    struct sql_inner inner = {.arena = ddl->arena};
+    struct sql_inner inner = {.arena = ddl->arena, .checks_privileges = true};
     table->use_count = 0; /* its rows are its own */
     TRY(ddl_take_options(ddl, table, create->options));
     TRY(sql_catalog_create_table(ddl->catalog, table, ddl->error));

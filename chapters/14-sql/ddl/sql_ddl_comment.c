@@ -1,6 +1,5 @@
-/* sql_ddl_comment.c - COMMENT ON, OWNER TO and extensions: statements that change no object's
- * behavior. */
-#include "sql_ddl_internal.h"
+/* sql_ddl_comment.c - COMMENT ON, OWNER TO and extensions. */
+#include "sql_ddl_global.h"
 
 /* It has no descriptor. */
 static bool is_public_schema(const struct ast_annotation *on) {
@@ -21,11 +20,11 @@ static enum status find_annotated(struct ddl *ddl, bool any_kind, const struct s
                          ddl_kind_name(on->kind));
 }
 
-/* There are no roles yet: every user owns everything already. */
 enum status ddl_set_owner(struct ddl *ddl) {
     const struct ast_annotation *on = ddl->statement->annotation;
-    const struct sql_table *table;
-    return is_public_schema(on) ? STATUS_OK : find_annotated(ddl, on->kind == AST_TABLE, &table);
+    const struct sql_table *table = NULL;
+    if (!is_public_schema(on)) TRY(find_annotated(ddl, on->kind == AST_TABLE, &table));
+    return ddl_change_owner(ddl, table, on->owner);
 }
 
 enum status ddl_comment(struct ddl *ddl) {

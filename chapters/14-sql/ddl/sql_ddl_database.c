@@ -1,10 +1,15 @@
 /* sql_ddl_database.c - CREATE, ALTER and DROP DATABASE. */
+#include "sql_access.h"
+#include "sql_activity_service.h"
 #include "sql_catalog_codec.h"
 #include "sql_database.h"
 #include "sql_datetime.h"
 #include "sql_ddl_global.h"
 #include "sql_sweep.h"
 #include "sql_transaction.h"
+
+#define DISCONNECT_WAIT_NS (2 * NS_PER_S)
+#define DISCONNECT_POLL_S 0.05
 
 /* ---- options --------------------------------------------------------------------------------- */
 
@@ -125,6 +130,45 @@ static enum status find_owned(struct ddl *ddl, const char *name, DatabaseDescrip
     return ddl_deny(ddl, "must be owner of database %s", name);
 }
 
+static enum status count_sessions(struct ddl *ddl, uint64_t id, struct arena *arena,
+                                  size_t *count) {
+    Cairn__SessionList list;
+    TRY(sql_activity_list(ddl->session, false, arena, &list, ddl->error));
+    for (size_t i = 0; i < list.n_sessions; i++) {
+        const Cairn__SessionActivity *other = list.sessions[i];
+        bool found;
+        if (other->database_id != id) continue;
+        if (ddl->statement->global->force) {
+            TRY(sql_access_check_signal(ddl->session, other->user, ddl->error));
+            TRY(sql_activity_signal(ddl->session, other->pid, CAIRN__SESSION_SIGNAL__TERMINATE,
+                                    &found, ddl->error));
+        } else {
+            ++*count;
+        }
+    }
+    return STATUS_OK;
+}
+
+/* A client that has just closed its connection may still be listed, so this waits a little. Safety
+ * does not depend on it: a session on an unreachable node merely finds its tables gone. */
+static enum status refuse_in_use(struct ddl *ddl, const DatabaseDescriptor *database) {
+    struct env *env = ddl->session->server->options.env;
+    uint64_t deadline_ns = env_deadline_ns(env, DISCONNECT_WAIT_NS);
+    for (;;) {
+        struct arena arena;
+        size_t count = 0;
+        arena_init_from(&arena, ddl->arena->budget);
+        enum status status = count_sessions(ddl, database->id, &arena, &count);
+        arena_deinit(&arena);
+        if (status != STATUS_OK || count == 0) return status;
+        if (env_now_ns(env) >= deadline_ns)
+            return sql_error_set(ddl->error, "55006",
+                                 "database \"%s\" is being accessed by other users",
+                                 database->name);
+        TRY(sql_activity_sleep(ddl->session, DISCONNECT_POLL_S, ddl->error));
+    }
+}
+
 static enum status rename_database(struct ddl *ddl, const char *name,
                                    DatabaseDescriptor *database) {
     if (!sql_role_has(ddl->session, SQL_CREATEDB))
@@ -134,6 +178,7 @@ static enum status rename_database(struct ddl *ddl, const char *name,
         return sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "%s database cannot be renamed",
                              database->id == 0 ? "the default" : "current");
+    TRY(refuse_in_use(ddl, database));
     TRY(sql_globals_note_dropped(ddl->catalog->txn, database->name, ddl->error));
     database->name = arena_strdup(ddl->arena, name);
     return STATUS_OK;
@@ -195,6 +240,7 @@ static enum status drop_database(struct ddl *ddl, const struct ast_global *state
                              "cannot drop the default database");
     TRY(sql_globals_note_dropped(ddl->catalog->txn, name, ddl->error));
     if (database.id == 0) return drop_alias(ddl, name, &database);
+    TRY(refuse_in_use(ddl, &database));
     database.dropped = true;
     TRY(sql_globals_put_database(ddl->catalog->txn, &database, ddl->error));
     TRY(sql_transaction_commit(session, NULL, ddl->error));

@@ -23,6 +23,11 @@ enum status ddl_find_new_owner(struct ddl *ddl, const char *name, uint32_t *out)
     const RoleDescriptor *role;
     TRY(sql_role_find_user(ddl->session, name, &role, ddl->error));
     *out = role->oid;
+    if (role->oid == SQL_ROLE_ADMINISTRATOR &&
+        sql_role_find(ddl->session, name, &(const RoleDescriptor *){NULL},
+                      &(struct sql_error){0}) != STATUS_OK)
+        ddl_notice(ddl, "00000", "role \"%s\" does not exist; the owner is \"%s\"", name,
+                   role->name);
     if (!sql_role_is_member(ddl->session, ddl->session->identity.role, role->oid))
         return ddl_deny(ddl, "must be member of role \"%s\"", name);
     return ddl_keep_role(ddl, role->oid);
@@ -60,12 +65,16 @@ enum status ddl_change_settings(struct ddl *ddl, uint32_t database_oid,
     const struct ast_variable *variable = ddl->statement->global->variable;
     SettingDescriptor **kept = ARENA_ARRAY(ddl->arena, SettingDescriptor *, *count + 1);
     size_t kept_count = 0;
+    TRY(sql_settings_check_privilege(ddl->session, variable->name, ddl->error));
     if (variable->value) TRY(check_setting(ddl, variable));
     for (size_t i = 0; i < *count; i++) {
         SettingDescriptor *old = (*settings)[i];
         bool named =
             strcmp(variable->name, "all") == 0 || strcasecmp(variable->name, old->name) == 0;
-        if (!named || old->database_oid != database_oid) kept[kept_count++] = old;
+        if (!named || old->database_oid != database_oid)
+            kept[kept_count++] = old;
+        else
+            TRY(sql_settings_check_privilege(ddl->session, old->name, ddl->error));
     }
     if (variable->value) kept[kept_count++] = new_setting(ddl->arena, variable, database_oid);
     *settings = kept;

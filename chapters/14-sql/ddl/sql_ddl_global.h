@@ -8,7 +8,11 @@
 enum status ddl_database(struct ddl *ddl) MUST_CHECK;
 enum status ddl_role(struct ddl *ddl) MUST_CHECK;
 enum status ddl_grant(struct ddl *ddl) MUST_CHECK;
-enum status ddl_grant_roles(struct ddl *ddl) MUST_CHECK;
+/* After sql_globals_begin_change. */
+enum status ddl_grant_roles(struct ddl *ddl, const struct ast_grant *grant) MUST_CHECK;
+/* `table` NULL: the schema public. */
+enum status ddl_change_owner(struct ddl *ddl, const struct sql_table *table,
+                             const char *name) MUST_CHECK;
 
 /* 0A000 below the feature level that introduced these statements. */
 enum status ddl_require_globals(struct ddl *ddl) MUST_CHECK;

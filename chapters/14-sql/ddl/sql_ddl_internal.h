@@ -41,8 +41,6 @@ void ddl_notice(struct ddl *ddl, const char *sqlstate, const char *format, ...) 
 /* relation "t" does not exist, skipping */
 void ddl_notice_skip(struct ddl *ddl, const char *sqlstate, const char *what, const char *name,
                      const char *why);
-/* "table", "sequence", "view", "schema" */
-const char *ddl_kind_name(enum ast_relation_kind kind);
 
 /* The sequences of new serial and identity columns. Sets the defaults in bound->table, which name
  * them by their ids, so that both may be called something else later. */
@@ -56,6 +54,9 @@ enum status ddl_drop_owned(struct ddl *ddl, uint64_t table_id, uint32_t column_i
  * that they refer to list it accordingly. */
 enum status ddl_tell_parents(struct ddl *ddl, const struct sql_table *before,
                              const struct sql_table *after) MUST_CHECK;
+/* 42501 unless the session has REFERENCES on the parent of each key that `before` lacks. */
+enum status ddl_check_references(struct ddl *ddl, const struct sql_table *before,
+                                 const struct sql_table *after) MUST_CHECK;
 /* 23503 if the table has rows that a new key of it forbids. */
 enum status ddl_check_foreign_key(struct ddl *ddl, const struct sql_table *table,
                                   const struct sql_foreign_key *key) MUST_CHECK;

@@ -1,4 +1,5 @@
 /* sql_ddl_reference.c - foreign keys as they come and go: the other table must know of them. */
+#include "sql_access.h"
 #include "sql_binder.h"
 #include "sql_ddl_internal.h"
 #include "sql_inner.h"
@@ -27,6 +28,23 @@ static enum status list_child(struct ddl *ddl, uint64_t parent_id, uint64_t chil
     }
     if (add) referrers[changed.referrer_count++] = child_id;
     return sql_catalog_change_table(ddl->catalog, &changed, ddl->error);
+}
+
+enum status ddl_check_references(struct ddl *ddl, const struct sql_table *before,
+                                 const struct sql_table *after) {
+    if (sql_role_has(ddl->session, SQL_SUPERUSER)) return STATUS_OK;
+    for (uint32_t i = 0; i < after->foreign_key_count; i++) {
+        const struct sql_foreign_key *key = &after->foreign_keys[i];
+        struct sql_table parent = {0};
+        if (key->parent_id == 0 || (before && sql_table_find_foreign_key(before, key->name) >= 0))
+            continue;
+        enum status status = sql_catalog_read_uncached(ddl->catalog->txn, key->parent_id,
+                                                       ddl->arena, &parent, ddl->error);
+        TRY(status == STATUS_NOT_FOUND ? sql_error_from_status(ddl->error, STATUS_CONFLICT)
+                                       : status);
+        TRY(sql_access_check_table(ddl->session, &parent, SQL_PRIVILEGE_REFERENCES, ddl->error));
+    }
+    return STATUS_OK;
 }
 
 enum status ddl_tell_parents(struct ddl *ddl, const struct sql_table *before,

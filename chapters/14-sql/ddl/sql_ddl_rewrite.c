@@ -51,7 +51,7 @@ static bool has_column(const struct sql_table *table, uint32_t id) {
 static enum status copy_rows(struct alter *alter, const struct sql_table *old, uint32_t place,
                              const char *value) {
     struct ddl *ddl = alter->ddl;
-    struct sql_inner inner = {.arena = ddl->arena};
+    struct sql_inner inner = {.arena = ddl->arena, .checks_privileges = value != NULL};
     const char *names = "", *values = "", *comma = "";
     for (uint32_t i = 0; i < alter->table->column_count; i++) {
         const struct sql_table_column *column = &alter->table->columns[i];

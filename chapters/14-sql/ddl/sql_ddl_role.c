@@ -107,7 +107,7 @@ static enum status change_membership(struct ddl *ddl, const struct ast_grant *gr
     return save_role(ddl, &changed);
 }
 
-static enum status change_memberships(struct ddl *ddl, const struct ast_grant *grant) {
+enum status ddl_grant_roles(struct ddl *ddl, const struct ast_grant *grant) {
     for (size_t r = 0; r < grant->granted.count; r++) {
         for (size_t m = 0; m < grant->grantees.count; m++) {
             TRY(sql_arena_check(ddl->arena, ddl->error));
@@ -115,11 +115,6 @@ static enum status change_memberships(struct ddl *ddl, const struct ast_grant *g
         }
     }
     return STATUS_OK;
-}
-
-enum status ddl_grant_roles(struct ddl *ddl) {
-    TRY(sql_globals_begin_change(ddl->session, ddl->error));
-    return change_memberships(ddl, ddl->statement->grant);
 }
 
 /* ---- options --------------------------------------------------------------------------------- */
@@ -261,7 +256,7 @@ static enum status create_role(struct ddl *ddl, const struct ast_global *stateme
         struct ast_grant grant = {.granted = joins ? option->roles : created,
                                   .grantees = joins ? created : option->roles,
                                   .option = strcmp(option->name, "admin") == 0};
-        TRY(change_memberships(ddl, &grant));
+        TRY(ddl_grant_roles(ddl, &grant));
     }
     return STATUS_OK;
 }

@@ -1,6 +1,7 @@
 /* sql_ddl_schema.c - CREATE SCHEMA, and where new things belong. A schema has a descriptor, too: a
  * table without rows in the schema "". */
-#include "sql_ddl_internal.h"
+#include "sql_access.h"
+#include "sql_ddl_global.h"
 #include "sql_path.h"
 
 static enum status find_schema(struct ddl *ddl, const char *name, bool *exists) {
@@ -25,17 +26,19 @@ struct sql_table ddl_rowless(enum ast_relation_kind kind, const char *schema, co
 
 static enum status make_schema(struct ddl *ddl, const char *name) {
     struct sql_table schema = ddl_rowless(AST_SCHEMA, "", name);
+    TRY(ddl_keep_role(ddl, ddl->session->identity.role));
     return sql_catalog_create_table(ddl->catalog, &schema, ddl->error);
 }
 
-enum status ddl_choose_schema(struct ddl *ddl, const struct ast_relation *relation, bool temporary,
-                              const char **out) {
+static enum status choose_schema(struct ddl *ddl, const struct ast_relation *relation,
+                                 bool temporary, const char **out) {
     bool exists = false;
     if (temporary && relation->schema != NULL && strncmp(relation->schema, "pg_temp", 7) != 0) {
         return sql_error_set_at(ddl->error, relation->position, "42P16",
                                 "cannot create temporary relation in non-temporary schema");
     }
     if (temporary || (relation->schema != NULL && strcmp(relation->schema, "pg_temp") == 0)) {
+        TRY(sql_access_check_database(ddl->session, SQL_PRIVILEGE_TEMPORARY, ddl->error));
         sql_path_make_temporary(ddl->session);
         *out = ddl->session->path.temporary;
         TRY(find_schema(ddl, *out, &exists));
@@ -58,6 +61,22 @@ enum status ddl_choose_schema(struct ddl *ddl, const struct ast_relation *relati
                             "no schema has been selected to create in");
 }
 
+enum status ddl_choose_schema(struct ddl *ddl, const struct ast_relation *relation, bool temporary,
+                              const char **out) {
+    TRY(choose_schema(ddl, relation, temporary, out));
+    TRY(sql_access_check_schema(ddl->session, sql_roles_current(ddl->session), *out,
+                                SQL_PRIVILEGE_CREATE, ddl->error));
+    return ddl_keep_role(ddl, ddl->session->identity.role);
+}
+
+static enum status make_owned_schema(struct ddl *ddl, const struct ast_create_schema *create) {
+    const struct sql_table *schema;
+    TRY(make_schema(ddl, create->name));
+    if (create->owner == NULL) return STATUS_OK;
+    TRY(ddl_find(ddl, &(struct ast_relation){.schema = "", .name = create->name}, &schema));
+    return ddl_change_owner(ddl, schema, create->owner);
+}
+
 /* The schema public is built in, and DROP SCHEMA only empties it. So that scripts can drop and
  * create it again, creating it succeeds whenever it is empty. */
 static enum status is_public_empty(struct ddl *ddl, bool *empty) {
@@ -78,7 +97,7 @@ enum status ddl_create_schema(struct ddl *ddl) {
         return STATUS_INVALID;
     }
     TRY(find_schema(ddl, create->name, &exists));
-    if (!exists && !sql_system_has_schema(create->name)) return make_schema(ddl, create->name);
+    if (!exists && !sql_system_has_schema(create->name)) return make_owned_schema(ddl, create);
     if (strcmp(create->name, "public") == 0) {
         bool empty;
         TRY(is_public_empty(ddl, &empty));

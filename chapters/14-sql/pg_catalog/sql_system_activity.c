@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "mem.h"
+#include "sql_access.h"
 #include "sql_activity_service.h"
 #include "sql_system_internal.h"
 #include "sql_transaction.h"
@@ -14,17 +15,24 @@ static struct sql_datum number_or_null(int64_t value) {
 }
 
 static void list_activity(struct system_rows *rows) {
+    static const Cairn__SessionActivity hidden = CAIRN__SESSION_ACTIVITY__INIT;
     Cairn__SessionList list;
     rows->status =
         sql_activity_list(rows->system->session, false, &rows->system->arena, &list, rows->error);
     for (size_t i = 0; i < list.n_sessions && rows->status == STATUS_OK; i++) {
         const Cairn__SessionActivity *row = list.sessions[i];
-        ROW(rows, number(OID_DATABASE), text(row->database), number(row->pid), number(OID_OWNER),
-            text(row->user), text(row->application), text_or_null(row->client_host),
-            number_or_null(row->client_port), number(row->session_start_us),
-            number_or_null(row->transaction_start_us), number_or_null(row->query_start_us),
-            number_or_null(row->state_change_us), text_or_null(row->wait_event_type),
-            text_or_null(row->wait_event), text(row->state), text(row->query));
+        struct sql_session *session = rows->system->session;
+        const RoleDescriptor *role = sql_role_by_name(session->identity.globals, row->user);
+        const Cairn__SessionActivity *shown =
+            row->pid == session->pid || sql_access_may_observe(session, row->user) ? row : &hidden;
+        ROW(rows, number(sql_database_oid(row->database_id)), text(row->database), number(row->pid),
+            number(role ? role->oid : SQL_ROLE_ADMINISTRATOR), text(row->user),
+            text(row->application), text_or_null(shown->client_host),
+            number_or_null(shown->client_port), number_or_null(shown->session_start_us),
+            number_or_null(shown->transaction_start_us), number_or_null(shown->query_start_us),
+            number_or_null(shown->state_change_us), text_or_null(shown->wait_event_type),
+            text_or_null(shown->wait_event), text_or_null(shown->state),
+            text(shown == row ? row->query : "<insufficient privilege>"));
     }
 }
 
@@ -54,6 +62,24 @@ static enum status await_termination(struct sql_session *session, uint32_t pid, 
     return STATUS_OK;
 }
 
+/* A session that is not listed is not signaled, because its user is unknown. */
+static enum status check_target(struct sql_session *session, int64_t pid, bool *listed,
+                                struct sql_error *error) {
+    Cairn__SessionList list;
+    struct arena arena;
+    *listed = sql_role_has(session, SQL_SUPERUSER);
+    if (*listed) return STATUS_OK;
+    arena_init_from(&arena, &session->memory);
+    enum status status = sql_activity_list(session, false, &arena, &list, error);
+    for (size_t i = 0; status == STATUS_OK && i < list.n_sessions; i++) {
+        if (list.sessions[i]->pid != pid) continue;
+        *listed = true;
+        status = sql_access_check_signal(session, list.sessions[i]->user, error);
+    }
+    arena_deinit(&arena);
+    return status;
+}
+
 enum status system_signal_backend(struct sql_session *session, enum sql_question asked,
                                   const struct sql_datum *args, uint32_t arg_count, bool *done,
                                   struct sql_error *error) {
@@ -64,7 +90,8 @@ enum status system_signal_backend(struct sql_session *session, enum sql_question
     if (timeout_ms < 0)
         return sql_error_set(error, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE,
                              "\"timeout\" must not be negative");
-    TRY(sql_activity_signal(session, (uint32_t)pid, signal, done, error));
+    TRY(check_target(session, pid, done, error));
+    if (*done) TRY(sql_activity_signal(session, (uint32_t)pid, signal, done, error));
     if (*done && timeout_ms > 0) {
         TRY(await_termination(session, (uint32_t)pid, timeout_ms, done, error));
         (void)snprintf(warning, sizeof warning,

@@ -11,7 +11,7 @@
 #include "sql_planner.h"
 #include "sql_settings.h"
 #include "sql_shards.h"
-#include "sql_system_internal.h"
+#include "sql_system_globals.h"
 
 /* ---- indexes --------------------------------------------------------------------------------- */
 
@@ -256,6 +256,7 @@ static enum status set_setting(struct sql_session *session, const struct sql_dat
     if (args[0].is_null) return sql_error_set(error, "22004", "SET requires parameter name");
     const char *name = arena_string(arena, args[0].text);
     TRY(sql_budget_check(&session->memory, 0, error));
+    if (sql_settings_is_role(name)) TRY(system_read_globals(session, error));
     sql_settings_remember(session, name, !args[2].is_null && args[2].boolean);
     TRY(args[1].is_null ? sql_settings_reset(session, name, error)
                         : sql_session_set(session, name, arena_string(arena, args[1].text), error));
@@ -344,19 +345,42 @@ static enum status add_relation_bytes(const struct sql_system *system,
 
 static enum status measure(const struct question *question, enum sql_question asked,
                            struct sql_datum *out, struct sql_error *error) {
-    const struct sql_system *system = question->system;
-    bool all = asked == SQL_ASK_DATABASE_SIZE;
-    out->is_null = !all && question->relation == NULL;
+    out->is_null = question->relation == NULL;
     out->integer = 0;
-    if (!all && !out->is_null)
-        return add_relation_bytes(system, question->relation, asked, &out->integer, error);
-    for (size_t i = 0; all && i < system->relation_count; i++)
-        TRY(add_relation_bytes(system, &system->relations[i], SQL_ASK_OWN_SIZE, &out->integer,
-                               error));
+    if (out->is_null) return STATUS_OK;
+    return add_relation_bytes(question->system, question->relation, asked, &out->integer, error);
+}
+
+static enum status measure_database(struct sql_session *session, const struct sql_datum *args,
+                                    struct arena *arena, struct sql_datum *out,
+                                    struct sql_error *error) {
+    const DatabaseDescriptor *database;
+    struct sql_catalog_tables all;
+    TRY(system_find_database(session, &args[0], arena, &database, error));
+    out->is_null = database == NULL;
+    out->integer = 0;
+    if (out->is_null) return STATUS_OK;
+    struct sql_catalog_view view = session->catalog;
+    view.database_id = database->id;
+    TRY(sql_catalog_read_all(&view, arena, &all, error));
+    for (size_t t = 0; t < all.count; t++) {
+        for (uint32_t i = 0; i < all.items[t]->index_count; i++)
+            TRY(add_index_bytes(session, all.items[t], all.items[t]->indexes[i].id, &out->integer,
+                                error));
+    }
     return STATUS_OK;
 }
 
 /* ---- any question ---------------------------------------------------------------------------- */
+
+static enum status name_user(struct sql_session *session, const struct sql_datum *args,
+                             struct arena *arena, struct sql_datum *out, struct sql_error *error) {
+    TRY(system_read_globals(session, error));
+    const char *name = sql_role_name(session, (uint32_t)args[0].integer);
+    out->is_null = name == NULL;
+    if (name != NULL) out->text = arena_dup_slice(arena, slice_of_string(name));
+    return STATUS_OK;
+}
 
 static enum status answer(void *context, enum sql_question asked, const struct sql_datum *args,
                           uint32_t arg_count, struct arena *arena, struct sql_datum *out,
@@ -369,6 +393,11 @@ static enum status answer(void *context, enum sql_question asked, const struct s
     if (asked == SQL_ASK_TO_SLEEP) return sql_activity_sleep(context, args[0].float8, error);
     if (asked == SQL_ASK_TO_CANCEL || asked == SQL_ASK_TO_TERMINATE)
         return system_signal_backend(context, asked, args, arg_count, &out->boolean, error);
+    if (asked == SQL_ASK_PRIVILEGE || asked == SQL_ASK_MEMBERSHIP)
+        return system_has_privilege(context, asked, args, arena, out, error);
+    if (asked == SQL_ASK_DEFAULT_ACL) return system_default_acl(context, args, arena, out, error);
+    if (asked == SQL_ASK_USER) return name_user(context, args, arena, out, error);
+    if (asked == SQL_ASK_DATABASE_SIZE) return measure_database(context, args, arena, out, error);
     if (asked == SQL_ASK_PID) {
         out->integer = sql_session_pid(context);
         return STATUS_OK;

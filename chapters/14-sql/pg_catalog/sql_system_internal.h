@@ -7,8 +7,6 @@
 
 /* OIDs that PostgreSQL gives to these. */
 enum {
-    OID_OWNER = 10,            /* the user who asks: there are no roles yet */
-    OID_DATABASE_OWNER = 6171, /* a role that whoever owns the database has */
     OID_PG_CATALOG = 11,
     OID_PG_TYPE = 1247,
     OID_PG_CLASS = 1259,
@@ -19,7 +17,6 @@ enum {
     OID_TRIGGER = 2279, /* a type that psql asks about */
     OID_PUBLIC = 2200,
     OID_INFORMATION_SCHEMA = 13000,
-    OID_DATABASE = 5,
     OID_HEAP = 2,
     OID_BTREE = 403,
     OID_DEFAULT_COLLATION = 100
@@ -112,6 +109,7 @@ const struct system_constraint *system_find_constraint(const struct sql_system *
 uint32_t system_default_oid(uint32_t table_oid, uint32_t column_id); /* in pg_attrdef */
 uint32_t system_index_oid(uint64_t table_id, uint32_t index_id);
 uint32_t system_schema_oid(const struct sql_system *system, const char *schema);
+const char *system_schema_name(const struct sql_system *system, uint32_t oid); /* or NULL */
 
 /* Of a type; as pg_type and pg_attribute have them. */
 bool system_type_by_value(const struct sql_type_info *type);

@@ -64,17 +64,27 @@ uint32_t system_schema_oid(const struct sql_system *system, const char *schema) 
     return 0;
 }
 
+static void add_schema(struct system_rows *rows, uint32_t oid, const char *name,
+                       struct sql_acl acl) {
+    ROW(rows, number(oid), text(name), number(sql_acl_owner(&acl)),
+        system_acl_text(rows->system->session, &acl, &rows->system->arena));
+}
+
 void system_list_schemas(struct system_rows *rows) {
+    const struct sql_session *session = rows->system->session;
+    const DatabaseDescriptor *database =
+        sql_database_by_id(session->identity.globals, session->catalog.database_id);
+    struct sql_acl public = sql_acl_of_public_schema(database, &rows->system->arena), none = {0};
     for (size_t i = 0; i < ARRAY_LEN(schemas); i++)
-        ROW(rows, number(schemas[i].oid), text(schemas[i].name),
-            number(schemas[i].oid == OID_PUBLIC ? OID_DATABASE_OWNER : OID_OWNER));
+        add_schema(rows, schemas[i].oid, schemas[i].name,
+                   schemas[i].oid == OID_PUBLIC ? public : none);
     for (size_t i = 0; i < rows->system->schema_count; i++) {
         const struct sql_table *schema = rows->system->schemas[i];
-        ROW(rows, number(sql_table_oid(schema->id)), text(schema->name), number(OID_OWNER));
+        add_schema(rows, sql_table_oid(schema->id), schema->name, schema->acl);
     }
 }
 
-static const char *schema_name(const struct sql_system *system, uint32_t oid) {
+const char *system_schema_name(const struct sql_system *system, uint32_t oid) {
     for (size_t i = 0; i < system->schema_count; i++) {
         if (sql_table_oid(system->schemas[i]->id) == oid) return system->schemas[i]->name;
     }
@@ -197,7 +207,7 @@ static const char *plain_name(const struct sql_system *system, enum sql_type typ
     case SQL_REGPROC:
         return system_function_name(oid);
     case SQL_REGNAMESPACE:
-        return schema_name(system, oid);
+        return system_schema_name(system, oid);
     default: /* REGROLE */
         return sql_role_name(system->session, oid);
     }

@@ -4,7 +4,7 @@
 #include "sql_binder.h"
 #include "sql_placement.h"
 #include "sql_planner.h"
-#include "sql_system_internal.h"
+#include "sql_system_globals.h"
 
 /* ---- relations ------------------------------------------------------------------------------- */
 
@@ -68,6 +68,7 @@ static void list_classes(struct system_rows *rows) {
         bool has_rows = table->kind == AST_TABLE && !table->query && !sql_system_is(table);
         ROW(rows, number(relation->oid), text(relation->name),
             number(system_schema_oid(rows->system, table->schema)),
+            number(sql_acl_owner(&table->acl)),
             number(index != NULL                                      ? OID_BTREE
                    : table->kind == AST_TABLE && table->query == NULL ? OID_HEAP
                                                                       : 0),
@@ -82,6 +83,8 @@ static void list_classes(struct system_rows *rows) {
             number(index == NULL ? public_checks(table) : 0), truth(table->query != NULL),
             /* psql looks for foreign keys only where this is true */
             truth(index == NULL && table->kind == AST_TABLE && !sql_system_is(table)),
+            index ? text(NULL)
+                  : system_acl_text(rows->system->session, &table->acl, &rows->system->arena),
             text(!index && sql_placement_is_special(table)
                      ? table_options(&rows->system->arena, table)
                      : NULL));
@@ -339,13 +342,13 @@ static void list_constraints(struct system_rows *rows) {
 
 static const struct system_table tables[] = {
     {1259, "pg_class",
-     "oid oid, relname name, relnamespace oid, reltype=0, reloftype=0, relowner=10, relam, "
+     "oid oid, relname name, relnamespace oid, reltype=0, reloftype=0, relowner, relam, "
      "relfilenode, reltablespace=0, relpages int4=0, reltuples float4, "
      "relallvisible int4=0, reltoastrelid oid=0, relhasindex bool, relisshared=f, "
      "relpersistence char, relkind, relnatts int2, relchecks, relhasrules bool, "
      "relhastriggers, relhassubclass=f, relrowsecurity=f, relforcerowsecurity=f, "
      "relispopulated=t, relreplident char=d, relispartition bool=f, relrewrite oid=0, "
-     "relfrozenxid xid=0, relminmxid=0, relacl _aclitem=NULL, reloptions _text, "
+     "relfrozenxid xid=0, relminmxid=0, relacl _aclitem, reloptions _text, "
      "relpartbound pg_node_tree=NULL",
      list_classes},
     {1249, "pg_attribute",

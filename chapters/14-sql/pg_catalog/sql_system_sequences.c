@@ -1,8 +1,9 @@
 /* sql_system_sequences.c - sequences, and to which columns they belong. Their options lie in their
  * rows (sql_sequences.h), so that each is read when one of these tables is. */
 #include "mem.h"
+#include "sql_access.h"
 #include "sql_sequences.h"
-#include "sql_system_internal.h"
+#include "sql_system_globals.h"
 #include "sql_transaction.h"
 
 typedef void add_sequence(struct system_rows *rows, const struct system_relation *relation,
@@ -29,10 +30,20 @@ static void add_options(struct system_rows *rows, const struct system_relation *
 
 static void add_state(struct system_rows *rows, const struct system_relation *relation,
                       const struct sql_sequence *s) {
+    struct sql_session *session = rows->system->session;
+    struct sql_error why = {0};
+    enum status readable =
+        sql_access_check_sequence(session, relation->table->id, relation->name,
+                                  SQL_PRIVILEGE_SELECT | SQL_PRIVILEGE_USAGE, &why);
+    if (readable != STATUS_OK && readable != STATUS_INVALID) {
+        rows->status = readable;
+        *rows->error = why;
+    }
     ROW(rows, text(relation->table->schema), text(relation->name),
-        text(rows->system->session->user), number(sql_type_info(s->type)->oid), number(s->start),
-        number(s->minimum), number(s->maximum), number(s->increment), truth(s->cycle),
-        number(s->cache), s->is_called ? number(s->last_value) : sql_datum_null(SQL_INT8));
+        text(sql_role_name(session, sql_acl_owner(&relation->table->acl))),
+        number(sql_type_info(s->type)->oid), number(s->start), number(s->minimum),
+        number(s->maximum), number(s->increment), truth(s->cycle), number(s->cache),
+        s->is_called && readable == STATUS_OK ? number(s->last_value) : sql_datum_null(SQL_INT8));
 }
 
 static void list_options(struct system_rows *rows) { for_each_sequence(rows, add_options); }

@@ -64,7 +64,7 @@ static void list_settings(struct system_rows *rows) {
 }
 
 static const struct system_table tables[] = {
-    {2615, "pg_namespace", "oid oid, nspname name, nspowner oid, nspacl _aclitem=NULL",
+    {2615, "pg_namespace", "oid oid, nspname name, nspowner oid, nspacl _aclitem",
      system_list_schemas},
     {2601, "pg_am", "oid oid, amname name, amhandler regproc=0, amtype char", list_access_methods},
     {3456, "pg_collation",

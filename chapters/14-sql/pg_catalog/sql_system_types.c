@@ -3,7 +3,7 @@
 #include "sql_binder.h"
 #include "sql_parser.h"
 #include "sql_registry.h"
-#include "sql_system_internal.h"
+#include "sql_system_globals.h"
 
 /* ---- types ----------------------------------------------------------------------------------- */
 
@@ -46,6 +46,7 @@ static void add_type(struct system_rows *rows, enum sql_type type,
     if (descriptor && array) name = arena_printf(&rows->system->arena, "_%s", name);
     ROW(rows, number(sql_type_oid(type)), text(name),
         number(descriptor ? system_schema_oid(rows->system, descriptor->schema) : OID_PG_CATALOG),
+        number(descriptor ? sql_acl_owner(&descriptor->acl) : SQL_ROLE_ADMINISTRATOR),
         number(info->length_bytes), truth(system_type_by_value(info)),
         text(sql_type_is_enum(type)         ? "e"
              : strchr("XP", info->category) ? "p"
@@ -258,7 +259,7 @@ static void list_casts(struct system_rows *rows) {
 
 static const struct system_table tables[] = {
     {1247, "pg_type",
-     "oid oid, typname name, typnamespace oid, typowner=10, typlen int2, typbyval bool, "
+     "oid oid, typname name, typnamespace oid, typowner, typlen int2, typbyval bool, "
      "typtype char, typcategory, typispreferred bool, typisdefined=t, typdelim char=,, "
      "typrelid oid=0, typsubscript regproc=0, typelem oid, typarray, "
      "typinput regproc, typoutput, typreceive, typsend, typmodin=0, typmodout=0, "

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "mem.h"
+#include "sql_access.h"
 #include "sql_parser.h"
 #include "sql_portal.h"
 #include "sql_run.h"
@@ -131,6 +132,7 @@ static enum status open_run(struct sql_session *session, struct sql_portal *port
                              "DECLARE CURSOR must not contain data-modifying statements in WITH");
     }
     request.max_rows = keep_all ? 0 : 1; /* FETCH may stop after any row */
+    TRY(sql_access_check_statement(session, request.prepared, error));
     TRY(sql_run_start(session, &request, &portal->run, error));
     if (keep_all) return sql_run_keep_all(portal->run, error);
     TRY(sql_run_look(portal->run, error));

@@ -1,6 +1,7 @@
 /* sql_inner.c - see sql_inner.h. */
 #include "sql_inner.h"
 
+#include "sql_access.h"
 #include "sql_dml.h"
 #include "sql_parser.h"
 #include "sql_run.h"
@@ -40,6 +41,8 @@ static enum status run(struct sql_session *session, struct sql_prepared *prepare
     TRY(sql_parse(&prepared->syntax, slice_of_string(inner->text), &script, error));
     prepared->statement = script.statements[0];
     TRY(sql_prepared_bind(session, prepared, error));
+    if (inner->checks_privileges)
+        TRY(sql_access_check_query(session, prepared->bound, true, error));
     if (prepared->statement->kind == AST_SELECT) return find_rows(session, &request, inner, error);
     enum status status = sql_dml_execute(session, &request, &inner->rows, &returned, error);
     sql_run_free(returned);

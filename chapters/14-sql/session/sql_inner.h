@@ -14,7 +14,8 @@ struct sql_inner {
     const struct sql_datum *values; /* of $1... */
     uint32_t value_count;
     struct arena *arena;
-    bool sees_write_only; /* columns (sql_catalog.h) */
+    bool sees_write_only;   /* columns (sql_catalog.h) */
+    bool checks_privileges; /* the text contains SQL of the client's */
 
     uint64_t rows;           /* written; of a query: found, up to the end of a page */
     struct sql_datum *first; /* the first row that a query found, in `arena`; NULL: none */

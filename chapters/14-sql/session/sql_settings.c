@@ -9,6 +9,7 @@
 #include "mem.h"
 #include "sql_datetime.h"
 #include "sql_modes.h"
+#include "sql_roles.h"
 #include "sql_session_internal.h"
 #include "sql_setting_types.h"
 #include "sql_settings.h"
@@ -31,6 +32,16 @@ struct sql_setting_value {
     char *value;
     char *first; /* for RESET; NULL: empty */
 };
+
+static enum status check_role(struct sql_setting_input *input, struct sql_error *error) {
+    return sql_roles_check_setting(input->session, input->name, input->value, error);
+}
+
+static enum status check_log_threshold(struct sql_setting_input *input, struct sql_error *error) {
+    if (!input->session->identity.applies_defaults)
+        TRY(sql_settings_check_privilege(input->session, input->name, error));
+    return sql_setting_threshold(input, error);
+}
 
 static const struct setting settings[] = {
     {"application_name", "", .reported = true},
@@ -64,18 +75,20 @@ static const struct setting settings[] = {
     {"lc_numeric", "C", .only_initial = true},
     {"lc_time", "C", .only_initial = true},
     {"lock_timeout", "0", .type = sql_setting_duration},
-    {"log_min_duration_statement", "-1", .type = sql_setting_threshold},
+    {"log_min_duration_statement", "-1", .type = check_log_threshold},
     {"maintenance_work_mem", "64MB", .type = sql_setting_size},
     {"max_identifier_length", "63", .fixed = true},
     {"max_index_keys", "32", .fixed = true},
     {"max_parallel_maintenance_workers", "0", .type = sql_setting_workers},
     {"max_parallel_workers_per_gather", "0", .type = sql_setting_workers},
     {"password_encryption", "scram-sha-256", .only_initial = true},
+    {"role", "none", .type = check_role},
     {"row_security", "on", .type = NULL},
     {"search_path", SQL_PATH_DEFAULT, .type = NULL},
     {"server_encoding", "UTF8", .reported = true, .fixed = true},
     {"server_version", "15.0 (Cairn)", .reported = true, .fixed = true},
     {"server_version_num", "150000", .fixed = true},
+    {"session_authorization", "", .reported = true, .type = check_role},
     {"session_replication_role", "origin", .only_initial = true},
     {"ssl_renegotiation_limit", "0", .only_initial = true},
     {"standard_conforming_strings", "on", .reported = true, .type = sql_setting_boolean},
@@ -97,7 +110,7 @@ _Static_assert(ARRAY_LEN(settings) <= SQL_SETTINGS_MAX, "room for every setting"
 static const char left_out[] =
     " default_statistics_target default_text_search_config deadlock_timeout effective_cache_size "
     "enable_bitmapscan enable_hashjoin enable_indexscan enable_mergejoin enable_nestloop "
-    "enable_seqscan log_statement max_connections plan_cache_mode random_page_cost role "
+    "enable_seqscan log_statement max_connections plan_cache_mode random_page_cost "
     "shared_buffers ";
 
 enum status sql_settings_unknown(const char *name, struct sql_error *error) {
@@ -149,6 +162,15 @@ static enum status check(const struct setting *setting, struct sql_setting_input
     return STATUS_OK;
 }
 
+static void role_changed(struct sql_session *session) {
+    sql_roles_settings_changed(session, session->settings[find("session_authorization")],
+                               session->settings[find("role")]);
+    sql_path_changed(session, sql_session_show(session, "search_path"));
+    if (session->sink->parameter != NULL)
+        session->sink->parameter(session->sink_arg, "is_superuser",
+                                 sql_session_show(session, "is_superuser"));
+}
+
 /* Tells whoever has to know: statements, which must not look for it each time, and the client. */
 static void changed(struct sql_session *session, int i) {
     const char *name = settings[i].name;
@@ -170,6 +192,7 @@ static void changed(struct sql_session *session, int i) {
     for (size_t q = 0; q < ARRAY_LEN(quantities); q++)
         if (strcmp(name, quantities[q].name) == 0)
             *quantities[q].field = sql_setting_quantity(value);
+    if (sql_settings_is_role(name)) role_changed(session);
     if (strcmp(name, "DateStyle") == 0) session->clock.date_order = sql_setting_date_order(value);
     if (strcmp(name, "IntervalStyle") == 0)
         session->clock.iso_intervals = strcmp(value, "iso_8601") == 0;
@@ -247,6 +270,9 @@ enum status sql_session_set(struct sql_session *session, const char *name, const
 }
 
 const char *sql_session_show(const struct sql_session *session, const char *name) {
+    if (strcasecmp(name, "session_authorization") == 0) return session->identity.session_name;
+    if (strcasecmp(name, "is_superuser") == 0)
+        return sql_role_has(session, SQL_SUPERUSER) ? "on" : "off";
     int i = find(name);
     if (session->catalog.unicode && strcasecmp(name, "lc_ctype") == 0) return "C.UTF-8";
     if (i >= 0 && settings[i].initial == NULL) return sql_modes_show(session, settings[i].name);
@@ -263,6 +289,14 @@ const char *sql_settings_title(const char *name) {
 bool sql_settings_is_set(const struct sql_session *session, const char *name) {
     int i = find(name);
     return i < 0 ? find_custom(session, name) != NULL : session->settings[i] != NULL;
+}
+
+enum status sql_settings_check_privilege(const struct sql_session *session, const char *name,
+                                         struct sql_error *error) {
+    if (strcasecmp(name, "log_min_duration_statement") != 0 || sql_role_has(session, SQL_SUPERUSER))
+        return STATUS_OK;
+    return sql_error_set(error, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                         "permission denied to set parameter \"%s\"", name);
 }
 
 bool sql_settings_is_role(const char *name) {
@@ -299,7 +333,8 @@ enum status sql_settings_reset(struct sql_session *session, const char *name,
 
 void sql_settings_reset_all(struct sql_session *session) {
     for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
-        if (session->settings[i]) put_back(session, (int)i, session->first_settings[i]);
+        if (session->settings[i] && !sql_settings_is_role(settings[i].name))
+            put_back(session, (int)i, session->first_settings[i]);
     }
     for (struct sql_setting_value *at = session->custom; at != NULL; at = at->next)
         reset_custom(session, at);

@@ -18,6 +18,9 @@ bool sql_settings_shows(const struct sql_session *session, enum sql_notice_sever
 const char *sql_settings_title(const char *name);
 /* Has the session given it a value? */
 bool sql_settings_is_set(const struct sql_session *session, const char *name);
+/* 42501 if only superusers may change the setting, and the session is not one. */
+enum status sql_settings_check_privilege(const struct sql_session *session, const char *name,
+                                         struct sql_error *error) MUST_CHECK;
 /* Is it "role" or "session_authorization"? */
 bool sql_settings_is_role(const char *name);
 

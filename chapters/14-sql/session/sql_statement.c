@@ -7,6 +7,7 @@
 
 #include "co.h"
 #include "retry.h"
+#include "sql_access.h"
 #include "sql_advisory.h"
 #include "sql_copy.h"
 #include "sql_cursor.h"
@@ -87,6 +88,10 @@ enum status sql_statement_end(struct sql_session *session, enum status status,
     env_timer_stop(&session->timeout);
     sql_system_forget(session);
     session->running = false;
+    /* The detail of a constraint violation quotes a row. */
+    if (status != STATUS_OK && session->identity.hides_rows &&
+        strncmp(error->sqlstate, "23", 2) == 0)
+        error->detail[0] = '\0';
     bool cancelled = session->timed_out || session->user_cancel || session->disconnected;
     if (!cancelled || !session->cancel.cancelled) return status;
     if (status != STATUS_CANCELLED && status != STATUS_DEADLINE) return status;
@@ -333,11 +338,10 @@ static enum status begin_attempt(struct sql_session *session, struct sql_prepare
     TRY(sql_prepared_bind(session, prepared, error));
     bool writes_in_with = writes(prepared) && prepared->bound->write_count > 0;
     TRY(sql_modes_check(session, what_runs(prepared), writes_in_with, error));
-    const struct ast_statement *statement = prepared->statement;
-    bool is_ddl = statement->kind == AST_CREATE_INDEX || statement->kind == AST_DROP_INDEX ||
-                  (prepared->plan == NULL && sql_ddl_tag(statement) != NULL);
+    TRY(sql_access_check_statement(session, prepared, error));
+    bool is_ddl = sql_is_ddl(prepared->statement);
     if (!is_ddl && !writes(prepared)) return STATUS_OK;
-    return sql_database_prepare_write(session, statement, is_ddl, error);
+    return sql_database_prepare_write(session, prepared->statement, is_ddl, error);
 }
 
 static bool is_query(const struct sql_prepared *prepared) {

@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include "mem.h"
+#include "sql_access.h"
 #include "sql_advisory.h"
 #include "sql_analyze.h"
 #include "sql_ddl.h"
@@ -156,6 +157,7 @@ static enum status show_jobs(struct sql_session *session,
     enum status status = sql_job_list(sql_transaction(session), rows->arena, &jobs, &count, &lower);
     if (status != STATUS_OK) return sql_error_from(error, &lower);
     for (size_t i = 0; i < count; i++) {
+        if (!sql_access_may_observe(session, jobs[i]->user)) continue;
         const char **row = add_row(rows);
         bool failed = jobs[i]->sqlstate[0] != '\0';
         row[0] = arena_printf(rows->arena, "%" PRIu64, jobs[i]->id);
@@ -206,6 +208,14 @@ static enum status show_columns(struct sql_session *session,
 
 /* ---- settings -------------------------------------------------------------------------------- */
 
+/* A change of the session's user undoes SET ROLE. */
+static void end_role_with(struct sql_session *session, const struct ast_variable *variable) {
+    struct sql_error ignored;
+    if (strcmp(variable->name, "session_authorization") != 0) return;
+    sql_settings_remember(session, "role", variable->local);
+    (void)!sql_session_set(session, "role", "none", &ignored);
+}
+
 static enum status set_variable(struct sql_session *session, const struct ast_variable *variable,
                                 char *tag, struct sql_error *error) {
     sql_set_tag(tag, "SET");
@@ -215,6 +225,7 @@ static enum status set_variable(struct sql_session *session, const struct ast_va
         return STATUS_OK;
     }
     sql_settings_remember(session, variable->name, variable->local);
+    end_role_with(session, variable);
     if (variable->value == NULL) return sql_settings_reset(session, variable->name, error);
     return sql_session_set(session, variable->name, variable->value, error);
 }
@@ -224,6 +235,7 @@ static enum status reset_variable(struct sql_session *session, const struct ast_
     sql_set_tag(tag, "RESET");
     bool all = strcmp(variable->name, "all") == 0;
     sql_settings_remember(session, all ? NULL : variable->name, false);
+    end_role_with(session, variable);
     if (!all) return sql_settings_reset(session, variable->name, error);
     sql_settings_reset_all(session);
     return STATUS_OK;
@@ -280,6 +292,8 @@ static enum status discard(struct sql_session *session, const struct ast_stateme
     }
     sql_portals_close(session, SQL_PORTALS_DECLARED);
     sql_prepared_close_all(session);
+    TRY(sql_settings_reset(session, "session_authorization", error));
+    TRY(sql_settings_reset(session, "role", error));
     sql_settings_reset_all(session);
     sql_path_discard_temporary(session);
     sql_advisory_end(session, SQL_ADVISORY_UNLOCK_ALL);

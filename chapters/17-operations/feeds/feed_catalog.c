@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "codec.h"
+#include "sql_access.h"
 #include "sql_history.h"
 #include "sql_holds.h"
 #include "sql_lexer.h"
@@ -60,7 +61,14 @@ enum status feed_resolve_tables(struct sql_session *session, const struct ast_fe
     sql_catalog_pins_release(&pins);
     txn_free(txn);
     qsort(out->tables, out->table_count, sizeof(*out->tables), compare_ids);
-    return status;
+    return status == STATUS_OK ? feed_check_access(session, out, error) : status;
+}
+
+enum status feed_check_access(struct sql_session *session, const struct feed_definition *feed,
+                              struct sql_error *error) {
+    for (size_t i = 0; i < feed->table_count; i++)
+        TRY(sql_access_check_read(session, feed->tables[i].id, feed->tables[i].label, error));
+    return STATUS_OK;
 }
 
 const char *feed_hold_name(const struct sql_session *session, const char *name,

@@ -27,6 +27,10 @@ enum status feed_resolve_tables(struct sql_session *session, const struct ast_fe
                                 struct arena *arena, struct feed_definition *out,
                                 struct sql_error *error) MUST_CHECK;
 
+/* 42501 unless the session may now read all its tables. */
+enum status feed_check_access(struct sql_session *session, const struct feed_definition *feed,
+                              struct sql_error *error) MUST_CHECK;
+
 /* These use the session's transaction. */
 const char *feed_hold_name(const struct sql_session *session, const char *name,
                            struct arena *arena);

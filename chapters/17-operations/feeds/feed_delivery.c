@@ -58,6 +58,7 @@ static enum status poll_once(struct feed_reader *reader, hlc_timestamp until, bo
     hlc_timestamp target = until;
     sql_statement_go_on(reader->session);
     if (until == HLC_MAX) TRY(sql_history_now(reader->session, &target, error));
+    TRY(feed_check_access(reader->session, reader->feed, error));
     TRY(feed_reader_advance(reader, target, error));
     *caught_up = reader->cursor.after >= target;
     return STATUS_OK;

@@ -695,7 +695,6 @@ SQL_TEST("6", 0, functions_of_postgres_that_are_left_out_are_refused_by_name) {
 SQL_TEST("6", 0, settings_of_postgres_that_are_left_out_are_refused_by_name) {
     assert_fails("0A000", client, "SET enable_seqscan = off");
     assert_fails("0A000", client, "SHOW max_connections");
-    assert_fails("0A000", client, "RESET ROLE");
     assert_fails("0A000", client, "SELECT current_setting('shared_buffers')");
     assert_fails("0A000", client, "SET datestyle = 'SQL, DMY'");
 }
@@ -706,7 +705,7 @@ SQL_TEST("6", 0, grammar_of_postgres_that_is_left_out_is_no_syntax_error) {
     assert_fails("0A000", client,
                  "WITH RECURSIVE t (n) AS (SELECT 1) CYCLE n SET c USING p TABLE t");
     assert_fails("0A000", client, "CREATE TEMP TABLE t ON COMMIT DROP AS SELECT 1");
-    assert_fails("0A000", client, "SET ROLE app");
+    assert_fails("22023", client, "SET ROLE app");
 }
 
 SQL_TEST("6", 0, system_columns_are_refused_by_name) {

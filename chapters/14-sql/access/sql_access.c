@@ -1,0 +1,253 @@
+/* sql_access.c - privileges on tables, schemas and databases, and a session's cache of them. */
+#include "sql_access.h"
+
+#include "sql_catalog_codec.h"
+#include "sql_ddl.h"
+#include "txn_history.h"
+
+enum { CACHE_SLOTS = 256 };
+
+/* What the current role may do with a table or a sequence. */
+struct sql_table_rights {
+    uint64_t table_id;
+    uint32_t held;
+    bool uses_schema;
+};
+
+static enum status deny(const char *kind, const char *name, struct sql_error *error) {
+    return sql_error_set(error, SQLSTATE_INSUFFICIENT_PRIVILEGE, "permission denied for %s %s",
+                         kind, name);
+}
+
+static const DatabaseDescriptor *current_database(const struct sql_session *session) {
+    return sql_database_by_id(session->identity.globals, session->catalog.database_id);
+}
+
+/* ---- schemas and databases ------------------------------------------------------------------- */
+
+static enum status read_schema_acl(struct sql_session *session, struct txn *txn, const char *schema,
+                                   struct arena *arena, struct sql_acl *out,
+                                   struct sql_error *error) {
+    static const struct sql_grant usage = {SQL_ROLE_PUBLIC, SQL_ROLE_ADMINISTRATOR,
+                                           SQL_PRIVILEGE_USAGE, 0};
+    struct sql_catalog_view view = {.txn = txn, .database_id = session->catalog.database_id};
+    struct sql_catalog_name name;
+    struct sql_table descriptor = {0};
+    if (strcmp(schema, "public") == 0) {
+        *out = sql_acl_of_public_schema(current_database(session), arena);
+        return STATUS_OK;
+    }
+    if (schema[0] != '\0' && strcmp(schema, session->path.temporary) == 0) {
+        static const struct sql_grant all = {SQL_ROLE_PUBLIC, SQL_ROLE_ADMINISTRATOR,
+                                             SQL_PRIVILEGE_USAGE | SQL_PRIVILEGE_CREATE, 0};
+        *out = (struct sql_acl){.is_explicit = true, .grants = &all, .grant_count = 1};
+        return STATUS_OK;
+    }
+    *out = (struct sql_acl){.is_explicit = true, .grants = &usage, .grant_count = 1};
+    enum status status = sql_catalog_read_name(&view, "", schema, &name, error);
+    if (status != STATUS_OK) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    TRY(sql_catalog_read_uncached(txn, name.table_id, arena, &descriptor, error));
+    *out = descriptor.acl;
+    return STATUS_OK;
+}
+
+enum status sql_access_schema_acl(struct sql_session *session, const char *schema,
+                                  struct arena *arena, struct sql_acl *out,
+                                  struct sql_error *error) {
+    return read_schema_acl(session, session->txn, schema, arena, out, error);
+}
+
+enum status sql_access_check_schema(struct sql_session *session, const struct sql_role_set *roles,
+                                    const char *schema, uint32_t privilege,
+                                    struct sql_error *error) {
+    struct arena arena = {0};
+    struct sql_acl acl;
+    if (roles->superuser) return STATUS_OK;
+    enum status status = sql_access_schema_acl(session, schema, &arena, &acl, error);
+    if (status == STATUS_OK && !(sql_acl_held(&acl, AST_ON_SCHEMA, roles) & privilege))
+        status = deny("schema", schema, error);
+    arena_deinit(&arena);
+    return status;
+}
+
+enum status sql_access_check_database(struct sql_session *session, uint32_t privilege,
+                                      struct sql_error *error) {
+    struct arena arena = {0};
+    if (sql_role_has(session, SQL_SUPERUSER)) return STATUS_OK;
+    const DatabaseDescriptor *database = current_database(session);
+    struct sql_acl acl = sql_acl_unpack(database ? database->acl : NULL, &arena);
+    uint32_t held = sql_acl_held(&acl, AST_ON_DATABASE, sql_roles_current(session));
+    arena_deinit(&arena);
+    return held & privilege ? STATUS_OK : deny("database", session->database, error);
+}
+
+enum status sql_access_check_table(struct sql_session *session, const struct sql_table *table,
+                                   uint32_t privileges, struct sql_error *error) {
+    const struct sql_role_set *roles = sql_roles_current(session);
+    TRY(sql_access_check_schema(session, roles, table->schema, SQL_PRIVILEGE_USAGE, error));
+    if (sql_acl_held(&table->acl, sql_acl_target(table), roles) & privileges) return STATUS_OK;
+    return deny(ddl_kind_name(table->kind), table->name, error);
+}
+
+/* ---- current grants -------------------------------------------------------------------------- */
+
+static enum status add_identity_right(struct txn *txn, const struct sql_table *sequence,
+                                      const struct sql_role_set *roles, struct arena *arena,
+                                      uint32_t *held, struct sql_error *error) {
+    struct sql_table table = {0};
+    enum status status = sql_catalog_read_uncached(txn, sequence->owner_id, arena, &table, error);
+    if (status != STATUS_OK) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    const struct sql_table_column *column =
+        sql_table_public_column(&table, sequence->owner_column_id);
+    if (column && column->generation >= AST_IDENTITY && column->sequence_id == sequence->id &&
+        (sql_acl_held(&table.acl, AST_ON_TABLE, roles) &
+         (SQL_PRIVILEGE_INSERT | SQL_PRIVILEGE_UPDATE)))
+        *held |= SQL_PRIVILEGE_INSERT;
+    return STATUS_OK;
+}
+
+/* A table that has been dropped counts as the administrator's, without grants. */
+static enum status read_rights(struct sql_session *session, struct txn *txn, struct arena *arena,
+                               struct sql_table_rights *rights, struct sql_error *error) {
+    const struct sql_role_set *roles = sql_roles_current(session);
+    struct sql_table table = {.schema = ""};
+    struct sql_acl schema;
+    enum status status = sql_catalog_read_uncached(txn, rights->table_id, arena, &table, error);
+    if (status != STATUS_NOT_FOUND) TRY(status);
+    TRY(read_schema_acl(session, txn, table.schema, arena, &schema, error));
+    rights->uses_schema = sql_acl_held(&schema, AST_ON_SCHEMA, roles) & SQL_PRIVILEGE_USAGE;
+    rights->held = sql_acl_held(&table.acl, sql_acl_target(&table), roles);
+    return table.owner_id != 0 ? add_identity_right(txn, &table, roles, arena, &rights->held, error)
+                               : STATUS_OK;
+}
+
+/* `own_changes`: a transaction that has changed the catalog goes by its own view of it. */
+static enum status find_rights(struct sql_session *session, uint64_t table_id, bool own_changes,
+                               struct sql_table_rights *out, struct sql_error *error) {
+    struct sql_rights *cache = &session->identity.rights;
+    (void)sql_roles_current(session); /* empties a cache that is out of date */
+    if (!cache->tables)
+        cache->tables = ARENA_ARRAY(&cache->arena, struct sql_table_rights, CACHE_SLOTS);
+    struct sql_table_rights *slot = &cache->tables[table_id % CACHE_SLOTS];
+    bool is_private = own_changes && session->txn && session->catalog.changed;
+    *out = *slot;
+    if (!is_private && slot->table_id == table_id) return STATUS_OK;
+
+    struct arena arena = {0};
+    struct txn *txn =
+        is_private ? session->txn : txn_begin(session->server->options.txns, &session->request);
+    *out = (struct sql_table_rights){.table_id = table_id};
+    enum status status = read_rights(session, txn, &arena, out, error);
+    if (!is_private) txn_free(txn);
+    if (!is_private && status == STATUS_OK) *slot = *out;
+    arena_deinit(&arena);
+    return status;
+}
+
+/* Before it refuses, it validates the globals, so that a GRANT works at once on every node. */
+static enum status check_current(struct sql_session *session, enum ast_relation_kind kind,
+                                 uint64_t id, const char *name, uint32_t privileges,
+                                 struct sql_error *error) {
+    bool is_sequence = kind == AST_SEQUENCE;
+    if (session->identity.role == SQL_ROLE_ADMINISTRATOR) return STATUS_OK;
+    for (int attempt = 0; attempt < 2; attempt++) {
+        struct sql_table_rights rights;
+        TRY(sql_globals_refresh(session, attempt == 0 ? SQL_GLOBALS_MAX_AGE_NS : 0, error));
+        TRY(find_rights(session, id, is_sequence, &rights, error));
+        if ((rights.held & privileges) && (is_sequence || rights.uses_schema)) return STATUS_OK;
+    }
+    return deny(ddl_kind_name(kind), name, error);
+}
+
+enum status sql_access_check_read(struct sql_session *session, uint64_t table_id, const char *name,
+                                  struct sql_error *error) {
+    return check_current(session, AST_TABLE, table_id, name, SQL_PRIVILEGE_SELECT, error);
+}
+
+enum status sql_access_check_sequence(struct sql_session *session, uint64_t id, const char *name,
+                                      uint32_t privileges, struct sql_error *error) {
+    return check_current(session, AST_SEQUENCE, id, name, privileges, error);
+}
+
+/* ---- queries --------------------------------------------------------------------------------- */
+
+static enum status check_usage(struct sql_session *session, const struct sql_table *table,
+                               struct sql_error *error) {
+    struct sql_table_rights rights;
+    if (strcmp(table->schema, "public") == 0)
+        return sql_access_check_schema(session, sql_roles_current(session), "public",
+                                       SQL_PRIVILEGE_USAGE, error);
+    TRY(find_rights(session, table->id, true, &rights, error));
+    return rights.uses_schema ? STATUS_OK : deny("schema", table->schema, error);
+}
+
+/* The tables of a view are read with the privileges of the view's owner. */
+static uint32_t held_as_planned(struct sql_session *session, const struct bound_access *access) {
+    struct arena arena = {0};
+    const struct sql_role_set *roles =
+        access->view
+            ? sql_roles_in_session(session, sql_acl_owner(&access->view->acl), true, &arena)
+            : sql_roles_current(session);
+    uint32_t held = sql_acl_held(&access->table->acl, sql_acl_target(access->table), roles);
+    arena_deinit(&arena);
+    return held;
+}
+
+/* In the past a view may have had another query, which its present grants do not cover. So the
+ * reader needs privileges of its own on the tables. */
+static enum status held_now(struct sql_session *session, const struct bound_access *access,
+                            uint32_t *held, struct sql_error *error) {
+    struct sql_table_rights rights;
+    TRY(find_rights(session, access->table->id, false, &rights, error));
+    *held = rights.uses_schema ? rights.held : 0;
+    return STATUS_OK;
+}
+
+enum status sql_access_check_query(struct sql_session *session, const struct bound_statement *bound,
+                                   bool runs, struct sql_error *error) {
+    if (sql_role_has(session, SQL_SUPERUSER)) return STATUS_OK;
+    for (uint32_t i = 0; i < bound->access_count; i++) {
+        const struct bound_access *access = &bound->accesses[i];
+        uint32_t held;
+        if (sql_system_is(access->table)) continue;
+        if (!access->view) TRY(check_usage(session, access->table, error));
+        if (!runs) continue;
+        if (txn_is_historical(session->txn))
+            TRY(held_now(session, access, &held, error));
+        else
+            held = held_as_planned(session, access);
+        if (access->privileges & ~held)
+            return deny(ddl_kind_name(access->table->kind), access->table->name, error);
+        session->identity.hides_rows |= !(held & SQL_PRIVILEGE_SELECT);
+    }
+    return STATUS_OK;
+}
+
+/* ---- other sessions -------------------------------------------------------------------------- */
+
+/* A name that is no role may stand for the administrator. */
+static const RoleDescriptor *role_of_user(const struct sql_session *session, const char *user) {
+    const RoleDescriptor *role = sql_role_by_name(session->identity.globals, user);
+    return role ? role : sql_role_by_oid(session->identity.globals, SQL_ROLE_ADMINISTRATOR);
+}
+
+bool sql_access_may_observe(struct sql_session *session, const char *user) {
+    const struct sql_role_set *roles = sql_roles_current(session);
+    return sql_roles_include(roles, SQL_ROLE_MONITOR) ||
+           sql_roles_include(roles, role_of_user(session, user)->oid);
+}
+
+enum status sql_access_check_signal(struct sql_session *session, const char *user,
+                                    struct sql_error *error) {
+    const struct sql_role_set *roles = sql_roles_current(session);
+    if (roles->superuser) return STATUS_OK;
+    const RoleDescriptor *target = role_of_user(session, user);
+    if (target->attributes & SQL_SUPERUSER)
+        return sql_error_set(error, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                             "must be a superuser to signal a superuser's session");
+    if (sql_roles_include(roles, target->oid) || sql_roles_include(roles, SQL_ROLE_SIGNAL_BACKEND))
+        return STATUS_OK;
+    return sql_error_set(
+        error, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+        "must be a member of the role whose session is signaled, or of pg_signal_backend");
+}

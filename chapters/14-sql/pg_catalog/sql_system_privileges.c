@@ -1,0 +1,123 @@
+/* sql_system_privileges.c - answers for has_table_privilege and its kin, and for acldefault. */
+#include "sql_access.h"
+#include "sql_catalog_codec.h"
+#include "sql_database.h"
+#include "sql_system_globals.h"
+
+enum { OID_PG_AUTHID = 1260 };
+
+struct inquiry {
+    struct sql_session *session;
+    struct arena *arena;
+    struct sql_error *error;
+};
+
+/* NULL is the current role. */
+static enum status role_of(const struct inquiry *inquiry, const struct sql_datum *named,
+                           uint32_t *out) {
+    const RoleDescriptor *role;
+    if (named->is_null || named->type == SQL_OID) {
+        *out = named->is_null ? inquiry->session->identity.role : (uint32_t)named->integer;
+        return STATUS_OK;
+    }
+    *out = SQL_ROLE_PUBLIC;
+    if (slice_equal(named->text, SLICE_LITERAL("public"))) return STATUS_OK;
+    TRY(sql_role_find_user(inquiry->session, arena_string(inquiry->arena, named->text), &role,
+                           inquiry->error));
+    *out = role->oid;
+    return STATUS_OK;
+}
+
+enum status system_find_database(struct sql_session *session, const struct sql_datum *named,
+                                 struct arena *arena, const DatabaseDescriptor **out,
+                                 struct sql_error *error) {
+    const struct sql_server_options *options = &session->server->options;
+    TRY(system_read_globals(session, error));
+    const struct sql_globals *globals = session->identity.globals;
+    if (named->type == SQL_OID) {
+        *out = sql_database_by_id(globals, sql_table_id((uint32_t)named->integer));
+        if (*out && sql_database_oid((*out)->id) != named->integer) *out = NULL;
+        return STATUS_OK;
+    }
+    enum status status = sql_database_find(session, arena_string(arena, named->text), out, error);
+    if (status == STATUS_OK || options->authenticates || options->strict_databases) return status;
+    sql_error_clear(error);
+    *out = globals->databases[0];
+    return STATUS_OK;
+}
+
+/* NOT_FOUND if nothing has this OID. */
+static enum status find_acl(const struct inquiry *inquiry, const struct sql_datum *object,
+                            struct sql_acl *acl, enum ast_grant_target *target) {
+    static const struct sql_grant readable = {SQL_ROLE_PUBLIC, SQL_ROLE_ADMINISTRATOR,
+                                              SQL_PRIVILEGE_SELECT, 0};
+    if (!sql_type_is_object(object->type)) {
+        const DatabaseDescriptor *database;
+        TRY(system_find_database(inquiry->session, object, inquiry->arena, &database,
+                                 inquiry->error));
+        if (!database) return STATUS_NOT_FOUND;
+        *acl = sql_acl_unpack(database->acl, inquiry->arena);
+        *target = AST_ON_DATABASE;
+        return STATUS_OK;
+    }
+    struct sql_system *system;
+    uint32_t oid = (uint32_t)object->integer;
+    TRY(system_of(inquiry->session, &system, inquiry->error));
+    if (object->type == SQL_REGNAMESPACE) {
+        const char *schema = system_schema_name(system, oid);
+        *target = AST_ON_SCHEMA;
+        return schema ? sql_access_schema_acl(inquiry->session, schema, inquiry->arena, acl,
+                                              inquiry->error)
+                      : STATUS_NOT_FOUND;
+    }
+    const struct system_relation *relation = system_find_relation(system, oid);
+    if (!relation) return STATUS_NOT_FOUND;
+    *target = sql_acl_target(relation->table);
+    *acl = relation->table->acl;
+    if (sql_system_is(relation->table) && oid != OID_PG_AUTHID)
+        *acl = (struct sql_acl){.is_explicit = true, .grants = &readable, .grant_count = 1};
+    return STATUS_OK;
+}
+
+enum status system_has_privilege(struct sql_session *session, enum sql_question asked,
+                                 const struct sql_datum *args, struct arena *arena,
+                                 struct sql_datum *out, struct sql_error *error) {
+    struct inquiry inquiry = {session, arena, error};
+    const char *privilege = arena_string(arena, args[2].text);
+    bool with_option = args[3].boolean;
+    uint32_t user, role;
+    TRY(system_read_globals(session, error));
+    TRY(role_of(&inquiry, &args[0], &user));
+    bool inherited = asked == SQL_ASK_PRIVILEGE ||
+                     (!with_option && sql_privilege_by_name(privilege) == SQL_PRIVILEGE_USAGE);
+    const struct sql_role_set *roles = sql_roles_in_session(session, user, inherited, arena);
+    if (asked == SQL_ASK_MEMBERSHIP) {
+        TRY(role_of(&inquiry, &args[1], &role));
+        out->boolean = with_option ? sql_roles_administer(session->identity.globals, roles, role)
+                                   : sql_roles_include(roles, role);
+        return STATUS_OK;
+    }
+    struct sql_acl acl;
+    enum ast_grant_target target;
+    enum status status = find_acl(&inquiry, &args[1], &acl, &target);
+    out->is_null = status == STATUS_NOT_FOUND;
+    if (status != STATUS_OK) return out->is_null ? STATUS_OK : status;
+    uint32_t held = (with_option ? sql_acl_grantable : sql_acl_held)(&acl, target, roles);
+    out->boolean = roles->superuser || (held & sql_privilege_by_name(privilege));
+    return STATUS_OK;
+}
+
+enum status system_default_acl(struct sql_session *session, const struct sql_datum *args,
+                               struct arena *arena, struct sql_datum *out,
+                               struct sql_error *error) {
+    static const char kinds[] = "rsnd"; /* in the order of enum ast_grant_target */
+    const char *kind =
+        args[0].text.len == 1 ? memchr(kinds, args[0].text.data[0], strlen(kinds)) : NULL;
+    struct sql_acl acl = {.owner = (uint32_t)args[1].integer};
+    out->is_null = !kind;
+    if (!kind) return STATUS_OK;
+    TRY(system_read_globals(session, error));
+    sql_acl_make_explicit(&acl, (enum ast_grant_target)(kind - kinds), arena);
+    return sql_datum_parse(arena, NULL, SQL_TYPED(out->type),
+                           system_acl_text(session, &acl, arena).text, out, error);
+}
