@@ -489,6 +489,11 @@ bench-ranges: $(FINAL_BINS)
 	@CC="$(CC)" sh tests/lint/deps.sh install final/bench/deps
 	@BUILD=$(B) python3 -Bu final/bench/ranges.py $(ARGS)
 
+.PHONY: bench-tls
+bench-tls: $(FINAL_BINS)
+	@CC="$(CC)" sh tests/lint/deps.sh install final/bench/deps
+	@BUILD=$(B) python3 -Bu final/bench/tls.py $(ARGS)
+
 bench-etcd: $(FINAL_BINS) $(B)/bench/etcd_bench
 	@CC="$(CC)" sh tests/lint/deps.sh install final/bench/etcd-deps
 	@BUILD=$(B) python3 -Bu final/bench/etcd.py $(ARGS)
@@ -613,6 +618,7 @@ help:
 	'make bench' 'selects, inserts, TPC-B on one node and on three (ARGS="--old=DIR --postgres": beside them)' \
 	'make bench-etcd' 'puts, reads and watchers on three nodes, beside three of etcd; two minutes' \
 	'make bench-feed' 'the lag of a change feed at 5,000 updates a second; one minute' \
+	'make bench-tls' 'what TLS costs point reads, beside PostgreSQL; two minutes' \
 	'make bench-ranges' 'what ranges cost: a commit in two, 5,000 idle ones, large loads, old versions (ARGS=commit, idle, load, bulk or garbage)' \
 	'make bench-engines' 'the four engines side by side: a table and a chart, two minutes (ARGS=--publish)' \
 	'make diagrams' 'draw diagrams/*.svg anew: from *.dot, the source, a store (ONLY=name)' \

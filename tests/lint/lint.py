@@ -182,6 +182,9 @@ OURS_ONLY = {
 EXEMPT = {"malloc": ("lib/mem.c",), "calloc": ("lib/mem.c",), "realloc": ("lib/mem.c",)}
 # libcairn runs in other people's processes, without an env.
 EXEMPT.update(dict.fromkeys(("clock_gettime", "connect", "getaddrinfo", "poll", "socket"), ("final/client/client_socket.c",)))
+# Certificates carry real dates, and are written by a tool that needs file modes, which env lacks.
+EXEMPT.update(time=("final/client/client_socket.c", "final/cli/cli_cert.c"),
+              fsync=("chapters/17-operations/security/certificate.c",))
 
 
 def check_banned():

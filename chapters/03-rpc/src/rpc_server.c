@@ -80,6 +80,11 @@ void rpc_server_register(struct rpc_server *server, const struct rpc_method *met
     server->method_count++;
 }
 
+const struct rpc_method *rpc_server_methods(const struct rpc_server *server, size_t *count) {
+    *count = server->method_count;
+    return server->methods;
+}
+
 /* ---- calls ---------------------------------------------------------------------------------- */
 
 static void release_server(struct rpc_server *server) {

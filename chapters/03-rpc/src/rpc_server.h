@@ -45,6 +45,8 @@ void rpc_server_free(struct rpc_server *server);
 
 /* Copied. A number registered twice is an assert. */
 void rpc_server_register(struct rpc_server *server, const struct rpc_method *method);
+/* All methods, by ID. Valid until the next one is registered. */
+const struct rpc_method *rpc_server_methods(const struct rpc_server *server, size_t *count);
 
 /* Takes over a stream; input may be unread. */
 void rpc_server_accept(struct rpc_server *server, struct stream *stream);

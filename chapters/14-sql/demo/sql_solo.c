@@ -18,7 +18,8 @@ struct sql_solo {
     struct sql_server *server;
 };
 
-static void make_server(struct sql_solo *solo, const char *dir) {
+static void make_server(struct sql_solo *solo, const char *dir,
+                        const struct sql_server_options *given) {
     struct solo_node *node = &solo->node;
     solo->kv = kv_local_new(node->mvcc.store);
     struct txn_manager_options txns = {
@@ -32,6 +33,9 @@ static void make_server(struct sql_solo *solo, const char *dir) {
                                         .metrics = node->metrics,
                                         .node_id = 1,
                                         .spill_dir = dir,
+                                        .authenticates = given->authenticates,
+                                        .derive_verifier = given->derive_verifier,
+                                        .derive_verifier_arg = given->derive_verifier_arg,
                                         .coroutines = solo->coroutines};
     solo->server = sql_server_new(&server);
 }
@@ -39,16 +43,23 @@ static void make_server(struct sql_solo *solo, const char *dir) {
 enum status sql_solo_open(struct env *env, const char *engine_kind,
                           const struct engine_options *engine, struct sql_solo **out,
                           struct error *error) {
+    return sql_solo_open_with(&(struct sql_server_options){.env = env}, engine_kind, engine, out,
+                              error);
+}
+
+enum status sql_solo_open_with(const struct sql_server_options *server, const char *engine_kind,
+                               const struct engine_options *engine, struct sql_solo **out,
+                               struct error *error) {
     struct sql_solo *solo = MEM_NEW(struct sql_solo);
     *out = NULL;
-    enum status status = solo_node_open(&solo->node, env, engine_kind, engine, error);
+    enum status status = solo_node_open(&solo->node, server->env, engine_kind, engine, error);
     if (status != STATUS_OK) {
         mem_free(solo);
         return status;
     }
     solo->node.mvcc.digester = &sql_digester;
     leader_commands_register(&solo->commands, &solo->node.mvcc, solo->node.metrics);
-    make_server(solo, engine->dir);
+    make_server(solo, engine->dir, server);
     solo_node_lead(&solo->node);
     *out = solo;
     return STATUS_OK;

@@ -60,4 +60,10 @@ void rest_refuse_method(struct rest_exchange *exchange, const char *allowed);
 /* rest_routes.c: handles a complete request. */
 void rest_route(struct rest_exchange *exchange);
 
+/* POST /v3/ROUTE calls the gRPC method. The table ends with NULLs. */
+struct rest_gateway_route {
+    const char *route, *method;
+};
+extern const struct rest_gateway_route rest_gateway_routes[];
+
 #endif

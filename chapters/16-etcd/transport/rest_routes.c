@@ -26,9 +26,7 @@ static bool strip_prefix(struct slice *text, const char *prefix) {
 
 /* ---- the JSON gateway: POST /v3/ROUTE ------------------------------------------------------- */
 
-static const struct {
-    const char *route, *method;
-} gateway_routes[] = {
+const struct rest_gateway_route rest_gateway_routes[] = {
     {"kv/range", "/etcdserverpb.KV/Range"},
     {"kv/put", "/etcdserverpb.KV/Put"},
     {"kv/deleterange", "/etcdserverpb.KV/DeleteRange"},
@@ -49,13 +47,14 @@ static const struct {
     {"maintenance/defragment", "/etcdserverpb.Maintenance/Defragment"},
     {"maintenance/snapshot", "/etcdserverpb.Maintenance/Snapshot"},
     {"auth/authenticate", "/etcdserverpb.Auth/Authenticate"},
+    {NULL, NULL},
 };
 
 static const struct grpc_method *find_method(const struct rest_exchange *exchange,
                                              struct slice route) {
-    for (size_t i = 0; i < ARRAY_LEN(gateway_routes); i++)
-        if (slice_equal(route, slice_of_string(gateway_routes[i].route)))
-            return grpc_service_find(exchange->service, slice_of_string(gateway_routes[i].method));
+    for (const struct rest_gateway_route *row = rest_gateway_routes; row->route != NULL; row++)
+        if (slice_equal(route, slice_of_string(row->route)))
+            return grpc_service_find(exchange->service, slice_of_string(row->method));
     return NULL;
 }
 

@@ -6,9 +6,21 @@
 #include "co.h"
 #include "codec.h"
 #include "mem.h"
+#include "sql_login.h"
 
 #define LOOKUP_TIMEOUT_NS (5 * NS_PER_S)
 #define TURN_TIMEOUT_NS (5 * NS_PER_S)
+
+/* Writes can return old values and compare them, so the right to write includes reading. */
+static unsigned rights_of(const struct sql_login *role) {
+    if (!role->can_login) return 0;
+    if (role->superuser) return RIGHTS_ALL;
+    unsigned rights = RIGHT_LOGIN;
+    if (role->reads_keys) rights |= RIGHT_READ_KEYS;
+    if (role->writes_keys) rights |= RIGHT_READ_KEYS | RIGHT_WRITE_KEYS;
+    if (role->monitors) rights |= RIGHT_MONITOR;
+    return rights;
+}
 
 /* Like a real salt, this one is the same at every attempt and on every node. */
 static struct scram_verifier mock_verifier(const struct login_service *service, const char *user) {
@@ -24,7 +36,14 @@ static struct scram_verifier mock_verifier(const struct login_service *service, 
 enum status login_find_role(struct login_service *service, const char *user,
                             struct login_role *out) {
     if (service->sql == NULL) return STATUS_UNAVAILABLE;
-    *out = (struct login_role){.verifier = mock_verifier(service, user)};
+    struct request request = request_init(env_deadline_ns(service->env, LOOKUP_TIMEOUT_NS));
+    struct sql_login role;
+    struct error error;
+    enum status status = sql_login_find(service->sql, &request, user, &role, &error);
+    if (status != STATUS_OK && status != STATUS_NOT_FOUND) return STATUS_UNAVAILABLE;
+    out->rights = status == STATUS_OK ? rights_of(&role) : 0;
+    out->has_password = out->rights != 0 && scram_verifier_parse(role.verifier, &out->verifier);
+    if (!out->has_password) out->verifier = mock_verifier(service, user);
     return STATUS_OK;
 }
 

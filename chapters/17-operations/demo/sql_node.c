@@ -1,0 +1,97 @@
+/* sql_node.c - the smallest node that has users: a SQL server behind security.h. */
+#include "sql_node.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "env_uv.h"
+#include "group_process.h"
+#include "security.h"
+#include "sql_solo.h"
+
+struct sql_node {
+    struct port_options listen;
+    const char *certs_dir;
+    struct env *env;
+    struct metrics *metrics;
+    struct port *port;
+    struct security *security;
+    struct sql_solo *solo;
+    struct pg_server *pg;
+};
+
+static bool parse_flag(struct sql_node *node, const char *flag) {
+    const char *certs = flag_value(flag, "--certs"), *port = flag_value(flag, "--port");
+    if (certs != NULL) node->certs_dir = certs;
+    if (port == NULL) return certs != NULL;
+    char *end;
+    unsigned long number = strtoul(port, &end, 10);
+    node->listen.port = (uint16_t)number;
+    return end != port && *end == '\0' && number <= UINT16_MAX;
+}
+
+static enum status open_node(struct sql_node *node, struct error *error) {
+    TRY(port_listen(node->env, &node->listen, &node->port, error));
+    struct security_options security = {.env = node->env,
+                                        .metrics = node->metrics,
+                                        .port = node->port,
+                                        .certs_dir = node->certs_dir,
+                                        .host = "localhost"};
+    if (node->certs_dir != NULL) TRY(security_open(&security, &node->security, error));
+
+    struct sql_server_options sql = {.env = node->env};
+    struct engine_options engine = {.dir = "data/17-sql"};
+    uint64_t cluster_id;
+    env_random_bytes(node->env, &cluster_id, sizeof(cluster_id));
+    security_configure_roles(node->security, &sql);
+    TRY(sql_solo_open_with(&sql, "mem", &engine, &node->solo, error));
+    security_attach(node->security, sql_solo_server(node->solo), cluster_id);
+
+    struct pg_server_options pg = {.env = node->env,
+                                   .coroutines = sql_solo_coroutines(node->solo),
+                                   .sql = sql_solo_server(node->solo),
+                                   .metrics = node->metrics};
+    security_guard_sql(node->security, &pg);
+    node->pg = pg_server_new(&pg);
+    struct port_protocol protocol = pg_server_protocol(node->pg);
+    port_add(node->port, &protocol);
+    return STATUS_OK;
+}
+
+static void close_node(struct sql_node *node) {
+    env_uv_settle(node->env);
+    port_free(node->port);
+    pg_server_free(node->pg);
+    security_detach(node->security);
+    sql_solo_close(node->solo);
+    security_free(node->security);
+    metrics_free(node->metrics);
+    env_uv_free(node->env);
+}
+
+static void on_terminate(void *env) { env_stop(env); }
+
+int sql_node_run(int argc, char **argv) {
+    struct sql_node node = {.listen = port_options_default()};
+    node.listen.port = 9170;
+    for (int i = 2; i < argc; i++) {
+        if (parse_flag(&node, argv[i])) continue;
+        fputs("usage: node --sql [--port=9170] [--certs=DIR]\n", stderr);
+        return 2;
+    }
+    struct log log;
+    struct error error;
+    log_init_stderr(&log, LOG_INFO);
+    node.env = env_uv_new(&log);
+    node.metrics = metrics_new();
+    bool opened = open_node(&node, &error) == STATUS_OK;
+    if (opened) {
+        env_uv_on_terminate(node.env, on_terminate, node.env);
+        log_info(env_log(node.env), "node", "ready port=%u", port_number(node.port));
+        env_run(node.env);
+    } else {
+        log_error(env_log(node.env), "node", "cannot start: %s", error.message);
+    }
+    close_node(&node);
+    return opened ? 0 : 1;
+}
