@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli.h"
@@ -104,15 +105,33 @@ static enum status create_feed(struct consumer *consumer) {
     return STATUS_OK;
 }
 
-static enum status acknowledge(struct consumer *consumer) {
+/* Pipes and terminals cannot be synced. */
+static enum status sync_output(struct env *env, struct error *error) {
+    struct stat info;
+    struct file *file = NULL;
+    if (fstat(STDOUT_FILENO, &info) != 0 || !S_ISREG(info.st_mode)) return STATUS_OK;
+    TRY(env_file_open(env, "/dev/stdout", FILE_READ, &file, error));
+    enum status status = file_sync(file, error);
+    file_close(file);
+    return status;
+}
+
+/* While the feed runs, this does not wait for the answer: a slow reader of the output blocks the
+ * loop, and would cause a timeout. */
+static enum status acknowledge(struct consumer *consumer, bool is_last) {
     if (consumer->name == NULL || consumer->resolved == 0) return STATUS_OK;
-    /* Pipes and terminals cannot be synced. */
-    check_output(fsync(STDOUT_FILENO) == 0 || errno == EINVAL || errno == ENOTSUP);
+    enum status status = sql_client_look(consumer->control, &consumer->error);
+    if (status == STATUS_WOULD_BLOCK) return STATUS_OK;
+    TRY(status);
+    if (sync_output(consumer->env, &consumer->error) != STATUS_OK) return STATUS_INVALID;
     struct buf sql = BUF_INIT;
     buf_printf(&sql, "ACKNOWLEDGE FEED %s TO %s", consumer->name,
                mvcc_timestamp_format(consumer->resolved).text);
     consumer->acknowledge_ns = env_deadline_ns(consumer->env, ACKNOWLEDGE_INTERVAL_NS);
-    return execute(consumer, &sql);
+    if (is_last) return execute(consumer, &sql);
+    sql_client_ask(consumer->control, buf_slice(&sql), &handler, consumer);
+    buf_deinit(&sql);
+    return STATUS_OK;
 }
 
 static void start_stream(struct consumer *consumer) {
@@ -144,6 +163,10 @@ static enum status connect_to(struct consumer *consumer, uint16_t port, struct s
                               CALL_TIMEOUT_NS, out, &consumer->error);
 }
 
+static bool is_busy(struct consumer *consumer, const struct sql_client *client) {
+    return client != NULL && sql_client_look(client, &consumer->error) == STATUS_WOULD_BLOCK;
+}
+
 /* Returns OK when the feed has reached --until. */
 static enum status follow(struct consumer *consumer, uint16_t port) {
     consumer->error.status = STATUS_OK;
@@ -152,17 +175,19 @@ static enum status follow(struct consumer *consumer, uint16_t port) {
     if (consumer->name != NULL && consumer->tables != NULL && !consumer->created)
         TRY(create_feed(consumer));
     start_stream(consumer);
-    while (sql_client_look(consumer->stream, &consumer->error) == STATUS_WOULD_BLOCK) {
+    while (is_busy(consumer, consumer->stream) || is_busy(consumer, consumer->control)) {
+        TRY(consumer->error.status);
         if (env_now_ns(consumer->env) - consumer->heard_ns > consumer->silence_limit_ns) {
             consumer->silence_limit_ns *= 2;
             consumer->progress_ns = env_now_ns(consumer->env);
             return error_set(&consumer->error, STATUS_DEADLINE, "port %u sends nothing", port);
         }
-        if (env_now_ns(consumer->env) >= consumer->acknowledge_ns) TRY(acknowledge(consumer));
+        if (env_now_ns(consumer->env) >= consumer->acknowledge_ns)
+            TRY(acknowledge(consumer, false));
         cli_pause(consumer->env, POLL_NS);
     }
     TRY(consumer->error.status);
-    return acknowledge(consumer);
+    return acknowledge(consumer, true);
 }
 
 static int follow_with_failover(struct consumer *consumer) {

@@ -327,7 +327,7 @@ void sql_client_close(struct sql_client *client) {
 
 void sql_client_send(struct sql_client *client, struct slice messages,
                      const struct sql_client_handler *handler, void *arg) {
-    stream_write(client->stream, messages);
+    if (client->stream != NULL) stream_write(client->stream, messages);
     client->handler = handler;
     client->handler_arg = arg;
     client->ready = client->failed = false;

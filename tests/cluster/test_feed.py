@@ -186,6 +186,8 @@ def a_feeds_copy_equals_the_bank_at_every_resolved_timestamp_through_kills_and_s
                     rows = sql.query(f"SELECT * FROM accounts AS OF SYSTEM TIME {resolved}").rows
                     equal({int(key): int(balance) for key, balance in rows}, copy, resolved)
                     equal(TOTAL, sum(copy.values()))
+        with cluster[1].connect() as sql:
+            until("the position is acknowledged", lambda: sql.query("SHOW HOLDS").rows[0][1] >= resolved)
         feed.kill()
         say(f"{sum(teller.steps for teller in bank.tellers)} transfers, {checks} resolved timestamps, {ROUNDS} kills")
 
