@@ -8,6 +8,7 @@
  *     node --demo=history
  *
  * `make node CH=17` starts three and a client. */
+#include "closed_demo.h"
 #include "group_process.h"
 #include "history_demo.h"
 #include "log_store.h"
@@ -61,6 +62,7 @@ static const struct {
     int (*run)(void);
 } demos[] = {
     {"--demo=history", history_demo_run},
+    {"--demo=closed", closed_demo_run},
 };
 
 int main(int argc, char **argv) {
