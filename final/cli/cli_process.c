@@ -213,8 +213,8 @@ static bool serves(const struct cli_options *options, struct env *env, unsigned 
                    struct error *error) {
     struct sql_client *client;
     uint16_t port = (uint16_t)(options->port + node - 1);
-    if (sql_client_connect(env, "127.0.0.1", port, "cairn", "cairn", NS_PER_S, &client, error) !=
-        STATUS_OK)
+    if (sql_client_connect(env, "127.0.0.1", port, "cairn", "cairn", 3 * NS_PER_S, &client,
+                           error) != STATUS_OK)
         return false;
     bool failed = true;
     enum status status = sql_client_query(client, SLICE_LITERAL("SELECT 1"), NULL, NULL,

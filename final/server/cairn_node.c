@@ -286,7 +286,10 @@ static void on_node_removed(void *arg, uint64_t node_id) {
 static void on_settings(void *arg, const struct cluster_settings *settings) {
     struct cairn_node *node = arg;
     election_timeout_set(&node->election_timeout, settings->election_timeout_ms);
-    cluster_clock_set_ahead(node->clock, settings->clock_bound_ms * NS_PER_MS);
+    /* A bound below the round trip expires before it is committed, and the clock would stand. */
+    uint32_t min_ms = node->options.min_election_timeout_ms;
+    uint32_t bound_ms = settings->clock_bound_ms > min_ms ? settings->clock_bound_ms : min_ms;
+    cluster_clock_set_ahead(node->clock, bound_ms * NS_PER_MS);
 }
 
 static void open_roster(struct cairn_node *node) {

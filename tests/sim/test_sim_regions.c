@@ -217,6 +217,37 @@ TEST("1", 0, no_acknowledged_write_is_lost_in_an_evacuation_or_with_a_region) {
     for_each_seed(1, evacuate_then_lose_the_home_region);
 }
 
+TEST("1", 0, a_range_splits_although_its_writes_hold_latches_for_whole_round_trips) {
+    struct region_world *world = begin(1, 3);
+    struct writers writers = {.world = world, .last_id = 1};
+    for (size_t i = 0; i < REGIONS; i++)
+        sim_client_init(&writers.clients[i], &world->cluster);
+    for (int tick = 0; tick < 1000; tick++) {
+        for (size_t i = 0; i < REGIONS; i++)
+            advance_writer(&writers, i);
+        if (tick == 300) sim_cluster_split(&world->cluster, 1, "/102/1/5");
+        sim_run(world->sim, 10 * NS_PER_MS);
+    }
+    assert_ptr_not_equal(regions_replica(world, US, IN_US), regions_replica(world, US, "/102/1/5"));
+    expect_acknowledged_rows(&writers);
+    for (size_t i = 0; i < REGIONS; i++)
+        sim_client_deinit(&writers.clients[i]);
+    buf_deinit(&writers.acknowledged_ids);
+    regions_free(world);
+}
+
+TEST("1", 0, the_minimum_timeout_lets_a_cluster_form_at_a_round_trip_of_300_ms) {
+    struct region_world *world = regions_prepare(1, 3);
+    for (uint64_t machine = 1; machine <= 3; machine++) {
+        world->cluster.options[machine].min_election_timeout_ms = 900;
+        sim_set_delay(world->sim, machine, machine % 3 + 1, 150 * NS_PER_MS);
+    }
+    sim_cluster_form(&world->cluster);
+    sim_client_surely(&world->client, "CREATE TABLE t (id int)");
+    regions_expect(world, ASIA, "SELECT count(*) FROM t", "0\n");
+    regions_free(world);
+}
+
 /* ---- changing the election timeout ---------------------------------------------------------- */
 
 static bool clock_lease_is_violated(void *arg) {
