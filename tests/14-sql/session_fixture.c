@@ -4,6 +4,8 @@
 #include "env_uv.h"
 #include "harness.h"
 #include "mem.h"
+#include "sql_session_internal.h"
+#include "txn_internal.h"
 
 void fixture_start(struct fixture *fixture) {
     struct log log;
@@ -143,3 +145,5 @@ struct sql_prepared *prepare(struct client *client, const char *name, const char
     }
     return prepared;
 }
+
+void client_lose_locks(struct client *client) { txn_release_locks(client->session->txn); }

@@ -40,6 +40,9 @@ void client_close(struct client *client);
 /* What the session answered (sql_printer.h); valid until the next call. On a coroutine. */
 const char *run(struct client *client, const char *script);
 
+/* The leader drops the row locks of the client's open transaction, as after a failover. */
+void client_lose_locks(struct client *client);
+
 /* NULL: it failed, and the printer has the error. */
 struct sql_prepared *prepare(struct client *client, const char *name, const char *text);
 /* Makes t (id int PRIMARY KEY, v int) with ids 0 to 4999, and v = id % 7. */

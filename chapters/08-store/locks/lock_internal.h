@@ -8,6 +8,8 @@ struct lock {
     struct lock *hash_next;
     uint64_t hash;
     struct lock_txn *holder;
+    enum lock_mode mode;
+    uint64_t number;                  /* of the request that took it */
     struct lock *txn_next, *txn_prev; /* locks of the same holder */
     struct lock_wait *queue_first, *queue_last;
     /* Of the search for deadlocks: in search `visit` everyone in the queue up to `visit_sequence`

@@ -18,12 +18,33 @@ static uint64_t hash_txn(struct txn_id id) {
 }
 static uint64_t hash_key(struct slice key) { return checksum64(key, 0); }
 
-static struct lock **find_lock(const struct lock_table *table, struct slice key, uint64_t hash) {
-    struct lock **at = &table->locks[hash & (table->lock_buckets - 1)];
-    while (*at != NULL &&
-           !((*at)->hash == hash && slice_equal(slice_of((*at)->key, (*at)->key_len), key)))
-        at = &(*at)->hash_next;
-    return at;
+static struct slice key_of(const struct lock *lock) { return slice_of(lock->key, lock->key_len); }
+
+static struct lock *skip_other_keys(struct lock *lock, struct slice key, uint64_t hash) {
+    while (lock != NULL && !(lock->hash == hash && slice_equal(key_of(lock), key)))
+        lock = lock->hash_next;
+    return lock;
+}
+
+static struct lock *first_on_key(const struct lock_table *table, struct slice key, uint64_t hash) {
+    return skip_other_keys(table->locks[hash & (table->lock_buckets - 1)], key, hash);
+}
+
+static struct lock *next_on_key(const struct lock *lock) {
+    return skip_other_keys(lock->hash_next, key_of(lock), lock->hash);
+}
+
+/* The lock that makes the request unnecessary, or one that it must wait for; there cannot be both
+ * (invariant 1). NULL: it can be granted. `leaving` does not count. */
+static struct lock *find_deciding(const struct lock_table *table, struct lock_request request,
+                                  struct slice key, uint64_t hash, const struct lock *leaving) {
+    for (struct lock *lock = first_on_key(table, key, hash); lock; lock = next_on_key(lock)) {
+        if (lock == leaving) continue;
+        bool own = txn_id_equal(lock->holder->id, request.txn);
+        if (own ? lock->mode >= request.mode : lock_modes_conflict(lock->mode, request.mode))
+            return lock;
+    }
+    return NULL;
 }
 
 static struct lock_txn **find_txn(const struct lock_table *table, struct txn_id id) {
@@ -146,10 +167,11 @@ static void unhold(struct lock *lock) {
 }
 
 static void lock_add(struct lock_table *table, struct slice key, uint64_t hash,
-                     struct lock_txn *txn) {
+                     struct lock_txn *txn, struct lock_request request) {
     if (table->lock_count >= table->lock_buckets) grow_locks(table);
     struct lock *lock = mem_alloc(sizeof(*lock) + key.len);
-    *lock = (struct lock){.hash = hash, .key_len = key.len};
+    *lock = (struct lock){
+        .hash = hash, .mode = request.mode, .number = request.number, .key_len = key.len};
     if (key.len > 0) memcpy(lock->key, key.data, key.len);
     struct lock **at = &table->locks[hash & (table->lock_buckets - 1)];
     lock->hash_next = *at;
@@ -229,23 +251,19 @@ static void pass_on(struct lock_table *table, struct lock *lock, uint64_t now_ns
     }
 }
 
-/* ---- the interface -------------------------------------------------------------------------- */
-
-enum status lock_table_acquire(struct lock_table *table, struct txn_id id, struct slice key,
-                               uint64_t now_ns, struct lock_wait *wait) {
-    assert(wait->lock == NULL);
-    uint64_t hash = hash_key(key);
-    struct lock *lock = *find_lock(table, key, hash);
-    bool is_full = table->lock_count >= table->max_locks || table->key_bytes >= LOCK_KEY_BYTES_MAX;
-    if (lock == NULL && is_full) return STATUS_BUSY;
-    struct lock_txn *txn = txn_get_or_add(table, id, now_ns);
+/* Grants or queues a request. `lock`: from find_deciding. */
+static enum status admit(struct lock_table *table, struct lock_request request, struct slice key,
+                         uint64_t hash, struct lock *lock, uint64_t now_ns,
+                         struct lock_wait *wait) {
+    struct lock_txn *txn = txn_get_or_add(table, request.txn, now_ns);
     if (lock == NULL) {
-        lock_add(table, key, hash, txn);
+        lock_add(table, key, hash, txn, request);
     } else if (lock->holder != txn) {
-        if (lock_would_deadlock(table, txn, lock)) {
+        if (wait == NULL || lock_would_deadlock(table, txn, lock)) {
             txn_drop_if_idle(table, txn);
-            return STATUS_DEADLOCK;
+            return wait == NULL ? STATUS_WOULD_BLOCK : STATUS_DEADLOCK;
         }
+        wait->request = request;
         enqueue(table, lock, txn, wait);
         return STATUS_WOULD_BLOCK;
     }
@@ -253,12 +271,65 @@ enum status lock_table_acquire(struct lock_table *table, struct txn_id id, struc
     return STATUS_OK;
 }
 
+/* As on a hot row: all waiters want the same exclusive mode, and only this lock is in the way. */
+static bool can_pass_on(const struct lock_table *table, const struct lock *lock) {
+    struct lock_request first = lock->queue_first->request;
+    for (const struct lock_wait *wait = lock->queue_first; wait != NULL; wait = wait->next)
+        if (wait->request.mode != first.mode) return false;
+    return lock_modes_conflict(first.mode, first.mode) &&
+           !find_deciding(table, first, key_of(lock), lock->hash, lock);
+}
+
+/* Repeats the waiters' requests in their order, as if the lock were gone. */
+static void dissolve_queue(struct lock_table *table, struct lock *lock, uint64_t now_ns) {
+    while (lock->queue_first != NULL) {
+        struct lock_wait *wait = lock->queue_first;
+        dequeue(table, wait);
+        struct lock *other = find_deciding(table, wait->request, key_of(lock), lock->hash, lock);
+        enum status status =
+            admit(table, wait->request, key_of(lock), lock->hash, other, now_ns, wait);
+        if (status != STATUS_WOULD_BLOCK) wait->done(wait, status);
+    }
+}
+
+static void release_lock(struct lock_table *table, struct lock *lock, uint64_t now_ns) {
+    if (lock->queue_first != NULL && can_pass_on(table, lock)) {
+        lock->mode = lock->queue_first->request.mode;
+        lock->number = lock->queue_first->request.number;
+    } else {
+        dissolve_queue(table, lock, now_ns);
+    }
+    unhold(lock);
+    pass_on(table, lock, now_ns);
+}
+
+/* ---- the interface -------------------------------------------------------------------------- */
+
+enum status lock_table_request(struct lock_table *table, struct lock_request request,
+                               struct slice key, uint64_t now_ns, struct lock_wait *wait) {
+    assert(wait == NULL || wait->lock == NULL);
+    uint64_t hash = hash_key(key);
+    struct lock *lock = find_deciding(table, request, key, hash, NULL);
+    bool is_full = table->lock_count >= table->max_locks || table->key_bytes >= LOCK_KEY_BYTES_MAX;
+    if (lock == NULL && is_full) return STATUS_BUSY;
+    return admit(table, request, key, hash, lock, now_ns, wait);
+}
+
+enum status lock_table_acquire(struct lock_table *table, struct txn_id id, struct slice key,
+                               uint64_t now_ns, struct lock_wait *wait) {
+    return lock_table_request(table, (struct lock_request){id, LOCK_UPDATE, 0}, key, now_ns, wait);
+}
+
 enum status lock_table_try(struct lock_table *table, struct txn_id id, struct slice key,
                            uint64_t now_ns) {
-    const struct lock *lock = *find_lock(table, key, hash_key(key));
-    if (lock != NULL && !txn_id_equal(lock->holder->id, id)) return STATUS_WOULD_BLOCK;
-    struct lock_wait unused = {0};
-    return lock_table_acquire(table, id, key, now_ns, &unused);
+    return lock_table_acquire(table, id, key, now_ns, NULL);
+}
+
+bool lock_table_conflicts(const struct lock_table *table, struct lock_request request,
+                          struct slice key) {
+    if (table->lock_count == 0) return false;
+    const struct lock *lock = find_deciding(table, request, key, hash_key(key), NULL);
+    return lock != NULL && !txn_id_equal(lock->holder->id, request.txn);
 }
 
 void lock_table_touch(struct lock_table *table, struct txn_id id, uint64_t now_ns) {
@@ -267,23 +338,49 @@ void lock_table_touch(struct lock_table *table, struct txn_id id, uint64_t now_n
 }
 
 static void give_up_locks(struct lock_table *table, struct lock_txn *txn, uint64_t now_ns) {
-    while (txn->locks != NULL) {
-        struct lock *lock = txn->locks;
-        unhold(lock);
-        pass_on(table, lock, now_ns);
-    }
+    while (txn->locks != NULL)
+        release_lock(table, txn->locks, now_ns);
 }
 
-void lock_table_release(struct lock_table *table, struct txn_id id, uint64_t now_ns) {
-    struct lock_txn *txn = *find_txn(table, id);
+static bool is_selected(struct lock_selection selection, uint64_t number) {
+    return number >= selection.first && number <= selection.last;
+}
+
+void lock_table_unlock(struct lock_table *table, struct lock_selection selection, uint64_t now_ns) {
+    struct lock_txn *txn = *find_txn(table, selection.txn);
     if (txn == NULL) return;
-    while (txn->waits != NULL) {
-        struct lock_wait *wait = txn->waits;
+    for (struct lock_wait *wait = txn->waits, *next; wait != NULL; wait = next) {
+        next = wait->txn_next;
+        if (!is_selected(selection, wait->request.number)) continue;
         dequeue(table, wait);
         wait->done(wait, STATUS_CANCELLED);
     }
-    give_up_locks(table, txn, now_ns);
+    for (struct lock *lock = txn->locks, *next; lock != NULL; lock = next) {
+        next = lock->txn_next;
+        if (is_selected(selection, lock->number)) release_lock(table, lock, now_ns);
+    }
     txn_drop_if_idle(table, txn);
+}
+
+void lock_table_unlock_key(struct lock_table *table, struct lock_selection selection,
+                           struct slice key, const enum lock_mode *keep, uint64_t now_ns) {
+    struct lock_txn *txn = *find_txn(table, selection.txn);
+    if (txn == NULL) return;
+    uint64_t hash = hash_key(key);
+    for (struct lock *lock = first_on_key(table, key, hash); lock != NULL;) {
+        if (lock->holder != txn || !is_selected(selection, lock->number) ||
+            (keep && lock->mode == *keep)) {
+            lock = next_on_key(lock);
+            continue;
+        }
+        release_lock(table, lock, now_ns);
+        lock = first_on_key(table, key, hash); /* granting may have rehashed the table */
+    }
+    txn_drop_if_idle(table, txn);
+}
+
+void lock_table_release(struct lock_table *table, struct txn_id id, uint64_t now_ns) {
+    lock_table_unlock(table, (struct lock_selection){id, 0, UINT64_MAX}, now_ns);
 }
 
 void lock_table_cancel(struct lock_table *table, struct lock_wait *wait) {
@@ -319,9 +416,15 @@ static void end_lock(struct lock_table *table, struct lock_txn *txn, struct lock
     lock_drop(table, lock);
 }
 
-static void inherit(struct lock_table *heir, const struct lock_txn *holder, struct slice key) {
-    if (lock_table_try(heir, holder->id, key, holder->heard_ns) == STATUS_OK)
-        lock_find_txn(heir, holder->id)->since_ns = holder->since_ns;
+/* Not by a request: a weak lock must survive beside a stronger one that may be undone. */
+static void inherit(struct lock_table *heir, const struct lock_txn *holder,
+                    const struct lock *lock) {
+    struct lock_request request = {holder->id, lock->mode, lock->number};
+    if (heir->lock_count >= heir->max_locks || lock_table_conflicts(heir, request, key_of(lock)))
+        return;
+    struct lock_txn *txn = txn_get_or_add(heir, holder->id, holder->heard_ns);
+    txn->since_ns = holder->since_ns;
+    lock_add(heir, key_of(lock), lock->hash, txn, request);
 }
 
 void lock_table_move(struct lock_table *table, struct slice start, struct lock_table *heir) {
@@ -330,7 +433,7 @@ void lock_table_move(struct lock_table *table, struct slice start, struct lock_t
             next_lock = lock->txn_next;
             struct slice key = slice_of(lock->key, lock->key_len);
             if (slice_compare(key, start) < 0) continue;
-            if (heir != NULL) inherit(heir, txn, key);
+            if (heir != NULL) inherit(heir, txn, lock);
             end_lock(table, txn, lock, STATUS_WRONG_RANGE);
         }
         next = txn->next;
@@ -355,8 +458,22 @@ void lock_table_clear(struct lock_table *table) {
 }
 
 bool lock_table_holds(const struct lock_table *table, struct txn_id id, struct slice key) {
-    const struct lock *lock = *find_lock(table, key, hash_key(key));
-    return lock != NULL && txn_id_equal(lock->holder->id, id);
+    const struct lock *lock = first_on_key(table, key, hash_key(key));
+    while (lock != NULL && !txn_id_equal(lock->holder->id, id))
+        lock = next_on_key(lock);
+    return lock != NULL;
+}
+
+size_t lock_table_list(const struct lock_table *table, struct lock_info *out, size_t capacity) {
+    size_t count = 0;
+    for (const struct lock_txn *txn = table->first_txn; txn; txn = txn->next)
+        for (struct lock_wait *wait = txn->waits; wait && count < capacity; wait = wait->txn_next)
+            out[count++] = (struct lock_info){txn->id, wait->lock->holder->id, wait->request.mode,
+                                              key_of(wait->lock)};
+    for (const struct lock_txn *txn = table->first_txn; txn; txn = txn->next)
+        for (const struct lock *lock = txn->locks; lock && count < capacity; lock = lock->txn_next)
+            out[count++] = (struct lock_info){txn->id, {0}, lock->mode, key_of(lock)};
+    return count;
 }
 
 uint64_t lock_table_oldest_ns(const struct lock_table *table, uint64_t now_ns) {
@@ -372,6 +489,9 @@ void lock_table_check_invariants(const struct lock_table *table) {
         for (const struct lock *lock = table->locks[i]; lock != NULL; lock = lock->hash_next) {
             locks++;
             assert(lock->holder != NULL);
+            for (const struct lock *other = next_on_key(lock); other; other = next_on_key(other))
+                assert(other->holder == lock->holder ||
+                       !lock_modes_conflict(other->mode, lock->mode));
             uint64_t previous = 0;
             for (const struct lock_wait *wait = lock->queue_first; wait != NULL;
                  wait = wait->next) {

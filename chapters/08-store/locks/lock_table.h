@@ -4,8 +4,11 @@
  * relies on them for correctness (validation at commit does), so they are not replicated and are
  * dropped when leadership is lost.
  *
+ * A lock has one holder, one mode (lock_mode.h) and a queue. A shared key has several locks. A
+ * request waits for one conflicting lock at a time, and for none if only waiters conflict with it.
+ *
  * Invariants
- *  1. A key is locked by at most one transaction; its queue is first in, first out.
+ *  1. Locks of different transactions on a key do not conflict. Queues are first in, first out.
  *  2. The waits-for graph (a waiter waits for the holder and for all ahead of it in the queue)
  *     has no cycle: the request that would close one is refused. Granting adds no edge, so that
  *     checking at enqueue is enough.
@@ -18,6 +21,7 @@
 #include <stddef.h>
 
 #include "hlc.h"
+#include "lock_mode.h"
 #include "slice.h"
 #include "status.h"
 
@@ -34,16 +38,29 @@ static inline bool txn_id_equal(struct txn_id a, struct txn_id b) {
     return a.begin == b.begin && a.random == b.random;
 }
 
+struct lock_request {
+    struct txn_id txn;
+    enum lock_mode mode;
+    uint64_t number; /* counts the transaction's requests, so that it can undo some of them */
+};
+
+/* The requests of a transaction with numbers from `first` to `last`, inclusive. */
+struct lock_selection {
+    struct txn_id txn;
+    uint64_t first, last;
+};
+
 /* Embedded in its owner, which must live until `done` or lock_table_cancel. */
 struct lock_wait {
     /* OK: the lock is held. CANCELLED: its transaction was released. NOT_LEADER:
-     * lock_table_clear. Runs inside a call of this table; it may note what happened, and calls
-     * nothing of the table. */
+     * lock_table_clear. DEADLOCK: waiting for the next holder would close a cycle. Runs inside a
+     * call of this table; it may note what happened, and calls nothing of the table. */
     void (*done)(struct lock_wait *wait, enum status status);
     void *arg;
     /* the table's: */
     struct lock *lock; /* NULL when not waiting */
     struct lock_txn *txn;
+    struct lock_request request;
     uint64_t sequence;
     struct lock_wait *next, *prev;         /* in the lock's queue */
     struct lock_wait *txn_next, *txn_prev; /* of the same transaction */
@@ -63,6 +80,19 @@ enum status lock_table_acquire(struct lock_table *table, struct txn_id txn, stru
 /* The same without queueing: OK, WOULD_BLOCK, BUSY. */
 enum status lock_table_try(struct lock_table *table, struct txn_id txn, struct slice key,
                            uint64_t now_ns) MUST_CHECK;
+/* The two above take LOCK_UPDATE; this takes any mode. `wait` NULL: it does not queue. If the
+ * transaction holds a lock that is at least as strong, it gets no new one. */
+enum status lock_table_request(struct lock_table *table, struct lock_request request,
+                               struct slice key, uint64_t now_ns,
+                               struct lock_wait *wait) MUST_CHECK;
+/* Whether the request would have to wait. */
+bool lock_table_conflicts(const struct lock_table *table, struct lock_request request,
+                          struct slice key);
+/* Releases the selected locks, and ends the selected waits with CANCELLED. */
+void lock_table_unlock(struct lock_table *table, struct lock_selection selection, uint64_t now_ns);
+/* Releases the selected locks on one key, except in the mode *keep (NULL: all). */
+void lock_table_unlock_key(struct lock_table *table, struct lock_selection selection,
+                           struct slice key, const enum lock_mode *keep, uint64_t now_ns);
 /* A sign of life. No-op for a transaction without locks. */
 void lock_table_touch(struct lock_table *table, struct txn_id txn, uint64_t now_ns);
 /* Ends the transaction's waits with CANCELLED and hands its locks to the next in their queues. */
@@ -88,6 +118,16 @@ void lock_table_note_wait(struct lock_table *table, struct txn_id txn, struct sl
  * that holder has left no note. */
 bool lock_table_blocker(const struct lock_table *table, struct txn_id waiter,
                         struct txn_id *blocker, struct slice *key);
+
+/* A lock that is held or awaited. */
+struct lock_info {
+    struct txn_id txn;
+    struct txn_id blocker; /* the holder that it waits for; not set if the lock is held */
+    enum lock_mode mode;
+    struct slice key; /* valid until the table changes */
+};
+/* Fills in up to `capacity` entries, all waits first. Returns how many. */
+size_t lock_table_list(const struct lock_table *table, struct lock_info *out, size_t capacity);
 
 bool lock_table_holds(const struct lock_table *table, struct txn_id txn, struct slice key);
 size_t lock_table_locks(const struct lock_table *table);

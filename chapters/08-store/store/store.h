@@ -209,11 +209,16 @@ void evaluation_set_members(struct evaluation *evaluation,
 bool evaluation_lock(struct evaluation *evaluation, struct txn_id txn, struct slice key);
 /* The same without a wait: false if another transaction has it. */
 bool evaluation_try_lock(struct evaluation *evaluation, struct txn_id txn, struct slice key);
+/* Either of the two, in any mode. */
+bool evaluation_request_lock(struct evaluation *evaluation, struct lock_request request,
+                             struct slice key, bool waits);
+/* evaluate, on the loop: the time for calls of the lock table. */
+uint64_t evaluation_now_ns(const struct evaluation *evaluation);
 /* evaluate, LOCK, unless it is a rehearsal: the ticket is stale. True: the reply is dropped, and
  * the store evaluates again with a later one. False: it has done so too often, and this one must
  * do. */
 bool evaluation_redate(struct evaluation *evaluation);
-/* evaluate, LOCK, unless it is a rehearsal: the table itself, to see who waits for whom. */
+/* evaluate, LOCK or WRITE, unless it is a rehearsal: the table itself. */
 struct lock_table *evaluation_locks(const struct evaluation *evaluation);
 /* The transaction is alive: its locks stay for another lock timeout. */
 void evaluation_touch(struct evaluation *evaluation, struct txn_id txn);

@@ -64,7 +64,8 @@ bool evaluation_is_for_node(const struct evaluation *evaluation) {
     return principal && strcmp(principal, PRINCIPAL_NODE) == 0;
 }
 
-bool evaluation_lock(struct evaluation *evaluation, struct txn_id txn, struct slice key) {
+bool evaluation_request_lock(struct evaluation *evaluation, struct lock_request request,
+                             struct slice key, bool waits) {
     if (evaluation->rehearsal) return true;
     struct operation *operation = evaluation->operation;
     struct store *store = operation->store;
@@ -72,19 +73,30 @@ bool evaluation_lock(struct evaluation *evaluation, struct txn_id txn, struct sl
     /* Once one key is to be waited for, the following are taken after it, in their order: requests
      * that name their keys in one order then never wait for each other in a circle. */
     if (operation->wanted == NULL &&
-        lock_table_try(store->locks, txn, key, env_now_ns(store->env)) != STATUS_WOULD_BLOCK)
+        lock_table_request(store->locks, request, key, env_now_ns(store->env), NULL) !=
+            STATUS_WOULD_BLOCK)
         return true;
+    if (!waits) return false;
     struct wanted_lock *wanted = ARENA_NEW(evaluation->arena, struct wanted_lock);
-    *wanted = (struct wanted_lock){.txn = txn, .key = arena_dup_slice(evaluation->arena, key)};
+    *wanted =
+        (struct wanted_lock){.request = request, .key = arena_dup_slice(evaluation->arena, key)};
     *operation->wanted_end = wanted;
     operation->wanted_end = &wanted->next;
     return false;
 }
 
+bool evaluation_lock(struct evaluation *evaluation, struct txn_id txn, struct slice key) {
+    struct lock_request request = {txn, LOCK_UPDATE, 0};
+    return evaluation_request_lock(evaluation, request, key, true);
+}
+
 bool evaluation_try_lock(struct evaluation *evaluation, struct txn_id txn, struct slice key) {
-    if (evaluation->rehearsal) return true;
-    struct store *store = evaluation->operation->store;
-    return lock_table_try(store->locks, txn, key, env_now_ns(store->env)) != STATUS_WOULD_BLOCK;
+    struct lock_request request = {txn, LOCK_UPDATE, 0};
+    return evaluation_request_lock(evaluation, request, key, false);
+}
+
+uint64_t evaluation_now_ns(const struct evaluation *evaluation) {
+    return env_now_ns(evaluation->operation->store->env);
 }
 
 bool evaluation_redate(struct evaluation *evaluation) {
@@ -97,7 +109,7 @@ bool evaluation_redate(struct evaluation *evaluation) {
 }
 
 struct lock_table *evaluation_locks(const struct evaluation *evaluation) {
-    assert(evaluation->command->kind == COMMAND_LOCK && !evaluation->rehearsal);
+    assert(evaluation->command->kind != COMMAND_READ && !evaluation->rehearsal);
     return evaluation->operation->store->locks;
 }
 

@@ -58,7 +58,7 @@ struct held_latches {
 };
 
 struct wanted_lock {
-    struct txn_id txn;
+    struct lock_request request;
     struct slice key; /* in the arena */
     struct wanted_lock *next;
 };

@@ -179,7 +179,7 @@ void operation_take_locks(struct operation *operation) {
     while (operation->wanted != NULL) {
         struct wanted_lock *wanted = operation->wanted;
         operation->wanted = wanted->next;
-        enum status status = lock_table_acquire(store->locks, wanted->txn, wanted->key,
+        enum status status = lock_table_request(store->locks, wanted->request, wanted->key,
                                                 env_now_ns(store->env), &operation->lock_wait);
         if (status == STATUS_WOULD_BLOCK) {
             operation_wait_for_lock(operation);

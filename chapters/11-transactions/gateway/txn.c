@@ -61,6 +61,8 @@ void txn_free(struct txn *txn) {
     txn->manager->count--;
     read_set_deinit(&txn->reads);
     read_set_deinit(&txn->seen);
+    txn_log_truncate(&txn->lock_log, 0);
+    mem_free(txn->lock_log.entries);
     write_set_deinit(&txn->writes);
     arena_deinit(&txn->arena);
     arena_deinit(&txn->call_arena);

@@ -223,8 +223,8 @@ enum status txn_state(const struct txn *txn);
 /* ---- savepoints (none suspends) ------------------------------------------------------------- */
 
 txn_savepoint_id txn_savepoint(struct txn *txn);
-/* Undoes the writes made since. What was read stays read, locks stay held. Later savepoints are
- * void; cursors opened since must be closed. */
+/* Undoes the writes made since. What was read stays read, locks stay held (see txn_locks.h). Later
+ * savepoints are void; cursors opened since must be closed. */
 void txn_rollback_to(struct txn *txn, txn_savepoint_id savepoint);
 
 /* ---- scans ---------------------------------------------------------------------------------- */

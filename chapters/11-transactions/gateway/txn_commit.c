@@ -85,6 +85,7 @@ void txn_pack_part(struct buf *out, const struct txn *txn, const struct txn_part
     commit->n_fences = part->n_fences;
     commit->raised = part->raised;
     commit->n_raised = part->n_raised;
+    commit->yields = txn->lock_log.enabled;
     buf_clear(out);
     rpc_pack(out, &commit->base);
 }
@@ -157,6 +158,7 @@ enum status txn_conclude(struct txn *txn, Cairn__TxnOutcome outcome, hlc_timesta
         return error_set(error, STATUS_CONFLICT, "this node has been cut off for minutes");
     case CAIRN__TXN_OUTCOME__TXN_CROWDED:
     case CAIRN__TXN_OUTCOME__TXN_ABANDONED:
+        if (key.len > 0) txn->lock_log.contended = arena_dup_slice(&txn->arena, key);
         return error_set(error, STATUS_CONFLICT, "concurrent transactions were in the way");
     case CAIRN__TXN_OUTCOME__TXN_FORGOTTEN:
         return txn_unknown_outcome(txn, error, "its record is gone");
@@ -273,6 +275,11 @@ static enum status commit_writes(struct txn *txn, struct error *error) {
         enum status status =
             parts.count == 1 ? commit_in_one_range(txn, &parts.parts[0], &patience, &sequel, error)
                              : txn_commit_in_ranges(txn, &parts, &patience, &sequel, error);
+        if (txn->lock_log.contended.len > 0) { /* a lock wait, not a failed attempt */
+            TRY(txn_await_contended(txn, error));
+            attempts--;
+            continue;
+        }
         if (may_begin_anew(txn, &patience, sequel, attempts)) continue;
         count_outcome(txn->manager, status);
         if (status == STATUS_OK) forget_released(txn, &parts);

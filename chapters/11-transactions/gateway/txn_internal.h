@@ -8,6 +8,7 @@
 #include "read_set.h"
 #include "txn.h"
 #include "txn.pb-c.h"
+#include "txn_locks.h"
 #include "txn_round.h"
 #include "txn_split.h"
 #include "write_set.h"
@@ -48,6 +49,24 @@ struct txn_wait {
     bool is_victim;
 };
 
+enum txn_validation { TXN_VALIDATE_NOTHING, TXN_VALIDATE_EXISTENCE, TXN_VALIDATE_VERSION };
+
+struct txn_log_entry {
+    struct span span; /* both bounds are in one allocation, at `start` */
+    enum txn_validation validation;
+    bool tentative;
+};
+
+/* See txn_lock_log.c. */
+struct txn_lock_log {
+    bool enabled;
+    uint64_t requests; /* locking reads so far */
+    size_t reserved;   /* txn_may_reserve */
+    struct txn_log_entry *entries;
+    size_t count, capacity, key_bytes;
+    struct slice contended; /* the last attempt to commit yielded for this key; or empty */
+};
+
 struct txn_owned {
     struct slice prefix;    /* in the transaction's arena */
     txn_savepoint_id since; /* savepoints up to this one are older */
@@ -70,6 +89,7 @@ struct txn {
     bool busy;          /* a call that suspends is under way */
     struct error death; /* status OK while it is alive */
     struct txn_locked *locked;
+    struct txn_lock_log lock_log;
     struct co *waiter;            /* for its futures (txn_future.h); NULL: nobody waits */
     struct txn_wait *wait;        /* NULL: it waits for no lock */
     struct env_timer *lock_alarm; /* NULL: none */
@@ -135,6 +155,28 @@ enum status txn_await_locks(struct txn *txn, const struct kv_call *call,
 /* The callback of manager->deadlock_search. */
 void txn_search_deadlocks(void *manager);
 
+/* ---- txn_locks.c ----------------------------------------------------------------------------- */
+
+enum lock_mode txn_mode_of(unsigned flags);
+/* For the next locking read, in the call's arena. NULL without lock modes. */
+Cairn__TxnLockOptions *txn_lock_options(struct txn *txn, unsigned flags);
+/* Waits for lock_log.contended, and reserves it if it is still missing. Within txn_commit. */
+enum status txn_await_contended(struct txn *txn, struct error *error) MUST_CHECK;
+
+/* ---- txn_lock_log.c -------------------------------------------------------------------------- */
+
+/* Record a read. False: the caller must add it to the read set as usual. */
+bool txn_log_key(struct txn *txn, unsigned flags, struct slice key, bool found);
+bool txn_log_page(struct txn *txn, unsigned flags, struct span span,
+                  const Cairn__KvScanReply *page);
+/* Whether the version of a key that such a read has found is of no concern. */
+bool txn_ignores_version(const struct txn *txn, unsigned flags);
+void txn_log_free_entry(struct txn_lock_log *log, const struct txn_log_entry *entry);
+void txn_log_truncate(struct txn_lock_log *log, size_t count);
+/* Adds the log's entries and the read set to the parts, in key order. */
+void txn_log_split(const struct txn_lock_log *log, const struct read_set *set,
+                   struct txn_parts *parts);
+
 /* ---- txn_read.c ----------------------------------------------------------------------------- */
 
 /* A range does not hold all that it was asked for: it has been split. So it is to be asked again
@@ -148,7 +190,10 @@ void txn_adopt_timestamp(struct txn *txn, hlc_timestamp timestamp);
 /* Asks whether what was read is unchanged until `to`; if not, the transaction dies. If so, that is
  * the moment of reading from now on (not at TXN_READ_COMMITTED). */
 enum status txn_refresh(struct txn *txn, hlc_timestamp to, struct error *error) MUST_CHECK;
-/* One of the read sets, range by range. */
+/* A locking read at the leader, even if the transaction has written the key. */
+enum status txn_lock_key(struct txn *txn, struct slice key, unsigned flags,
+                         struct error *error) MUST_CHECK;
+/* One of the read sets and the lock log, range by range. */
 void txn_split_reads(const struct txn *txn, struct read_set *set, struct txn_parts *parts);
 
 /* ---- txn_isolation.c ------------------------------------------------------------------------ */

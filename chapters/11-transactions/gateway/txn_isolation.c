@@ -32,6 +32,7 @@ static bool keeps_all(const struct txn *txn, unsigned flags) {
  * to be as true at the new moment. */
 enum status txn_reconcile(struct txn *txn, unsigned flags, hlc_timestamp newest,
                           hlc_timestamp timestamp, struct error *error) {
+    if (flags & TXN_LOOSE) return STATUS_OK;
     if (!keeps_all(txn, flags) && (flags & TXN_FOR_UPDATE) == 0) return STATUS_OK;
     if (newest > txn->unchanged_timestamp) return txn_refresh(txn, timestamp, error);
     /* A statement's moment can lie before its locks: the commit asks for what came between. */
@@ -46,8 +47,11 @@ void txn_keep_keys(struct txn *txn, unsigned flags, const ProtobufCBinaryData *k
     for (size_t i = 0; i < reply->n_values; i++) {
         struct slice key = rpc_slice(keys[i]);
         if (txn_owns(txn, key, NULL)) continue;
-        if (all || (locked && reply->values[i]->found)) read_set_add_key(&txn->reads, key);
-        if (txn->isolation == TXN_SNAPSHOT) read_set_add_key(&txn->seen, key);
+        bool found = reply->values[i]->found;
+        if (txn->isolation == TXN_SNAPSHOT && !(found && txn_ignores_version(txn, flags)))
+            read_set_add_key(&txn->seen, key);
+        if (txn_log_key(txn, flags, key, found)) continue;
+        if (all || (locked && found)) read_set_add_key(&txn->reads, key);
     }
 }
 
@@ -65,6 +69,7 @@ void txn_keep_piece(struct txn *txn, unsigned flags, struct slice start, struct 
                     const Cairn__KvScanReply *reply) {
     if ((flags & TXN_LOOSE) || txn_owns(txn, start, NULL)) return;
     if (txn->isolation == TXN_SNAPSHOT) read_set_add_range(&txn->seen, start, end);
+    if (txn_log_page(txn, flags, span_range(0, start, end), reply)) return;
     keep_page(&txn->reads, keeps_all(txn, flags), (flags & TXN_FOR_UPDATE) != 0, start, end, reply);
 }
 

@@ -19,8 +19,9 @@ static size_t count_in_range(struct kv *kv, const struct slice *keys, size_t cou
     return n;
 }
 
-static enum status call_free(struct txn *txn, ProtobufCBinaryData *keys, size_t count,
-                             size_t wanted, Cairn__TxnLockFreeReply **out, struct error *error) {
+static enum status call_free(struct txn *txn, unsigned flags, ProtobufCBinaryData *keys,
+                             size_t count, size_t wanted, Cairn__TxnLockFreeReply **out,
+                             struct error *error) {
     Cairn__TxnId id;
     Cairn__KvGet get = CAIRN__KV_GET__INIT;
     Cairn__TxnLockFree request = CAIRN__TXN_LOCK_FREE__INIT;
@@ -32,6 +33,7 @@ static enum status call_free(struct txn *txn, ProtobufCBinaryData *keys, size_t 
     get.fences = txn_fences_of_keys(txn, keys, count, &get.n_fences);
     request.id = &id;
     request.get = &get;
+    request.options = txn_lock_options(txn, flags);
     request.limit = wanted < count ? (uint32_t)wanted : (uint32_t)count;
     txn_note_locked(txn, rpc_slice(keys[0]));
     TRY(txn_call(txn, TXN_LOCK_FREE, rpc_slice(keys[0]), &request.base,
@@ -44,15 +46,15 @@ static enum status call_free(struct txn *txn, ProtobufCBinaryData *keys, size_t 
 }
 
 /* *wanted: how many are still to be locked. */
-static enum status lock_range(struct txn *txn, const struct slice *keys, size_t count,
-                              size_t *wanted, struct arena *arena, struct txn_free_row *rows,
-                              struct error *error) {
+static enum status lock_range(struct txn *txn, unsigned flags, const struct slice *keys,
+                              size_t count, size_t *wanted, struct arena *arena,
+                              struct txn_free_row *rows, struct error *error) {
     Cairn__TxnLockFreeReply *reply;
     hlc_timestamp newest = 0;
     ProtobufCBinaryData *asked = ARENA_ARRAY(&txn->call_arena, ProtobufCBinaryData, count);
     for (size_t i = 0; i < count; i++)
         asked[i] = rpc_bytes(keys[i]);
-    TRY(call_free(txn, asked, count, *wanted, &reply, error));
+    TRY(call_free(txn, flags, asked, count, *wanted, &reply, error));
     txn_adopt_timestamp(txn, reply->got->read_timestamp);
     for (size_t i = 0; i < reply->n_locked; i++) {
         const Cairn__KvValue *value = reply->got->values[i];
@@ -66,15 +68,15 @@ static enum status lock_range(struct txn *txn, const struct slice *keys, size_t 
         row->row.value = arena_dup_slice(arena, own == NULL ? rpc_slice(value->value)
                                                             : write_version_value(own));
     }
-    TRY(txn_reconcile(txn, TXN_FOR_UPDATE, newest, reply->got->read_timestamp, error));
-    txn_keep_keys(txn, TXN_FOR_UPDATE, asked, reply->got);
+    TRY(txn_reconcile(txn, flags, newest, reply->got->read_timestamp, error));
+    txn_keep_keys(txn, flags, asked, reply->got);
     *wanted -= reply->n_locked;
     return STATUS_OK;
 }
 
-enum status txn_lock_free(struct txn *txn, const struct slice *keys, size_t count, size_t wanted,
-                          struct arena *arena, struct txn_free_row *rows, size_t *tried,
-                          struct error *error) {
+enum status txn_lock_free_as(struct txn *txn, unsigned flags, const struct slice *keys,
+                             size_t count, size_t wanted, struct arena *arena,
+                             struct txn_free_row *rows, size_t *tried, struct error *error) {
     unsigned times = 0;
     *tried = 0;
     TRY(txn_enter(txn, error));
@@ -83,11 +85,17 @@ enum status txn_lock_free(struct txn *txn, const struct slice *keys, size_t coun
     while (status == STATUS_OK && *tried < count && wanted > 0) {
         arena_reset(&txn->call_arena);
         size_t here = count_in_range(txn->manager->options.kv, keys + *tried, count - *tried);
-        status = lock_range(txn, keys + *tried, here, &wanted, arena, rows + *tried, error);
+        status = lock_range(txn, flags, keys + *tried, here, &wanted, arena, rows + *tried, error);
         if (status == STATUS_OK) *tried += here;
         if (status == STATUS_WRONG_RANGE) status = txn_follow_borders(txn, &times, error);
     }
     while (wanted == 0 && *tried > 0 && !rows[*tried - 1].locked)
         (*tried)--; /* it was not asked for these any more */
     return txn_leave(txn, status);
+}
+
+enum status txn_lock_free(struct txn *txn, const struct slice *keys, size_t count, size_t wanted,
+                          struct arena *arena, struct txn_free_row *rows, size_t *tried,
+                          struct error *error) {
+    return txn_lock_free_as(txn, TXN_FOR_UPDATE, keys, count, wanted, arena, rows, tried, error);
 }

@@ -37,14 +37,7 @@ void txn_adopt_timestamp(struct txn *txn, hlc_timestamp timestamp) {
 void txn_split_reads(const struct txn *txn, struct read_set *set, struct txn_parts *parts) {
     if (txn->unchanged_timestamp == 0) return; /* written blindly: there was nothing to change */
     read_set_compact(set);
-    for (size_t i = 0; i < set->count; i++) {
-        const struct span *span = &set->spans[i];
-        Cairn__TxnSpan message = CAIRN__TXN_SPAN__INIT;
-        message.start = rpc_bytes(span->start);
-        message.end = rpc_bytes(span->end);
-        message.point = span->point;
-        txn_parts_add_read(parts, &message);
-    }
+    txn_log_split(&txn->lock_log, set, parts);
 }
 
 static Cairn__TxnRefresh refresh_of(const struct txn *txn, const struct txn_part *part,
@@ -116,12 +109,12 @@ enum status txn_refresh(struct txn *txn, hlc_timestamp to, struct error *error) 
 
 /* ---- asking the leader ---------------------------------------------------------------------- */
 
-static enum status call_get(struct txn *txn, struct slice key, Cairn__KvGet *get, bool lock,
+static enum status call_get(struct txn *txn, struct slice key, Cairn__KvGet *get, unsigned flags,
                             Cairn__KvGetReply **reply, struct error *error) {
     const ProtobufCMessageDescriptor *type = &cairn__kv_get_reply__descriptor;
     ProtobufCMessage *message = NULL;
     get->read_timestamp = txn->read_timestamp;
-    if (!lock) {
+    if (!(flags & TXN_FOR_UPDATE)) {
         TRY(txn_call(txn, MVCC_GET, key, &get->base, type, &txn->call_arena, &message, error));
     } else {
         Cairn__TxnId id;
@@ -129,6 +122,7 @@ static enum status call_get(struct txn *txn, struct slice key, Cairn__KvGet *get
         Cairn__TxnLockGet request = CAIRN__TXN_LOCK_GET__INIT;
         request.id = &id;
         request.get = get;
+        request.options = txn_lock_options(txn, flags);
         txn_note_locked(txn, key);
         enum status status = txn_call(txn, TXN_LOCK_GET, key, &request.base, type, &txn->call_arena,
                                       &message, error);
@@ -153,7 +147,7 @@ static enum status read_remote(struct txn *txn, ProtobufCBinaryData *keys, size_
                          error));
     *out = (Cairn__KvGetReply *)early;
     if (early == NULL || (*out)->read_timestamp != txn->read_timestamp)
-        TRY(call_get(txn, rpc_slice(keys[0]), &get, (flags & TXN_FOR_UPDATE) != 0, out, error));
+        TRY(call_get(txn, rpc_slice(keys[0]), &get, flags, out, error));
     Cairn__KvGetReply *reply = *out;
     if (reply->n_values != count)
         return error_set(error, STATUS_INVALID, "the leader answered for %zu of %zu keys",
@@ -161,6 +155,7 @@ static enum status read_remote(struct txn *txn, ProtobufCBinaryData *keys, size_
     txn_adopt_timestamp(txn, reply->read_timestamp);
     hlc_timestamp newest = 0;
     for (size_t i = 0; i < count; i++) {
+        if (reply->values[i]->found && txn_ignores_version(txn, flags)) continue;
         if (reply->values[i]->timestamp > newest) newest = reply->values[i]->timestamp;
     }
     TRY(txn_reconcile(txn, flags, newest, reply->read_timestamp, error));
@@ -171,7 +166,7 @@ static enum status read_remote(struct txn *txn, ProtobufCBinaryData *keys, size_
 /* A key that must be asked for, and where its value goes. */
 struct missing {
     struct slice key;
-    struct txn_value *value;
+    struct txn_value *value; /* NULL: only its lock is wanted */
 };
 
 /* Those that lie in the range of the first come to the front. Returns how many. */
@@ -222,7 +217,7 @@ static enum status read_range(struct txn *txn, const struct range_read *read, un
     TRY(read_remote(txn, read->keys, read->count, flags, read->future, &reply, error));
     for (size_t i = 0; i < read->count; i++) {
         const Cairn__KvValue *value = reply->values[i];
-        if (!value->found) continue;
+        if (!value->found || !missing[i].value) continue;
         missing[i].value->found = true;
         missing[i].value->value = arena_dup_slice(arena, rpc_slice(value->value));
     }
@@ -251,6 +246,12 @@ static enum status read_wave(struct txn *txn, struct missing *missing, size_t co
     return status;
 }
 
+/* A row that the transaction has updated may be locked in a weaker mode than is wanted now. */
+static bool may_upgrade(const struct txn *txn, unsigned flags, const struct write_version *own) {
+    return txn->lock_log.enabled && (flags & TXN_MODE_MASK) && txn_mode_of(flags) >= LOCK_UPDATE &&
+           !own->must_be_absent;
+}
+
 static enum status get_chunk(struct txn *txn, const struct slice *keys, size_t count,
                              unsigned flags, struct arena *arena, struct txn_value *values,
                              struct error *error) {
@@ -260,6 +261,7 @@ static enum status get_chunk(struct txn *txn, const struct slice *keys, size_t c
     for (size_t i = 0; i < count; i++) {
         const struct write_version *own = write_set_find(&txn->writes, keys[i], UINT64_MAX);
         values[i] = (struct txn_value){0};
+        if (own && may_upgrade(txn, flags, own)) missing[left++] = (struct missing){keys[i], NULL};
         if (own == NULL) {
             missing[left++] = (struct missing){keys[i], &values[i]};
         } else if (!own->deleted) {
@@ -289,6 +291,21 @@ enum status txn_get_many(struct txn *txn, const struct slice *keys, size_t count
     return txn_leave(txn, status);
 }
 
+static enum status read_key(struct txn *txn, struct slice key, unsigned flags,
+                            Cairn__KvGetReply **reply, struct error *error) {
+    ProtobufCBinaryData keys[] = {rpc_bytes(key)};
+    unsigned times = 0;
+    enum status status;
+    while ((status = read_remote(txn, keys, 1, flags, NULL, reply, error)) == STATUS_WRONG_RANGE)
+        TRY(txn_follow_borders(txn, &times, error));
+    return status;
+}
+
+enum status txn_lock_key(struct txn *txn, struct slice key, unsigned flags, struct error *error) {
+    Cairn__KvGetReply *reply;
+    return read_key(txn, key, flags, &reply, error);
+}
+
 static enum status get_one(struct txn *txn, struct slice key, unsigned flags, struct buf *value,
                            struct error *error) {
     arena_reset(&txn->call_arena);
@@ -299,13 +316,8 @@ static enum status get_one(struct txn *txn, struct slice key, unsigned flags, st
         buf_append_slice(value, write_version_value(own));
         return STATUS_OK;
     }
-    ProtobufCBinaryData keys[] = {rpc_bytes(key)};
     Cairn__KvGetReply *reply;
-    unsigned times = 0;
-    enum status status;
-    while ((status = read_remote(txn, keys, 1, flags, NULL, &reply, error)) == STATUS_WRONG_RANGE)
-        TRY(txn_follow_borders(txn, &times, error));
-    if (status != STATUS_OK) return status;
+    TRY(read_key(txn, key, flags, &reply, error));
     if (!reply->values[0]->found) return STATUS_NOT_FOUND;
     buf_append_slice(value, rpc_slice(reply->values[0]->value));
     return STATUS_OK;

@@ -159,6 +159,7 @@ static enum status call_scan(struct txn_cursor *cursor, Cairn__KvScanReply **rep
         Cairn__TxnId id;
         txn_fill_id(&id, txn->id);
         Cairn__TxnLockScan request = CAIRN__TXN_LOCK_SCAN__INIT;
+        request.options = txn_lock_options(txn, cursor->flags);
         request.id = &id;
         request.scan = &scan;
         txn_note_locked(txn, key);

@@ -43,9 +43,22 @@ static bool any_key_was_overtaken(struct evaluation *evaluation, const Cairn__Kv
     return false;
 }
 
+/* An insert that took no lock may have been prepared above our ticket. */
+static bool reserves_too_late(struct evaluation *evaluation, const Cairn__TxnLockGet *request) {
+    if (evaluation->rehearsal || !request->options ||
+        request->options->absent_mode != LOCK_KEY_WRITE)
+        return false;
+    for (size_t i = 0; i < request->get->n_keys; i++) {
+        struct span span = span_point(STORE_SPACE_DATA, rpc_slice(request->get->keys[i]));
+        if (evaluation_write_under_way(evaluation, &span)) return true;
+    }
+    return false;
+}
+
 static enum status lock_get_declare(struct evaluation *evaluation, struct error *error) {
     TRY(leader_decode(evaluation, &cairn__txn_lock_get__descriptor, error));
     const Cairn__TxnLockGet *request = evaluation->decoded;
+    TRY(leader_check_lock_options(request->options, error));
     if (request->id == NULL || request->get == NULL)
         return error_set(error, STATUS_INVALID, "a locking read without id or keys");
     TRY(mvcc_check_get(request->get, error));
@@ -59,19 +72,16 @@ static enum status lock_get_evaluate(struct evaluation *evaluation, struct error
     const Cairn__TxnLockGet *request = evaluation->decoded;
     struct txn_id txn = leader_txn_id(request->id);
     const struct leader_commands *commands = evaluation->command->context;
-    bool locked = true;
     TRY(mvcc_fences_check(evaluation, commands->mvcc, request->get->fences, request->get->n_fences,
                           evaluation->ticket, error));
     TRY(mvcc_check_moment(evaluation, commands->mvcc, request->get->read_timestamp, error));
-    for (size_t i = 0; i < request->get->n_keys; i++) {
-        if (!evaluation_lock(evaluation, txn, rpc_slice(request->get->keys[i]))) locked = false;
-    }
-    if (!locked) return STATUS_OK; /* and again when they are ours */
-    if (any_key_was_overtaken(evaluation, request->get) && evaluation_redate(evaluation))
-        return STATUS_OK;
-    evaluation_touch(evaluation, txn);
     Cairn__KvGetReply reply;
     TRY(mvcc_evaluate_get_for_update(evaluation, commands->mvcc, request->get, &reply, error));
+    if (!leader_lock_keys(evaluation, request, &reply)) return STATUS_OK; /* again when granted */
+    if (any_key_was_overtaken(evaluation, request->get) && evaluation_redate(evaluation))
+        return STATUS_OK;
+    if (reserves_too_late(evaluation, request) && evaluation_redate(evaluation)) return STATUS_OK;
+    evaluation_touch(evaluation, txn);
     rpc_pack(evaluation->reply, &reply.base);
     return STATUS_OK;
 }
@@ -79,6 +89,7 @@ static enum status lock_get_evaluate(struct evaluation *evaluation, struct error
 static enum status lock_free_declare(struct evaluation *evaluation, struct error *error) {
     TRY(leader_decode(evaluation, &cairn__txn_lock_free__descriptor, error));
     const Cairn__TxnLockFree *request = evaluation->decoded;
+    TRY(leader_check_lock_options(request->options, error));
     if (request->id == NULL || request->get == NULL)
         return error_set(error, STATUS_INVALID, "a locking read without id or keys");
     TRY(mvcc_check_get(request->get, error));
@@ -95,6 +106,7 @@ static enum status lock_free_evaluate(struct evaluation *evaluation, struct erro
     Cairn__KvGet get = *request->get;
     Cairn__TxnLockFreeReply reply = CAIRN__TXN_LOCK_FREE_REPLY__INIT;
     Cairn__KvGetReply got;
+    struct lock_request lock = leader_lock_request(request->id, request->options);
     TRY(mvcc_fences_check(evaluation, commands->mvcc, get.fences, get.n_fences, evaluation->ticket,
                           error));
     TRY(mvcc_check_moment(evaluation, commands->mvcc, get.read_timestamp, error));
@@ -103,12 +115,16 @@ static enum status lock_free_evaluate(struct evaluation *evaluation, struct erro
     get.n_keys = 0;
     reply.locked = ARENA_ARRAY(evaluation->arena, uint32_t, request->get->n_keys);
     for (uint32_t i = 0; i < request->get->n_keys && get.n_keys < request->limit; i++) {
-        if (!evaluation_try_lock(evaluation, txn, rpc_slice(request->get->keys[i]))) continue;
+        if (!evaluation_request_lock(evaluation, lock, rpc_slice(request->get->keys[i]), false))
+            continue;
         get.keys[get.n_keys++] = request->get->keys[i];
         reply.locked[reply.n_locked++] = i;
     }
     evaluation_touch(evaluation, txn);
     TRY(mvcc_evaluate_get(evaluation, evaluation->ticket, &get, &got, error));
+    for (size_t i = 0; request->options && i < get.n_keys; i++)
+        if (!got.values[i]->found)
+            leader_unlock_key(evaluation, lock, rpc_slice(get.keys[i]), NULL);
     reply.got = &got;
     rpc_pack(evaluation->reply, &reply.base);
     return STATUS_OK;
@@ -117,6 +133,7 @@ static enum status lock_free_evaluate(struct evaluation *evaluation, struct erro
 static enum status lock_scan_declare(struct evaluation *evaluation, struct error *error) {
     TRY(leader_decode(evaluation, &cairn__txn_lock_scan__descriptor, error));
     const Cairn__TxnLockScan *request = evaluation->decoded;
+    TRY(leader_check_lock_options(request->options, error));
     if (request->id == NULL || request->scan == NULL)
         return error_set(error, STATUS_INVALID, "a locking scan without id or bounds");
     TRY(mvcc_check_scan(request->scan, error));
@@ -140,8 +157,9 @@ static enum status lock_scan_evaluate(struct evaluation *evaluation, struct erro
                                   rpc_slice(request->scan->end));
     if (was_overtaken(evaluation, span) && evaluation_redate(evaluation)) return STATUS_OK;
     TRY(mvcc_evaluate_scan(evaluation, evaluation->ticket, request->scan, &reply, error));
+    struct lock_request lock = leader_lock_request(request->id, request->options);
     for (size_t i = 0; i < reply.n_rows; i++)
-        (void)evaluation_lock(evaluation, txn, rpc_slice(reply.rows[i]->key));
+        (void)evaluation_request_lock(evaluation, lock, rpc_slice(reply.rows[i]->key), true);
     evaluation_touch(evaluation, txn);
     rpc_pack(evaluation->reply, &reply.base);
     return STATUS_OK;
@@ -286,6 +304,10 @@ void leader_commands_register(struct leader_commands *commands, struct mvcc_stor
             {TXN_HEARTBEAT, COMMAND_LOCK, "txn_heartbeat", commands, heartbeat_declare,
              heartbeat_evaluate},
             {TXN_RELEASE, COMMAND_LOCK, "txn_release", commands, release_declare, release_evaluate},
+            {TXN_UNLOCK, COMMAND_LOCK, "txn_unlock", commands, leader_unlock_declare,
+             leader_unlock_evaluate},
+            {TXN_LOCKS, COMMAND_LOCK, "txn_locks", commands, leader_locks_declare,
+             leader_locks_evaluate},
             {TXN_WAITS, COMMAND_LOCK, "txn_waits", commands, waits_declare, waits_evaluate},
             {TXN_CHASE, COMMAND_LOCK, "txn_chase", commands, chase_declare, chase_evaluate},
             {TXN_COLLECT, COMMAND_WRITE, "txn_collect", commands, leader_collect_declare,

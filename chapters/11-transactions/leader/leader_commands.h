@@ -7,6 +7,8 @@
  *   TXN_REFRESH    TxnRefresh  -> TxnRefreshReply  did these spans change between two moments?
  *   TXN_HEARTBEAT  TxnIds      -> TxnEmptyReply    they are alive: their locks stay
  *   TXN_RELEASE    TxnRelease  -> TxnRelease       it is over: its locks go
+ *   TXN_UNLOCK     TxnUnlock   -> TxnLocksReply    release some of its locks
+ *   TXN_LOCKS      TxnLocks    -> TxnLocksReply    list holders and waiters
  *   TXN_WAITS      TxnWait     -> TxnEmptyReply    a holder of locks here waits in another range
  *   TXN_CHASE      TxnChase    -> TxnChase         whom does it wait for, and where does that wait?
  *   TXN_COLLECT    TxnCollect  -> TxnEmptyReply    forget the records of old commits
@@ -49,7 +51,9 @@ enum {
     TXN_HORIZON = 27,
     TXN_LOCK_FREE = 28,
     TXN_WAITS = 29,
-    TXN_CHASE = 30
+    TXN_CHASE = 30,
+    TXN_UNLOCK = 31,
+    TXN_LOCKS = 60
 };
 
 /* Of commit ids, by when they began. */
@@ -60,7 +64,7 @@ struct leader_floor {
 
 /* What the commands keep in memory. Embedded in its owner, who keeps it as long as the store. */
 struct leader_commands {
-    struct command table[15];
+    struct command table[17];
     struct mvcc_store *mvcc;
     struct recent_writes *recent; /* its */
     struct leader_floor floor;    /* of `floor_term` */

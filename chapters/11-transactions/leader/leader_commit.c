@@ -84,6 +84,7 @@ enum status leader_validate(struct evaluation *evaluation, const Cairn__TxnCommi
     }
     if (commit->n_reads > 0) TRY(check_reads(evaluation, commit, reply, error));
     if (reply->outcome != CAIRN__TXN_OUTCOME__TXN_COMMITTED) return STATUS_OK;
+    if (leader_must_yield(evaluation, commit, reply)) return STATUS_OK;
     return check_absent(evaluation, commit, reply, error);
 }
 
@@ -113,7 +114,6 @@ static void decide(struct evaluation *evaluation, const Cairn__TxnCommit *commit
 enum status leader_commit_evaluate(struct evaluation *evaluation, struct error *error) {
     const Cairn__TxnCommit *commit = evaluation->decoded;
     Cairn__TxnCommitReply reply = CAIRN__TXN_COMMIT_REPLY__INIT;
-    evaluation_release(evaluation, leader_txn_id(commit->id));
     struct slice participant = rpc_slice(commit->participant);
     bool decided;
     TRY(leader_look_up(evaluation, leader_txn_id(commit->commit_id), participant, &decided, &reply,
@@ -122,6 +122,8 @@ enum status leader_commit_evaluate(struct evaluation *evaluation, struct error *
         TRY(leader_validate(evaluation, commit, &reply, error));
         decide(evaluation, commit, &reply);
     }
+    if (reply.outcome != CAIRN__TXN_OUTCOME__TXN_CROWDED) /* else it waits and comes again */
+        evaluation_release(evaluation, leader_txn_id(commit->id));
     rpc_pack(evaluation->reply, &reply.base);
     return STATUS_OK;
 }

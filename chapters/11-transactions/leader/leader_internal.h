@@ -94,7 +94,8 @@ void leader_horizon_ask(struct leader_horizon *horizon, hlc_timestamp goal);
 
 /* ---- leader_validate.c ----------------------------------------------------------------------- */
 
-/* Did one of the spans change in (after, upto]? *key is in the arena. */
+/* Did one of the spans change in (after, upto]? One that is marked `exists` has changed only if it
+ * is missing at `upto`. *key is in the arena. */
 enum status leader_spans_changed(struct evaluation *evaluation, Cairn__TxnSpan *const *spans,
                                  size_t count, hlc_timestamp after, hlc_timestamp upto,
                                  bool *changed, struct slice *key, struct error *error) MUST_CHECK;
@@ -115,6 +116,29 @@ enum status leader_declare_part(struct evaluation *evaluation, const Cairn__TxnC
 /* COMMITTED in the reply: nothing that it read has changed, and what must be absent is. */
 enum status leader_validate(struct evaluation *evaluation, const Cairn__TxnCommit *part,
                             Cairn__TxnCommitReply *reply, struct error *error) MUST_CHECK;
+
+/* ---- leader_locks.c -------------------------------------------------------------------------- */
+
+/* `options` may be NULL. INVALID for an unknown mode. */
+enum status leader_check_lock_options(const Cairn__TxnLockOptions *options,
+                                      struct error *error) MUST_CHECK;
+struct lock_request leader_lock_request(const Cairn__TxnId *id,
+                                        const Cairn__TxnLockOptions *options);
+/* Locks each key in the mode that its presence in `found` calls for. False: it has to wait. */
+bool leader_lock_keys(struct evaluation *evaluation, const Cairn__TxnLockGet *request,
+                      const Cairn__KvGetReply *found);
+/* Releases what this request has locked on the key, except in the mode *keep (NULL: all). */
+void leader_unlock_key(struct evaluation *evaluation, struct lock_request request, struct slice key,
+                       const enum lock_mode *keep);
+/* True, with CROWDED and the key in the reply: the commit must wait for an open insert or
+ * delete. */
+bool leader_must_yield(struct evaluation *evaluation, const Cairn__TxnCommit *part,
+                       Cairn__TxnCommitReply *reply);
+
+enum status leader_unlock_declare(struct evaluation *evaluation, struct error *error) MUST_CHECK;
+enum status leader_unlock_evaluate(struct evaluation *evaluation, struct error *error) MUST_CHECK;
+enum status leader_locks_declare(struct evaluation *evaluation, struct error *error) MUST_CHECK;
+enum status leader_locks_evaluate(struct evaluation *evaluation, struct error *error) MUST_CHECK;
 
 /* ---- leader_write.c -------------------------------------------------------------------------- */
 

@@ -78,9 +78,9 @@ static bool take_finding(const struct evaluation *evaluation, bool *changed, str
     return true;
 }
 
-enum status leader_spans_changed(struct evaluation *evaluation, Cairn__TxnSpan *const *spans,
-                                 size_t count, hlc_timestamp after, hlc_timestamp upto,
-                                 bool *changed, struct slice *key, struct error *error) {
+static enum status versions_changed(struct evaluation *evaluation, Cairn__TxnSpan *const *spans,
+                                    size_t count, hlc_timestamp after, hlc_timestamp upto,
+                                    bool *changed, struct slice *key, struct error *error) {
     *changed = false;
     if (count == 0) return STATUS_OK;
     if (may_use_ring(evaluation)) {
@@ -106,4 +106,33 @@ enum status leader_spans_changed(struct evaluation *evaluation, Cairn__TxnSpan *
     buf_deinit(&found);
     mvcc_points_deinit(&points);
     return status;
+}
+
+static enum status find_missing(struct evaluation *evaluation, Cairn__TxnSpan *const *spans,
+                                size_t count, hlc_timestamp at, bool *missing, struct slice *key,
+                                struct error *error) {
+    struct mvcc_points points;
+    mvcc_points_init(&points, &evaluation->reader);
+    enum status status = STATUS_OK;
+    for (size_t i = 0; i < count && status == STATUS_OK && !*missing; i++) {
+        if (!spans[i]->exists) continue;
+        struct mvcc_version version;
+        status = mvcc_points_read(&points, rpc_slice(spans[i]->start), at, &version, error);
+        *missing = status == STATUS_OK && !version.found;
+        if (*missing) *key = rpc_slice(spans[i]->start);
+    }
+    mvcc_points_deinit(&points);
+    return status;
+}
+
+enum status leader_spans_changed(struct evaluation *evaluation, Cairn__TxnSpan *const *spans,
+                                 size_t count, hlc_timestamp after, hlc_timestamp upto,
+                                 bool *changed, struct slice *key, struct error *error) {
+    Cairn__TxnSpan **versioned = ARENA_ARRAY(evaluation->arena, Cairn__TxnSpan *, count);
+    size_t versioned_count = 0;
+    for (size_t i = 0; i < count; i++)
+        if (!spans[i]->exists) versioned[versioned_count++] = spans[i];
+    TRY(versions_changed(evaluation, versioned, versioned_count, after, upto, changed, key, error));
+    if (versioned_count == count) return STATUS_OK;
+    return find_missing(evaluation, spans, count, upto, changed, key, error);
 }

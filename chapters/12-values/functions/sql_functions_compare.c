@@ -101,6 +101,8 @@ static const struct sql_function functions[] = {
     ROWS(SQL_UUID, SQL_UUID, texts),
     ROWS(SQL_JSONB, SQL_JSONB, own),
     ROWS(SQL_ANYENUM, SQL_ANYENUM, texts),
+    {"=", SQL_BOOL, 2, {SQL_XID, SQL_XID}, .vector = integers_eq, .level = 1},
+    {"<>", SQL_BOOL, 2, {SQL_XID, SQL_XID}, .vector = integers_ne, .level = 1},
 };
 
 const struct sql_function_table sql_functions_compare = {functions, ARRAY_LEN(functions)};

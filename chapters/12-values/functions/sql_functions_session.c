@@ -2,6 +2,11 @@
 #include "sql_datetime.h"
 #include "sql_registry.h"
 
+SCALAR(blocking_pids) {
+    return sql_object_ask(context->objects, SQL_ASK_BLOCKERS, args, arg_count, context->arena, out,
+                          error);
+}
+
 SCALAR(cancel_backend) {
     return sql_object_ask(context->objects, SQL_ASK_TO_CANCEL, args, arg_count, context->arena, out,
                           error);
@@ -42,6 +47,7 @@ SCALAR(client_encoding) {
     }
 
 static const struct sql_function functions[] = {
+    ROW("pg_blocking_pids", SQL_ARRAY(SQL_INT4), blocking_pids, 1, SQL_INT4),
     ROW("pg_cancel_backend", SQL_BOOL, cancel_backend, 1, SQL_INT4),
     ROW("pg_terminate_backend", SQL_BOOL, terminate_backend, 1, SQL_INT4),
     ROW("pg_terminate_backend", SQL_BOOL, terminate_backend, 2, SQL_INT4, SQL_INT8),

@@ -125,6 +125,7 @@ struct bound_outer {
 struct bound_lock {
     uint32_t relation; /* a table */
     enum ast_lock_wait wait;
+    enum ast_lock_strength strength;
 };
 
 struct bound_select {

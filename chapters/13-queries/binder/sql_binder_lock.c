@@ -1,6 +1,5 @@
-/* sql_binder_lock.c - FOR UPDATE, NO KEY UPDATE, SHARE, KEY SHARE: which tables' rows are locked.
- *
- * All four lock alike, as strongly as UPDATE does. */
+/* sql_binder_lock.c - FOR UPDATE, NO KEY UPDATE, SHARE, KEY SHARE: which tables' rows are
+ * locked. */
 #include "sql_binder_internal.h"
 
 static const char *const clauses[] = {[AST_KEY_SHARE] = "FOR KEY SHARE",
@@ -58,9 +57,10 @@ static enum status lock_relation(struct binder *binder, const struct ast_lock *l
         struct bound_lock *known = &select->locks[i];
         if (known->relation != relation) continue;
         if (lock->wait > known->wait) known->wait = lock->wait; /* the more impatient one counts */
+        if (lock->strength > known->strength) known->strength = lock->strength;
         return STATUS_OK;
     }
-    struct bound_lock new = {relation, lock->wait};
+    struct bound_lock new = {relation, lock->wait, lock->strength};
     BIND_APPEND(binder, select->locks, select->lock_count, new);
     return STATUS_OK;
 }

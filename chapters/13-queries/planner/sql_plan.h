@@ -126,6 +126,8 @@ struct sql_plan_scan {
     bool points;             /* every column of a unique index is in bounds.equal: gets, no scans */
     bool for_write;          /* the rows will be updated or deleted: lock them, read the latest */
     bool loose;              /* what is read need not be true any more when it is committed */
+    /* With for_write: the locking clause of a query. NULL: the target of an UPDATE or DELETE. */
+    const struct bound_lock *clause;
     /* The other side of a join; or NULL. The bounds are over its columns, and computed for each of
      * its rows. */
     const struct sql_plan *lookup;
@@ -218,6 +220,7 @@ enum sql_join_kind {
  * place: who had locked them before may have changed them. */
 struct sql_plan_lock {
     const struct sql_table *table;
+    const struct bound_lock *clause; /* as in a scan */
     enum ast_lock_wait wait;
     bool one_by_one;         /* in the order of the input, wherever the rows lie */
     const uint32_t *key;     /* the input's columns of the key */
@@ -279,6 +282,9 @@ struct sql_plan_write {
     const struct sql_plan_assignment *assignments;
     uint32_t assignment_count;
     bool repeats; /* the input may have a row several times: the first one counts */
+    /* A LOCK node that an execution may put above the input, so that the scan need not lock rows
+     * that do not match. NULL: the scan locks. */
+    const struct sql_plan *late_lock;
     /* The output, column_count of them; none without RETURNING. Over the row as it was written (of
      * a DELETE: as it was), all columns of the table, followed by the columns of the input. */
     struct sql_expr **returning;

@@ -87,6 +87,7 @@ struct planned planner_scan_again(struct planner *table, const struct planned *i
         if (table->conjuncts[i].used) planner_need(table, table->conjuncts[i].expr);
     }
     struct planned out = planner_scan(table, 0, old->scan.for_write);
+    out.plan->scan.clause = old->scan.clause;
     if (out.plan->kind != SQL_PLAN_SCAN) return (struct planned){0};
     struct sql_expr **list =
         ARENA_ARRAY(table->arena, struct sql_expr *, table->conjunct_count + 1);

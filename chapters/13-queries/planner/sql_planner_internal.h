@@ -348,6 +348,10 @@ struct planned planner_semi_join(const struct semi_join *semi, struct planned in
 
 /* ---- locks and writes (sql_planner_lock.c, _write.c) ----------------------------------------- */
 
+/* planner_joins for an UPDATE or DELETE, with sql_plan_write.late_lock. */
+enum status planner_write_input(struct planner *planner, struct bound_from *from,
+                                struct planned *input,
+                                const struct sql_plan **late_lock) MUST_CHECK;
 /* A block whose rows are locked. */
 enum status planner_locked(struct planner *planner, struct bound_from *from,
                            struct sql_plan **out) MUST_CHECK;

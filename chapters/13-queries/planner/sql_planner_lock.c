@@ -38,6 +38,7 @@ static struct sql_plan *lock_node(struct planner *planner, const struct planned 
                                   struct sql_expr *filter) {
     struct sql_plan *plan = planner_node(planner, SQL_PLAN_LOCK, below, NULL);
     plan->lock = (struct sql_plan_lock){.table = planner->select->relations[bound->relation].table,
+                                        .clause = bound,
                                         .wait = bound->wait,
                                         .one_by_one = must_lock_one_by_one(planner->select, bound),
                                         .filter = filter,
@@ -138,6 +139,7 @@ enum status planner_locked(struct planner *planner, struct bound_from *from,
     fetch_few(planner, plan);
     if (can_lock_in_scan(planner, &input)) {
         input.plan->scan.for_write = true;
+        input.plan->scan.clause = &select->locks[0];
     } else {
         struct sql_expr *filter = conditions(planner, conjuncts, conjunct_count, &input);
         for (uint32_t i = 0; i < select->lock_count; i++)
@@ -145,5 +147,37 @@ enum status planner_locked(struct planner *planner, struct bound_from *from,
     }
     if (select->limit != NULL || select->offset != NULL) plan = planner_limit(planner, plan, NULL);
     *out = planner_project(planner, plan, outputs, select->visible_count);
+    return STATUS_OK;
+}
+
+/* A subquery that became a join cannot be retested, so it may depend only on the target's key. */
+static bool can_retest(struct planner *planner, struct bound_lock *target, struct sql_expr *expr) {
+    if (expr->kind == SQL_EXPR_AND) {
+        for (uint32_t i = 0; i < expr->arg_count; i++)
+            if (!can_retest(planner, target, expr->args[i])) return false;
+        return true;
+    }
+    struct bound_select locked = {
+        .relations = planner->select->relations, .locks = target, .lock_count = 1};
+    return sql_expr_walk(expr, is_not_joined, NULL) || sql_expr_walk(expr, stays_as_read, &locked);
+}
+
+enum status planner_write_input(struct planner *planner, struct bound_from *from,
+                                struct planned *input, const struct sql_plan **late_lock) {
+    struct bound_lock target = {.relation = 0, .wait = AST_LOCK_WAIT};
+    uint32_t count = from->conjunct_count;
+    struct sql_expr **conjuncts =
+        arena_dup(planner->arena, from->conjuncts, count * sizeof(struct sql_expr *));
+    for (uint32_t i = 0; i < count; i++)
+        planner_need(planner, conjuncts[i]);
+    TRY(planner_joins(planner, from, input));
+    *late_lock = NULL;
+    if (input->plan->kind == SQL_PLAN_SCAN && input->plan->scan.filter == NULL) return STATUS_OK;
+    for (uint32_t i = 0; i < count; i++)
+        if (!can_retest(planner, &target, conjuncts[i])) return STATUS_OK;
+    struct sql_expr *filter = conditions(planner, conjuncts, count, input);
+    struct sql_plan *plan = lock_node(planner, input, input->plan, &target, filter);
+    plan->lock.clause = NULL;
+    *late_lock = plan;
     return STATUS_OK;
 }

@@ -84,13 +84,15 @@ static enum status plan_write(struct planner *planner, enum sql_plan_kind kind,
     for (uint32_t i = 0; i < table->column_count; i++)
         planner->needed[0][i] = true;
     planner->writes = true;
-    TRY(planner_joins(planner, &rows->from, input));
+    const struct sql_plan *late_lock;
+    TRY(planner_write_input(planner, &rows->from, input, &late_lock));
     for (uint32_t i = 0; i < input->plan->column_count; i++) {
         if (input->layout[i].relation == 0) row[input->layout[i].index] = i;
     }
     *out = planner_node(planner, kind, input->plan, NULL);
     (*out)->write.table = table;
     (*out)->write.row = row;
+    (*out)->write.late_lock = late_lock;
     (*out)->write.repeats = rows->relation_count > 1;
     plan_returning(planner, rows, input, *out);
     planner_estimate(*out);

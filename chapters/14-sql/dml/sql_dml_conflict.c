@@ -1,13 +1,13 @@
 /* sql_dml_conflict.c - INSERT ... ON CONFLICT: new rows whose keys may be taken.
  *
  * All keys of a batch are locked and read in one round trip, whether there are rows or not: of two
- * clients that insert the same row one waits, and then finds the other's. What was read must still
- * be true at the commit, so a row that a plain INSERT puts there meanwhile is met at another
- * attempt. */
+ * clients that insert the same row one waits, and then finds the other's. Only a row that DO
+ * UPDATE may change stays locked. A key that was free must still be so at the commit. */
 #include "mem.h"
 #include "sql_dml_internal.h"
-#include "sql_shards.h"
+#include "sql_keys.h"
 #include "sql_transaction.h"
+#include "txn_locks.h"
 
 /* A batch of new rows and what is in their way. Arrays go by the place of a new row in the
  * selection, unless said otherwise; an empty slice stands for what is not there. */
@@ -21,9 +21,9 @@ struct conflicts {
     bool *update; /* by number: of the rows found, those that WHERE lets through */
 };
 
-/* Locks the keys, whether anything is there or not, and reads it. */
+/* Reads the keys that are not empty. */
 static enum status read_keys(struct dml *dml, const struct slice *keys, uint32_t count,
-                             struct txn_value *found, struct sql_error *error) {
+                             unsigned flags, struct txn_value *found, struct sql_error *error) {
     struct error lower = {.status = STATUS_OK};
     struct arena *scratch = &dml->scratch;
     struct slice *list = ARENA_ARRAY(scratch, struct slice, count);
@@ -31,8 +31,7 @@ static enum status read_keys(struct dml *dml, const struct slice *keys, uint32_t
     uint32_t asked = 0;
     for (uint32_t i = 0; i < count; i++)
         if (keys[i].len > 0) list[asked++] = keys[i];
-    enum status status = txn_get_many(dml->writer.txn, list, asked, TXN_FOR_UPDATE | TXN_KEEP,
-                                      scratch, values, &lower);
+    enum status status = txn_get_many(dml->writer.txn, list, asked, flags, scratch, values, &lower);
     if (status != STATUS_OK) return sql_error_from(error, &lower);
     for (uint32_t i = 0; i < count; i++)
         if (keys[i].len > 0) found[i] = *values++;
@@ -54,17 +53,37 @@ static enum status make_wanted(struct dml *dml, const struct sql_batch *batch, s
     return STATUS_OK;
 }
 
-/* The key of the row that an entry leads to. */
-static struct slice row_key_of(struct dml *dml, struct slice entry_key, struct slice entry_value) {
-    struct slice row_key;
-    struct slice fields;
-    struct buf key = BUF_INIT;
-    row_key_prefix(&key, sql_table_storage(dml->writer.table), SQL_PRIMARY_INDEX_ID);
-    if (row_entry_read(entry_key, entry_value, &row_key, &fields)) buf_append_slice(&key, row_key);
-    sql_shard_key(dml->writer.table, &key);
-    struct slice copy = arena_dup_slice(&dml->scratch, buf_slice(&key));
-    buf_deinit(&key);
-    return copy;
+static bool probes_rows(const struct sql_plan_conflict *plan) {
+    return plan->index_count == 1 && plan->indexes[0] == 0;
+}
+
+/* A secondary entry is not locked before its row: DELETE locks them in the opposite order. */
+static unsigned probe_flags(const struct sql_plan_conflict *plan) {
+    unsigned flags = TXN_RESERVE | TXN_KEEP;
+    if (!plan->update) return flags | txn_lock_flags(LOCK_CHECK) | TXN_EXISTENCE | TXN_TENTATIVE;
+    return flags | txn_lock_flags(probes_rows(plan) ? LOCK_NO_KEY_UPDATE : LOCK_CHECK);
+}
+
+/* Finds conflicts->keys. *changed: they differ from what they were. */
+static enum status probe(struct dml *dml, uint32_t count, struct conflicts *conflicts,
+                         struct txn_value *taken, bool *changed, struct sql_error *error) {
+    const struct sql_plan_conflict *plan = dml->plan->conflict;
+    TRY(read_keys(dml, conflicts->wanted, count * plan->index_count, probe_flags(plan), taken,
+                  error));
+    *changed = false;
+    for (uint32_t row = 0; row < count; row++) {
+        struct slice key = SLICE_EMPTY;
+        for (uint32_t a = 0; a < plan->index_count && key.len == 0; a++) {
+            uint32_t i = row * plan->index_count + a;
+            if (!taken[i].found) continue;
+            key = conflicts->wanted[i];
+            if (plan->indexes[a] != 0)
+                key = sql_keys_row_of(dml->writer.table, key, taken[i].value, &dml->scratch);
+        }
+        *changed |= !slice_equal(key, conflicts->keys[row]);
+        conflicts->keys[row] = key;
+    }
+    return STATUS_OK;
 }
 
 static enum status find_rows(struct dml *dml, const struct sql_batch *batch,
@@ -74,22 +93,24 @@ static enum status find_rows(struct dml *dml, const struct sql_batch *batch,
     uint32_t count = sql_batch_rows(batch);
     uint32_t wanted_count = count * plan->index_count;
     struct txn_value *taken = ARENA_ARRAY(scratch, struct txn_value, wanted_count);
+    bool changed;
     conflicts->wanted = ARENA_ARRAY(scratch, struct slice, wanted_count);
     conflicts->keys = ARENA_ARRAY(scratch, struct slice, count);
     TRY(make_wanted(dml, batch, conflicts->wanted, error));
-    TRY(read_keys(dml, conflicts->wanted, wanted_count, taken, error));
-    for (uint32_t i = 0; i < wanted_count; i++) {
-        struct slice *key = &conflicts->keys[i / plan->index_count];
-        if (!taken[i].found || key->len > 0) continue;
-        *key = plan->indexes[i % plan->index_count] == 0
-                   ? conflicts->wanted[i]
-                   : row_key_of(dml, conflicts->wanted[i], taken[i].value);
-    }
-    if (!plan->update) return STATUS_OK;
+    TRY(probe(dml, count, conflicts, taken, &changed, error));
     conflicts->found = taken;
-    if (plan->index_count == 1 && plan->indexes[0] == 0) return STATUS_OK; /* these are the rows */
-    conflicts->found = ARENA_ARRAY(scratch, struct txn_value, count);
-    return read_keys(dml, conflicts->keys, count, conflicts->found, error);
+    if (!plan->update || probes_rows(plan)) return STATUS_OK;
+    /* A row may give up its entry before it is locked. Serializable validation notices that. */
+    do {
+        conflicts->found = ARENA_ARRAY(scratch, struct txn_value, count);
+        TRY(read_keys(dml, conflicts->keys, count, txn_lock_flags(LOCK_NO_KEY_UPDATE),
+                      conflicts->found, error));
+        if (!changed || txn_isolation_level(dml->writer.txn) == TXN_SERIALIZABLE) break;
+        TRY(probe(dml, count, conflicts, taken, &changed, error));
+        for (uint32_t i = 0; i < count; i++)
+            changed |= conflicts->keys[i].len > 0 && !conflicts->found[i].found;
+    } while (changed);
+    return STATUS_OK;
 }
 
 /* Puts the rows that were found beside the new ones. */
@@ -151,7 +172,7 @@ static enum status refuse_second(struct dml *dml, const struct slice *wanted,
     struct txn_value *now = ARENA_ARRAY(&dml->scratch, struct txn_value, count);
     bool taken = false;
     TRY(sql_row_writer_flush(&dml->writer, error));
-    TRY(read_keys(dml, wanted, count, now, error));
+    TRY(read_keys(dml, wanted, count, probe_flags(dml->plan->conflict), now, error));
     for (uint32_t a = 0; a < count; a++)
         taken |= now[a].found;
     if (!taken) {

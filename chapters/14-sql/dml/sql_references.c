@@ -7,8 +7,10 @@
 #include "sql_binder.h"
 #include "sql_ddl.h"
 #include "sql_inner.h"
+#include "sql_keys.h"
 #include "sql_lexer.h"
 #include "sql_row_store.h"
+#include "txn_locks.h"
 
 enum { KEYS_AT_ONCE = 500 };
 
@@ -280,7 +282,13 @@ static enum status ask(struct question *question, const char *text, struct sql_e
                                          .value_count = question->count * width,
                                          .arena = &question->arena,
                                          .sees_write_only = true};
-    return sql_inner_run(question->session, &question->inner, error);
+    /* Children may have been committed while the statement waited for their parent's lock. */
+    struct txn *txn = question->session->txn;
+    hlc_timestamp moment = txn_read_timestamp(txn);
+    txn_move_statement(txn, 0);
+    enum status status = sql_inner_run(question->session, &question->inner, error);
+    if (moment != 0) txn_move_statement(txn, moment);
+    return status;
 }
 
 static enum status count_rows(struct question *question, bool of_parent, uint64_t *count,
@@ -292,6 +300,54 @@ static enum status count_rows(struct question *question, bool of_parent, uint64_
     TRY(ask(question, text, error));
     *count = (uint64_t)question->inner.first[0].integer;
     return STATUS_OK;
+}
+
+static bool needs_conversion(const struct reference *item) {
+    for (uint32_t c = 0; !item->from_parent && c < item->key->column_count; c++) {
+        enum sql_type type = column_type(item->parent, item->key->parent_column_ids[c]);
+        if (!sql_keys_encode_alike(item->rows.types[c], type)) return true;
+    }
+    return false;
+}
+
+/* One key in the parent's types, as the first row of the answer; none if they cannot express it. */
+static enum status convert_key(struct question *question, struct sql_error *error) {
+    const struct reference *item = question->item;
+    struct arena *arena = &question->arena;
+    const char *list = "";
+    for (uint32_t c = 0; c < item->key->column_count; c++) {
+        uint32_t id = item->key->parent_column_ids[c];
+        enum sql_type type = column_type(item->parent, id);
+        const char *cast = sql_keys_encode_alike(item->rows.types[c], type)
+                               ? ""
+                               : arena_printf(arena, "::\"%s\"", sql_type_info(type)->name);
+        list = arena_printf(arena, "%s%s$%u%s AS %s", list, c > 0 ? ", " : "", c + 1, cast,
+                            name_column(arena, item->parent, id));
+    }
+    return ask(question,
+               arena_printf(arena, "SELECT * FROM (SELECT %s) k WHERE %s", list,
+                            condition(question, true)),
+               error);
+}
+
+static enum status count_parents(struct question *question, uint64_t *count,
+                                 struct sql_error *error) {
+    const struct reference *item = question->item;
+    struct txn *txn = question->session->txn;
+    if (item->from_parent || !txn_has_lock_modes(txn) ||
+        !sql_keys_referenced_index(item->parent, item->key))
+        return count_rows(question, true, count, error);
+    uint32_t width = item->key->column_count;
+    struct sql_datum *values =
+        ARENA_ARRAY(&question->arena, struct sql_datum, (size_t)width * question->count);
+    for (uint32_t i = 0; i < width * question->count; i++)
+        values[i] = key_value(item, question->first + i / width, i % width);
+    if (needs_conversion(item)) {
+        TRY(convert_key(question, error));
+        values = question->inner.first;
+    }
+    return sql_keys_lock_parents(txn, item->parent, item->key, values, values ? question->count : 0,
+                                 &question->arena, count, error);
 }
 
 /* ---- errors ---------------------------------------------------------------------------------- */
@@ -356,7 +412,7 @@ static enum status check_keys(struct question *question, struct sql_error *error
     if (from_parent) TRY(count_rows(question, false, &children, error));
     if (from_parent && children == 0) return STATUS_OK;
     /* RESTRICT does not let another parent take the place of the one that is gone. */
-    if (action_of(question->item) != AST_RESTRICT) TRY(count_rows(question, true, &parents, error));
+    if (action_of(question->item) != AST_RESTRICT) TRY(count_parents(question, &parents, error));
     if (parents == question->count) return STATUS_OK;
     if (question->count == 1) {
         if (!from_parent) TRY(count_rows(question, false, &children, error));
@@ -424,7 +480,7 @@ static enum status settle_item(struct sql_session *session, const struct referen
             error, SQLSTATE_FEATURE_NOT_SUPPORTED,
             "ON UPDATE CASCADE to a key that a later row gives up is not supported");
     }
-    uint32_t step = one_by_one ? 1 : KEYS_AT_ONCE;
+    uint32_t step = one_by_one || needs_conversion(item) ? 1 : KEYS_AT_ONCE;
     for (uint32_t first = 0; first < item->rows.row_count; first += step) {
         struct question question = {.session = session, .item = item, .first = first};
         uint32_t left = item->rows.row_count - first;

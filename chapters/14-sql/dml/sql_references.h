@@ -6,9 +6,9 @@
  * in the same list: so a chain of cascades costs no stack. INITIALLY DEFERRED keys wait for the
  * commit.
  *
- * Two transactions at once: what was read to find that a key is right must still be so at the
- * commit, whatever the isolation level. Of one that inserts a child and one that deletes its
- * parent, the later one is repeated, and then refused. */
+ * Two transactions at once: a child locks its parent FOR KEY SHARE, so a DELETE of the parent
+ * waits. Locks can be lost, so the commit validates, whatever the isolation level: for a child that
+ * the referenced key still exists (sql_keys.h), for a parent that its search for children holds. */
 #ifndef CAIRN_SQL_REFERENCES_H
 #define CAIRN_SQL_REFERENCES_H
 

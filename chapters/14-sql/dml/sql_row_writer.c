@@ -9,6 +9,7 @@
 #include "sql_planner.h"
 #include "sql_shards.h"
 #include "sql_transaction.h"
+#include "txn_locks.h"
 
 void sql_row_writer_init(struct sql_row_writer *writer, struct arena *arena,
                          struct sql_session *session, const struct sql_table *table, bool alone) {
@@ -94,12 +95,26 @@ static enum status is_mine(struct sql_row_writer *writer, uint32_t index,
     return lower_error(error, status, &lower);
 }
 
+static void vacate(struct sql_row_writer *writer, struct slice key) {
+    if (txn_owns(writer->txn, key, NULL) || !txn_may_reserve(writer->txn, 1)) return;
+    ARENA_GROW(&writer->pending_arena, writer->vacated, writer->vacated_count);
+    writer->vacated[writer->vacated_count++] = arena_dup_slice(&writer->pending_arena, key);
+}
+
+/* Whether a foreign key could refer to it. */
+static bool is_referable(const struct sql_index *index) {
+    for (uint32_t i = 0; i < index->column_count; i++)
+        if (index->columns[i].expression != NULL) return false;
+    return index->unique && index->predicate == NULL;
+}
+
 static enum status remove_entry(struct sql_row_writer *writer, uint32_t index,
                                 const struct sql_entry *entry, struct sql_error *error) {
     struct error lower = {.status = STATUS_OK};
     bool mine;
     TRY(is_mine(writer, index, entry, &mine, error));
     if (!mine) return STATUS_OK;
+    if (index > 0 && entry->unique && !writer->alone) vacate(writer, buf_slice(&entry->key));
     charge_write(writer->session, entry->key.len);
     return lower_error(error, txn_delete(writer->txn, buf_slice(&entry->key), &lower), &lower);
 }
@@ -151,6 +166,9 @@ enum status sql_row_writer_update(struct sql_row_writer *writer, const struct sq
             if (!stays && mine) TRY(put(writer, key, value, error));
             continue;
         }
+        /* waits for FOR KEY SHARE */
+        if (is_referable(&writer->table->indexes[i]))
+            vacate(writer, sql_row_writer_key(writer, old));
         if (after->present) TRY(put_later(writer, after, error));
         if (before->present) TRY(remove_entry(writer, i, before, error));
     }
@@ -168,6 +186,19 @@ enum status sql_row_writer_delete(struct sql_row_writer *writer, const struct sq
 
 /* ---- flushing -------------------------------------------------------------------------------- */
 
+static enum status lock_vacated(struct sql_row_writer *writer, struct sql_error *error) {
+    struct error lower = {.status = STATUS_OK};
+    struct arena *arena = &writer->pending_arena;
+    if (writer->vacated_count == 0) return STATUS_OK;
+    struct txn_value *unused = ARENA_ARRAY(arena, struct txn_value, writer->vacated_count);
+    enum status status =
+        txn_get_many(writer->txn, writer->vacated, writer->vacated_count,
+                     txn_lock_flags(LOCK_KEY_WRITE) | TXN_LOOSE, arena, unused, &lower);
+    writer->vacated = NULL;
+    writer->vacated_count = 0;
+    return lower_error(error, status, &lower);
+}
+
 /* Which of the keys are taken, all asked in one round trip. NULL when the commit will ask. */
 static enum status read_pending(struct sql_row_writer *writer, struct txn_value **found,
                                 struct sql_error *error) {
@@ -180,13 +211,16 @@ static enum status read_pending(struct sql_row_writer *writer, struct txn_value 
         if (writer->pending[i].unique) keys[count++] = writer->pending[i].key;
     if (writer->alone || count == 0) return STATUS_OK;
     *found = ARENA_ARRAY(arena, struct txn_value, count);
-    enum status status = txn_get_many(writer->txn, keys, count, 0, arena, *found, &lower);
+    bool reserves = !txn_owns(writer->txn, keys[0], NULL) && txn_may_reserve(writer->txn, count);
+    unsigned flags = reserves ? txn_lock_flags(LOCK_CHECK) | TXN_RESERVE | TXN_EXISTENCE : 0;
+    enum status status = txn_get_many(writer->txn, keys, count, flags, arena, *found, &lower);
     return lower_error(error, status, &lower);
 }
 
 enum status sql_row_writer_flush(struct sql_row_writer *writer, struct sql_error *error) {
     struct txn_value *found;
     TRY(sql_arena_check(&writer->pending_arena, error));
+    TRY(lock_vacated(writer, error));
     TRY(read_pending(writer, &found, error));
     for (uint32_t i = 0; i < writer->pending_count; i++) {
         const struct pending_entry *entry = &writer->pending[i];

@@ -25,6 +25,8 @@ struct sql_row_writer {
         bool unique; /* the key must be free */
     } * pending;
     uint32_t pending_count, pending_capacity;
+    struct slice *vacated; /* keys that the flush locks, because a unique value is given up */
+    size_t vacated_count;
 };
 
 /* arena: outlives the writer. */
@@ -49,7 +51,7 @@ enum status sql_row_writer_insert_entry(struct sql_row_writer *writer, uint32_t 
                                         const struct sql_datum *row,
                                         struct sql_error *error) MUST_CHECK;
 /* Writes what waits: 23505. May suspend (one round trip, unless `alone` or all such keys are
- * hidden). */
+ * hidden; one more if unique values are given up). */
 enum status sql_row_writer_flush(struct sql_row_writer *writer, struct sql_error *error) MUST_CHECK;
 
 /* The error of a write or a commit that met an existing key: 23505, with the key's values. CONFLICT

@@ -77,17 +77,37 @@ static enum status take_rows(struct sql_node *node, const struct slice *keys,
     return STATUS_OK;
 }
 
-/* Is the one row that was locked the same as when the input tested it? */
-static bool is_unchanged(const struct sql_node *node, const struct sql_batch *input) {
+/* Is a row that was locked the same as when the input tested it? */
+static bool is_unchanged(const struct sql_node *node, const struct sql_batch *input, uint32_t row) {
     const struct sql_plan_lock *lock = &node->plan->lock;
-    if (sql_batch_rows(&node->batch) != 1) return false;
-    uint32_t row = sql_selected(node->batch.selection, 0);
     for (uint32_t c = 0; c < lock->column_count; c++) {
         struct sql_datum before = sql_column_get(&input->columns[lock->places[c]], row);
         struct sql_datum now = sql_column_get(&node->batch.columns[lock->places[c]], row);
         if (!sql_datum_identical(&before, &now)) return false;
     }
     return true;
+}
+
+/* Only rows that have changed: the condition may be volatile, or have side effects. */
+static enum status retest(struct sql_node *node, struct sql_error *error) {
+    struct lock_state *state = node->state;
+    uint32_t count = sql_batch_rows(&node->batch), changed_count = 0, kept = 0;
+    uint16_t *rows = sql_exec_rows(node), *changed = ARENA_ARRAY(&node->scratch, uint16_t, count);
+    bool *rejected = ARENA_ARRAY(&node->scratch, bool, node->batch.row_count);
+    for (uint32_t i = 0; i < count; i++) {
+        rejected[rows[i]] = !is_unchanged(node, state->input, rows[i]);
+        if (rejected[rows[i]]) changed[changed_count++] = rows[i];
+    }
+    if (changed_count == 0) return STATUS_OK;
+    struct sql_batch tested = node->batch;
+    tested.selection = (struct sql_selection){changed, changed_count};
+    TRY(sql_expr_filter(state->filter, &node->context, &tested, changed, error));
+    for (uint32_t i = 0; i < sql_batch_rows(&tested); i++)
+        rejected[sql_selected(tested.selection, i)] = false;
+    for (uint32_t i = 0; i < count; i++)
+        if (!rejected[rows[i]]) rows[kept++] = rows[i];
+    node->batch.selection.count = kept;
+    return STATUS_OK;
 }
 
 /* As many rows of the input as are wanted, or as there are. */
@@ -107,12 +127,10 @@ static enum status lock_some(struct sql_node *node, struct sql_error *error) {
     TRY(source->lock(source->context, &node->plan->lock, keys, count, wanted, &node->scratch, rows,
                      &tried, error));
     TRY(take_rows(node, keys, rows, tried, error));
-    /* Testing a row again would repeat the side effects of the condition. */
-    bool tested = node->exec->row_by_row && is_unchanged(node, state->input);
+    if (state->filter != NULL) TRY(retest(node, error));
     state->input_at += tried;
     if (state->input_at == state->input->selection.count) state->input = NULL;
-    if (state->filter == NULL || tested) return STATUS_OK;
-    return sql_expr_filter(state->filter, &node->context, &node->batch, sql_exec_rows(node), error);
+    return STATUS_OK;
 }
 
 static enum status lock_next(struct sql_node *node, struct sql_batch **out,

@@ -8,6 +8,7 @@
 #include "mem.h"
 #include "row_codec.h"
 #include "span.h"
+#include "sql_binder.h"
 #include "sql_catalog_store.h"
 #include "sql_copy.h"
 #include "sql_shards.h"
@@ -129,12 +130,32 @@ static bool reads_rows(const struct sql_plan_scan *scan) {
     return scan->index->id == SQL_PRIMARY_INDEX_ID;
 }
 
+/* `clause` NULL: for the target of a write. */
+static unsigned lock_flags(const struct sql_source *source, const struct bound_lock *clause) {
+    static const enum lock_mode modes[] = {[AST_KEY_SHARE] = LOCK_KEY_SHARE,
+                                           [AST_SHARE] = LOCK_SHARE,
+                                           [AST_NO_KEY_UPDATE] = LOCK_NO_KEY_UPDATE,
+                                           [AST_UPDATE_LOCK] = LOCK_UPDATE};
+    if (clause == NULL) return source->write_flags;
+    /* At the stricter levels the client may rely on the other columns that it has seen. */
+    bool key_only =
+        clause->strength == AST_KEY_SHARE && txn_isolation_level(source->txn) == TXN_READ_COMMITTED;
+    return txn_lock_flags(modes[clause->strength]) | (key_only ? TXN_EXISTENCE : 0);
+}
+
+/* 0: the scan does not lock. */
+static unsigned scan_lock_flags(const struct source_cursor *cursor) {
+    const struct sql_plan_scan *scan = cursor->scan;
+    if (!scan->for_write || (!scan->clause && cursor->source->locks_late)) return 0;
+    return lock_flags(cursor->source, scan->clause);
+}
+
 /* Of the index that is scanned. Rows that entries lead to are locked when they are looked up. */
 static unsigned scan_flags(const struct source_cursor *cursor) {
     const struct sql_plan_scan *scan = cursor->scan;
     unsigned keep = cursor->source->session->keeps_reads ? TXN_KEEP : 0;
     if (scan->loose) return TXN_LOOSE;
-    return scan->for_write && reads_rows(scan) ? TXN_FOR_UPDATE | keep : keep;
+    return reads_rows(scan) ? scan_lock_flags(cursor) | keep : keep;
 }
 
 /* One row as it was when the statement began; *found is what it is now. */
@@ -210,7 +231,7 @@ static enum status resolve(struct source_cursor *cursor, struct sql_row_page *pa
     for (uint32_t i = 0; i < page->count; i++)
         TRY(resolve_entry(cursor, &cursor->keys[i], &cursor->values[i], error));
     if (scan->index_only) return STATUS_OK;
-    unsigned flags = scan->for_write ? TXN_FOR_UPDATE : scan_flags(cursor);
+    unsigned flags = scan->for_write ? scan_lock_flags(cursor) : scan_flags(cursor);
     TRY(get_rows(cursor, page->count, flags, &cursor->rows_arena, &found, error));
     page->count = keep_found(cursor, found, page->count);
     return STATUS_OK;
@@ -356,16 +377,20 @@ static enum status next_rows(struct source_cursor *cursor, uint32_t max_rows,
 
 /* ---- locks ----------------------------------------------------------------------------------- */
 
-static enum status lock_all(struct sql_source *source, const struct slice *keys, uint32_t count,
-                            struct arena *arena, struct sql_locked_row *rows,
-                            struct sql_error *error) {
+static enum status lock_all(struct sql_source *source, const struct sql_plan_lock *lock,
+                            const struct slice *keys, uint32_t count, struct arena *arena,
+                            struct sql_locked_row *rows, struct sql_error *error) {
     struct error lower = {.status = STATUS_OK};
     struct txn_value *found = ARENA_ARRAY(arena, struct txn_value, count);
-    enum status status =
-        txn_get_many(source->txn, keys, count, TXN_FOR_UPDATE, arena, found, &lower);
+    enum status status = txn_get_many(source->txn, keys, count, lock_flags(source, lock->clause),
+                                      arena, found, &lower);
     TRY(lower_error(error, status, &lower));
-    for (uint32_t i = 0; i < count; i++)
-        rows[i] = (struct sql_locked_row){found[i].found, found[i].value};
+    for (uint32_t i = 0; i < count; i++) {
+        /* A statement writes a row once, however often a join finds it. */
+        bool done = !lock->clause && source->since &&
+                    txn_has_written_since(source->txn, keys[i], *source->since);
+        rows[i] = (struct sql_locked_row){found[i].found && !done, found[i].value};
+    }
     return STATUS_OK;
 }
 
@@ -377,11 +402,11 @@ static enum status lock_rows(void *context, const struct sql_plan_lock *lock,
     struct error lower = {.status = STATUS_OK};
     if (lock->wait != AST_LOCK_SKIP && wanted < count) count = (uint32_t)wanted;
     *tried = count;
-    if (lock->wait == AST_LOCK_WAIT) return lock_all(source, keys, count, arena, rows, error);
+    if (lock->wait == AST_LOCK_WAIT) return lock_all(source, lock, keys, count, arena, rows, error);
     struct txn_free_row *free = ARENA_ARRAY(arena, struct txn_free_row, count);
     size_t dealt_with;
-    enum status status =
-        txn_lock_free(source->txn, keys, count, wanted, arena, free, &dealt_with, &lower);
+    enum status status = txn_lock_free_as(source->txn, lock_flags(source, lock->clause), keys,
+                                          count, wanted, arena, free, &dealt_with, &lower);
     TRY(lower_error(error, status, &lower));
     *tried = (uint32_t)dealt_with;
     for (uint32_t i = 0; i < *tried; i++) {

@@ -7,7 +7,7 @@
 #define CAIRN_SQL_SOURCE_H
 
 #include "sql_exec.h"
-#include "txn.h"
+#include "txn_locks.h"
 
 /* Embedded in its owner, which keeps both alive as long as cursors are open. */
 struct sql_source {
@@ -17,6 +17,9 @@ struct sql_source {
     /* Of what its transaction has written it sees only what is older; NULL: all that was written
      * before a scan was opened, and by their keys the newest rows. */
     const txn_savepoint_id *since;
+    /* The target of the running UPDATE or DELETE: */
+    unsigned write_flags; /* of its locking reads */
+    bool locks_late;      /* a LOCK node locks its rows, and the scan does not */
 };
 
 /* The seam for sql_exec_open; its context is `source`. */

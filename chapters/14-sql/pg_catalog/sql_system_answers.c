@@ -390,6 +390,8 @@ static enum status answer(void *context, enum sql_question asked, const struct s
     if (asked == SQL_ASK_SNAPSHOT) return sql_history_snapshot(context, arena, out, error);
     if (asked == SQL_ASK_TO_LOCK) return sql_advisory_ask(context, args, arg_count, out, error);
     if (asked == SQL_ASK_PATH) return list_path(context, args, arena, out, error);
+    if (asked == SQL_ASK_BLOCKERS)
+        return system_blocking_pids(context, (uint32_t)args[0].integer, arena, out, error);
     if (asked == SQL_ASK_TO_SLEEP) return sql_activity_sleep(context, args[0].float8, error);
     if (asked == SQL_ASK_TO_CANCEL || asked == SQL_ASK_TO_TERMINATE)
         return system_signal_backend(context, asked, args, arg_count, &out->boolean, error);

@@ -46,6 +46,11 @@ extern const struct system_schema system_relations, system_sequences, system_typ
     system_views, system_standard;
 extern const struct system_schema system_enums, system_extensions, system_standard_empty;
 
+/* sql_system_locks.c: pg_locks and SQL_ASK_BLOCKERS. */
+extern const struct system_schema system_locks;
+enum status system_blocking_pids(struct sql_session *session, uint32_t pid, struct arena *arena,
+                                 struct sql_datum *out, struct sql_error *error) MUST_CHECK;
+
 /* sql_system_activity.c: pg_stat_activity, and SQL_ASK_TO_CANCEL and SQL_ASK_TO_TERMINATE. */
 extern const struct system_schema system_activity;
 enum status system_signal_backend(struct sql_session *session, enum sql_question asked,

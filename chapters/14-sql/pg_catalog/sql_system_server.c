@@ -116,11 +116,6 @@ static const struct system_table tables[] = {
     {3394, "pg_init_privs",
      "objoid oid, classoid, objsubid int4, privtype char, initprivs _aclitem", NULL},
     {2995, "pg_largeobject_metadata", "oid oid, lomowner, lomacl _aclitem", NULL},
-    {12073, "pg_locks",
-     "locktype text, database oid, relation, page int4, tuple int2, virtualxid text, "
-     "transactionid xid, classid oid, objid, objsubid int2, virtualtransaction text, pid int4, "
-     "mode text, granted bool, fastpath, waitstart timestamptz",
-     NULL},
     {6243, "pg_parameter_acl", "oid oid, parname text, paracl _aclitem", NULL},
     {3350, "pg_partitioned_table",
      "partrelid oid, partstrat char, partnatts int2, partdefid oid, partattrs int2vector, "

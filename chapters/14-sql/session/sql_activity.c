@@ -8,6 +8,7 @@
 #include "mem.h"
 #include "sql_datetime.h"
 #include "sql_lexer.h"
+#include "sql_locks.h"
 #include "sql_statement.h"
 
 /* ---- timeouts -------------------------------------------------------------------------------- */
@@ -193,6 +194,8 @@ static struct wait_event wait_event_of(const struct sql_session *session) {
     if (session->activity.state == SQL_ACTIVITY_SLEEPING)
         return (struct wait_event){"Timeout", "PgSleep"};
     if (session->advisory_wanted) return (struct wait_event){"Lock", "advisory"};
+    if (session->txn && txn_awaits_lock(session->txn))
+        return (struct wait_event){"Lock", "transactionid"};
     return (struct wait_event){"", ""};
 }
 
@@ -210,9 +213,9 @@ static Cairn__SessionActivity *sql_activity_describe(const struct sql_session *s
     const struct sql_activity *activity = &session->activity;
     struct wait_event wait = wait_event_of(session);
     Cairn__SessionActivity *row = ARENA_NEW(arena, Cairn__SessionActivity);
-    (void)locks;
     cairn__session_activity__init(row);
     row->pid = session->pid;
+    if (locks) row->locks = sql_locks_describe(session, arena);
     row->database_id = session->catalog.database_id;
     row->database = copy_name(arena, session->database);
     row->user = copy_name(arena, session->user);

@@ -119,8 +119,9 @@ static enum status list_peers(struct sql_session *session, bool locks, struct ar
     return session->cancel.cancelled ? STATUS_CANCELLED : status;
 }
 
-enum status sql_activity_list(struct sql_session *session, bool locks, struct arena *arena,
-                              Cairn__SessionList *out, struct sql_error *error) {
+static enum status list_cluster(struct sql_session *session, bool locks, bool warns,
+                                struct arena *arena, Cairn__SessionList *out,
+                                struct sql_error *error) {
     const struct sql_server *server = session->server;
     struct error lower;
     cairn__session_list__init(out);
@@ -129,7 +130,7 @@ enum status sql_activity_list(struct sql_session *session, bool locks, struct ar
     if (count == 0) return STATUS_OK;
     if (feature_require(server->options.features, FEATURE_LEVEL_1,
                         "listing the sessions of other nodes", &lower) != STATUS_OK) {
-        sql_notice(session, SQL_WARNING, "01000", lower.message);
+        if (warns) sql_notice(session, SQL_WARNING, "01000", lower.message);
         return STATUS_OK;
     }
     struct list_call *calls = ARENA_ARRAY(arena, struct list_call, count);
@@ -138,7 +139,7 @@ enum status sql_activity_list(struct sql_session *session, bool locks, struct ar
     TRY(sql_arena_check(arena, error));
     for (size_t i = 0; i < count; i++) {
         const Cairn__SessionList *reply = calls[i].reply;
-        if (!reply)
+        if (!reply && warns)
             sql_notice(session, SQL_WARNING, "01000",
                        arena_printf(arena,
                                     "node %" PRIu64 " did not answer; its sessions are not listed",
@@ -149,6 +150,16 @@ enum status sql_activity_list(struct sql_session *session, bool locks, struct ar
         }
     }
     return STATUS_OK;
+}
+
+enum status sql_activity_list(struct sql_session *session, bool locks, struct arena *arena,
+                              Cairn__SessionList *out, struct sql_error *error) {
+    return list_cluster(session, locks, true, arena, out, error);
+}
+
+enum status sql_activity_list_quietly(struct sql_session *session, struct arena *arena,
+                                      Cairn__SessionList *out, struct sql_error *error) {
+    return list_cluster(session, true, false, arena, out, error);
 }
 
 enum status sql_activity_signal(struct sql_session *session, uint32_t pid,

@@ -21,6 +21,9 @@ void sql_activity_serve(struct sql_server *server, struct rpc_server *rpc, struc
  * with a warning to the client. CANCELLED, 53200. */
 enum status sql_activity_list(struct sql_session *session, bool locks, struct arena *arena,
                               Cairn__SessionList *out, struct sql_error *error) MUST_CHECK;
+/* The same with locks, and without warnings. */
+enum status sql_activity_list_quietly(struct sql_session *session, struct arena *arena,
+                                      Cairn__SessionList *out, struct sql_error *error) MUST_CHECK;
 /* 58000 if the pid's node does not answer; the signal may have arrived nevertheless. */
 enum status sql_activity_signal(struct sql_session *session, uint32_t pid,
                                 Cairn__SessionSignal signal, bool *found,

@@ -7,12 +7,14 @@
 #include "codec.h"
 #include "mem.h"
 #include "retry.h"
+#include "sql_locks.h"
 #include "sql_object.h"
 #include "sql_statement.h"
 #include "sql_transaction.h"
 
 enum { KEY_ADVISORY = 11 };
 #define RENEW_NS (SQL_ADVISORY_LEASE_NS / 3)
+#define DEADLOCK_SEARCH_NS NS_PER_S /* PostgreSQL's default deadlock_timeout */
 #define PAUSE_MIN_NS (10 * NS_PER_MS)
 #define PAUSE_MAX_NS (250 * NS_PER_MS)
 
@@ -27,6 +29,8 @@ struct advisory_lock {
     bool visited;      /* by the search for a deadlock */
     unsigned count[2]; /* how often the session has it, and how often its transaction */
     unsigned recent;   /* how much of count[0] the running statement has added */
+    uint64_t number;   /* of the request that raised count[1] from zero */
+    int64_t wanted_since_us;
 };
 
 struct sql_advisory {
@@ -35,6 +39,7 @@ struct sql_advisory {
     struct env_timer timer;
     struct advisory_lock *locks;
     size_t count;
+    uint64_t requests; /* granted so far */
 };
 
 /* ---- the row --------------------------------------------------------------------------------- */
@@ -223,6 +228,43 @@ void sql_advisory_settle(struct sql_session *session) {
     (void)let_go(session->server->advisory, &session->request, session->advisory_owner);
 }
 
+uint64_t sql_advisory_mark(const struct sql_session *session) {
+    return session->server->advisory ? session->server->advisory->requests : 0;
+}
+
+void sql_advisory_go_back(struct sql_session *session, uint64_t mark) {
+    if (session->advisory_owner == 0) return;
+    for (struct advisory_lock *lock = session->server->advisory->locks; lock; lock = lock->next) {
+        if (lock->session != session || lock->number <= mark) continue;
+        lock->count[1] = 0;
+        if (lock->count[0] == 0) lock->session = NULL;
+    }
+    sql_advisory_settle(session);
+}
+
+static Cairn__SessionAdvisoryLock *describe_lock(const struct advisory_lock *lock,
+                                                 struct arena *arena) {
+    Cairn__SessionAdvisoryLock *out = ARENA_NEW(arena, Cairn__SessionAdvisoryLock);
+    cairn__session_advisory_lock__init(out);
+    out->lock_class = lock->class;
+    out->key = lock->key;
+    out->shared = lock->shared;
+    return out;
+}
+
+void sql_advisory_describe(const struct sql_session *session, struct arena *arena,
+                           Cairn__SessionLocks *out) {
+    if (session->advisory_owner == 0) return;
+    for (struct advisory_lock *lock = session->server->advisory->locks; lock; lock = lock->next) {
+        if (lock->session != session) continue;
+        ARENA_GROW(arena, out->held, out->n_held);
+        out->held[out->n_held++] = describe_lock(lock, arena);
+    }
+    if (!session->advisory_wanted) return;
+    out->wanted = describe_lock(session->advisory_wanted, arena);
+    out->wanted_since_us = session->advisory_wanted->wanted_since_us;
+}
+
 static struct advisory_lock *find(const struct sql_session *session,
                                   const struct advisory_lock *like) {
     struct advisory_lock *lock = session->server->advisory->locks;
@@ -263,6 +305,7 @@ static enum status acquire(struct sql_session *session, struct advisory_lock *lo
     struct sql_server *server = session->server;
     struct error lower = {.status = STATUS_OK};
     bool found;
+    uint64_t search_ns = env_deadline_ns(server->options.env, DEADLOCK_SEARCH_NS);
     if (!try) TRY(begin_wait(session, lock, error));
     for (unsigned attempts = 0;; attempts++) {
         sql_statement_go_on(session);
@@ -274,6 +317,10 @@ static enum status acquire(struct sql_session *session, struct advisory_lock *lo
         if (attempts == 0 && !try && session->lock_timeout_ns > 0)
             env_timer_start(server->options.env, &session->lock_timer,
                             env_deadline_ns(server->options.env, session->lock_timeout_ns));
+        if (!try && env_now_ns(server->options.env) >= search_ns) {
+            TRY(sql_locks_check_deadlock(session, error));
+            search_ns = env_deadline_ns(server->options.env, DEADLOCK_SEARCH_NS);
+        }
         uint64_t pause_ns = backoff_pause_ns(&server->prng, PAUSE_MIN_NS, PAUSE_MAX_NS, attempts);
         if (co_sleep(server->options.env, pause_ns) != STATUS_OK || session->cancel.cancelled)
             return sql_error_from_status(error, STATUS_CANCELLED);
@@ -297,6 +344,7 @@ static enum status take(struct sql_session *session, const struct advisory_lock 
     }
     if (lock == NULL) {
         struct advisory_lock new = *wanted;
+        new.wanted_since_us = session->clock.now_us(session);
         new.owner = session->advisory_owner;
         enum status status = acquire(session, &new, (wish & SQL_LOCK_TRY) != 0, got, error);
         env_timer_stop(&session->lock_timer);
@@ -309,6 +357,7 @@ static enum status take(struct sql_session *session, const struct advisory_lock 
         advisory->count++;
     }
     lock->session = session;
+    if (lock->count[1] == 0) lock->number = ++advisory->requests;
     lock->count[(wish & SQL_LOCK_TRANSACTION) != 0]++;
     lock->recent += (wish & SQL_LOCK_TRANSACTION) == 0;
     return STATUS_OK;

@@ -7,8 +7,8 @@
  *
  * Each node moves the moments of its sessions' locks on as long as it lives, so those of a node
  * that has died are free after SQL_ADVISORY_LEASE_NS, and no sooner. (Row locks would not do: a
- * leader keeps them in memory.) Who waits looks again and again. A deadlock is found (40P01) only
- * if all its waits are for advisory locks, on one node.
+ * leader keeps them in memory.) Who waits looks again and again. A cycle of advisory waits on
+ * one node is found at once (40P01), any other by a search of the cluster (sql_locks.h).
  *
  * A node that has been cut off for as long has lost its locks, and says so in its log. */
 #ifndef CAIRN_SQL_ADVISORY_H
@@ -38,6 +38,12 @@ enum sql_advisory_end {
 };
 /* Never suspends: it is the keeper who lets them go. */
 void sql_advisory_end(struct sql_session *session, enum sql_advisory_end end);
+/* For savepoints: releases the transaction-level locks first taken since the mark. Suspends. */
+uint64_t sql_advisory_mark(const struct sql_session *session);
+void sql_advisory_go_back(struct sql_session *session, uint64_t mark);
+/* Fills in what the session holds and wants, in the arena. */
+void sql_advisory_describe(const struct sql_session *session, struct arena *arena,
+                           Cairn__SessionLocks *out);
 /* Waits until those of the session that have ended are free. */
 void sql_advisory_settle(struct sql_session *session);
 

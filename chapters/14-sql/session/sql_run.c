@@ -44,8 +44,31 @@ struct sql_eval_context sql_run_eval_context(const struct sql_session *session,
                                      .sequences = &session->sequences.functions};
 }
 
-static const struct sql_plan *reading_part(const struct sql_plan *plan) {
-    return sql_plan_writes(plan->kind) ? plan->left : plan;
+/* Filtering before locking never waits for a row that does not match. But where the whole scan is
+ * validated, a change of any such row aborts the transaction, so it is better to wait. A statement
+ * that can be retried unseen takes that risk once, unless it reads by key. */
+static bool prefers_late_lock(const struct sql_source *source, const struct sql_plan *input) {
+    const struct sql_session *session = source->session;
+    if (!txn_has_lock_modes(source->txn) || session->keeps_reads) return false;
+    enum txn_isolation isolation = txn_isolation_level(source->txn);
+    if (isolation == TXN_READ_COMMITTED) return true;
+    if (session->retried || (input->kind == SQL_PLAN_SCAN && input->scan.points)) return false;
+    return isolation == TXN_SNAPSHOT || sql_is_alone(session, true);
+}
+
+/* Also tells the source how to lock the rows that are to be written. */
+static const struct sql_plan *reading_part(struct sql_run *run, const struct sql_plan *plan) {
+    if (!sql_plan_writes(plan->kind)) return plan;
+    struct sql_source *source = &run->source;
+    const struct sql_plan *input = plan->left;
+    bool all_match = input->kind == SQL_PLAN_SCAN && !input->scan.filter && !input->scan.recheck;
+    enum lock_mode mode = plan->kind == SQL_PLAN_DELETE ? LOCK_KEY_WRITE : LOCK_NO_KEY_UPDATE;
+    source->write_flags = txn_lock_flags(mode) | (all_match ? 0 : TXN_TENTATIVE);
+    source->locks_late = plan->write.late_lock && prefers_late_lock(source, input);
+    if (!source->locks_late) return input;
+    struct sql_plan *lock = arena_dup(&run->arena, plan->write.late_lock, sizeof(*lock));
+    lock->left = plan->left; /* pushdown may have replaced it */
+    return lock;
 }
 
 static void hide_later_writes(struct sql_run *run) {
@@ -80,7 +103,7 @@ enum status sql_run_start(struct sql_session *session, const struct sql_executio
     if (bound->write_count > 0) first = bound->writes[0]->shared.first;
     if (may_meet_own_writes(bound, first)) hide_later_writes(run);
     struct sql_eval_context context = sql_run_eval_context(session, request, NULL);
-    struct sql_exec_options options = {.plan = reading_part(first),
+    struct sql_exec_options options = {.plan = reading_part(run, first),
                                        .source = &run->rows,
                                        .eval = &context,
                                        .memory = request->memory,
@@ -102,7 +125,7 @@ enum status sql_run_start(struct sql_session *session, const struct sql_executio
 enum status sql_run_turn_to(struct sql_run *run, const struct sql_plan *plan,
                             struct sql_error *error) {
     run->batch = NULL;
-    return sql_exec_turn_to(run->exec, reading_part(plan), error);
+    return sql_exec_turn_to(run->exec, reading_part(run, plan), error);
 }
 
 enum status sql_run_share(struct sql_run *run, const struct sql_shared *query,

@@ -5,8 +5,10 @@
 #include <string.h>
 
 #include "mem.h"
+#include "sql_advisory.h"
 #include "sql_portal.h"
 #include "sql_settings.h"
+#include "txn_locks.h"
 
 struct sql_savepoint {
     struct sql_savepoint *older;
@@ -15,6 +17,8 @@ struct sql_savepoint {
     const struct sql_setting_undo *settings;
     struct sql_modes modes;
     struct sql_deferral deferral;
+    struct txn_lock_mark row_locks;
+    uint64_t advisory_locks;
 };
 
 enum { SAVEPOINT_BYTES = sizeof(struct sql_savepoint) + SQL_NAME_MAX + 1 };
@@ -36,6 +40,7 @@ void sql_savepoints_forget(struct sql_session *session) {
 void sql_savepoints_restart(struct sql_session *session) {
     for (struct sql_savepoint *at = session->savepoints; at != NULL; at = at->older) {
         at->writes = 0;
+        at->row_locks = (struct txn_lock_mark){0};
         at->deferral = (struct sql_deferral){0};
     }
 }
@@ -54,6 +59,8 @@ static enum status make(struct sql_session *session, const char *name, struct sq
                                         .modes = session->modes,
                                         .deferral = session->deferral};
     if (session->txn != NULL) savepoint->writes = txn_savepoint(session->txn);
+    if (session->txn != NULL) savepoint->row_locks = txn_lock_mark(session->txn);
+    savepoint->advisory_locks = sql_advisory_mark(session);
     session->savepoints = savepoint;
     session->savepoint_count++;
     return STATUS_OK;
@@ -68,6 +75,15 @@ static enum status find(struct sql_session *session, const char *name, unsigned 
         (*later)++;
     }
     return sql_error_set(error, "3B001", "savepoint \"%s\" does not exist", name);
+}
+
+static enum status release_locks(struct sql_session *session, const struct sql_savepoint *savepoint,
+                                 struct sql_error *error) {
+    struct error lower = {.status = STATUS_OK};
+    if (session->txn == NULL) return STATUS_OK;
+    sql_advisory_go_back(session, savepoint->advisory_locks);
+    enum status status = txn_release_since(session->txn, savepoint->row_locks, &lower);
+    return status == STATUS_OK ? status : sql_error_from(error, &lower);
 }
 
 static enum status go_back(struct sql_session *session, unsigned later, struct sql_error *error) {
@@ -87,7 +103,7 @@ static enum status go_back(struct sql_session *session, unsigned later, struct s
     session->modes = savepoint->modes;
     if (session->txn != NULL) txn_rollback_to(session->txn, savepoint->writes);
     session->state = TRANSACTION_OPEN;
-    return STATUS_OK;
+    return release_locks(session, savepoint, error);
 }
 
 static void release(struct sql_session *session, unsigned later) {

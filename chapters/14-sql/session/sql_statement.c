@@ -405,6 +405,7 @@ static enum status execute(struct sql_session *session, const struct sql_executi
     bool first = (session->txn == NULL || session->statements_done == 0) && !resumed;
     sql_advisory_begin_statement(session);
     for (unsigned attempts = 0; attempts < ATTEMPTS_MAX; attempts++) {
+        session->retried = attempts > 0;
         status = attempt(session, request, suspended, tag, error);
         status = sql_statement_confirm(session, status, error);
         if (status != STATUS_CONFLICT || !first || session->gave_out) break;

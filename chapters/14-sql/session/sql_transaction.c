@@ -2,6 +2,7 @@
  * rollback. */
 #include "sql_transaction.h"
 
+#include "feature_level.h"
 #include "sql_advisory.h"
 #include "sql_globals.h"
 #include "sql_modes.h"
@@ -12,6 +13,7 @@
 #include "sql_statement.h"
 #include "sql_sweep.h"
 #include "txn_history.h"
+#include "txn_locks.h"
 
 void sql_notice(struct sql_session *session, enum sql_notice_severity severity,
                 const char *sqlstate, const char *message) {
@@ -27,6 +29,8 @@ struct txn *sql_transaction(struct sql_session *session) {
     if (session->txn != NULL) return session->txn;
     session->txn = txn_begin(session->server->options.txns, &session->request);
     txn_set_lock_alarm(session->txn, &session->lock_timer, session->lock_timeout_ns);
+    if (feature_enabled(session->server->options.features, FEATURE_LEVEL_1))
+        txn_enable_lock_modes(session->txn);
     sql_modes_apply(session);
     session->statements_done = 0;
     sql_catalog_view_begin(&session->catalog, session->txn);

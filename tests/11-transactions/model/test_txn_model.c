@@ -21,6 +21,13 @@ enum { A = 1, B = 2, AB = A | B };
 /* Reads the one, then locks the other, and writes what it locked. */
 #define LOCKING(what, locked)                                                                      \
     { .reads = (what) | (locked), .locks = (locked), .writes = (locked) }
+/* A foreign key from b to a. */
+#define INSERT_CHILD                                                                               \
+    { .reads = A, .locks = A, .checks = A, .writes = B }
+#define DELETE_PARENT                                                                              \
+    { .reads = B, .writes = A, .deletes = A }
+#define CHECK_AND_READ                                                                             \
+    { .reads = AB, .locks = AB, .checks = A }
 
 /* ---- with all rules ------------------------------------------------------------------------- */
 
@@ -36,6 +43,9 @@ static const struct model_options worlds[] = {
     {.programs = {TXN(AB, AB), TXN(0, A)}, .floors = 2, .repeats = true},
     {.programs = {LOCKING(A, B), TXN(0, AB)}, .elections = 1},
     {.programs = {LOCKING(A, B), LOCKING(B, A)}},
+    {.programs = {INSERT_CHILD, DELETE_PARENT}, .elections = 1},
+    {.programs = {INSERT_CHILD, TXN(AB, A)}},
+    {.programs = {CHECK_AND_READ, {.writes = AB, .deletes = A}, TXN(0, A)}},
 };
 /* More of everything, for `make soak`. */
 static const struct model_options large_worlds[] = {
@@ -49,6 +59,7 @@ static const struct model_options large_worlds[] = {
     {.programs = {IN_PIECES(0, AB), IN_PIECES(AB, AB), TXN(AB, 0)}, .joined = true, .elections = 1},
     {.programs = {TXN(0, AB), TXN(AB, AB)}, .elections = 1, .floors = 3, .repeats = true},
     {.programs = {LOCKING(A, B), TXN(AB, AB), TXN(0, B)}, .elections = 1},
+    {.programs = {INSERT_CHILD, DELETE_PARENT, TXN(0, A)}},
 };
 
 static void expect_no_wrong_story(const struct model_options *worlds_of, size_t count) {
@@ -100,6 +111,7 @@ static const struct model_options small_worlds[] = {
     {.programs = {TXN(AB, AB), TXN(AB, AB)}, .repeats = true},
     {.programs = {TXN(0, AB), TXN(AB, 0), POINT_READ(A)}},
     {.programs = {TXN(A, A), TXN(A, A), POINT_READ(A)}, .elections = 1},
+    {.programs = {INSERT_CHILD, DELETE_PARENT}},
 };
 
 /* No world suits all rules: one needs an election, another one a third transaction. */

@@ -136,6 +136,8 @@ void read_with_lock(struct search *search, const struct world *world, int t, int
 
 static bool has_changed(const struct world *world, int t, int key) {
     const struct txn *txn = &world->txn[t];
+    if (needs_existence(world, t, key))
+        return !is_live(world, newest_version(&world->place[key], txn->target), key);
     for (int u = 0; u < MODEL_TXNS; u++) {
         uint8_t version = world->place[key].seat[u].version;
         if (version > txn->snapshot && version <= txn->target) return true;

@@ -6,11 +6,16 @@
  * it may have happened or not. */
 #include "txn_world.h"
 
+static bool has_seen(const struct world *world, const struct txn *txn, int key, uint8_t version) {
+    if (!has(txn->checks, key)) return txn->saw[key] == version;
+    return is_live(world, txn->saw[key], key) == is_live(world, version, key);
+}
+
 static bool can_come_next(const struct world *world, uint8_t done, int t, const uint8_t *holds) {
     const struct txn *txn = &world->txn[t];
     if ((txn->after & ~done) != 0) return false;
     for (int key = 0; key < MODEL_KEYS; key++)
-        if (has(txn->reads, key) && txn->saw[key] != holds[key]) return false;
+        if (has(txn->reads, key) && !has_seen(world, txn, key, holds[key])) return false;
     return true;
 }
 

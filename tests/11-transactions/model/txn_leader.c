@@ -130,14 +130,20 @@ void grant(struct search *search, const struct world *world, int t, int key) {
     ADD(search, next, "T%d has its latches at %c", T(t), K(key));
 }
 
-/* Rule 4: there is a newer version of something that it read in this range. */
+static bool read_is_outdated(const struct world *world, int t, int key) {
+    if (needs_existence(world, t, key))
+        return !dropped(world, MODEL_EXISTENCE_IS_VALIDATED) &&
+               !is_live(world, newest_version(&world->place[key], UINT8_MAX), key);
+    for (int u = 0; u < MODEL_TXNS; u++)
+        if (u != t && world->place[key].seat[u].version > world->txn[t].snapshot) return true;
+    return false;
+}
+
+/* Rule 4: something that it read in this range is no longer true. */
 static bool is_outdated(const struct world *world, int t, int key) {
     const struct txn *txn = &world->txn[t];
     for (int k = 0; k < MODEL_KEYS; k++)
-        for (int u = 0; u < MODEL_TXNS; u++)
-            if (has(part_at(txn, key) & txn->reads, k) && u != t &&
-                world->place[k].seat[u].version > txn->snapshot)
-                return true;
+        if (has(part_at(txn, key) & txn->reads, k) && read_is_outdated(world, t, k)) return true;
     return false;
 }
 

@@ -26,6 +26,8 @@ static void next_worlds(struct search *search, const void *state) {
 static struct txn transaction(const struct model_program *program) {
     return (struct txn){.reads = program->reads,
                         .locks = program->locks,
+                        .checks = program->checks,
+                        .deletes = program->deletes,
                         .writes = program->writes,
                         .point = program->point,
                         .pieces = program->pieces,

@@ -9,7 +9,8 @@
  * Each rule of the protocol has a switch. Without it some short story goes wrong, and search.h
  * finds it: that is why the rule is there. Read such a story before you read the code.
  *
- * Left out: merges, fences, and waiting for row locks. */
+ * Left out: merges, fences, and waiting for row locks. No lock excludes anyone here, so the rules
+ * hold whatever the lock modes are and whenever a lock is released. */
 #ifndef CAIRN_TXN_MODEL_H
 #define CAIRN_TXN_MODEL_H
 
@@ -41,6 +42,8 @@ enum { MODEL_TXNS = 3, MODEL_KEYS = 2 };
       "a reader sees half of a commit")                                                            \
     X(READS_ARE_VALIDATED, 4, "what was read is still the newest when the writer commits",         \
       "an update is lost")                                                                         \
+    X(EXISTENCE_IS_VALIDATED, 4, "a key that was only checked for existence still exists",         \
+      "a child row loses its parent")                                                              \
     X(READ_RANGES_STAY_LATCHED, 4, "ranges that were only read keep their latches as well",        \
       "two writers each miss what the other one did")                                              \
     X(ONE_TICKET, 4, "all ranges use the largest ticket", "a reader sees half of a commit")        \
@@ -86,9 +89,11 @@ enum model_rule {
 /* What a transaction does. Keys are bits: 1 is a, 2 is b. */
 struct model_program {
     uint8_t reads, writes;
-    uint8_t locks; /* of the reads: for update */
-    bool point;    /* one read, of the newest version, without a snapshot */
-    bool pieces;   /* too large for one entry: a PREPARE for each key, even within one range */
+    uint8_t locks;   /* of the reads: for update */
+    uint8_t checks;  /* of the reads: it learns only whether the key exists */
+    uint8_t deletes; /* of the writes */
+    bool point;      /* one read, of the newest version, without a snapshot */
+    bool pieces;     /* too large for one entry: a PREPARE for each key, even within one range */
 };
 
 struct model_options {

@@ -27,6 +27,14 @@ uint8_t newest_version(const struct place *place, uint8_t up_to) {
     return whose;
 }
 
+bool is_live(const struct world *world, uint8_t version, int key) {
+    return version == 0 || !has(world->txn[version - 1].deletes, key);
+}
+
+bool needs_existence(const struct world *world, int t, int key) {
+    return has(world->txn[t].checks, key) && is_live(world, world->txn[t].saw[key], key);
+}
+
 uint8_t commit_ticket(const struct world *world, int t) {
     uint8_t at_a = world->place[0].seat[t].ticket, at_b = world->place[1].seat[t].ticket;
     return at_a > at_b ? at_a : at_b;

@@ -129,6 +129,7 @@ SQL_TEST("4", 2, a_key_is_inserted_once_at_read_committed) {
     struct client other;
     open_other(client, &other);
     run(client, "BEGIN ISOLATION LEVEL READ COMMITTED; INSERT INTO t VALUES (3, 1)");
+    client_lose_locks(client);
     run(&other, "INSERT INTO t VALUES (3, 2)");
     assert_fails("23505", client, "COMMIT");
     assert_answer("v\n2\nSELECT 1\n", client, "SELECT v FROM t WHERE id = 3");
@@ -214,6 +215,7 @@ SQL_TEST("4", 2, a_child_that_comes_after_the_cascade_is_not_left_without_its_pa
         run(client, "CREATE TABLE p (id int PRIMARY KEY); INSERT INTO p VALUES (1)");
         run(client, children[i / ARRAY_LEN(deletes)]);
         assert_answer("BEGIN\nDELETE 1\n", client, deletes[i % ARRAY_LEN(deletes)]);
+        client_lose_locks(client);
         assert_answer("INSERT 0 1\n", &other, "INSERT INTO c VALUES (1)");
         assert_fails("40001", client, "COMMIT");
         run(client, "DROP TABLE c, p");

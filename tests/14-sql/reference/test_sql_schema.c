@@ -89,7 +89,7 @@ TEST("1", 0, many_sessions_get_each_value_once) {
 
 /* ---- foreign keys ---------------------------------------------------------------------------- */
 
-/* Whoever commits last has read what is no longer true. */
+/* Without the locks, whoever commits last has read what is no longer true. */
 static void insert_beside_delete(struct client *client, const char *begin) {
     struct client other;
     client_open(&other, client->fixture);
@@ -97,11 +97,13 @@ static void insert_beside_delete(struct client *client, const char *begin) {
     run(client, "INSERT INTO p VALUES (1), (2)");
     run(client, begin);
     assert_answer("INSERT 0 1\n", client, "INSERT INTO c VALUES (1)");
+    client_lose_locks(client);
     assert_answer("DELETE 1\n", &other, "DELETE FROM p WHERE id = 1");
     assert_fails("40001", client, "COMMIT");
     assert_fails("23503", client, "INSERT INTO c VALUES (1)");
     run(client, begin);
     assert_answer("DELETE 1\n", client, "DELETE FROM p WHERE id = 2");
+    client_lose_locks(client);
     assert_answer("INSERT 0 1\n", &other, "INSERT INTO c VALUES (2)");
     assert_fails("40001", client, "COMMIT");
     assert_fails("23503", client, "DELETE FROM p WHERE id = 2");

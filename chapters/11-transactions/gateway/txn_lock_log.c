@@ -1,0 +1,137 @@
+/* txn_lock_log.c - reads whose validation can be withdrawn, or concerns only existence.
+ *
+ * A read set sorts and joins its spans, so nothing can be removed from it. The log keeps such reads
+ * in order of time instead. When it is full, further reads go to the read set: that can cost a
+ * needless conflict or a lock held too long, never a missed conflict. */
+#include "mem.h"
+#include "rpc.h"
+#include "txn_internal.h"
+
+enum {
+    LOG_ENTRIES_MAX = 100 * 1000,
+    LOG_KEY_BYTES_MAX = 4 * 1024 * 1024,
+    RECENT_ENTRIES = 8 /* searched for a repetition: consecutive inserts often share a parent */
+};
+
+/* ---- recording ------------------------------------------------------------------------------- */
+
+static bool repeats_recent(const struct txn_lock_log *log, struct txn_log_entry entry) {
+    if (entry.validation != TXN_VALIDATE_EXISTENCE || entry.tentative) return false;
+    for (size_t back = 1; back <= RECENT_ENTRIES && back <= log->count; back++) {
+        const struct txn_log_entry *other = &log->entries[log->count - back];
+        if (other->validation == entry.validation && !other->tentative &&
+            slice_equal(other->span.start, entry.span.start))
+            return true;
+    }
+    return false;
+}
+
+/* False: the log is full. */
+static bool log_append(struct txn_lock_log *log, struct txn_log_entry entry) {
+    if (entry.validation == TXN_VALIDATE_NOTHING && !entry.tentative) return true;
+    if (repeats_recent(log, entry)) return true;
+    if (log->count == LOG_ENTRIES_MAX || log->key_bytes >= LOG_KEY_BYTES_MAX) return false;
+    struct slice start = entry.span.start, end = entry.span.end;
+    uint8_t *bytes = mem_alloc(start.len + end.len + 1);
+    if (start.len > 0) memcpy(bytes, start.data, start.len);
+    if (end.len > 0) memcpy(bytes + start.len, end.data, end.len);
+    entry.span.start.data = bytes;
+    entry.span.end.data = bytes + start.len;
+    log->key_bytes += start.len + end.len;
+    MEM_GROW(log->entries, log->count, log->capacity);
+    log->entries[log->count++] = entry;
+    return true;
+}
+
+void txn_log_free_entry(struct txn_lock_log *log, const struct txn_log_entry *entry) {
+    log->key_bytes -= entry->span.start.len + entry->span.end.len;
+    mem_free((void *)entry->span.start.data);
+}
+
+void txn_log_truncate(struct txn_lock_log *log, size_t count) {
+    while (log->count > count)
+        txn_log_free_entry(log, &log->entries[--log->count]);
+}
+
+/* A serializable transaction may end without writes, and then all that it saw must be true at its
+ * read timestamp. */
+bool txn_ignores_version(const struct txn *txn, unsigned flags) {
+    return txn->lock_log.enabled && (flags & TXN_EXISTENCE) && txn->isolation != TXN_SERIALIZABLE;
+}
+
+static enum txn_validation validation_of(const struct txn *txn, unsigned flags, bool found) {
+    bool existence = found && (flags & TXN_EXISTENCE);
+    /* the read set has it */
+    if (txn->isolation == TXN_SERIALIZABLE)
+        return existence ? TXN_VALIDATE_EXISTENCE : TXN_VALIDATE_NOTHING;
+    if (!found || !(flags & TXN_FOR_UPDATE))
+        return flags & TXN_KEEP ? TXN_VALIDATE_VERSION : TXN_VALIDATE_NOTHING;
+    if (txn_mode_of(flags) == LOCK_CHECK) return TXN_VALIDATE_NOTHING;
+    return existence ? TXN_VALIDATE_EXISTENCE : TXN_VALIDATE_VERSION;
+}
+
+bool txn_log_key(struct txn *txn, unsigned flags, struct slice key, bool found) {
+    if (!txn->lock_log.enabled) return false;
+    bool held = found ? txn_mode_of(flags) != LOCK_CHECK : (flags & TXN_RESERVE) != 0;
+    struct txn_log_entry entry = {span_point(0, key), validation_of(txn, flags, found),
+                                  held && (flags & TXN_TENTATIVE)};
+    if (!log_append(&txn->lock_log, entry)) return false;
+    if (entry.tentative && found && (flags & TXN_KEEP)) return false; /* outlasts its lock */
+    return txn->isolation != TXN_SERIALIZABLE || entry.validation == TXN_VALIDATE_EXISTENCE;
+}
+
+bool txn_log_page(struct txn *txn, unsigned flags, struct span span,
+                  const Cairn__KvScanReply *page) {
+    if (!txn->lock_log.enabled) return false;
+    bool logged = txn->isolation != TXN_SERIALIZABLE;
+    if (logged && (flags & TXN_KEEP))
+        logged =
+            log_append(&txn->lock_log, (struct txn_log_entry){span, TXN_VALIDATE_VERSION, false});
+    for (size_t i = 0; (flags & TXN_FOR_UPDATE) && i < page->n_rows; i++)
+        logged &=
+            txn_log_key(txn, flags & ~(unsigned)TXN_KEEP, rpc_slice(page->rows[i]->key), true);
+    return logged;
+}
+
+/* ---- validating ------------------------------------------------------------------------------ */
+
+/* The entries of one kind and the spans of `more`, sorted and disjoint, in the arena. */
+static struct read_set collect_spans(const struct txn_lock_log *log, enum txn_validation validation,
+                                     const struct read_set *more, struct arena *arena) {
+    struct read_set set = {.spans = ARENA_ARRAY(arena, struct span, log->count + more->count)};
+    for (size_t i = 0; i < more->count; i++)
+        set.spans[set.count++] = more->spans[i];
+    for (size_t i = 0; i < log->count; i++)
+        if (log->entries[i].validation == validation) set.spans[set.count++] = log->entries[i].span;
+    set.arena = *arena;
+    read_set_compact(&set);
+    *arena = set.arena;
+    return set;
+}
+
+static void add_to_parts(struct txn_parts *parts, const struct span *span, bool exists) {
+    Cairn__TxnSpan message = CAIRN__TXN_SPAN__INIT;
+    message.start = rpc_bytes(span->start);
+    message.end = rpc_bytes(span->end);
+    message.point = span->point;
+    message.exists = exists;
+    txn_parts_add_read(parts, &message);
+}
+
+/* A key within an unchanged span still exists, so it needs no entry of its own. */
+void txn_log_split(const struct txn_lock_log *log, const struct read_set *set,
+                   struct txn_parts *parts) {
+    struct read_set spans = *set, keys = {0};
+    if (log->count > 0) {
+        spans = collect_spans(log, TXN_VALIDATE_VERSION, set, parts->arena);
+        keys = collect_spans(log, TXN_VALIDATE_EXISTENCE, &keys, parts->arena);
+    }
+    for (size_t s = 0, k = 0; s < spans.count || k < keys.count;) {
+        if (s == spans.count || (k < keys.count && span_is_before(&keys.spans[k], &spans.spans[s])))
+            add_to_parts(parts, &keys.spans[k++], true);
+        else if (k < keys.count && span_overlaps(&keys.spans[k], &spans.spans[s]))
+            k++;
+        else
+            add_to_parts(parts, &spans.spans[s++], false);
+    }
+}

@@ -1,0 +1,87 @@
+/* txn_locks.h - row locks as SQL needs them: with modes, and released before the transaction ends.
+ *
+ * Locks only decide who waits. Correctness comes from validation, so a serializable transaction
+ * validates its reads even after it has released their locks. At the weaker levels a row is
+ * validated because it is locked, and releasing the lock ends that.
+ *
+ * Leaders understand these requests from feature level 1 on. Until txn_enable_lock_modes is called,
+ * the flags below are ignored and nothing is released early. Statuses are as in txn.h. */
+#ifndef CAIRN_TXN_LOCKS_H
+#define CAIRN_TXN_LOCKS_H
+
+#include "lock_table.h"
+#include "span.h"
+#include "txn.h"
+
+/* Before the first read. Its commit then also waits for keys that others have reserved. */
+void txn_enable_lock_modes(struct txn *txn);
+bool txn_has_lock_modes(const struct txn *txn);
+enum txn_isolation txn_isolation_level(const struct txn *txn);
+
+/* More txn_flags, for locking reads. TXN_LOOSE takes the lock and validates nothing. */
+enum {
+    TXN_MODE_SHIFT = 5,
+    TXN_MODE_MASK = 7 << TXN_MODE_SHIFT,
+    TXN_RESERVE = 1 << 8,   /* missing keys get LOCK_KEY_WRITE: they are about to be inserted */
+    TXN_EXISTENCE = 1 << 9, /* of a key that is found, only its existence is validated */
+    TXN_TENTATIVE = 1 << 10 /* see txn_release_tentative */
+};
+
+/* The flags of a read that locks the keys that it finds, and no others. */
+static inline unsigned txn_lock_flags(enum lock_mode mode) {
+    return TXN_FOR_UPDATE | ((unsigned)mode + 1) << TXN_MODE_SHIFT;
+}
+
+/* A bulk insert must not fill the lock tables. True, and counted, if the transaction may lock that
+ * many more keys to insert or delete them. Never suspends. */
+enum { TXN_RESERVED_KEYS_MAX = 10000 };
+bool txn_may_reserve(struct txn *txn, size_t count);
+
+/* txn_lock_free with the flags of a locking read. */
+enum status txn_lock_free_as(struct txn *txn, unsigned flags, const struct slice *keys,
+                             size_t count, size_t wanted, struct arena *arena,
+                             struct txn_free_row *rows, size_t *tried,
+                             struct error *error) MUST_CHECK;
+
+/* At TXN_READ_COMMITTED, moves the reads of the running statement to `moment` (0: now). */
+void txn_move_statement(struct txn *txn, hlc_timestamp moment);
+
+bool txn_has_written_since(const struct txn *txn, struct slice key, txn_savepoint_id savepoint);
+
+/* ---- releasing ------------------------------------------------------------------------------- */
+
+/* A position in the transaction's sequence of locks. All zero: its beginning. */
+struct txn_lock_mark {
+    uint64_t requests;
+    size_t entries;
+};
+struct txn_lock_mark txn_lock_mark(struct txn *txn);
+/* Releases the locks taken since the mark, whose writes must be undone. Later marks are void. One
+ * round trip for each range with locks; none if no lock was requested since. */
+enum status txn_release_since(struct txn *txn, struct txn_lock_mark mark,
+                              struct error *error) MUST_CHECK;
+/* The same for the TXN_TENTATIVE locks on keys that the transaction has not written. */
+enum status txn_release_tentative(struct txn *txn, struct txn_lock_mark mark,
+                                  struct error *error) MUST_CHECK;
+
+/* ---- listing --------------------------------------------------------------------------------- */
+
+struct txn_lock_state {
+    struct txn_id id;
+    struct span *spans; /* in which it may hold locks */
+    size_t span_count;
+    struct slice wait_key; /* in the range from which it awaits a lock */
+    uint64_t wait_number;  /* of that request; 0: it awaits none */
+};
+/* A locking read is unanswered. */
+bool txn_awaits_lock(const struct txn *txn);
+/* Copied into the arena. May be called while the transaction is suspended. Never suspends. */
+struct txn_lock_state txn_lock_state(const struct txn *txn, struct arena *arena);
+
+/* Lists the locks of all transactions in the ranges that hold the spans, at most 10,000 for each
+ * range, in the arena. Sorts the spans. `txn` only provides the request. */
+enum status txn_list_locks(struct txn *txn, struct span *spans, size_t span_count, bool waits_only,
+                           struct arena *arena, struct lock_info **locks, size_t *count,
+                           struct error *error) MUST_CHECK;
+
+#endif

@@ -1,0 +1,37 @@
+/* sql_locks.h - who holds and awaits locks in the cluster: for pg_locks, pg_blocking_pids, and
+ * deadlocks that involve advisory locks.
+ *
+ * Gateways report their sessions' advisory locks, and name the ranges whose leaders are then asked
+ * about row locks. The result is not an atomic snapshot. */
+#ifndef CAIRN_SQL_LOCKS_H
+#define CAIRN_SQL_LOCKS_H
+
+#include "sql_activity.h"
+#include "txn_locks.h"
+
+struct sql_locks {
+    Cairn__SessionActivity **sessions; /* each with `locks`; sorted by transaction id */
+    size_t session_count;
+    struct lock_info *rows;
+    size_t row_count;
+};
+
+/* For the session list, in the arena. Never suspends. */
+Cairn__SessionLocks *sql_locks_describe(const struct sql_session *session, struct arena *arena);
+/* In the arena; within a statement of `session`. Suspends. `waits_only`: without granted row locks,
+ * and without a warning about nodes that do not answer. */
+enum status sql_locks_collect(struct sql_session *session, bool waits_only, struct arena *arena,
+                              struct sql_locks *out, struct sql_error *error) MUST_CHECK;
+/* NULL if it is not the transaction of a client session. */
+const Cairn__SessionActivity *sql_locks_owner(const struct sql_locks *locks, struct txn_id txn);
+/* The session's index; session_count if there is none. */
+size_t sql_locks_find(const struct sql_locks *locks, uint32_t pid);
+/* Stores the indexes of the sessions that `waiter` waits for, and returns how many there are. `out`
+ * has room for session_count. */
+size_t sql_locks_blockers(const struct sql_locks *locks, size_t waiter, size_t *out);
+
+/* For a session that waits for an advisory lock: 40P01 if it is the victim of a cycle. Suspends. */
+enum status sql_locks_check_deadlock(struct sql_session *session,
+                                     struct sql_error *error) MUST_CHECK;
+
+#endif
