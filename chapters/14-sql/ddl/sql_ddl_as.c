@@ -104,7 +104,7 @@ static enum status describe_query(struct ddl *ddl, const struct ast_create_as *c
         prepared->statement = script.statements[0];
         status = sql_prepared_bind(ddl->session, prepared, ddl->error);
     }
-    if (status == STATUS_OK && ddl->statement->kind == AST_CREATE_AS &&
+    if (status == STATUS_OK && ddl->statement && ddl->statement->kind == AST_CREATE_AS &&
         create == ddl->statement->create_as) {
         status = sql_access_check_query(ddl->session, prepared->bound, false, ddl->error);
     }
