@@ -104,6 +104,7 @@ def slow_statements_are_logged_without_passwords():
         client.run("SELECT 'slow'")
         until("it is logged", lambda: "statement=SELECT 'slow'" in shared()[2].log_text())
         log = shared()[2].log_text()
+        within(log, "CREATE ROLE ada PASSWORD <redacted>", "encrypted Password <redacted>")
         assert "sesame" not in log and "'quick'" not in log
 
 

@@ -6,6 +6,8 @@ SELECT md5(upper(s)), md5(lower(s)) FROM (SELECT string_agg(chr(i), '' ORDER BY 
 SELECT 'ЧАЙ' ILIKE 'ч_й', 'ЧАЙ' NOT ILIKE '%а%', 'É' ILIKE ANY (ARRAY['x', 'é']), 'É'::char(2) ILIKE 'é ', 'É' LIKE 'é';
 SELECT regexp_replace('crème brûlée', '\W+', '-', 'g'), 'é' ~ '^[[:lower:]]$', 'É' ~* 'é', 'éa' ~ '\ma', 'é' SIMILAR TO '\w', 'é.' ~ '***=é.';
 SELECT '٣' ~ '\d', '٣' ~ '\D', '٣' ~ '[[:digit:]]', '٣' ~ '[\D]', '3' ~ '[a\d]', '3' ~ '[\D]', '٣' ~ '\w';
+SELECT 'é' ~* '[[:upper:]]', 'E' ~* '[[:lower:]]', '€$«' ~ '^[[:punct:]]+$', '- ' ~ '^[\s-]+$', 'é' ~* '\D';
+SELECT array_agg(i) FILTER (WHERE chr(i) ~ '\s'), array_agg(i) FILTER (WHERE chr(i) ~ '[^\S]') FROM generate_series(1, 12300) i;
 SELECT regexp_matches('où êtes', '\w+', 'g');
 SELECT * FROM regexp_split_to_table('où, êtes', '\W+');
 CREATE TABLE words (id int PRIMARY KEY, word text CHECK (word ~ '^\w+$'), loud text GENERATED ALWAYS AS (upper(word)) STORED, tag text DEFAULT lower('Ö'));

@@ -128,18 +128,42 @@ static enum status numeric_escape(struct translation *t, bool in_brackets) {
     return STATUS_OK;
 }
 
-/* PCRE2's Unicode classes include the digits of all scripts; PostgreSQL's only 0 to 9. */
-static bool ascii_digits(struct translation *t, bool in_brackets) {
-    if ((t->flags & PCRE2_UCP) == 0) return false;
-    if (!in_brackets) return replace(t, "\\d", "[0-9]") || replace(t, "\\D", "[^0-9]");
-    return replace(t, "\\d", "0-9") || replace(t, "[:digit:]", "0-9") ||
-           replace(t, "\\D", "\\x00-/:-\\x{10ffff}");
+#define SPACES                                                                                     \
+    "\\t-\\r \\x{1680}\\x{2000}-\\x{2006}\\x{2008}-\\x{200a}\\x{2028}\\x{2029}\\x{205f}\\x{3000}"
+
+/* Where PCRE2's Unicode classes differ from PostgreSQL's, which have only the digits 0 to 9, no
+ * no-break spaces, and symbols as punctuation. */
+static const struct {
+    const char *written, *members;
+    uint32_t flags; /* that must be set besides PCRE2_UCP */
+} unicode_classes[] = {
+    {"\\d", "0-9", 0},
+    {"\\D", "\\x00-/:-\\x{10ffff}", 0},
+    {"\\s", SPACES, 0},
+    {"\\S", "\\S\\x85\\xa0\\x{180e}\\x{2007}\\x{202f}", 0},
+    {"[:digit:]", "0-9", 0},
+    {"[:space:]", SPACES, 0},
+    {"[:punct:]", "\\p{P}\\p{S}", 0},
+    {"[:upper:]", "[:alpha:]", PCRE2_CASELESS},
+    {"[:lower:]", "[:alpha:]", PCRE2_CASELESS},
+};
+
+static bool unicode_class(struct translation *t, bool in_brackets) {
+    for (size_t i = 0; i < ARRAY_LEN(unicode_classes); i++) {
+        struct slice written = slice_of_string(unicode_classes[i].written);
+        uint32_t flags = PCRE2_UCP | unicode_classes[i].flags;
+        if ((t->flags & flags) != flags || !slice_has_prefix(t->rest, written)) continue;
+        buf_printf(&t->out, in_brackets ? "%s" : "[%s]", unicode_classes[i].members);
+        t->rest = slice_from(t->rest, written.len);
+        return true;
+    }
+    return false;
 }
 
 static enum status escape(struct translation *t, bool in_brackets) {
     uint8_t c = at(t, 1);
     t->operand = true;
-    if (ascii_digits(t, in_brackets)) return STATUS_OK;
+    if (unicode_class(t, in_brackets)) return STATUS_OK;
     if (c == 'x') return code_point(t, 0);
     if (c == 'u' || c == 'U') return code_point(t, c == 'u' ? 4 : 8);
     if (is_digit(c)) return numeric_escape(t, in_brackets);
@@ -166,7 +190,7 @@ static enum status class_name(struct translation *t) {
     if (kind != ':')
         return sql_error_set(t->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "collating elements in regular expressions are not supported");
-    if (ascii_digits(t, true)) return STATUS_OK;
+    if (unicode_class(t, true)) return STATUS_OK;
     size_t len = 2;
     while (is_letter(at(t, len)))
         len++;
