@@ -5,7 +5,7 @@ const first = process.env.PHASE === "create";
 exports.role = pg.pgEnum("role", first ? ["reader", "admin"] : ["reader", "editor", "admin"]);
 exports.users = pg.pgTable("users", {
   id: pg.serial().primaryKey(),
-  email: pg.varchar({ length: first ? 40 : 80 }).notNull().unique(),
+  email: pg.varchar({ length: 80 }).notNull().unique(),
   role: exports.role().default("reader"),
   ...(first ? {} : { tags: pg.text().array() }),
 }, (table) => [pg.index("by_role").on(table.role)]);
