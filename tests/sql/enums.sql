@@ -73,6 +73,9 @@ reset search_path;
 insert into diary (id) values (8) returning *;
 create table labels (word text check (word::"Mood" is not null));
 insert into labels values ('other');
+create table numbers (n int);
+create index on numbers ((case when n > 0 then 'other'::"Mood" end));
+insert into numbers values (1);
 insert into labels values ('another');
 
 \set VERBOSITY sqlstate
@@ -84,10 +87,11 @@ select * from nothing;
 select 'nothing'::regclass;
 alter type absent add value 'a';
 drop type absent;
+comment on type absent is '';
 drop type "Mood";
 drop type inner_life."Mood";
 drop view good_ids;
-drop table labels, feeling cascade;
+drop table labels, numbers, feeling cascade;
 drop schema inner_life cascade;
 select * from diary order by id;
 drop table diary;

@@ -34,4 +34,10 @@ select * from json_to_record('{"a": "xyz"}') r(a varchar(2));
 select * from json_to_record('{"a": "x"}') r(a int);
 select * from json_to_record('{}');
 select * from generate_series(1, 2) g(a int);
-drop table ticket;
+
+select relname, indexrelname from pg_stat_user_indexes join pg_stat_user_tables using (relid, relname);
+create schema front;
+create table front.ticket (id int);
+set search_path = front, public;
+select oid::regclass::text, pg_table_is_visible(oid) from pg_class where relname like 'ticket%' order by 1;
+drop table ticket, public.ticket;

@@ -63,6 +63,8 @@ static enum status bind_enum(struct binder *binder, const struct ast_type *type,
     const struct sql_enum *found;
     TRY(sql_build_find_enum(binder->build, key, &found, binder->error));
     *out = found->type;
+    if (!sql_enum_search(binder->enums, binder->enum_count, (struct sql_enum_key){.type = *out}))
+        BIND_APPEND(binder, binder->enums, binder->enum_count, *found);
     if (!expansions) return STATUS_OK;
     if (expansions->renamed && expansions->renamed->type == *out) found = expansions->renamed;
     const char *name = sql_quote_qualified(binder->arena, found->schema, found->name);

@@ -331,6 +331,16 @@ static enum status bind_predicate(struct binder *binder, const struct sql_table 
     return bind_kept_text(binder, table, create->where_text, &index->predicate);
 }
 
+/* The new index may name types that the table has not used so far. */
+static struct sql_table with_named_enums(struct binder *binder, const struct sql_table *table) {
+    struct sql_table typed = *table;
+    for (uint32_t i = 0; i < table->enum_count; i++)
+        BIND_APPEND(binder, binder->enums, binder->enum_count, table->enums[i]);
+    typed.enums = binder->enums;
+    typed.enum_count = binder->enum_count;
+    return typed;
+}
+
 static enum status name_index(struct binder *binder, const struct sql_table *table,
                               const struct ast_create_index *create, struct sql_index *index) {
     size_t count = create->column_count + create->included.count;
@@ -363,7 +373,8 @@ static enum status bind_index(struct binder *binder, const struct ast_create_ind
     index->unique = create->unique;
     TRY(bind_included(binder, table, &create->included, index));
     TRY(bind_predicate(binder, table, create, index));
-    TRY(bind_texts(binder->arena, table, index, binder->error));
+    struct sql_table typed = with_named_enums(binder, table);
+    TRY(bind_texts(binder->arena, &typed, index, binder->error));
     return name_index(binder, table, create, index);
 }
 

@@ -54,6 +54,8 @@ struct bind_effects {
 };
 
 struct binder {
+    struct sql_enum *enums; /* the enum types that the statement names */
+    uint32_t enum_count;
     struct sql_build *build;
     struct arena *arena;
     const struct sql_catalog *catalog;

@@ -506,7 +506,7 @@ enum status ddl_alter_table(struct ddl *ddl) {
     if (named.index_id != 0 && renames && any_kind) return alter_rename_index(&alter, named);
     TRY(ddl_find(ddl, &statement->relation, &alter.table));
     const struct sql_table *before = alter.table;
-    if (before->kind != statement->kind && !(renames && any_kind)) {
+    if (before->kind != statement->kind && !(renames && any_kind && before->kind != AST_TYPE)) {
         return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a %s",
                              before->name, ddl_kind_name(statement->kind));
     }

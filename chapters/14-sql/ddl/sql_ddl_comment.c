@@ -14,6 +14,9 @@ static enum status find_annotated(struct ddl *ddl, bool any_kind, const struct s
         if (status != STATUS_NOT_FOUND) return status;
         return sql_error_set(ddl->error, "3F000", "schema \"%s\" does not exist", name);
     }
+    if (on->kind == AST_TYPE && ddl_find(ddl, &on->relation, out) == STATUS_NOT_FOUND)
+        return sql_error_set(ddl->error, SQLSTATE_UNDEFINED_OBJECT, "type \"%s\" does not exist",
+                             name);
     TRY(ddl_find_existing(ddl, &on->relation, out));
     if (any_kind || (*out)->kind == on->kind) return STATUS_OK;
     return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a %s", name,

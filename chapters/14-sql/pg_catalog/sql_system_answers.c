@@ -117,7 +117,7 @@ static bool answer_index(const struct question *question, struct buf *out) {
         struct sql_index shown = *index;
         shown.bound_predicate = system_unqualify(question->system, index->bound_predicate);
         put_index(out, table, &shown, pretty,
-                  !pretty || !system_is_visible(question->system, table));
+                  !pretty || !system_is_visible(question->system, table->schema, table->name));
     } else if (column <= index->column_count) {
         put_index_column(out, table, &index->columns[column - 1], !pretty);
     } else if (column <= index->column_count + index->included_count) {
@@ -129,7 +129,9 @@ static bool answer_index(const struct question *question, struct buf *out) {
 
 static void put_table(struct buf *out, const struct sql_system *system,
                       const struct sql_table *table) {
-    sql_put_qualified(out, system_is_visible(system, table) ? NULL : table->schema, table->name);
+    sql_put_qualified(out,
+                      system_is_visible(system, table->schema, table->name) ? NULL : table->schema,
+                      table->name);
 }
 
 static void put_columns(struct buf *out, const struct sql_table *table, const uint32_t *ids,
@@ -433,7 +435,8 @@ static enum status answer(void *context, enum sql_question asked, const struct s
     if (asked == SQL_ASK_VISIBLE) {
         out->is_null = question.relation == NULL;
         out->boolean = question.relation != NULL &&
-                       system_is_visible(question.system, question.relation->table);
+                       system_is_visible(question.system, question.relation->table->schema,
+                                         question.relation->name);
         return STATUS_OK;
     }
     struct buf text = BUF_INIT;

@@ -130,8 +130,8 @@ const char *system_function_name(uint32_t oid);
 
 /* ---- names ----------------------------------------------------------------------------------- */
 
-/* Is its schema in the search path? */
-bool system_is_visible(const struct sql_system *system, const struct sql_table *table);
+/* Is this relation the first of its name along the search path? */
+bool system_is_visible(const struct sql_system *system, const char *schema, const char *name);
 /* What 'text'::regclass and its kin mean. */
 enum status system_find_oid(struct sql_session *session, struct arena *arena, enum sql_type type,
                             struct slice text, uint32_t *out, struct sql_error *error) MUST_CHECK;

@@ -188,11 +188,25 @@ enum status system_find_oid(struct sql_session *session, struct arena *arena, en
 
 /* ---- from OIDs ------------------------------------------------------------------------------- */
 
-bool system_is_visible(const struct sql_system *system, const struct sql_table *table) {
-    const char *const *at = system->session->catalog.path;
-    while (*at != NULL && strcmp(*at, table->schema) != 0)
+static bool has_relation(const struct sql_system *system, const char *schema, const char *name) {
+    if (system_schema_oid(system, schema) == 0) return false;
+    for (size_t i = 0; i < system->relation_count; i++) {
+        const struct system_relation *other = &system->relations[i];
+        if (strcmp(other->name, name) == 0 && strcmp(other->table->schema, schema) == 0)
+            return true;
+    }
+    return false;
+}
+
+bool system_is_visible(const struct sql_system *system, const char *schema, const char *name) {
+    const char *const *path = system->session->catalog.path, *const *at = path;
+    if (strcmp(schema, "pg_catalog") == 0) return true;
+    while (*at != NULL && strcmp(*at, schema) != 0)
         at++;
-    return *at != NULL || strcmp(table->schema, "pg_catalog") == 0;
+    if (*at == NULL || sql_system_has_table(system->session, NULL, name)) return false;
+    while (path < at && !has_relation(system, *path, name))
+        path++;
+    return path == at;
 }
 
 /* Without quotes; *schema stays NULL if the name alone finds it. */
@@ -202,7 +216,8 @@ static const char *plain_name(const struct sql_system *system, enum sql_type typ
     switch (type) {
     case SQL_REGCLASS:
         if (relation == NULL) return NULL;
-        if (!system_is_visible(system, relation->table)) *schema = relation->table->schema;
+        if (!system_is_visible(system, relation->table->schema, relation->name))
+            *schema = relation->table->schema;
         return relation->name;
     case SQL_REGPROC:
         return system_function_name(oid);

@@ -179,13 +179,6 @@ static const struct system_table tables[] = {
      "objoid oid, classoid, objsubid int4, objtype text, objnamespace oid, objname text, "
      "provider, label",
      NULL},
-    {12161, "pg_stat_user_tables",
-     "relid oid, schemaname name, relname, seq_scan int8, seq_tup_read, idx_scan, idx_tup_fetch, "
-     "n_tup_ins, n_tup_upd, n_tup_del, n_tup_hot_upd, n_live_tup, n_dead_tup, "
-     "n_mod_since_analyze, n_ins_since_vacuum, last_vacuum timestamptz, last_autovacuum, "
-     "last_analyze, last_autoanalyze, vacuum_count int8, autovacuum_count, analyze_count, "
-     "autoanalyze_count",
-     NULL},
 };
 
 const struct system_schema system_server = {"pg_catalog", tables, ARRAY_LEN(tables)};

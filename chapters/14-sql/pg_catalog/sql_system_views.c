@@ -37,6 +37,22 @@ static const struct system_table for_people[] = {
      "NULL::name AS tablespace, pg_get_indexdef(i.oid) AS indexdef"
      RELATIONS "JOIN pg_index x ON x.indrelid = c.oid JOIN pg_class i ON i.oid = x.indexrelid",
      NULL},
+    /* Tools list tables and indexes through these. Accesses are not counted. */
+    {12161, "pg_stat_user_tables",
+     "SELECT c.oid AS relid, n.nspname AS schemaname, c.relname, i AS seq_scan, i AS seq_tup_read, "
+     "i AS idx_scan, i AS idx_tup_fetch, i AS n_tup_ins, i AS n_tup_upd, i AS n_tup_del, "
+     "i AS n_tup_hot_upd, nullif(c.reltuples, -1)::int8 AS n_live_tup, i AS n_dead_tup, "
+     "i AS n_mod_since_analyze, i AS n_ins_since_vacuum, t AS last_vacuum, t AS last_autovacuum, "
+     "t AS last_analyze, t AS last_autoanalyze, i AS vacuum_count, i AS autovacuum_count, "
+     "i AS analyze_count, i AS autoanalyze_count"
+     RELATIONS ", (VALUES (NULL::int8, NULL::timestamptz)) unknown (i, t) "
+     "WHERE c.relkind = 'r' AND c.oid >= 16384", NULL},
+    {12192, "pg_stat_user_indexes",
+     "SELECT c.oid AS relid, i.oid AS indexrelid, n.nspname AS schemaname, c.relname, "
+     "i.relname AS indexrelname, NULL::int8 AS idx_scan, NULL::int8 AS idx_tup_read, "
+     "NULL::int8 AS idx_tup_fetch"
+     RELATIONS "JOIN pg_index x ON x.indrelid = c.oid JOIN pg_class i ON i.oid = x.indexrelid",
+     NULL},
     {12028, "pg_views",
      "SELECT n.nspname AS schemaname, c.relname AS viewname, "
      "pg_get_userbyid(c.relowner) AS viewowner, pg_get_viewdef(c.oid) AS definition"

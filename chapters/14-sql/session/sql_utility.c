@@ -197,6 +197,10 @@ static enum status show_columns(struct sql_session *session,
         const char **row = add_row(rows);
         row[0] = column->name;
         row[1] = sql_type_format(rows->arena, column->type.type, column->type.typmod);
+        struct sql_build build = {
+            .arena = rows->arena, .enums = table->enums, .enum_count = table->enum_count};
+        if (sql_type_enum(column->type.type))
+            row[1] = sql_build_type_name(&build, column->type.type);
         row[2] = column->not_null ? "not null" : "";
         row[3] = column->default_text;
         row[4] = key_position(table, c, rows->arena);
