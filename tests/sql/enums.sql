@@ -80,6 +80,11 @@ insert into labels values ('another');
 
 \set VERBOSITY sqlstate
 create type nothing as enum ('a');
+do $$ begin create type nothing as enum ('a'); exception when duplicate_object then null; end $$;
+do $$ begin create type twice as enum ('a', 'a'); exception when duplicate_object then null; end $$;
+do $$ begin alter table numbers add constraint k foreign key (n) references diary; exception when duplicate_object then null; end $$;
+do $$ begin alter table numbers add constraint k foreign key (n) references diary; exception when duplicate_object then null; end $$;
+insert into numbers values (99);
 create type diary as enum ('a');
 create type long as enum ('0123456789012345678901234567890123456789012345678901234567890123');
 select enum_first(null::nothing);

@@ -680,8 +680,9 @@ enum ast_statement_kind {
 
 struct ast_statement {
     enum ast_statement_kind kind;
-    struct slice text;    /* its source, without the semicolon; borrows from the parser's input */
-    uint32_t param_count; /* the highest $n in it */
+    struct slice text;      /* its source, without the semicolon; borrows from the parser's input */
+    uint32_t param_count;   /* the highest $n in it */
+    bool ignores_duplicate; /* it is the body of a DO that catches 42710 */
     const struct ast_with *with;  /* of INSERT, UPDATE, DELETE; NULL: none */
     const struct ast_expr *as_of; /* AS OF SYSTEM TIME; NULL: none */
     bool as_of_has_parameters;

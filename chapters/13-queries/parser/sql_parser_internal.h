@@ -156,6 +156,7 @@ void parser_interval_fields(struct parser *parser, struct ast_type *type);
 const struct ast_type *parser_type(struct parser *parser);
 /* COLLATE "C": what all text is compared by, so that it changes nothing. Others are refused. */
 void parser_collation(struct parser *parser);
+void parser_do(struct parser *parser, struct ast_statement *statement);
 /* After CREATE TYPE, and after ALTER TYPE name. */
 void parser_create_type(struct parser *parser, struct ast_statement *statement);
 void parser_alter_type(struct parser *parser, struct ast_statement *statement,

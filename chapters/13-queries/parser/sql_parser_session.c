@@ -444,7 +444,6 @@ static void refuse_statement(struct parser *parser) {
         {KW_CALL, "CALL is"},
         {KW_CHECKPOINT, "CHECKPOINT is"},
         {KW_CLUSTER, "CLUSTER is"},
-        {KW_DO, "DO is"},
         {KW_IMPORT, "IMPORT is"},
         {KW_LISTEN, "LISTEN is"},
         {KW_LOAD, "LOAD is"},
@@ -518,7 +517,7 @@ struct ast_statement *parser_statement(struct parser *parser) {
         {KW_VACUUM, parser_vacuum},     {KW_ANALYZE, parser_vacuum},
         {KW_ANALYSE, parser_vacuum},    {KW_LOCK, parser_lock},
         {KW_TRUNCATE, parser_truncate}, {KW_COMMENT, parser_comment},
-        {KW_GRANT, parser_grant},       {KW_REVOKE, parser_grant},
+        {KW_GRANT, parser_grant},       {KW_REVOKE, parser_grant}, {KW_DO, parser_do},
     };
     struct ast_statement *statement = ARENA_NEW(parser->arena, struct ast_statement);
     parser_enter(parser);

@@ -54,6 +54,7 @@ const char *sql_ddl_tag(const struct ast_statement *statement) {
                                         "DROP SCHEMA", "DROP INDEX",    "DROP TYPE"};
     static const char *const alters[] = {"ALTER TABLE",  "ALTER SEQUENCE", "ALTER VIEW",
                                          "ALTER SCHEMA", "ALTER INDEX",    "ALTER TYPE"};
+    if (statement->ignores_duplicate) return "DO";
     if (statement->kind == AST_ALTER_TABLE) return alters[statement->alter_table->kind];
     if (statement->kind == AST_SET_OWNER) return alters[statement->annotation->kind];
     if (statement->kind == AST_CREATE_AS && statement->create_as->kind == AST_VIEW)
@@ -96,6 +97,10 @@ enum status sql_ddl_execute(struct sql_session *session,
     sql_transaction(session);
     session->catalog.pins = &pins;
     enum status status = statements[i].run(&ddl);
+    if (status == STATUS_INVALID && ddl.statement->ignores_duplicate) {
+        error->position = 0; /* it is relative to the body of the DO */
+        if (strcmp(error->sqlstate, "42710") == 0) status = STATUS_OK;
+    }
     status = sql_references_settle(session, status, error);
     session->catalog.pins = NULL;
     sql_catalog_pins_release(&pins);

@@ -32,7 +32,9 @@ static enum status check_label(struct ddl *ddl, const struct sql_enum *type, con
         return STATUS_INVALID;
     }
     if (sql_enum_find(type, slice_of_string(label)) < 0) return STATUS_OK;
-    return sql_error_set(ddl->error, DUPLICATE_OBJECT, "enum label \"%s\" already exists", label);
+    bool creates = ddl->statement->kind == AST_CREATE_TYPE;
+    return sql_error_set(ddl->error, creates ? SQLSTATE_UNIQUE_VIOLATION : DUPLICATE_OBJECT,
+                         "enum label \"%s\" already exists", label);
 }
 
 /* `values` is type->values, with room for one more. */
