@@ -4,6 +4,7 @@ create type nothing as enum ();
 select 'sad'::mood < 'ok', mood 'ok', public.mood 'sad', 'ok'::text::mood, pg_typeof('{ok}'::mood[]);
 select enum_range(null::mood), enum_range('ok'::mood, null), enum_range(null, 'ok'::mood), enum_range(null::nothing);
 select enum_first(null::mood), enum_last('sad'::mood), greatest('sad'::mood, 'ok');
+select '{ok}'::_mood, 'public._mood'::regtype;
 select 'angry'::mood;
 select 'ok'::mood = 'ok'::text;
 select 'ok'::mood = null::nothing;

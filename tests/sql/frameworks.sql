@@ -37,7 +37,9 @@ select * from generate_series(1, 2) g(a int);
 
 select relname, indexrelname from pg_stat_user_indexes join pg_stat_user_tables using (relid, relname);
 create schema front;
-create table front.ticket (id int);
+create table front.ticket (id int generated always as identity (start 5 increment 2 cycle));
+select identity_start, identity_increment, identity_minimum, identity_maximum, identity_cycle
+    from information_schema.columns where table_name = 'ticket' order by 1;
 set search_path = front, public;
 select oid::regclass::text, pg_table_is_visible(oid) from pg_class where relname like 'ticket%' order by 1;
 drop table ticket, public.ticket;

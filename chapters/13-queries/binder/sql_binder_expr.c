@@ -61,16 +61,23 @@ static enum status bind_enum(struct binder *binder, const struct ast_type *type,
     struct sql_enum_key key = {.schema = type->schema, .name = type->name};
     struct sql_expansions *expansions = binder->build->expansions;
     const struct sql_enum *found;
-    TRY(sql_build_find_enum(binder->build, key, &found, binder->error));
-    *out = found->type;
-    if (!sql_enum_search(binder->enums, binder->enum_count, (struct sql_enum_key){.type = *out}))
+    enum status status = sql_build_find_enum(binder->build, key, &found, binder->error);
+    /* In the catalog, the array type has its element's name after an underscore. */
+    bool array = status == STATUS_NOT_FOUND && key.name[0] == '_';
+    key.name += array;
+    TRY(array ? sql_build_find_enum(binder->build, key, &found, binder->error) : status);
+    *out = array ? SQL_ARRAY(found->type) : found->type;
+    if (!sql_enum_search(binder->enums, binder->enum_count,
+                         (struct sql_enum_key){.type = found->type}))
         BIND_APPEND(binder, binder->enums, binder->enum_count, *found);
     if (!expansions) return STATUS_OK;
-    if (expansions->renamed && expansions->renamed->type == *out) found = expansions->renamed;
+    if (expansions->renamed && expansions->renamed->type == found->type)
+        found = expansions->renamed;
     const char *name = sql_quote_qualified(binder->arena, found->schema, found->name);
+    if (array) name = arena_printf(binder->arena, "%s[]", name);
     sql_expansions_add(binder->arena, expansions,
                        (struct sql_expansion){type->position, type->schema ? 3 : 1, name, true});
-    BIND_APPEND(binder, expansions->tables, expansions->table_count, sql_table_id(*out));
+    BIND_APPEND(binder, expansions->tables, expansions->table_count, sql_table_id(found->type));
     return STATUS_OK;
 }
 

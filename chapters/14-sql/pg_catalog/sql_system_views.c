@@ -20,6 +20,11 @@
 /* Columns of what Cairn has none of. */
 #define NAMES(a, b, c) "NULL::name AS " a ", NULL::name AS " b ", NULL::name AS " c ", "
 
+/* An option of an identity column's sequence. Other columns do not read the sequences. */
+#define IDENTITY(option) \
+    "CASE WHEN a.attidentity <> '' THEN (SELECT " option "::varchar FROM pg_sequence " \
+    "JOIN pg_depend ON objid = seqrelid AND deptype = 'i' " \
+    "WHERE refobjid = c.oid AND refobjsubid = a.attnum) END"
 /* What a foreign key does, for a letter of the catalog's. */
 #define RULE(letter) \
     "CASE " letter " WHEN 'c' THEN 'CASCADE' WHEN 'n' THEN 'SET NULL' " \
@@ -125,9 +130,10 @@ static const struct system_table standard[] = {
      "CASE WHEN a.attidentity = '' THEN 'NO' ELSE 'YES' END::varchar(3) AS is_identity, "
      "CASE a.attidentity WHEN 'a' THEN 'ALWAYS' WHEN 'd' THEN 'BY DEFAULT' END::varchar"
      " AS identity_generation, "
-     "NULL::varchar AS identity_start, NULL::varchar AS identity_increment, "
-     "NULL::varchar AS identity_maximum, NULL::varchar AS identity_minimum, "
-     "'NO'::varchar(3) AS identity_cycle, "
+     IDENTITY("seqstart") " AS identity_start, " IDENTITY("seqincrement") " AS identity_increment, "
+     IDENTITY("seqmax") " AS identity_maximum, " IDENTITY("seqmin") " AS identity_minimum, "
+     "CASE " IDENTITY("seqcycle") " WHEN 'true' THEN 'YES' ELSE 'NO' END::varchar(3)"
+     " AS identity_cycle, "
      "CASE a.attgenerated WHEN '' THEN 'NEVER' ELSE 'ALWAYS' END::varchar AS is_generated, "
      "CASE a.attgenerated WHEN 's' THEN pg_get_expr(d.adbin, d.adrelid) END::varchar"
      " AS generation_expression, "

@@ -34,8 +34,8 @@ const phases = {
     show(await User.findAndCountAll({ attributes: ["id", "role", "flags"], order: ["role", "id"], limit: 5,
                                       include: { model: Post, attributes: ["price"] } }));
     show(await User.count({ where: { "profile.age": { [Op.gt]: 5 } } }));
-    show(Object.entries(await User.describe()).sort());
-    await db.drop();
+    show(Object.entries(await User.describe()).sort().map(([name, column]) => [name, column, column.special.sort()]));
+    await db.drop({});
   },
 };
 phases[phase]().finally(() => db.close());
