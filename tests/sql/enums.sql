@@ -60,6 +60,7 @@ select indexdef from pg_indexes where tablename = 'diary' order by 1;
 select pg_get_constraintdef(oid) from pg_constraint where conname = 'diary_check';
 select column_name, data_type, udt_schema, udt_name, column_default from information_schema.columns
     where table_name = 'diary' order by ordinal_position;
+select attname, attndims from pg_attribute, pg_statio_user_tables where attrelid = relid and attname in ('id', 'past') order by 1;
 comment on type "Mood" is 'how one feels';
 \dT
 select enumlabel from pg_enum where enumtypid = '"Mood"'::regtype order by enumsortorder;

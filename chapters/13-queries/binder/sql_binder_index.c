@@ -123,8 +123,9 @@ static enum status is_taken(struct binder *binder, const struct sql_table *table
         *taken |= table->indexes[i].name != NULL && strcmp(name, table->indexes[i].name) == 0;
     if (*taken) return STATUS_OK;
     enum status status =
-        binder->catalog->find_table(binder->catalog->context, NULL, name, &other, &why);
-    *taken = status == STATUS_OK || status == STATUS_INVALID; /* INVALID: no table, an index */
+        binder->catalog->find_table(binder->catalog->context, table->schema, name, &other, &why);
+    *taken =
+        status == STATUS_OK || strcmp(why.sqlstate, SQLSTATE_WRONG_OBJECT_TYPE) == 0; /* an index */
     if (*taken || status == STATUS_NOT_FOUND) return STATUS_OK;
     *binder->error = why;
     return status;

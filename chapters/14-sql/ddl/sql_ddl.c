@@ -267,11 +267,14 @@ static enum status bind_late_defaults(struct ddl *ddl, struct sql_table *table) 
     return STATUS_OK;
 }
 
-static enum status bind_table(struct ddl *ddl, const struct bound_create_table **out) {
+static enum status bind_table(struct ddl *ddl, const char *schema,
+                              const struct bound_create_table **out) {
     struct sql_catalog catalog = {.context = ddl->session, .find_table = sql_system_find_table};
     struct bound_statement *bound;
     ddl->catalog->changed = true; /* soon; the cache may hold names that are free by now */
-    TRY(sql_bind(ddl_build(ddl), &catalog, without_late_defaults(ddl), &bound, ddl->error));
+    const struct ast_statement *statement = without_late_defaults(ddl);
+    statement->create_table->relation.schema = schema;
+    TRY(sql_bind(ddl_build(ddl), &catalog, statement, &bound, ddl->error));
     *out = bound->create_table;
     return STATUS_OK;
 }
@@ -284,9 +287,8 @@ enum status ddl_create_table(struct ddl *ddl) {
     TRY(ddl_choose_schema(ddl, &written->relation, written->temporary, &schema));
     TRY(ddl_check_free(ddl, schema, written->relation.name, written->if_not_exists, &is_free));
     if (!is_free) return STATUS_OK;
-    TRY(bind_table(ddl, &create));
+    TRY(bind_table(ddl, schema, &create));
     struct sql_table table = *create->table;
-    table.schema = schema;
     TRY(ddl_take_options(ddl, &table, written->options));
     TRY(ddl_check_references(ddl, NULL, &table));
     if (written->temporary && table.foreign_key_count > 0) {

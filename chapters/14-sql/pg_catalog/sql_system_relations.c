@@ -100,8 +100,8 @@ static void add_attribute(struct system_rows *rows, uint32_t relation, uint32_t 
     bool is_identity = generation == AST_IDENTITY || generation == AST_IDENTITY_ALWAYS;
     bool has_default = column != NULL && column->default_text != NULL && !is_identity;
     ROW(rows, number(relation), text(name), number(sql_type_oid(type.type)),
-        number(info->length_bytes), number(place), number(type.typmod),
-        truth(system_type_by_value(info)), text(system_type_alignment(info)),
+        number(info->length_bytes), number(place), number(sql_type_is_array(type.type)),
+        number(type.typmod), truth(system_type_by_value(info)), text(system_type_alignment(info)),
         text(system_type_storage(info)), truth(column != NULL && column->not_null),
         truth(has_default),
         text(!is_identity                        ? ""
@@ -114,9 +114,9 @@ static void add_attribute(struct system_rows *rows, uint32_t relation, uint32_t 
 /* pg_dump wants the places without a gap. */
 static void add_dropped_attribute(struct system_rows *rows, uint32_t relation, uint32_t place) {
     const char *name = arena_printf(&rows->system->arena, "........pg.dropped.%u........", place);
-    ROW(rows, number(relation), text(name), number(0), number(0), number(place), number(-1),
-        truth(false), text("c"), text("p"), truth(false), truth(false), text(""), text(""),
-        truth(true), number(0));
+    ROW(rows, number(relation), text(name), number(0), number(0), number(place), number(0),
+        number(-1), truth(false), text("c"), text("p"), truth(false), truth(false), text(""),
+        text(""), truth(true), number(0));
 }
 
 /* A column's name; of an expression that of its function, or "expr". */
@@ -353,7 +353,7 @@ static const struct system_table tables[] = {
      list_classes},
     {1249, "pg_attribute",
      "attrelid oid, attname name, atttypid oid, attstattarget int4=-1, attlen int2, attnum, "
-     "attndims int4=0, attcacheoff=-1, atttypmod, attbyval bool, attalign char, attstorage, "
+     "attndims int4, attcacheoff=-1, atttypmod, attbyval bool, attalign char, attstorage, "
      "attcompression=, attnotnull bool, atthasdef, atthasmissing=f, attidentity char, "
      "attgenerated, attisdropped bool, attislocal=t, attinhcount int4=0, attcollation oid, "
      "attacl _aclitem=NULL, attoptions _text=NULL, attfdwoptions=NULL, "

@@ -52,6 +52,13 @@ static const struct system_table for_people[] = {
      "i AS analyze_count, i AS autoanalyze_count"
      RELATIONS ", (VALUES (NULL::int8, NULL::timestamptz)) unknown (i, t) "
      "WHERE c.relkind = 'r' AND c.oid >= 16384", NULL},
+    {12170, "pg_statio_all_tables",
+     "SELECT c.oid AS relid, n.nspname AS schemaname, c.relname, i AS heap_blks_read, "
+     "i AS heap_blks_hit, i AS idx_blks_read, i AS idx_blks_hit, i AS toast_blks_read, "
+     "i AS toast_blks_hit, i AS tidx_blks_read, i AS tidx_blks_hit"
+     RELATIONS ", (VALUES (NULL::int8)) unknown (i) WHERE c.relkind = 'r'", NULL},
+    {12179, "pg_statio_user_tables",
+     "SELECT * FROM pg_statio_all_tables WHERE relid >= 16384", NULL},
     {12192, "pg_stat_user_indexes",
      "SELECT c.oid AS relid, i.oid AS indexrelid, n.nspname AS schemaname, c.relname, "
      "i.relname AS indexrelname, NULL::int8 AS idx_scan, NULL::int8 AS idx_tup_read, "
