@@ -80,8 +80,8 @@ static void send_next(struct world *world, struct worker *worker) {
         "UPDATE parent SET n = n + 1 WHERE id + 0 = %d",
         "UPDATE parent SET code = %d WHERE id = %d",
         "DELETE FROM parent WHERE id = %d AND code <> %d",
-        "UPDATE account SET n = n + 1 WHERE id + 0 = %d; UPDATE account SET n = n - 1 WHERE id = "
-        "%d",
+        ("UPDATE account SET n = n + 1 WHERE id + 0 = %d;"
+         "UPDATE account SET n = n - 1 WHERE id = %d"),
         "SAVEPOINT s; UPDATE account SET n = 9 WHERE id IN (%d, %d); ROLLBACK TO s",
         "SELECT n FROM account WHERE id IN (%d, %d) FOR SHARE",
         "SELECT pg_advisory_xact_lock(%d / 3)"};
