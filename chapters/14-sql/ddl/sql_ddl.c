@@ -304,6 +304,9 @@ enum status ddl_create_table(struct ddl *ddl) {
         if (keys[i].parent_id == 0) keys[i].parent_id = table.id;
     table.foreign_keys = keys;
     TRY(sql_catalog_create_table(ddl->catalog, &table, ddl->error));
+    /* A rule such as 't'::regclass binds here, but would make the descriptor unreadable. */
+    TRY(sql_catalog_read_uncached(ddl->catalog->txn, table.id, ddl->arena, &(struct sql_table){0},
+                                  ddl->error));
     TRY(sql_placement_check(ddl->catalog->txn, &table, ddl->error));
     return ddl_tell_parents(ddl, NULL, &table);
 }
