@@ -5,6 +5,7 @@
  *          --join=127.0.0.1:9171,127.0.0.1:9172,127.0.0.1:9173
  *     node --client 127.0.0.1:9171,127.0.0.1:9172,127.0.0.1:9173
  *     curl 127.0.0.1:9171/health
+ *     node --sql [--certs=DIR]        a SQL node for psql instead (sql_node.h)
  *     node --demo=history
  *
  * `make node CH=17` starts three and a client. */
@@ -16,6 +17,7 @@
 #include "node_pages.h"
 #include "plain_commands.h"
 #include "plain_prompt.h"
+#include "sql_node.h"
 
 /* Stands beside the store, which is what the group node knows. A process has one node. */
 static struct {
@@ -66,6 +68,7 @@ static const struct {
 };
 
 int main(int argc, char **argv) {
+    if (argc > 1 && strcmp(argv[1], "--sql") == 0) return sql_node_run(argc, argv);
     for (size_t i = 0; argc == 2 && i < ARRAY_LEN(demos); i++)
         if (strcmp(argv[1], demos[i].flag) == 0) return demos[i].run();
     struct group_machine machine = plain_store;
