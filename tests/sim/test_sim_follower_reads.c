@@ -49,6 +49,25 @@ TEST("1", 0, reads_stay_local_while_in_demand_and_the_range_sleeps_afterwards) {
     regions_free(world);
 }
 
+TEST("1", 0, an_ordinary_role_reads_locally_and_loses_access_within_a_second) {
+    struct region_world *world = open_bank(regions_prepare(1, 3));
+    struct sim_client administrator;
+    sim_client_init(&administrator, &world->cluster);
+    sim_client_surely(&administrator, "CREATE ROLE app; GRANT SELECT ON bank TO app");
+    regions_expect(world, ASIA, "SET ROLE app", "");
+    regions_expect(world, ASIA, STALE_TOTAL, "800\n");
+    for (int i = 0; i < 10; i++) {
+        sim_run(world->sim, 1300 * NS_PER_MS);
+        assert_in_range(regions_expect(world, ASIA, STALE_TOTAL, "800\n"), 0, LOCAL_MS);
+    }
+    sim_client_surely(&administrator, "REVOKE SELECT ON bank FROM app");
+    sim_run(world->sim, NS_PER_S);
+    assert_int_equal(SIM_FAILED, run_in_asia(world, STALE_TOTAL));
+    assert_string_equal("42501", world->client.sqlstate);
+    sim_client_deinit(&administrator);
+    regions_free(world);
+}
+
 TEST("1", 0, a_partitioned_region_serves_what_is_closed_and_nothing_newer) {
     struct region_world *world = open_bank(regions_prepare(1, 9));
     regions_isolate(world, ASIA);

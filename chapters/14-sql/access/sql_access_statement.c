@@ -5,6 +5,7 @@
 #include "sql_access.h"
 #include "sql_ddl.h"
 #include "sql_settings.h"
+#include "txn_history.h"
 
 struct check {
     struct sql_session *session;
@@ -199,6 +200,7 @@ enum status sql_access_check_statement(struct sql_session *session,
     if (statement->kind == AST_SET && sql_settings_is_role(statement->variable->name))
         return sql_globals_refresh(session, 0, error);
     if (session->identity.role == SQL_ROLE_ADMINISTRATOR) return STATUS_OK;
+    if (txn_is_historical(session->txn)) sql_globals_prefetch(session->server);
     if (!sql_is_ddl(statement)) {
         enum status status = check_with(session, prepared, SQL_GLOBALS_MAX_AGE_NS, error);
         if (status != STATUS_INVALID) return status;

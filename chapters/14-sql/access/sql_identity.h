@@ -10,6 +10,8 @@ struct sql_globals_cache {
     struct sql_globals *snapshot; /* NULL: none was read yet */
     uint64_t validated_ns;        /* the start of the last read that confirmed it */
     uint64_t expired_ns;          /* the end of this node's last change */
+    struct co *prefetcher;        /* sql_globals_prefetch.c; NULL: none runs */
+    uint64_t prefetch_until_ns;
 };
 
 enum sql_connection_state {

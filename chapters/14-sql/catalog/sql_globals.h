@@ -71,6 +71,10 @@ void sql_globals_release(struct sql_globals *globals); /* NULL is allowed */
 enum status sql_globals_refresh(struct sql_session *session, uint64_t max_age_ns,
                                 struct sql_error *error) MUST_CHECK;
 
+/* For the next minute, validates the node's snapshot in the background before it gets too old. */
+void sql_globals_prefetch(struct sql_server *server);
+void sql_globals_stop_prefetch(struct sql_server *server);
+
 /* These return NULL if there is none. A dropped database is not found; an alias finds database
  * 0. */
 const DatabaseDescriptor *sql_database_by_id(const struct sql_globals *globals, uint64_t id);

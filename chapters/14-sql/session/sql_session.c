@@ -54,6 +54,7 @@ struct sql_server *sql_server_new(const struct sql_server_options *options) {
 void sql_server_free(struct sql_server *server) {
     if (server == NULL) return;
     sql_placement_stop(server);
+    sql_globals_stop_prefetch(server);
     sql_advisory_stop(server);
     sql_analyzer_stop(server);
     sql_sweep_stop(server);
