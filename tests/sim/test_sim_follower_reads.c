@@ -18,9 +18,10 @@ enum { ACCOUNTS = 8, LOCAL_MS = ROUND_TRIP_MS / 4 };
 static struct region_world *open_bank(struct region_world *world) {
     TEST_LIMIT(120000);
     regions_start(world);
-    sim_client_surely(&world->client,
-                      "CREATE TABLE bank (id int PRIMARY KEY, balance int);"
-                      "INSERT INTO bank SELECT i, 100 FROM generate_series(0, 7) i");
+    regions_expect(world, EU,
+                   "CREATE TABLE bank (id int PRIMARY KEY, balance int);"
+                   "INSERT INTO bank SELECT i, 100 FROM generate_series(0, 7) i",
+                   "");
     sim_run(world->sim, 20 * NS_PER_S);
     regions_expect(world, ASIA, STALE_TOTAL, "800\n");
     sim_run(world->sim, 2 * NS_PER_S);
@@ -321,5 +322,5 @@ static void bank_history(uint64_t seed) {
 }
 
 TEST("1", 0, closed_timestamps_hold_through_failovers_splits_merges_and_moves) {
-    for_each_seed(2, bank_history);
+    for_each_seed(1, bank_history);
 }

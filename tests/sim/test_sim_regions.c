@@ -21,10 +21,11 @@ static struct region_world *begin(uint64_t seed, size_t nodes) {
     TEST_LIMIT(120000);
     struct region_world *world = regions_prepare(seed, nodes);
     regions_start(world);
-    sim_client_surely(&world->client,
-                      "CREATE TABLE eu (id int PRIMARY KEY, v int);"
-                      "CREATE TABLE us (id int PRIMARY KEY, v int) WITH (leader_region = 'us');"
-                      "INSERT INTO eu VALUES (1, 1); INSERT INTO us VALUES (1, 1)");
+    regions_expect(world, EU,
+                   "CREATE TABLE eu (id int PRIMARY KEY, v int);"
+                   "CREATE TABLE us (id int PRIMARY KEY, v int) WITH (leader_region = 'us');"
+                   "INSERT INTO eu VALUES (1, 1); INSERT INTO us VALUES (1, 1)",
+                   "");
     sim_run(world->sim, 40 * NS_PER_S);
     expect_preferred_leaders(world);
     return world;
@@ -278,7 +279,8 @@ static void change_timeouts(uint64_t seed) {
     for (int round = 0; round < 12; round++) {
         sim_client_surely(&world->client, "SELECT count(*) FROM eu");
         regions_set(world, "election_timeout", round % 2 ? "300ms" : "5s");
-        run_checking_leases(world, prng_below(prng, 4 * NS_PER_S));
+        /* The leader hears of a change first, after about half a second. */
+        run_checking_leases(world, round % 3 ? 600 * NS_PER_MS : prng_below(prng, 4 * NS_PER_S));
         size_t leader = regions_leading(world, NULL) % REGIONS;
         if (prng_below(prng, 2)) {
             regions_crash(world, (leader + 1) % REGIONS);
@@ -288,7 +290,7 @@ static void change_timeouts(uint64_t seed) {
         regions_isolate(world, leader);
         run_checking_leases(world, 6 * NS_PER_S);
         regions_mend(world);
-        run_checking_leases(world, 20 * NS_PER_S);
+        run_checking_leases(world, 20 * NS_PER_S + prng_below(prng, 3 * NS_PER_S));
     }
     regions_set(world, "election_timeout", "2s");
     run_checking_leases(world, 30 * NS_PER_S);
@@ -298,5 +300,5 @@ static void change_timeouts(uint64_t seed) {
 }
 
 TEST("1", 0, leases_stay_exclusive_while_the_election_timeout_changes) {
-    for_each_seed(1, change_timeouts);
+    for_each_seed(2, change_timeouts);
 }
