@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <uthash.h>
 
 #include "codec.h"
 #include "mem.h"
@@ -32,7 +33,7 @@ enum entry_state {
 
 /* A descriptor in memory; lives while somebody has pinned it or the cache holds it. */
 struct sql_catalog_entry {
-    struct sql_catalog_entry *next; /* in the cache */
+    UT_hash_handle by_id, by_name; /* in the cache */
     enum entry_state state;
     uint64_t statistics_hash; /* of the row that they are from; 0: none */
     unsigned references;
@@ -42,7 +43,8 @@ struct sql_catalog_entry {
 };
 
 struct sql_catalog_cache {
-    struct sql_catalog_entry *entries;
+    struct sql_catalog_entry *ids, *names; /* two hash tables of the same entries */
+    struct buf key;                        /* scratch */
 };
 
 /* ---- keys ------------------------------------------------------------------------------------ */
@@ -161,59 +163,62 @@ struct sql_catalog_cache *sql_catalog_cache_new(void) {
     return MEM_NEW(struct sql_catalog_cache);
 }
 
+static void cache_remove(struct sql_catalog_cache *cache, struct sql_catalog_entry *entry) {
+    if (entry == NULL) return;
+    HASH_DELETE(by_id, cache->ids, entry);
+    HASH_DELETE(by_name, cache->names, entry);
+    entry->state = ENTRY_PRIVATE;
+    entry_release(entry);
+}
+
 void sql_catalog_cache_free(struct sql_catalog_cache *cache) {
     if (cache == NULL) return;
-    while (cache->entries != NULL) {
-        struct sql_catalog_entry *entry = cache->entries;
-        cache->entries = entry->next;
-        entry_release(entry);
-    }
+    while (cache->ids != NULL)
+        cache_remove(cache, cache->ids);
+    buf_deinit(&cache->key);
     mem_free(cache);
 }
 
-static bool is_named(const struct sql_table *table, uint64_t database_id, const char *schema,
-                     const char *name) {
-    return table->database_id == database_id && strcmp(table->name, name) == 0 &&
-           strcmp(table->schema, schema) == 0;
+/* Valid until the next call. */
+static struct slice cache_key(struct sql_catalog_cache *cache, uint64_t database_id,
+                              const char *schema, const char *name) {
+    buf_clear(&cache->key);
+    buf_append(&cache->key, &database_id, sizeof database_id);
+    buf_append(&cache->key, schema, strlen(schema) + 1);
+    buf_append_string(&cache->key, name);
+    return buf_slice(&cache->key);
 }
 
-static struct sql_catalog_entry *cache_find(const struct sql_catalog_cache *cache,
-                                            uint64_t database_id, const char *schema,
-                                            const char *name) {
-    struct sql_catalog_entry *entry = cache->entries;
-    while (entry != NULL && !is_named(&entry->table, database_id, schema, name))
-        entry = entry->next;
+static struct sql_catalog_entry *cache_find(struct sql_catalog_cache *cache, uint64_t database_id,
+                                            const char *schema, const char *name) {
+    struct slice key = cache_key(cache, database_id, schema, name);
+    struct sql_catalog_entry *entry;
+    HASH_FIND(by_name, cache->names, key.data, (unsigned)key.len, entry);
     return entry;
 }
 
 static struct sql_catalog_entry *cache_find_id(const struct sql_catalog_cache *cache, uint64_t id) {
-    struct sql_catalog_entry *entry = cache->entries;
-    while (entry != NULL && entry->table.id != id)
-        entry = entry->next;
+    struct sql_catalog_entry *entry;
+    HASH_FIND(by_id, cache->ids, &id, sizeof id, entry);
     return entry;
 }
 
+/* After cache_forget. */
 static void cache_add(struct sql_catalog_cache *cache, struct sql_catalog_entry *entry) {
-    entry->next = cache->entries;
+    const struct sql_table *table = &entry->table;
+    struct slice key = arena_dup_slice(
+        &entry->arena, cache_key(cache, table->database_id, table->schema, table->name));
     entry->state = ENTRY_CACHED;
     entry->references++;
-    cache->entries = entry;
+    HASH_ADD(by_id, cache->ids, table.id, sizeof table->id, entry);
+    HASH_ADD_KEYPTR(by_name, cache->names, key.data, (unsigned)key.len, entry);
 }
 
 /* Under the name of a table that was dropped may be another one by now, and a table may have
  * another name. */
 static void cache_forget(struct sql_catalog_cache *cache, const struct sql_table *table) {
-    for (struct sql_catalog_entry **at = &cache->entries; *at != NULL;) {
-        struct sql_catalog_entry *entry = *at;
-        if (entry->table.id != table->id &&
-            !is_named(&entry->table, table->database_id, table->schema, table->name)) {
-            at = &entry->next;
-            continue;
-        }
-        *at = entry->next;
-        entry->state = ENTRY_PRIVATE;
-        entry_release(entry);
-    }
+    cache_remove(cache, cache_find_id(cache, table->id));
+    cache_remove(cache, cache_find(cache, table->database_id, table->schema, table->name));
 }
 
 /* ---- numbers -------------------------------------------------------------------------------- */
@@ -631,7 +636,7 @@ enum status sql_catalog_refresh(struct sql_catalog_cache *cache, struct txn *txn
                                 struct sql_error *error) {
     struct sql_catalog_pins pins = {0};
     enum status status = STATUS_OK;
-    for (struct sql_catalog_entry *entry = cache->entries; entry; entry = entry->next)
+    for (struct sql_catalog_entry *entry = cache->ids; entry; entry = entry->by_id.next)
         if (entry->table.kind == AST_TABLE) pin(&pins, entry);
     for (size_t i = 0; i < pins.count && status == STATUS_OK; i++) {
         struct sql_catalog_entry *entry = pins.entries[i];
@@ -745,10 +750,70 @@ enum status sql_catalog_list_some(struct sql_catalog_view *view, const char *sch
     return status;
 }
 
-enum status sql_catalog_read_analyzed(struct txn *txn, struct arena *arena,
-                                      struct sql_catalog_tables *out, struct sql_error *error) {
+enum status sql_catalog_look_up(struct sql_catalog_view *view, const char *schema, const char *name,
+                                struct sql_catalog_name *out, struct sql_error *error) {
+    struct buf key = BUF_INIT, value = BUF_INIT;
+    struct error lower;
+    put_name_key(&key, view->database_id, schema, name);
+    enum status status = txn_get(view->txn, buf_slice(&key), 0, &value, &lower);
+    if (status == STATUS_OK)
+        *out = decode_name(buf_slice(&value));
+    else if (status != STATUS_NOT_FOUND)
+        sql_error_from(error, &lower);
+    buf_deinit(&key);
+    buf_deinit(&value);
+    return status;
+}
+
+static int compare_keys(const void *a, const void *b) {
+    return slice_compare(*(const struct slice *)a, *(const struct slice *)b);
+}
+
+static const struct slice *sorted_keys(uint64_t kind, struct sql_catalog_ids ids,
+                                       struct arena *arena) {
+    struct slice *keys = ARENA_ARRAY(arena, struct slice, ids.count + 1);
+    struct buf key = BUF_INIT;
+    for (size_t i = 0; i < ids.count; i++) {
+        buf_clear(&key);
+        put_id_key(&key, kind, ids.items[i]);
+        keys[i] = arena_dup_slice(arena, buf_slice(&key));
+    }
+    buf_deinit(&key);
+    qsort(keys, ids.count, sizeof(*keys), compare_keys);
+    return keys;
+}
+
+/* Appends the descriptors that exist. */
+static enum status read_many(struct sql_catalog_view *view, uint64_t kind,
+                             struct sql_catalog_ids ids, struct arena *arena,
+                             struct sql_catalog_tables *out, struct sql_error *error) {
+    enum { BATCH = 128 };
+    const struct slice *keys = sorted_keys(kind, ids, arena);
+    enum status status = STATUS_OK;
+    for (size_t first = 0; first < ids.count && status == STATUS_OK; first += BATCH) {
+        size_t count = ids.count - first < BATCH ? ids.count - first : BATCH;
+        struct arena scratch = {0};
+        struct txn_value *values = ARENA_ARRAY(&scratch, struct txn_value, count);
+        struct error lower;
+        status = txn_get_many(view->txn, keys + first, count, view->changed ? TXN_KEEP : 0,
+                              &scratch, values, &lower);
+        if (status != STATUS_OK) sql_error_from(error, &lower);
+        for (size_t i = 0; i < count && status == STATUS_OK; i++) {
+            if (values[i].found)
+                status = take_tables(&(struct txn_row){.value = values[i].value}, 1, 0, arena, out,
+                                     error);
+        }
+        arena_deinit(&scratch);
+    }
+    return status;
+}
+
+enum status sql_catalog_read_analyzed(struct txn *txn, const struct sql_catalog_ids *only,
+                                      struct arena *arena, struct sql_catalog_tables *out,
+                                      struct sql_error *error) {
     struct sql_catalog_view view = {.txn = txn};
     *out = (struct sql_catalog_tables){0};
+    if (only != NULL) return read_many(&view, KEY_STATISTICS, *only, arena, out, error);
     return for_each_page(&view, KEY_STATISTICS, take_tables, arena, out, error);
 }
 
@@ -758,66 +823,42 @@ enum status sql_catalog_read_cluster(struct sql_catalog_view *view, struct arena
     return for_each_page(view, KEY_TABLE, take_tables, arena, out, error);
 }
 
-static int compare_keys(const void *a, const void *b) {
-    return slice_compare(*(const struct slice *)a, *(const struct slice *)b);
+/* An old descriptor would end this transaction later, when it can no longer be repeated. */
+static void forget_older(struct sql_catalog_cache *cache, const struct sql_table *now) {
+    const struct sql_catalog_entry *cached =
+        cache_find(cache, now->database_id, now->schema, now->name);
+    if (cached && (cached->table.id < now->id ||
+                   (cached->table.id == now->id && cached->table.version < now->version)))
+        cache_forget(cache, now);
 }
 
-/* The keys of the descriptors of the view's database, in order. */
-static enum status list_descriptor_keys(struct sql_catalog_view *view, struct arena *arena,
-                                        struct slice **keys, size_t *count,
-                                        struct sql_error *error) {
-    struct sql_catalog_names names;
-    struct buf key = BUF_INIT;
-    TRY(sql_catalog_list(view, arena, &names, error));
-    *keys = ARENA_ARRAY(arena, struct slice, names.count + 1);
-    for (size_t i = 0; i < names.count; i++) {
-        if (names.items[i].what.index_id != 0) continue;
-        buf_clear(&key);
-        put_id_key(&key, KEY_TABLE, names.items[i].what.table_id);
-        (*keys)[(*count)++] = arena_dup_slice(arena, buf_slice(&key));
+enum status sql_catalog_read_some(struct sql_catalog_view *view, struct sql_catalog_ids ids,
+                                  struct arena *arena, struct sql_catalog_tables *out,
+                                  struct sql_error *error) {
+    struct sql_catalog_tables found = {0};
+    TRY(read_many(view, KEY_TABLE, ids, arena, &found, error));
+    for (size_t i = 0; i < found.count; i++) {
+        if (found.items[i]->database_id != view->database_id) continue;
+        if (!view->changed) forget_older(view->cache, found.items[i]);
+        ARENA_GROW(arena, out->items, out->count);
+        out->items[out->count++] = found.items[i];
     }
-    buf_deinit(&key);
-    qsort(*keys, *count, sizeof(**keys), compare_keys);
     return STATUS_OK;
 }
 
 /* By way of the names, so that other databases cost nothing and cause no conflict. */
-static enum status read_database(struct sql_catalog_view *view, struct arena *scratch,
-                                 struct arena *arena, struct sql_catalog_tables *out,
-                                 struct sql_error *error) {
-    enum { BATCH = 128 };
-    struct txn_value *values = ARENA_ARRAY(scratch, struct txn_value, BATCH);
-    struct slice *keys;
-    struct error lower;
-    size_t count = 0;
-    TRY(list_descriptor_keys(view, scratch, &keys, &count, error));
-    for (size_t first = 0; first < count; first += BATCH) {
-        size_t batch = count - first < BATCH ? count - first : BATCH;
-        if (txn_get_many(view->txn, keys + first, batch, view->changed ? TXN_KEEP : 0, scratch,
-                         values, &lower) != STATUS_OK)
-            return sql_error_from(error, &lower);
-        for (size_t i = 0; i < batch; i++)
-            TRY(take_tables(&(struct txn_row){.value = values[i].value}, 1, 0, arena, out, error));
-    }
-    return STATUS_OK;
-}
-
 enum status sql_catalog_read_all(struct sql_catalog_view *view, struct arena *arena,
                                  struct sql_catalog_tables *out, struct sql_error *error) {
-    struct arena scratch;
+    struct sql_catalog_names names;
     *out = (struct sql_catalog_tables){0};
-    arena_init_from(&scratch, arena->budget);
-    enum status status = read_database(view, &scratch, arena, out, error);
-    arena_deinit(&scratch);
-    TRY(status);
-    /* An old descriptor would end this transaction later, when it can no longer be repeated. */
-    for (size_t i = 0; i < out->count && !view->changed; i++) {
-        const struct sql_table *now = out->items[i];
-        const struct sql_catalog_entry *cached =
-            cache_find(view->cache, now->database_id, now->schema, now->name);
-        if (cached && (cached->table.id < now->id ||
-                       (cached->table.id == now->id && cached->table.version < now->version)))
-            cache_forget(view->cache, now);
+    TRY(sql_catalog_list(view, arena, &names, error));
+    struct sql_catalog_ids ids = {.items = ARENA_ARRAY(arena, uint64_t, names.count + 1)};
+    for (size_t i = 0; i < names.count; i++) {
+        if (names.items[i].what.index_id == 0)
+            ids.items[ids.count++] = names.items[i].what.table_id;
     }
-    return STATUS_OK;
+    TRY(sql_catalog_read_some(view, ids, arena, out, error));
+    if (out->count == ids.count) return STATUS_OK;
+    (void)sql_error_set(error, SQLSTATE_DATA_CORRUPTED, "a name in the catalog has no descriptor");
+    return STATUS_CORRUPT;
 }

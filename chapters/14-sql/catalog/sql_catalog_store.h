@@ -241,10 +241,21 @@ enum status sql_catalog_read_all(struct sql_catalog_view *view, struct arena *ar
 enum status sql_catalog_read_cluster(struct sql_catalog_view *view, struct arena *arena,
                                      struct sql_catalog_tables *out,
                                      struct sql_error *error) MUST_CHECK;
+struct sql_catalog_ids {
+    uint64_t *items;
+    size_t count;
+};
+/* Appends those of the descriptors that exist in the view's database, in order of their ids. */
+enum status sql_catalog_read_some(struct sql_catalog_view *view, struct sql_catalog_ids ids,
+                                  struct arena *arena, struct sql_catalog_tables *out,
+                                  struct sql_error *error) MUST_CHECK;
+/* As sql_catalog_read_name, but validated at the commit only if the isolation level requires it. */
+enum status sql_catalog_look_up(struct sql_catalog_view *view, const char *schema, const char *name,
+                                struct sql_catalog_name *out, struct sql_error *error) MUST_CHECK;
 /* The copies of descriptors that hold background statistics, by id, into the arena. `txn` should be
- * a transaction of its own, so that no client conflicts with the analyzer. */
-enum status sql_catalog_read_analyzed(struct txn *txn, struct arena *arena,
-                                      struct sql_catalog_tables *out,
+ * a transaction of its own, so that no client conflicts with the analyzer. `only` may be NULL. */
+enum status sql_catalog_read_analyzed(struct txn *txn, const struct sql_catalog_ids *only,
+                                      struct arena *arena, struct sql_catalog_tables *out,
                                       struct sql_error *error) MUST_CHECK;
 
 #endif

@@ -22,9 +22,11 @@ static enum status scan_init(struct sql_node *node, struct sql_error *error) {
     struct arena *arena = &node->exec->arena;
     struct scan_state *state = ARENA_NEW(arena, struct scan_state);
     state->types = sql_exec_types(node->exec, plan);
+    /* The index of a system table yields whole rows. */
+    bool entries = plan->scan.index_only && table->id < SQL_SYSTEM_TABLES;
     sql_entry_decoder_init(&state->decoder, arena, table,
-                           plan->scan.index_only ? plan->scan.index : &table->indexes[0],
-                           plan->scan.columns, plan->column_count);
+                           entries ? plan->scan.index : &table->indexes[0], plan->scan.columns,
+                           plan->column_count);
     if (plan->scan.recheck != NULL) state->recheck = sql_expr_state_new(arena, plan->scan.recheck);
     if (plan->scan.filter != NULL) state->filter = sql_expr_state_new(arena, plan->scan.filter);
     const struct sql_plan *other = plan->scan.lookup;

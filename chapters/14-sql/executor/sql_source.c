@@ -32,7 +32,7 @@ struct source_cursor {
     const struct txn_row *rows;
     size_t row_count, row_at;
 
-    struct sql_system_cursor system; /* the table is computed: no spans */
+    struct sql_system_cursor system; /* the table is computed */
 
     struct arena arena;          /* the keys of the points or ranges that are being read */
     struct slice *keys, *values; /* the page that is given */
@@ -443,7 +443,8 @@ static enum status scan_open(void *context, const struct sql_plan_scan *scan,
     arena_init_from(&cursor->rows_arena, cursor->source->memory);
     *out = cursor;
     if (!sql_system_is(scan->table)) return STATUS_OK;
-    return sql_system_open(cursor->source->session, scan->table, &cursor->system, error);
+    return sql_system_open(cursor->source->session, scan, spans, span_count, &cursor->arena,
+                           &cursor->system, error);
 }
 
 static enum status scan_next(void *context, uint32_t max_rows, struct sql_row_page *page,

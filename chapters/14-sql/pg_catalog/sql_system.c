@@ -1,4 +1,4 @@
-/* sql_system.c - the system's tables: their descriptors, what a statement has read, rows in the
+/* sql_system.c - the system's tables: their descriptors, and their rows in the
  * form in which the executor takes them. What the tables say is in sql_system_*.c. */
 #include "sql_system.h"
 
@@ -134,6 +134,7 @@ static void add_key(struct arena *arena, struct sql_table *table) {
     table->column_count = count + 1;
     table->key = key;
     table->key_count = 1;
+    system_add_indexes(arena, table, columns);
 }
 
 static void make_shape(struct sql_system_shapes *shapes, const struct system_schema *schema,
@@ -203,152 +204,17 @@ bool sql_system_has_table(struct sql_session *session, const char *schema, const
     return find_shape(session->server->system, schema, name) != NULL;
 }
 
-bool sql_system_is(const struct sql_table *table) { return table->id >= SQL_SYSTEM_TABLES; }
-
-/* ---- what a statement has read --------------------------------------------------------------- */
-
-uint32_t system_index_oid(uint64_t table_id, uint32_t index_id) {
-    return sql_table_oid(table_id) + index_id % 256;
-}
-
-static void add_relations(struct sql_system *system, struct system_relation **relations,
-                          const struct sql_table *table) {
-    for (uint32_t i = 0; i <= table->index_count; i++) {
-        const struct sql_index *index = i == 0 ? NULL : &table->indexes[i - 1];
-        if (index != NULL && index->name == NULL) continue; /* of the hidden key */
-        ARENA_GROW(&system->arena, *relations, system->relation_count);
-        (*relations)[system->relation_count++] =
-            (struct system_relation){.oid = index == NULL ? sql_table_oid(table->id)
-                                                          : system_index_oid(table->id, index->id),
-                                     .name = index == NULL ? table->name : index->name,
-                                     .table = table,
-                                     .index = index};
-    }
-}
-
-static void add_constraint(struct sql_system *system, struct system_constraint **constraints,
-                           struct system_constraint constraint) {
-    ARENA_GROW(&system->arena, *constraints, system->constraint_count);
-    (*constraints)[system->constraint_count++] = constraint;
-}
-
-/* Those without an index have OIDs from behind the last one of the table's indexes. */
-static void add_constraints(struct sql_system *system, struct system_constraint **constraints,
-                            const struct sql_table *table) {
-    uint32_t last = sql_table_oid(table->id) + 255;
-    for (uint32_t i = 0; i < table->index_count; i++) {
-        const struct sql_index *index = &table->indexes[i];
-        if (!index->constraint || index->state != SQL_PUBLIC) continue;
-        add_constraint(system, constraints,
-                       (struct system_constraint){.oid = system_index_oid(table->id, index->id),
-                                                  .name = index->name,
-                                                  .type = i == 0 ? "p" : "u",
-                                                  .table = table,
-                                                  .index = index});
-    }
-    for (uint32_t i = 0; i < table->check_count; i++) {
-        const struct sql_table_check *check = &table->checks[i];
-        if (check->state != SQL_PUBLIC) continue;
-        add_constraint(
-            system, constraints,
-            (struct system_constraint){
-                .oid = last--, .name = check->name, .type = "c", .table = table, .check = check});
-    }
-    for (uint32_t i = 0; i < table->foreign_key_count; i++) {
-        const struct sql_foreign_key *key = &table->foreign_keys[i];
-        if (key->state != SQL_PUBLIC) continue;
-        add_constraint(
-            system, constraints,
-            (struct system_constraint){
-                .oid = last--, .name = key->name, .type = "f", .table = table, .key = key});
-    }
-}
-
-/* Of relations and constraints, both of which begin with it. */
-static int compare_oids(const void *a, const void *b) {
-    uint32_t left = *(const uint32_t *)a;
-    uint32_t right = *(const uint32_t *)b;
-    return (left > right) - (left < right);
-}
-
-const struct system_relation *system_find_relation(const struct sql_system *system, uint32_t oid) {
-    return bsearch(&oid, system->relations, system->relation_count, sizeof(*system->relations),
-                   compare_oids);
-}
-
-const struct system_constraint *system_find_constraint(const struct sql_system *system,
-                                                       uint32_t oid) {
-    if (!system->constraints) return NULL;
-    return bsearch(&oid, system->constraints, system->constraint_count,
-                   sizeof(*system->constraints), compare_oids);
-}
-
-static enum status read_catalog(struct sql_system *system, struct sql_error *error) {
-    struct sql_session *session = system->session;
+const struct sql_table *system_table_at(struct sql_session *session, size_t i) {
     struct sql_system_shapes *shapes = session->server->system;
-    struct system_relation *relations = NULL;
-    struct system_constraint *constraints = NULL;
-    struct sql_catalog_tables stored;
-    if (!session->txn) { /* for rows of a statement that is committed, and must not be repeated */
-        sql_transaction(session);
-        session->gave_out = true;
-    }
-    TRY(system_read_globals(session, error));
-    TRY(sql_catalog_read_all(&session->catalog, &system->arena, &stored, error));
     if (shapes->shapes == NULL) make_shapes(shapes);
-    for (size_t i = 0; i < shapes->count; i++)
-        add_relations(system, &relations, &shapes->shapes[i].table);
-    for (size_t i = 0; i < stored.count; i++) {
-        if (stored.items[i]->kind == AST_SCHEMA) {
-            ARENA_GROW(&system->arena, system->schemas, system->schema_count);
-            system->schemas[system->schema_count++] = stored.items[i];
-            continue;
-        }
-        if (stored.items[i]->kind == AST_TYPE) {
-            ARENA_GROW(&system->arena, system->types, system->type_count);
-            system->types[system->type_count++] = stored.items[i];
-            continue;
-        }
-        add_relations(system, &relations, stored.items[i]);
-        add_constraints(system, &constraints, stored.items[i]);
-    }
-    if (relations != NULL)
-        qsort(relations, system->relation_count, sizeof(*relations), compare_oids);
-    if (constraints != NULL)
-        qsort(constraints, system->constraint_count, sizeof(*constraints), compare_oids);
-    system->relations = relations;
-    system->constraints = constraints;
-    return sql_arena_check(&system->arena, error);
+    return i < shapes->count ? &shapes->shapes[i].table : NULL;
 }
 
-enum status system_of(struct sql_session *session, struct sql_system **out,
-                      struct sql_error *error) {
-    *out = session->system;
-    if (session->system != NULL) return STATUS_OK;
-    struct sql_system *system = MEM_NEW(struct sql_system);
-    system->references = 1;
-    system->session = session;
-    arena_init_from(&system->arena, &session->memory);
-    enum status status = read_catalog(system, error);
-    if (status != STATUS_OK) {
-        sql_system_release(system);
-        return status;
-    }
-    *out = session->system = system;
-    return STATUS_OK;
+bool system_is_empty(const struct sql_table *table) {
+    return CONTAINER_OF(table, struct shape, table)->source->list == NULL;
 }
 
-void sql_system_release(struct sql_system *system) {
-    if (system == NULL || --system->references > 0) return;
-    arena_deinit(&system->arena);
-    mem_free(system);
-}
-
-void sql_system_forget(struct sql_session *session) {
-    sql_system_release(session->system);
-    session->system = NULL;
-    session->identity.validated = false;
-}
+bool sql_system_is(const struct sql_table *table) { return table->id >= SQL_SYSTEM_TABLES; }
 
 /* ---- rows ------------------------------------------------------------------------------------ */
 
@@ -397,14 +263,14 @@ void system_add_row(struct system_rows *rows, const struct sql_datum *values, si
     buf_clear(&bytes);
     row_value_encode(&bytes, fields, visible);
     rows->values[row] = arena_dup_slice(arena, buf_slice(&bytes));
+    system_index_row(rows, fields);
     rows->page.count++;
     buf_deinit(&bytes);
     mem_free(fields);
 }
 
-/* The table's rows, made when it is read for the first time. */
-static enum status make_rows(struct sql_system *system, const struct sql_table *table,
-                             const struct sql_row_page **out, struct sql_error *error) {
+enum status system_make_rows(struct sql_system *system, const struct sql_table *table,
+                             const struct system_rows **out, struct sql_error *error) {
     const struct shape *shape = CONTAINER_OF(table, struct shape, table);
     struct system_rows *rows = system->made;
     while (rows != NULL && rows->table != table)
@@ -420,29 +286,9 @@ static enum status make_rows(struct sql_system *system, const struct sql_table *
         TRY(sql_arena_check(&system->arena, error));
         rows->page.keys = rows->keys;
         rows->page.values = rows->values;
+        system_sort_entries(rows);
         system->made = rows;
     }
-    *out = &rows->page;
+    *out = rows;
     return STATUS_OK;
 }
-
-enum status sql_system_open(struct sql_session *session, const struct sql_table *table,
-                            struct sql_system_cursor *cursor, struct sql_error *error) {
-    struct sql_system *system;
-    *cursor = (struct sql_system_cursor){0};
-    TRY(system_of(session, &system, error));
-    system->references++;
-    cursor->system = system;
-    return make_rows(system, table, &cursor->rows, error);
-}
-
-void sql_system_next(struct sql_system_cursor *cursor, uint32_t max_rows,
-                     struct sql_row_page *page) {
-    uint32_t left = cursor->rows->count - cursor->next;
-    *page = (struct sql_row_page){cursor->rows->keys + cursor->next,
-                                  cursor->rows->values + cursor->next,
-                                  left < max_rows ? left : max_rows};
-    cursor->next += page->count;
-}
-
-void sql_system_close(struct sql_system_cursor *cursor) { sql_system_release(cursor->system); }

@@ -6,8 +6,8 @@
  * of sql_catalog_store.h or from the registries of types and functions. To binder and planner they
  * are tables like all others.
  *
- * The first look at one of them reads all descriptors, within the statement's transaction; later
- * looks of the same statement find them here. Statements that do not look pay nothing. */
+ * A scan reads all descriptors of the database, within the statement's transaction. A lookup by OID
+ * or by name reads only those that it needs. The statement keeps what it has read. */
 #ifndef CAIRN_SQL_SYSTEM_H
 #define CAIRN_SQL_SYSTEM_H
 
@@ -49,8 +49,9 @@ struct sql_system_cursor {
     uint32_t next;
 };
 
-/* May suspend. Close it also if it fails. */
-enum status sql_system_open(struct sql_session *session, const struct sql_table *table,
+/* May suspend. Close it also if it fails. `arena` outlives the cursor. */
+enum status sql_system_open(struct sql_session *session, const struct sql_plan_scan *scan,
+                            const struct sql_span *spans, size_t span_count, struct arena *arena,
                             struct sql_system_cursor *cursor, struct sql_error *error) MUST_CHECK;
 void sql_system_next(struct sql_system_cursor *cursor, uint32_t max_rows,
                      struct sql_row_page *page);

@@ -287,11 +287,12 @@ static enum status list_path(struct sql_session *session, const struct sql_datum
     return sql_array_close(arena, &array, out, error);
 }
 
-static enum status name_sequence(const struct question *question, struct arena *arena,
-                                 struct sql_datum *out, struct sql_error *error) {
+static enum status name_sequence(struct sql_session *session, const struct question *question,
+                                 struct arena *arena, struct sql_datum *out,
+                                 struct sql_error *error) {
     const struct system_relation *sequence;
     const char *column = arena_string(arena, question->args[1].text);
-    TRY(system_serial_sequence(question->system, question->args[0].text, column, &sequence, error));
+    TRY(system_serial_sequence(session, arena, question->args[0].text, column, &sequence, error));
     out->is_null = sequence == NULL;
     if (sequence == NULL) return STATUS_OK;
     out->text =
@@ -417,8 +418,8 @@ static enum status answer(void *context, enum sql_question asked, const struct s
         out->integer = oid;
         return STATUS_OK;
     }
-    TRY(system_of(context, &question.system, error));
-    if (asked == SQL_ASK_SEQUENCE) return name_sequence(&question, arena, out, error);
+    if (asked == SQL_ASK_SEQUENCE) return name_sequence(context, &question, arena, out, error);
+    TRY(system_about(context, (uint32_t)args[0].integer, &question.system, error));
     question.relation = system_find_relation(question.system, (uint32_t)args[0].integer);
     if (asked >= SQL_ASK_OWN_SIZE) return measure(&question, asked, out, error);
     if (asked == SQL_ASK_IS_SEQUENCE) {

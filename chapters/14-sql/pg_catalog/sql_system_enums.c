@@ -60,13 +60,13 @@ const struct sql_expr *system_unqualify(struct sql_system *system, const struct 
     return copy;
 }
 
-/* Values do not refer to these OIDs, so the rows are simply numbered. */
+/* Values do not refer to these OIDs, so the labels of each type are simply numbered. */
 static void list_labels(struct system_rows *rows) {
-    int64_t oid = SQL_USER_TYPES;
     for (size_t t = 0; t < rows->system->type_count; t++) {
         const struct sql_enum *type = rows->system->types[t]->enums;
         for (uint32_t i = 0; i < type->count; i++)
-            ROW(rows, number(oid++), number(sql_type_oid(type->type)), sql_datum_float(i + 1),
+            ROW(rows, number((uint32_t)(sql_table_id(type->type) * SQL_ENUM_LABELS_MAX + i)),
+                number(sql_type_oid(type->type)), sql_datum_float(i + 1),
                 sql_datum_text(SQL_NAME, sql_enum_label(type->values[i])));
     }
 }

@@ -2,6 +2,7 @@
 #ifndef CAIRN_SQL_SYSTEM_INTERNAL_H
 #define CAIRN_SQL_SYSTEM_INTERNAL_H
 
+#include "row_codec.h"
 #include "sql_session_internal.h"
 #include "sql_system.h"
 
@@ -76,9 +77,29 @@ struct system_constraint {
     const struct sql_foreign_key *key;
 };
 
+/* Which descriptors something needs. */
+enum system_scope {
+    SYSTEM_NOTHING,
+    SYSTEM_SCHEMAS,
+    SYSTEM_BY_OID,
+    SYSTEM_BY_NAME,   /* of a relation or a type, in any schema */
+    SYSTEM_BY_PARENT, /* the tables with a foreign key to this OID */
+    SYSTEM_ALL
+};
+
+struct system_lookup {
+    enum system_scope scope;
+    const struct sql_datum *values;
+    size_t count;
+};
+
 struct sql_system {
     unsigned references;
-    struct sql_session *session; /* while its statement runs */
+    struct sql_system *older; /* of the same statement */
+    enum system_scope scope;
+    struct sql_catalog_ids subjects; /* unless SYSTEM_ALL: those that it describes completely */
+    bool has_built_in;               /* the system's own tables are among the relations */
+    struct sql_session *session;     /* while its statement runs */
     struct arena arena;
     const struct system_relation *relations; /* by OID */
     size_t relation_count;
@@ -99,13 +120,20 @@ struct system_rows {
     const struct sql_datum *constants; /* by column; type UNKNOWN: given for each row */
     struct slice *keys, *values;
     struct sql_row_page page;
-    enum status status; /* of reading more than descriptors; with `error` */
+    struct system_entry **entries; /* for each index; NULL while there is no row */
+    enum status status;            /* of reading more than descriptors; with `error` */
     struct sql_error *error;
 };
 
-/* What the running statement sees. May suspend. */
-enum status system_of(struct sql_session *session, struct sql_system **out,
-                      struct sql_error *error) MUST_CHECK;
+/* What the running statement sees of these objects, and perhaps of others. May suspend. */
+enum status system_for(struct sql_session *session, const struct system_lookup *lookup,
+                       struct sql_system **out, struct sql_error *error) MUST_CHECK;
+/* The same for one OID. */
+enum status system_about(struct sql_session *session, uint32_t oid, struct sql_system **out,
+                         struct sql_error *error) MUST_CHECK;
+/* The system's own tables; NULL after the last. */
+const struct sql_table *system_table_at(struct sql_session *session, size_t i);
+bool system_is_empty(const struct sql_table *table); /* it never has rows */
 /* NULL if there is none. */
 const struct system_relation *system_find_relation(const struct sql_system *system, uint32_t oid);
 const struct system_constraint *system_find_constraint(const struct sql_system *system,
@@ -138,8 +166,9 @@ enum status system_find_oid(struct sql_session *session, struct arena *arena, en
 /* Of a schema or a relation, or of its column with this id unless that is 0. NULL: none. */
 const char *system_comment(const struct sql_system *system, uint32_t oid, uint32_t column_id);
 /* That a column takes its values from, for pg_get_serial_sequence; *out NULL: none. */
-enum status system_serial_sequence(struct sql_system *system, struct slice table,
-                                   const char *column, const struct system_relation **out,
+enum status system_serial_sequence(struct sql_session *session, struct arena *arena,
+                                   struct slice table, const char *column,
+                                   const struct system_relation **out,
                                    struct sql_error *error) MUST_CHECK;
 /* NULL if there is none. */
 const char *system_name_of(struct sql_system *system, enum sql_type type, uint32_t oid);
@@ -177,5 +206,15 @@ static inline struct sql_datum text(const char *value) {
                    sizeof((const struct sql_datum[]){__VA_ARGS__}) / sizeof(struct sql_datum))
 void system_add_row(struct system_rows *rows, const struct sql_datum *values, size_t count);
 void system_list_schemas(struct system_rows *rows);
+/* The table's rows, made when it is read for the first time. May suspend. */
+enum status system_make_rows(struct sql_system *system, const struct sql_table *table,
+                             const struct system_rows **out, struct sql_error *error) MUST_CHECK;
+
+/* Gives a system table its secondary indexes, and `columns`, which are its own, statistics. */
+void system_add_indexes(struct arena *arena, struct sql_table *table,
+                        struct sql_table_column *columns);
+/* For each row before it is counted; and after the last row. */
+void system_index_row(struct system_rows *rows, const struct row_field *fields);
+void system_sort_entries(struct system_rows *rows);
 
 #endif

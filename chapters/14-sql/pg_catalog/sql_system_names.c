@@ -135,7 +135,7 @@ static enum status find_relation(struct sql_session *session, const char *schema
 static enum status find_schema(struct sql_session *session, const char *name, uint32_t *out,
                                struct sql_error *error) {
     struct sql_system *system;
-    TRY(system_of(session, &system, error));
+    TRY(system_for(session, &(struct system_lookup){.scope = SYSTEM_SCHEMAS}, &system, error));
     *out = system_schema_oid(system, name);
     return STATUS_OK;
 }

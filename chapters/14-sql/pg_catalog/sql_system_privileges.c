@@ -62,7 +62,7 @@ static enum status find_acl(const struct inquiry *inquiry, const struct sql_datu
     }
     struct sql_system *system;
     uint32_t oid = (uint32_t)object->integer;
-    TRY(system_of(inquiry->session, &system, inquiry->error));
+    TRY(system_about(inquiry->session, oid, &system, inquiry->error));
     if (object->type == SQL_REGNAMESPACE) {
         const char *schema = system_schema_name(system, oid);
         *target = AST_ON_SCHEMA;

@@ -42,19 +42,23 @@ static struct sql_catalog_tables read_analyzed(struct system_rows *rows) {
     struct sql_catalog_tables analyzed = {0};
     if (session->catalog.changed) return analyzed;
     struct txn *txn = txn_begin(session->server->options.txns, &session->request);
-    rows->status = sql_catalog_read_analyzed(txn, &rows->system->arena, &analyzed, rows->error);
+    rows->status = sql_catalog_read_analyzed(
+        txn, rows->system->scope == SYSTEM_ALL ? NULL : &rows->system->subjects,
+        &rows->system->arena, &analyzed, rows->error);
     txn_free(txn);
     return analyzed;
 }
 
-/* pg_class.reltuples; -1: unknown. */
+/* pg_class.reltuples; -1: unknown. Consumes `analyzed`, which is in the order of the relations. */
 static struct sql_datum estimated_rows(const struct system_relation *relation,
-                                       const struct sql_catalog_tables *analyzed) {
+                                       struct sql_catalog_tables *analyzed) {
     double count = relation->table->kind == AST_SEQUENCE ? 1 : relation->table->rows;
-    if (count == 0) count = -1;
-    for (size_t i = 0; i < analyzed->count; i++) {
-        if (analyzed->items[i]->id == relation->table->id) count = analyzed->items[i]->rows;
-    }
+    if (count == 0 || sql_system_is(relation->table)) count = -1;
+    while (analyzed->count > 0 && analyzed->items[0]->id < relation->table->id &&
+           !sql_system_is(relation->table))
+        analyzed->items++, analyzed->count--;
+    if (analyzed->count > 0 && analyzed->items[0]->id == relation->table->id)
+        count = analyzed->items[0]->rows;
     if (relation->index && relation->index->predicate) count = -1;
     return (struct sql_datum){.type = SQL_FLOAT4, .float8 = (double)(float)count};
 }
@@ -74,7 +78,8 @@ static void list_classes(struct system_rows *rows) {
                                                                       : 0),
             number(has_rows ? (int64_t)sql_table_storage(table) : 0),
             estimated_rows(relation, &analyzed),
-            truth(index == NULL && (table->key_name != NULL || table->index_count > 1)),
+            truth(index == NULL && !sql_system_is(table) &&
+                  (table->key_name != NULL || table->index_count > 1)),
             text(strncmp(table->schema, "pg_temp", 7) == 0 ? "t" : "p"),
             text(index != NULL          ? "i"
                  : table->query != NULL ? "v"
@@ -162,16 +167,22 @@ uint32_t system_default_oid(uint32_t table_oid, uint32_t column_id) {
 
 /* nextval('s_id_seq'::regclass) rather than its OID. */
 static bool name_object(void *arg, struct sql_expr *expr) {
-    struct sql_system *system = arg;
+    struct system_rows *rows = arg;
+    struct sql_system *system = rows->system;
     if (expr->kind != SQL_EXPR_CONST || !sql_type_is_object(expr->type)) return true;
-    const char *name = system_name_of(system, expr->type, (uint32_t)expr->constant.integer);
+    uint32_t oid = (uint32_t)expr->constant.integer;
+    if (rows->status == STATUS_OK && !system_find_relation(system, oid))
+        rows->status = system_about(system->session, oid, &system, rows->error);
+    if (rows->status != STATUS_OK) return false;
+    const char *name = system_name_of(system, expr->type, oid);
     if (name != NULL) expr->constant = text(name);
     return true;
 }
 
 /* As written if it means something to a statement only. */
-static const char *default_text(struct sql_system *system, const struct sql_table *table,
+static const char *default_text(struct system_rows *rows, const struct sql_table *table,
                                 const struct sql_table_column *column) {
+    struct sql_system *system = rows->system;
     struct arena *arena = &system->arena;
     struct sql_build build = {.arena = arena, .params_fixed = true};
     build.enums = table->enums;
@@ -185,7 +196,7 @@ static const char *default_text(struct sql_system *system, const struct sql_tabl
                                       &value, &ignored);
     }
     if (status != STATUS_OK) return column->default_text;
-    (void)sql_expr_walk(value, name_object, system);
+    (void)sql_expr_walk(value, name_object, rows);
     return sql_expr_text(arena, system_unqualify(system, value));
 }
 
@@ -195,7 +206,7 @@ static void list_defaults(struct system_rows *rows) {
             const struct sql_table_column *column = &relation->table->columns[i];
             if (column->default_text == NULL || column->generation >= AST_IDENTITY) continue;
             ROW(rows, number(system_default_oid(relation->oid, column->id)), number(relation->oid),
-                number(column->id), text(default_text(rows->system, relation->table, column)));
+                number(column->id), text(default_text(rows, relation->table, column)));
         }
     }
 }

@@ -105,13 +105,16 @@ static void list_dependencies(struct system_rows *rows) {
         if (system->relations[i].index == NULL) add_dependencies(rows, system->relations[i].table);
 }
 
-enum status system_serial_sequence(struct sql_system *system, struct slice table,
-                                   const char *column, const struct system_relation **out,
-                                   struct sql_error *error) {
+enum status system_serial_sequence(struct sql_session *session, struct arena *arena,
+                                   struct slice table, const char *column,
+                                   const struct system_relation **out, struct sql_error *error) {
     uint32_t oid;
     *out = NULL;
-    TRY(system_find_oid(system->session, &system->arena, SQL_REGCLASS, table, &oid, error));
+    struct sql_system *system;
+    TRY(system_find_oid(session, arena, SQL_REGCLASS, table, &oid, error));
+    TRY(system_about(session, oid, &system, error));
     const struct system_relation *owner = system_find_relation(system, oid);
+    if (owner == NULL) return STATUS_OK; /* found in a stale cache; its fence will fail */
     int place = sql_table_find_column(owner->table, column);
     if (place < 0) {
         return sql_error_set(error, SQLSTATE_UNDEFINED_COLUMN,

@@ -41,6 +41,9 @@ struct sql_server *sql_server_new(const struct sql_server_options *options) {
     server->retries =
         metrics_counter(options->metrics, "cairn_sql_retries_total",
                         "Statements repeated after a conflict, unseen by the client.");
+    server->descriptors_read =
+        metrics_counter(options->metrics, "cairn_sql_catalog_descriptors_total",
+                        "Descriptors read for queries on the system catalogs.");
     server->latency_ns = metrics_duration(options->metrics, "cairn_sql_statement_seconds",
                                           "From a statement's start to its end.");
     server->leftovers = true; /* of a crash */

@@ -40,7 +40,7 @@ struct sql_server {
     struct co *rules_reader;       /* sql_placement.c; NULL: none is at work */
     struct span_rules_call *rules_call;
     struct sql_retention *retention;
-    struct counter *statements, *errors, *retries;
+    struct counter *statements, *errors, *retries, *descriptors_read;
     struct histogram *latency_ns;
 };
 

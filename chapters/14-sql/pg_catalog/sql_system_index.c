@@ -1,0 +1,190 @@
+/* sql_system_index.c - indexes of the system tables, and cursors over their rows.
+ *
+ * The planner sees ordinary single-column indexes. Nothing is stored for them: the values of an
+ * equality select the descriptors to read, and the rows computed from those are then sorted. */
+#include <stdlib.h>
+
+#include "mem.h"
+#include "sql_datetime.h"
+#include "sql_statistics.h"
+#include "sql_system_internal.h"
+
+enum { LOOKUP_VALUES_MAX = 64 };
+/* The planner takes an indexed table to be this large, so that it prefers lookups. */
+#define ASSUMED_ROWS 100000.0
+
+/* No indexed column is ever NULL. */
+static const struct system_index {
+    const char *table, *column;
+    enum system_scope scope;
+} indexes[] = {
+    {"pg_class", "oid", SYSTEM_BY_OID},
+    {"pg_class", "relname", SYSTEM_BY_NAME},
+    {"pg_attribute", "attrelid", SYSTEM_BY_OID},
+    {"pg_attrdef", "adrelid", SYSTEM_BY_OID},
+    {"pg_index", "indexrelid", SYSTEM_BY_OID},
+    {"pg_index", "indrelid", SYSTEM_BY_OID},
+    {"pg_constraint", "oid", SYSTEM_BY_OID},
+    {"pg_constraint", "conrelid", SYSTEM_BY_OID},
+    {"pg_constraint", "confrelid", SYSTEM_BY_PARENT},
+    {"pg_sequence", "seqrelid", SYSTEM_BY_OID},
+    {"pg_sequences", "sequencename", SYSTEM_BY_NAME},
+    {"pg_description", "objoid", SYSTEM_BY_OID},
+    {"pg_rewrite", "ev_class", SYSTEM_BY_OID},
+    {"pg_type", "oid", SYSTEM_BY_OID},
+    {"pg_type", "typname", SYSTEM_BY_NAME},
+    {"pg_enum", "enumtypid", SYSTEM_BY_OID},
+};
+
+/* Tables whose rows depend on no descriptor. */
+static const char independent[] =
+    " pg_am pg_auth_members pg_authid pg_available_extensions pg_cast pg_collation pg_database "
+    "pg_db_role_setting pg_extension pg_language pg_opclass pg_operator pg_opfamily pg_proc "
+    "pg_roles pg_settings pg_stat_activity pg_tablespace ";
+
+/* An index's id is this plus its position in `indexes`. */
+enum { FIRST_INDEX_ID = SQL_PRIMARY_INDEX_ID + 1 };
+
+void system_add_indexes(struct arena *arena, struct sql_table *table,
+                        struct sql_table_column *columns) {
+    static const struct sql_column_statistics selective = {.distinct = ASSUMED_ROWS};
+    struct sql_index *list = NULL;
+    for (uint32_t i = 0; i < ARRAY_LEN(indexes); i++) {
+        if (strcmp(indexes[i].table, table->name) != 0) continue;
+        struct sql_index_column *key = ARENA_NEW(arena, struct sql_index_column);
+        key->column = (uint32_t)sql_table_find_column(table, indexes[i].column);
+        key->type = columns[key->column].type;
+        columns[key->column].statistics = &selective;
+        ARENA_GROW(arena, list, table->index_count);
+        list[table->index_count++] = (struct sql_index){
+            .id = FIRST_INDEX_ID + i,
+            .name = arena_printf(arena, "%s_%s_index", table->name, indexes[i].column),
+            .columns = key,
+            .column_count = 1};
+        table->rows = ASSUMED_ROWS;
+    }
+    table->indexes = list;
+}
+
+/* ---- entries --------------------------------------------------------------------------------- */
+
+struct system_entry {
+    struct sql_datum value;
+    uint32_t row;
+};
+
+void system_index_row(struct system_rows *rows, const struct row_field *fields) {
+    struct arena *arena = &rows->system->arena;
+    uint32_t row = rows->page.count;
+    if (!rows->entries)
+        rows->entries = ARENA_ARRAY(arena, struct system_entry *, rows->table->index_count);
+    for (uint32_t i = 1; i < rows->table->index_count; i++) {
+        const struct sql_datum *value = &fields[rows->table->indexes[i].columns->column].value;
+        ARENA_GROW(arena, rows->entries[i], row);
+        rows->entries[i][row] = (struct system_entry){sql_datum_dup(arena, value), row};
+    }
+}
+
+static int compare_entries(const void *a, const void *b) {
+    const struct system_entry *left = a, *right = b;
+    int order = sql_datum_compare(&left->value, &right->value);
+    return order != 0 ? order : (left->row > right->row) - (left->row < right->row);
+}
+
+void system_sort_entries(struct system_rows *rows) {
+    for (uint32_t i = 1; rows->entries && i < rows->table->index_count; i++)
+        qsort(rows->entries[i], rows->page.count, sizeof(struct system_entry), compare_entries);
+}
+
+/* The number of entries below `value`, or with `or_equal` not above it. */
+static uint32_t count_below(const struct system_entry *entries, uint32_t count,
+                            const struct sql_datum *value, bool or_equal) {
+    uint32_t low = 0, high = count;
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        int order = value->is_null ? -1 : sql_datum_compare(&entries[middle].value, value);
+        if (order < 0 || (order == 0 && or_equal))
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+/* ---- cursors --------------------------------------------------------------------------------- */
+
+static void select_rows(const struct system_rows *rows, const struct sql_plan_scan *scan,
+                        const struct sql_span *spans, size_t span_count, struct arena *arena,
+                        struct sql_row_page *out) {
+    const struct system_entry *entries = rows->entries[scan->index - scan->table->indexes];
+    struct slice *keys = NULL, *values = NULL;
+    uint32_t all = rows->page.count, count = 0;
+    for (size_t s = 0; s < span_count; s++) {
+        struct sql_span span = spans[scan->reverse ? span_count - 1 - s : s];
+        if (span.prefix_count > 0)
+            span = (struct sql_span){.low = span.prefix,
+                                     .high = span.prefix,
+                                     .low_inclusive = true,
+                                     .high_inclusive = true};
+        uint32_t first = span.low ? count_below(entries, all, span.low, !span.low_inclusive) : 0;
+        uint32_t end = span.high ? count_below(entries, all, span.high, span.high_inclusive) : all;
+        for (uint32_t i = first; i < end; i++, count++) {
+            uint32_t row = entries[scan->reverse ? first + end - 1 - i : i].row;
+            ARENA_GROW(arena, keys, count);
+            ARENA_GROW(arena, values, count);
+            keys[count] = rows->keys[row];
+            values[count] = rows->values[row];
+        }
+    }
+    *out = (struct sql_row_page){keys, values, count};
+}
+
+static struct system_lookup lookup_of(const struct sql_plan_scan *scan,
+                                      const struct sql_span *spans, size_t span_count,
+                                      struct arena *arena) {
+    const struct system_lookup all = {.scope = SYSTEM_ALL};
+    const struct sql_table *table = scan->table;
+    if (system_is_empty(table) || sql_is_among(slice_of_string(table->name), independent))
+        return (struct system_lookup){.scope = SYSTEM_NOTHING};
+    if (sql_table_oid(table->id) == OID_PG_NAMESPACE)
+        return (struct system_lookup){.scope = SYSTEM_SCHEMAS};
+    if (scan->index->id == SQL_PRIMARY_INDEX_ID || span_count > LOOKUP_VALUES_MAX) return all;
+    enum system_scope scope = indexes[scan->index->id - FIRST_INDEX_ID].scope;
+    struct sql_datum *values = ARENA_ARRAY(arena, struct sql_datum, span_count);
+    for (size_t i = 0; i < span_count; i++) {
+        if (spans[i].prefix_count == 0 || spans[i].prefix->is_null) return all;
+        values[i] = spans[i].prefix[0];
+        if (scope == SYSTEM_BY_PARENT && values[i].integer == 0) return all; /* not a foreign key */
+    }
+    return (struct system_lookup){scope, values, span_count};
+}
+
+enum status sql_system_open(struct sql_session *session, const struct sql_plan_scan *scan,
+                            const struct sql_span *spans, size_t span_count, struct arena *arena,
+                            struct sql_system_cursor *cursor, struct sql_error *error) {
+    struct system_lookup lookup = lookup_of(scan, spans, span_count, arena);
+    const struct system_rows *rows;
+    *cursor = (struct sql_system_cursor){0};
+    TRY(system_for(session, &lookup, &cursor->system, error));
+    cursor->system->references++;
+    TRY(system_make_rows(cursor->system, scan->table, &rows, error));
+    cursor->rows = &rows->page;
+    if (scan->index->id == SQL_PRIMARY_INDEX_ID || rows->page.count == 0) return STATUS_OK;
+    struct sql_row_page *selected = ARENA_NEW(arena, struct sql_row_page);
+    select_rows(rows, scan, spans, span_count, arena, selected);
+    cursor->rows = selected;
+    return STATUS_OK;
+}
+
+void sql_system_next(struct sql_system_cursor *cursor, uint32_t max_rows,
+                     struct sql_row_page *page) {
+    uint32_t left = cursor->rows->count - cursor->next;
+    *page = (struct sql_row_page){0};
+    if (left == 0) return;
+    *page = (struct sql_row_page){cursor->rows->keys + cursor->next,
+                                  cursor->rows->values + cursor->next,
+                                  left < max_rows ? left : max_rows};
+    cursor->next += page->count;
+}
+
+void sql_system_close(struct sql_system_cursor *cursor) { sql_system_release(cursor->system); }

@@ -1,0 +1,312 @@
+/* sql_system_snapshot.c - the descriptors from which a statement's catalog rows are computed.
+ *
+ * A lookup by OID or by name reads a partial snapshot: the objects asked for, and those that their
+ * descriptions mention. A scan, or a statement with many lookups, reads the complete one. */
+#include <stdlib.h>
+
+#include "mem.h"
+#include "sql_system_globals.h"
+#include "sql_transaction.h"
+
+/* Beyond these, one pass over the catalog is cheaper than more round trips. */
+enum { LOOKUPS_MAX = 64, NAME_READS_MAX = 256 };
+
+/* ---- relations and constraints --------------------------------------------------------------- */
+
+uint32_t system_index_oid(uint64_t table_id, uint32_t index_id) {
+    return sql_table_oid(table_id) + index_id % 256;
+}
+
+static void add_relations(struct sql_system *system, struct system_relation **relations,
+                          const struct sql_table *table) {
+    for (uint32_t i = 0; i <= table->index_count; i++) {
+        const struct sql_index *index = i == 0 ? NULL : &table->indexes[i - 1];
+        /* Neither the hidden key nor the index of a system table is shown. */
+        if (index != NULL && (index->name == NULL || sql_system_is(table))) continue;
+        ARENA_GROW(&system->arena, *relations, system->relation_count);
+        (*relations)[system->relation_count++] =
+            (struct system_relation){.oid = index == NULL ? sql_table_oid(table->id)
+                                                          : system_index_oid(table->id, index->id),
+                                     .name = index == NULL ? table->name : index->name,
+                                     .table = table,
+                                     .index = index};
+    }
+}
+
+static void add_constraint(struct sql_system *system, struct system_constraint **constraints,
+                           struct system_constraint constraint) {
+    ARENA_GROW(&system->arena, *constraints, system->constraint_count);
+    (*constraints)[system->constraint_count++] = constraint;
+}
+
+/* Those without an index have OIDs from behind the last one of the table's indexes. */
+static void add_constraints(struct sql_system *system, struct system_constraint **constraints,
+                            const struct sql_table *table) {
+    uint32_t last = sql_table_oid(table->id) + 255;
+    for (uint32_t i = 0; i < table->index_count; i++) {
+        const struct sql_index *index = &table->indexes[i];
+        if (!index->constraint || index->state != SQL_PUBLIC) continue;
+        add_constraint(system, constraints,
+                       (struct system_constraint){.oid = system_index_oid(table->id, index->id),
+                                                  .name = index->name,
+                                                  .type = i == 0 ? "p" : "u",
+                                                  .table = table,
+                                                  .index = index});
+    }
+    for (uint32_t i = 0; i < table->check_count; i++) {
+        const struct sql_table_check *check = &table->checks[i];
+        if (check->state != SQL_PUBLIC) continue;
+        add_constraint(
+            system, constraints,
+            (struct system_constraint){
+                .oid = last--, .name = check->name, .type = "c", .table = table, .check = check});
+    }
+    for (uint32_t i = 0; i < table->foreign_key_count; i++) {
+        const struct sql_foreign_key *key = &table->foreign_keys[i];
+        if (key->state != SQL_PUBLIC) continue;
+        add_constraint(
+            system, constraints,
+            (struct system_constraint){
+                .oid = last--, .name = key->name, .type = "f", .table = table, .key = key});
+    }
+}
+
+/* Of relations and constraints, both of which begin with it. */
+static int compare_oids(const void *a, const void *b) {
+    uint32_t left = *(const uint32_t *)a;
+    uint32_t right = *(const uint32_t *)b;
+    return (left > right) - (left < right);
+}
+
+const struct system_relation *system_find_relation(const struct sql_system *system, uint32_t oid) {
+    if (!system->relations) return NULL;
+    return bsearch(&oid, system->relations, system->relation_count, sizeof(*system->relations),
+                   compare_oids);
+}
+
+const struct system_constraint *system_find_constraint(const struct sql_system *system,
+                                                       uint32_t oid) {
+    if (!system->constraints) return NULL;
+    return bsearch(&oid, system->constraints, system->constraint_count,
+                   sizeof(*system->constraints), compare_oids);
+}
+
+/* `stored` is in order of ids. */
+static void arrange(struct sql_system *system, struct sql_catalog_tables stored,
+                    bool with_built_in) {
+    struct system_relation *relations = NULL;
+    struct system_constraint *constraints = NULL;
+    for (size_t i = 0; with_built_in && system_table_at(system->session, i); i++)
+        add_relations(system, &relations, system_table_at(system->session, i));
+    for (size_t i = 0; i < stored.count; i++) {
+        const struct sql_table *table = stored.items[i];
+        if (table->kind == AST_SCHEMA) {
+            ARENA_GROW(&system->arena, system->schemas, system->schema_count);
+            system->schemas[system->schema_count++] = table;
+        } else if (table->kind == AST_TYPE) {
+            ARENA_GROW(&system->arena, system->types, system->type_count);
+            system->types[system->type_count++] = table;
+        } else {
+            add_relations(system, &relations, table);
+            add_constraints(system, &constraints, table);
+        }
+    }
+    if (relations) qsort(relations, system->relation_count, sizeof(*relations), compare_oids);
+    if (constraints)
+        qsort(constraints, system->constraint_count, sizeof(*constraints), compare_oids);
+    system->relations = relations;
+    system->constraints = constraints;
+}
+
+/* ---- partial snapshots ----------------------------------------------------------------------- */
+
+struct loader {
+    struct sql_system *system;
+    struct sql_catalog_view *catalog;
+    struct sql_catalog_ids wanted;
+    size_t read_count; /* of `wanted` */
+    struct sql_catalog_tables tables;
+    bool with_built_in;
+    struct sql_error *error;
+};
+
+static bool has_id(struct sql_catalog_ids ids, uint64_t id) {
+    for (size_t i = 0; i < ids.count; i++) {
+        if (ids.items[i] == id) return true;
+    }
+    return false;
+}
+
+/* An index, a constraint and an array type have OIDs just above that of their descriptor. */
+static uint64_t descriptor_id(int64_t oid) { return sql_table_id((uint32_t)oid & ~UINT32_C(255)); }
+
+static void want(struct loader *loader, uint64_t id) {
+    if (id == 0 || has_id(loader->wanted, id)) return;
+    ARENA_GROW(&loader->system->arena, loader->wanted.items, loader->wanted.count);
+    loader->wanted.items[loader->wanted.count++] = id;
+}
+
+static enum status want_named(struct loader *loader, const char *schema, const char *name) {
+    struct sql_catalog_name found;
+    enum status status = sql_catalog_look_up(loader->catalog, schema, name, &found, loader->error);
+    if (status == STATUS_OK) want(loader, found.table_id);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+static enum status read_wanted(struct loader *loader) {
+    if (loader->read_count == loader->wanted.count) return STATUS_OK;
+    struct sql_catalog_ids unread = {loader->wanted.items + loader->read_count,
+                                     loader->wanted.count - loader->read_count};
+    loader->read_count = loader->wanted.count;
+    return sql_catalog_read_some(loader->catalog, unread, &loader->system->arena, &loader->tables,
+                                 loader->error);
+}
+
+/* In every schema. The name of an array type is that of its element after an underscore. */
+static enum status want_everywhere(struct loader *loader, const struct sql_catalog_names *schemas,
+                                   struct slice text) {
+    if (text.len > SQL_NAME_MAX + 1) return STATUS_OK;
+    const char *name = arena_string(&loader->system->arena, text);
+    for (size_t i = 0; i <= schemas->count; i++) {
+        const char *schema = i < schemas->count ? schemas->items[i].name : "public";
+        TRY(want_named(loader, schema, name));
+        if (name[0] == '_') TRY(want_named(loader, schema, name + 1));
+    }
+    return STATUS_OK;
+}
+
+static enum status want_by_schema(struct loader *loader, const struct system_lookup *lookup) {
+    struct sql_catalog_names schemas;
+    TRY(sql_catalog_list_some(loader->catalog, "", 0, &loader->system->arena, &schemas,
+                              loader->error));
+    for (size_t i = 0; lookup->scope == SYSTEM_SCHEMAS && i < schemas.count; i++)
+        want(loader, schemas.items[i].what.table_id);
+    if (lookup->count * schemas.count > NAME_READS_MAX) loader->system->scope = SYSTEM_ALL;
+    for (size_t i = 0; loader->system->scope == SYSTEM_BY_NAME && i < lookup->count; i++)
+        TRY(want_everywhere(loader, &schemas, lookup->values[i].text));
+    loader->with_built_in = true;
+    return STATUS_OK;
+}
+
+static enum status read_subjects(struct loader *loader, const struct system_lookup *lookup) {
+    if (lookup->scope == SYSTEM_SCHEMAS || lookup->scope == SYSTEM_BY_NAME) {
+        TRY(want_by_schema(loader, lookup));
+        return read_wanted(loader);
+    }
+    for (size_t i = 0; i < lookup->count; i++) {
+        want(loader, descriptor_id(lookup->values[i].integer));
+        loader->with_built_in |= descriptor_id(lookup->values[i].integer) == 0;
+    }
+    TRY(read_wanted(loader));
+    for (size_t i = 0; lookup->scope == SYSTEM_BY_PARENT && i < loader->tables.count; i++) {
+        for (uint32_t r = 0; r < loader->tables.items[i]->referrer_count; r++)
+            want(loader, loader->tables.items[i]->referrers[r]);
+    }
+    return read_wanted(loader);
+}
+
+/* Whether a type is printed with its schema depends on the types that may hide it. */
+static enum status want_mentioned(struct loader *loader, const struct sql_table *table) {
+    if (table->kind != AST_SCHEMA && strcmp(table->schema, "public") != 0)
+        TRY(want_named(loader, "", table->schema));
+    for (uint32_t i = 0; i < table->foreign_key_count; i++)
+        want(loader, table->foreign_keys[i].parent_id);
+    for (uint32_t i = 0; i < table->column_count; i++)
+        want(loader, table->columns[i].sequence_id);
+    for (uint32_t i = 0; i < table->enum_count; i++) {
+        const struct sql_enum *type = &table->enums[i];
+        want(loader, sql_table_id(type->type));
+        for (const char *const *at = loader->catalog->path; *at && strcmp(*at, type->schema) != 0;
+             at++)
+            TRY(want_named(loader, *at, type->name));
+    }
+    return STATUS_OK;
+}
+
+static int compare_ids(const void *a, const void *b) {
+    uint64_t left = (*(const struct sql_table *const *)a)->id,
+             right = (*(const struct sql_table *const *)b)->id;
+    return (left > right) - (left < right);
+}
+
+static enum status load(struct sql_system *system, const struct system_lookup *lookup,
+                        struct sql_error *error) {
+    struct sql_session *session = system->session;
+    struct loader loader = {.system = system, .catalog = &session->catalog, .error = error};
+    if (!session->txn) { /* for rows of a statement that is committed, and must not be repeated */
+        sql_transaction(session);
+        session->gave_out = true;
+    }
+    TRY(system_read_globals(session, error));
+    if (system->scope != SYSTEM_ALL) TRY(read_subjects(&loader, lookup));
+    if (system->scope == SYSTEM_ALL) {
+        TRY(sql_catalog_read_all(loader.catalog, &system->arena, &loader.tables, error));
+    } else {
+        system->subjects = loader.wanted;
+        for (size_t i = 0; i < loader.tables.count; i++)
+            TRY(want_mentioned(&loader, loader.tables.items[i]));
+        TRY(read_wanted(&loader));
+        if (loader.tables.count > 1)
+            qsort(loader.tables.items, loader.tables.count, sizeof(struct sql_table *),
+                  compare_ids);
+    }
+    system->has_built_in = loader.with_built_in || system->scope == SYSTEM_ALL;
+    arrange(system, loader.tables, system->has_built_in);
+    counter_add(session->server->descriptors_read, loader.tables.count);
+    return sql_arena_check(&system->arena, error);
+}
+
+/* ---- a statement's snapshots ----------------------------------------------------------------- */
+
+static bool covers(const struct sql_system *system, const struct system_lookup *lookup) {
+    if (system->scope == SYSTEM_ALL || lookup->scope == SYSTEM_NOTHING) return true;
+    if (lookup->scope == SYSTEM_SCHEMAS) return system->scope == SYSTEM_SCHEMAS;
+    if (lookup->scope != SYSTEM_BY_OID) return false;
+    for (size_t i = 0; i < lookup->count; i++) {
+        uint64_t id = descriptor_id(lookup->values[i].integer);
+        if (id == 0 ? !system->has_built_in : !has_id(system->subjects, id)) return false;
+    }
+    return true;
+}
+
+enum status system_for(struct sql_session *session, const struct system_lookup *lookup,
+                       struct sql_system **out, struct sql_error *error) {
+    size_t lookups = 0;
+    for (*out = session->system; *out; *out = (*out)->older, lookups++) {
+        if (covers(*out, lookup)) return STATUS_OK;
+    }
+    struct sql_system *system = MEM_NEW(struct sql_system);
+    system->references = 1;
+    system->session = session;
+    system->scope = lookups < LOOKUPS_MAX ? lookup->scope : SYSTEM_ALL;
+    arena_init_from(&system->arena, &session->memory);
+    enum status status = load(system, lookup, error);
+    if (status != STATUS_OK) {
+        sql_system_release(system);
+        return status;
+    }
+    system->older = session->system;
+    *out = session->system = system;
+    return STATUS_OK;
+}
+
+enum status system_about(struct sql_session *session, uint32_t oid, struct sql_system **out,
+                         struct sql_error *error) {
+    struct sql_datum value = number(oid);
+    return system_for(session, &(struct system_lookup){SYSTEM_BY_OID, &value, 1}, out, error);
+}
+
+void sql_system_release(struct sql_system *system) {
+    if (system == NULL || --system->references > 0) return;
+    arena_deinit(&system->arena);
+    mem_free(system);
+}
+
+void sql_system_forget(struct sql_session *session) {
+    while (session->system) {
+        struct sql_system *system = session->system;
+        session->system = system->older;
+        sql_system_release(system);
+    }
+    session->identity.validated = false;
+}
