@@ -4,15 +4,26 @@
  * Each command asks about the fences of its keys, unless it is known already that they hold at the
  * moment of reading: so only the first look at a table does. The commit asks about all that was
  * read or written. */
+#include "codec.h"
 #include "mem.h"
 #include "rpc.h"
 #include "txn_internal.h"
 
 static struct txn_fence *find(const struct txn *txn, struct slice prefix) {
-    struct txn_fence *fence = txn->fences;
-    while (fence != NULL && !slice_equal(fence->prefix, prefix))
-        fence = fence->next;
+    struct txn_fence *fence = txn->fence_index.root;
+    for (uint64_t path = checksum64(prefix, 0); fence && !slice_equal(fence->prefix, prefix);
+         path >>= 1)
+        fence = fence->children[path & 1];
     return fence;
+}
+
+static void add_to_index(struct txn_fence_index *index, struct txn_fence *fence) {
+    struct txn_fence **at = &index->root;
+    for (uint64_t path = checksum64(fence->prefix, 0); *at != NULL; path >>= 1)
+        at = &(*at)->children[path & 1];
+    *at = fence;
+    fence->next_open = index->open;
+    index->open = fence;
 }
 
 void txn_expect_fence(struct txn *txn, struct slice prefix, hlc_timestamp since) {
@@ -22,6 +33,7 @@ void txn_expect_fence(struct txn *txn, struct slice prefix, hlc_timestamp since)
         fence->prefix = arena_dup_slice(&txn->arena, prefix);
         fence->next = txn->fences;
         txn->fences = fence;
+        add_to_index(&txn->fence_index, fence);
     }
     if (since > fence->since) fence->since = since;
     fence->expected = true;
@@ -60,6 +72,27 @@ static bool is_known(const struct txn *txn, const struct txn_fence *fence) {
     return txn->read_timestamp != 0 && fence->since >= txn->read_timestamp;
 }
 
+static void reopen_all(struct txn *txn) {
+    for (struct txn_fence *fence = txn->fences; fence != NULL; fence = fence->next)
+        fence->next_open = fence->next;
+    txn->fence_index.open = txn->fences;
+    txn->fence_index.open_at = txn->read_timestamp;
+}
+
+/* The first of the fences that are not known to hold. */
+static struct txn_fence *first_open(struct txn *txn) {
+    if (txn->fence_index.open_at != txn->read_timestamp) reopen_all(txn);
+    for (struct txn_fence **at = &txn->fence_index.open; *at != NULL;) {
+        if (is_known(txn, *at)) {
+            (*at)->asked = false;
+            *at = (*at)->next_open;
+        } else {
+            at = &(*at)->next_open;
+        }
+    }
+    return txn->fence_index.open;
+}
+
 static Cairn__KvFence *question(struct txn *txn, struct txn_fence *fence) {
     Cairn__KvFence *message = ARENA_NEW(&txn->call_arena, Cairn__KvFence);
     cairn__kv_fence__init(message);
@@ -78,8 +111,8 @@ Cairn__KvFence **txn_fences_of_keys(struct txn *txn, const ProtobufCBinaryData *
                                     size_t key_count, size_t *count) {
     Cairn__KvFence **list = NULL;
     *count = 0;
-    for (struct txn_fence *fence = txn->fences; fence != NULL; fence = fence->next) {
-        fence->asked = !is_known(txn, fence) && any_key_meets(keys, key_count, fence->prefix);
+    for (struct txn_fence *fence = first_open(txn); fence != NULL; fence = fence->next_open) {
+        fence->asked = any_key_meets(keys, key_count, fence->prefix);
         if (!fence->asked) continue;
         ARENA_GROW(&txn->call_arena, list, *count);
         list[(*count)++] = question(txn, fence);
@@ -91,8 +124,8 @@ Cairn__KvFence **txn_fences_of_span(struct txn *txn, struct slice start, struct 
                                     size_t *count) {
     Cairn__KvFence **list = NULL;
     *count = 0;
-    for (struct txn_fence *fence = txn->fences; fence != NULL; fence = fence->next) {
-        fence->asked = !is_known(txn, fence) && txn_span_meets(start, end, false, fence->prefix);
+    for (struct txn_fence *fence = first_open(txn); fence != NULL; fence = fence->next_open) {
+        fence->asked = txn_span_meets(start, end, false, fence->prefix);
         if (!fence->asked) continue;
         ARENA_GROW(&txn->call_arena, list, *count);
         list[(*count)++] = question(txn, fence);
@@ -101,12 +134,13 @@ Cairn__KvFence **txn_fences_of_span(struct txn *txn, struct slice start, struct 
 }
 
 void txn_split_fences(struct txn *txn, struct txn_parts *parts, hlc_timestamp until) {
+    reopen_all(txn);
     for (struct txn_fence *fence = txn->fences; fence != NULL; fence = fence->next)
         fence->asked = fence->since < until && txn_parts_add_fence(parts, question(txn, fence));
 }
 
 void txn_fences_held(struct txn *txn, hlc_timestamp until) {
-    for (struct txn_fence *fence = txn->fences; fence != NULL; fence = fence->next) {
+    for (struct txn_fence *fence = txn->fence_index.open; fence != NULL; fence = fence->next_open) {
         if (fence->asked && until > fence->since) fence->since = until;
         fence->asked = false;
     }
@@ -131,8 +165,8 @@ static bool has_written(const struct txn *txn, struct slice prefix) {
 enum status txn_check_fences(struct txn *txn, bool written, struct error *error) {
     struct buf value = BUF_INIT;
     enum status status = STATUS_OK;
-    for (struct txn_fence *fence = txn->fences; fence != NULL && status == STATUS_OK;
-         fence = fence->next) {
+    for (struct txn_fence *fence = first_open(txn); fence != NULL && status == STATUS_OK;
+         fence = fence->next_open) {
         if (!fence->expected || is_known(txn, fence)) continue;
         if (!written && has_written(txn, fence->prefix)) continue;
         status = txn_get(txn, fence->prefix, 0, &value, error);

@@ -33,6 +33,15 @@ struct txn_fence {
     bool asked;          /* by the command that is under way */
     bool expected;       /* by the statement that is under way */
     struct txn_fence *next;
+    struct txn_fence *next_open;   /* in txn_fence_index */
+    struct txn_fence *children[2]; /* likewise */
+};
+
+/* Keeps the cost of a read independent of how many tables the transaction has used. */
+struct txn_fence_index {
+    struct txn_fence *root; /* of a digital search tree on the hash of the prefix */
+    struct txn_fence *open; /* includes all that are not known to hold at `open_at` */
+    hlc_timestamp open_at;
 };
 
 /* A range in which the transaction has row locks, or may have, as it was then. It may have been
@@ -103,6 +112,7 @@ struct txn {
     struct write_set writes;
     struct txn_fence *fences; /* that are to hold */
     struct txn_fence *raised; /* by the commit */
+    struct txn_fence_index fence_index;
     struct txn_owned *owned;
     bool is_outdated, peeks; /* peeks: inside txn_peek */
     size_t cursors;
