@@ -6,6 +6,7 @@
 #include "feature_level.h"
 #include "mem.h"
 #include "sql_catalog_codec.h"
+#include "sql_holds.h"
 #include "sql_roles.h"
 #include "sql_settings.h"
 #include "sql_statement.h"
@@ -252,6 +253,20 @@ enum status sql_database_prepare_write(struct sql_session *session,
 
 /* ---- purging --------------------------------------------------------------------------------- */
 
+static enum status drop_feeds(const struct sql_catalog_view *view, struct arena *arena,
+                              struct sql_error *error) {
+    const char *prefix = arena_printf(arena, SQL_FEED_HOLD_PREFIX, view->database_id);
+    struct sql_hold *holds = NULL;
+    struct error lower;
+    size_t count = 0;
+    enum status status = sql_holds_list(view->txn, arena, &holds, &count, &lower);
+    for (size_t i = 0; status == STATUS_OK && i < count; i++) {
+        if (strncmp(holds[i].name, prefix, strlen(prefix)) == 0)
+            status = sql_hold_delete(view->txn, holds[i].name, &lower);
+    }
+    return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
+}
+
 /* Drops some tables, or the database's row if none is left. */
 static enum status purge_batch(struct sql_server *server, struct sql_catalog_view *view,
                                struct arena *arena, bool *done, struct sql_error *error) {
@@ -271,6 +286,7 @@ static enum status purge_batch(struct sql_server *server, struct sql_catalog_vie
         enum status status = sql_globals_lock(server, view->txn, &globals, error);
         sql_globals_release(globals);
         TRY(status);
+        TRY(drop_feeds(view, arena, error));
         TRY(sql_globals_delete_database(view->txn, view->database_id, error));
     }
     TRY(sql_catalog_commit_beside(view->txn, error));

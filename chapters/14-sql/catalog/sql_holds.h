@@ -16,10 +16,15 @@
 #ifndef CAIRN_SQL_HOLDS_H
 #define CAIRN_SQL_HOLDS_H
 
+#include <inttypes.h>
+
 #include "txn.h"
 
 #define SQL_HOLDS_START SLICE_LITERAL("\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\x1e")
 #define SQL_HOLDS_END SLICE_LITERAL("\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\x1f")
+
+/* The names of the holds of a database's feeds begin with this; it takes the database's id. */
+#define SQL_FEED_HOLD_PREFIX "feed/%" PRIu64 "/"
 
 struct sql_hold {
     const char *name; /* "kind/instance" */

@@ -73,7 +73,7 @@ enum status feed_check_access(struct sql_session *session, const struct feed_def
 
 const char *feed_hold_name(const struct sql_session *session, const char *name,
                            struct arena *arena) {
-    return arena_printf(arena, "feed/%" PRIu64 "/%s", session->catalog.database_id, name);
+    return arena_printf(arena, SQL_FEED_HOLD_PREFIX "%s", session->catalog.database_id, name);
 }
 
 enum status feed_load(struct sql_session *session, const char *name, struct arena *arena,

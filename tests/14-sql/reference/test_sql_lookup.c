@@ -108,7 +108,7 @@ SQL_TEST("1", 0, every_index_finds_what_a_scan_finds) {
         }
         assert_true(count > 0);
     }
-    assert_answer("oid\nv\ni\nSELECT 2\n", client,
+    assert_answer("oid\nv\nt_id_seq\nSELECT 2\n", client,
                   "SELECT oid::regclass FROM pg_class c ORDER BY c.oid DESC LIMIT 2");
     assert_answer("oid\nSELECT 0\n", client, "SELECT oid FROM pg_class WHERE relname IS NULL");
     arena_deinit(&arena);
