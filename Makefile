@@ -498,6 +498,11 @@ bench-etcd: $(FINAL_BINS) $(B)/bench/etcd_bench
 	@CC="$(CC)" sh tests/lint/deps.sh install final/bench/etcd-deps
 	@BUILD=$(B) python3 -Bu final/bench/etcd.py $(ARGS)
 
+.PHONY: bench-catalog
+bench-catalog: $(FINAL_BINS)
+	@CC="$(CC)" sh tests/lint/deps.sh install tests/cluster/deps
+	@BUILD=$(B) python3 -Bu final/bench/catalog.py $(ARGS)
+
 .PHONY: bench-feed
 bench-feed: $(FINAL_BINS)
 	@CC="$(CC)" sh tests/lint/deps.sh install tests/cluster/deps
@@ -617,6 +622,7 @@ help:
 	'make lessons CH=01' 'fill in the excerpts, transcripts and tables of its pages (LESSON=2: of one; PAGE=README.md)' \
 	'make bench' 'selects, inserts, TPC-B on one node and on three (ARGS="--old=DIR --postgres": beside them)' \
 	'make bench-etcd' 'puts, reads and watchers on three nodes, beside three of etcd; two minutes' \
+	'make bench-catalog' 'the cost of pg_dump with 250 to 5,000 tables; one minute' \
 	'make bench-feed' 'the lag of a change feed at 5,000 updates a second; one minute' \
 	'make bench-tls' 'what TLS costs point reads, beside PostgreSQL; two minutes' \
 	'make bench-ranges' 'what ranges cost: a commit in two, 5,000 idle ones, large loads, old versions (ARGS=commit, idle, load, bulk or garbage)' \

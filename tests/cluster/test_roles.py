@@ -106,7 +106,7 @@ def privileges_hold_on_every_node():
 
 SETUP = r"""
 CREATE ROLE staff;
-CREATE USER "Odd ""one" PASSWORD 'secret' VALID UNTIL '2100-01-01' CREATEDB;
+CREATE USER "Odd ""one" PASSWORD 'secret' VALID UNTIL '2100-01-01' CREATEDB NOINHERIT;
 GRANT staff, pg_read_all_keys TO "Odd ""one" WITH ADMIN OPTION;
 CREATE DATABASE shop OWNER staff LOCALE 'C';
 ALTER DATABASE shop SET default_transaction_isolation = 'read committed';
