@@ -102,6 +102,7 @@ struct sql_system {
     struct sql_session *session;     /* while its statement runs */
     struct arena arena;
     const struct system_relation *relations; /* by OID */
+    const struct system_relation *by_name;   /* the same, by name and schema */
     size_t relation_count;
     const struct system_constraint *constraints; /* by OID */
     size_t constraint_count;
@@ -136,6 +137,7 @@ const struct sql_table *system_table_at(struct sql_session *session, size_t i);
 bool system_is_empty(const struct sql_table *table); /* it never has rows */
 /* NULL if there is none. */
 const struct system_relation *system_find_relation(const struct sql_system *system, uint32_t oid);
+bool system_has_relation(const struct sql_system *system, const char *schema, const char *name);
 const struct system_constraint *system_find_constraint(const struct sql_system *system,
                                                        uint32_t oid);
 /* Numbers above 255 are given again; more than that many indexes at once no table has. */

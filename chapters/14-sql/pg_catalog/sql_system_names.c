@@ -188,23 +188,13 @@ enum status system_find_oid(struct sql_session *session, struct arena *arena, en
 
 /* ---- from OIDs ------------------------------------------------------------------------------- */
 
-static bool has_relation(const struct sql_system *system, const char *schema, const char *name) {
-    if (system_schema_oid(system, schema) == 0) return false;
-    for (size_t i = 0; i < system->relation_count; i++) {
-        const struct system_relation *other = &system->relations[i];
-        if (strcmp(other->name, name) == 0 && strcmp(other->table->schema, schema) == 0)
-            return true;
-    }
-    return false;
-}
-
 bool system_is_visible(const struct sql_system *system, const char *schema, const char *name) {
     const char *const *path = system->session->catalog.path, *const *at = path;
     if (strcmp(schema, "pg_catalog") == 0) return true;
     while (*at != NULL && strcmp(*at, schema) != 0)
         at++;
     if (*at == NULL || sql_system_has_table(system->session, NULL, name)) return false;
-    while (path < at && !has_relation(system, *path, name))
+    while (path < at && !system_has_relation(system, *path, name))
         path++;
     return path == at;
 }

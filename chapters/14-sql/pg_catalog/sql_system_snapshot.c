@@ -91,6 +91,18 @@ const struct system_constraint *system_find_constraint(const struct sql_system *
                    sizeof(*system->constraints), compare_oids);
 }
 
+static int compare_names(const void *a, const void *b) {
+    const struct system_relation *left = a, *right = b;
+    int order = strcmp(left->name, right->name);
+    return order != 0 ? order : strcmp(left->table->schema, right->table->schema);
+}
+
+bool system_has_relation(const struct sql_system *system, const char *schema, const char *name) {
+    struct system_relation key = {.name = name, .table = &(struct sql_table){.schema = schema}};
+    return system->by_name &&
+           bsearch(&key, system->by_name, system->relation_count, sizeof key, compare_names);
+}
+
 /* `stored` is in order of ids. */
 static void arrange(struct sql_system *system, struct sql_catalog_tables stored,
                     bool with_built_in) {
@@ -111,7 +123,13 @@ static void arrange(struct sql_system *system, struct sql_catalog_tables stored,
             add_constraints(system, &constraints, table);
         }
     }
-    if (relations) qsort(relations, system->relation_count, sizeof(*relations), compare_oids);
+    if (relations) {
+        struct system_relation *by_name =
+            arena_dup(&system->arena, relations, system->relation_count * sizeof(*relations));
+        qsort(relations, system->relation_count, sizeof(*relations), compare_oids);
+        qsort(by_name, system->relation_count, sizeof(*by_name), compare_names);
+        system->by_name = by_name;
+    }
     if (constraints)
         qsort(constraints, system->constraint_count, sizeof(*constraints), compare_oids);
     system->relations = relations;
@@ -205,7 +223,6 @@ static enum status read_subjects(struct loader *loader, const struct system_look
     return read_wanted(loader);
 }
 
-/* Whether a type is printed with its schema depends on the types that may hide it. */
 static enum status want_mentioned(struct loader *loader, const struct sql_table *table) {
     if (table->kind != AST_SCHEMA && strcmp(table->schema, "public") != 0)
         TRY(want_named(loader, "", table->schema));
@@ -213,12 +230,22 @@ static enum status want_mentioned(struct loader *loader, const struct sql_table 
         want(loader, table->foreign_keys[i].parent_id);
     for (uint32_t i = 0; i < table->column_count; i++)
         want(loader, table->columns[i].sequence_id);
-    for (uint32_t i = 0; i < table->enum_count; i++) {
-        const struct sql_enum *type = &table->enums[i];
-        want(loader, sql_table_id(type->type));
-        for (const char *const *at = loader->catalog->path; *at && strcmp(*at, type->schema) != 0;
-             at++)
-            TRY(want_named(loader, *at, type->name));
+    for (uint32_t i = 0; i < table->enum_count; i++)
+        want(loader, sql_table_id(table->enums[i].type));
+    return STATUS_OK;
+}
+
+/* A name is printed with its schema if an object earlier in the search path hides it. */
+static enum status want_hiding(struct loader *loader, const struct sql_table *table) {
+    const char *const *path = loader->catalog->path;
+    size_t position = 0;
+    while (path[position] && strcmp(path[position], table->schema) != 0)
+        position++;
+    for (size_t s = 0; path[position] && s < position; s++) {
+        TRY(want_named(loader, path[s], table->name));
+        for (uint32_t i = 0; i < table->index_count; i++) {
+            if (table->indexes[i].name) TRY(want_named(loader, path[s], table->indexes[i].name));
+        }
     }
     return STATUS_OK;
 }
@@ -245,6 +272,9 @@ static enum status load(struct sql_system *system, const struct system_lookup *l
         system->subjects = loader.wanted;
         for (size_t i = 0; i < loader.tables.count; i++)
             TRY(want_mentioned(&loader, loader.tables.items[i]));
+        TRY(read_wanted(&loader));
+        for (size_t i = 0; i < loader.tables.count; i++)
+            TRY(want_hiding(&loader, loader.tables.items[i]));
         TRY(read_wanted(&loader));
         if (loader.tables.count > 1)
             qsort(loader.tables.items, loader.tables.count, sizeof(struct sql_table *),

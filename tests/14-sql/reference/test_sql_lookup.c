@@ -110,6 +110,8 @@ SQL_TEST("1", 0, every_index_finds_what_a_scan_finds) {
     }
     assert_answer("oid\nv\nt_id_seq\nSELECT 2\n", client,
                   "SELECT oid::regclass FROM pg_class c ORDER BY c.oid DESC LIMIT 2");
+    assert_answer("a|b|c\ns.t|s.t_pkey|b\nSELECT 1\n", client,
+                  "SELECT 's.t'::regclass AS a, 's.t_pkey'::regclass AS b, 's.b'::regclass AS c");
     assert_answer("oid\nSELECT 0\n", client, "SELECT oid FROM pg_class WHERE relname IS NULL");
     arena_deinit(&arena);
 }
