@@ -1,4 +1,5 @@
 """Databases and privileges across nodes, and through pg_dump and pg_dumpall."""
+import contextlib
 import re
 import subprocess
 
@@ -58,6 +59,24 @@ def check_revoke(admin, app):
     equal("2", app.execute("read").value)
 
 
+def check_connecting_without_a_quorum(cluster):
+    with cluster[1].connect() as sql:
+        sql.query("CREATE DATABASE late")
+    with cluster[1].connect(database="late") as sql:
+        sql.query("CREATE TABLE t AS SELECT 7")
+    cluster.kill_all()
+    cluster[3].start()
+
+    def connect():
+        with contextlib.suppress(OSError, pgwire.Lost, pgwire.PgError):
+            return cluster[3].connect(database="late")
+
+    with until("the node accepts clients", connect) as sql:
+        equal("1", sql.query("SELECT 1").value)
+        cluster[1].start()
+        equal("7", sql.query("TABLE t").value)
+
+
 def check_administration(admin, app):
     pid = admin.query("SELECT pg_backend_pid()").value
     look = f"SELECT query FROM pg_stat_activity WHERE pid = {pid}"
@@ -102,6 +121,7 @@ def privileges_hold_on_every_node():
             default.query("DROP DATABASE shop WITH (FORCE)")
         equal("3D000", state_of(cluster[2].connect, database="shop"))
         equal([], default.query("SHOW HOLDS").rows)
+        check_connecting_without_a_quorum(cluster)
 
 
 SETUP = r"""

@@ -3,6 +3,7 @@
 
 #include "feature_level.h"
 #include "harness.h"
+#include "mem.h"
 #include "session_fixture.h"
 #include "sql_database.h"
 
@@ -194,4 +195,55 @@ SQL_TEST("1", 0, data_of_level_0_keeps_ctype_c_and_is_found_under_any_name) {
     assert_in(client, "other", "TABLE t", "\n7\n");
     assert_in(client, "shop", ctype, "\nC\n");
     assert_in(client, "a", ctype, "\nC.UTF-8\n");
+}
+
+/* Each word is kept, left out, doubled or followed by the end of the text. */
+static void mutate(struct prng *prng, const char *text, struct buf *out) {
+    buf_clear(out);
+    for (const char *word = text; *word != '\0';) {
+        size_t len = strcspn(word, " ") + 1;
+        uint64_t choice = prng_below(prng, 16);
+        if (choice != 0) buf_append(out, word, len);
+        if (choice == 1) buf_append(out, word, len);
+        if (choice == 2) break;
+        word += len;
+    }
+    buf_append_byte(out, '\0');
+}
+
+SQL_TEST("1", 0, mutated_statements_give_an_unprivileged_role_nothing) {
+    static const char *const statements[] = {
+        "CREATE DATABASE b WITH OWNER = anna CONNECTION LIMIT - 1 LOCALE DEFAULT ",
+        "ALTER DATABASE a OWNER TO anna ",
+        "ALTER DATABASE a SET TIME ZONE 'UTC' ",
+        "DROP DATABASE IF EXISTS a WITH ( FORCE ) ",
+        "CREATE USER b ENCRYPTED PASSWORD NULL VALID UNTIL 'infinity' IN ROLE cairn ADMIN anna ",
+        "ALTER ROLE anna WITH SUPERUSER PASSWORD NULL ",
+        "ALTER ROLE cairn IN DATABASE a SET a.b = 1 ",
+        "GRANT SELECT , UPDATE ON TABLE cairn . public . t TO anna WITH GRANT OPTION GRANTED BY "
+        "anna ",
+        "GRANT ALL PRIVILEGES ON ALL TABLES IN SCHEMA public TO PUBLIC ",
+        "REVOKE GRANT OPTION FOR CONNECT ON DATABASE a FROM PUBLIC CASCADE ",
+        "GRANT pg_read_all_data TO anna WITH ADMIN OPTION ",
+        "SET SESSION AUTHORIZATION cairn ",
+        "SET SESSION ROLE cairn "};
+    static const char state[] =
+        "TABLE pg_authid; TABLE pg_auth_members; TABLE pg_database; "
+        "TABLE pg_db_role_setting; SELECT relacl FROM pg_class WHERE relname = 't'";
+    struct client anna;
+    struct prng prng;
+    struct buf text = BUF_INIT;
+    run(client, "CREATE DATABASE a; CREATE USER anna; CREATE TABLE t (a int)");
+    char *before = mem_strdup(run(client, state));
+    client_connect(&anna, client->fixture, "anna", "cairn");
+    prng_seed(&prng, 1);
+    for (size_t i = 0; i < 2000; i++) {
+        mutate(&prng, statements[i % ARRAY_LEN(statements)], &text);
+        if (strstr(run(&anna, (const char *)text.data), "XX00")) fail_msg("%s", text.data);
+    }
+    assert_fails("42501", &anna, "TABLE t");
+    assert_answer(before, client, state);
+    mem_free(before);
+    buf_deinit(&text);
+    client_close(&anna);
 }
