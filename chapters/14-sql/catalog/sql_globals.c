@@ -119,12 +119,14 @@ enum status sql_globals_keep_database(struct txn *txn, uint64_t id, struct sql_e
     if (id == 0) return STATUS_OK;
     enum status status = get_row(txn, make_key(key, KEY_DATABASE, id), TXN_KEEP, &value, error);
     if (status == STATUS_OK) {
-        DatabaseDescriptor *database = database_descriptor__unpack(NULL, value.len, value.data);
+        struct arena arena = {0};
+        const DatabaseDescriptor *database = (const DatabaseDescriptor *)rpc_unpack(
+            &database_descriptor__descriptor, buf_slice(&value), &arena);
         if (!database)
             status = damaged(error);
         else if (value.len == 0 || database->dropped)
             status = STATUS_NOT_FOUND;
-        database_descriptor__free_unpacked(database, NULL);
+        arena_deinit(&arena);
     }
     buf_deinit(&value);
     return status;

@@ -220,8 +220,7 @@ SQL_TEST("1", 0, mutated_statements_give_an_unprivileged_role_nothing) {
         "CREATE USER b ENCRYPTED PASSWORD NULL VALID UNTIL 'infinity' IN ROLE cairn ADMIN anna ",
         "ALTER ROLE anna WITH SUPERUSER PASSWORD NULL ",
         "ALTER ROLE cairn IN DATABASE a SET a.b = 1 ",
-        "GRANT SELECT , UPDATE ON TABLE cairn . public . t TO anna WITH GRANT OPTION GRANTED BY "
-        "anna ",
+        "GRANT SELECT , UPDATE ON cairn . public . t TO anna WITH GRANT OPTION GRANTED BY anna ",
         "GRANT ALL PRIVILEGES ON ALL TABLES IN SCHEMA public TO PUBLIC ",
         "REVOKE GRANT OPTION FOR CONNECT ON DATABASE a FROM PUBLIC CASCADE ",
         "GRANT pg_read_all_data TO anna WITH ADMIN OPTION ",

@@ -99,9 +99,10 @@ SQL_TEST("1", 0, every_index_finds_what_a_scan_finds) {
         const char *table = indexes[i][0], *column = indexes[i][1];
         char *answer = arena_strdup(
             &arena, run(client, arena_printf(&arena, "SELECT DISTINCT %s FROM %s", column, table)));
+        char *rest = NULL;
         size_t count = 0;
-        for (char *value = strtok(strchr(answer, '\n'), "\n"); strncmp(value, "SELECT", 6) != 0;
-             value = strtok(NULL, "\n"), count++) {
+        for (char *value = strtok_r(strchr(answer, '\n'), "\n", &rest);
+             strncmp(value, "SELECT", 6) != 0; value = strtok_r(NULL, "\n", &rest), count++) {
             compare_with_scan(client, table, column, "=", value);
             if (count < ARRAY_LEN(ranges))
                 compare_with_scan(client, table, column, ranges[count], value);
