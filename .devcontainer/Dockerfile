@@ -7,11 +7,11 @@ FROM debian:bookworm
 
 RUN apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
-        ca-certificates clangd curl etcd-client gcc gdb git libc6-dev libcmocka-dev libedit-dev libhttp-parser-dev \
-        libjansson-dev libjemalloc-dev libnghttp2-dev libpcre2-dev libprotobuf-c-dev librocksdb-dev libssl-dev \
-        libutf8proc-dev libuv1-dev libxxhash-dev make node-pg nodejs patch pkg-config postgresql postgresql-client \
-        protobuf-c-compiler python3 python3-asyncpg python3-etcd3 python3-psycopg2 strace sudo tzdata uthash-dev \
-        xz-utils \
+        ca-certificates clangd curl docker-compose etcd-client gcc gdb git libc6-dev libcmocka-dev libedit-dev \
+        libhttp-parser-dev libjansson-dev libjemalloc-dev libnghttp2-dev libpcre2-dev libprotobuf-c-dev \
+        librocksdb-dev libssl-dev libutf8proc-dev libuv1-dev libxxhash-dev make node-pg nodejs patch pkg-config \
+        postgresql postgresql-client prometheus protobuf-c-compiler python3 python3-asyncpg python3-etcd3 \
+        python3-psycopg2 python3-yaml strace sudo systemd tzdata uthash-dev xz-utils \
     && rm -rf /var/lib/apt/lists/*
 
 ARG UID=1000
