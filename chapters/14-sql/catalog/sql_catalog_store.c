@@ -1,29 +1,16 @@
-/* sql_catalog_store.c - descriptors in their rows, and the node's cache of them.
+/* sql_catalog_store.c - finds descriptors through the node's cache.
  *
  * What a table means (types, defaults, keys) is the binder's business; here it is only kept. */
 #include "sql_catalog_store.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <uthash.h>
 
 #include "codec.h"
 #include "mem.h"
 #include "sql_catalog_codec.h"
-#include "sql_catalog_enum.h"
-#include "sql_placement.h"
+#include "sql_catalog_internal.h"
 #include "txn_history.h"
-
-enum {
-    KEY_LAST_ID = 1,
-    KEY_NAME = 2,
-    KEY_TABLE = 4,
-    KEY_STATISTICS = 5,
-    KEY_SCOPED_NAME = 20,
-    FIRST_TABLE_ID = SQL_RESERVED_ID_MAX
-};
-/* What the keys of all its rows begin with. */
-enum { TABLE_PREFIX_BYTES = 8 };
 
 enum entry_state {
     ENTRY_PRIVATE, /* only for those who have pinned it */
@@ -49,31 +36,33 @@ struct sql_catalog_cache {
 
 /* ---- keys ------------------------------------------------------------------------------------ */
 
-static void put_catalog_key(struct buf *out, uint64_t kind) {
+void catalog_put_key(struct buf *out, uint64_t kind) {
     put_ordered_u64(out, SQL_CATALOG_TABLE_ID);
     put_ordered_u64(out, kind);
 }
 
-static void put_names_prefix(struct buf *out, uint64_t database_id) {
-    put_catalog_key(out, database_id == 0 ? KEY_NAME : KEY_SCOPED_NAME);
+void catalog_put_names_prefix(struct buf *out, uint64_t database_id) {
+    catalog_put_key(out, database_id == 0 ? KEY_NAME : KEY_SCOPED_NAME);
     if (database_id != 0) put_ordered_u64(out, database_id);
 }
 
-static void put_name_key(struct buf *out, uint64_t database_id, const char *schema,
-                         const char *name) {
-    put_names_prefix(out, database_id);
+void catalog_put_name_key(struct buf *out, uint64_t database_id, const char *schema,
+                          const char *name) {
+    catalog_put_names_prefix(out, database_id);
     put_ordered_bytes(out, slice_of_string(schema));
     put_ordered_bytes(out, slice_of_string(name));
 }
 
-static void put_id_key(struct buf *out, uint64_t kind, uint64_t id) {
-    put_catalog_key(out, kind);
+void catalog_put_id_key(struct buf *out, uint64_t kind, uint64_t id) {
+    catalog_put_key(out, kind);
     put_ordered_u64(out, id);
 }
 
-void sql_catalog_descriptor_key(struct buf *out, uint64_t id) { put_id_key(out, KEY_TABLE, id); }
+void sql_catalog_descriptor_key(struct buf *out, uint64_t id) {
+    catalog_put_id_key(out, KEY_TABLE, id);
+}
 
-static struct slice table_prefix(const struct sql_table *table, uint8_t out[TABLE_PREFIX_BYTES]) {
+struct slice catalog_table_prefix(const struct sql_table *table, uint8_t out[TABLE_PREFIX_BYTES]) {
     store_u64be(out, sql_table_storage(table));
     return slice_of(out, TABLE_PREFIX_BYTES);
 }
@@ -221,41 +210,13 @@ static void cache_forget(struct sql_catalog_cache *cache, const struct sql_table
     cache_remove(cache, cache_find(cache, table->database_id, table->schema, table->name));
 }
 
-/* ---- numbers -------------------------------------------------------------------------------- */
-
-static enum status read_number(struct txn *txn, uint64_t kind, unsigned flags, uint64_t absent,
-                               uint64_t *out, struct sql_error *error) {
-    struct buf key = BUF_INIT;
-    struct buf value = BUF_INIT;
-    struct error lower;
-    put_catalog_key(&key, kind);
-    enum status status = txn_get(txn, buf_slice(&key), flags, &value, &lower);
-    *out = absent;
-    if (status == STATUS_OK) {
-        struct reader reader = reader_of(buf_slice(&value));
-        *out = get_u64le(&reader);
-    } else if (status == STATUS_NOT_FOUND) {
-        status = STATUS_OK;
-    } else {
-        sql_error_from(error, &lower);
-    }
-    buf_deinit(&key);
-    buf_deinit(&value);
-    return status;
-}
-
-static enum status write_number(struct txn *txn, uint64_t kind, uint64_t value,
-                                struct sql_error *error) {
-    struct buf key = BUF_INIT;
-    struct buf bytes = BUF_INIT;
-    struct error lower;
-    put_catalog_key(&key, kind);
-    put_u64le(&bytes, value);
-    enum status status = txn_put(txn, buf_slice(&key), buf_slice(&bytes), &lower);
-    if (status != STATUS_OK) sql_error_from(error, &lower);
-    buf_deinit(&key);
-    buf_deinit(&bytes);
-    return status;
+/* An old descriptor would end this transaction later, when it can no longer be repeated. */
+void catalog_forget_older(struct sql_catalog_cache *cache, const struct sql_table *now) {
+    const struct sql_catalog_entry *cached =
+        cache_find(cache, now->database_id, now->schema, now->name);
+    if (cached && (cached->table.id < now->id ||
+                   (cached->table.id == now->id && cached->table.version < now->version)))
+        cache_forget(cache, now);
 }
 
 /* ---- views ----------------------------------------------------------------------------------- */
@@ -279,7 +240,8 @@ void sql_catalog_view_end(struct sql_catalog_view *view) {
     uint8_t prefix[TABLE_PREFIX_BYTES];
     for (size_t i = 0; i < view->used.count; i++) {
         struct sql_catalog_entry *entry = view->used.entries[i];
-        hlc_timestamp known = txn_fence_since(view->txn, table_prefix(&entry->table, prefix));
+        hlc_timestamp known =
+            txn_fence_since(view->txn, catalog_table_prefix(&entry->table, prefix));
         if (known > entry->until) entry->until = known;
     }
     if (view->changed || txn_is_outdated(view->txn)) forget_used(view);
@@ -302,7 +264,7 @@ static void go_by(struct sql_catalog_view *view, struct sql_catalog_entry *entry
     uint8_t prefix[TABLE_PREFIX_BYTES];
     pin(&view->used, entry);
     if (!view->changed)
-        txn_expect_fence(view->txn, table_prefix(&entry->table, prefix), entry->until);
+        txn_expect_fence(view->txn, catalog_table_prefix(&entry->table, prefix), entry->until);
 }
 
 bool sql_catalog_view_reuse(struct sql_catalog_view *view, const struct sql_catalog_pins *pins,
@@ -326,7 +288,7 @@ static enum status read_row(struct sql_catalog_view *view, const struct buf *key
     return status;
 }
 
-static struct sql_catalog_name decode_name(struct slice value) {
+struct sql_catalog_name catalog_decode_name(struct slice value) {
     struct reader reader = reader_of(value);
     struct sql_catalog_name name = {.table_id = get_varint(&reader)};
     name.index_id = (uint32_t)get_varint(&reader);
@@ -337,9 +299,9 @@ static enum status read_name(struct sql_catalog_view *view, const char *schema, 
                              bool peek, struct sql_catalog_name *out, struct sql_error *error) {
     struct buf key = BUF_INIT;
     struct buf value = BUF_INIT;
-    put_name_key(&key, view->database_id, schema, name);
+    catalog_put_name_key(&key, view->database_id, schema, name);
     enum status status = read_row(view, &key, peek, &value, error);
-    if (status == STATUS_OK) *out = decode_name(buf_slice(&value));
+    if (status == STATUS_OK) *out = catalog_decode_name(buf_slice(&value));
     buf_deinit(&key);
     buf_deinit(&value);
     return status;
@@ -348,7 +310,7 @@ static enum status read_name(struct sql_catalog_view *view, const char *schema, 
 static enum status read_by_id(struct txn *txn, uint64_t kind, uint64_t id, bool peek,
                               struct buf *value, struct sql_error *error) {
     struct buf key = BUF_INIT;
-    put_id_key(&key, kind, id);
+    catalog_put_id_key(&key, kind, id);
     enum status status = read_row(&(struct sql_catalog_view){.txn = txn}, &key, peek, value, error);
     buf_deinit(&key);
     return status;
@@ -466,135 +428,11 @@ enum status sql_catalog_view_find_id(struct sql_catalog_view *view, uint64_t id,
     return read_table(view, id, !view->changed, out, error);
 }
 
-/* ---- changes --------------------------------------------------------------------------------- */
-
-static enum status write_row(struct sql_catalog_view *view, const struct buf *key,
-                             const struct buf *value, struct sql_error *error) {
-    struct error lower;
-    view->changed = true;
-    enum status status = value != NULL
-                             ? txn_put(view->txn, buf_slice(key), buf_slice(value), &lower)
-                             : txn_delete(view->txn, buf_slice(key), &lower);
-    return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
-}
-
-enum status sql_catalog_write_name(struct sql_catalog_view *view, const char *schema,
-                                   const char *name, const struct sql_catalog_name *what,
-                                   struct sql_error *error) {
-    struct buf key = BUF_INIT;
-    struct buf value = BUF_INIT;
-    put_name_key(&key, view->database_id, schema, name);
-    if (what != NULL) {
-        put_varint(&value, what->table_id);
-        put_varint(&value, what->index_id);
-    }
-    enum status status = write_row(view, &key, what != NULL ? &value : NULL, error);
-    buf_deinit(&key);
-    buf_deinit(&value);
-    return status;
-}
-
-/* table NULL: deletes the row. */
-static enum status write_by_id(struct sql_catalog_view *view, uint64_t kind, uint64_t id,
-                               const struct sql_table *table, struct sql_error *error) {
-    struct buf key = BUF_INIT;
-    struct buf value = BUF_INIT;
-    put_id_key(&key, kind, id);
-    if (table) sql_table_encode(table, &value);
-    enum status status = write_row(view, &key, table ? &value : NULL, error);
-    buf_deinit(&key);
-    buf_deinit(&value);
-    return status;
-}
-
-static enum status write_table(struct sql_catalog_view *view, const struct sql_table *table,
-                               struct sql_error *error) {
-    if (sql_placement_is_special(table)) TRY(sql_placement_write(view->txn, table, error));
-    struct sql_table complete = *table;
-    struct arena arena;
-    arena_init(&arena, 0);
-    enum status status = sql_catalog_copy_enums(view, &arena, &complete, error);
-    if (status == STATUS_OK) status = write_by_id(view, KEY_TABLE, table->id, &complete, error);
-    arena_deinit(&arena);
-    return status;
-}
-
-/* In a transaction of its own: what was written under an id may stay for a while if the one that
- * wanted it ends without a commit. */
-enum status sql_catalog_new_id(struct sql_catalog_view *view, uint64_t *id,
-                               struct sql_error *error) {
-    uint8_t prefix[TABLE_PREFIX_BYTES];
-    struct txn *txn = txn_begin_beside(view->txn);
-    view->changed = true;
-    enum status status = read_number(txn, KEY_LAST_ID, TXN_FOR_UPDATE, FIRST_TABLE_ID, id, error);
-    if (status == STATUS_OK) status = write_number(txn, KEY_LAST_ID, ++*id, error);
-    if (status == STATUS_OK) status = sql_catalog_commit_beside(txn, error);
-    txn_free(txn);
-    if (status == STATUS_OK)
-        txn_own(view->txn, table_prefix(&(struct sql_table){.id = *id}, prefix));
-    return status;
-}
-
-enum status sql_catalog_commit_beside(struct txn *txn, struct sql_error *error) {
-    struct error lower;
-    enum status status = txn_commit(txn, &lower);
-    if (status == STATUS_OK || status == STATUS_EXISTS) return status;
-    if (status == STATUS_UNKNOWN_OUTCOME) return sql_error_from_status(error, STATUS_CONFLICT);
-    return sql_error_from(error, &lower);
-}
-
-enum status sql_catalog_create_table(struct sql_catalog_view *view, struct sql_table *table,
-                                     struct sql_error *error) {
-    if (table->id == 0) TRY(sql_catalog_new_id(view, &table->id, error));
-    table->version = 1;
-    table->database_id = view->database_id;
-    table->unicode = view->unicode;
-    if (table->acl.owner == 0) table->acl.owner = view->creator;
-    struct sql_catalog_name name = {.table_id = table->id};
-    TRY(sql_catalog_write_name(view, table->schema, table->name, &name, error));
-    TRY(sql_catalog_name_indexes(view, table, error));
-    return write_table(view, table, error);
-}
-
-static void raise_fence(struct sql_catalog_view *view, const struct sql_table *table) {
+void catalog_raise_fence(struct sql_catalog_view *view, const struct sql_table *table) {
     uint8_t prefix[TABLE_PREFIX_BYTES];
     struct sql_catalog_entry *cached = cache_find_id(view->cache, table->id);
     if (cached != NULL) pin(&view->used, cached); /* to be forgotten, however it was found */
-    txn_raise_fence(view->txn, table_prefix(table, prefix));
-}
-
-enum status sql_catalog_change_table(struct sql_catalog_view *view, const struct sql_table *table,
-                                     struct sql_error *error) {
-    struct sql_table changed = *table;
-    changed.version++;
-    raise_fence(view, table);
-    return write_table(view, &changed, error);
-}
-
-enum status sql_catalog_new_storage(struct sql_catalog_view *view, const struct sql_table *table,
-                                    struct sql_error *error) {
-    struct sql_table changed = *table;
-    changed.version++;
-    changed.rows = 0;
-    if (table->rows > 0) TRY(sql_catalog_write_statistics(view->txn, table->id, NULL, error));
-    TRY(sql_catalog_new_id(view, &changed.storage_id, error));
-    raise_fence(view, table);
-    TRY(sql_catalog_note_dropped(view, (struct sql_catalog_name){sql_table_storage(table), 0},
-                                 error));
-    return write_table(view, &changed, error);
-}
-
-enum status sql_catalog_drop_table(struct sql_catalog_view *view, const struct sql_table *table,
-                                   struct sql_error *error) {
-    raise_fence(view, table);
-    TRY(write_by_id(view, KEY_TABLE, table->id, NULL, error));
-    if (sql_placement_is_special(table))
-        TRY(sql_placement_write(view->txn, &(struct sql_table){.id = table->id}, error));
-    TRY(sql_catalog_write_name(view, table->schema, table->name, NULL, error));
-    TRY(sql_catalog_unname_indexes(view, table, error));
-    TRY(sql_catalog_write_statistics(view->txn, table->id, NULL, error));
-    return sql_catalog_note_dropped(view, (struct sql_catalog_name){sql_table_storage(table), 0},
-                                    error);
+    txn_raise_fence(view->txn, catalog_table_prefix(table, prefix));
 }
 
 /* ---- statistics ------------------------------------------------------------------------------ */
@@ -606,12 +444,6 @@ enum status sql_catalog_read_uncached(struct txn *txn, uint64_t id, struct arena
     if (status == STATUS_OK) status = sql_table_decode(buf_slice(&value), arena, out, error);
     buf_deinit(&value);
     return status;
-}
-
-enum status sql_catalog_write_statistics(struct txn *txn, uint64_t id,
-                                         const struct sql_table *analyzed,
-                                         struct sql_error *error) {
-    return write_by_id(&(struct sql_catalog_view){.txn = txn}, KEY_STATISTICS, id, analyzed, error);
 }
 
 /* Plans borrow from the entry, so a copy takes its place. */
@@ -649,216 +481,4 @@ enum status sql_catalog_refresh(struct sql_catalog_cache *cache, struct txn *txn
     }
     sql_catalog_pins_release(&pins);
     return status;
-}
-
-/* ---- lists ----------------------------------------------------------------------------------- */
-
-/* What is done with one page of rows, whose keys begin with so many bytes. */
-typedef enum status take_page(const struct txn_row *rows, size_t count, size_t prefix_len,
-                              struct arena *arena, void *out, struct sql_error *error);
-
-/* Of the keys that begin with `prefix`; `take` is told to skip `skipped` bytes of each. */
-static enum status scan_prefix(struct sql_catalog_view *view, struct slice prefix, size_t skipped,
-                               uint64_t limit, take_page *take, struct arena *arena, void *out,
-                               struct sql_error *error) {
-    struct buf end = BUF_INIT;
-    struct error lower;
-    buf_append_slice(&end, prefix);
-    while (end.data[end.len - 1] == UINT8_MAX)
-        end.len--;
-    end.data[end.len - 1]++;
-    struct txn_scan scan = {.start = prefix,
-                            .end = buf_slice(&end),
-                            .limit = limit,
-                            .flags = view->changed ? TXN_KEEP : 0};
-    struct txn_cursor *cursor = txn_scan_open(view->txn, &scan);
-    const struct txn_row *rows;
-    size_t count = 0;
-    enum status status;
-    do {
-        status = txn_scan_next(cursor, &rows, &count, &lower);
-        if (status != STATUS_OK)
-            sql_error_from(error, &lower);
-        else
-            status = take(rows, count, skipped, arena, out, error);
-    } while (status == STATUS_OK && count > 0);
-    txn_scan_close(cursor);
-    buf_deinit(&end);
-    return status;
-}
-
-static enum status for_each_page(struct sql_catalog_view *view, uint64_t kind, take_page *take,
-                                 struct arena *arena, void *out, struct sql_error *error) {
-    struct buf prefix = BUF_INIT;
-    put_catalog_key(&prefix, kind);
-    enum status status =
-        scan_prefix(view, buf_slice(&prefix), prefix.len, 0, take, arena, out, error);
-    buf_deinit(&prefix);
-    return status;
-}
-
-/* Schema and name are the key. */
-static enum status take_names(const struct txn_row *rows, size_t count, size_t prefix_len,
-                              struct arena *arena, void *out, struct sql_error *error) {
-    struct sql_catalog_names *names = out;
-    for (size_t i = 0; i < count; i++) {
-        struct buf schema = BUF_INIT;
-        struct buf name = BUF_INIT;
-        struct reader key = reader_of(slice_from(rows[i].key, prefix_len));
-        get_ordered_bytes(&key, &schema);
-        get_ordered_bytes(&key, &name);
-        ARENA_GROW(arena, names->items, names->count);
-        names->items[names->count++] =
-            (struct sql_catalog_listed){.schema = arena_string(arena, buf_slice(&schema)),
-                                        .name = arena_string(arena, buf_slice(&name)),
-                                        .what = decode_name(rows[i].value)};
-        buf_deinit(&schema);
-        buf_deinit(&name);
-    }
-    return sql_arena_check(arena, error);
-}
-
-static enum status take_tables(const struct txn_row *rows, size_t count, size_t prefix_len,
-                               struct arena *arena, void *out, struct sql_error *error) {
-    struct sql_catalog_tables *tables = out;
-    (void)prefix_len;
-    for (size_t i = 0; i < count; i++) {
-        struct sql_table *table = ARENA_NEW(arena, struct sql_table);
-        TRY(sql_table_decode(rows[i].value, arena, table, error));
-        ARENA_GROW(arena, tables->items, tables->count);
-        tables->items[tables->count++] = table;
-    }
-    return sql_arena_check(arena, error);
-}
-
-enum status sql_catalog_list(struct sql_catalog_view *view, struct arena *arena,
-                             struct sql_catalog_names *out, struct sql_error *error) {
-    return sql_catalog_list_some(view, NULL, 0, arena, out, error);
-}
-
-enum status sql_catalog_list_some(struct sql_catalog_view *view, const char *schema, uint64_t limit,
-                                  struct arena *arena, struct sql_catalog_names *out,
-                                  struct sql_error *error) {
-    struct buf prefix = BUF_INIT;
-    *out = (struct sql_catalog_names){0};
-    put_names_prefix(&prefix, view->database_id);
-    size_t skipped = prefix.len;
-    if (schema != NULL) put_ordered_bytes(&prefix, slice_of_string(schema));
-    enum status status =
-        scan_prefix(view, buf_slice(&prefix), skipped, limit, take_names, arena, out, error);
-    buf_deinit(&prefix);
-    return status;
-}
-
-enum status sql_catalog_look_up(struct sql_catalog_view *view, const char *schema, const char *name,
-                                struct sql_catalog_name *out, struct sql_error *error) {
-    struct buf key = BUF_INIT, value = BUF_INIT;
-    struct error lower;
-    put_name_key(&key, view->database_id, schema, name);
-    enum status status = txn_get(view->txn, buf_slice(&key), 0, &value, &lower);
-    if (status == STATUS_OK)
-        *out = decode_name(buf_slice(&value));
-    else if (status != STATUS_NOT_FOUND)
-        sql_error_from(error, &lower);
-    buf_deinit(&key);
-    buf_deinit(&value);
-    return status;
-}
-
-static int compare_keys(const void *a, const void *b) {
-    return slice_compare(*(const struct slice *)a, *(const struct slice *)b);
-}
-
-static const struct slice *sorted_keys(uint64_t kind, struct sql_catalog_ids ids,
-                                       struct arena *arena) {
-    struct slice *keys = ARENA_ARRAY(arena, struct slice, ids.count + 1);
-    struct buf key = BUF_INIT;
-    for (size_t i = 0; i < ids.count; i++) {
-        buf_clear(&key);
-        put_id_key(&key, kind, ids.items[i]);
-        keys[i] = arena_dup_slice(arena, buf_slice(&key));
-    }
-    buf_deinit(&key);
-    qsort(keys, ids.count, sizeof(*keys), compare_keys);
-    return keys;
-}
-
-/* Appends the descriptors that exist. */
-static enum status read_many(struct sql_catalog_view *view, uint64_t kind,
-                             struct sql_catalog_ids ids, struct arena *arena,
-                             struct sql_catalog_tables *out, struct sql_error *error) {
-    enum { BATCH = 128 };
-    const struct slice *keys = sorted_keys(kind, ids, arena);
-    enum status status = STATUS_OK;
-    for (size_t first = 0; first < ids.count && status == STATUS_OK; first += BATCH) {
-        size_t count = ids.count - first < BATCH ? ids.count - first : BATCH;
-        struct arena scratch = {0};
-        struct txn_value *values = ARENA_ARRAY(&scratch, struct txn_value, count);
-        struct error lower;
-        status = txn_get_many(view->txn, keys + first, count, view->changed ? TXN_KEEP : 0,
-                              &scratch, values, &lower);
-        if (status != STATUS_OK) sql_error_from(error, &lower);
-        for (size_t i = 0; i < count && status == STATUS_OK; i++) {
-            if (values[i].found)
-                status = take_tables(&(struct txn_row){.value = values[i].value}, 1, 0, arena, out,
-                                     error);
-        }
-        arena_deinit(&scratch);
-    }
-    return status;
-}
-
-enum status sql_catalog_read_analyzed(struct txn *txn, const struct sql_catalog_ids *only,
-                                      struct arena *arena, struct sql_catalog_tables *out,
-                                      struct sql_error *error) {
-    struct sql_catalog_view view = {.txn = txn};
-    *out = (struct sql_catalog_tables){0};
-    if (only != NULL) return read_many(&view, KEY_STATISTICS, *only, arena, out, error);
-    return for_each_page(&view, KEY_STATISTICS, take_tables, arena, out, error);
-}
-
-enum status sql_catalog_read_cluster(struct sql_catalog_view *view, struct arena *arena,
-                                     struct sql_catalog_tables *out, struct sql_error *error) {
-    *out = (struct sql_catalog_tables){0};
-    return for_each_page(view, KEY_TABLE, take_tables, arena, out, error);
-}
-
-/* An old descriptor would end this transaction later, when it can no longer be repeated. */
-static void forget_older(struct sql_catalog_cache *cache, const struct sql_table *now) {
-    const struct sql_catalog_entry *cached =
-        cache_find(cache, now->database_id, now->schema, now->name);
-    if (cached && (cached->table.id < now->id ||
-                   (cached->table.id == now->id && cached->table.version < now->version)))
-        cache_forget(cache, now);
-}
-
-enum status sql_catalog_read_some(struct sql_catalog_view *view, struct sql_catalog_ids ids,
-                                  struct arena *arena, struct sql_catalog_tables *out,
-                                  struct sql_error *error) {
-    struct sql_catalog_tables found = {0};
-    TRY(read_many(view, KEY_TABLE, ids, arena, &found, error));
-    for (size_t i = 0; i < found.count; i++) {
-        if (found.items[i]->database_id != view->database_id) continue;
-        if (!view->changed) forget_older(view->cache, found.items[i]);
-        ARENA_GROW(arena, out->items, out->count);
-        out->items[out->count++] = found.items[i];
-    }
-    return STATUS_OK;
-}
-
-/* By way of the names, so that other databases cost nothing and cause no conflict. */
-enum status sql_catalog_read_all(struct sql_catalog_view *view, struct arena *arena,
-                                 struct sql_catalog_tables *out, struct sql_error *error) {
-    struct sql_catalog_names names;
-    *out = (struct sql_catalog_tables){0};
-    TRY(sql_catalog_list(view, arena, &names, error));
-    struct sql_catalog_ids ids = {.items = ARENA_ARRAY(arena, uint64_t, names.count + 1)};
-    for (size_t i = 0; i < names.count; i++) {
-        if (names.items[i].what.index_id == 0)
-            ids.items[ids.count++] = names.items[i].what.table_id;
-    }
-    TRY(sql_catalog_read_some(view, ids, arena, out, error));
-    if (out->count == ids.count) return STATUS_OK;
-    (void)sql_error_set(error, SQLSTATE_DATA_CORRUPTED, "a name in the catalog has no descriptor");
-    return STATUS_CORRUPT;
 }

@@ -1,0 +1,169 @@
+/* sql_catalog_change.c - creates, changes and drops descriptors and their names. */
+#include "codec.h"
+#include "sql_catalog_codec.h"
+#include "sql_catalog_enum.h"
+#include "sql_catalog_internal.h"
+#include "sql_placement.h"
+
+static enum status read_number(struct txn *txn, uint64_t kind, unsigned flags, uint64_t absent,
+                               uint64_t *out, struct sql_error *error) {
+    struct buf key = BUF_INIT;
+    struct buf value = BUF_INIT;
+    struct error lower;
+    catalog_put_key(&key, kind);
+    enum status status = txn_get(txn, buf_slice(&key), flags, &value, &lower);
+    *out = absent;
+    if (status == STATUS_OK) {
+        struct reader reader = reader_of(buf_slice(&value));
+        *out = get_u64le(&reader);
+    } else if (status == STATUS_NOT_FOUND) {
+        status = STATUS_OK;
+    } else {
+        sql_error_from(error, &lower);
+    }
+    buf_deinit(&key);
+    buf_deinit(&value);
+    return status;
+}
+
+static enum status write_number(struct txn *txn, uint64_t kind, uint64_t value,
+                                struct sql_error *error) {
+    struct buf key = BUF_INIT;
+    struct buf bytes = BUF_INIT;
+    struct error lower;
+    catalog_put_key(&key, kind);
+    put_u64le(&bytes, value);
+    enum status status = txn_put(txn, buf_slice(&key), buf_slice(&bytes), &lower);
+    if (status != STATUS_OK) sql_error_from(error, &lower);
+    buf_deinit(&key);
+    buf_deinit(&bytes);
+    return status;
+}
+
+static enum status write_row(struct sql_catalog_view *view, const struct buf *key,
+                             const struct buf *value, struct sql_error *error) {
+    struct error lower;
+    view->changed = true;
+    enum status status = value != NULL
+                             ? txn_put(view->txn, buf_slice(key), buf_slice(value), &lower)
+                             : txn_delete(view->txn, buf_slice(key), &lower);
+    return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
+}
+
+enum status sql_catalog_write_name(struct sql_catalog_view *view, const char *schema,
+                                   const char *name, const struct sql_catalog_name *what,
+                                   struct sql_error *error) {
+    struct buf key = BUF_INIT;
+    struct buf value = BUF_INIT;
+    catalog_put_name_key(&key, view->database_id, schema, name);
+    if (what != NULL) {
+        put_varint(&value, what->table_id);
+        put_varint(&value, what->index_id);
+    }
+    enum status status = write_row(view, &key, what != NULL ? &value : NULL, error);
+    buf_deinit(&key);
+    buf_deinit(&value);
+    return status;
+}
+
+/* table NULL: deletes the row. */
+static enum status write_by_id(struct sql_catalog_view *view, uint64_t kind, uint64_t id,
+                               const struct sql_table *table, struct sql_error *error) {
+    struct buf key = BUF_INIT;
+    struct buf value = BUF_INIT;
+    catalog_put_id_key(&key, kind, id);
+    if (table) sql_table_encode(table, &value);
+    enum status status = write_row(view, &key, table ? &value : NULL, error);
+    buf_deinit(&key);
+    buf_deinit(&value);
+    return status;
+}
+
+static enum status write_table(struct sql_catalog_view *view, const struct sql_table *table,
+                               struct sql_error *error) {
+    if (sql_placement_is_special(table)) TRY(sql_placement_write(view->txn, table, error));
+    struct sql_table complete = *table;
+    struct arena arena;
+    arena_init(&arena, 0);
+    enum status status = sql_catalog_copy_enums(view, &arena, &complete, error);
+    if (status == STATUS_OK) status = write_by_id(view, KEY_TABLE, table->id, &complete, error);
+    arena_deinit(&arena);
+    return status;
+}
+
+/* In a transaction of its own: what was written under an id may stay for a while if the one that
+ * wanted it ends without a commit. */
+enum status sql_catalog_new_id(struct sql_catalog_view *view, uint64_t *id,
+                               struct sql_error *error) {
+    uint8_t prefix[TABLE_PREFIX_BYTES];
+    struct txn *txn = txn_begin_beside(view->txn);
+    view->changed = true;
+    enum status status = read_number(txn, KEY_LAST_ID, TXN_FOR_UPDATE, FIRST_TABLE_ID, id, error);
+    if (status == STATUS_OK) status = write_number(txn, KEY_LAST_ID, ++*id, error);
+    if (status == STATUS_OK) status = sql_catalog_commit_beside(txn, error);
+    txn_free(txn);
+    if (status == STATUS_OK)
+        txn_own(view->txn, catalog_table_prefix(&(struct sql_table){.id = *id}, prefix));
+    return status;
+}
+
+enum status sql_catalog_commit_beside(struct txn *txn, struct sql_error *error) {
+    struct error lower;
+    enum status status = txn_commit(txn, &lower);
+    if (status == STATUS_OK || status == STATUS_EXISTS) return status;
+    if (status == STATUS_UNKNOWN_OUTCOME) return sql_error_from_status(error, STATUS_CONFLICT);
+    return sql_error_from(error, &lower);
+}
+
+enum status sql_catalog_create_table(struct sql_catalog_view *view, struct sql_table *table,
+                                     struct sql_error *error) {
+    if (table->id == 0) TRY(sql_catalog_new_id(view, &table->id, error));
+    table->version = 1;
+    table->database_id = view->database_id;
+    table->unicode = view->unicode;
+    if (table->acl.owner == 0) table->acl.owner = view->creator;
+    struct sql_catalog_name name = {.table_id = table->id};
+    TRY(sql_catalog_write_name(view, table->schema, table->name, &name, error));
+    TRY(sql_catalog_name_indexes(view, table, error));
+    return write_table(view, table, error);
+}
+
+enum status sql_catalog_change_table(struct sql_catalog_view *view, const struct sql_table *table,
+                                     struct sql_error *error) {
+    struct sql_table changed = *table;
+    changed.version++;
+    catalog_raise_fence(view, table);
+    return write_table(view, &changed, error);
+}
+
+enum status sql_catalog_new_storage(struct sql_catalog_view *view, const struct sql_table *table,
+                                    struct sql_error *error) {
+    struct sql_table changed = *table;
+    changed.version++;
+    changed.rows = 0;
+    if (table->rows > 0) TRY(sql_catalog_write_statistics(view->txn, table->id, NULL, error));
+    TRY(sql_catalog_new_id(view, &changed.storage_id, error));
+    catalog_raise_fence(view, table);
+    TRY(sql_catalog_note_dropped(view, (struct sql_catalog_name){sql_table_storage(table), 0},
+                                 error));
+    return write_table(view, &changed, error);
+}
+
+enum status sql_catalog_drop_table(struct sql_catalog_view *view, const struct sql_table *table,
+                                   struct sql_error *error) {
+    catalog_raise_fence(view, table);
+    TRY(write_by_id(view, KEY_TABLE, table->id, NULL, error));
+    if (sql_placement_is_special(table))
+        TRY(sql_placement_write(view->txn, &(struct sql_table){.id = table->id}, error));
+    TRY(sql_catalog_write_name(view, table->schema, table->name, NULL, error));
+    TRY(sql_catalog_unname_indexes(view, table, error));
+    TRY(sql_catalog_write_statistics(view->txn, table->id, NULL, error));
+    return sql_catalog_note_dropped(view, (struct sql_catalog_name){sql_table_storage(table), 0},
+                                    error);
+}
+
+enum status sql_catalog_write_statistics(struct txn *txn, uint64_t id,
+                                         const struct sql_table *analyzed,
+                                         struct sql_error *error) {
+    return write_by_id(&(struct sql_catalog_view){.txn = txn}, KEY_STATISTICS, id, analyzed, error);
+}

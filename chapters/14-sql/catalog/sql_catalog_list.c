@@ -1,0 +1,207 @@
+/* sql_catalog_list.c - lists names and reads many descriptors at once, bypassing the cache. */
+#include <stdlib.h>
+
+#include "codec.h"
+#include "sql_catalog_codec.h"
+#include "sql_catalog_internal.h"
+
+/* What is done with one page of rows, whose keys begin with so many bytes. */
+typedef enum status take_page(const struct txn_row *rows, size_t count, size_t prefix_len,
+                              struct arena *arena, void *out, struct sql_error *error);
+
+/* Of the keys that begin with `prefix`; `take` is told to skip `skipped` bytes of each. */
+static enum status scan_prefix(struct sql_catalog_view *view, struct slice prefix, size_t skipped,
+                               uint64_t limit, take_page *take, struct arena *arena, void *out,
+                               struct sql_error *error) {
+    struct buf end = BUF_INIT;
+    struct error lower;
+    buf_append_slice(&end, prefix);
+    while (end.data[end.len - 1] == UINT8_MAX)
+        end.len--;
+    end.data[end.len - 1]++;
+    struct txn_scan scan = {.start = prefix,
+                            .end = buf_slice(&end),
+                            .limit = limit,
+                            .flags = view->changed ? TXN_KEEP : 0};
+    struct txn_cursor *cursor = txn_scan_open(view->txn, &scan);
+    const struct txn_row *rows;
+    size_t count = 0;
+    enum status status;
+    do {
+        status = txn_scan_next(cursor, &rows, &count, &lower);
+        if (status != STATUS_OK)
+            sql_error_from(error, &lower);
+        else
+            status = take(rows, count, skipped, arena, out, error);
+    } while (status == STATUS_OK && count > 0);
+    txn_scan_close(cursor);
+    buf_deinit(&end);
+    return status;
+}
+
+static enum status for_each_page(struct sql_catalog_view *view, uint64_t kind, take_page *take,
+                                 struct arena *arena, void *out, struct sql_error *error) {
+    struct buf prefix = BUF_INIT;
+    catalog_put_key(&prefix, kind);
+    enum status status =
+        scan_prefix(view, buf_slice(&prefix), prefix.len, 0, take, arena, out, error);
+    buf_deinit(&prefix);
+    return status;
+}
+
+/* Schema and name are the key. */
+static enum status take_names(const struct txn_row *rows, size_t count, size_t prefix_len,
+                              struct arena *arena, void *out, struct sql_error *error) {
+    struct sql_catalog_names *names = out;
+    for (size_t i = 0; i < count; i++) {
+        struct buf schema = BUF_INIT;
+        struct buf name = BUF_INIT;
+        struct reader key = reader_of(slice_from(rows[i].key, prefix_len));
+        get_ordered_bytes(&key, &schema);
+        get_ordered_bytes(&key, &name);
+        ARENA_GROW(arena, names->items, names->count);
+        names->items[names->count++] =
+            (struct sql_catalog_listed){.schema = arena_string(arena, buf_slice(&schema)),
+                                        .name = arena_string(arena, buf_slice(&name)),
+                                        .what = catalog_decode_name(rows[i].value)};
+        buf_deinit(&schema);
+        buf_deinit(&name);
+    }
+    return sql_arena_check(arena, error);
+}
+
+static enum status take_tables(const struct txn_row *rows, size_t count, size_t prefix_len,
+                               struct arena *arena, void *out, struct sql_error *error) {
+    struct sql_catalog_tables *tables = out;
+    (void)prefix_len;
+    for (size_t i = 0; i < count; i++) {
+        struct sql_table *table = ARENA_NEW(arena, struct sql_table);
+        TRY(sql_table_decode(rows[i].value, arena, table, error));
+        ARENA_GROW(arena, tables->items, tables->count);
+        tables->items[tables->count++] = table;
+    }
+    return sql_arena_check(arena, error);
+}
+
+enum status sql_catalog_list(struct sql_catalog_view *view, struct arena *arena,
+                             struct sql_catalog_names *out, struct sql_error *error) {
+    return sql_catalog_list_some(view, NULL, 0, arena, out, error);
+}
+
+enum status sql_catalog_list_some(struct sql_catalog_view *view, const char *schema, uint64_t limit,
+                                  struct arena *arena, struct sql_catalog_names *out,
+                                  struct sql_error *error) {
+    struct buf prefix = BUF_INIT;
+    *out = (struct sql_catalog_names){0};
+    catalog_put_names_prefix(&prefix, view->database_id);
+    size_t skipped = prefix.len;
+    if (schema != NULL) put_ordered_bytes(&prefix, slice_of_string(schema));
+    enum status status =
+        scan_prefix(view, buf_slice(&prefix), skipped, limit, take_names, arena, out, error);
+    buf_deinit(&prefix);
+    return status;
+}
+
+enum status sql_catalog_look_up(struct sql_catalog_view *view, const char *schema, const char *name,
+                                struct sql_catalog_name *out, struct sql_error *error) {
+    struct buf key = BUF_INIT, value = BUF_INIT;
+    struct error lower;
+    catalog_put_name_key(&key, view->database_id, schema, name);
+    enum status status = txn_get(view->txn, buf_slice(&key), 0, &value, &lower);
+    if (status == STATUS_OK)
+        *out = catalog_decode_name(buf_slice(&value));
+    else if (status != STATUS_NOT_FOUND)
+        sql_error_from(error, &lower);
+    buf_deinit(&key);
+    buf_deinit(&value);
+    return status;
+}
+
+static int compare_keys(const void *a, const void *b) {
+    return slice_compare(*(const struct slice *)a, *(const struct slice *)b);
+}
+
+static const struct slice *sorted_keys(uint64_t kind, struct sql_catalog_ids ids,
+                                       struct arena *arena) {
+    struct slice *keys = ARENA_ARRAY(arena, struct slice, ids.count + 1);
+    struct buf key = BUF_INIT;
+    for (size_t i = 0; i < ids.count; i++) {
+        buf_clear(&key);
+        catalog_put_id_key(&key, kind, ids.items[i]);
+        keys[i] = arena_dup_slice(arena, buf_slice(&key));
+    }
+    buf_deinit(&key);
+    qsort(keys, ids.count, sizeof(*keys), compare_keys);
+    return keys;
+}
+
+/* Appends the descriptors that exist. */
+static enum status read_many(struct sql_catalog_view *view, uint64_t kind,
+                             struct sql_catalog_ids ids, struct arena *arena,
+                             struct sql_catalog_tables *out, struct sql_error *error) {
+    enum { BATCH = 128 };
+    const struct slice *keys = sorted_keys(kind, ids, arena);
+    enum status status = STATUS_OK;
+    for (size_t first = 0; first < ids.count && status == STATUS_OK; first += BATCH) {
+        size_t count = ids.count - first < BATCH ? ids.count - first : BATCH;
+        struct arena scratch = {0};
+        struct txn_value *values = ARENA_ARRAY(&scratch, struct txn_value, count);
+        struct error lower;
+        status = txn_get_many(view->txn, keys + first, count, view->changed ? TXN_KEEP : 0,
+                              &scratch, values, &lower);
+        if (status != STATUS_OK) sql_error_from(error, &lower);
+        for (size_t i = 0; i < count && status == STATUS_OK; i++) {
+            if (values[i].found)
+                status = take_tables(&(struct txn_row){.value = values[i].value}, 1, 0, arena, out,
+                                     error);
+        }
+        arena_deinit(&scratch);
+    }
+    return status;
+}
+
+enum status sql_catalog_read_analyzed(struct txn *txn, const struct sql_catalog_ids *only,
+                                      struct arena *arena, struct sql_catalog_tables *out,
+                                      struct sql_error *error) {
+    struct sql_catalog_view view = {.txn = txn};
+    *out = (struct sql_catalog_tables){0};
+    if (only != NULL) return read_many(&view, KEY_STATISTICS, *only, arena, out, error);
+    return for_each_page(&view, KEY_STATISTICS, take_tables, arena, out, error);
+}
+
+enum status sql_catalog_read_cluster(struct sql_catalog_view *view, struct arena *arena,
+                                     struct sql_catalog_tables *out, struct sql_error *error) {
+    *out = (struct sql_catalog_tables){0};
+    return for_each_page(view, KEY_TABLE, take_tables, arena, out, error);
+}
+
+enum status sql_catalog_read_some(struct sql_catalog_view *view, struct sql_catalog_ids ids,
+                                  struct arena *arena, struct sql_catalog_tables *out,
+                                  struct sql_error *error) {
+    struct sql_catalog_tables found = {0};
+    TRY(read_many(view, KEY_TABLE, ids, arena, &found, error));
+    for (size_t i = 0; i < found.count; i++) {
+        if (found.items[i]->database_id != view->database_id) continue;
+        if (!view->changed) catalog_forget_older(view->cache, found.items[i]);
+        ARENA_GROW(arena, out->items, out->count);
+        out->items[out->count++] = found.items[i];
+    }
+    return STATUS_OK;
+}
+
+/* By way of the names, so that other databases cost nothing and cause no conflict. */
+enum status sql_catalog_read_all(struct sql_catalog_view *view, struct arena *arena,
+                                 struct sql_catalog_tables *out, struct sql_error *error) {
+    struct sql_catalog_names names;
+    *out = (struct sql_catalog_tables){0};
+    TRY(sql_catalog_list(view, arena, &names, error));
+    struct sql_catalog_ids ids = {.items = ARENA_ARRAY(arena, uint64_t, names.count + 1)};
+    for (size_t i = 0; i < names.count; i++) {
+        if (names.items[i].what.index_id == 0)
+            ids.items[ids.count++] = names.items[i].what.table_id;
+    }
+    TRY(sql_catalog_read_some(view, ids, arena, out, error));
+    if (out->count == ids.count) return STATUS_OK;
+    (void)sql_error_set(error, SQLSTATE_DATA_CORRUPTED, "a name in the catalog has no descriptor");
+    return STATUS_CORRUPT;
+}
