@@ -11,6 +11,7 @@
 #include "mvcc_gaps.h"
 #include "recent_writes.h"
 #include "rpc.h"
+#include "skip_scan.h"
 
 enum {
     DEFAULT_REMEMBERED_WRITES = 64 * 1024,
@@ -181,9 +182,19 @@ struct slice mvcc_resume_key(struct arena *arena, bool reverse, struct slice las
     return slice_of(key, last.len + 1);
 }
 
-enum status mvcc_evaluate_scan(struct evaluation *evaluation, hlc_timestamp timestamp,
-                               const Cairn__KvScan *request, Cairn__KvScanReply *reply,
-                               struct error *error) {
+/* Trimmed, because only the declared spans are known to lie within the range. */
+static struct mvcc_scan_options scan_options(Cairn__KvScan request, hlc_timestamp timestamp) {
+    mvcc_gaps_trim(&request);
+    return (struct mvcc_scan_options){.start = rpc_slice(request.start),
+                                      .end = rpc_slice(request.end),
+                                      .reverse = request.reverse,
+                                      .tombstones = true,
+                                      .timestamp = timestamp};
+}
+
+static enum status read_page(struct evaluation *evaluation, struct empty_view *view,
+                             hlc_timestamp timestamp, const Cairn__KvScan *request,
+                             Cairn__KvScanReply *reply, struct error *error) {
     struct arena *arena = evaluation->arena;
     size_t limit_rows = request->limit_rows != 0 ? request->limit_rows : DEFAULT_PAGE_ROWS;
     size_t limit_bytes = request->limit_bytes != 0 ? request->limit_bytes : MVCC_MAX_PAGE_BYTES;
@@ -192,17 +203,15 @@ enum status mvcc_evaluate_scan(struct evaluation *evaluation, hlc_timestamp time
     cairn__kv_scan_reply__init(reply);
     reply->read_timestamp = timestamp;
     reply->rows = ARENA_ARRAY(arena, Cairn__KvRow *, limit_rows);
-    struct mvcc_scan_options options = {.start = rpc_slice(request->start),
-                                        .end = rpc_slice(request->end),
-                                        .reverse = request->reverse,
-                                        .tombstones = true,
-                                        .timestamp = timestamp};
-    struct mvcc_scan *scan = mvcc_scan_new(&evaluation->reader, &options);
+    struct mvcc_scan_options options = scan_options(*request, timestamp);
+    struct skip_scan skip;
+    skip_scan_init(&skip, &evaluation->reader, &options, view);
+    struct mvcc_scan *scan = skip.rows;
     size_t bytes = 0, visited = 0;
-    while (mvcc_scan_next(scan)) {
+    while (skip_scan_step(&skip) && mvcc_scan_decode_key(scan)) {
         struct slice resume;
         if (mvcc_gaps_contain(request, mvcc_scan_key(scan), &resume)) {
-            mvcc_scan_seek(scan, resume);
+            skip_scan_seek(&skip, resume);
             continue;
         }
         if (mvcc_scan_version(scan) > reply->newest) reply->newest = mvcc_scan_version(scan);
@@ -218,7 +227,36 @@ enum status mvcc_evaluate_scan(struct evaluation *evaluation, hlc_timestamp time
         break;
     }
     enum status status = reply->more ? STATUS_OK : mvcc_scan_status(scan, error);
-    mvcc_scan_free(scan);
+    if (skip.newest_skipped > reply->newest) reply->newest = skip.newest_skipped;
+    skip_scan_deinit(&skip);
+    return status;
+}
+
+enum status mvcc_evaluate_scan(struct evaluation *evaluation, hlc_timestamp timestamp,
+                               const Cairn__KvScan *request, Cairn__KvScanReply *reply,
+                               struct error *error) {
+    return read_page(evaluation, NULL, timestamp, request, reply, error);
+}
+
+static void close_lent_view(struct evaluation *evaluation) {
+    empty_view_close(evaluation->lent);
+    evaluation->lent = NULL;
+    evaluation->back_from_lane = NULL;
+}
+
+enum status mvcc_evaluate_skip_scan(struct evaluation *evaluation, struct mvcc_store *mvcc,
+                                    const Cairn__KvScan *request, Cairn__KvScanReply *reply,
+                                    struct error *error) {
+    if (evaluation->reader.snapshot != NULL)
+        return read_page(evaluation, evaluation->lent, evaluation->ticket, request, reply, error);
+    struct empty_view *view = empty_view_open(mvcc->empty_spans, evaluation);
+    enum status status = read_page(evaluation, view, evaluation->ticket, request, reply, error);
+    empty_view_close(view);
+    if (status == STATUS_WOULD_BLOCK) {
+        struct mvcc_scan_options options = scan_options(*request, evaluation->ticket);
+        evaluation->lent = empty_view_copy(mvcc->empty_spans, evaluation, &options);
+        evaluation->back_from_lane = close_lent_view;
+    }
     return status;
 }
 
@@ -249,7 +287,7 @@ static enum status scan_evaluate(struct evaluation *evaluation, struct error *er
     enum status status =
         scan->program.len > 0
             ? mvcc_evaluate_digest(evaluation, evaluation->ticket, scan, &reply, error)
-            : mvcc_evaluate_scan(evaluation, evaluation->ticket, scan, &reply, error);
+            : mvcc_evaluate_skip_scan(evaluation, mvcc, scan, &reply, error);
     if (status != STATUS_OK) return status;
     rpc_pack(evaluation->reply, &reply.base);
     return STATUS_OK;
@@ -316,11 +354,13 @@ static enum status delete_evaluate(struct evaluation *evaluation, struct error *
 
 /* ---- the store with its commands ------------------------------------------------------------ */
 
-static void tell_shelf(void *shelf, const struct write_op *op) {
+static void tell_caches(void *arg, const struct write_op *op) {
+    struct mvcc_store *mvcc = arg;
+    empty_spans_note_write(mvcc->empty_spans, op);
     if (op->kind == WRITE_DELETE_RANGE)
-        row_shelf_clear(shelf);
+        row_shelf_clear(&mvcc->shelf);
     else
-        row_shelf_note_write(shelf, op->key);
+        row_shelf_note_write(&mvcc->shelf, op->key);
 }
 
 void mvcc_store_init(struct mvcc_store *mvcc, const struct store_options *options,
@@ -329,6 +369,7 @@ void mvcc_store_init(struct mvcc_store *mvcc, const struct store_options *option
     *mvcc = (struct mvcc_store){
         .store = store_new(options),
         .recent = recent_writes_new(remembered_writes),
+        .empty_spans = empty_spans_new(options->metrics),
         .commands = {
             {MVCC_GET, COMMAND_READ, "mvcc_get", mvcc, get_declare, get_evaluate},
             {MVCC_SCAN, COMMAND_READ, "mvcc_scan", mvcc, scan_declare, scan_evaluate},
@@ -341,7 +382,7 @@ void mvcc_store_init(struct mvcc_store *mvcc, const struct store_options *option
         }};
     mvcc->threshold.range = store_range(mvcc->store);
     mvcc_fences_init(&mvcc->fences, options->env);
-    store_set_watcher(mvcc->store, tell_shelf, &mvcc->shelf);
+    store_set_watcher(mvcc->store, tell_caches, mvcc);
     for (size_t i = 0; i < ARRAY_LEN(mvcc->commands); i++)
         store_register(mvcc->store, &mvcc->commands[i]);
 }
@@ -349,6 +390,7 @@ void mvcc_store_init(struct mvcc_store *mvcc, const struct store_options *option
 void mvcc_store_deinit(struct mvcc_store *mvcc) {
     store_free(mvcc->store);
     row_shelf_clear(&mvcc->shelf);
+    empty_spans_free(mvcc->empty_spans);
     recent_writes_free(mvcc->recent);
     mvcc_fences_deinit(&mvcc->fences);
     *mvcc = (struct mvcc_store){0};

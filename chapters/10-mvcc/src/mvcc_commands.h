@@ -21,6 +21,7 @@
 #include "mvcc_fence.h"
 #include "row_cache.h"
 
+struct empty_spans;
 struct mvcc_digester;
 struct recent_writes;
 
@@ -29,6 +30,7 @@ struct recent_writes;
 struct mvcc_store {
     struct store *store;
     struct recent_writes *recent; /* whatever writes versioned keys through the store tells it */
+    struct empty_spans *empty_spans;
     struct mvcc_threshold threshold;
     struct mvcc_fences fences;
     const struct mvcc_digester *digester; /* NULL: all rows that are asked for travel */
@@ -70,6 +72,11 @@ enum status mvcc_evaluate_get(struct evaluation *evaluation, hlc_timestamp times
 enum status mvcc_evaluate_scan(struct evaluation *evaluation, hlc_timestamp timestamp,
                                const Cairn__KvScan *request, Cairn__KvScanReply *reply,
                                struct error *error) MUST_CHECK;
+/* A scan at the command's own ticket that skips cached runs of tombstones (empty_spans.h). It uses
+ * evaluation->lent, so the caller must pass WOULD_BLOCK on. */
+enum status mvcc_evaluate_skip_scan(struct evaluation *evaluation, struct mvcc_store *mvcc,
+                                    const Cairn__KvScan *request, Cairn__KvScanReply *reply,
+                                    struct error *error) MUST_CHECK;
 /* A get at the command's own ticket, and quicker for keys that were written a moment ago. */
 enum status mvcc_evaluate_get_for_update(struct evaluation *evaluation, struct mvcc_store *mvcc,
                                          const Cairn__KvGet *request, Cairn__KvGetReply *reply,

@@ -3,6 +3,7 @@
 
 #include "codec.h"
 #include "rpc.h"
+#include "skip_scan.h"
 
 enum { FEED_ROWS_MAX = 32 * 1024, FEED_BYTES_MAX = 8 * 1024 * 1024 };
 
@@ -17,9 +18,16 @@ struct loan_reader {
     struct error *error;
 };
 
+/* What the range's caches lend to a page for its time on the lane. */
+struct page_loans {
+    struct row_loan rows;
+    struct empty_view *empty;
+};
+
 struct mvcc_feed {
     const struct row_loan *loan;
-    struct mvcc_scan *scan; /* NULL: the rows are those of the loan */
+    struct skip_scan skip;
+    struct mvcc_scan *scan; /* skip.rows; NULL: the rows are those of the loan */
     struct loan_reader cached;
     struct arena *arena; /* of the reply */
     Cairn__KvScanReply *reply;
@@ -71,7 +79,7 @@ static bool next_cached(struct mvcc_feed *feed, struct slice *key, struct slice 
 static bool next_stored(struct mvcc_feed *feed, struct slice *key, struct slice *value) {
     struct row_run *blank = feed->loan->blank;
     while (!feed->ended && feed->rows < FEED_ROWS_MAX && feed->bytes < FEED_BYTES_MAX) {
-        feed->ended = !mvcc_scan_step(feed->scan);
+        feed->ended = !skip_scan_step(&feed->skip);
         if (feed->ended) return false;
         feed->rows++;
         hlc_timestamp version = mvcc_scan_version(feed->scan);
@@ -106,10 +114,12 @@ void mvcc_feed_give(struct mvcc_feed *feed, struct slice result) {
 }
 
 static void feed_open(struct mvcc_feed *feed, const struct store_reader *reader,
-                      const struct mvcc_scan_options *options, struct error *error) {
+                      const struct mvcc_scan_options *options, struct empty_view *empty,
+                      struct error *error) {
     const struct row_run *run = feed->loan->cached;
     if (run == NULL) {
-        feed->scan = mvcc_scan_new(reader, options);
+        skip_scan_init(&feed->skip, reader, options, empty);
+        feed->scan = feed->skip.rows;
         return;
     }
     feed->cached = (struct loan_reader){
@@ -127,7 +137,7 @@ static enum status feed_status(const struct mvcc_feed *feed, struct error *error
 }
 
 static void feed_close(struct mvcc_feed *feed) {
-    mvcc_scan_free(feed->scan);
+    skip_scan_deinit(&feed->skip);
     mvcc_points_deinit(&feed->cached.points);
 }
 
@@ -186,19 +196,23 @@ static struct slice find_middle(struct evaluation *evaluation, struct mvcc_scan_
 
 static void give_back_rows(struct evaluation *evaluation) {
     struct mvcc_store *mvcc = evaluation->command->context;
-    row_shelf_take_back(&mvcc->shelf, evaluation->lent);
+    struct page_loans *loans = evaluation->lent;
+    row_shelf_take_back(&mvcc->shelf, &loans->rows);
+    empty_view_close(loans->empty);
 }
 
 /* On the loop, in the turn in which the lane's snapshot is taken. In the middle of a large entry
  * that snapshot lacks writes of which the shelf will not hear again. */
 static void borrow_rows(struct evaluation *evaluation, const struct mvcc_scan_options *options) {
     struct mvcc_store *mvcc = evaluation->command->context;
+    struct page_loans *loans = evaluation->lent = ARENA_NEW(evaluation->arena, struct page_loans);
+    *loans = (struct page_loans){.empty = empty_view_copy(mvcc->empty_spans, evaluation, options)};
+    evaluation->back_from_lane = give_back_rows;
+    if (evaluation->on_follower) return;
     bool is_empty = options->end.len > 0 && slice_compare(options->start, options->end) >= 0;
     if (options->reverse || is_empty || store_is_applying(mvcc->store)) return;
     struct span span = span_range(STORE_SPACE_DATA, options->start, options->end);
-    struct row_loan *loan = evaluation->lent = ARENA_NEW(evaluation->arena, struct row_loan);
-    *loan = row_shelf_lend(&mvcc->shelf, span, options->timestamp, evaluation->arena);
-    evaluation->back_from_lane = give_back_rows;
+    loans->rows = row_shelf_lend(&mvcc->shelf, span, options->timestamp, evaluation->arena);
 }
 
 /* Says in the reply whether, and where, the scan goes on. */
@@ -206,14 +220,16 @@ static enum status digest_page(struct evaluation *evaluation, struct mvcc_scan_o
                                struct slice program, Cairn__KvScanReply *reply,
                                struct error *error) {
     const struct mvcc_store *mvcc = evaluation->command->context;
-    static const struct row_loan nothing;
-    const struct row_loan *loan = evaluation->lent != NULL ? evaluation->lent : &nothing;
+    static const struct page_loans nothing;
+    const struct page_loans *loans = evaluation->lent != NULL ? evaluation->lent : &nothing;
+    const struct row_loan *loan = &loans->rows;
     bool stops_early =
         loan->stop.len > 0 && (options.end.len == 0 || slice_compare(loan->stop, options.end) < 0);
     if (stops_early) options.end = loan->stop;
     struct mvcc_feed feed = {.loan = loan, .arena = evaluation->arena, .reply = reply};
-    feed_open(&feed, &evaluation->reader, &options, error);
+    feed_open(&feed, &evaluation->reader, &options, loans->empty, error);
     enum status status = mvcc->digester->digest(program, &feed, error);
+    if (feed.skip.newest_skipped > reply->newest) reply->newest = feed.skip.newest_skipped;
     bool was_read = feed.ended || feed.rows > 0;
     struct slice end = options.end;
     if (was_read && !feed.ended) end = feed_resume_key(&feed, options.reverse);
@@ -238,7 +254,7 @@ enum status mvcc_evaluate_digest(struct evaluation *evaluation, hlc_timestamp ti
                                         .tombstones = true,
                                         .timestamp = timestamp};
     if (evaluation->reader.snapshot == NULL) {
-        if (!evaluation->on_follower) borrow_rows(evaluation, &options);
+        borrow_rows(evaluation, &options);
         return STATUS_WOULD_BLOCK; /* not on the loop */
     }
     cairn__kv_scan_reply__init(reply);

@@ -35,6 +35,18 @@ bool mvcc_split(struct slice encoded, struct slice *prefix, hlc_timestamp *times
     return true;
 }
 
+void mvcc_bound_after(struct buf *out, struct slice prefix) {
+    buf_append_slice(out, prefix);
+    put_ordered_u64_desc(out, 0); /* no version is that old */
+}
+
+void mvcc_encode_end(struct buf *out, struct slice end) {
+    if (end.len > 0)
+        mvcc_encode_prefix(out, end);
+    else
+        put_u8(out, STORE_SPACE_DATA + 1);
+}
+
 /* All but the timestamp; of keys that are no versions everything. */
 static size_t prefix_length(struct slice key) {
     struct slice prefix;

@@ -101,10 +101,7 @@ struct mvcc_scan *mvcc_scan_new(const struct store_reader *reader,
     scan->tombstones = options->tombstones;
     struct buf upper = BUF_INIT;
     mvcc_encode_prefix(&scan->seek, options->start);
-    if (options->end.len > 0)
-        mvcc_encode_prefix(&upper, options->end);
-    else
-        put_u8(&upper, STORE_SPACE_DATA + 1);
+    mvcc_encode_end(&upper, options->end);
     scan->it = open_iterator(reader, buf_slice(&scan->seek), buf_slice(&upper));
     buf_deinit(&upper);
     return scan;
@@ -210,13 +207,15 @@ static bool next_forward(struct mvcc_scan *scan) {
     return false;
 }
 
-/* From somewhere on the remembered key to the last (oldest) version of the key before it. */
-static void skip_backward(struct mvcc_scan *scan) {
-    for (int steps = 0; steps < MAX_STEPS; steps++) {
+/* Passes the remembered key's versions that are too new, to the oldest of the key before it. */
+static void skip_backward(struct mvcc_scan *scan, int max_steps) {
+    for (int steps = 0;; steps++) {
         struct slice prefix;
         hlc_timestamp timestamp;
         if (!engine_iterator_valid(scan->it) || !current(scan, &prefix, &timestamp)) return;
         if (!same_key(scan, prefix)) return;
+        scan->met_newer = true;
+        if (steps == max_steps) break;
         move(scan, engine_iterator_prev(scan->it));
     }
     move(scan, engine_iterator_seek_for_prev(scan->it, buf_slice(&scan->prefix)));
@@ -238,13 +237,13 @@ static bool pick_backward(struct mvcc_scan *scan, hlc_timestamp *picked) {
         *picked = version;
         buf_clear(&scan->stored);
         buf_append_slice(&scan->stored, scan->value);
+        move(scan, engine_iterator_prev(scan->it));
         if (steps == MAX_STEPS) {
-            move(scan, engine_iterator_seek_for_prev(scan->it, buf_slice(&scan->prefix)));
+            skip_backward(scan, 0);
             return true;
         }
-        move(scan, engine_iterator_prev(scan->it));
     }
-    skip_backward(scan);
+    skip_backward(scan, MAX_STEPS);
     return *picked != 0;
 }
 
@@ -266,16 +265,35 @@ static bool next_backward(struct mvcc_scan *scan) {
     return false;
 }
 
+static void restart_at_seek_key(struct mvcc_scan *scan) {
+    scan->started = scan->reverse;
+    if (scan->reverse) move(scan, engine_iterator_seek_for_prev(scan->it, buf_slice(&scan->seek)));
+}
+
 void mvcc_scan_seek(struct mvcc_scan *scan, struct slice key) {
     buf_clear(&scan->seek);
     mvcc_encode_prefix(&scan->seek, key);
-    scan->started = scan->reverse;
-    if (scan->reverse) move(scan, engine_iterator_seek_for_prev(scan->it, buf_slice(&scan->seek)));
+    restart_at_seek_key(scan);
+}
+
+void mvcc_scan_seek_bound(struct mvcc_scan *scan, struct slice bound) {
+    buf_clear(&scan->seek);
+    buf_append_slice(&scan->seek, bound);
+    restart_at_seek_key(scan);
 }
 
 bool mvcc_scan_step(struct mvcc_scan *scan) {
     scan->has_row = false;
     return scan->reverse ? next_backward(scan) : next_forward(scan);
+}
+
+bool mvcc_scan_step_noting_newer(struct mvcc_scan *scan, bool *passed_newer) {
+    bool met_before = scan->met_newer;
+    scan->met_newer = false;
+    bool has_row = mvcc_scan_step(scan);
+    *passed_newer = scan->met_newer;
+    scan->met_newer |= met_before;
+    return has_row;
 }
 
 bool mvcc_scan_decode_key(struct mvcc_scan *scan) {
@@ -297,6 +315,9 @@ enum status mvcc_scan_status(const struct mvcc_scan *scan, struct error *error) 
 
 struct slice mvcc_scan_key(const struct mvcc_scan *scan) {
     return buf_slice(&scan->key);
+}
+struct slice mvcc_scan_prefix(const struct mvcc_scan *scan) {
+    return buf_slice(&scan->prefix);
 }
 struct slice mvcc_scan_value(const struct mvcc_scan *scan) {
     return slice_from(scan->value, 1);

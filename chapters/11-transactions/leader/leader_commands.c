@@ -156,7 +156,7 @@ static enum status lock_scan_evaluate(struct evaluation *evaluation, struct erro
     struct span span = span_range(STORE_SPACE_DATA, rpc_slice(request->scan->start),
                                   rpc_slice(request->scan->end));
     if (was_overtaken(evaluation, span) && evaluation_redate(evaluation)) return STATUS_OK;
-    TRY(mvcc_evaluate_scan(evaluation, evaluation->ticket, request->scan, &reply, error));
+    TRY(mvcc_evaluate_skip_scan(evaluation, commands->mvcc, request->scan, &reply, error));
     struct lock_request lock = leader_lock_request(request->id, request->options);
     for (size_t i = 0; i < reply.n_rows; i++)
         (void)evaluation_request_lock(evaluation, lock, rpc_slice(reply.rows[i]->key), true);
