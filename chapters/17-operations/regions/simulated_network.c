@@ -1,14 +1,14 @@
 /* simulated_network.c - a stream that wraps a dialled one, with a delay queue in each direction. */
 #include "simulated_network.h"
 
-#include <stdlib.h>
 #include <utlist.h>
 
 #include "env_impl.h"
 #include "mem.h"
+#include "network_rules.h"
 
 #define RELOAD_INTERVAL_NS (100 * NS_PER_MS)
-enum { CUT = UINT16_MAX, QUEUE_BYTES_MAX = 16 * 1024 * 1024 };
+enum { QUEUE_BYTES_MAX = 16 * 1024 * 1024 };
 
 struct packet {
     uint64_t due_ns;
@@ -34,7 +34,7 @@ struct simulated_network {
     struct env *env;
     const char *path;
     uint16_t own_port;
-    uint16_t *round_trip_ms; /* or CUT; indexed by the peer's port */
+    struct network_rules *rules;
     bool has_warned;
     struct env_timer reload;
     struct delayed_stream *streams;
@@ -43,7 +43,7 @@ struct simulated_network {
 /* ---- streams -------------------------------------------------------------------------------- */
 
 static bool is_cut(const struct delayed_stream *stream) {
-    return stream->network->round_trip_ms[stream->port] == CUT;
+    return stream->network->rules->round_trip_ms[stream->port] == NETWORK_CUT;
 }
 
 static void wake_by(struct delayed_stream *stream, uint64_t at_ns) {
@@ -54,7 +54,8 @@ static void wake_by(struct delayed_stream *stream, uint64_t at_ns) {
 static void wake(struct delayed_stream *stream) { wake_by(stream, env_now_ns(stream->base.env)); }
 
 static void enqueue(struct delayed_stream *stream, struct packet **queue, struct slice bytes) {
-    uint64_t round_trip_ms = is_cut(stream) ? 0 : stream->network->round_trip_ms[stream->port];
+    uint64_t round_trip_ms =
+        is_cut(stream) ? 0 : stream->network->rules->round_trip_ms[stream->port];
     struct packet *packet = MEM_NEW(struct packet);
     packet->due_ns = env_deadline_ns(stream->base.env, round_trip_ms * NS_PER_MS / 2);
     buf_append_slice(&packet->bytes, bytes);
@@ -200,30 +201,8 @@ static struct stream *dial(struct env *env, const char *host, uint16_t port, uin
 
 /* ---- rules ---------------------------------------------------------------------------------- */
 
-static bool parse_number(const char *word, unsigned long max, uint16_t *out) {
-    if (word == NULL || word[strspn(word, "0123456789")] != '\0') return false;
-    unsigned long value = strtoul(word, NULL, 10);
-    *out = (uint16_t)value;
-    return value <= max;
-}
-
-static bool parse_rule(char *line, uint16_t own_port, uint16_t *round_trip_ms) {
-    char *words[4], *rest;
-    uint16_t a, b, rule = CUT;
-    for (size_t i = 0; i < ARRAY_LEN(words); i++)
-        words[i] = strtok_r(i == 0 ? line : NULL, " \t\r", &rest);
-    if (words[0] == NULL) return true;
-    if (words[2] == NULL || words[3] != NULL || !parse_number(words[0], UINT16_MAX, &a) ||
-        !parse_number(words[1], UINT16_MAX, &b))
-        return false;
-    if (strcmp(words[2], "cut") != 0 && !parse_number(words[2], SIMULATED_ROUND_TRIP_MAX_MS, &rule))
-        return false;
-    if (a == own_port || b == own_port) round_trip_ms[a == own_port ? b : a] = rule;
-    return true;
-}
-
 static enum status load_rules(struct simulated_network *network, struct error *error) {
-    char text[SIMULATED_NETWORK_BYTES_MAX + 1], *rest = text;
+    char text[SIMULATED_NETWORK_BYTES_MAX + 1];
     struct file *file;
     size_t len;
     TRY(env_file_open(network->env, network->path, FILE_READ, &file, error));
@@ -233,18 +212,16 @@ static enum status load_rules(struct simulated_network *network, struct error *e
     if (len == sizeof(text))
         return error_set(error, STATUS_TOO_LARGE, "%s exceeds %d bytes", network->path,
                          SIMULATED_NETWORK_BYTES_MAX);
-    text[len] = '\0';
-    size_t table_bytes = (UINT16_MAX + 1) * sizeof(uint16_t);
-    uint16_t *table = memset(mem_alloc(table_bytes), 0, table_bytes);
-    for (unsigned line = 1; rest != NULL; line++) {
-        if (parse_rule(strsep(&rest, "\n"), network->own_port, table)) continue;
-        mem_free(table);
+    struct network_rules *rules = mem_alloc(sizeof(*rules));
+    unsigned line = network_rules_parse(slice_of(text, len), network->own_port, rules);
+    if (line != 0) {
+        mem_free(rules);
         return error_set(error, STATUS_INVALID,
                          "%s:%u: expected two ports, then \"cut\" or a round trip of 0 to %d ms",
                          network->path, line, SIMULATED_ROUND_TRIP_MAX_MS);
     }
-    mem_free(network->round_trip_ms);
-    network->round_trip_ms = table;
+    mem_free(network->rules);
+    network->rules = rules;
     return STATUS_OK;
 }
 
@@ -285,6 +262,6 @@ void simulated_network_remove(struct simulated_network *network) {
     DL_FOREACH_SAFE(network->streams, stream, next) { free_stream(stream); }
     network->env->ops = network->inner_ops;
     env_timer_stop(&network->reload);
-    mem_free(network->round_trip_ms);
+    mem_free(network->rules);
     mem_free(network);
 }

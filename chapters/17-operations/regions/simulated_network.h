@@ -13,7 +13,7 @@
 
 #include "env.h"
 
-enum { SIMULATED_ROUND_TRIP_MAX_MS = 10000, SIMULATED_NETWORK_BYTES_MAX = 16 * 1024 };
+enum { SIMULATED_NETWORK_BYTES_MAX = 16 * 1024 };
 
 struct simulated_network;
 
