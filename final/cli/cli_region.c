@@ -64,8 +64,14 @@ static const char *region_state(const struct region *region) {
     return region->leaders > 0 || region->leads_clock ? "evacuating" : "evacuated";
 }
 
+/* `needed_by` assumes that all replicas in other regions are up. */
+static const char *region_need(const struct region *region, bool replicas_are_down) {
+    if (region->needed_by > 0) return "yes";
+    return replicas_are_down && region->up > 0 ? "possibly" : "no";
+}
+
 static void add_region(struct cli_table *table, const char *name, const struct region *region,
-                       const char *home) {
+                       const char *home, bool replicas_are_down) {
     bool is_home = name[0] != '\0' && strcmp(name, home) == 0;
     cli_table_printf(table, "%s%s", name[0] != '\0' ? name : "(none)", is_home ? " (home)" : "");
     cli_table_printf(table, "%s", region_state(region));
@@ -73,7 +79,7 @@ static void add_region(struct cli_table *table, const char *name, const struct r
     cli_table_printf(table, "%" PRIu64, region->replicas);
     cli_table_printf(table, "%" PRIu64 "%s", region->leaders,
                      region->leads_clock ? " and the clock" : "");
-    cli_table_printf(table, "%s", region->needed_by > 0 ? "yes" : "no");
+    cli_table_printf(table, "%s", region_need(region, replicas_are_down));
     table->rows++;
 }
 
@@ -91,7 +97,8 @@ static void print_regions(const Cairn__NodeSummaries *all,
         struct locality locality = locality_of(all->nodes[i]);
         struct region region = summarize_region(all, locality.region);
         if (region.nodes[0] == all->nodes[i]->node_id)
-            add_region(&table, locality.region, &region, settings->home_region);
+            add_region(&table, locality.region, &region, settings->home_region,
+                       all->ranges_with_silent_replica > 0);
     }
     cli_table_render(&table, false, &out);
     printf("%.*s", (int)out.len, (const char *)out.data);

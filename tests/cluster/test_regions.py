@@ -84,6 +84,7 @@ def partition_asia(cluster, asia):
         metric(cluster[n], "cairn_store_follower_reads_total") for n in (3, 6, 9)) > 10, every_s=0.5)
     network.write_text(rules + "".join(cuts))
     until("asia to be down", lambda: regions(cluster)["asia"][0] == "down", 60 * SLOW)
+    until("a warning for the others", lambda: regions(cluster)["us"][-1] == "possibly", 60 * SLOW)
     network.write_text(rules)
     cairn(cluster, "cluster", "wait")
 

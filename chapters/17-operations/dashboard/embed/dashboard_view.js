@@ -171,7 +171,7 @@ const view = (() => {
       el("p.badges", el("span.badge.health", up ? `${up} of ${members.length} up` : "down"),
          ...badges.map((text) => text && el("span.badge.standing", text))),
       el("dl", ...facts([
-        ["nodes", ids.join(", ")],
+        ["node IDs", ids.join(", ")],
         ["replicas", words.number(sum(members, (node) => node.replicas))],
         ["leads", words.number(leads)],
         ["load", words.rate(sum(members, (node) => node.load))],
