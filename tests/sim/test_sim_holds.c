@@ -69,6 +69,19 @@ TEST("1", 0, a_read_only_transaction_outlasts_the_retention_but_not_its_limit) {
     close_scene(&scene);
 }
 
+TEST("1", 0, a_cursor_at_read_committed_keeps_its_snapshot_while_other_statements_run) {
+    struct scene scene;
+    open_scene(&scene, 1);
+    read_ok(&scene, "CREATE TABLE u AS SELECT generate_series(1, 2) id");
+    read_ok(&scene, "BEGIN ISOLATION LEVEL READ COMMITTED, READ ONLY");
+    read_ok(&scene, "DECLARE c CURSOR FOR SELECT id FROM u UNION ALL SELECT v FROM t; FETCH c");
+    write_and_wait(&scene, "UPDATE t SET v = 7", 0);
+    assert_string_equal("7\n", read_ok(&scene, "SELECT v FROM t"));
+    sim_run(scene.cluster.sim, 10 * RETENTION_NS);
+    assert_string_equal("2\n0\n", read_ok(&scene, "FETCH ALL c"));
+    close_scene(&scene);
+}
+
 TEST("1", 0, the_hold_of_a_crashed_node_expires) {
     struct scene scene;
     const char *query = open_scene(&scene, 1);

@@ -76,8 +76,9 @@ hlc_timestamp txn_manager_oldest_retained(const struct txn_manager *manager, uin
         if (!txn->history.retained || txn_state(txn) != STATUS_OK) continue;
         *any = true;
         uint64_t age_ns = now_ns - txn->history.retained_since_ns;
-        if (age_ns > max_ns || txn->read_timestamp == 0) continue;
-        if (txn->read_timestamp < oldest) oldest = txn->read_timestamp;
+        hlc_timestamp snapshot = txn->history.first_snapshot;
+        if (snapshot == 0) snapshot = txn->read_timestamp;
+        if (age_ns <= max_ns && snapshot != 0 && snapshot < oldest) oldest = snapshot;
     }
     return oldest;
 }

@@ -87,6 +87,7 @@ struct txn_history {
     bool fixed; /* it reads at a given timestamp, and neither writes nor locks */
     bool retained;
     uint64_t retained_since_ns;
+    hlc_timestamp first_snapshot; /* at read committed, a cursor may return to it; 0: none yet */
 };
 
 struct txn {

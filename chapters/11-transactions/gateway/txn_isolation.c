@@ -19,6 +19,7 @@ void txn_isolate(struct txn *txn, enum txn_isolation isolation) {
 
 void txn_read_at(struct txn *txn, hlc_timestamp moment) {
     if (txn->isolation != TXN_READ_COMMITTED) return;
+    if (txn->history.first_snapshot == 0) txn->history.first_snapshot = txn->read_timestamp;
     txn->read_timestamp = moment;
     txn_fences_begin_statement(txn, moment != 0);
 }
