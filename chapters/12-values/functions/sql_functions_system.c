@@ -36,6 +36,16 @@ SCALAR(snapshot_timestamp) {
     return sql_object_ask(context->objects, SQL_ASK_SNAPSHOT, NULL, 0, context->arena, out, error);
 }
 
+/* The timestamp identifies the snapshot on every node. */
+SCALAR(export_snapshot) {
+    struct buf text = BUF_INIT;
+    TRY(sql_object_ask(context->objects, SQL_ASK_SNAPSHOT, NULL, 0, context->arena, out, error));
+    sql_datum_print(out, NULL, &text);
+    *out = sql_datum_text(SQL_TEXT, arena_dup_slice(context->arena, buf_slice(&text)));
+    buf_deinit(&text);
+    return STATUS_OK;
+}
+
 SCALAR(type_of) {
     out->text = slice_of_string(sql_type_info(args[0].type)->format_name);
     return STATUS_OK;
@@ -80,6 +90,11 @@ static const struct sql_function functions[] = {
      .volatility = SQL_VOLATILE,
      .level = 1,
      .scalar = snapshot_timestamp},
+    {.name = "pg_export_snapshot",
+     .result = SQL_TEXT,
+     .volatility = SQL_VOLATILE,
+     .level = 1,
+     .scalar = export_snapshot},
     {.name = "gen_random_uuid",
      .result = SQL_UUID,
      .volatility = SQL_VOLATILE,

@@ -34,6 +34,23 @@ bool parser_accept_as_of(struct parser *parser) {
     return true;
 }
 
+/* SET TRANSACTION SNAPSHOT is AS OF SYSTEM TIME for an absolute time. With a relative one, each
+ * worker of pg_dump would get a different snapshot. */
+bool parser_accept_snapshot(struct parser *parser) {
+    enum { YEAR_DIGITS = 4 };
+    if (!parser_accept(parser, KW_SNAPSHOT)) return false;
+    int position = parser_position(parser);
+    if (parser_peek(parser, 0)->kind != TOKEN_STRING) parser_syntax_error(parser);
+    const char *text = arena_string(parser->arena, parser_peek(parser, 0)->value);
+    size_t digits = strspn(text, "0123456789");
+    if (digits < YEAR_DIGITS || (text[digits] != '.' && text[digits] != '-'))
+        parser_error(parser, position, SQLSTATE_INVALID_PARAMETER_VALUE,
+                     "a snapshot must be a value of pg_export_snapshot(), or a date and time");
+    parser->as_of =
+        (struct parser_as_of){.expr = parser_restricted_expr(parser), .position = position};
+    return true;
+}
+
 static bool has_as_of(const struct ast_select *select) {
     for (size_t i = 0; i < select->operand_count; i++)
         if (!has_as_of(select->operands[i])) return false;

@@ -202,6 +202,7 @@ void parser_drop(struct parser *parser, struct ast_statement *statement);
 void parser_copy(struct parser *parser, struct ast_statement *statement);
 /* sql_parser_history.c */
 bool parser_at_as_of(struct parser *parser);
+bool parser_accept_snapshot(struct parser *parser);
 bool parser_accept_as_of(struct parser *parser);
 /* After a statement: gives it the clause, or refuses the clause. */
 void parser_attach_as_of(struct parser *parser, struct ast_statement *statement);

@@ -273,10 +273,8 @@ static void set_statement(struct parser *parser, struct ast_statement *statement
     parser_advance(parser);
     if (parser_at(parser, KW_TRANSACTION)) {
         parser_advance(parser);
-        if (parser_at(parser, KW_SNAPSHOT)) {
-            parser_refuse(parser, parser_position(parser), "SET TRANSACTION SNAPSHOT is");
-        }
-        transaction_modes(parser, transaction_node(parser, statement, AST_SET_TRANSACTION), true);
+        struct ast_transaction *modes = transaction_node(parser, statement, AST_SET_TRANSACTION);
+        if (!parser_accept_snapshot(parser)) transaction_modes(parser, modes, true);
         return;
     }
     bool local = parser_accept(parser, KW_LOCAL);

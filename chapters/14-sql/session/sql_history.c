@@ -8,10 +8,13 @@
 #include "sql_transaction.h"
 #include "txn_history.h"
 
+/* A smaller number is a date such as 20261229, or a Unix time in the wrong unit. */
+#define DECIMAL_MIN_NS UINT64_C(10000000000000000)
+
 static enum status bind_text(struct sql_build *build, const struct ast_statement *statement,
                              const struct ast_expr *expr, struct sql_expr **out,
                              struct sql_error *error) {
-    const char *clause = statement->kind == AST_FEED ? "feed options" : "AS OF SYSTEM TIME";
+    const char *clause = statement->kind == AST_FEED ? "feed options" : "AS OF SYSTEM TIME clauses";
     return sql_bind_text(build, clause, expr, out, error);
 }
 
@@ -84,13 +87,14 @@ static enum status parse_time(const struct sql_clock *clock, const char *text, s
         STATUS_OK)
         return STATUS_OK;
     *out = now;
-    if (sql_datum_parse(arena, clock, SQL_TYPED(SQL_INTERVAL), input, &offset, &ignored) ==
-        STATUS_OK)
+    bool is_number = text[strspn(text, "0123456789.")] == '\0';
+    if (!is_number && sql_datum_parse(arena, clock, SQL_TYPED(SQL_INTERVAL), input, &offset,
+                                      &ignored) == STATUS_OK)
         return sql_add_interval(clock, &now, offset.interval, out, error);
     (void)sql_error_set(error, SQLSTATE_INVALID_DATETIME_FORMAT, "invalid system time: \"%s\"",
                         text);
     sql_error_hint(error, "Use a timestamp, a negative interval such as '-10s', or a value of "
-                          "cluster_logical_timestamp().");
+                          "cluster_logical_timestamp(), which counts nanoseconds.");
     return STATUS_INVALID;
 }
 
@@ -104,7 +108,8 @@ static hlc_timestamp timestamp_of(int64_t time_us) {
 enum status sql_history_parse(struct sql_session *session, const char *text, struct arena *arena,
                               hlc_timestamp *out, struct sql_error *error) {
     bool is_past_here = false;
-    if (!mvcc_timestamp_parse(slice_of_string(text), out)) {
+    if (!mvcc_timestamp_parse(slice_of_string(text), out) ||
+        hlc_to_wall_ns(*out) < DECIMAL_MIN_NS) {
         struct sql_datum time;
         TRY(parse_time(&session->clock, text, arena, &time, error));
         *out = timestamp_of(time.integer);

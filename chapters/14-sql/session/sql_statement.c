@@ -122,6 +122,9 @@ enum status sql_statement_confirm(struct sql_session *session, enum status statu
                                   struct sql_error *error) {
     if (status == STATUS_CONFLICT && txn_is_historical(session->txn))
         return sql_history_too_old(txn_read_timestamp(session->txn), error);
+    if (status != STATUS_OK && txn_is_historical(session->txn) && error->detail[0] == '\0' &&
+        strcmp(error->sqlstate, SQLSTATE_UNDEFINED_TABLE) == 0)
+        sql_error_detail(error, "A historical read sees the tables that existed at its timestamp.");
     bool judged = status == STATUS_INVALID || status == STATUS_UNSUPPORTED ||
                   status == STATUS_NOT_FOUND; /* what a view was made of */
     if (!judged) return status;

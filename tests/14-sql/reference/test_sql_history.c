@@ -65,6 +65,11 @@ SQL_TEST("5", 0, misuse_is_refused) {
     assert_fails("22023", client, "SELECT * FROM t AS OF SYSTEM TIME 'infinity'");
     assert_fails("22023", client, "SELECT * FROM t AS OF SYSTEM TIME '1960-01-01'");
     assert_fails("22007", client, "SELECT * FROM t AS OF SYSTEM TIME 'soon'");
+    assert_fails("22007", client, "SELECT * FROM t AS OF SYSTEM TIME 1798525800");
+    assert_fails("22023", client, "SELECT * FROM t AS OF SYSTEM TIME '20991229'");
+    assert_fails("22023", client, "SET TRANSACTION SNAPSHOT '-1s'");
+    assert_fails("42601", client, "SET TRANSACTION SNAPSHOT");
+    assert_answer_has("SYSTEM TIME clause", client, "SELECT * FROM t AS OF SYSTEM TIME (SELECT 1)");
     assert_fails("22004", client, "SELECT * FROM t AS OF SYSTEM TIME NULL");
     assert_fails("42703", client, "SELECT * FROM t AS OF SYSTEM TIME id");
     assert_fails("42P02", client, "BEGIN AS OF SYSTEM TIME $1");
