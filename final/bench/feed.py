@@ -42,10 +42,14 @@ def main() -> None:
     parser.add_argument("--rate", type=int, default=5000, help="updates per second")
     parser.add_argument("--seconds", type=int, default=30)
     parser.add_argument("--rows", type=int, default=100000)
+    parser.add_argument("--ranges", type=int, default=1, help="split the table into this many")
     options = parser.parse_args()
     with processes.Cluster() as cluster, cluster[1].connect(timeout_s=600) as sql:
         sql.query("CREATE TABLE t (id int PRIMARY KEY, n int, filler text); "
                   f"INSERT INTO t SELECT generate_series(1, {options.rows}), 0, repeat('x', 100)")
+        for i in range(1, options.ranges):
+            key = f"/101/1/{i * options.rows // options.ranges}"
+            processes.until("a split", lambda: cluster.cairn("range", "split", key)[0] == 0)
         script = Path(cluster.directory, "update.sql")
         script.write_text(f"\\set id random(1, {options.rows})\nUPDATE t SET n = n + 1 WHERE id = :id\n")
         leader = cluster.leader()

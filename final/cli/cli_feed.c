@@ -20,6 +20,7 @@
 #define POLL_NS (100 * NS_PER_MS)
 #define ACKNOWLEDGE_INTERVAL_NS NS_PER_S
 #define RESOLVED_PREFIX SLICE_LITERAL("{\"resolved\":\"")
+enum { OUTPUT_BUFFER_BYTES = 64 * 1024 };
 
 struct consumer {
     const struct cli_options *options;
@@ -27,6 +28,7 @@ struct consumer {
     struct arena arena;
     const char *name, *tables; /* as SQL; NULL: not given */
     struct sql_client *stream, *control;
+    struct buf output; /* whole lines that have not been written yet */
     bool created;
     hlc_timestamp resolved; /* 0: none yet */
     uint64_t heard_ns, progress_ns, acknowledge_ns;
@@ -40,21 +42,31 @@ static void check_output(bool written) {
     exit(1);
 }
 
+/* Flushes only between lines, so that an interrupted command leaves no partial line in a file. */
+static void write_line(struct consumer *consumer, struct slice line, bool flush) {
+    buf_append_slice(&consumer->output, line);
+    size_t len = consumer->output.len;
+    if (len == 0 || (!flush && len < OUTPUT_BUFFER_BYTES)) return;
+    check_output(fwrite(consumer->output.data, 1, len, stdout) == len);
+    buf_clear(&consumer->output);
+}
+
+/* A resumed feed begins by repeating its resolved timestamp. That line is dropped, because it would
+ * follow the changes of an unfinished interval and make them look complete. */
 static void on_line(void *arg, struct slice line) {
     struct consumer *consumer = arg;
-    bool is_progress = true;
-    check_output(fwrite(line.data, 1, line.len, stdout) == line.len);
-    if (slice_has_prefix(line, RESOLVED_PREFIX)) {
+    bool is_resolved = slice_has_prefix(line, RESOLVED_PREFIX);
+    consumer->heard_ns = env_now_ns(consumer->env);
+    if (is_resolved) {
         struct slice text = slice_from(line, RESOLVED_PREFIX.len);
         const uint8_t *quote = memchr(text.data, '"', text.len);
         hlc_timestamp resolved = 0;
-        check_output(fflush(stdout) == 0);
         text.len = quote != NULL ? (size_t)(quote - text.data) : 0;
-        is_progress = mvcc_timestamp_parse(text, &resolved) && resolved > consumer->resolved;
-        if (is_progress) consumer->resolved = resolved;
+        if (!mvcc_timestamp_parse(text, &resolved) || resolved <= consumer->resolved) return;
+        consumer->resolved = resolved;
     }
-    consumer->heard_ns = env_now_ns(consumer->env);
-    if (is_progress) consumer->progress_ns = consumer->heard_ns;
+    write_line(consumer, line, is_resolved);
+    consumer->progress_ns = consumer->heard_ns = env_now_ns(consumer->env);
 }
 
 /* Connection exceptions, rollbacks, overload, shutdowns and timeouts. */
@@ -259,9 +271,12 @@ int cli_feed(const struct cli_options *options) {
     struct consumer consumer = {
         .options = options, .env = env_uv_new(&log), .silence_limit_ns = CALL_TIMEOUT_NS};
     arena_init(&consumer.arena, 0);
+    (void)setvbuf(stdout, NULL, _IONBF, 0);
     const char *problem = take_arguments(&consumer);
     if (problem != NULL) fprintf(stderr, "cairn: %s\n", problem);
     int exit_status = problem != NULL ? 2 : follow_with_failover(&consumer);
+    write_line(&consumer, SLICE_EMPTY, true);
+    buf_deinit(&consumer.output);
     arena_deinit(&consumer.arena);
     env_uv_free(consumer.env);
     return exit_status;

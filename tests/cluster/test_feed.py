@@ -71,6 +71,39 @@ def a_feed_belongs_to_its_database_and_follows_enum_labels():
         fails("42704", lambda: first.query("READ FEED f"))
 
 
+@test
+def a_feed_follows_a_rename_but_never_passes_to_another_table():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        sql.query("CREATE TABLE t (id int PRIMARY KEY); CREATE TABLE new (id int PRIMARY KEY)")
+        sql.query("CREATE FEED f FOR t")
+        running = spawn([CAIRN, "feed", "t", f"--port={cluster.port}"], stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+        start = json.loads(running.stdout.readline())["resolved"]
+        sql.query("ALTER TABLE t RENAME TO old")
+        sql.query("INSERT INTO old VALUES (1)")
+        assert any(b'"row":{"id":1}' in line for line in running.stdout)
+        sql.query("ALTER TABLE new RENAME TO t")
+        within(running.communicate(timeout=60)[1].decode(), "was replaced", "42P01")
+        fails("42P01", lambda: sql.query(f"READ FEED FOR t WITH (cursor = {start})"))
+        equal([{"id": 1}], brief(run_feed(cluster, "old", f"--cursor={start}")))
+        equal([{"id": 1}], brief(run_feed(cluster, "--name=f")))
+
+
+@test
+def pg_dump_works_in_parallel_and_brings_back_a_dropped_table():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        url = f"--dbname=postgresql://cairn@127.0.0.1:{cluster.port}"
+        sql.query("CREATE TABLE t (id serial PRIMARY KEY, v text UNIQUE); INSERT INTO t (v) VALUES ('a'), ('b')")
+        snapshot = sql.query("SELECT pg_export_snapshot()").value
+        for name, flags in (("present", []), ("past", [f"--snapshot={snapshot}", "--table=t"])):
+            path = f"{cluster.directory}/{name}"
+            equal((0, ""), run_program([program("pg_dump"), url, "-Fd", "--jobs=2", f"--file={path}", *flags]))
+            sql.query("DROP TABLE t")
+            equal((0, ""), run_program([program("pg_restore"), url, path]))
+            sql.query("INSERT INTO t (v) VALUES ('c')")
+            equal("abc", sql.query("SELECT string_agg(v, '' ORDER BY id) FROM t").value)
+            fails("23505", lambda: sql.query("INSERT INTO t (v) VALUES ('a')"))
+
+
 ASYNCPG = """
 import asyncio, asyncpg, json, sys
 async def main():
@@ -104,6 +137,7 @@ def a_driver_pages_through_a_feed_and_bad_input_is_refused():
                 ("22023", f"READ FEED f WITH (cursor = '{token}')"), ("22023", f"ACKNOWLEDGE FEED f TO '{token}'"),
                 ("22023", f"READ FEED FOR t WITH (cursor = '{token[:-2]}')"), ("42710", "CREATE FEED f FOR u"),
                 ("42710", "CREATE FEED IF NOT EXISTS f FOR t"), ("42704", "DROP HOLD 'f'"),
+                ("42P01", "CREATE FEED g FOR t WITH (cursor = '-1h')"),
                 ("54000", "READ FEED FOR t" + ", t" * 256), ("25006", "BEGIN READ ONLY; DROP FEED f")):
             fails(sqlstate, lambda: sql.query(statement))
         sql.query("ROLLBACK; SET statement_timeout = 50")
@@ -179,9 +213,9 @@ def a_feeds_copy_equals_the_bank_at_every_resolved_timestamp_through_kills_and_s
                         assert message["timestamp"] > resolved, f"{message} after {resolved}"
                         pending.append(message)
                         continue
+                    assert message["resolved"] > resolved, f"{message} is repeated"
                     resolved, checks = message["resolved"], checks + 1
-                    copy.update((m["key"]["id"], m["row"]["balance"]) for m in pending
-                                if "row" in m and m["timestamp"] <= resolved)
+                    copy.update((m["key"]["id"], m["row"]["balance"]) for m in pending if "row" in m)
                     pending.clear()
                     rows = sql.query(f"SELECT * FROM accounts AS OF SYSTEM TIME {resolved}").rows
                     equal({int(key): int(balance) for key, balance in rows}, copy, resolved)

@@ -87,7 +87,9 @@ static void add_change(struct page *page, Cairn__KvChange *change) {
         arena_grow(page->arena, reply->changes, reply->n_changes, sizeof(Cairn__KvChange *));
     reply->changes[reply->n_changes++] = change;
     page->size_bytes += change->key.len + change->value.len;
-    if (reply->n_changes == page->limit || page->size_bytes >= MVCC_MAX_PAGE_BYTES)
+    size_t max_bytes = page->request->max_bytes;
+    if (max_bytes == 0 || max_bytes > MVCC_MAX_PAGE_BYTES) max_bytes = MVCC_MAX_PAGE_BYTES;
+    if (reply->n_changes == page->limit || page->size_bytes >= max_bytes)
         end_page(page, change->timestamp);
 }
 

@@ -5,7 +5,9 @@
 #include <stdlib.h>
 
 #include "codec.h"
+#include "mvcc_timestamp.h"
 #include "sql_access.h"
+#include "sql_catalog_codec.h"
 #include "sql_history.h"
 #include "sql_holds.h"
 #include "sql_lexer.h"
@@ -27,7 +29,8 @@ static enum status add_table(struct sql_catalog_view *view, const struct ast_rel
     for (size_t i = 0; i < feed->table_count; i++)
         if (feed->tables[i].id == table->id) return STATUS_OK;
     feed->tables[feed->table_count++] =
-        (struct feed_table){table->id, sql_quote_qualified(arena, table->schema, table->name)};
+        (struct feed_table){table->id, sql_quote_qualified(arena, table->schema, table->name),
+                            arena_strdup(arena, table->schema), arena_strdup(arena, table->name)};
     return STATUS_OK;
 }
 
@@ -64,6 +67,61 @@ enum status feed_resolve_tables(struct sql_session *session, const struct ast_fe
     return status == STATUS_OK ? feed_check_access(session, out, error) : status;
 }
 
+bool feed_table_is_renamed(const struct feed_table *wanted, const struct sql_table *table) {
+    return wanted->name != NULL &&
+           (strcmp(wanted->schema, table->schema) != 0 || strcmp(wanted->name, table->name) != 0);
+}
+
+/* A feed without a name looks its tables up whenever it resumes. If a name has passed to another
+ * table, the consumer would apply the changes of one table to its copy of the other. */
+static enum status check_name(const struct feed_table *wanted, const struct sql_table *table,
+                              struct txn *txn, struct sql_error *error) {
+    if (!feed_table_is_renamed(wanted, table)) return STATUS_OK;
+    struct sql_catalog_view view = {.txn = txn, .database_id = table->database_id};
+    struct sql_catalog_name other;
+    enum status status = sql_catalog_read_name(&view, wanted->schema, wanted->name, &other, error);
+    if (status != STATUS_OK) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    (void)sql_error_set(error, SQLSTATE_UNDEFINED_TABLE,
+                        "table %s was replaced by another table of that name", wanted->label);
+    sql_error_hint(error, "Start a new feed with an initial scan.");
+    return STATUS_INVALID;
+}
+
+static enum status refuse_missing(const struct feed_table *table, const struct txn *txn,
+                                  struct sql_error *error) {
+    (void)sql_error_set(error, SQLSTATE_UNDEFINED_TABLE, "table %s does not exist at %s",
+                        table->label, mvcc_timestamp_format(txn_read_timestamp(txn)).text);
+    sql_error_detail(error, "It was dropped, or it was created after the feed's cursor.");
+    return STATUS_INVALID;
+}
+
+struct slice feed_descriptor_key(uint64_t table_id, struct arena *arena) {
+    struct buf key = BUF_INIT;
+    sql_catalog_descriptor_key(&key, table_id);
+    struct slice copy = arena_dup_slice(arena, buf_slice(&key));
+    buf_deinit(&key);
+    return copy;
+}
+
+enum status feed_read_descriptors(const struct feed_definition *feed, struct txn *txn,
+                                  struct arena *arena, struct sql_table **out,
+                                  struct sql_error *error) {
+    struct slice *keys = ARENA_ARRAY(arena, struct slice, feed->table_count);
+    struct txn_value *values = ARENA_ARRAY(arena, struct txn_value, feed->table_count);
+    struct sql_table *tables = *out = ARENA_ARRAY(arena, struct sql_table, feed->table_count);
+    struct error cause;
+    for (size_t i = 0; i < feed->table_count; i++)
+        keys[i] = feed_descriptor_key(feed->tables[i].id, arena);
+    if (txn_get_many(txn, keys, feed->table_count, TXN_LOOSE, arena, values, &cause) != STATUS_OK)
+        return sql_error_from(error, &cause);
+    for (size_t i = 0; i < feed->table_count; i++) {
+        if (!values[i].found) return refuse_missing(&feed->tables[i], txn, error);
+        TRY(sql_table_decode(values[i].value, arena, &tables[i], error));
+        TRY(check_name(&feed->tables[i], &tables[i], txn, error));
+    }
+    return STATUS_OK;
+}
+
 enum status feed_check_access(struct sql_session *session, const struct feed_definition *feed,
                               struct sql_error *error) {
     for (size_t i = 0; i < feed->table_count; i++)
@@ -95,7 +153,7 @@ enum status feed_load(struct sql_session *session, const char *name, struct aren
     do {
         ARENA_GROW(arena, out->tables, out->table_count);
         struct feed_table *table = &out->tables[out->table_count++];
-        table->id = get_varint(&reader);
+        *table = (struct feed_table){.id = get_varint(&reader)};
         table->label = arena_string(arena, get_bytes(&reader));
     } while (reader_ok(&reader) && reader.len > 0);
     if (reader_ok(&reader) && hold.timestamp != 0) return STATUS_OK;

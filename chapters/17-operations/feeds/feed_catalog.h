@@ -12,7 +12,8 @@ enum { FEED_TABLES_MAX = 256 };
 
 struct feed_table {
     uint64_t id;
-    const char *label; /* its qualified name when the feed was defined */
+    const char *label;         /* its qualified name when the feed was defined */
+    const char *schema, *name; /* its parts; NULL in a named feed, which resumes by ID */
 };
 
 struct feed_definition {
@@ -26,6 +27,16 @@ struct feed_definition {
 enum status feed_resolve_tables(struct sql_session *session, const struct ast_feed *statement,
                                 struct arena *arena, struct feed_definition *out,
                                 struct sql_error *error) MUST_CHECK;
+
+/* Whether the descriptor has another name than the one by which the feed resumes. */
+bool feed_table_is_renamed(const struct feed_table *wanted, const struct sql_table *table);
+struct slice feed_descriptor_key(uint64_t table_id, struct arena *arena);
+/* Reads the descriptors of all its tables, in their order, as the historical transaction sees them.
+ * 42P01 if a table does not exist then, or if a feed without a name would find another table under
+ * that table's name. CONFLICT if they have been collected. */
+enum status feed_read_descriptors(const struct feed_definition *feed, struct txn *txn,
+                                  struct arena *arena, struct sql_table **out,
+                                  struct sql_error *error) MUST_CHECK;
 
 /* 42501 unless the session may now read all its tables. */
 enum status feed_check_access(struct sql_session *session, const struct feed_definition *feed,

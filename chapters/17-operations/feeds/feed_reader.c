@@ -8,17 +8,27 @@
 #include "sql_history.h"
 #include "sql_retention.h"
 #include "sql_shards.h"
-#include "txn_history.h"
+#include "txn_changes_ahead.h"
 
 enum { STEPS_PER_MESSAGE = 2000 }; /* budget.h */
+
+/* Its arrays are in the order of the feed's tables. */
+struct interval {
+    struct arena arena;
+    struct sql_table *tables; /* at its end */
+    struct sql_table *before; /* at its start; NULL if they are known to be the same */
+    struct txn_changes_ahead rows;
+};
 
 /* One table in one interval. */
 struct table_pass {
     struct feed_reader *reader;
+    struct interval *interval;
+    size_t index;
+    struct span rows;
     struct arena arena, page, scratch;
-    struct sql_table table;
     struct feed_encoder encoder;
-    struct buf start, end, message;
+    struct buf message;
 };
 
 static enum status translate(enum status status, const struct error *cause,
@@ -64,8 +74,10 @@ static enum status emit_change_page(struct table_pass *pass, struct txn_changes 
     uint64_t room = reader->max_messages - reader->messages;
     changes->limit = room < MVCC_MAX_PAGE_CHANGES ? (uint32_t)room : 0;
     arena_reset(&pass->page);
-    struct txn *txn = with_new_deadline(reader, reader->head);
-    TRY(translate(txn_changes_next(txn, changes, &pass->page, &page, &cause), &cause, error));
+    (void)with_new_deadline(reader, reader->head);
+    enum status status = txn_changes_ahead_next(&pass->interval->rows, pass->index, changes,
+                                                &pass->page, &page, &cause);
+    TRY(translate(status, &cause, error));
     for (size_t i = 0; i < page->n_changes; i++) {
         const Cairn__KvChange *change = page->changes[i];
         struct slice value = rpc_slice(change->value);
@@ -80,7 +92,7 @@ static enum status emit_change_page(struct table_pass *pass, struct txn_changes 
 static enum status emit_changes(struct table_pass *pass, bool *done, struct sql_error *error) {
     struct feed_cursor *cursor = &pass->reader->cursor;
     struct txn_changes changes = {
-        .resume_after = cursor->resume_after, .end = buf_slice(&pass->end), .after = cursor->after};
+        .resume_after = cursor->resume_after, .end = pass->rows.end, .after = cursor->after};
     enum status status = STATUS_OK;
     buf_swap(&changes.start, &cursor->key);
     while (status == STATUS_OK && !changes.done && !is_full(pass->reader))
@@ -117,7 +129,7 @@ static enum status emit_scan(struct table_pass *pass, struct txn_cursor *scan, b
 
 static enum status emit_snapshot(struct table_pass *pass, bool *done, struct sql_error *error) {
     struct txn_scan options = {.start = buf_slice(&pass->reader->cursor.key),
-                               .end = buf_slice(&pass->end),
+                               .end = pass->rows.end,
                                .flags = TXN_LOOSE,
                                .page_rows = MVCC_MAX_PAGE_ROWS};
     struct txn_cursor *scan = txn_scan_open(pass->reader->head, &options);
@@ -126,56 +138,37 @@ static enum status emit_snapshot(struct table_pass *pass, bool *done, struct sql
     return status;
 }
 
-static enum status read_descriptor(struct table_pass *pass, struct txn *txn,
-                                   const struct feed_table *table, struct sql_table *out,
-                                   struct sql_error *error) {
-    enum status status = sql_catalog_read_uncached(with_new_deadline(pass->reader, txn), table->id,
-                                                   &pass->arena, out, error);
-    if (status != STATUS_NOT_FOUND) return status;
-    (void)sql_error_set(error, SQLSTATE_UNDEFINED_TABLE, "table %s does not exist at %s",
-                        table->label, mvcc_timestamp_format(txn_read_timestamp(txn)).text);
-    sql_error_detail(error, "It was dropped, or it was created after the feed's cursor.");
-    return STATUS_INVALID;
-}
-
-static enum status run_pass(struct table_pass *pass, const struct feed_table *table, bool *done,
-                            struct sql_error *error) {
+static enum status run_pass(struct table_pass *pass, bool *done, struct sql_error *error) {
     struct feed_reader *reader = pass->reader;
     struct feed_cursor *cursor = &reader->cursor;
-    TRY(read_descriptor(pass, reader->head, table, &pass->table, error));
-    bool reset = cursor->after == 0;
-    /* Only an interval of one timestamp can contain a schema change. */
-    if (!reset && cursor->upto == cursor->after + 1) {
-        struct sql_table before = {0};
-        TRY(read_descriptor(pass, reader->base, table, &before, error));
-        reset = feed_needs_reset(&before, &pass->table);
-    }
-    feed_encoder_init(&pass->encoder, &pass->arena, table->label, &pass->table);
-    sql_index_span(&pass->table, SQL_PRIMARY_INDEX_ID, &pass->start, &pass->end);
+    const struct sql_table *table = &pass->interval->tables[pass->index];
+    const struct sql_table *before = pass->interval->before;
+    bool reset = cursor->after == 0 || (before && feed_needs_reset(&before[pass->index], table));
+    feed_encoder_init(&pass->encoder, &pass->arena, reader->feed->tables[pass->index].label, table);
     if (cursor->key.len == 0 && reset) {
         feed_encode_reset(&pass->encoder, cursor->upto, &pass->scratch, &pass->message);
         TRY(emit(pass, error));
     }
-    if (cursor->key.len == 0) buf_append_slice(&cursor->key, buf_slice(&pass->start));
-    struct span rows = span_range(STORE_SPACE_DATA, buf_slice(&pass->start), buf_slice(&pass->end));
-    if (!span_contains(&rows, buf_slice(&cursor->key)))
+    if (cursor->key.len == 0) buf_append_slice(&cursor->key, pass->rows.start);
+    if (!span_contains(&pass->rows, buf_slice(&cursor->key)))
         return sql_error_set(error, SQLSTATE_INVALID_PARAMETER_VALUE,
                              "the cursor belongs to another feed");
     return reset ? emit_snapshot(pass, done, error) : emit_changes(pass, done, error);
 }
 
-static enum status emit_table(struct feed_reader *reader, const struct feed_table *table,
+static enum status emit_table(struct feed_reader *reader, struct interval *interval, size_t index,
                               bool *done, struct sql_error *error) {
-    struct table_pass pass = {.reader = reader};
+    struct table_pass pass = {.reader = reader,
+                              .interval = interval,
+                              .index = index,
+                              .rows = interval->rows.spans[index]};
     arena_init_from(&pass.arena, reader->memory);
     arena_init_from(&pass.page, reader->memory);
     arena_init_from(&pass.scratch, reader->memory);
-    enum status status = run_pass(&pass, table, done, error);
+    enum status status = run_pass(&pass, done, error);
     arena_deinit(&pass.arena);
     arena_deinit(&pass.page);
     arena_deinit(&pass.scratch);
-    buf_deinit(&pass.start);
-    buf_deinit(&pass.end);
     buf_deinit(&pass.message);
     return status;
 }
@@ -183,32 +176,76 @@ static enum status emit_table(struct feed_reader *reader, const struct feed_tabl
 /* ---- one interval ---------------------------------------------------------------------------- */
 
 /* Descriptors are versioned rows too, so their changes are read like any others. */
-static enum status cut_at_schema_change(struct feed_reader *reader, uint64_t table_id,
-                                        struct sql_error *error) {
+static enum status cut_at_schema_changes(struct feed_reader *reader, struct arena *arena,
+                                         struct sql_error *error) {
+    const struct feed_definition *feed = reader->feed;
     struct feed_cursor *cursor = &reader->cursor;
-    struct txn_changes changes = {.after = cursor->after, .limit = 1};
-    struct buf end = BUF_INIT;
-    struct arena arena;
-    struct error cause;
-    arena_init_from(&arena, reader->memory);
-    sql_catalog_descriptor_key(&changes.start, table_id);
-    sql_catalog_descriptor_key(&end, table_id + 1);
-    changes.end = buf_slice(&end);
+    struct span *spans = ARENA_ARRAY(arena, struct span, feed->table_count);
+    for (size_t i = 0; i < feed->table_count; i++)
+        spans[i] = span_range(STORE_SPACE_DATA, feed_descriptor_key(feed->tables[i].id, arena),
+                              feed_descriptor_key(feed->tables[i].id + 1, arena));
     struct txn *txn = with_new_deadline(reader, begin_at(reader->session, cursor->upto));
-    const Cairn__KvChangesReply *page = NULL;
-    /* The descriptor is the span's first key, so the first page has its oldest change. */
-    enum status status = txn_changes_next(txn, &changes, &arena, &page, &cause);
-    if (status == STATUS_OK && page->n_changes > 0)
-        cursor->upto = feed_cut_interval(cursor->after, cursor->upto, page->changes[0]->timestamp);
+    struct txn_changes_ahead ahead = {.txn = txn,
+                                      .spans = spans,
+                                      .span_count = feed->table_count,
+                                      .window = TXN_CHANGES_WINDOW_MAX};
+    struct error cause;
+    enum status status = STATUS_OK;
+    for (size_t i = 0; i < feed->table_count && status == STATUS_OK; i++) {
+        struct txn_changes changes = {.end = spans[i].end, .after = cursor->after, .limit = 1};
+        const Cairn__KvChangesReply *page = NULL;
+        buf_append_slice(&changes.start, spans[i].start);
+        /* The descriptor is the span's first key, so the first page has its oldest change. */
+        status = txn_changes_ahead_next(&ahead, i, &changes, arena, &page, &cause);
+        if (status == STATUS_OK && page->n_changes > 0)
+            cursor->upto =
+                feed_cut_interval(cursor->after, cursor->upto, page->changes[0]->timestamp);
+        buf_deinit(&changes.start);
+    }
+    txn_changes_ahead_deinit(&ahead);
     txn_free(txn);
-    arena_deinit(&arena);
-    buf_deinit(&changes.start);
-    buf_deinit(&end);
     return translate(status, &cause, error);
 }
 
-static enum status advance(struct feed_reader *reader, hlc_timestamp target,
-                           struct sql_error *error) {
+static struct span span_of_rows(const struct sql_table *table, struct arena *arena) {
+    struct buf start = BUF_INIT, end = BUF_INIT;
+    sql_index_span(table, SQL_PRIMARY_INDEX_ID, &start, &end);
+    struct span span = span_range(STORE_SPACE_DATA, arena_dup_slice(arena, buf_slice(&start)),
+                                  arena_dup_slice(arena, buf_slice(&end)));
+    buf_deinit(&start);
+    buf_deinit(&end);
+    return span;
+}
+
+static enum status open_interval(struct feed_reader *reader, struct interval *interval,
+                                 struct sql_error *error) {
+    const struct feed_definition *feed = reader->feed;
+    const struct feed_cursor *cursor = &reader->cursor;
+    struct arena *arena = &interval->arena;
+    if (reader->head == NULL) reader->head = begin_at(reader->session, cursor->upto);
+    TRY(feed_read_descriptors(feed, with_new_deadline(reader, reader->head), arena,
+                              &interval->tables, error));
+    /* Only an interval of one timestamp can contain a schema change. But a table that goes by
+     * another name may have had a namesake when the interval began. */
+    bool needs_before = cursor->upto == cursor->after + 1;
+    struct span *spans = ARENA_ARRAY(arena, struct span, feed->table_count);
+    for (size_t i = 0; i < feed->table_count; i++) {
+        spans[i] = span_of_rows(&interval->tables[i], arena);
+        if (feed_table_is_renamed(&feed->tables[i], &interval->tables[i])) needs_before = true;
+    }
+    /* A client that pages through a backlog would discard most of a full window at each call. */
+    interval->rows =
+        (struct txn_changes_ahead){.txn = reader->head,
+                                   .spans = spans,
+                                   .span_count = feed->table_count,
+                                   .window = cursor->table_id == 0 ? TXN_CHANGES_WINDOW_MAX : 0};
+    if (cursor->after == 0 || !needs_before) return STATUS_OK;
+    return feed_read_descriptors(feed, with_new_deadline(reader, reader->base), arena,
+                                 &interval->before, error);
+}
+
+static enum status advance(struct feed_reader *reader, struct interval *interval,
+                           hlc_timestamp target, struct sql_error *error) {
     const struct feed_definition *feed = reader->feed;
     struct feed_cursor *cursor = &reader->cursor;
     if (reader->base == NULL && cursor->after != 0)
@@ -216,15 +253,14 @@ static enum status advance(struct feed_reader *reader, hlc_timestamp target,
     if (cursor->upto == 0) {
         if (target <= cursor->after) return STATUS_OK;
         cursor->upto = target;
-        for (size_t i = 0; i < feed->table_count; i++)
-            TRY(cut_at_schema_change(reader, feed->tables[i].id, error));
+        TRY(cut_at_schema_changes(reader, &interval->arena, error));
     }
-    if (reader->head == NULL) reader->head = begin_at(reader->session, cursor->upto);
+    TRY(open_interval(reader, interval, error));
     for (size_t i = 0; i < feed->table_count; i++) {
         if (feed->tables[i].id < cursor->table_id) continue;
         cursor->table_id = feed->tables[i].id;
         bool done = false;
-        if (!is_full(reader)) TRY(emit_table(reader, &feed->tables[i], &done, error));
+        if (!is_full(reader)) TRY(emit_table(reader, interval, i, &done, error));
         if (!done) return STATUS_OK;
         buf_clear(&cursor->key);
         cursor->resume_after = 0;
@@ -238,7 +274,11 @@ static enum status advance(struct feed_reader *reader, hlc_timestamp target,
 
 enum status feed_reader_advance(struct feed_reader *reader, hlc_timestamp target,
                                 struct sql_error *error) {
-    enum status status = advance(reader, target, error);
+    struct interval interval = {0};
+    arena_init_from(&interval.arena, reader->memory);
+    enum status status = advance(reader, &interval, target, error);
+    txn_changes_ahead_deinit(&interval.rows);
+    arena_deinit(&interval.arena);
     if (status != STATUS_CONFLICT) return status;
     const struct feed_cursor *cursor = &reader->cursor;
     status = sql_history_too_old(cursor->after != 0 ? cursor->after : cursor->upto, error);

@@ -11,6 +11,7 @@
 #include "sql_modes.h"
 #include "sql_transaction.h"
 #include "sql_utility.h"
+#include "txn_history.h"
 
 enum { HOLDS_MAX = 1000 }; /* every node reads all of them before it collects garbage */
 
@@ -58,6 +59,19 @@ static enum status keep_existing(const struct feed_call *call,
     return STATUS_OK;
 }
 
+/* A feed that can never be read would still hold back garbage collection. */
+static enum status start_at_cursor(const struct feed_call *call, struct feed_definition *feed,
+                                   struct sql_error *error) {
+    struct sql_session *session = call->session;
+    struct sql_table *tables = NULL;
+    TRY(sql_history_parse(session, call->options.cursor, call->arena, &feed->progress.held, error));
+    struct txn *txn =
+        txn_begin_at(session->server->options.txns, &session->request, feed->progress.held);
+    enum status status = feed_read_descriptors(feed, txn, call->arena, &tables, error);
+    txn_free(txn);
+    return status == STATUS_CONFLICT ? sql_history_too_old(feed->progress.held, error) : status;
+}
+
 static enum status create_feed(const struct feed_call *call, struct sql_error *error) {
     struct sql_session *session = call->session;
     struct feed_definition feed, existing;
@@ -75,8 +89,7 @@ static enum status create_feed(const struct feed_call *call, struct sql_error *e
     feed.progress.ttl = hlc_from_wall(call->options.ttl_ns);
     feed.progress.expiry = feed.progress.held + feed.progress.ttl;
     if (call->options.cursor != NULL)
-        TRY(sql_history_parse(session, call->options.cursor, call->arena, &feed.progress.held,
-                              error));
+        TRY(start_at_cursor(call, &feed, error));
     else
         feed.progress.scan_pending = call->options.initial_scan;
     return feed_store(session, call->statement->name, &feed, call->arena, error);
