@@ -320,7 +320,7 @@ include $(wildcard $(LIBCAIRN_OBJ:.o=.d))
 # needs a real machine is left out; final/live/browser/ has what takes its place.
 LIVE_ABSENT := lib/env_uv% lib/co_switch.c lib/co_stack.c %/engine_rocksdb.c %/engine_rocksdb_room.c %/engine_rocksdb_guard.c %/group_process.c \
                %/sql_unicode.c chapters/17-operations/demo/% %/sql_regex.c %/sql_regex_translate.c %/sql_functions_digest.c chapters/16-etcd/% gen/16-etcd/%
-LIVE_ABSENT += chapters/17-operations/security/% %/etcd_auth.pb-c.c
+LIVE_ABSENT += chapters/17-operations/security/% %/etcd_auth.pb-c.c chapters/17-operations/backup/% %/backup.pb-c.c
 LIVE_FINAL  := $(wildcard final/server/cairn_node*.c) final/server/cli_key.c $(patsubst %,final/cli/%.c,cli_answer cli_table sql_client)
 LIVE_SRC    := $(filter-out $(LIVE_ABSENT),$(patsubst $(B)/obj/%.o,%.c,$(filter-out $(FINAL_OBJ),$(PRODUCT)))) \
                $(LIVE_FINAL) $(call sources,final/live,*.c)
@@ -503,6 +503,11 @@ bench-catalog: $(FINAL_BINS)
 	@CC="$(CC)" sh tests/lint/deps.sh install tests/cluster/deps
 	@BUILD=$(B) python3 -Bu final/bench/catalog.py $(ARGS)
 
+.PHONY: bench-backup
+bench-backup: $(FINAL_BINS)
+	@CC="$(CC)" sh tests/lint/deps.sh install tests/cluster/deps
+	@BUILD=$(B) python3 -Bu final/bench/backup.py $(ARGS)
+
 .PHONY: bench-feed
 bench-feed: $(FINAL_BINS)
 	@CC="$(CC)" sh tests/lint/deps.sh install tests/cluster/deps
@@ -623,6 +628,7 @@ help:
 	'make bench' 'selects, inserts, TPC-B on one node and on three (ARGS="--old=DIR --postgres": beside them)' \
 	'make bench-etcd' 'puts, reads and watchers on three nodes, beside three of etcd; two minutes' \
 	'make bench-catalog' 'the cost of pg_dump with 250 to 5,000 tables; one minute' \
+	'make bench-backup' 'backup and restore of 1 GB, beside pg_dump and pg_restore (ARGS=--mb=100)' \
 	'make bench-feed' 'the lag of a change feed at 5,000 updates a second; one minute' \
 	'make bench-tls' 'what TLS costs point reads, beside PostgreSQL; two minutes' \
 	'make bench-ranges' 'what ranges cost: a commit in two, 5,000 idle ones, large loads, old versions (ARGS=commit, idle, load, bulk or garbage)' \

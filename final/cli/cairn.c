@@ -24,6 +24,7 @@ static int usage_error(const char *format, const char *what) {
 enum { PASSED_ON = 256 }; /* what getopt says of a flag that is for cairnd */
 
 enum { FEED_NAME = 420, FEED_CURSOR, FEED_UNTIL, FEED_INITIAL_SCAN, DATABASE };
+enum { BACKUP_TO = 440, BACKUP_FROM, BACKUP_AT, BACKUP_FULL };
 
 static void pass_on(const struct option *flag, const char *value, struct cli_options *options) {
     char text[sizeof(options->node_flags.items[0])];
@@ -67,6 +68,10 @@ static const struct option flags[] = {
     {"until", required_argument, NULL, FEED_UNTIL},
     {"database", required_argument, NULL, DATABASE},
     {"initial-scan", no_argument, NULL, FEED_INITIAL_SCAN},
+    {"to", required_argument, NULL, BACKUP_TO},
+    {"from", required_argument, NULL, BACKUP_FROM},
+    {"at", required_argument, NULL, BACKUP_AT},
+    {"full", no_argument, NULL, BACKUP_FULL},
     {"revision", required_argument, NULL, 'R'},
     {"follow", no_argument, NULL, 'F'},
     {"version", no_argument, NULL, 'V'},
@@ -134,6 +139,18 @@ static int parse_flags(int argc, char **argv, struct cli_options *options) {
             break;
         case FEED_INITIAL_SCAN:
             options->feed.initial_scan = true;
+            break;
+        case BACKUP_TO:
+            options->backup.to = optarg;
+            break;
+        case BACKUP_FROM:
+            options->backup.from = optarg;
+            break;
+        case BACKUP_AT:
+            options->backup.at = optarg;
+            break;
+        case BACKUP_FULL:
+            options->backup.full = true;
             break;
         case 'R':
             if (!cli_parse_number(optarg, LONG_MAX, &value))

@@ -28,6 +28,11 @@ struct cli_feed_options {
     bool initial_scan;
 };
 
+struct cli_backup_options {
+    const char *to, *from, *at; /* NULL: not given */
+    bool full;
+};
+
 /* What the flags said; commands use what concerns them. */
 struct cli_options {
     const char *host;           /* --host, 127.0.0.1 */
@@ -42,6 +47,7 @@ struct cli_options {
     const char *database;       /* --database, cairn */
     struct cli_node_flags node_flags;
     struct cli_feed_options feed;
+    struct cli_backup_options backup;
     const char *sql;          /* -c, NULL: a prompt */
     unsigned wait_s;          /* --wait, 60 */
     bool force;               /* --force */
@@ -73,6 +79,10 @@ void cli_pause_until(struct env *env, uint64_t duration_ns, const bool *done);
 void cli_recall_cluster(struct cli_options *options);
 
 /* Each returns the exit status of the process: 0, or 1 after a line on stderr that says why. */
+int cli_backup(const struct cli_options *options);
+int cli_backup_list(const struct cli_options *options);
+int cli_backup_verify(const struct cli_options *options);
+int cli_restore(const struct cli_options *options);
 int cli_cert_ca(const struct cli_options *options);
 int cli_cert_node(const struct cli_options *options);
 int cli_cert_client(const struct cli_options *options);

@@ -9,6 +9,8 @@
 #define DIR_FLAG "  --dir=DIR     directory of the local cluster (default: data)\n"
 #define DATABASE_FLAG "  --database=DB the database to connect to (default: cairn)\n"
 #define WAIT_FLAG "  --wait=S      timeout in seconds, 1 to 3600 (default: 60)\n"
+#define FROM_FLAG "  --from=PATH   the backup directory\n"
+#define RETRY_FLAG "  --wait=S      seconds to retry after a failure (default: 60)\n"
 #define CONNECT_FLAGS                                                                              \
     "  --host=H      host of any node (default: 127.0.0.1)\n"                                      \
     "  --port=P      its port (default: the first port of the cluster in DIR, or 9001)\n" DIR_FLAG \
@@ -173,6 +175,26 @@ const struct cli_command cli_commands[] = {
      "The rebalancer may move it again unless the nodes run with --placed-by-hand.\n",
      CONNECT_FLAGS WAIT_FLAG},
 
+    {"backup", NULL, "", cli_backup, "Back up a running cluster",
+     "The first backup in a directory is full. Later ones hold the changes since the previous "
+     "one.\n"
+     "If the command is interrupted, run it again. See also: cairn backup list, backup verify.\n",
+     "  --to=PATH     the backup directory; created if it is missing\n"
+     "  --full        also write a new full backup, so that older files can be deleted\n"
+     "  --ttl=TIME    how long the cluster keeps old versions for the next backup (default: "
+     "48h)\n" RETRY_FLAG CONNECT_FLAGS},
+    {"backup", "list", "[PATH]", cli_backup_list, "List backups and the times that they cover",
+     "Needs no cluster. The exit status is 1 if a file is missing or has a damaged header.\n",
+     FROM_FLAG},
+    {"backup", "verify", "[PATH]", cli_backup_verify, "Check all files of a backup directory",
+     "Needs no cluster. The exit status is 1 if a file is missing or damaged.\n", FROM_FLAG},
+    {"restore", NULL, "", cli_restore, "Restore a backup into a new cluster",
+     "The cluster must be running and unused. If the command is interrupted, run it again.\n"
+     "TIME is a date and time (UTC unless it has an offset), a negative interval such as -5m,\n"
+     "or a value of cluster_logical_timestamp().\n",
+     FROM_FLAG
+     "  --at=TIME     restore the state at this time (default: the latest backup)\n" RETRY_FLAG
+         CONNECT_FLAGS},
     {"snapshot", "restore", "FILE", cli_snapshot_restore, "Load a snapshot of the etcd keys",
      "FILE was written by etcdctl snapshot save from a Cairn cluster. The target cluster must be\n"
      "running and must never have stored an etcd key. An interrupted restore can be repeated.\n",

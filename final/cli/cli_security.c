@@ -43,7 +43,8 @@ static bool manages_local_nodes(const struct cli_command *command) {
 static bool needs_no_credentials(const struct cli_command *command) {
     static const char *const names[] = {"migrate", "recover", NULL};
     return is_one_of(command->name, names) || command->run == cli_cluster_stop ||
-           command->run == cli_cluster_logs;
+           command->run == cli_cluster_logs || command->run == cli_backup_list ||
+           command->run == cli_backup_verify;
 }
 
 /* A local cluster is secure if DIR/certs exists, even as a dangling link. */

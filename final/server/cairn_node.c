@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backup_service.h"
 #include "cairn_node_internal.h"
 #include "cli_key.h"
 #include "directory_fence.h"
@@ -388,6 +389,7 @@ static void open_sql(struct cairn_node *node) {
     security_attach(node->security, node->sql, log_store_node(node->log)->cluster_id);
     sql_server_spill(node->sql)->file_limit = node->limits.spill_files;
     node->index_checks = sql_check_service_new(node->sql, node->rpc_server);
+    node->backups = backup_service_new(node->sql, node->rpc_server);
     sql_activity_serve(node->sql, node->rpc_server, node->peers);
     pg_server_attach(node->pg, node->sql);
 }
@@ -713,6 +715,7 @@ static void end_router(struct cairn_node *node) {
 
 static void end_sql(struct cairn_node *node) {
     tell_step(node, __func__);
+    backup_service_free(node->backups);
     sql_check_service_free(node->index_checks);
     sql_server_free(node->sql);
 }

@@ -112,6 +112,7 @@ struct cairn_node {
     struct txn_manager *txns;
     struct sql_server *sql;
     struct sql_check_service *index_checks;
+    struct backup_service *backups;
     struct pg_server *pg;
 
     enum node_phase phase;

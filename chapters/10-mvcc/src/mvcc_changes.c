@@ -97,6 +97,10 @@ static void add_change(struct page *page, Cairn__KvChange *change) {
  * otherwise the versions are read backward, which is oldest first. */
 static enum status add_versions(struct page *page, hlc_timestamp after, struct error *error) {
     Cairn__KvChange *newest = copy_change(page);
+    if (page->request->snapshot) {
+        if (!newest->deleted) add_change(page, newest);
+        return STATUS_OK;
+    }
     (void)engine_iterator_next(page->it);
     if (current_version(page) > after) {
         (void)engine_iterator_seek_for_prev(page->it, version_key(page, after + 1));
@@ -215,8 +219,10 @@ enum status mvcc_changes_evaluate(struct evaluation *evaluation, struct error *e
     struct changes_request *request = evaluation->decoded;
     const Cairn__KvChanges *message = request->message;
     evaluation->is_long = true;
-    TRY(mvcc_check_moment(evaluation, mvcc, message->after > 0 ? message->after : 1, error));
+    hlc_timestamp oldest = message->snapshot ? message->upto : message->after;
+    TRY(mvcc_check_moment(evaluation, mvcc, oldest > 0 ? oldest : 1, error));
     if (evaluation->reader.snapshot != NULL) return read_page(evaluation, error);
+    if (message->snapshot) return STATUS_WOULD_BLOCK;
 
     recent_writes_enter_term(mvcc->recent, evaluation->term, evaluation->applied_timestamp);
     if (!recent_writes_list(mvcc->recent, &request->span, message->after, message->upto,

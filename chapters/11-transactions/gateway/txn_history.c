@@ -38,6 +38,7 @@ static enum status read_changes(struct txn *txn, struct txn_changes *cursor, str
     request.upto = txn->read_timestamp;
     request.resume_after = cursor->resume_after;
     request.limit = cursor->limit;
+    request.snapshot = cursor->snapshot;
     ProtobufCMessage *reply = NULL;
     TRY(txn_call(txn, MVCC_CHANGES, start, &request.base, &cairn__kv_changes_reply__descriptor,
                  arena, &reply, error));

@@ -15,7 +15,7 @@ struct txn *txn_begin_at(struct txn_manager *manager, const struct request *requ
 bool txn_is_historical(const struct txn *txn);
 
 /* A cursor over the versions of a span in (after, the transaction's timestamp]: by key, then oldest
- * first, tombstones included. It needs feature level 1. The caller sets the first five fields,
+ * first, tombstones included. It needs feature level 1. The caller sets the first six fields,
  * zeroes `done` and frees `start`. */
 struct txn_changes {
     struct buf start;           /* advances with each page */
@@ -23,6 +23,7 @@ struct txn_changes {
     struct slice end;           /* borrowed; empty: no bound */
     hlc_timestamp after;
     uint32_t limit; /* versions in a page; 0: the server's limit */
+    bool snapshot;  /* only the versions that the transaction sees; `after` must be 0 */
     bool done;
 };
 /* Reads the next page, which may be empty, into the arena. The transaction must be historical and

@@ -111,6 +111,7 @@ static enum status resolve_names(struct sql_session *session, uint64_t max_age_n
                                  struct sql_error *error) {
     TRY(sql_globals_refresh(session, max_age_ns, error));
     const struct sql_globals *globals = session->identity.globals;
+    TRY(sql_globals_check_restored(globals, error));
     const RoleDescriptor *role = sql_role_by_name(globals, session->user);
     if (!role && session->server->options.authenticates)
         return sql_error_set(error, "28000", "role \"%s\" does not exist", session->user);
@@ -145,6 +146,9 @@ enum status sql_session_connect(struct sql_session *session, struct sql_error *e
     session->request = request_init(
         env_deadline_ns(server->options.env, trusts ? CONNECT_LIMIT_NS : TRANSACTION_LIMIT_NS));
     enum status status = resolve_names(session, 0, error);
+    /* During a restore, health checks succeed and all other statements are refused. */
+    if (session->identity.globals && session->identity.globals->version == SQL_GLOBALS_RESTORING)
+        return STATUS_OK;
     if (!trusts || !is_unavailable(status)) return status;
     /* A node that is cut off still accepts clients. An old snapshot serves for the names that it
  * knows; any other name may have become a database since. */
@@ -246,7 +250,8 @@ enum status sql_database_prepare_write(struct sql_session *session,
         return add_alias(session, session->txn, error);
     }
     /* The LC_CTYPE of database 0 must be stored before the first table id is drawn. */
-    bool needs_row = is_ddl && identity->globals->version == 0;
+    bool needs_row = is_ddl && (identity->globals->version == 0 ||
+                                identity->globals->version == SQL_GLOBALS_RESTORING);
     return needs_alias || needs_row ? store_default_database(session, needs_alias, error)
                                     : STATUS_OK;
 }

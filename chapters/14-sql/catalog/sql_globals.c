@@ -268,8 +268,9 @@ static enum status load(const struct sql_server *server, struct txn *txn, unsign
     *globals = (struct sql_globals){.references = 1, .version = version};
     arena_init(&globals->arena, 0);
     add_predefined_roles(globals);
-    enum status status = version == 0 ? add_default_database(server, txn, globals, error)
-                                      : add_stored(txn, globals, error);
+    enum status status = version == 0 || version == SQL_GLOBALS_RESTORING
+                             ? add_default_database(server, txn, globals, error)
+                             : add_stored(txn, globals, error);
     if (status == STATUS_OK) hold(held, globals);
     sql_globals_release(globals);
     return status;
@@ -308,10 +309,19 @@ enum status sql_globals_refresh(struct sql_session *session, uint64_t max_age_ns
     return sql_globals_get(session->server, &session->request, max_age_ns, held, error);
 }
 
+enum status sql_globals_check_restored(const struct sql_globals *globals, struct sql_error *error) {
+    if (globals->version != SQL_GLOBALS_RESTORING) return STATUS_OK;
+    (void)sql_error_set(error, SQLSTATE_CANNOT_CONNECT_NOW,
+                        "the cluster is being restored from a backup");
+    sql_error_hint(error, "If cairn restore was interrupted, run it again.");
+    return STATUS_INVALID;
+}
+
 enum status sql_globals_lock(struct sql_server *server, struct txn *txn, struct sql_globals **held,
                              struct sql_error *error) {
     uint8_t key[KEY_BYTES], version[sizeof(uint64_t)];
     TRY(load(server, txn, TXN_FOR_UPDATE, held, error));
+    TRY(sql_globals_check_restored(*held, error));
     if ((*held)->version == 0) TRY(sql_globals_put_database(txn, (*held)->databases[0], error));
     store_u64be(version, (uint64_t)sql_rowid_next(server));
     return put_row(txn, make_key(key, KEY_VERSION, 0), slice_of(version, sizeof version), error);

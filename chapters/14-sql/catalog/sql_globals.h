@@ -20,6 +20,9 @@
 /* How long a node may use its snapshot for privilege checks without validating it. */
 #define SQL_GLOBALS_MAX_AGE_NS (1 * NS_PER_S)
 
+/* The version while a backup is being restored. The other rows are incomplete, and ignored. */
+#define SQL_GLOBALS_RESTORING UINT64_MAX
+
 enum { SQL_DATABASES_MAX = 1000, SQL_ROLES_MAX = 10000 };
 
 /* OIDs of the predefined roles; PostgreSQL's, where it has the role. */
@@ -70,6 +73,10 @@ void sql_globals_release(struct sql_globals *globals); /* NULL is allowed */
  * Pointers into the previous snapshot become invalid. */
 enum status sql_globals_refresh(struct sql_session *session, uint64_t max_age_ns,
                                 struct sql_error *error) MUST_CHECK;
+
+/* 57P03 while the cluster is being restored. */
+enum status sql_globals_check_restored(const struct sql_globals *globals,
+                                       struct sql_error *error) MUST_CHECK;
 
 /* For the next minute, validates the node's snapshot in the background before it gets too old. */
 void sql_globals_prefetch(struct sql_server *server);

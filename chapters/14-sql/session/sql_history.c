@@ -105,6 +105,16 @@ static hlc_timestamp timestamp_of(int64_t time_us) {
     return hlc_from_wall((uint64_t)(time_us - epoch_us) * NS_PER_US);
 }
 
+enum status sql_history_parse_utc(const char *text, uint64_t wall_ns, struct arena *arena,
+                                  hlc_timestamp *out, struct sql_error *error) {
+    int64_t now_us = (int64_t)(wall_ns / NS_PER_US) + CALENDAR_UNIX_EPOCH * US_PER_DAY;
+    struct sql_clock clock = {.transaction_us = now_us, .statement_us = now_us};
+    struct sql_datum time;
+    TRY(parse_time(&clock, text, arena, &time, error));
+    *out = timestamp_of(time.integer);
+    return STATUS_OK;
+}
+
 enum status sql_history_parse(struct sql_session *session, const char *text, struct arena *arena,
                               hlc_timestamp *out, struct sql_error *error) {
     bool is_past_here = false;

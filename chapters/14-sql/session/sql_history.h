@@ -20,6 +20,9 @@ enum status sql_history_evaluate(struct sql_session *session,
  * 22023 if it is in the future or before 1970. */
 enum status sql_history_parse(struct sql_session *session, const char *text, struct arena *arena,
                               hlc_timestamp *out, struct sql_error *error) MUST_CHECK;
+/* Reads a date and time, by default in UTC, or an interval from `wall_ns`. Pure. 22007. */
+enum status sql_history_parse_utc(const char *text, uint64_t wall_ns, struct arena *arena,
+                                  hlc_timestamp *out, struct sql_error *error) MUST_CHECK;
 /* Draws a timestamp that is above all acknowledged commits. */
 enum status sql_history_now(struct sql_session *session, hlc_timestamp *out,
                             struct sql_error *error) MUST_CHECK;

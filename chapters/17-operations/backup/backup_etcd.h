@@ -1,0 +1,22 @@
+/* backup_etcd.h - the etcd keys in a backup.
+ *
+ * Their versions have revisions instead of timestamps, so every backup holds a whole snapshot of
+ * them. The section is empty if the key space was never used. Functions that take a client suspend
+ * the coroutine. */
+#ifndef CAIRN_BACKUP_ETCD_H
+#define CAIRN_BACKUP_ETCD_H
+
+#include "backup_client.h"
+#include "backup_file.h"
+
+/* Begins the file and writes the section. */
+enum status backup_etcd_save(struct backup_client *client, struct backup_writer *writer,
+                             struct error *error) MUST_CHECK;
+/* EXISTS if the cluster's key space has been used. */
+enum status backup_etcd_require_unused(struct backup_client *client,
+                                       struct error *error) MUST_CHECK;
+/* Loads the section into the cluster; may be repeated. With a NULL client it only verifies it. */
+enum status backup_etcd_load(struct env *env, const struct backup_file *file,
+                             struct backup_client *client, struct error *error) MUST_CHECK;
+
+#endif

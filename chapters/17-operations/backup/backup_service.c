@@ -1,0 +1,285 @@
+/* backup_service.c - one function for each method. */
+#include "backup_service.h"
+
+#include "backup.pb-c.h"
+#include "backup_format.h"
+#include "feature_level.h"
+#include "mem.h"
+#include "mvcc_timestamp.h"
+#include "restore_filter.h"
+#include "sql_globals.h"
+#include "sql_holds.h"
+#include "sql_sweep.h"
+#include "txn_history.h"
+
+enum { CALLS_MAX = 16, METHOD_COUNT = 6, CATALOG_KEY_BYTES = 24 };
+
+struct call;
+typedef enum status (*call_handler)(struct call *call, struct error *error);
+
+struct call {
+    struct co *co; /* NULL: the slot is free */
+    struct sql_server *sql;
+    struct rpc_call *rpc;
+    call_handler handler;
+    struct arena arena;
+    const Cairn__BackupRequest *request;
+    Cairn__BackupReply reply;
+    struct txn *txn; /* committed if the handler succeeds */
+    struct buf scratch;
+};
+
+struct backup_service {
+    struct sql_server *sql;
+    struct call calls[CALLS_MAX];
+    struct binding {
+        struct backup_service *service;
+        call_handler handler;
+    } bindings[METHOD_COUNT];
+};
+
+/* ---- the restore record: table 0 | 31 | 0 -> id | timestamp | finished ----------------------- */
+
+struct restore_record {
+    uint64_t id; /* 0: there is none */
+    hlc_timestamp timestamp;
+    bool finished;
+};
+
+static struct slice catalog_key(struct call *call, enum catalog_kind kind) {
+    uint8_t *key = arena_zalloc(&call->arena, CATALOG_KEY_BYTES);
+    store_u64be(key + sizeof(uint64_t), kind);
+    return slice_of(key, CATALOG_KEY_BYTES);
+}
+
+static enum status read_record(struct call *call, unsigned flags, struct restore_record *out,
+                               struct error *error) {
+    *out = (struct restore_record){0};
+    enum status status =
+        txn_get(call->txn, catalog_key(call, CATALOG_RESTORE), flags, &call->scratch, error);
+    if (status != STATUS_OK) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    struct reader input = reader_of(buf_slice(&call->scratch));
+    out->id = get_u64le(&input);
+    out->timestamp = get_u64le(&input);
+    out->finished = get_u8(&input) != 0;
+    if (reader_done(&input)) return STATUS_OK;
+    return error_set(error, STATUS_CORRUPT, "the restore record is malformed");
+}
+
+static enum status write_record(struct call *call, struct restore_record record,
+                                struct error *error) {
+    buf_clear(&call->scratch);
+    put_u64le(&call->scratch, record.id);
+    put_u64le(&call->scratch, record.timestamp);
+    put_u8(&call->scratch, record.finished);
+    return txn_put(call->txn, catalog_key(call, CATALOG_RESTORE), buf_slice(&call->scratch), error);
+}
+
+/* ---- backup ---------------------------------------------------------------------------------- */
+
+static enum status malformed(struct error *error) {
+    return error_set(error, STATUS_INVALID, "malformed backup request");
+}
+
+static enum status report_status(struct call *call, struct error *error) {
+    struct restore_record record;
+    TRY(read_record(call, TXN_LOOSE, &record, error));
+    call->reply.now = txn_read_timestamp(call->txn);
+    call->reply.feature_level = call->sql->options.features->active_level;
+    call->reply.restoring = record.id != 0 && !record.finished;
+    call->reply.restored = record.finished;
+    return STATUS_OK;
+}
+
+static enum status place_hold(struct call *call, struct error *error) {
+    const Cairn__BackupRequest *request = call->request;
+    TRY(report_status(call, error));
+    hlc_timestamp now = call->reply.now, ttl = hlc_from_wall(request->ttl_s * NS_PER_S);
+    struct sql_hold hold = {.name = arena_printf(&call->arena, BACKUP_HOLD_NAME, request->id),
+                            .timestamp = request->timestamp,
+                            .expiry = ttl < HLC_MAX - now ? now + ttl : HLC_MAX};
+    return hold.timestamp != 0 ? sql_hold_put(call->txn, &hold, error) : malformed(error);
+}
+
+static enum status read_page(struct call *call, struct error *error) {
+    const Cairn__BackupRequest *request = call->request;
+    if (request->timestamp == 0) return malformed(error);
+    struct txn *txn =
+        txn_begin_at(call->sql->options.txns, rpc_call_request(call->rpc), request->timestamp);
+    struct txn_changes cursor = {.resume_after = request->resume_after,
+                                 .after = request->after,
+                                 .snapshot = request->after == 0};
+    const Cairn__KvChangesReply *page = NULL;
+    buf_append_slice(&cursor.start, rpc_slice(request->resume_key));
+    enum status status = txn_changes_next(txn, &cursor, &call->arena, &page, error);
+    for (size_t i = 0; status == STATUS_OK && i < page->n_changes; i++) {
+        const Cairn__KvChange *change = page->changes[i];
+        struct backup_version version = {.key = rpc_slice(change->key),
+                                         .value = rpc_slice(change->value),
+                                         .timestamp = cursor.snapshot ? 0 : change->timestamp,
+                                         .deleted = change->deleted};
+        backup_version_encode(&call->scratch, &version);
+    }
+    call->reply.versions = rpc_bytes(buf_slice(&call->scratch));
+    call->reply.resume_key = rpc_bytes(arena_dup_slice(&call->arena, buf_slice(&cursor.start)));
+    call->reply.resume_after = cursor.resume_after;
+    call->reply.more = !cursor.done;
+    buf_deinit(&cursor.start);
+    txn_free(txn);
+    if (status != STATUS_CONFLICT) return status;
+    return error_set(error, STATUS_OUTDATED,
+                     "versions that the backup needs have been garbage collected");
+}
+
+/* ---- restore --------------------------------------------------------------------------------- */
+
+static enum status require_absent(struct call *call, struct slice key, struct error *error) {
+    enum status status = txn_get(call->txn, key, 0, &call->scratch, error);
+    if (status != STATUS_OK) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return error_set(error, STATUS_EXISTS, "the cluster is not empty; restore into a new cluster");
+}
+
+static enum status begin_restore(struct call *call, struct error *error) {
+    const Cairn__BackupRequest *request = call->request;
+    struct restore_record record;
+    if (request->id == 0) return malformed(error);
+    TRY(read_record(call, 0, &record, error));
+    if (record.finished)
+        return error_set(error, STATUS_EXISTS,
+                         "the cluster is not empty: a restore to %s has already finished",
+                         mvcc_timestamp_format(record.timestamp).text);
+    if (record.id == request->id) return STATUS_OK;
+    if (record.id != 0)
+        return error_set(error, STATUS_EXISTS,
+                         "another restore is unfinished; repeat it with the same files and "
+                         "--at=%s, or use a new cluster",
+                         mvcc_timestamp_format(record.timestamp).text);
+    /* A cluster's first DDL statement writes these keys, so a concurrent one conflicts. */
+    struct slice version_key = catalog_key(call, CATALOG_GLOBALS_VERSION);
+    TRY(require_absent(call, version_key, error));
+    TRY(require_absent(call, SQL_CATALOG_LAST_ID_KEY, error));
+    uint8_t version[sizeof(uint64_t)];
+    store_u64be(version, SQL_GLOBALS_RESTORING);
+    TRY(txn_put(call->txn, version_key, slice_of(version, sizeof version), error));
+    return write_record(
+        call, (struct restore_record){.id = request->id, .timestamp = request->timestamp}, error);
+}
+
+static enum status read_own_record(struct call *call, unsigned flags, struct restore_record *out,
+                                   struct error *error) {
+    TRY(read_record(call, flags, out, error));
+    if (out->id != 0 && out->id == call->request->id) return STATUS_OK;
+    return error_set(error, STATUS_INVALID, "this restore has not begun");
+}
+
+static enum status put_versions(struct call *call, struct error *error) {
+    struct reader input = reader_of(rpc_slice(call->request->versions));
+    for (struct backup_version version; input.len > 0;) {
+        if (!backup_version_decode(&input, &version) || version.deleted) return malformed(error);
+        TRY(txn_put(call->txn, version.key, version.value, error));
+    }
+    return STATUS_OK;
+}
+
+/* Validating the record would make every batch a two-phase commit. Validating the first key is
+ * enough: of two copies of a batch, the second either sees that key or conflicts on it. */
+static enum status write_batch(struct call *call, struct error *error) {
+    struct reader input = reader_of(rpc_slice(call->request->versions));
+    struct backup_version first;
+    struct restore_record record;
+    if (!backup_version_decode(&input, &first)) return malformed(error);
+    TRY(read_own_record(call, TXN_LOOSE, &record, error));
+    if (record.finished) return STATUS_OK;
+    enum status status = txn_get(call->txn, first.key, 0, &call->scratch, error);
+    return status == STATUS_NOT_FOUND ? put_versions(call, error) : status;
+}
+
+static enum status finish_restore(struct call *call, struct error *error) {
+    struct restore_record record;
+    TRY(read_own_record(call, 0, &record, error));
+    if (record.finished) return STATUS_OK;
+    record.finished = true;
+    TRY(txn_delete(call->txn, catalog_key(call, CATALOG_GLOBALS_VERSION), error));
+    TRY(put_versions(call, error));
+    return write_record(call, record, error);
+}
+
+/* ---- calls ----------------------------------------------------------------------------------- */
+
+static enum status execute(struct call *call, struct error *error) {
+    /* To the client, UNSUPPORTED means a node that is still starting. */
+    if (feature_require(call->sql->options.features, FEATURE_LEVEL_1, "backup or restore", error) !=
+        STATUS_OK)
+        return STATUS_INVALID;
+    if (call->request == NULL) return malformed(error);
+    TRY(call->handler(call, error));
+    TRY(txn_commit(call->txn, error));
+    if (call->handler == finish_restore) sql_sweep_wake(call->sql); /* to adopt restored jobs */
+    return STATUS_OK;
+}
+
+static void run_call(void *arg) {
+    struct call *call = arg;
+    struct error error = {0};
+    call->txn = txn_begin(call->sql->options.txns, rpc_call_request(call->rpc));
+    error.status = execute(call, &error);
+    txn_free(call->txn);
+    if (error.status == STATUS_OK)
+        rpc_reply_message(call->rpc, &call->reply.base);
+    else
+        rpc_reply_error(call->rpc, &error);
+    arena_deinit(&call->arena);
+    buf_deinit(&call->scratch);
+    call->co = NULL;
+}
+
+static void on_call(void *arg, struct rpc_call *rpc, struct slice payload) {
+    const struct binding *binding = arg;
+    struct sql_server *sql = binding->service->sql;
+    for (size_t i = 0; i < CALLS_MAX; i++) {
+        struct call *call = &binding->service->calls[i];
+        if (call->co != NULL) continue;
+        *call = (struct call){.sql = sql,
+                              .rpc = rpc,
+                              .handler = binding->handler,
+                              .reply = CAIRN__BACKUP_REPLY__INIT};
+        if (co_spawn(sql->options.coroutines, run_call, call, &call->co) != STATUS_OK) break;
+        call->request = (const Cairn__BackupRequest *)rpc_unpack(&cairn__backup_request__descriptor,
+                                                                 payload, &call->arena);
+        return;
+    }
+    struct error error;
+    error_set(&error, STATUS_BUSY, "the node has too many backup requests");
+    rpc_reply_error(rpc, &error);
+}
+
+struct backup_service *backup_service_new(struct sql_server *sql, struct rpc_server *server) {
+    static const struct {
+        uint32_t id;
+        const char *name;
+        call_handler handler;
+    } methods[METHOD_COUNT] = {{METHOD_BACKUP_STATUS, "backup status", report_status},
+                               {METHOD_BACKUP_HOLD, "backup hold", place_hold},
+                               {METHOD_BACKUP_READ, "backup read", read_page},
+                               {METHOD_RESTORE_BEGIN, "restore begin", begin_restore},
+                               {METHOD_RESTORE_WRITE, "restore write", write_batch},
+                               {METHOD_RESTORE_FINISH, "restore finish", finish_restore}};
+    struct backup_service *service = MEM_NEW(struct backup_service);
+    service->sql = sql;
+    for (size_t i = 0; i < METHOD_COUNT; i++) {
+        service->bindings[i] = (struct binding){service, methods[i].handler};
+        struct rpc_method method = {.id = methods[i].id,
+                                    .name = methods[i].name,
+                                    .on_call = on_call,
+                                    .arg = &service->bindings[i]};
+        rpc_server_register(server, &method);
+    }
+    return service;
+}
+
+void backup_service_free(struct backup_service *service) {
+    for (size_t i = 0; service != NULL && i < CALLS_MAX; i++) {
+        if (service->calls[i].co != NULL) co_finish(service->calls[i].co);
+    }
+    mem_free(service);
+}

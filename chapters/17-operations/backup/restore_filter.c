@@ -1,0 +1,130 @@
+/* restore_filter.c - collects the live tables and indexes from the descriptors. */
+#include "restore_filter.h"
+
+#include <uthash.h>
+
+#include "codec.h"
+#include "row_codec.h"
+#include "rpc.h"
+#include "sql_catalog.pb-c.h"
+#include "sql_catalog_store.h"
+#include "sql_path.h"
+
+/* A storage id with an index id, or a table id with DESCRIPTOR. */
+enum { DESCRIPTOR = 0 };
+struct live_object {
+    uint8_t key[ROW_KEY_PREFIX_BYTES];
+    UT_hash_handle hh;
+};
+
+static struct live_object object_of(uint64_t id, uint32_t index_id) {
+    struct live_object object = {0};
+    store_u64be(object.key, id);
+    store_u32be(object.key + sizeof id, index_id);
+    return object;
+}
+
+static bool is_live(const struct restore_filter *filter, uint64_t id, uint32_t index_id) {
+    struct live_object wanted = object_of(id, index_id), *found = NULL;
+    HASH_FIND(hh, filter->live, wanted.key, sizeof wanted.key, found);
+    return found != NULL;
+}
+
+static void add_live(struct restore_filter *filter, uint64_t id, uint32_t index_id) {
+    struct live_object *object = ARENA_NEW(&filter->arena, struct live_object);
+    *object = object_of(id, index_id);
+    HASH_ADD(hh, filter->live, key, sizeof object->key, object);
+}
+
+/* A schema's own name is stored in the schema "". */
+static bool is_temporary(const char *schema, const char *name) {
+    return sql_path_temporary_node(schema[0] != '\0' ? schema : name) != 0;
+}
+
+static bool is_temporary_name(struct reader *key) {
+    struct buf schema = BUF_INIT, name = BUF_INIT;
+    get_ordered_bytes(key, &schema);
+    get_ordered_bytes(key, &name);
+    buf_append_byte(&schema, 0);
+    buf_append_byte(&name, 0);
+    bool temporary = is_temporary((const char *)schema.data, (const char *)name.data);
+    buf_deinit(&schema);
+    buf_deinit(&name);
+    return temporary;
+}
+
+static enum status add_table(struct restore_filter *filter, struct slice value,
+                             struct error *error) {
+    const TableDescriptor *table =
+        (const TableDescriptor *)rpc_unpack(&table_descriptor__descriptor, value, &filter->scratch);
+    if (table == NULL)
+        return error_set(error, STATUS_CORRUPT, "the backup has a malformed table descriptor");
+    if (is_temporary(table->schema, table->name)) return STATUS_OK;
+    uint64_t storage_id = table->storage_id != 0 ? table->storage_id : table->id;
+    add_live(filter, table->id, DESCRIPTOR);
+    add_live(filter, storage_id, SQL_PRIMARY_INDEX_ID);
+    for (size_t i = 0; i < table->n_indexes; i++)
+        add_live(filter, storage_id, table->indexes[i]->id);
+    return STATUS_OK;
+}
+
+static enum status release_job(struct restore_filter *filter, struct buf *value,
+                               struct error *error) {
+    JobDescriptor *job = (JobDescriptor *)rpc_unpack(&job_descriptor__descriptor, buf_slice(value),
+                                                     &filter->scratch);
+    if (job == NULL) return error_set(error, STATUS_CORRUPT, "the backup has a malformed job");
+    job->lease_until_ms = 0;
+    buf_clear(value);
+    rpc_pack(value, &job->base);
+    return STATUS_OK;
+}
+
+/* `key` is positioned after the kind. */
+static enum restore_phase catalog_phase(const struct restore_filter *filter, uint64_t kind,
+                                        struct reader *key) {
+    switch (kind) {
+    case CATALOG_NAME:
+    case CATALOG_SCOPED_NAME:
+        if (kind == CATALOG_SCOPED_NAME) (void)get_ordered_u64(key); /* the database */
+        return is_temporary_name(key) ? RESTORE_NEVER : RESTORE_CATALOG;
+    case CATALOG_DESCRIPTOR:
+    case CATALOG_STATISTICS:
+    case CATALOG_PLACEMENT:
+        return is_live(filter, get_ordered_u64(key), DESCRIPTOR) ? RESTORE_CATALOG : RESTORE_NEVER;
+    case CATALOG_JOB:
+    case CATALOG_GLOBALS_VERSION:
+        return RESTORE_FINISH;
+    case CATALOG_DROPPED:
+    case CATALOG_ADVISORY_LOCK:
+    case CATALOG_HOLD:
+    case CATALOG_RESTORE:
+        return RESTORE_NEVER;
+    default:
+        return RESTORE_CATALOG;
+    }
+}
+
+enum status restore_filter_classify(struct restore_filter *filter, struct slice key,
+                                    struct buf *value, enum restore_phase *out,
+                                    struct error *error) {
+    struct reader fields = reader_of(key);
+    uint64_t id = get_ordered_u64(&fields);
+    if (id != SQL_CATALOG_TABLE_ID) {
+        uint32_t index_id = get_u32be(&fields);
+        if (index_id >= ROW_FIRST_SHARD_ID) index_id = SQL_PRIMARY_INDEX_ID;
+        *out = is_live(filter, id, index_id) ? RESTORE_DATA : RESTORE_NEVER;
+        return STATUS_OK;
+    }
+    uint64_t kind = get_ordered_u64(&fields);
+    arena_reset(&filter->scratch);
+    if (kind == CATALOG_DESCRIPTOR) TRY(add_table(filter, buf_slice(value), error));
+    if (kind == CATALOG_JOB) TRY(release_job(filter, value, error));
+    *out = catalog_phase(filter, kind, &fields);
+    return STATUS_OK;
+}
+
+void restore_filter_deinit(struct restore_filter *filter) {
+    HASH_CLEAR(hh, filter->live);
+    arena_deinit(&filter->arena);
+    arena_deinit(&filter->scratch);
+}

@@ -1,0 +1,47 @@
+/* restore_filter.h - decides which keys of a backup are restored, and in which phase.
+ *
+ * Omitted are the state of the old cluster's sessions (temporary tables, advisory locks, GC holds)
+ * and the data that no descriptor refers to (dropped tables and indexes, uncommitted loads). The
+ * catalog sorts first, so one pass in key order suffices. Pure. */
+#ifndef CAIRN_RESTORE_FILTER_H
+#define CAIRN_RESTORE_FILTER_H
+
+#include "arena.h"
+#include "buf.h"
+
+/* The stored kinds of catalog keys (sql_catalog_store.h) that are not simply copied. */
+enum catalog_kind {
+    CATALOG_NAME = 2,
+    CATALOG_DROPPED = 3,
+    CATALOG_DESCRIPTOR = 4,
+    CATALOG_STATISTICS = 5,
+    CATALOG_PLACEMENT = 6,
+    CATALOG_JOB = 10,
+    CATALOG_ADVISORY_LOCK = 11,
+    CATALOG_SCOPED_NAME = 20,
+    CATALOG_GLOBALS_VERSION = 23,
+    CATALOG_HOLD = 30,
+    CATALOG_RESTORE = 31
+};
+
+/* In the order of writing. Nothing refers to a row before it exists. */
+enum restore_phase {
+    RESTORE_DATA,
+    RESTORE_CATALOG,
+    RESTORE_FINISH, /* what starts jobs and admits sessions */
+    RESTORE_NEVER
+};
+
+/* Zero-filled is empty. Its memory is proportional to the number of tables and indexes. */
+struct restore_filter {
+    struct live_object *live;
+    struct arena arena, scratch;
+};
+
+/* Call it for every row, in key order. It may rewrite the value. CORRUPT. */
+enum status restore_filter_classify(struct restore_filter *filter, struct slice key,
+                                    struct buf *value, enum restore_phase *out,
+                                    struct error *error) MUST_CHECK;
+void restore_filter_deinit(struct restore_filter *filter);
+
+#endif

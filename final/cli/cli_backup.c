@@ -1,0 +1,349 @@
+/* cli_backup.c - `cairn backup`, `backup list`, `backup verify` and `cairn restore`. */
+#include <stdio.h>
+#include <unistd.h>
+
+#include "backup.h"
+#include "calendar.h"
+#include "cli_ask.h"
+#include "co.h"
+#include "env_uv.h"
+#include "mem.h"
+#include "mvcc_timestamp.h"
+#include "sql_history.h"
+
+enum { TTL_DEFAULT_S = 48 * 3600, TTL_MAX_S = 365 * 24 * 3600 };
+#define PROGRESS_TERMINAL_NS (200 * NS_PER_MS)
+#define PROGRESS_LOG_NS (5 * NS_PER_S)
+
+struct backup_command;
+typedef enum status (*command_step)(struct backup_command *command, struct error *error);
+
+struct backup_command {
+    const struct cli_options *options;
+    const char *dir;
+    struct rpc_context rpc;
+    struct arena arena;
+    struct backup_observer observer;
+    struct backup_client client;
+    struct backup_series series;
+    struct restore_options restore;
+    struct backup_manifest written;
+    uint64_t progress_due_ns;
+    command_step running; /* on the coroutine; NULL when it has finished */
+    struct error error;
+};
+
+/* ---- output ---------------------------------------------------------------------------------- */
+
+struct label {
+    char text[96];
+};
+
+static struct label time_label(hlc_timestamp timestamp) {
+    struct label label;
+    int64_t unix_us = (int64_t)(hlc_to_wall_ns(timestamp) / NS_PER_US);
+    struct civil_time time = calendar_split(unix_us + CALENDAR_UNIX_EPOCH * US_PER_DAY);
+    (void)snprintf(label.text, sizeof label.text, "%04d-%02d-%02d %02d:%02d:%02d.%06d+00",
+                   time.year, time.month, time.day, time.hour, time.minute, time.second,
+                   time.microsecond);
+    return label;
+}
+
+static struct label size_label(uint64_t size_bytes) {
+    struct label label;
+    double kib = (double)size_bytes / 1024;
+    (void)snprintf(label.text, sizeof label.text, "%.1f %s", kib < 1024 ? kib : kib / 1024,
+                   kib < 1024 ? "KiB" : "MiB");
+    return label;
+}
+
+static const char *kind_of(const struct backup_manifest *manifest) {
+    return backup_is_full(manifest) ? "full" : "incremental";
+}
+
+static void clear_progress(void) {
+    (void)fflush(stdout);
+    if (isatty(STDERR_FILENO)) fputs("\r\033[K", stderr);
+}
+
+static void on_progress(void *arg, const char *activity, uint64_t done_bytes,
+                        uint64_t total_bytes) {
+    struct backup_command *command = arg;
+    if (env_now_ns(command->rpc.env) < command->progress_due_ns) return;
+    bool is_terminal = isatty(STDERR_FILENO);
+    command->progress_due_ns =
+        env_deadline_ns(command->rpc.env, is_terminal ? PROGRESS_TERMINAL_NS : PROGRESS_LOG_NS);
+    clear_progress();
+    fprintf(stderr, "%s: %s", activity, size_label(done_bytes).text);
+    if (total_bytes > 0)
+        fprintf(stderr, " of %s (%" PRIu64 "%%)", size_label(total_bytes).text,
+                100 * done_bytes / total_bytes);
+    if (!is_terminal) fputs("\n", stderr);
+}
+
+static void on_warning(void *arg, const char *consequence, const char *cause) {
+    (void)arg;
+    clear_progress();
+    fprintf(stderr, "cairn: warning: %s; %s\n", cause, consequence);
+}
+
+static void on_file(void *arg, const struct backup_file *file) {
+    struct backup_command *command = arg;
+    const struct backup_manifest *manifest = &file->manifest;
+    command->written = *manifest;
+    clear_progress();
+    printf("wrote %s: %s backup as of %s, %s\n", file->path, kind_of(manifest),
+           time_label(manifest->upto).text, size_label(manifest->size_bytes).text);
+}
+
+/* ---- backup and restore ---------------------------------------------------------------------- */
+
+static void run_coroutine(void *arg) {
+    struct backup_command *command = arg;
+    command->error.status = command->running(command, &command->error);
+    command->running = NULL;
+    env_stop(command->rpc.env);
+}
+
+static enum status find_cluster(struct backup_command *command, struct error *error) {
+    struct cli_options options = *command->options;
+    struct cli_nodes nodes;
+    options.nodes = options.known_nodes; /* the next port may belong to another cluster */
+    TRY(cli_find_nodes(&command->rpc, &options, &command->arena, &nodes, error));
+    if (nodes.cluster_id == 0)
+        return error_set(error, STATUS_UNAVAILABLE, "the node has not joined a cluster yet");
+    const char **addresses = ARENA_ARRAY(&command->arena, const char *, nodes.count + 1);
+    addresses[0] = arena_printf(&command->arena, "%s:%u", options.host, options.port);
+    for (size_t i = 0; i < nodes.count; i++)
+        addresses[i + 1] = nodes.items[i].address;
+    command->rpc.self.cluster_id = nodes.cluster_id;
+    command->client = (struct backup_client){.rpc = &command->rpc,
+                                             .addresses = addresses,
+                                             .address_count = nodes.count + 1,
+                                             .retry_ns = options.wait_s * NS_PER_S};
+    return STATUS_OK;
+}
+
+static enum status run_connected(struct backup_command *command, command_step step,
+                                 struct error *error) {
+    TRY(find_cluster(command, error));
+    struct co_pool *pool = co_pool_new(command->rpc.env, 1);
+    command->running = step;
+    enum status status = co_spawn(pool, run_coroutine, command, NULL);
+    while (status == STATUS_OK && command->running != NULL)
+        env_run(command->rpc.env);
+    backup_client_deinit(&command->client);
+    co_pool_free(pool);
+    *error = command->error;
+    return status == STATUS_OK ? error->status : status;
+}
+
+static enum status take_backup(struct backup_command *command, struct error *error) {
+    int64_t ttl_s = command->options->ttl_s != 0 ? command->options->ttl_s : TTL_DEFAULT_S;
+    struct backup_options options = {
+        .dir = command->dir, .full = command->options->backup.full, .ttl_s = (uint32_t)ttl_s};
+    TRY(backup_take(&command->client, &options, &command->observer, error));
+    hlc_timestamp expiry = hlc_from_wall(env_wall_ns(command->rpc.env) + options.ttl_s * NS_PER_S);
+    printf("the hold '" BACKUP_HOLD_NAME
+           "' keeps old versions for the next backup until %.16s UTC\n",
+           command->written.series_id, time_label(expiry).text);
+    return STATUS_OK;
+}
+
+static enum status run_backup(struct backup_command *command, struct error *error) {
+    return run_connected(command, take_backup, error);
+}
+
+static enum status open_series(struct backup_command *command, struct error *error) {
+    TRY(backup_series_open(command->rpc.env, command->dir, &command->series, error));
+    if (command->series.count > 0) return STATUS_OK;
+    return error_set(error, STATUS_NOT_FOUND, "%s contains no backup", command->dir);
+}
+
+static bool parse_wall_time(struct backup_command *command, const char *text, hlc_timestamp *out) {
+    struct sql_error ignored = {0};
+    return sql_history_parse_utc(text, env_wall_ns(command->rpc.env), &command->arena, out,
+                                 &ignored) == STATUS_OK;
+}
+
+static bool parse_at(struct backup_command *command, const char *text, hlc_timestamp *out) {
+    hlc_timestamp given = 0, printed = 0;
+    if (mvcc_timestamp_parse(slice_of_string(text), out)) return true;
+    if (!parse_wall_time(command, text, &given)) return false;
+    *out = given;
+    /* The time that is printed for a backup is rounded, but must select that backup. */
+    for (size_t i = 0; i < command->series.count; i++) {
+        hlc_timestamp upto = command->series.entries[i].file.manifest.upto;
+        if (parse_wall_time(command, time_label(upto).text, &printed) && printed == given)
+            *out = upto;
+    }
+    return true;
+}
+
+static enum status restore_chain(struct backup_command *command, struct error *error) {
+    struct restore_result result;
+    TRY(backup_restore(&command->client, &command->restore, &command->observer, &result, error));
+    const struct backup_manifest *etcd = &result.etcd_source->manifest;
+    clear_progress();
+    printf("restored SQL data as of %s (keys: %" PRIu64 ")\n",
+           time_label(command->restore.chain.at).text, result.key_count);
+    printf("restored key-value data as of %s (keys: %" PRIu64 ")\n", time_label(etcd->upto).text,
+           etcd->etcd_key_count);
+    return STATUS_OK;
+}
+
+static enum status run_restore(struct backup_command *command, struct error *error) {
+    const char *text = command->options->backup.at;
+    hlc_timestamp at = HLC_MAX;
+    TRY(open_series(command, error));
+    if (text != NULL && (!parse_at(command, text, &at) || at == HLC_MAX))
+        return error_set(error, STATUS_INVALID,
+                         "--at=%.64s: expected a time such as '2026-03-01 14:30:00+01', -5m, or a "
+                         "value of cluster_logical_timestamp()",
+                         text);
+    if (backup_series_chain(&command->series, at, &command->restore.chain, error) != STATUS_OK)
+        return text != NULL ? error_prefix(error, "at %s", time_label(at).text) : error->status;
+    return run_connected(command, restore_chain, error);
+}
+
+/* ---- list and verify ------------------------------------------------------------------------- */
+
+static enum status report_problems(const struct backup_series *series, struct error *error) {
+    size_t count = 0;
+    clear_progress();
+    for (size_t i = 0; i <= series->count; i++) {
+        const struct error *problem =
+            i < series->count ? &series->entries[i].problem : &series->latest_problem;
+        if (problem->status == STATUS_OK) continue;
+        fprintf(stderr, "cairn: %s\n", problem->message);
+        count++;
+    }
+    return count == 0 ? STATUS_OK
+                      : error_set(error, STATUS_CORRUPT, "missing or damaged files: %zu", count);
+}
+
+static void print_interval(hlc_timestamp first, hlc_timestamp last) {
+    if (first == 0) return;
+    if (first == last)
+        printf("restorable: %s\n", time_label(first).text);
+    else
+        printf("restorable: any time from %s to %s\n", time_label(first).text,
+               time_label(last).text);
+}
+
+static void print_coverage(const struct backup_series *series) {
+    hlc_timestamp first = 0, last = 0;
+    bool has_chain = false;
+    for (size_t i = 0; i < series->count; i++) {
+        const struct backup_manifest *manifest = &series->entries[i].file.manifest;
+        has_chain = series->entries[i].problem.status == STATUS_OK &&
+                    (has_chain || backup_is_full(manifest));
+        if (!has_chain) continue;
+        if (backup_is_full(manifest) && manifest->upto != last) {
+            print_interval(first, last);
+            first = manifest->upto;
+        }
+        last = manifest->upto;
+    }
+    print_interval(first, last);
+}
+
+static enum status run_list(struct backup_command *command, struct error *error) {
+    static const char *const columns[] = {"file", "kind", "as of", "versions", "kv keys", "size"};
+    const struct backup_series *series = &command->series;
+    struct cli_table table;
+    struct buf text = BUF_INIT;
+    TRY(open_series(command, error));
+    cli_table_init(&table, ARRAY_LEN(columns));
+    for (size_t i = 0; i < ARRAY_LEN(columns); i++) {
+        cli_table_add(&table, slice_of_string(columns[i]));
+        table.right_aligned[i] = i >= 3;
+    }
+    for (size_t i = 0; i < series->count; i++) {
+        const struct backup_file *file = &series->entries[i].file;
+        if (series->entries[i].problem.status != STATUS_OK) continue;
+        cli_table_printf(&table, "%s", strrchr(file->path, '/') + 1);
+        cli_table_printf(&table, "%s", kind_of(&file->manifest));
+        cli_table_printf(&table, "%s", time_label(file->manifest.upto).text);
+        cli_table_printf(&table, "%" PRIu64, file->manifest.version_count);
+        cli_table_printf(&table, "%" PRIu64, file->manifest.etcd_key_count);
+        cli_table_printf(&table, "%s", size_label(file->manifest.size_bytes).text);
+    }
+    cli_table_render(&table, false, &text);
+    printf("%.*s\n", (int)text.len, (const char *)text.data);
+    buf_deinit(&text);
+    cli_table_deinit(&table);
+    print_coverage(series);
+    return report_problems(series, error);
+}
+
+static enum status run_verify(struct backup_command *command, struct error *error) {
+    TRY(open_series(command, error));
+    for (size_t i = 0; i < command->series.count; i++) {
+        struct backup_entry *entry = &command->series.entries[i];
+        if (entry->problem.status != STATUS_OK) continue;
+        enum status status =
+            backup_verify(command->rpc.env, &entry->file, &command->observer, &entry->problem);
+        clear_progress();
+        if (status == STATUS_OK) printf("%s: ok\n", entry->file.path);
+    }
+    print_coverage(&command->series);
+    return report_problems(&command->series, error);
+}
+
+/* ---- entry points ---------------------------------------------------------------------------- */
+
+static int usage_error(const char *name, const char *problem) {
+    fprintf(stderr, "cairn: %s %s; see cairn %s --help\n", name, problem, name);
+    return 2;
+}
+
+static int run_command(const struct cli_options *options, const char *name, const char *dir,
+                       command_step step) {
+    if (dir == NULL || dir[0] == '\0')
+        return usage_error(name, step == run_backup ? "needs --to=PATH" : "needs --from=PATH");
+    if (options->backup.at != NULL && step != run_restore)
+        return usage_error(name, "does not take --at");
+    if (strstr(dir, "://") != NULL) return usage_error(name, "takes a local directory, not a URL");
+    if (strcmp(options->database, "cairn") != 0)
+        return usage_error(name, "covers all databases and does not take --database");
+    struct backup_command command = {
+        .options = options, .dir = dir, .observer = {on_progress, on_warning, on_file, &command}};
+    struct metrics *metrics = metrics_new();
+    struct error error = {0};
+    struct log log;
+    log_init_null(&log);
+    rpc_context_init(&command.rpc, env_uv_new(&log), metrics);
+    command.progress_due_ns = env_deadline_ns(command.rpc.env, PROGRESS_TERMINAL_NS);
+    enum status status = step(&command, &error);
+    clear_progress();
+    if (status != STATUS_OK) fprintf(stderr, "cairn: %s failed: %s\n", name, error.message);
+    backup_series_close(&command.series);
+    arena_deinit(&command.arena);
+    metrics_free(metrics);
+    env_uv_free(command.rpc.env);
+    return status == STATUS_OK ? 0 : 1;
+}
+
+static const char *directory_to_inspect(const struct cli_options *options) {
+    if (options->arguments[0] != NULL) return options->arguments[0];
+    return options->backup.from != NULL ? options->backup.from : options->backup.to;
+}
+
+int cli_backup(const struct cli_options *options) {
+    if (options->ttl_s > TTL_MAX_S) return usage_error("backup", "takes a --ttl of at most 365d");
+    return run_command(options, "backup", options->backup.to, run_backup);
+}
+
+int cli_backup_list(const struct cli_options *options) {
+    return run_command(options, "backup list", directory_to_inspect(options), run_list);
+}
+
+int cli_backup_verify(const struct cli_options *options) {
+    return run_command(options, "backup verify", directory_to_inspect(options), run_verify);
+}
+
+int cli_restore(const struct cli_options *options) {
+    if (options->backup.to != NULL) return usage_error("restore", "does not take --to");
+    return run_command(options, "restore", options->backup.from, run_restore);
+}
