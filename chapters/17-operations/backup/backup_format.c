@@ -8,18 +8,22 @@
 #define MAGIC SLICE_LITERAL("cairnbak")
 enum { CHECKSUM_BYTES = 8, STORED_SIZE_AT = 8, PLAIN_SIZE_AT = 12, COMPRESSION_LEVEL = 1 };
 
-#define MANIFEST_FIELDS(X)                                                                         \
-    X(id)                                                                                          \
-    X(parent_id) X(series_id) X(number) X(cluster_id) X(feature_level) X(after) X(upto)            \
-        X(etcd_key_count) X(version_count) X(versions_offset) X(size_bytes)
-#define PUT_FIELD(name) put_u64le(out, manifest->name);
-#define GET_FIELD(name) out->name = get_u64le(&input);
-
 void backup_manifest_encode(struct buf *out, const struct backup_manifest *manifest) {
     size_t start = out->len;
     buf_append_slice(out, MAGIC);
     put_u32le(out, BACKUP_FORMAT_VERSION);
-    MANIFEST_FIELDS(PUT_FIELD)
+    put_u64le(out, manifest->id);
+    put_u64le(out, manifest->parent_id);
+    put_u64le(out, manifest->series_id);
+    put_u64le(out, manifest->number);
+    put_u64le(out, manifest->cluster_id);
+    put_u64le(out, manifest->feature_level);
+    put_u64le(out, manifest->after);
+    put_u64le(out, manifest->upto);
+    put_u64le(out, manifest->etcd_key_count);
+    put_u64le(out, manifest->version_count);
+    put_u64le(out, manifest->versions_offset);
+    put_u64le(out, manifest->size_bytes);
     put_u64le(out, checksum64(slice_from(buf_slice(out), start), 0));
     assert(out->len - start == BACKUP_MANIFEST_BYTES);
 }
@@ -42,7 +46,18 @@ enum status backup_manifest_decode(struct slice bytes, struct backup_manifest *o
         return error_set(
             error, STATUS_UNSUPPORTED,
             "unknown format version %" PRIu32 ": written by a newer release, or damaged", version);
-    MANIFEST_FIELDS(GET_FIELD)
+    out->id = get_u64le(&input);
+    out->parent_id = get_u64le(&input);
+    out->series_id = get_u64le(&input);
+    out->number = get_u64le(&input);
+    out->cluster_id = get_u64le(&input);
+    out->feature_level = get_u64le(&input);
+    out->after = get_u64le(&input);
+    out->upto = get_u64le(&input);
+    out->etcd_key_count = get_u64le(&input);
+    out->version_count = get_u64le(&input);
+    out->versions_offset = get_u64le(&input);
+    out->size_bytes = get_u64le(&input);
     struct slice covered = slice_of(bytes.data, bytes.len - input.len);
     if (get_u64le(&input) != checksum64(covered, 0) || !reader_ok(&input) || !is_consistent(out))
         return error_set(error, STATUS_CORRUPT, "damaged manifest");

@@ -1,0 +1,117 @@
+"""`cairn backup` and `cairn restore` beside pg_dump and pg_restore on PostgreSQL: make bench-backup.
+
+Both systems hold the same table with a primary key. Its size is that of the rows as COPY text; they compress to
+about a third. All writes are synced. The run fails unless each restored table has the digest of the original.
+"""
+import argparse
+import os
+import re
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests/cluster"))
+
+import pgwire  # noqa: E402
+import postgres  # noqa: E402
+import processes  # noqa: E402
+
+ROW_BYTES = 250
+LOAD_ROWS = 20000
+TIMEOUT_S = 3600
+ROW = ("i, i % 1000, md5(i::text) || md5((-i)::text), md5(i || 'a') || md5(i || 'b'), "
+       "rpad('order ' || i, 107, ' shipped to the customer')")
+DIGEST = "SELECT count(*), sum(hashtext(concat_ws(',', id, account, token, signature, note))) FROM t"
+
+
+def query(port: int, text: str) -> str:
+    with pgwire.Connection(port, timeout_s=TIMEOUT_S) as sql:
+        return str(sql.query(text).rows)
+
+
+def load(port: int, rows: int) -> str:
+    """Returns the digest."""
+    query(port, "CREATE TABLE t (id bigint PRIMARY KEY, account int, token text, signature text, note text)")
+    for first in range(1, rows + 1, LOAD_ROWS):
+        query(port, f"INSERT INTO t SELECT {ROW} FROM generate_series({first}, {min(rows, first + LOAD_ROWS - 1)}) i")
+    query(port, "ANALYZE t")
+    digest = query(port, DIGEST)
+    assert f"'{rows}'" in digest, digest
+    return digest
+
+
+def peak_mib(pid: int) -> float:
+    """0 if the process has ended, or the system has no /proc."""
+    try:
+        found = re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{pid}/status").read_text())
+    except OSError:
+        return 0
+    return int(found[1]) / 1024 if found else 0
+
+
+def measure(name: str, command: list[str], output: str = "") -> float:
+    start, peak = time.monotonic(), 0.0
+    child = processes.spawn(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
+    while child.poll() is None:
+        peak = max(peak, peak_mib(child.pid))
+        time.sleep(0.01)
+    seconds = time.monotonic() - start
+    assert child.returncode == 0, f"{name}: {child.stderr.read()}"
+    size = f"{os.path.getsize(output) / 1e6:.1f} MB" if output else ""
+    print(f"| {name} | {seconds:.2f} s | {peak:.0f} MiB | {size} |")
+    return seconds
+
+
+def run_postgres(directory: str, rows: int) -> tuple[float, float]:
+    def tool(name: str, port: int, *words: str) -> list[str]:
+        return [postgres.program(name), "-d", f"postgresql://cairn@127.0.0.1:{port}/cairn", *words]
+
+    dump = f"{directory}/dump"
+    with postgres.Postgres("fsync=on") as source:
+        digest = load(source.port, rows)
+        query(source.port, "CHECKPOINT")
+        measure("pg_dump -Fc -Z0", tool("pg_dump", source.port, "-Fc", "-Z0", "-f", dump), dump)
+        dump_s = measure("pg_dump -Fc", tool("pg_dump", source.port, "-Fc", "-f", dump), dump)
+    with postgres.Postgres("fsync=on") as target:
+        restore_s = measure("pg_restore", tool("pg_restore", target.port, dump))
+        assert query(target.port, DIGEST) == digest, "pg_restore changed the table"
+    return dump_s, restore_s
+
+
+def run_cairn(directory: str, rows: int, nodes: int) -> tuple[float, float]:
+    with processes.Cluster(nodes) as source:
+        load(source.port, rows)
+        backup = [processes.CAIRN, "backup", f"--to={directory}", f"--port={source.port}"]
+        backup_s = measure("cairn backup", backup, f"{directory}/000001.backup")
+        for first in range(0, rows, 100 * LOAD_ROWS):
+            query(source.port, "UPDATE t SET account = -1 "
+                               f"WHERE id % 100 = 0 AND id > {first} AND id <= {first + 100 * LOAD_ROWS}")
+        measure("cairn backup, 1% changed", backup, f"{directory}/000002.backup")
+        digest = query(source.port, DIGEST)
+    measure("cairn backup verify", [processes.CAIRN, "backup", "verify", directory])
+    with processes.Cluster(nodes) as target:
+        restore_s = measure("cairn restore",
+                            [processes.CAIRN, "restore", f"--from={directory}", f"--port={target.port}"])
+        print(f"| largest node during the restore | | {max(map(peak_mib, target.pids())):.0f} MiB | |")
+        assert query(target.port, DIGEST) == digest, "cairn restore changed the table"
+    return backup_s, restore_s
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--mb", type=int, default=1000, help="size of the table")
+    parser.add_argument("--nodes", type=int, default=1, help="of each Cairn cluster")
+    options = parser.parse_args()
+    rows = options.mb * 1000000 // ROW_BYTES
+    print(f"{rows} rows, {options.mb} MB, nodes: {options.nodes}\n")
+    print("| command | time | peak memory | file |\n|---|---|---|---|")
+    dump_s, pg_restore_s = run_postgres(processes.temporary_directory(), rows)
+    processes.clean_up()
+    backup_s, restore_s = run_cairn(processes.temporary_directory(), rows, options.nodes)
+    print(f"\nbackup / pg_dump -Fc: {backup_s / dump_s:.2f}; restore / pg_restore: {restore_s / pg_restore_s:.2f}; "
+          "contents verified")
+
+
+if __name__ == "__main__":
+    main()
