@@ -153,13 +153,26 @@ enum status txn_outdated(struct txn *txn, struct error *error) {
 
 bool txn_is_outdated(const struct txn *txn) { return txn->is_outdated; }
 
-/* ---- those that no command has asked about -------------------------------------------------- */
+/* ---- versions of a description -------------------------------------------------------------- */
 
 static bool has_written(const struct txn *txn, struct slice prefix) {
     struct write_iterator it = write_set_seek(&txn->writes, prefix, false, UINT64_MAX);
     return write_iterator_valid(&it) &&
            txn_span_meets(write_iterator_key(&it), SLICE_EMPTY, true, prefix);
 }
+
+void txn_expect_version(struct txn *txn, struct slice prefix, uint64_t version,
+                        hlc_timestamp since) {
+    txn_expect_fence(txn, prefix, 0);
+    struct txn_fence *fence = find(txn, prefix);
+    /* Buffered writes follow the old description: they would lack a new index's entries. */
+    if (version > fence->version && fence->since != 0 && has_written(txn, prefix)) return;
+    if (version < fence->version) reopen_all(txn);
+    if (version != fence->version || since > fence->since) fence->since = since;
+    fence->version = version;
+}
+
+/* ---- those that no command has asked about -------------------------------------------------- */
 
 /* Reading a key does it, be it there or not. So the commit will ask again. */
 enum status txn_check_fences(struct txn *txn, bool written, struct error *error) {

@@ -30,6 +30,7 @@ struct txn_manager {
 struct txn_fence {
     struct slice prefix; /* in the transaction's arena */
     hlc_timestamp since; /* until then it is known to hold */
+    uint64_t version;    /* of the description that `since` refers to */
     bool asked;          /* by the command that is under way */
     bool expected;       /* by the statement that is under way */
     struct txn_fence *next;

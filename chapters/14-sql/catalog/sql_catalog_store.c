@@ -264,7 +264,13 @@ static void go_by(struct sql_catalog_view *view, struct sql_catalog_entry *entry
     uint8_t prefix[TABLE_PREFIX_BYTES];
     pin(&view->used, entry);
     if (!view->changed)
-        txn_expect_fence(view->txn, catalog_table_prefix(&entry->table, prefix), entry->until);
+        txn_expect_version(view->txn, catalog_table_prefix(&entry->table, prefix),
+                           entry->table.version, entry->until);
+}
+
+void sql_catalog_view_keep(struct sql_catalog_view *view, const struct sql_catalog_pins *pins) {
+    for (size_t i = 0; i < pins->count; i++)
+        go_by(view, pins->entries[i]);
 }
 
 bool sql_catalog_view_reuse(struct sql_catalog_view *view, const struct sql_catalog_pins *pins,

@@ -137,6 +137,9 @@ enum status sql_references_new(struct sql_session *session, const struct sql_tab
     arena_init_from(&references->keys, &session->memory);
     session->catalog.pins = &references->pins;
     enum status status = find_other(session, table->id, &pinned, error);
+    /* The rows that will be noted have the columns of `table`. */
+    if (status == STATUS_OK && !session->catalog.changed && pinned->version != table->version)
+        status = sql_error_from_status(error, STATUS_CONFLICT);
     if (status == STATUS_OK) status = add_parents(session, references, pinned, error);
     if (status == STATUS_OK) status = add_children(session, references, pinned, error);
     session->catalog.pins = outer;

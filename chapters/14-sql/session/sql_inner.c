@@ -45,6 +45,7 @@ static enum status run(struct sql_session *session, struct sql_prepared *prepare
         TRY(sql_access_check_query(session, prepared->bound, true, error));
     if (prepared->statement->kind == AST_SELECT) return find_rows(session, &request, inner, error);
     enum status status = sql_dml_execute(session, &request, &inner->rows, &returned, error);
+    sql_catalog_view_keep(&session->catalog, &prepared->pins);
     sql_run_free(returned);
     return status;
 }

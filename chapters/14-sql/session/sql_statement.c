@@ -297,6 +297,7 @@ static enum status write_rows(struct sql_session *session,
     bool explains = request->prepared->statement->kind == AST_EXPLAIN;
     TRY(explains ? sql_run_explain(session, request, returned, error)
                  : sql_dml_execute(session, request, &rows, returned, error));
+    sql_catalog_view_keep(&session->catalog, &request->prepared->pins);
     TRY(sql_statement_check(session, error));
     TRY(sql_client_text_check_returned(session, *returned, error));
     const char *verb = request->prepared->plan->kind == SQL_PLAN_INSERT   ? "INSERT 0"

@@ -161,6 +161,31 @@ SQL_TEST("4", 0, at_read_committed_a_statement_finds_the_table_that_is_there_now
     client_close(&other);
 }
 
+SQL_TEST("4", 0, a_later_statement_does_not_hide_that_a_written_table_was_altered) {
+    static const char *const begins[] = {"BEGIN ISOLATION LEVEL READ COMMITTED",
+                                         "BEGIN ISOLATION LEVEL REPEATABLE READ", "BEGIN"};
+    static const char *const changes[] = {"CREATE INDEX ON u (a)",
+                                          "ALTER TABLE u ADD CHECK (a > 1)"};
+    static const char *const endings[] = {"INSERT INTO u VALUES (2); COMMIT",
+                                          "SELECT * FROM u; COMMIT",
+                                          "COMMENT ON TABLE u IS 'x'; COMMIT"};
+    struct client other;
+    client_open(&other, client->fixture);
+    for (size_t i = 0; i < ARRAY_LEN(begins) * ARRAY_LEN(changes); i++) {
+        for (size_t e = 0; e < ARRAY_LEN(endings); e++) {
+            run(client, "CREATE TABLE u (a int)");
+            run(client, "SELECT * FROM u");
+            run(client, begins[i / ARRAY_LEN(changes)]);
+            run(client, "INSERT INTO u VALUES (1)");
+            run(&other, changes[i % ARRAY_LEN(changes)]);
+            assert_answer_has("40001", client, endings[e]);
+            run(client, "ROLLBACK");
+            assert_answer("a\nSELECT 0\nDROP TABLE\n", client, "SELECT * FROM u; DROP TABLE u");
+        }
+    }
+    client_close(&other);
+}
+
 /* ---- waiting --------------------------------------------------------------------------------- */
 
 struct waiting {
