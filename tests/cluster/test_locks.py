@@ -94,6 +94,33 @@ def locks_behave_as_in_postgresql_through_any_node():
 
 
 @test
+def an_earlier_schema_change_on_another_node_does_not_abort_read_committed():
+    with Cluster() as cluster:
+        sessions = Sessions(cluster.nodes)
+        sessions.observer.query(SCHEMA)
+        statements = ["SELECT count(c0) FROM note -> 0", "INSERT INTO note VALUES (1, 2) -> INSERT 0 1",
+                      "DELETE FROM job WHERE id = 3 -> DELETE 1", "UPDATE note SET job = 1 -> UPDATE 0"]
+        for i, statement in enumerate(statements):
+            sessions.play(statement, [
+                "b: SELECT FROM job, note",
+                f"a: ALTER TABLE note ADD c{i} int",
+                f"b: BEGIN; SELECT pg_advisory_xact_lock({i}); UPDATE job SET n = n + 1 WHERE id = 1",
+                f"b: {statement}",
+                f"c: SELECT pg_try_advisory_xact_lock({i}) -> f",
+                "c: SELECT n FROM job WHERE id = 1 FOR UPDATE -> waits",
+                "b: COMMIT",
+                "c -> 1"])
+        sessions.play("a written table may not change", [
+            "b: BEGIN; INSERT INTO note VALUES (1, 2)",
+            "a: CREATE INDEX ON note (job)",
+            "b: INSERT INTO note VALUES (2, 2) -> 40001"])
+        client = sessions.connections["b"]
+        client.query("BEGIN; SELECT FROM note")
+        sessions.observer.query("ALTER TABLE note ADD extended int")
+        equal([("7",)], client.query("INSERT INTO note (id, extended) VALUES (1, $1) RETURNING extended", 7).rows)
+
+
+@test
 def all_row_locks_are_exclusive_at_feature_level_0():
     with Cluster(nodes=1, flags=["--max-feature-level=0"]) as cluster:
         sessions = Sessions(cluster.nodes)

@@ -93,11 +93,25 @@ enum status txn_leave(struct txn *txn, enum status status) {
     return status;
 }
 
+static bool may_resume(const struct txn *txn) {
+    return txn->is_outdated && !txn->finished && txn->isolation == TXN_READ_COMMITTED &&
+           txn->lock_log.enabled;
+}
+
+bool txn_resume_outdated(struct txn *txn) {
+    if (!may_resume(txn)) return false;
+    txn->is_outdated = false;
+    txn->death.status = STATUS_OK;
+    for (struct txn_fence *fence = txn->fences; fence != NULL; fence = fence->next)
+        fence->asked = false;
+    return true;
+}
+
 enum status txn_die(struct txn *txn, struct error *error, enum status status, const char *reason) {
     error_set(&txn->death, status, "%s", reason);
     if (error != NULL) *error = txn->death;
     counter_add(txn->manager->dead, 1);
-    txn_give_up_locks(txn);
+    if (!may_resume(txn)) txn_give_up_locks(txn);
     return status;
 }
 

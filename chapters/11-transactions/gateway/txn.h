@@ -190,6 +190,10 @@ hlc_timestamp txn_fence_since(const struct txn *txn, struct slice prefix);
 enum status txn_check_fences(struct txn *txn, bool written, struct error *error) MUST_CHECK;
 /* The CONFLICT with which it ended was such a change: learn the meaning again. */
 bool txn_is_outdated(const struct txn *txn);
+/* The exception to invariant 1: at TXN_READ_COMMITTED with lock modes, a transaction that such a
+ * change has ended before its commit keeps its locks, and can continue. The caller undoes the
+ * running statement. False: it cannot continue. Never suspends. */
+bool txn_resume_outdated(struct txn *txn);
 /* With the commit the keys with this prefix change their meaning, in all ranges that hold some.
  * Copies. Never suspends. */
 void txn_raise_fence(struct txn *txn, struct slice prefix);

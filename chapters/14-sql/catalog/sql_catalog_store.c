@@ -236,6 +236,13 @@ static void forget_used(const struct sql_catalog_view *view) {
         cache_forget(view->cache, &view->used.entries[i]->table);
 }
 
+bool sql_catalog_view_resume(struct sql_catalog_view *view) {
+    if (!view->txn || view->changed || !txn_resume_outdated(view->txn)) return false;
+    forget_used(view);
+    txn_read_at(view->txn, 0);
+    return true;
+}
+
 void sql_catalog_view_end(struct sql_catalog_view *view) {
     uint8_t prefix[TABLE_PREFIX_BYTES];
     for (size_t i = 0; i < view->used.count; i++) {

@@ -83,6 +83,9 @@ void sql_catalog_view_begin(struct sql_catalog_view *view, struct txn *txn);
 /* The transaction is over, however it ended; before txn_free. The cache learns from it. Never
  * suspends. */
 void sql_catalog_view_end(struct sql_catalog_view *view);
+/* After a CONFLICT. True: the cache was out of date, and the transaction can continue with fresh
+ * descriptors (txn_resume_outdated). Never suspends. */
+bool sql_catalog_view_resume(struct sql_catalog_view *view);
 /* From the cache if it can be: then the transaction is refused, sooner or later, if that is out of
  * date. Fit for struct sql_catalog: context is the view. */
 enum status sql_catalog_view_find(void *context, const char *schema, const char *name,

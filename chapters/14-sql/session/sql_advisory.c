@@ -210,13 +210,13 @@ void sql_advisory_end(struct sql_session *session, enum sql_advisory_end end) {
     for (struct advisory_lock *lock = advisory == NULL ? NULL : advisory->locks; lock != NULL;
          lock = lock->next) {
         if (lock->session != session) continue;
-        if (end == SQL_ADVISORY_ATTEMPT) {
+        if (end == SQL_ADVISORY_ATTEMPT || end == SQL_ADVISORY_STATEMENT) {
             lock->count[0] -= lock->recent;
             lock->recent = 0;
         } else if (end != SQL_ADVISORY_TRANSACTION) {
             lock->count[0] = lock->recent = 0;
         }
-        if (end != SQL_ADVISORY_UNLOCK_ALL) lock->count[1] = 0;
+        if (end != SQL_ADVISORY_UNLOCK_ALL && end != SQL_ADVISORY_STATEMENT) lock->count[1] = 0;
         if (lock->count[0] + lock->count[1] > 0) continue;
         lock->session = NULL;
         co_wake(advisory->co);

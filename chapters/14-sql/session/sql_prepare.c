@@ -319,10 +319,13 @@ static enum status bind_first(struct sql_session *session, struct sql_prepared *
     if (session->state == TRANSACTION_FAILED) return sql_refuse_failed(error);
     struct sql_execution_request request = {.prepared = prepared, .memory = &prepared->memory};
     TRY(sql_history_enter(session, &request, error));
+    if (session->txn) txn_read_at(session->txn, 0); /* not the snapshot of the last statement */
     enum status status = sql_prepared_bind(session, prepared, error);
     status = sql_statement_confirm(session, status, error);
     if (status == STATUS_CONFLICT && session->statements_done == 0) {
         sql_transaction_restart(session); /* the cache was out of date */
+        status = sql_prepared_bind(session, prepared, error);
+    } else if (status == STATUS_CONFLICT && sql_catalog_view_resume(&session->catalog)) {
         status = sql_prepared_bind(session, prepared, error);
     }
     if (!borrowed && session->state == TRANSACTION_IDLE) sql_transaction_rollback(session);

@@ -89,6 +89,7 @@ struct sql_session {
     unsigned statements_done;       /* in this transaction */
     bool keeps_reads;               /* what is read now must be true at the commit (sql_inner.h) */
     bool retried;                   /* the running statement has lost a conflict */
+    bool statement_gave_out;        /* the running statement has sent columns or rows */
     bool gave_out;                  /* something of this transaction has reached the sink */
     uint64_t written_bytes;         /* buffered by this transaction, and charged to `memory` */
     struct sql_changes changes;     /* of this transaction */

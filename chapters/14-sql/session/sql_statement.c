@@ -2,7 +2,8 @@
  * commit.
  *
  * A statement that fails for a conflict is repeated from the beginning of its transaction as long
- * as the client has seen nothing of it: that is, when it is the transaction's first. */
+ * as the client has seen nothing of it: that is, when it is the transaction's first. At READ
+ * COMMITTED a later statement is repeated alone if it was planned with outdated descriptors. */
 #include <stdio.h>
 
 #include "co.h"
@@ -22,8 +23,9 @@
 #include "sql_transaction.h"
 #include "sql_utility.h"
 #include "txn_history.h"
+#include "txn_locks.h"
 
-enum { ATTEMPTS_MAX = 30 };
+enum { ATTEMPTS_MAX = 30, REPLANS_MAX = 8 };
 #define PAUSE_MIN_NS (1 * NS_PER_MS)
 #define PAUSE_MAX_NS (64 * NS_PER_MS)
 #define DEFAULT_TIMEOUT_NS (60 * NS_PER_S)
@@ -153,7 +155,7 @@ enum status sql_give_rows(struct sql_session *session, const struct sql_batch *b
     if (status == STATUS_OK && !session->copy)
         status = sql_client_text_check(session, &shown, error);
     if (status == STATUS_OK) {
-        session->gave_out = true;
+        session->gave_out = session->statement_gave_out = true;
         status = session->copy != NULL ? sql_copy_give(session, &shown, error)
                                        : session->sink->rows(session->sink_arg, &shown);
         if (status != STATUS_OK && session->copy == NULL) sql_error_from_status(error, status);
@@ -166,6 +168,7 @@ enum status sql_give_rows(struct sql_session *session, const struct sql_batch *b
 enum status sql_give_columns(struct sql_session *session, const struct sql_prepared *prepared,
                              struct sql_error *error) {
     if (session->sink->columns == NULL || session->copy != NULL) return STATUS_OK;
+    session->statement_gave_out = true;
     enum status status =
         session->sink->columns(session->sink_arg, prepared->columns, prepared->column_count);
     if (status != STATUS_OK) sql_error_from_status(error, status);
@@ -396,6 +399,48 @@ static enum status run_prepared(struct sql_session *session,
 
 /* ---- all attempts ---------------------------------------------------------------------------- */
 
+static void discard_attempt(const struct sql_execution_request *request) {
+    if (request->portal != NULL && request->portal->run != NULL) {
+        sql_run_free(request->portal->run);
+        request->portal->run = NULL;
+    }
+    if (request->describe) request->prepared->told = NULL; /* nothing was given out yet */
+}
+
+static bool may_replan(const struct sql_session *session, const struct ast_statement *statement) {
+    return txn_isolation_level(session->txn) == TXN_READ_COMMITTED &&
+           (statement->kind == AST_SELECT || statement->kind == AST_INSERT ||
+            statement->kind == AST_UPDATE || statement->kind == AST_DELETE ||
+            statement->kind == AST_EXECUTE);
+}
+
+/* A node learns of another node's schema change only when a range refuses a statement, however long
+ * ago the change was. Applications at READ COMMITTED do not expect to retry for that. */
+static enum status attempt_and_replan(struct sql_session *session,
+                                      const struct sql_execution_request *request, bool *suspended,
+                                      char *tag, struct sql_error *error) {
+    txn_savepoint_id writes_before = txn_savepoint(session->txn);
+    struct txn_lock_mark locks = txn_lock_mark(session->txn);
+    struct sql_deferral deferral = session->deferral;
+    uint64_t advisory_locks = sql_advisory_mark(session);
+    session->statement_gave_out = false;
+    for (unsigned replans = 0;; replans++) {
+        struct error lower;
+        enum status status = attempt(session, request, suspended, tag, error);
+        status = sql_statement_confirm(session, status, error);
+        if (status != STATUS_CONFLICT || replans == REPLANS_MAX || session->statement_gave_out ||
+            !sql_catalog_view_resume(&session->catalog))
+            return status;
+        discard_attempt(request);
+        sql_advisory_end(session, SQL_ADVISORY_STATEMENT);
+        sql_advisory_go_back(session, advisory_locks);
+        sql_references_go_back(session, deferral);
+        txn_rollback_to(session->txn, writes_before);
+        if (txn_release_since(session->txn, locks, &lower) != STATUS_OK)
+            return sql_error_from(error, &lower);
+    }
+}
+
 static enum status execute(struct sql_session *session, const struct sql_execution_request *request,
                            bool *suspended, char *tag, struct sql_error *error) {
     enum status status = STATUS_OK;
@@ -410,15 +455,15 @@ static enum status execute(struct sql_session *session, const struct sql_executi
     sql_advisory_begin_statement(session);
     for (unsigned attempts = 0; attempts < ATTEMPTS_MAX; attempts++) {
         session->retried = attempts > 0;
+        if (!first && !resumed && may_replan(session, request->prepared->statement)) {
+            status = attempt_and_replan(session, request, suspended, tag, error);
+            break;
+        }
         status = attempt(session, request, suspended, tag, error);
         status = sql_statement_confirm(session, status, error);
         if (status != STATUS_CONFLICT || !first || session->gave_out) break;
         if (sql_copy_has_received(session)) break;
-        if (request->portal != NULL && request->portal->run != NULL) {
-            sql_run_free(request->portal->run);
-            request->portal->run = NULL;
-        }
-        if (request->describe) request->prepared->told = NULL; /* nothing was given out yet */
+        discard_attempt(request);
         sql_advisory_end(session, SQL_ADVISORY_ATTEMPT);
         sql_transaction_restart(session);
         struct env *env = session->server->options.env;
