@@ -29,6 +29,9 @@ struct mvcc_digester {
     /* On a thread of the scan lane, beside others. If it asks for no row there is no further page.
      * TOO_LARGE: the program is too much for here, and the rows have to travel. */
     enum status (*digest)(struct slice program, struct mvcc_feed *feed, struct error *error);
+    /* A hash of the columns of one row that the program selects. False if it cannot be computed. On
+     * any thread; may be NULL. */
+    bool (*fingerprint)(struct slice program, struct slice key, struct slice value, uint64_t *out);
 };
 
 /* As mvcc_evaluate_scan, of a scan with a program. WOULD_BLOCK on the loop; TOO_LARGE as above. */

@@ -62,6 +62,7 @@ void txn_free(struct txn *txn) {
     read_set_deinit(&txn->reads);
     read_set_deinit(&txn->seen);
     txn_log_truncate(&txn->lock_log, 0);
+    txn_withdraw_exclusions(&txn->lock_log, 0);
     mem_free(txn->lock_log.entries);
     write_set_deinit(&txn->writes);
     arena_deinit(&txn->arena);

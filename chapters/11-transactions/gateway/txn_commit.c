@@ -62,6 +62,7 @@ void txn_split(struct txn *txn, struct txn_parts *parts) {
     txn_parts_init(parts, txn->manager->options.kv, &txn->call_arena);
     if (txn->writes.bytes > txn_window_bytes(txn)) cut_into_pieces(txn, parts);
     txn_split_reads(txn, &txn->reads, parts);
+    txn_split_predicates(&txn->lock_log, parts);
     add_writes(txn, parts);
     for (const struct txn_fence *raised = txn->raised; raised != NULL; raised = raised->next)
         txn_parts_add_raised(parts, raised->prefix);
@@ -79,6 +80,8 @@ void txn_pack_part(struct buf *out, const struct txn *txn, const struct txn_part
     commit->read_timestamp = txn->unchanged_timestamp;
     commit->reads = part->reads;
     commit->n_reads = part->n_reads;
+    commit->predicates = part->predicates;
+    commit->n_predicates = part->n_predicates;
     commit->writes = part->writes;
     commit->n_writes = part->n_writes;
     commit->fences = part->fences;

@@ -75,6 +75,8 @@ struct txn_lock_log {
     struct txn_log_entry *entries;
     size_t count, capacity, key_bytes;
     struct slice contended; /* the last attempt to commit yielded for this key; or empty */
+    struct txn_exclusions *exclusions; /* txn_predicate.c */
+    size_t excluded;                   /* fingerprints in all of them */
 };
 
 struct txn_owned {
@@ -188,6 +190,12 @@ void txn_log_truncate(struct txn_lock_log *log, size_t count);
 /* Adds the log's entries and the read set to the parts, in key order. */
 void txn_log_split(const struct txn_lock_log *log, const struct read_set *set,
                    struct txn_parts *parts);
+
+/* ---- txn_predicate.c ------------------------------------------------------------------------ */
+
+/* Those that were added after the locking read with this number; 0 frees all. */
+void txn_withdraw_exclusions(struct txn_lock_log *log, uint64_t after);
+void txn_split_predicates(const struct txn_lock_log *log, struct txn_parts *parts);
 
 /* ---- txn_read.c ----------------------------------------------------------------------------- */
 

@@ -113,6 +113,17 @@ void txn_parts_add_read(struct txn_parts *parts, const Cairn__TxnSpan *span) {
     }
 }
 
+void txn_parts_add_predicate(struct txn_parts *parts, const Cairn__TxnPredicate *predicate) {
+    Cairn__TxnSpan rest = *predicate->span;
+    for (bool more = true; more;) {
+        struct txn_part *part = enter_part(parts, &rest);
+        Cairn__TxnPredicate *piece = arena_dup(parts->arena, predicate, sizeof(*piece));
+        piece->span = cut(parts, &rest, part->end, &more);
+        ARENA_GROW(parts->arena, part->predicates, part->n_predicates);
+        part->predicates[part->n_predicates++] = piece;
+    }
+}
+
 /* ---- fences --------------------------------------------------------------------------------- */
 
 static bool begins_with(struct slice key, struct slice prefix) {
@@ -138,6 +149,11 @@ static bool reads_under(const struct txn_part *part, struct slice prefix) {
     for (size_t i = low > 0 ? low - 1 : 0; i <= low && i < part->n_reads; i++) {
         const Cairn__TxnSpan *span = part->reads[i];
         if (txn_span_meets(rpc_slice(span->start), rpc_slice(span->end), span->point, prefix))
+            return true;
+    }
+    for (size_t i = 0; i < part->n_predicates; i++) {
+        const Cairn__TxnSpan *span = part->predicates[i]->span;
+        if (txn_span_meets(rpc_slice(span->start), rpc_slice(span->end), false, prefix))
             return true;
     }
     return false;

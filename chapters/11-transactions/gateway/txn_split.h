@@ -12,6 +12,8 @@ struct txn_part {
     struct slice first; /* the first key that is touched there: it names the participant */
     Cairn__TxnSpan **reads;
     size_t n_reads;
+    Cairn__TxnPredicate **predicates;
+    size_t n_predicates;
     Cairn__TxnWrite **writes;
     size_t n_writes;
     uint64_t size_bytes; /* of the writes, as the write set counts */
@@ -39,6 +41,7 @@ void txn_parts_init(struct txn_parts *parts, struct kv *kv, struct arena *arena)
 void txn_parts_add_border(struct txn_parts *parts, struct slice key);
 /* A span that lies in several ranges is cut at their borders. */
 void txn_parts_add_read(struct txn_parts *parts, const Cairn__TxnSpan *span);
+void txn_parts_add_predicate(struct txn_parts *parts, const Cairn__TxnPredicate *predicate);
 void txn_parts_add_write(struct txn_parts *parts, Cairn__TxnWrite *write);
 /* Whether a key with this prefix may lie in [start, end), or be `start`. */
 bool txn_span_meets(struct slice start, struct slice end, bool point, struct slice prefix);

@@ -33,6 +33,7 @@ enum status leader_declare_part(struct evaluation *evaluation, const Cairn__TxnC
     evaluation->needs_ticket = true;
     leader_declare_record(evaluation, leader_txn_id(part->commit_id), rpc_slice(part->participant));
     latch_keys(evaluation, part);
+    TRY(leader_declare_predicates(evaluation, part, error));
     return leader_fences_declare(evaluation, part, error);
 }
 
@@ -83,6 +84,7 @@ enum status leader_validate(struct evaluation *evaluation, const Cairn__TxnCommi
         return STATUS_OK;
     }
     if (commit->n_reads > 0) TRY(check_reads(evaluation, commit, reply, error));
+    if (commit->n_predicates > 0) TRY(leader_check_predicates(evaluation, commit, reply, error));
     if (reply->outcome != CAIRN__TXN_OUTCOME__TXN_COMMITTED) return STATUS_OK;
     if (leader_must_yield(evaluation, commit, reply)) return STATUS_OK;
     return check_absent(evaluation, commit, reply, error);

@@ -100,6 +100,17 @@ enum status leader_spans_changed(struct evaluation *evaluation, Cairn__TxnSpan *
                                  size_t count, hlc_timestamp after, hlc_timestamp upto,
                                  bool *changed, struct slice *key, struct error *error) MUST_CHECK;
 struct span leader_span_of(const Cairn__TxnSpan *span);
+/* What a search on a lane leaves for the loop, in evaluation->rehearsed. */
+struct leader_finding {
+    bool changed;
+    struct slice key;
+};
+/* leader_predicate.c. Declares one read latch for each predicate; INVALID if one is malformed. */
+enum status leader_declare_predicates(struct evaluation *evaluation, const Cairn__TxnCommit *part,
+                                      struct error *error) MUST_CHECK;
+/* After the reads were validated. Sets CONFLICT and the key in the reply, or leaves it. */
+enum status leader_check_predicates(struct evaluation *evaluation, const Cairn__TxnCommit *part,
+                                    Cairn__TxnCommitReply *reply, struct error *error) MUST_CHECK;
 enum status leader_check_span(const Cairn__TxnSpan *span, struct error *error) MUST_CHECK;
 /* The same for each of these; INVALID unless they are in order and share no key. */
 enum status leader_check_reads(Cairn__TxnSpan *const *reads, size_t count,

@@ -217,10 +217,13 @@ enum status leader_undecided_evaluate(struct evaluation *evaluation, struct erro
 static void restore(struct leader_commands *commands, const Cairn__TxnCommit *part,
                     hlc_timestamp ticket, struct arena *arena) {
     size_t count = leader_fence_latch_count(part);
-    struct latch *latches =
-        ARENA_ARRAY(arena, struct latch, count + part->n_reads + part->n_writes);
+    struct latch *latches = ARENA_ARRAY(
+        arena, struct latch, count + part->n_reads + part->n_writes + part->n_predicates);
     leader_fence_latches(commands, part, arena, latches);
     count += leader_latches_of(part, latches + count);
+    for (size_t i = 0; i < part->n_predicates; i++)
+        latches[count++] =
+            (struct latch){.span = leader_span_of(part->predicates[i]->span), .access = SPAN_READ};
     store_hold(commands->mvcc->store, leader_id_of_part(part), ticket - 1, part->rank, latches,
                count);
     leader_resolver_hurry(commands);

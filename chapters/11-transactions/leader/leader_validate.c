@@ -59,19 +59,13 @@ static enum status search_versions(struct mvcc_points *points, Cairn__TxnSpan *c
     return STATUS_OK;
 }
 
-/* What a search on a lane leaves for the loop. */
-struct finding {
-    bool changed;
-    struct slice key;
-};
-
 static void leave_finding(struct evaluation *evaluation, bool changed, const struct slice *key) {
-    struct finding finding = {changed, changed ? *key : SLICE_EMPTY};
+    struct leader_finding finding = {changed, changed ? *key : SLICE_EMPTY};
     evaluation->rehearsed = arena_dup(evaluation->arena, &finding, sizeof(finding));
 }
 
 static bool take_finding(const struct evaluation *evaluation, bool *changed, struct slice *key) {
-    const struct finding *finding = evaluation->rehearsed;
+    const struct leader_finding *finding = evaluation->rehearsed;
     if (!finding) return false;
     *changed = finding->changed;
     *key = finding->key;

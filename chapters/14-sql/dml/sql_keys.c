@@ -2,8 +2,10 @@
 #include "sql_keys.h"
 
 #include "row_codec.h"
+#include "sql_fingerprint.h"
 #include "sql_shards.h"
 #include "txn_locks.h"
+#include "txn_predicate.h"
 
 static struct slice move_to_arena(struct buf *key, struct arena *arena) {
     struct slice copy = arena_dup_slice(arena, buf_slice(key));
@@ -110,5 +112,24 @@ enum status sql_keys_lock_parents(struct txn *txn, const struct sql_table *paren
     *found = 0;
     for (uint32_t i = 0; i < count; i++)
         *found += read[i].found;
+    return STATUS_OK;
+}
+
+enum status sql_keys_exclude_children(struct txn *txn, const struct sql_table *child,
+                                      const struct sql_foreign_key *key,
+                                      const struct sql_datum *values, uint32_t count,
+                                      hlc_timestamp since, struct arena *arena,
+                                      struct sql_error *error) {
+    uint32_t width = key->column_count, *columns = ARENA_ARRAY(arena, uint32_t, width);
+    struct buf start = BUF_INIT, end = BUF_INIT, program = BUF_INIT;
+    for (uint32_t c = 0; c < width; c++)
+        while (child->columns[columns[c]].id != key->column_ids[c])
+            columns[c]++;
+    TRY(sql_fingerprint_program(child, columns, width, arena, &program, error));
+    sql_index_span(child, SQL_PRIMARY_INDEX_ID, &start, &end);
+    struct txn_predicate predicate = {move_to_arena(&start, arena), move_to_arena(&end, arena),
+                                      move_to_arena(&program, arena)};
+    for (size_t i = 0; i < count; i++)
+        txn_exclude(txn, &predicate, sql_fingerprint(values + i * width, width), since);
     return STATUS_OK;
 }

@@ -25,5 +25,12 @@ enum status sql_keys_lock_parents(struct txn *txn, const struct sql_table *paren
                                   const struct sql_foreign_key *key, const struct sql_datum *values,
                                   uint32_t count, struct arena *arena, uint64_t *found,
                                   struct sql_error *error) MUST_CHECK;
+/* The commit fails if a row of `child` that was written after `since` has one of the keys. `values`
+ * as above, but encoded like the child's columns. Needs txn_may_exclude. Never suspends. */
+enum status sql_keys_exclude_children(struct txn *txn, const struct sql_table *child,
+                                      const struct sql_foreign_key *key,
+                                      const struct sql_datum *values, uint32_t count,
+                                      hlc_timestamp since, struct arena *arena,
+                                      struct sql_error *error) MUST_CHECK;
 
 #endif

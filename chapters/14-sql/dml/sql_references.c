@@ -11,6 +11,7 @@
 #include "sql_lexer.h"
 #include "sql_row_store.h"
 #include "txn_locks.h"
+#include "txn_predicate.h"
 
 enum { KEYS_AT_ONCE = 500 };
 
@@ -231,6 +232,7 @@ struct question {
     uint32_t first, count; /* keys that are asked about */
     struct arena arena;
     struct sql_inner inner;
+    hlc_timestamp moment; /* at which `inner` read */
 };
 
 static const char *name_table(struct arena *arena, const struct sql_table *table) {
@@ -272,7 +274,8 @@ static const char *condition(struct question *question, bool of_parent) {
 }
 
 /* Values of the keys, and behind them those that a parent has now, if the statement wants them. */
-static enum status ask(struct question *question, const char *text, struct sql_error *error) {
+static enum status ask(struct question *question, const char *text, bool by_predicate,
+                       struct sql_error *error) {
     const struct reference *item = question->item;
     uint32_t width =
         item->updated && question->count == 1 ? item->rows.column_count : item->key->column_count;
@@ -284,14 +287,43 @@ static enum status ask(struct question *question, const char *text, struct sql_e
                                          .values = values,
                                          .value_count = question->count * width,
                                          .arena = &question->arena,
-                                         .sees_write_only = true};
+                                         .sees_write_only = true,
+                                         .by_predicate = by_predicate};
     /* Children may have been committed while the statement waited for their parent's lock. */
     struct txn *txn = question->session->txn;
     hlc_timestamp moment = txn_read_timestamp(txn);
     txn_move_statement(txn, 0);
     enum status status = sql_inner_run(question->session, &question->inner, error);
+    question->moment = txn_read_timestamp(txn);
     if (moment != 0) txn_move_statement(txn, moment);
     return status;
+}
+
+/* Whether the search for a parent's children can be validated by exclude_children. */
+static bool may_use_predicate(const struct question *question) {
+    const struct reference *item = question->item;
+    for (uint32_t c = 0; c < item->key->column_count; c++)
+        if (!sql_keys_encode_alike(item->rows.types[c],
+                                   column_type(item->child, item->key->column_ids[c])))
+            return false;
+    return item->from_parent && !question->session->catalog.changed &&
+           txn_may_exclude(question->session->txn, question->count);
+}
+
+static struct sql_datum *keys_of(struct question *question) {
+    uint32_t width = question->item->key->column_count;
+    struct sql_datum *values =
+        ARENA_ARRAY(&question->arena, struct sql_datum, (size_t)width * question->count);
+    for (uint32_t i = 0; i < width * question->count; i++)
+        values[i] = key_value(question->item, question->first + i / width, i % width);
+    return values;
+}
+
+static enum status exclude_children(struct question *question, hlc_timestamp since,
+                                    struct sql_error *error) {
+    return sql_keys_exclude_children(question->session->txn, question->item->child,
+                                     question->item->key, keys_of(question), question->count, since,
+                                     &question->arena, error);
 }
 
 static enum status count_rows(struct question *question, bool of_parent, uint64_t *count,
@@ -300,9 +332,10 @@ static enum status count_rows(struct question *question, bool of_parent, uint64_
     const char *text =
         arena_printf(&question->arena, "SELECT count(*) FROM %s WHERE %s",
                      name_table(&question->arena, table), condition(question, of_parent));
-    TRY(ask(question, text, error));
+    TRY(ask(question, text, !of_parent && may_use_predicate(question), error));
     *count = (uint64_t)question->inner.first[0].integer;
-    return STATUS_OK;
+    return question->inner.by_predicate ? exclude_children(question, question->moment, error)
+                                        : STATUS_OK;
 }
 
 static bool needs_conversion(const struct reference *item) {
@@ -330,7 +363,7 @@ static enum status convert_key(struct question *question, struct sql_error *erro
     return ask(question,
                arena_printf(arena, "SELECT * FROM (SELECT %s) k WHERE %s", list,
                             condition(question, true)),
-               error);
+               false, error);
 }
 
 static enum status count_parents(struct question *question, uint64_t *count,
@@ -340,11 +373,7 @@ static enum status count_parents(struct question *question, uint64_t *count,
     if (item->from_parent || !txn_has_lock_modes(txn) ||
         !sql_keys_referenced_index(item->parent, item->key))
         return count_rows(question, true, count, error);
-    uint32_t width = item->key->column_count;
-    struct sql_datum *values =
-        ARENA_ARRAY(&question->arena, struct sql_datum, (size_t)width * question->count);
-    for (uint32_t i = 0; i < width * question->count; i++)
-        values[i] = key_value(item, question->first + i / width, i % width);
+    struct sql_datum *values = keys_of(question);
     if (needs_conversion(item)) {
         TRY(convert_key(question, error));
         values = question->inner.first;
@@ -454,6 +483,19 @@ static enum status postpone(struct question *question, struct sql_error *error) 
     return children == 0 ? STATUS_OK : sql_alter_refuse_busy(question->item->child, error);
 }
 
+static enum status change_children(struct question *question, const char *text,
+                                   struct sql_error *error) {
+    TRY(ask(question, text, may_use_predicate(question), error));
+    if (!question->inner.by_predicate) return STATUS_OK;
+    hlc_timestamp since = question->moment;
+    if (question->inner.rows == 0) return exclude_children(question, since, error);
+    /* A child may have been updated before it was locked, which is no conflict. If none is left
+     * now, it is enough to validate this second search. */
+    uint64_t left;
+    TRY(count_rows(question, false, &left, error));
+    return left == 0 ? STATUS_OK : exclude_children(question, since, error);
+}
+
 static enum status act(struct question *question, enum ast_reference_action action,
                        struct sql_error *error) {
     struct arena *arena = &question->arena;
@@ -461,10 +503,11 @@ static enum status act(struct question *question, enum ast_reference_action acti
     const char *rows = condition(question, false);
     if (question->item->key->state == SQL_WRITE_ONLY) return postpone(question, error);
     if (action == AST_CASCADE && !question->item->updated)
-        return ask(question, arena_printf(arena, "DELETE FROM %s WHERE %s", child, rows), error);
+        return change_children(question,
+                               arena_printf(arena, "DELETE FROM %s WHERE %s", child, rows), error);
     const char *values = assignments(question, action);
-    TRY(ask(question, arena_printf(arena, "UPDATE %s SET %s WHERE %s", child, values, rows),
-            error));
+    TRY(change_children(
+        question, arena_printf(arena, "UPDATE %s SET %s WHERE %s", child, values, rows), error));
     /* The default may be the very key that is gone. */
     return action == AST_SET_DEFAULT ? check_keys(question, error) : STATUS_OK;
 }
@@ -533,7 +576,7 @@ void sql_references_add(struct sql_session *session, struct sql_references *refe
 
 enum status sql_references_settle(struct sql_session *session, enum status status,
                                   struct sql_error *error) {
-    if (session->keeps_reads && status == STATUS_OK) return STATUS_OK; /* whoever runs it settles */
+    if (session->runs_inner && status == STATUS_OK) return STATUS_OK; /* whoever runs it settles */
     while (session->references != NULL && status == STATUS_OK) {
         struct sql_references *first = session->references;
         bool deferred = false;

@@ -3,6 +3,7 @@
 
 #include "mem.h"
 #include "sql_exec.h"
+#include "sql_fingerprint.h"
 #include "sql_program.h"
 
 enum {
@@ -139,4 +140,5 @@ static enum status digest_page(struct slice program, struct mvcc_feed *feed, str
     return status;
 }
 
-const struct mvcc_digester sql_digester = {.digest = digest_page};
+const struct mvcc_digester sql_digester = {.digest = digest_page,
+                                           .fingerprint = sql_fingerprint_row};

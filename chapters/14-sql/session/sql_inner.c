@@ -26,6 +26,12 @@ static enum status find_rows(struct sql_session *session,
     return status;
 }
 
+static bool filters_rows(const struct sql_plan *plan) {
+    if (!plan) return false;
+    if (plan->kind == SQL_PLAN_SCAN) return plan->scan.filter != NULL;
+    return plan->kind == SQL_PLAN_FILTER || filters_rows(plan->left);
+}
+
 static enum status run(struct sql_session *session, struct sql_prepared *prepared,
                        struct sql_inner *inner, struct sql_error *error) {
     struct ast_script script;
@@ -41,6 +47,8 @@ static enum status run(struct sql_session *session, struct sql_prepared *prepare
     TRY(sql_parse(&prepared->syntax, slice_of_string(inner->text), &script, error));
     prepared->statement = script.statements[0];
     TRY(sql_prepared_bind(session, prepared, error));
+    inner->by_predicate &= filters_rows(prepared->plan);
+    session->keeps_reads = !inner->by_predicate;
     if (inner->checks_privileges)
         TRY(sql_access_check_query(session, prepared->bound, true, error));
     if (prepared->statement->kind == AST_SELECT) return find_rows(session, &request, inner, error);
@@ -53,13 +61,14 @@ static enum status run(struct sql_session *session, struct sql_prepared *prepare
 enum status sql_inner_run(struct sql_session *session, struct sql_inner *inner,
                           struct sql_error *error) {
     struct sql_catalog_pins *pins = session->catalog.pins;
-    bool keeps = session->keeps_reads;
+    bool keeps = session->keeps_reads, nested = session->runs_inner;
     struct sql_prepared *prepared = sql_prepared_new(session, inner->arena->budget, "");
     inner->rows = 0;
     inner->first = NULL;
-    session->keeps_reads = true;
+    session->keeps_reads = session->runs_inner = true;
     enum status status = run(session, prepared, inner, error);
     session->keeps_reads = keeps;
+    session->runs_inner = nested;
     session->catalog.pins = pins;
     sql_prepared_release(prepared);
     if (status != STATUS_OK) error->position = 0; /* in a text that nobody has seen */

@@ -16,6 +16,9 @@ struct sql_inner {
     struct arena *arena;
     bool sees_write_only;   /* columns (sql_catalog.h) */
     bool checks_privileges; /* the text contains SQL of the client's */
+    /* The caller can validate its WHERE clause as a predicate (txn_predicate.h). This stays true,
+     * and the reads are not validated, if the plan reads more rows than match. */
+    bool by_predicate;
 
     uint64_t rows;           /* written; of a query: found, up to the end of a page */
     struct sql_datum *first; /* the first row that a query found, in `arena`; NULL: none */

@@ -87,6 +87,7 @@ struct sql_session {
     struct sql_modes default_modes; /* as set */
     bool queried;                   /* this transaction has run a query, or may have */
     unsigned statements_done;       /* in this transaction */
+    bool runs_inner;                /* a statement of sql_inner.h */
     bool keeps_reads;               /* what is read now must be true at the commit (sql_inner.h) */
     bool retried;                   /* the running statement has lost a conflict */
     bool statement_gave_out;        /* the running statement has sent columns or rows */

@@ -1,5 +1,7 @@
 /* test_sql_isolation.c - the modes of transactions, and what two sessions see of each other at each
  * isolation level. The classic anomalies are in 11-transactions/reference/test_txn_isolation.c. */
+#include <stdio.h>
+
 #include "co.h"
 #include "harness.h"
 #include "mem.h"
@@ -246,6 +248,45 @@ SQL_TEST("4", 2, a_child_that_comes_after_the_cascade_is_not_left_without_its_pa
         run(client, "DROP TABLE c, p");
     }
     client_close(&other);
+}
+
+/* The parent 1 is deleted and its lock is lost. Then `count` children of 2 arrive, and one more. */
+static void race_with_children(struct client *client, const char *child, int count, int parent) {
+    struct client other;
+    char insert[160];
+    client_open(&other, client->fixture);
+    run(client, "CREATE TABLE p (id int PRIMARY KEY, n numeric, UNIQUE (id, n)); INSERT INTO p "
+                "VALUES (1, 1.0), (2, 1.0)");
+    assert_answer_has("CREATE TABLE", client, child);
+    assert_answer("BEGIN\nDELETE 1\n", client,
+                  "BEGIN ISOLATION LEVEL READ COMMITTED; DELETE FROM p WHERE id = 1");
+    client_lose_locks(client);
+    (void)snprintf(
+        insert, sizeof insert,
+        "INSERT INTO c SELECT g, 2 FROM generate_series(1, %d) g UNION ALL SELECT 9999, %d", count,
+        parent);
+    assert_answer_has("INSERT 0", &other, insert);
+    assert_answer_has(parent == 1 ? "40001" : "COMMIT", client, "COMMIT");
+    run(client, "DROP TABLE c, p");
+    client_close(&other);
+}
+
+SQL_TEST("4", 0, at_read_committed_only_its_own_children_conflict_with_a_deleted_parent) {
+    static const char *const children[] = {
+        "CREATE TABLE c (id int, p bigint REFERENCES p)",
+        "CREATE TABLE c (id int, p int REFERENCES p DEFERRABLE, PRIMARY KEY (id, p))",
+        "CREATE TABLE c (id int PRIMARY KEY, p int REFERENCES p) WITH (hash_shards = 4)",
+        "CREATE TABLE c (id int, p int REFERENCES p ON DELETE CASCADE); INSERT INTO c VALUES (0, "
+        "1)",
+        "CREATE TABLE c (id int, p int REFERENCES p ON DELETE SET NULL)",
+        ("CREATE TABLE c (id int, p int, n numeric DEFAULT 1.00, FOREIGN KEY (n, p) REFERENCES p "
+         "(n, id))")};
+    for (size_t i = 0; i < ARRAY_LEN(children); i++) {
+        for (int parent = 1; parent <= 2; parent++) {
+            race_with_children(client, children[i], 1, parent);
+            race_with_children(client, children[i], 300, parent); /* validated on a lane */
+        }
+    }
 }
 
 /* ---- portals --------------------------------------------------------------------------------- */
