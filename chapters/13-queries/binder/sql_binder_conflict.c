@@ -42,10 +42,18 @@ static bool repeats(const struct sql_expr *where, const struct sql_expr *predica
     return sql_expr_equal(where, predicate);
 }
 
-/* Folded, as the expressions of an index are. */
+static bool forget_zone_history(void *arg, struct sql_expr *node) {
+    (void)arg;
+    if (node->kind == SQL_EXPR_CALL) node->call.zone_history = false;
+    return true;
+}
+
+/* Folded and without the tz database, as the expressions of an index are. A target only names an
+ * index, and is never evaluated. */
 static enum status bind_target(struct binder *binder, const struct ast_expr *target,
                                struct sql_expr **out) {
     TRY(bind_expr_in(binder, target, "ON CONFLICT", out));
+    (void)sql_expr_walk(*out, forget_zone_history, NULL);
     *out = sql_expr_fold(binder->arena, *out);
     return STATUS_OK;
 }

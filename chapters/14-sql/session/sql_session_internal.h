@@ -30,6 +30,7 @@ struct sql_server {
     struct prng prng;         /* backoff */
     uint64_t last_rowid_time; /* sql_row_writer.c */
     size_t sessions;
+    char max_connections[24]; /* as SHOW gives it; empty: no server accepts clients */
     struct sql_activity_registry registry;
     struct sql_converter *converters[SQL_ENCODING_COUNT]; /* opened on first use */
     struct sql_advisory *advisory; /* NULL: this node keeps no advisory locks */

@@ -2,6 +2,7 @@
  *
  * Settings that change nothing here are accepted because drivers set them; a value that would
  * promise something we do not do is refused. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -77,11 +78,14 @@ static const struct setting settings[] = {
     {"lock_timeout", "0", .type = sql_setting_duration},
     {"log_min_duration_statement", "-1", .type = check_log_threshold},
     {"maintenance_work_mem", "64MB", .type = sql_setting_size},
+    {"max_connections", "1", .fixed = true},
     {"max_identifier_length", "63", .fixed = true},
     {"max_index_keys", "32", .fixed = true},
     {"max_parallel_maintenance_workers", "0", .type = sql_setting_workers},
     {"max_parallel_workers_per_gather", "0", .type = sql_setting_workers},
+    {"max_prepared_transactions", "0", .fixed = true},
     {"password_encryption", "scram-sha-256", .only_initial = true},
+    {"quote_all_identifiers", "off", .type = sql_setting_boolean},
     {"role", "none", .type = check_role},
     {"row_security", "on", .type = NULL},
     {"search_path", SQL_PATH_DEFAULT, .type = NULL},
@@ -92,6 +96,7 @@ static const struct setting settings[] = {
     {"session_replication_role", "origin", .only_initial = true},
     {"ssl_renegotiation_limit", "0", .only_initial = true},
     {"standard_conforming_strings", "on", .reported = true, .type = sql_setting_boolean},
+    {"superuser_reserved_connections", "0", .fixed = true},
     {"synchronize_seqscans", "on", .type = NULL},
     {"synchronous_commit", "on", .type = sql_setting_commit_level},
     {"statement_memory", "0", .type = sql_setting_size},
@@ -100,6 +105,7 @@ static const struct setting settings[] = {
     {"transaction_isolation", NULL, .type = NULL},
     {"transaction_read_only", NULL, .type = NULL},
     {"transaction_timeout", "0", .type = sql_setting_duration},
+    {"transform_null_equals", "off", .only_initial = true, .type = sql_setting_boolean},
     {"work_mem", "0", .type = sql_setting_size},
     {"xmloption", "content", .type = NULL},
 };
@@ -110,7 +116,7 @@ _Static_assert(ARRAY_LEN(settings) <= SQL_SETTINGS_MAX, "room for every setting"
 static const char left_out[] =
     " default_statistics_target default_text_search_config deadlock_timeout effective_cache_size "
     "enable_bitmapscan enable_hashjoin enable_indexscan enable_mergejoin enable_nestloop "
-    "enable_seqscan log_statement max_connections plan_cache_mode random_page_cost "
+    "enable_seqscan log_statement plan_cache_mode random_page_cost "
     "shared_buffers ";
 
 enum status sql_settings_unknown(const char *name, struct sql_error *error) {
@@ -269,8 +275,14 @@ enum status sql_session_set(struct sql_session *session, const char *name, const
     return STATUS_OK;
 }
 
+void sql_server_report_max_connections(struct sql_server *server, size_t limit) {
+    snprintf(server->max_connections, sizeof server->max_connections, "%zu", limit);
+}
+
 const char *sql_session_show(const struct sql_session *session, const char *name) {
     if (strcasecmp(name, "session_authorization") == 0) return session->identity.session_name;
+    if (strcasecmp(name, "max_connections") == 0 && session->server->max_connections[0])
+        return session->server->max_connections;
     if (strcasecmp(name, "is_superuser") == 0)
         return sql_role_has(session, SQL_SUPERUSER) ? "on" : "off";
     int i = find(name);

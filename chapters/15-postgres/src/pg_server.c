@@ -26,9 +26,9 @@ struct pg_server *pg_server_new(const struct pg_server_options *options) {
     struct pg_server *server = MEM_NEW(struct pg_server);
     server->env = options->env;
     server->coroutines = options->coroutines;
-    server->sql = options->sql;
     server->authenticator = options->authenticator;
     server->max_connections = options->max_connections ? options->max_connections : 500;
+    pg_server_attach(server, options->sql);
     server->max_strangers = options->max_strangers ? options->max_strangers : 128;
     server->startup_timeout_ns =
         options->startup_timeout_ns ? options->startup_timeout_ns : 10 * NS_PER_S;
@@ -41,7 +41,10 @@ struct pg_server *pg_server_new(const struct pg_server_options *options) {
     return server;
 }
 
-void pg_server_attach(struct pg_server *server, struct sql_server *sql) { server->sql = sql; }
+void pg_server_attach(struct pg_server *server, struct sql_server *sql) {
+    server->sql = sql;
+    if (sql) sql_server_report_max_connections(sql, server->max_connections);
+}
 
 /* ---- for connections ------------------------------------------------------------------------ */
 
