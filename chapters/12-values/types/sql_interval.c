@@ -98,7 +98,8 @@ static enum outcome add(struct scan *scan, const struct number *number, const st
     struct sql_interval *out = scan->out;
     if ((scan->seen & unit->field) != 0) return BAD_SYNTAX;
     scan->seen |= unit->field;
-    if (unit->us == 0 && number->whole > INT32_MAX) return FIELD_OVERFLOW;
+    if (unit->us == 0 && number->whole > (int64_t)INT32_MAX + number->negative)
+        return FIELD_OVERFLOW;
     int64_t sign = number->negative ? -1 : 1;
     double fraction = (double)sign * number->fraction;
     double part_days = fraction * (unit->months == 1 ? 30 : unit->days);
@@ -107,8 +108,9 @@ static enum outcome add(struct scan *scan, const struct number *number, const st
     int64_t us;
     bool overflow = __builtin_mul_overflow(sign * number->whole, unit->us, &us);
     if (unit->months > 1) months += (int64_t)rint(fraction * unit->months);
-    us += (int64_t)rint((part_days - trunc(part_days)) * (double)US_PER_DAY +
-                        fraction * (double)unit->us);
+    double part_us =
+        (part_days - trunc(part_days)) * (double)US_PER_DAY + fraction * (double)unit->us;
+    overflow |= __builtin_add_overflow(us, (int64_t)rint(part_us), &us);
     if (overflow || __builtin_add_overflow(out->us, us, &out->us)) return FIELD_OVERFLOW;
     overflow |= __builtin_add_overflow(out->months, months, &out->months);
     overflow |= __builtin_add_overflow(out->days, days, &out->days);
@@ -203,13 +205,30 @@ static enum outcome take_iso_date(struct scan *scan, struct number *number) {
     static const uint32_t fields[] = {SQL_FIELD_YEAR, SQL_FIELD_MONTH, SQL_FIELD_DAY};
     enum outcome outcome = GOOD;
     for (size_t i = 0; i < ARRAY_LEN(fields) && outcome == GOOD; i++) {
-        if (i == 1 || (i == 2 && scan_take(&scan->rest, '-'))) outcome = take_number(scan, number);
+        if (i == 2 && !scan_take(&scan->rest, '-')) break;
+        if (i > 0) {
+            number->negative = scan_take(&scan->rest, '-');
+            outcome = take_number(scan, number);
+        }
         if (outcome == GOOD) outcome = add(scan, number, unit_of_field(fields[i]));
     }
     return outcome;
 }
 
-/* ISO 8601: P1Y2M3DT4H5M6S, P0001-02-03T04:05:06 */
+/* YYYYMMDD or hhmmss, read as one number. */
+static enum outcome add_iso_basic(struct scan *scan, struct number number, bool time) {
+    static const uint32_t fields[2][3] = {{SQL_FIELD_YEAR, SQL_FIELD_MONTH, SQL_FIELD_DAY},
+                                          {SQL_FIELD_HOUR, SQL_FIELD_MINUTE, SQL_FIELD_SECOND}};
+    const int64_t parts[] = {number.whole / 10000, number.whole / 100 % 100, number.whole % 100};
+    enum outcome outcome = number.fraction > 0 ? BAD_SYNTAX : GOOD;
+    for (size_t i = 0; i < ARRAY_LEN(parts) && outcome == GOOD; i++) {
+        number.whole = parts[i];
+        outcome = add(scan, &number, unit_of_field(fields[time][i]));
+    }
+    return outcome;
+}
+
+/* ISO 8601: P1Y2M3DT4H5M6S, P0001-02-03T04:05:06, P00010203T040506 */
 static enum outcome take_iso(struct scan *scan) {
     static const char date_letters[] = "YMWD", time_letters[] = "HMS";
     static const char *const date_units[] = {"y", "mon", "w", "d"}, *const time_units[] = {"h", "m",
@@ -222,9 +241,18 @@ static enum outcome take_iso(struct scan *scan) {
             continue;
         }
         struct number number = {.negative = scan_take(&scan->rest, '-')};
+        size_t before = scan->rest.len;
         outcome = take_number(scan, &number);
         if (outcome != GOOD) return outcome;
-        if (time && scan_take(&scan->rest, ':')) return take_time(scan, &number, 0);
+        if (time && scan_take(&scan->rest, ':')) {
+            outcome = take_time(scan, &number, 0);
+            return scan->rest.len > 0 ? BAD_SYNTAX : outcome;
+        }
+        bool ends_part = scan->rest.len == 0 || scan_peek(scan->rest) == 'T';
+        if (ends_part && before - scan->rest.len == (time ? 6 : 8)) {
+            outcome = add_iso_basic(scan, number, time);
+            continue;
+        }
         if (!time && scan_take(&scan->rest, '-')) {
             outcome = take_iso_date(scan, &number);
             continue;

@@ -1,0 +1,71 @@
+/* fuzz_text.c - a value that parses survives being printed, and decoding does not depend on how the
+ * input is divided into messages. */
+#include "fuzz_text.h"
+
+#include <assert.h>
+
+#include "sql_encoding.h"
+
+bool fuzz_datetime(uint8_t choice, struct slice text) {
+    static const enum sql_type types[] = {SQL_INTERVAL, SQL_DATE, SQL_TIMESTAMP, SQL_TIMESTAMPTZ};
+    struct sql_typed type = {.type = types[choice % 4], .typmod = -1};
+    struct sql_clock clock = {.iso_intervals = choice / 4 % 2,
+                              .date_order = (enum sql_date_order)(choice / 8 % 3)};
+    struct arena arena = {0};
+    struct buf printed = BUF_INIT;
+    struct sql_datum first, second;
+    struct sql_error error = {0};
+    bool valid = sql_datum_parse(&arena, &clock, type, text, &first, &error) == STATUS_OK;
+    if (valid) {
+        sql_datum_print(&first, &clock, &printed);
+        enum status status =
+            sql_datum_parse(&arena, &clock, type, buf_slice(&printed), &second, &error);
+        assert(status == STATUS_OK && sql_datum_compare(&first, &second) == 0);
+    }
+    buf_deinit(&printed);
+    arena_deinit(&arena);
+    return valid;
+}
+
+static bool decode_bytewise(struct sql_converter *converter, struct slice text, struct buf *out) {
+    struct slice pending = slice_of(text.data, 0);
+    struct sql_error error = {0};
+    for (size_t end = 1; end <= text.len; end++) {
+        pending = slice_of(text.data + end - pending.len - 1, pending.len + 1);
+        if (sql_convert_piece(converter, &pending, out, &error) != STATUS_OK) return false;
+    }
+    return pending.len == 0;
+}
+
+bool fuzz_encoding(uint8_t choice, struct slice text) {
+    static struct sql_converter *converters[SQL_ENCODING_COUNT]; /* opening one loads a module */
+    int encoding = choice % SQL_ENCODING_COUNT;
+    struct sql_error error = {0};
+    assert(sql_encoding_find(text) < SQL_ENCODING_COUNT);
+    if (!converters[encoding] &&
+        sql_converter_new(encoding, &converters[encoding], &error) != STATUS_OK)
+        return false;
+    struct sql_converter *converter = converters[encoding];
+    if (!converter) return false;
+    struct buf whole = BUF_INIT, pieces = BUF_INIT;
+    bool valid = sql_convert(converter, SQL_TO_UTF8, text, &whole, &error) == STATUS_OK;
+    bool valid_in_pieces = decode_bytewise(converter, text, &pieces);
+    assert(valid == valid_in_pieces);
+    assert(!valid || slice_equal(buf_slice(&whole), buf_slice(&pieces)));
+    sql_convert_lossy(converter, text, &pieces);
+    enum status status =
+        sql_convert_binary(converter, SQL_TO_UTF8, SQL_ARRAY(SQL_TEXT), text, &pieces, &error);
+    assert(status == STATUS_OK || status == STATUS_INVALID);
+    buf_deinit(&whole);
+    buf_deinit(&pieces);
+    return valid;
+}
+
+#ifdef CAIRN_LIBFUZZER
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
+    if (size == 0) return 0;
+    (void)fuzz_datetime(data[0], slice_of(data + 1, size - 1));
+    (void)fuzz_encoding(data[0], slice_of(data + 1, size - 1));
+    return 0;
+}
+#endif

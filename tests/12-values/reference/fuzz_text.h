@@ -1,0 +1,14 @@
+/* fuzz_text.h - the fuzz target for dates, intervals and client encodings. */
+#ifndef CAIRN_FUZZ_TEXT_H
+#define CAIRN_FUZZ_TEXT_H
+
+#include "slice.h"
+
+/* Both abort on a violation, and return whether the text was accepted. */
+
+/* `choice` selects the type, the date order and the interval style. */
+bool fuzz_datetime(uint8_t choice, struct slice text);
+/* `choice` selects the encoding. */
+bool fuzz_encoding(uint8_t choice, struct slice text);
+
+#endif
