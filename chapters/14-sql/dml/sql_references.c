@@ -226,6 +226,13 @@ void sql_references_check_whole_table(struct sql_references *references) {
 
 /* ---- asking ---------------------------------------------------------------------------------- */
 
+/* How the commit validates what a question has read. */
+enum validation {
+    VALIDATE_SPANS,
+    VALIDATE_SEARCH, /* by a predicate if the plan reads more rows than match */
+    VALIDATE_LATER   /* by a search that follows */
+};
+
 struct question {
     struct sql_session *session;
     const struct reference *item;
@@ -274,7 +281,7 @@ static const char *condition(struct question *question, bool of_parent) {
 }
 
 /* Values of the keys, and behind them those that a parent has now, if the statement wants them. */
-static enum status ask(struct question *question, const char *text, bool by_predicate,
+static enum status ask(struct question *question, const char *text, enum validation validation,
                        struct sql_error *error) {
     const struct reference *item = question->item;
     uint32_t width =
@@ -288,7 +295,8 @@ static enum status ask(struct question *question, const char *text, bool by_pred
                                          .value_count = question->count * width,
                                          .arena = &question->arena,
                                          .sees_write_only = true,
-                                         .by_predicate = by_predicate};
+                                         .by_predicate = validation != VALIDATE_SPANS,
+                                         .unvalidated = validation == VALIDATE_LATER};
     /* Children may have been committed while the statement waited for their parent's lock. */
     struct txn *txn = question->session->txn;
     hlc_timestamp moment = txn_read_timestamp(txn);
@@ -332,7 +340,8 @@ static enum status count_rows(struct question *question, bool of_parent, uint64_
     const char *text =
         arena_printf(&question->arena, "SELECT count(*) FROM %s WHERE %s",
                      name_table(&question->arena, table), condition(question, of_parent));
-    TRY(ask(question, text, !of_parent && may_use_predicate(question), error));
+    bool searches = !of_parent && may_use_predicate(question);
+    TRY(ask(question, text, searches ? VALIDATE_SEARCH : VALIDATE_SPANS, error));
     *count = (uint64_t)question->inner.first[0].integer;
     return question->inner.by_predicate ? exclude_children(question, question->moment, error)
                                         : STATUS_OK;
@@ -363,7 +372,7 @@ static enum status convert_key(struct question *question, struct sql_error *erro
     return ask(question,
                arena_printf(arena, "SELECT * FROM (SELECT %s) k WHERE %s", list,
                             condition(question, true)),
-               false, error);
+               VALIDATE_SPANS, error);
 }
 
 static enum status count_parents(struct question *question, uint64_t *count,
@@ -485,11 +494,12 @@ static enum status postpone(struct question *question, struct sql_error *error) 
 
 static enum status change_children(struct question *question, const char *text,
                                    struct sql_error *error) {
-    TRY(ask(question, text, may_use_predicate(question), error));
-    if (!question->inner.by_predicate) return STATUS_OK;
+    if (!may_use_predicate(question)) return ask(question, text, VALIDATE_SPANS, error);
+    TRY(ask(question, text, VALIDATE_LATER, error));
     hlc_timestamp since = question->moment;
-    if (question->inner.rows == 0) return exclude_children(question, since, error);
-    /* A child may have been updated before it was locked, which is no conflict. If none is left
+    if (question->inner.by_predicate && question->inner.rows == 0)
+        return exclude_children(question, since, error);
+    /* A child may have changed before it was locked, which is no conflict. If none is left
      * now, it is enough to validate this second search. */
     uint64_t left;
     TRY(count_rows(question, false, &left, error));

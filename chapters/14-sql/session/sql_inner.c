@@ -48,7 +48,7 @@ static enum status run(struct sql_session *session, struct sql_prepared *prepare
     prepared->statement = script.statements[0];
     TRY(sql_prepared_bind(session, prepared, error));
     inner->by_predicate &= filters_rows(prepared->plan);
-    session->keeps_reads = !inner->by_predicate;
+    session->keeps_reads = !inner->by_predicate && !inner->unvalidated;
     if (inner->checks_privileges)
         TRY(sql_access_check_query(session, prepared->bound, true, error));
     if (prepared->statement->kind == AST_SELECT) return find_rows(session, &request, inner, error);

@@ -19,6 +19,7 @@ struct sql_inner {
     /* The caller can validate its WHERE clause as a predicate (txn_predicate.h). This stays true,
      * and the reads are not validated, if the plan reads more rows than match. */
     bool by_predicate;
+    bool unvalidated; /* whatever the plan, only the rows that it locks are validated */
 
     uint64_t rows;           /* written; of a query: found, up to the end of a page */
     struct sql_datum *first; /* the first row that a query found, in `arena`; NULL: none */
