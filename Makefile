@@ -321,6 +321,7 @@ include $(wildcard $(LIBCAIRN_OBJ:.o=.d))
 LIVE_ABSENT := lib/env_uv% lib/co_switch.c lib/co_stack.c %/engine_rocksdb.c %/engine_rocksdb_room.c %/engine_rocksdb_guard.c %/group_process.c \
                %/sql_unicode.c chapters/17-operations/demo/% %/sql_regex.c %/sql_regex_translate.c %/sql_functions_digest.c chapters/16-etcd/% gen/16-etcd/%
 LIVE_ABSENT += chapters/17-operations/security/% %/etcd_auth.pb-c.c chapters/17-operations/backup/% %/backup.pb-c.c
+LIVE_ABSENT += %/otlp.c %/otlp_exporter.c %/otlp.pb-c.c %/log_json.c
 LIVE_FINAL  := $(wildcard final/server/cairn_node*.c) final/server/cli_key.c $(patsubst %,final/cli/%.c,cli_answer cli_table sql_client)
 LIVE_SRC    := $(filter-out $(LIVE_ABSENT),$(patsubst $(B)/obj/%.o,%.c,$(filter-out $(FINAL_OBJ),$(PRODUCT)))) \
                $(LIVE_FINAL) $(call sources,final/live,*.c)
@@ -489,10 +490,10 @@ bench-ranges: $(FINAL_BINS)
 	@CC="$(CC)" sh tests/lint/deps.sh install final/bench/deps
 	@BUILD=$(B) python3 -Bu final/bench/ranges.py $(ARGS)
 
-.PHONY: bench-tls
-bench-tls: $(FINAL_BINS)
+.PHONY: bench-tls bench-tracing
+bench-tls bench-tracing: $(FINAL_BINS)
 	@CC="$(CC)" sh tests/lint/deps.sh install final/bench/deps
-	@BUILD=$(B) python3 -Bu final/bench/tls.py $(ARGS)
+	@BUILD=$(B) python3 -Bu final/bench/$(@:bench-%=%).py $(ARGS)
 
 bench-etcd: $(FINAL_BINS) $(B)/bench/etcd_bench
 	@CC="$(CC)" sh tests/lint/deps.sh install final/bench/etcd-deps
@@ -631,6 +632,7 @@ help:
 	'make bench-backup' 'backup and restore of 1 GB, beside pg_dump and pg_restore (ARGS=--mb=100)' \
 	'make bench-feed' 'the lag of a change feed at 5,000 updates a second; one minute' \
 	'make bench-tls' 'what TLS costs point reads, beside PostgreSQL; two minutes' \
+	'make bench-tracing' 'what tracing costs point reads: off, on, and with a failed collector; two minutes' \
 	'make bench-ranges' 'what ranges cost: a commit in two, 5,000 idle ones, large loads, old versions (ARGS=commit, idle, load, bulk or garbage)' \
 	'make bench-engines' 'the four engines side by side: a table and a chart, two minutes (ARGS=--publish)' \
 	'make diagrams' 'draw diagrams/*.svg anew: from *.dot, the source, a store (ONLY=name)' \

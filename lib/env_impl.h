@@ -38,6 +38,7 @@ struct env_core {
 
     struct places cleanups;
     struct env_dialer *dialer; /* env_security.h */
+    struct tracer *tracer;     /* trace.h */
 };
 
 void env_core_init(struct env_core *core);

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "buf.h"
+#include "log_format.h"
 
 enum { LOG_LINE_MAX = 1024 };
 
@@ -62,7 +63,7 @@ static void append_time(struct buf *line, uint64_t wall_ns) {
     unsigned year, month, day;
     civil_from_days(seconds / 86400, &year, &month, &day);
     unsigned of_day = (unsigned)(seconds % 86400);
-    buf_printf(line, "%04u-%02u-%02uT%02u:%02u:%02u.%03uZ ", year, month, day, of_day / 3600,
+    buf_printf(line, "%04u-%02u-%02uT%02u:%02u:%02u.%03uZ", year, month, day, of_day / 3600,
                of_day / 60 % 60, of_day % 60, (unsigned)(ms % 1000));
 }
 
@@ -86,6 +87,28 @@ static void defuse(char *text) {
     }
 }
 
+static log_formatter *custom_formatter;
+
+void log_set_formatter(log_formatter *formatter) { custom_formatter = formatter; }
+
+static void format_text(const struct log *log, enum log_level level, const struct log_event *event,
+                        struct buf *line) {
+    const char *message = event->message;
+    buf_append_slice(line, event->time);
+    if (event->time.len > 0) buf_append_byte(line, ' ');
+    if (log->colour) buf_append_string(line, levels[level].colour);
+    buf_append_string(line, levels[level].padded);
+    if (log->colour) buf_append_string(line, "\033[0m");
+    buf_printf(line, " %s: ", event->module);
+    size_t pairs = find_pairs(message);
+    buf_append(line, message, pairs);
+    if (log->node_id != 0) {
+        buf_printf(line, "%snode=%llu", pairs > 0 ? " " : "", (unsigned long long)log->node_id);
+        if (pairs == 0 && message[0] != '\0') buf_append_byte(line, ' ');
+    }
+    buf_append_string(line, message + pairs);
+}
+
 void log_write(struct log *log, enum log_level level, const char *module, const char *format, ...) {
     if (log == NULL || log->write == NULL || level < log->level) return;
     char message[LOG_LINE_MAX];
@@ -95,19 +118,21 @@ void log_write(struct log *log, enum log_level level, const char *module, const 
     va_end(arguments);
     defuse(message);
 
-    struct buf line = BUF_INIT;
-    if (log->wall_ns != NULL) append_time(&line, log->wall_ns(log->wall_arg));
-    if (log->colour) buf_append_string(&line, levels[level].colour);
-    buf_append_string(&line, levels[level].padded);
-    if (log->colour) buf_append_string(&line, "\033[0m");
-    buf_printf(&line, " %s: ", module);
-    size_t pairs = find_pairs(message);
-    buf_append(&line, message, pairs);
-    if (log->node_id != 0) {
-        buf_printf(&line, "%snode=%llu", pairs > 0 ? " " : "", (unsigned long long)log->node_id);
-        if (pairs == 0 && message[0] != '\0') buf_append_byte(&line, ' ');
-    }
-    buf_append_string(&line, message + pairs);
+    struct buf line = BUF_INIT, time = BUF_INIT;
+    if (log->wall_ns != NULL) append_time(&time, log->wall_ns(log->wall_arg));
+    struct log_event event = {.time = buf_slice(&time),
+                              .level = levels[level].name,
+                              .module = module,
+                              .node_id = log->node_id,
+                              .message = message,
+                              .format = format};
+    va_start(event.arguments, format);
+    if (custom_formatter != NULL)
+        custom_formatter(&event, &line);
+    else
+        format_text(log, level, &event, &line);
+    va_end(event.arguments);
+    buf_deinit(&time);
     buf_append_byte(&line, '\n');
     log->write(log->write_arg, buf_slice(&line));
     buf_deinit(&line);

@@ -30,7 +30,8 @@
     "\nPassed on to the nodes (see cairnd --help):\n"                                              \
     "  --engine=KIND, --cache=SIZE, --sql-memory=SIZE, --retention=TIME, --range-size=SIZE,\n"     \
     "  --range-load=N, --dead-after=TIME, --log-level=LEVEL, --leaders-apart,\n"                   \
-    "  --max-feature-level=N, --etcd-quota=SIZE, --strict-databases, --snapshot-hold=TIME\n"
+    "  --max-feature-level=N, --etcd-quota=SIZE, --strict-databases, --snapshot-hold=TIME,\n"      \
+    "  --log-format=FORMAT, --otlp-endpoint=URL, --trace-sample=RATE\n"
 
 const struct cli_command cli_commands[] = {
     {"cluster", "start", "", cli_cluster_start, "Start a cluster on this machine",

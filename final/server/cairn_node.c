@@ -14,11 +14,8 @@
 #include "backup_service.h"
 #include "cairn_node_internal.h"
 #include "cli_key.h"
-#include "directory_fence.h"
-#include "engine_combining.h"
 #include "feed_statements.h"
 #include "mem.h"
-#include "mvcc.h"
 #include "range_checksum.h"
 #include "row_cache.h"
 #include "sql_activity_service.h"
@@ -119,39 +116,9 @@ static void on_range_gone(void *arg, const struct local_range *range) {
     if (node->colocation != NULL) colocation_remove(node->colocation, range);
 }
 
-static enum status create_ranges(struct cairn_node *node, const struct node_state *state,
-                                 struct error *error) {
-    uint64_t nodes[RAFT_MAX_VOTERS];
-    size_t count = node->options.border_count + 1;
-    struct slice *borders = mem_alloc(count * sizeof *borders);
-    borders[0] = SQL_CATALOG_END;
-    for (size_t i = 1; i < count; i++)
-        borders[i] = node->options.borders[i - 1];
-    for (size_t i = 0; i < state->member_count; i++)
-        nodes[i] = state->members[i].node_id;
-    enum status status =
-        ranges_create(node->log, borders, count, nodes, state->member_count, error);
-    mem_free(borders);
-    return status;
-}
-
-static void create_clock_group(struct cairn_node *node, const struct node_state *state) {
-    if (log_store_group(node->log, CAIRN_CLOCK_GROUP) != NULL) return;
-    struct group_state group = group_state_of_members(CAIRN_CLOCK_GROUP, state);
-    log_store_create_group(node->log, &group);
-}
-
-/* A founder does it once. The log keeps the groups if it keeps the note that follows them. */
 static enum status create_first_groups(struct cairn_node *node, struct error *error) {
     tell_step(node, __func__);
-    struct node_state state = *cluster_state(node->cluster);
-    if (state.has_first_groups || node_state_member(&state, state.node_id) == NULL)
-        return STATUS_OK;
-    create_clock_group(node, &state);
-    TRY(create_ranges(node, &state, error));
-    state.has_first_groups = true;
-    log_store_set_node(node->log, &state);
-    return STATUS_OK;
+    return cairn_node_create_groups(node, error);
 }
 
 static hlc_timestamp hold_limit(void *arg) {
@@ -240,28 +207,12 @@ static void open_splits(struct cairn_node *node) {
     node->checksums = checksum_service_new(node->ranges, node->rpc_server);
 }
 
-static struct node_record describe_self(const struct cairn_node *node) {
-    struct node_record self = {
-        .id = node->options.node_id, .locality = node->options.locality, .version = CAIRN_VERSION};
-    struct locality by_address;
-    char text[LOCALITY_TEXT_MAX];
-    snprintf(self.address, sizeof(self.address), "%s", node->address);
-    const char *port = strrchr(node->address, ':');
-    snprintf(text, sizeof(text), "host=%.*s", port ? (int)(port - node->address) : 0,
-             node->address);
-    for (char *colon; (colon = strchr(text, ':')) != NULL;)
-        *colon = '-'; /* of an IPv6 address: a locality has no colons */
-    if (self.locality.host[0] == '\0' && locality_parse(text, &by_address, NULL) == STATUS_OK)
-        memcpy(self.locality.host, by_address.host, sizeof(by_address.host));
-    return self;
-}
-
 /* Through `join` a node finds a cluster whose nodes have all moved while it was off. */
 static enum status open_gossip(struct cairn_node *node, struct error *error) {
     tell_step(node, __func__);
     struct gossip_options gossip = {.rpc = &node->rpc,
                                     .server = node->rpc_server,
-                                    .self = describe_self(node),
+                                    .self = cairn_node_describe(node),
                                     .connection = client_of,
                                     .arg = node};
     node->gossip = gossip_new(&gossip);
@@ -426,136 +377,6 @@ static void on_ready(void *arg, const struct node_state *state) {
 
 /* ---- the first half -------------------------------------------------------------------------- */
 
-static enum status open_files(struct cairn_node *node, struct error *error) {
-    const struct cairn_node_options *options = &node->options;
-    struct engine_options engine = {.dir = node->folders.engine,
-                                    .own_log = false,
-                                    .prefix = &mvcc_engine_prefix,
-                                    .cache_bytes = options->cache_bytes / 2,
-                                    .would_block_percent = options->engine_would_block_percent,
-                                    .busy_percent = options->engine_busy_percent};
-    TRY(env_dir_create(node->env, options->data_dir, error));
-    TRY(env_dir_lock(node->env, options->data_dir, &node->lock, error));
-    TRY(directory_fence_check(node->env, options->data_dir, error));
-    TRY(log_store_open(node->env, node->folders.log, options->log_segment_bytes, node->metrics,
-                       &node->log, error));
-    TRY(feature_check_format(log_store_durable_format(node->log), options->max_feature_level,
-                             error));
-    cairn_node_adjust_reserve(node);
-    TRY(engine_open(node->env, options->engine, &engine, &node->engine, error));
-    node->engine = engine_combining_new(node->engine, options->combined_writes);
-    return STATUS_OK;
-}
-
-static void open_pages(struct cairn_node *node) {
-    struct http_server_options http = {
-        .env = node->env, .metrics = node->metrics, .max_connections = node->limits.http_clients};
-    node->http = http_server_new(&http);
-    security_guard_pages(node->security, node->http);
-    node->pages =
-        (struct node_pages){.metrics = node->metrics, .look = cairn_node_look, .arg = node};
-    node_pages_add(node->http, &node->pages);
-    node->dashboard = dashboard_new(node->env, node->metrics, node->http);
-    node_etcd_listen(node);
-    struct port_protocol protocol = http_server_protocol(node->http);
-    port_add(node->port, &protocol);
-}
-
-static enum status open_network(struct cairn_node *node, struct error *error) {
-    struct port_options port = port_options_default();
-    port.host = node->options.host;
-    port.port = node->options.port;
-    port.max_strangers = node->limits.unidentified;
-    TRY(port_listen(node->env, &port, &node->port, error));
-    cairn_node_set_address(node);
-    TRY(cairn_node_load_certificates(node, error));
-    rpc_context_init(&node->rpc, node->env, node->metrics);
-    node->rpc.self.feature_level = node->options.max_feature_level;
-    node->rpc.max_clients = node->limits.rpc_clients;
-    node->rpc_server = rpc_server_new(&node->rpc);
-    struct port_protocol rpc = rpc_server_protocol(node->rpc_server);
-    port_add(node->port, &rpc);
-    struct rpc_method status = {.id = METHOD_NODE_STATUS,
-                                .name = "node status",
-                                .on_call = cairn_node_tell_status,
-                                .arg = node};
-    rpc_server_register(node->rpc_server, &status);
-    struct pg_server_options pg = {.env = node->env,
-                                   .coroutines = node->coroutines,
-                                   .metrics = node->metrics,
-                                   .max_connections = node->limits.sql_clients,
-                                   .max_strangers = node->limits.sql_startups};
-    security_guard_sql(node->security, &pg);
-    node->pg = pg_server_new(&pg);
-    struct port_protocol postgres = pg_server_protocol(node->pg);
-    port_add(node->port, &postgres);
-    node_etcd_open(node);
-    open_pages(node);
-    return STATUS_OK;
-}
-
-/* Founders that were given no ids take their places in the list. */
-static enum status choose_founder_id(const struct cairn_node *node, uint64_t *out,
-                                     struct error *error) {
-    const struct cairn_node_options *options = &node->options;
-    *out = options->founder_count == 0 ? 1 : 0;
-    for (size_t i = 0; i < options->founder_count; i++)
-        if (strcmp(options->founders[i], node->address) == 0) *out = i + 1;
-    if (*out != 0) return STATUS_OK;
-    return error_set(error, STATUS_INVALID, "--found does not name this node, %s: add --node-id",
-                     node->address);
-}
-
-/* The id that the node has or takes; 0: it will be given one. */
-static enum status choose_id(const struct cairn_node *node, uint64_t *out, struct error *error) {
-    const struct cairn_node_options *options = &node->options;
-    const struct node_state *state = log_store_node(node->log);
-    *out = options->join_count > 0 ? 0 : options->node_id;
-    if (state->cluster_id != 0 || options->join_count > 0) return STATUS_OK;
-    if (!options->found && options->implicit_bootstrap && options->node_id != 0)
-        log_warn(env_log(node->env), "cluster",
-                 "bootstrapping a new cluster of one node, because %s is empty and there is no "
-                 "--join; prefer --found",
-                 options->data_dir);
-    else if (!options->found)
-        return error_set(error, STATUS_INVALID,
-                         "%s belongs to no cluster yet: found one with --found, or join one with "
-                         "--join=HOST:PORT of any of its nodes",
-                         options->data_dir);
-    if (*out == 0) *out = state->node_id;
-    return *out != 0 ? STATUS_OK : choose_founder_id(node, out, error);
-}
-
-static enum status open_cluster(struct cairn_node *node, struct error *error) {
-    const struct cairn_node_options *options = &node->options;
-    struct cluster_options cluster = {.env = node->env,
-                                      .log = node->log,
-                                      .rpc = &node->rpc,
-                                      .address = node->address,
-                                      .join = options->founders,
-                                      .join_count = options->founder_count,
-                                      .on_ready = on_ready,
-                                      .arg = node};
-    if (!options->without_rollback_guard)
-        TRY(rollback_guard_open(&node->rpc, node->log, options->data_dir, &node->guard, error));
-    TRY(choose_id(node, &cluster.node_id, error));
-    TRY(cluster_new(&cluster, &node->cluster, error));
-    cluster_register(node->cluster, node->rpc_server);
-    if (cluster_state(node->cluster)->cluster_id != 0 || options->join_count == 0) {
-        cluster_start(node->cluster);
-        return STATUS_OK;
-    }
-    struct node_join_options join = {.rpc = &node->rpc,
-                                     .cluster = node->cluster,
-                                     .addresses = options->join,
-                                     .address_count = options->join_count,
-                                     .wish = options->node_id};
-    node->join = node_join_start(&join);
-    if (options->implicit_bootstrap && options->node_id != 0)
-        node->bootstrap = node_bootstrap_start(&join, node->rpc_server);
-    return STATUS_OK;
-}
-
 enum status cairn_node_start(struct env *env, const struct cairn_node_options *options,
                              struct cairn_node **out, struct error *error) {
     struct cairn_node *node = MEM_NEW(struct cairn_node);
@@ -564,9 +385,9 @@ enum status cairn_node_start(struct env *env, const struct cairn_node_options *o
     node->metrics = metrics_new();
     node->coroutines = co_pool_new(env, MAX_COROUTINES);
     enum status status = cairn_node_copy_options(node, options, error);
-    if (status == STATUS_OK) status = open_files(node, error);
-    if (status == STATUS_OK) status = open_network(node, error);
-    if (status == STATUS_OK) status = open_cluster(node, error);
+    if (status == STATUS_OK) status = cairn_node_open_files(node, error);
+    if (status == STATUS_OK) status = cairn_node_open_network(node, error);
+    if (status == STATUS_OK) status = cairn_node_open_cluster(node, on_ready, error);
     if (status != STATUS_OK) {
         cairn_node_stop(node);
         return status;

@@ -130,6 +130,19 @@ void cairn_node_set_address(struct cairn_node *node);
 /* Enters secure mode if there are certificates. Follows cairn_node_set_address. */
 enum status cairn_node_load_certificates(struct cairn_node *node, struct error *error) MUST_CHECK;
 
+/* cairn_node_open.c. Errors as for cairn_node_start; cairn_node_stop closes what was opened. */
+enum status cairn_node_open_files(struct cairn_node *node, struct error *error) MUST_CHECK;
+enum status cairn_node_open_network(struct cairn_node *node, struct error *error) MUST_CHECK;
+
+/* cairn_node_cluster.c. Bootstraps, joins or rejoins a cluster, and then calls `on_ready`. */
+enum status cairn_node_open_cluster(struct cairn_node *node,
+                                    void (*on_ready)(void *node, const struct node_state *state),
+                                    struct error *error) MUST_CHECK;
+/* Creates the clock's group and the first ranges, if this is a founder that has not done so. */
+enum status cairn_node_create_groups(struct cairn_node *node, struct error *error) MUST_CHECK;
+/* What gossip tells others about this node. */
+struct node_record cairn_node_describe(const struct cairn_node *node);
+
 /* cairn_node_limits.c. INVALID: the process may open too few files to run a node. */
 enum status cairn_node_set_limits(struct cairn_node *node, struct error *error) MUST_CHECK;
 

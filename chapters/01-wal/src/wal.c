@@ -6,6 +6,7 @@
 #include <assert.h>
 
 #include "mem.h"
+#include "trace.h"
 #include "wal_internal.h"
 
 enum {
@@ -248,6 +249,7 @@ static void sync_done(void *arg, enum status status, const struct error *error) 
     }
     segment->dirty = false;
     wal_trim_next(wal);
+    trace_sync_done(wal->env, wal->sync_started_ns);
     if (wal->syncs != NULL) {
         counter_add(wal->syncs, 1);
         histogram_record(wal->sync_time, env_now_ns(wal->env) - wal->sync_started_ns);

@@ -11,6 +11,7 @@
 #include "mem.h"
 #include "retry.h"
 #include "store.pb-c.h"
+#include "trace.h"
 
 #define PAUSE_MIN_NS (5 * NS_PER_MS)
 #define PAUSE_MAX_NS (100 * NS_PER_MS)
@@ -52,6 +53,7 @@ struct routed {
     struct kv_call *call;
     struct routed *next, *prev;
     struct request request;
+    struct trace_span *span; /* NULL: not traced */
     enum attempt_state state;
     struct rpc_pending *pending;
     uint64_t range, target; /* of the attempt */
@@ -99,9 +101,18 @@ static void routed_unlink(struct routed *routed) {
     if (routed->next != NULL) routed->next->prev = routed->prev;
 }
 
+static void end_span(const struct routed *routed, enum status status) {
+    if (routed->span == NULL) return;
+    trace_set_number(routed->span, "cairn.range", routed->range);
+    trace_set_number(routed->span, "cairn.target_node", routed->target);
+    trace_set_number(routed->span, "cairn.retry_pauses", routed->pauses);
+    trace_end(routed->span, status);
+}
+
 static void finish(struct routed *routed, enum status status, struct slice reply) {
     struct kv_call *call = routed->call;
     routed_unlink(routed);
+    end_span(routed, status);
     call->done(call, status, reply, &routed->error);
     mem_free(routed);
 }
@@ -420,6 +431,7 @@ static void router_start(struct kv *kv, struct kv_call *call) {
     routed->router = router;
     routed->call = call;
     routed->request = call->request;
+    routed->span = trace_begin_call(router->options.env, &routed->request.trace_id, "kv.call");
     routed->next_member = router->next_member++;
     if (routed->request.deadline_ns == REQUEST_NO_DEADLINE)
         routed->request.deadline_ns = env_now_ns(router->options.env) + DEFAULT_TIMEOUT_NS;
@@ -485,6 +497,7 @@ void kv_router_free(struct kv *kv) {
         routed_unlink(routed);
         if (routed->state == ATTEMPT_REMOTE) rpc_cancel(routed->pending);
         error_set(&routed->error, STATUS_CANCELLED, "the node is stopping");
+        end_span(routed, STATUS_CANCELLED);
         call->done(call, STATUS_CANCELLED, SLICE_EMPTY, &routed->error);
         if (routed->state == ATTEMPT_IN_STORE)
             routed->state = ATTEMPT_ORPHANED;

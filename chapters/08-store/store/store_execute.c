@@ -58,6 +58,7 @@ void operation_answer(struct operation *operation, enum status status) {
     store->request_count--;
     store->request_bytes -= operation->payload_bytes;
     histogram_record(store->command_ns, env_now_ns(store->env) - operation->started_ns);
+    if (operation->trace.command != NULL) operation_trace_end(operation, status);
 
     struct store_result result = {.status = status, .error = &operation->error};
     if (status == STATUS_OK) {
@@ -254,6 +255,7 @@ void store_execute(struct store *store, uint32_t command_id, struct slice payloa
         .batch = command->kind == COMMAND_WRITE ? &operation->batch : NULL,
         .operation = operation,
     };
+    if (request->trace_id != 0) operation_trace_begin(operation);
     enum status status = command->declare(&operation->evaluation, &operation->error);
     if (status == STATUS_OK) status = check_not_reserved(operation);
     operation->evaluation.payload = SLICE_EMPTY; /* the caller's */

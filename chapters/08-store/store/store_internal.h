@@ -63,6 +63,11 @@ struct wanted_lock {
     struct wanted_lock *next;
 };
 
+/* Both NULL unless the request is traced. */
+struct operation_trace {
+    struct trace_span *command, *state;
+};
+
 /* One request under way. Pooled. */
 struct operation {
     struct store *store;
@@ -77,6 +82,7 @@ struct operation {
     struct buf reply;
     struct write_batch batch;
     struct request request;
+    struct operation_trace trace;
     store_callback callback;
     void *arg;
 
@@ -311,6 +317,14 @@ bool store_may_serve_closed(struct store *store, uint32_t command_id);
 bool operation_admit_closed(struct operation *operation);
 /* Evaluates such a read. */
 void operation_read_closed(struct operation *operation);
+
+/* ---- store_trace.c -------------------------------------------------------------------------- */
+
+/* For a traced request: it was admitted, has entered a state, was proposed, is answered. */
+void operation_trace_begin(struct operation *operation);
+void operation_trace_state(struct operation *operation);
+void operation_trace_proposal(struct operation *operation);
+void operation_trace_end(struct operation *operation, enum status status);
 
 /* ---- store_lookup.c ------------------------------------------------------------------------- */
 

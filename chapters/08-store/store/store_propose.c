@@ -14,6 +14,7 @@ void operation_propose(struct operation *operation) {
     operation->proposal.refusal = STATUS_OK;
     counter_add(store->proposals_total, 1);
     store->replicator->ops->propose(store->replicator, &operation->proposal);
+    if (operation->trace.command != NULL) operation_trace_proposal(operation);
 }
 
 static void on_departure(struct rider *rider) {

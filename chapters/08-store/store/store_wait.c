@@ -90,6 +90,7 @@ static const bool transitions[OPERATION_STATE_COUNT][OPERATION_STATE_COUNT] = {
 void operation_enter(struct operation *operation, enum operation_state state) {
     assert(transitions[operation->state][state]);
     operation->state = state;
+    if (operation->trace.command != NULL) operation_trace_state(operation);
 }
 
 /* ---- beginning and ending a wait ------------------------------------------------------------- */

@@ -10,6 +10,7 @@
 #include "sql_lexer.h"
 #include "sql_locks.h"
 #include "sql_statement.h"
+#include "trace.h"
 
 /* ---- timeouts -------------------------------------------------------------------------------- */
 
@@ -165,9 +166,15 @@ void sql_activity_end_statement(struct sql_session *session, uint64_t duration_n
     if (duration_ns < session->activity.log_threshold_ns) return;
     struct arena arena;
     arena_init(&arena, 0);
-    log_info(env_log(session->server->options.env), "sql",
-             "slow statement pid=%u duration_ms=%.3f statement=%s", session->pid,
-             (double)duration_ns / (double)NS_PER_MS, query_of(&session->activity, &arena));
+    struct log *log = env_log(session->server->options.env);
+    double duration_ms = (double)duration_ns / (double)NS_PER_MS;
+    const char *query = query_of(&session->activity, &arena);
+    if (session->request.trace_id == 0)
+        log_info(log, "sql", "slow statement pid=%u duration_ms=%.3f statement=%s", session->pid,
+                 duration_ms, query);
+    else
+        log_info(log, "sql", "slow statement pid=%u duration_ms=%.3f trace_id=%s statement=%s",
+                 session->pid, duration_ms, trace_id_format(session->request.trace_id).text, query);
     arena_deinit(&arena);
 }
 

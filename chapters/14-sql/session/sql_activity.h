@@ -34,6 +34,7 @@ struct sql_activity {
 
     uint64_t transaction_timeout_ns, idle_timeout_ns, idle_in_transaction_timeout_ns; /* 0: none */
     uint64_t log_threshold_ns; /* UINT64_MAX: none */
+    bool traces_statements;    /* whatever the sample rate */
     struct env_timer idle_timer, transaction_timer;
     int64_t timed_transaction_us; /* start of the transaction that the timer runs for */
 

@@ -15,6 +15,7 @@
 #include "sql_settings.h"
 #include "sql_statement.h"
 #include "sql_sweep.h"
+#include "sql_trace.h"
 #include "sql_transaction.h"
 #include "sql_zones.h"
 
@@ -243,6 +244,9 @@ enum status sql_session_sync(struct sql_session *session, struct sql_error *erro
     sql_portals_close(session, SQL_PORTALS_ROLLBACK);
     if (session->txn == NULL) return STATUS_OK;
     sql_statement_begin(session);
+    struct trace_span *trace = sql_trace_begin(session, SLICE_LITERAL("COMMIT"));
     enum status status = sql_transaction_commit(session, NULL, error);
-    return sql_statement_end(session, status, error);
+    status = sql_statement_end(session, status, error);
+    sql_trace_end(session, trace, status, error);
+    return status;
 }

@@ -102,6 +102,7 @@ static const struct setting settings[] = {
     {"statement_memory", "0", .type = sql_setting_size},
     {"statement_timeout", "0", .type = sql_setting_duration},
     {"TimeZone", "UTC", .reported = true, .type = sql_setting_zone},
+    {"trace_statements", "off", .type = sql_setting_boolean},
     {"transaction_isolation", NULL, .type = NULL},
     {"transaction_read_only", NULL, .type = NULL},
     {"transaction_timeout", "0", .type = sql_setting_duration},
@@ -208,6 +209,8 @@ static void changed(struct sql_session *session, int i) {
         session->clock.extra_float_digits = (int)strtol(value, NULL, 10);
         session->clock.rounds_floats = session->clock.extra_float_digits <= 0;
     }
+    if (strcmp(name, "trace_statements") == 0)
+        activity->traces_statements = strcmp(value, "on") == 0;
     if (strcmp(name, "TimeZone") == 0) sql_zone_changed(session, value);
     if (strcmp(name, "search_path") == 0) sql_path_changed(session, value);
     sql_modes_default_changed(session, name, value);

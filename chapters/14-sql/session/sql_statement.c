@@ -20,6 +20,7 @@
 #include "sql_modes.h"
 #include "sql_portal.h"
 #include "sql_run.h"
+#include "sql_trace.h"
 #include "sql_transaction.h"
 #include "sql_utility.h"
 #include "txn_history.h"
@@ -485,10 +486,12 @@ enum status sql_statement_run(struct sql_session *session,
     uint64_t start_ns = env_now_ns(server->options.env);
     sql_statement_begin(session);
     sql_activity_begin_statement(session, request->prepared->statement->text);
+    struct trace_span *trace = sql_trace_begin(session, request->prepared->statement->text);
     enum status status = execute(session, request, suspended, tag, error);
     status = sql_copy_finish(session, status, tag, error);
     status = sql_statement_end(session, status, error);
     sql_activity_end_statement(session, env_now_ns(server->options.env) - start_ns);
+    sql_trace_end(session, trace, status, error);
     counter_add(server->statements, 1);
     histogram_record(server->latency_ns, env_now_ns(server->options.env) - start_ns);
     if (status == STATUS_OK) return STATUS_OK;

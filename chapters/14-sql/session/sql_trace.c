@@ -1,0 +1,101 @@
+/* sql_trace.c - describes a statement in OpenTelemetry's attributes, without its data. */
+#include "sql_trace.h"
+
+#include <ctype.h>
+#include <stdio.h>
+
+#include "sql_lexer.h"
+#include "sql_statement.h"
+#include "sql_transaction.h"
+
+static bool is_named(const struct sql_token *token, const char *name) {
+    return token->name != NULL && strcmp(token->name, name) == 0;
+}
+
+static bool is_constant(const struct sql_token *token) {
+    return token->kind == TOKEN_STRING || token->kind == TOKEN_INTEGER ||
+           token->kind == TOKEN_NUMERIC;
+}
+
+char *sql_trace_sanitize(struct arena *arena, struct slice text) {
+    struct sql_lexer lexer;
+    struct sql_token token;
+    struct sql_error ignored;
+    struct buf out = BUF_INIT;
+    bool may_configure = false, configures = false;
+    sql_lexer_init(&lexer, arena, slice_of_string(sql_activity_redact(arena, text)));
+    /* A truncated string or comment is a lexical error, so none of it is copied. */
+    for (size_t end = 0;
+         sql_lexer_next(&lexer, &token, &ignored) == STATUS_OK && token.kind != TOKEN_END;
+         end = lexer.at) {
+        if (end == 0) may_configure = is_named(&token, "set") || is_named(&token, "alter");
+        if (end > 0 && token.source.data != lexer.text.data + end) buf_append_byte(&out, ' ');
+        buf_append_slice(&out, is_constant(&token) ? SLICE_LITERAL("?") : token.source);
+        /* The value of a setting may be a bare word. */
+        if (may_configure && is_named(&token, "set")) configures = true;
+        if (configures && (is_named(&token, "=") || is_named(&token, "to"))) {
+            buf_append_string(&out, " ?");
+            break;
+        }
+    }
+    char *sanitized = arena_string(arena, buf_slice(&out));
+    buf_deinit(&out);
+    return sanitized;
+}
+
+static void name_by_first_word(struct trace_span *root, const char *query) {
+    query += strspn(query, "( ");
+    size_t len = 0;
+    for (; len + 1 < sizeof root->name && isalpha((unsigned char)query[len]); len++)
+        root->name[len] = (char)toupper((unsigned char)query[len]);
+    if (len > 0) root->name[len] = '\0';
+}
+
+static void describe_statement(const struct sql_session *session, struct trace_span *root,
+                               struct slice text) {
+    struct arena arena;
+    struct sql_error ignored;
+    struct slice database = slice_of_string(session->database);
+    arena_init(&arena, 0);
+    const char *query = sql_trace_sanitize(&arena, text);
+    name_by_first_word(root, query);
+    trace_set_text(root, "db.system.name", "cairn");
+    trace_set_text(root, "db.query.text", query);
+    /* A startup packet can hold any bytes, and a collector refuses a batch that is not UTF-8. */
+    if (database.len <= SQL_NAME_MAX && sql_text_check(database, &ignored) == STATUS_OK)
+        trace_set_text(root, "db.namespace", session->database);
+    trace_set_number(root, "cairn.pid", session->pid);
+    arena_deinit(&arena);
+}
+
+static void notify_client(struct sql_session *session, const struct trace_span *root) {
+    char message[64];
+    if (root == NULL) {
+        sql_notice(session, SQL_WARNING, "01000",
+                   tracer_of(session->server->options.env) == NULL
+                       ? "statement is not traced: the node has no --otlp-endpoint"
+                       : "statement is not traced: the collector is not keeping up");
+        return;
+    }
+    (void)snprintf(message, sizeof message, "trace ID %s", trace_id_format(root->id).text);
+    sql_notice(session, SQL_NOTICE, "00000", message);
+}
+
+struct trace_span *sql_trace_begin(struct sql_session *session, struct slice text) {
+    bool forced = session->activity.traces_statements;
+    struct trace_span *root = trace_begin_root(session->server->options.env, "SQL", forced);
+    if (forced) notify_client(session, root);
+    if (root == NULL) return NULL;
+    describe_statement(session, root, text);
+    session->request.trace_id = root->id;
+    if (session->txn != NULL) txn_set_request(session->txn, &session->request);
+    return root;
+}
+
+void sql_trace_end(struct sql_session *session, struct trace_span *root, enum status status,
+                   const struct sql_error *error) {
+    if (root == NULL) return;
+    session->request.trace_id = 0;
+    if (status != STATUS_OK) trace_set_error(root, error->sqlstate);
+    trace_end(root, STATUS_OK);
+}

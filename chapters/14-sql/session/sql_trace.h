@@ -1,0 +1,18 @@
+/* sql_trace.h - the root span of a statement (trace.h). On the session's coroutine. */
+#ifndef CAIRN_SQL_TRACE_H
+#define CAIRN_SQL_TRACE_H
+
+#include "sql_session.h"
+#include "trace.h"
+
+/* Follows sql_statement_begin. NULL if the statement is not sampled. */
+struct trace_span *sql_trace_begin(struct sql_session *session, struct slice text);
+/* `root` may be NULL. Only the SQLSTATE of an error is recorded. */
+void sql_trace_end(struct sql_session *session, struct trace_span *root, enum status status,
+                   const struct sql_error *error);
+
+/* The statement, or a prefix of it, without comments, and with ? in place of strings, numbers and
+ * the values of settings. Valid UTF-8, in `arena`. */
+char *sql_trace_sanitize(struct arena *arena, struct slice text);
+
+#endif

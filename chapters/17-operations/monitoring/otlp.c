@@ -1,0 +1,135 @@
+/* otlp.c - parses a collector's URL, and encodes spans. */
+#include "otlp.h"
+
+#include <http_parser.h>
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "codec.h"
+#include "mem.h"
+#include "otlp.pb-c.h"
+#include "rpc.h"
+
+#define TRACES_PATH "/v1/traces"
+enum { OTLP_STATUS_ERROR = 2 };
+
+static void set_path(struct otlp_endpoint *endpoint, const char *path, size_t len) {
+    size_t suffix = strlen(TRACES_PATH);
+    while (len > 0 && path[len - 1] == '/')
+        len--;
+    if (len >= suffix && memcmp(path + len - suffix, TRACES_PATH, suffix) == 0) len -= suffix;
+    (void)snprintf(endpoint->path, sizeof endpoint->path, "%.*s" TRACES_PATH, (int)len, path);
+}
+
+enum status otlp_endpoint_parse(const char *url, struct otlp_endpoint *out, struct error *error) {
+    const unsigned allowed = 1U << UF_SCHEMA | 1U << UF_HOST | 1U << UF_PORT | 1U << UF_PATH;
+    struct http_parser_url parts = {0};
+    struct slice text = slice_of_string(url);
+    if (slice_has_prefix(text, SLICE_LITERAL("https://")))
+        return error_set(error, STATUS_INVALID,
+                         "https is not supported; run a collector on this host to forward traces");
+    if (text.len > OTLP_URL_MAX || !slice_has_prefix(text, SLICE_LITERAL("http://")) ||
+        http_parser_parse_url(url, text.len, 0, &parts) != 0 || (parts.field_set & ~allowed) != 0)
+        return error_set(error, STATUS_INVALID,
+                         "expected http://HOST[:PORT][/PATH], at most %d bytes", OTLP_URL_MAX);
+    out->port = (parts.field_set & 1U << UF_PORT) != 0 ? parts.port : 80;
+    if (out->port == 0) return error_set(error, STATUS_INVALID, "the port must not be 0");
+    (void)snprintf(out->host, sizeof out->host, "%.*s", parts.field_data[UF_HOST].len,
+                   url + parts.field_data[UF_HOST].off);
+    set_path(out, url + parts.field_data[UF_PATH].off, parts.field_data[UF_PATH].len);
+    return STATUS_OK;
+}
+
+static Otlp__Attribute **encode_attributes(struct arena *arena, const struct trace_attribute *from,
+                                           size_t count) {
+    Otlp__Attribute **all = ARENA_ARRAY(arena, Otlp__Attribute *, count);
+    for (size_t i = 0; i < count; i++) {
+        Otlp__Value *value = ARENA_NEW(arena, Otlp__Value);
+        otlp__value__init(value);
+        value->kind_case = from[i].text ? OTLP__VALUE__KIND_TEXT : OTLP__VALUE__KIND_NUMBER;
+        if (from[i].text)
+            value->text = from[i].text;
+        else
+            value->number = (int64_t)from[i].number;
+        all[i] = ARENA_NEW(arena, Otlp__Attribute);
+        otlp__attribute__init(all[i]);
+        all[i]->key = arena_strdup(arena, from[i].key);
+        all[i]->value = value;
+    }
+    return all;
+}
+
+static ProtobufCBinaryData encode_span_id(struct arena *arena, uint64_t id) {
+    ProtobufCBinaryData bytes = {sizeof id, arena_alloc(arena, sizeof id)};
+    store_u64be(bytes.data, id);
+    return bytes;
+}
+
+static Otlp__Span *encode_span(struct arena *arena, const struct trace_span *from,
+                               uint64_t wall_offset_ns) {
+    Otlp__Span *span = ARENA_NEW(arena, Otlp__Span);
+    otlp__span__init(span);
+    span->trace_id = (ProtobufCBinaryData){TRACE_ID_BYTES, arena_alloc(arena, TRACE_ID_BYTES)};
+    trace_id_bytes(from->root_id, span->trace_id.data);
+    span->span_id = encode_span_id(arena, from->id);
+    if (from->parent_id != 0) span->parent_span_id = encode_span_id(arena, from->parent_id);
+    span->name = arena_strdup(arena, from->name);
+    span->kind = (int32_t)from->kind;
+    span->start_unix_ns = from->start_ns + wall_offset_ns;
+    span->end_unix_ns = from->end_ns + wall_offset_ns;
+    span->n_attributes = from->attribute_count;
+    span->attributes = encode_attributes(arena, from->attributes, from->attribute_count);
+    if (from->failed) {
+        span->status = ARENA_NEW(arena, Otlp__Status);
+        otlp__status__init(span->status);
+        span->status->code = OTLP_STATUS_ERROR;
+    }
+    return span;
+}
+
+static Otlp__Resource encode_node(struct arena *arena, uint64_t node_id) {
+    const struct trace_attribute attributes[] = {
+        {"service.name", .text = "cairn"},
+        {"service.instance.id", .text = arena_printf(arena, "%" PRIu64, node_id)}};
+    Otlp__Resource resource = OTLP__RESOURCE__INIT;
+    resource.n_attributes = ARRAY_LEN(attributes);
+    resource.attributes = encode_attributes(arena, attributes, ARRAY_LEN(attributes));
+    return resource;
+}
+
+static void write_post(const struct otlp_endpoint *endpoint, const ProtobufCMessage *body,
+                       struct buf *out) {
+    bool is_ip6 = strchr(endpoint->host, ':') != NULL;
+    buf_printf(out,
+               "POST %s HTTP/1.1\r\nHost: %s%s%s:%u\r\nContent-Type: application/x-protobuf\r\n"
+               "Content-Length: %zu\r\nConnection: close\r\n\r\n",
+               endpoint->path, is_ip6 ? "[" : "", endpoint->host, is_ip6 ? "]" : "", endpoint->port,
+               protobuf_c_message_get_packed_size(body));
+    rpc_pack(out, body);
+}
+
+void otlp_request_write(const struct otlp_endpoint *endpoint, const struct otlp_batch *batch,
+                        struct buf *out) {
+    struct arena arena;
+    arena_init(&arena, 0);
+    Otlp__Scope scope = OTLP__SCOPE__INIT;
+    scope.name = "cairn";
+    Otlp__ScopeSpans spans = OTLP__SCOPE_SPANS__INIT;
+    spans.scope = &scope;
+    spans.spans = ARENA_ARRAY(&arena, Otlp__Span *, batch->count);
+    for (const struct trace_span *at = batch->first; spans.n_spans < batch->count; at = at->next)
+        spans.spans[spans.n_spans++] = encode_span(&arena, at, batch->wall_offset_ns);
+
+    Otlp__Resource node = encode_node(&arena, batch->node_id);
+    Otlp__ResourceSpans of_node = OTLP__RESOURCE_SPANS__INIT;
+    of_node.resource = &node;
+    of_node.scope_spans = &spans;
+    Otlp__ExportRequest request = OTLP__EXPORT_REQUEST__INIT;
+    request.resource_spans = &of_node;
+    write_post(endpoint, &request.base, out);
+    arena_deinit(&arena);
+}
+
+bool otlp_is_retryable(unsigned http_status) {
+    return http_status == 429 || (http_status >= 502 && http_status <= 504);
+}

@@ -1,0 +1,206 @@
+/* otlp_exporter.c - a bounded queue of spans, and one HTTP request at a time.
+ *
+ * A batch stays at the head of the queue until the collector accepts it or refuses it for good. It
+ * is encoded only once its connection is open, so a dead collector costs one dial per pause. */
+#include "otlp_exporter.h"
+
+#include <http_parser.h>
+#include <stdio.h>
+
+#include "mem.h"
+#include "retry.h"
+
+#define BATCH_DELAY_NS (200 * NS_PER_MS)
+#define EXPORT_TIMEOUT_NS (10 * NS_PER_S)
+#define FLUSH_TIMEOUT_NS (500 * NS_PER_MS)
+#define PAUSE_MIN_NS (500 * NS_PER_MS)
+#define PAUSE_MAX_NS (10 * NS_PER_S)
+
+struct otlp_exporter {
+    struct tracer tracer;
+    struct env *env;
+    struct otlp_endpoint endpoint;
+    struct prng prng;
+
+    struct trace_span *first, *last;
+    size_t queued;
+
+    struct stream *stream; /* of the request in progress, or NULL */
+    size_t batch_count;    /* its spans */
+    http_parser response;
+    unsigned failures;      /* consecutive */
+    struct env_timer timer; /* the request's deadline, or else the start of the next one */
+    struct env_timer flush; /* started during a flush; calls its `done` */
+
+    struct counter *exported_total, *dropped_total, *failures_total, *queue_spans;
+};
+
+static void set_queued(struct otlp_exporter *exporter, size_t count) {
+    exporter->queue_spans->value = exporter->queued = count;
+    exporter->tracer.suspended = count >= OTLP_QUEUE_SPANS / 2;
+}
+
+static void dequeue(struct otlp_exporter *exporter, size_t count, struct counter *outcome) {
+    for (size_t i = 0; i < count; i++) {
+        struct trace_span *span = exporter->first;
+        exporter->first = span->next;
+        trace_span_free(span);
+    }
+    counter_add(outcome, count);
+    set_queued(exporter, exporter->queued - count);
+}
+
+static void wake_after(struct otlp_exporter *exporter, uint64_t delay_ns) {
+    env_timer_start(exporter->env, &exporter->timer, env_deadline_ns(exporter->env, delay_ns));
+}
+
+/* Decides when the next request starts, and whether a flush is over. */
+static void schedule(struct otlp_exporter *exporter) {
+    bool flushing = env_timer_started(&exporter->flush);
+    if (flushing && (exporter->queued == 0 || exporter->failures > 0))
+        env_timer_start(exporter->env, &exporter->flush, env_now_ns(exporter->env));
+    if (exporter->stream != NULL || exporter->queued == 0) return;
+    if (exporter->failures == 0 && (flushing || exporter->queued >= OTLP_BATCH_SPANS))
+        wake_after(exporter, 0);
+    else if (!env_timer_started(&exporter->timer))
+        wake_after(exporter, exporter->failures == 0
+                                 ? BATCH_DELAY_NS
+                                 : backoff_pause_ns(&exporter->prng, PAUSE_MIN_NS, PAUSE_MAX_NS,
+                                                    exporter->failures - 1));
+}
+
+static void enqueue(struct tracer *tracer, struct trace_span *span) {
+    struct otlp_exporter *exporter = CONTAINER_OF(tracer, struct otlp_exporter, tracer);
+    if (exporter->queued == OTLP_QUEUE_SPANS) {
+        counter_add(exporter->dropped_total, 1);
+        trace_span_free(span);
+        return;
+    }
+    if (exporter->first == NULL)
+        exporter->first = span;
+    else
+        exporter->last->next = span;
+    exporter->last = span;
+    set_queued(exporter, exporter->queued + 1);
+    schedule(exporter);
+}
+
+/* `failure` is NULL after a success. An outage is logged once. */
+static void end_request(struct otlp_exporter *exporter, const char *failure) {
+    struct log *log = env_log(exporter->env);
+    if (exporter->stream != NULL) stream_abort(exporter->stream);
+    exporter->stream = NULL;
+    env_timer_stop(&exporter->timer);
+    if (failure == NULL) {
+        if (exporter->failures > 0) log_info(log, "trace", "the collector accepts spans again");
+        exporter->failures = 0;
+    } else {
+        if (exporter->failures++ == 0)
+            log_warn(log, "trace", "cannot export spans host=%s port=%u reason=\"%s\"",
+                     exporter->endpoint.host, exporter->endpoint.port, failure);
+        counter_add(exporter->failures_total, 1);
+    }
+    schedule(exporter);
+}
+
+static void on_response(struct otlp_exporter *exporter, unsigned status) {
+    char failure[32];
+    bool accepted = status / 100 == 2;
+    (void)snprintf(failure, sizeof failure, "HTTP status %u", status);
+    if (!otlp_is_retryable(status))
+        dequeue(exporter, exporter->batch_count,
+                accepted ? exporter->exported_total : exporter->dropped_total);
+    end_request(exporter, accepted ? NULL : failure);
+}
+
+/* Only the final status matters, so the body is never read. */
+static int pause_at_final_status(http_parser *parser) {
+    if (parser->status_code >= 200) http_parser_pause(parser, 1);
+    return 0;
+}
+
+static void on_input(void *arg, struct stream *stream) {
+    static const http_parser_settings settings = {.on_headers_complete = pause_at_final_status};
+    struct otlp_exporter *exporter = arg;
+    struct slice input = stream_input(stream);
+    http_parser_execute(&exporter->response, &settings, (const char *)input.data, input.len);
+    stream_consume(stream, input.len);
+    if (exporter->response.http_errno == HPE_PAUSED)
+        on_response(exporter, exporter->response.status_code);
+    else if (exporter->response.http_errno != HPE_OK)
+        end_request(exporter, "the response is not HTTP/1.1; is this the collector's gRPC port?");
+}
+
+static void on_open(void *arg, struct stream *stream) {
+    const struct otlp_exporter *exporter = arg;
+    struct env *env = exporter->env;
+    struct buf request = BUF_INIT;
+    struct otlp_batch batch = {.first = exporter->first,
+                               .count = exporter->batch_count,
+                               .node_id = env_log(env)->node_id,
+                               .wall_offset_ns = env_wall_ns(env) - env_now_ns(env)};
+    otlp_request_write(&exporter->endpoint, &batch, &request);
+    stream_write(stream, buf_slice(&request));
+    buf_deinit(&request);
+}
+
+static void on_close(void *arg, struct stream *stream, enum status reason) {
+    struct otlp_exporter *exporter = arg;
+    (void)stream;
+    exporter->stream = NULL;
+    end_request(exporter, reason == STATUS_UNAVAILABLE ? "cannot connect" : "connection lost");
+}
+
+static void on_timer(void *arg) {
+    static const struct stream_handler handler = {
+        .on_open = on_open, .on_input = on_input, .on_close = on_close};
+    struct otlp_exporter *exporter = arg;
+    if (exporter->stream != NULL) {
+        end_request(exporter, "timed out");
+        return;
+    }
+    wake_after(exporter, EXPORT_TIMEOUT_NS);
+    http_parser_init(&exporter->response, HTTP_RESPONSE);
+    exporter->batch_count =
+        exporter->queued < OTLP_BATCH_SPANS ? exporter->queued : OTLP_BATCH_SPANS;
+    exporter->stream = env_dial(exporter->env, exporter->endpoint.host, exporter->endpoint.port,
+                                EXPORT_TIMEOUT_NS, &handler, exporter);
+}
+
+struct otlp_exporter *otlp_exporter_new(struct env *env, struct metrics *metrics,
+                                        const struct otlp_endpoint *endpoint, double sample_rate) {
+    struct otlp_exporter *exporter = MEM_NEW(struct otlp_exporter);
+    exporter->tracer = (struct tracer){.sample_rate = sample_rate, .on_span = enqueue};
+    exporter->env = env;
+    exporter->endpoint = *endpoint;
+    exporter->exported_total = metrics_counter(metrics, "cairn_trace_spans_exported_total",
+                                               "Spans that the collector accepted.");
+    exporter->dropped_total = metrics_counter(metrics, "cairn_trace_spans_dropped_total",
+                                              "Spans lost to a full queue or a permanent refusal.");
+    exporter->failures_total = metrics_counter(metrics, "cairn_trace_export_failures_total",
+                                               "Requests to the collector that failed.");
+    exporter->queue_spans =
+        metrics_gauge(metrics, "cairn_trace_queue_spans", "Spans that wait to be exported.");
+    env_random(env, "otlp_exporter", &exporter->prng);
+    env_timer_init(&exporter->timer, on_timer, exporter);
+    tracer_install(env, &exporter->tracer);
+    return exporter;
+}
+
+void otlp_exporter_flush(struct otlp_exporter *exporter, void (*done)(void *arg), void *arg) {
+    env_timer_stop(&exporter->flush);
+    env_timer_init(&exporter->flush, done, arg);
+    env_timer_start(exporter->env, &exporter->flush,
+                    env_deadline_ns(exporter->env, FLUSH_TIMEOUT_NS));
+    schedule(exporter);
+}
+
+void otlp_exporter_free(struct otlp_exporter *exporter) {
+    if (exporter == NULL) return;
+    tracer_remove(exporter->env);
+    if (exporter->stream != NULL) stream_abort(exporter->stream);
+    env_timer_stop(&exporter->timer);
+    env_timer_stop(&exporter->flush);
+    dequeue(exporter, exporter->queued, exporter->dropped_total);
+    mem_free(exporter);
+}

@@ -1,0 +1,74 @@
+/* cairn_node_open.c - opens what a node has before it knows its cluster: files, port and
+ * servers. */
+#include "cairn_node_internal.h"
+#include "directory_fence.h"
+#include "engine_combining.h"
+#include "mvcc.h"
+
+enum status cairn_node_open_files(struct cairn_node *node, struct error *error) {
+    const struct cairn_node_options *options = &node->options;
+    struct engine_options engine = {.dir = node->folders.engine,
+                                    .own_log = false,
+                                    .prefix = &mvcc_engine_prefix,
+                                    .cache_bytes = options->cache_bytes / 2,
+                                    .would_block_percent = options->engine_would_block_percent,
+                                    .busy_percent = options->engine_busy_percent};
+    TRY(env_dir_create(node->env, options->data_dir, error));
+    TRY(env_dir_lock(node->env, options->data_dir, &node->lock, error));
+    TRY(directory_fence_check(node->env, options->data_dir, error));
+    TRY(log_store_open(node->env, node->folders.log, options->log_segment_bytes, node->metrics,
+                       &node->log, error));
+    TRY(feature_check_format(log_store_durable_format(node->log), options->max_feature_level,
+                             error));
+    cairn_node_adjust_reserve(node);
+    TRY(engine_open(node->env, options->engine, &engine, &node->engine, error));
+    node->engine = engine_combining_new(node->engine, options->combined_writes);
+    return STATUS_OK;
+}
+
+static void open_pages(struct cairn_node *node) {
+    struct http_server_options http = {
+        .env = node->env, .metrics = node->metrics, .max_connections = node->limits.http_clients};
+    node->http = http_server_new(&http);
+    security_guard_pages(node->security, node->http);
+    node->pages =
+        (struct node_pages){.metrics = node->metrics, .look = cairn_node_look, .arg = node};
+    node_pages_add(node->http, &node->pages);
+    node->dashboard = dashboard_new(node->env, node->metrics, node->http);
+    node_etcd_listen(node);
+    struct port_protocol protocol = http_server_protocol(node->http);
+    port_add(node->port, &protocol);
+}
+
+enum status cairn_node_open_network(struct cairn_node *node, struct error *error) {
+    struct port_options port = port_options_default();
+    port.host = node->options.host;
+    port.port = node->options.port;
+    port.max_strangers = node->limits.unidentified;
+    TRY(port_listen(node->env, &port, &node->port, error));
+    cairn_node_set_address(node);
+    TRY(cairn_node_load_certificates(node, error));
+    rpc_context_init(&node->rpc, node->env, node->metrics);
+    node->rpc.self.feature_level = node->options.max_feature_level;
+    node->rpc.max_clients = node->limits.rpc_clients;
+    node->rpc_server = rpc_server_new(&node->rpc);
+    struct port_protocol rpc = rpc_server_protocol(node->rpc_server);
+    port_add(node->port, &rpc);
+    struct rpc_method status = {.id = METHOD_NODE_STATUS,
+                                .name = "node status",
+                                .on_call = cairn_node_tell_status,
+                                .arg = node};
+    rpc_server_register(node->rpc_server, &status);
+    struct pg_server_options pg = {.env = node->env,
+                                   .coroutines = node->coroutines,
+                                   .metrics = node->metrics,
+                                   .max_connections = node->limits.sql_clients,
+                                   .max_strangers = node->limits.sql_startups};
+    security_guard_sql(node->security, &pg);
+    node->pg = pg_server_new(&pg);
+    struct port_protocol postgres = pg_server_protocol(node->pg);
+    port_add(node->port, &postgres);
+    node_etcd_open(node);
+    open_pages(node);
+    return STATUS_OK;
+}

@@ -1,0 +1,44 @@
+/* test_log_json.c - log lines as JSON, whatever bytes they quote. */
+#include <jansson.h>
+
+#include "harness.h"
+#include "log.h"
+#include "log_json.h"
+#include "prng.h"
+
+static void append_line(void *out, struct slice line) { buf_append_slice(out, line); }
+
+TEST("4", 0, pairs_become_fields_of_the_type_of_their_conversion) {
+    struct buf out = BUF_INIT;
+    struct log log = {.node_id = 2, .colour = true, .write = append_line, .write_arg = &out};
+    log_set_formatter(log_json_format);
+    log_warn(&log, "m", "no --join=%s term=%d ms=%.3f user=%s reason=\"%.*s\"", "a b=c", 4, 0.1,
+             "123", 3, "x y z");
+    assert_slice_equal(
+        SLICE_LITERAL("{\"level\":\"warn\",\"module\":\"m\",\"node\":2,"
+                      "\"message\":\"no --join=a b=c\",\"fields\":"
+                      "{\"term\":4,\"ms\":0.1,\"user\":\"123\",\"reason\":\"x y\"}}\n"),
+        buf_slice(&out));
+    buf_deinit(&out);
+}
+
+TEST("4", 0, no_argument_breaks_a_line_or_adds_a_field) {
+    static const char alphabet[] = "ab =\"\\%\n\xc3\xa9";
+    struct buf out = BUF_INIT;
+    struct log log = {.write = append_line, .write_arg = &out};
+    struct prng prng;
+    prng_seed(&prng, 1);
+    log_set_formatter(log_json_format);
+    for (size_t len = 0; len < 1100; len++) {
+        char text[1100] = "";
+        for (size_t i = 0; i < len; i++)
+            text[i] = alphabet[prng_below(&prng, sizeof alphabet - 1)];
+        buf_clear(&out);
+        log_info(&log, "m", "%s user=\"%s\" count=%zu", text, text, len);
+        json_t *line = json_loadb((const char *)out.data, out.len, 0, NULL);
+        assert_int_equal(2, json_object_size(json_object_get(line, "fields")));
+        assert_null(memchr(out.data, '\n', out.len - 1));
+        json_decref(line);
+    }
+    buf_deinit(&out);
+}
