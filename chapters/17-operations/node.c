@@ -6,7 +6,7 @@
  *     node --client 127.0.0.1:9171,127.0.0.1:9172,127.0.0.1:9173
  *     curl 127.0.0.1:9171/health
  *     node --sql [--certs=DIR]        a SQL node for psql instead (sql_node.h)
- *     node --demo=history
+ *     node --demo=history             a lesson's prompt; also closed and trace
  *
  * `make node CH=17` starts three and a client. */
 #include "closed_demo.h"
@@ -18,6 +18,7 @@
 #include "plain_commands.h"
 #include "plain_prompt.h"
 #include "sql_node.h"
+#include "trace_demo.h"
 
 /* Stands beside the store, which is what the group node knows. A process has one node. */
 static struct {
@@ -65,6 +66,7 @@ static const struct {
 } demos[] = {
     {"--demo=history", history_demo_run},
     {"--demo=closed", closed_demo_run},
+    {"--demo=trace", trace_demo_run},
 };
 
 int main(int argc, char **argv) {

@@ -1,4 +1,4 @@
-/* sql_node.c - the smallest node that has users: a SQL server behind security.h. */
+/* sql_node.c - a SQL server behind security.h, with metrics, traces and JSON logs. */
 #include "sql_node.h"
 
 #include <stdio.h>
@@ -6,28 +6,60 @@
 
 #include "env_uv.h"
 #include "group_process.h"
+#include "log_json.h"
+#include "otlp_exporter.h"
 #include "security.h"
 #include "sql_solo.h"
 
 struct sql_node {
     struct port_options listen;
     const char *certs_dir;
+    const char *collector_url; /* NULL: tracing is off */
     struct env *env;
     struct metrics *metrics;
     struct port *port;
     struct security *security;
     struct sql_solo *solo;
     struct pg_server *pg;
+    struct http_server *http;
+    struct otlp_exporter *exporter;
 };
 
 static bool parse_flag(struct sql_node *node, const char *flag) {
     const char *certs = flag_value(flag, "--certs"), *port = flag_value(flag, "--port");
     if (certs != NULL) node->certs_dir = certs;
-    if (port == NULL) return certs != NULL;
+    const char *url = flag_value(flag, "--otlp-endpoint");
+    if (url != NULL) node->collector_url = url;
+    bool json = strcmp(flag, "--log-format=json") == 0;
+    if (json) log_set_formatter(log_json_format);
+    if (port == NULL) return certs != NULL || url != NULL || json;
     char *end;
     unsigned long number = strtoul(port, &end, 10);
     node->listen.port = (uint16_t)number;
     return end != port && *end == '\0' && number <= UINT16_MAX;
+}
+
+static unsigned write_metrics(void *arg, struct buf *body) {
+    const struct sql_node *node = arg;
+    metrics_render(node->metrics, body);
+    metrics_render(sql_solo_metrics(node->solo), body);
+    return 200;
+}
+
+static enum status open_monitoring(struct sql_node *node, struct error *error) {
+    struct http_server_options http = {.env = node->env, .metrics = node->metrics};
+    struct http_page page = {"/metrics", "text/plain; version=0.0.4", write_metrics, .arg = node};
+    node->http = http_server_new(&http);
+    security_guard_pages(node->security, node->http);
+    http_server_add(node->http, &page);
+    struct port_protocol protocol = http_server_protocol(node->http);
+    port_add(node->port, &protocol);
+
+    struct otlp_endpoint collector;
+    if (node->collector_url == NULL) return STATUS_OK;
+    TRY(otlp_endpoint_parse(node->collector_url, &collector, error));
+    node->exporter = otlp_exporter_new(node->env, node->metrics, &collector, 1);
+    return STATUS_OK;
 }
 
 static enum status open_node(struct sql_node *node, struct error *error) {
@@ -55,12 +87,14 @@ static enum status open_node(struct sql_node *node, struct error *error) {
     node->pg = pg_server_new(&pg);
     struct port_protocol protocol = pg_server_protocol(node->pg);
     port_add(node->port, &protocol);
-    return STATUS_OK;
+    return open_monitoring(node, error);
 }
 
 static void close_node(struct sql_node *node) {
     env_uv_settle(node->env);
     port_free(node->port);
+    otlp_exporter_free(node->exporter);
+    http_server_free(node->http);
     pg_server_free(node->pg);
     security_detach(node->security);
     sql_solo_close(node->solo);
@@ -76,7 +110,9 @@ int sql_node_run(int argc, char **argv) {
     node.listen.port = 9170;
     for (int i = 2; i < argc; i++) {
         if (parse_flag(&node, argv[i])) continue;
-        fputs("usage: node --sql [--port=9170] [--certs=DIR]\n", stderr);
+        fputs("usage: node --sql [--port=9170] [--certs=DIR] [--otlp-endpoint=URL] "
+              "[--log-format=json]\n",
+              stderr);
         return 2;
     }
     struct log log;
