@@ -9,7 +9,12 @@ build checks). A symbol is there as soon as its definition or the header that de
 used before it is fulfilled. Excepted are node.c, which wires the whole chapter, and what the overview says in a comment:
 
     <!-- dispatch: raft.c -> raft_snapshot.c: the table of messages names the handler of a later lesson -->
+
+Where the lessons are independent, the overview may assign files that no lesson quotes, by patterns of their paths:
+
+    <!-- files of lesson 3: security/* demo/sql_node.* -->
 """
+import fnmatch
 import functools
 import os
 import re
@@ -23,6 +28,7 @@ from overlay import build
 from pages import Complaint, lessons_of, solutions_of
 
 DISPATCH = re.compile(r"^<!-- *dispatch: *(\S+) *-> *(\S+?): *(.+?) *-->$", re.M)
+ASSIGNMENT = re.compile(r"^<!-- files of lesson (\d+): (.+) -->$", re.M)
 INCLUDE = re.compile(r'^#include "(\w+\.h)"', re.M)
 
 
@@ -78,6 +84,14 @@ def needs(chapter):
     return found
 
 
+def assigned(chapter: str) -> dict[str, int]:
+    """file -> the lesson that the overview gives it."""
+    path = f"chapters/{chapter}/README.md"
+    lines = ASSIGNMENT.findall(read(path)) if os.path.exists(path) else []
+    return {os.path.basename(source): int(lesson) for lesson, patterns in lines for pattern in patterns.split()
+            for source in fnmatch.filter(layout.sources(f"chapters/{chapter}"), f"chapters/{chapter}/{pattern}")}
+
+
 def of(chapter):
     """file -> lesson."""
     owned, files = quoted(chapter), files_of(chapter)
@@ -87,6 +101,7 @@ def of(chapter):
         partner = {".c": stem + ".h", ".h": stem + ".c"}.get(extension)
         if name not in owned and partner in quoted_once(chapter):
             owned[name] = quoted_once(chapter)[partner]
+    owned = {**assigned(chapter), **owned}
     needed_by = needs(chapter)
     for name, other in exceptions(chapter)[0]:  # a table of later lessons' functions lays none of them
         needed_by.get(name, set()).discard(other)
