@@ -200,10 +200,11 @@ static void set_up(struct world *world, uint64_t seed) {
                       arena_printf(&world->arena,
                                    "CREATE TABLE notes (id int PRIMARY KEY, v int) %s",
                                    seed % 4 < 2 ? "WITH (hash_shards = 3)" : ""));
-    sim_client_surely(&world->consumer,
-                      arena_printf(&world->arena,
-                                   "INSERT INTO accounts SELECT generate_series(0, %d), %d, 1",
-                                   ACCOUNTS - 1, BALANCE));
+    /* With a slow disk and one row per commit piece, this outlasts sim_client_surely's timeout. */
+    const char *load =
+        arena_printf(&world->arena, "INSERT INTO accounts SELECT generate_series(0, %d), %d, 1",
+                     ACCOUNTS - 1, BALANCE);
+    assert_int_equal(SIM_OK, sim_client_run(&world->consumer, 1, load, 60 * NS_PER_S));
     sim_client_surely(&world->consumer, "CREATE FEED f FOR accounts, notes WITH (initial_scan)");
     chaos_join(&world->chaos);
     world->next_fault_ns = sim_now_ns(cluster->sim) + 2 * NS_PER_S;
