@@ -473,6 +473,8 @@ static void free_closed(struct engine_rocksdb *engine) {
     rocksdb_flushoptions_destroy(engine->flush_options);
     rocksdb_writeoptions_destroy(engine->write_options);
     rocksdb_options_destroy(engine->options);
+    write_batch_deinit(&engine->garbage.large);
+    write_batch_deinit(&engine->garbage.assigned);
     mem_free(engine->dir);
     mem_free(engine);
 }

@@ -34,6 +34,9 @@ struct garbage {
     uint64_t keys;        /* deleted one by one */
     uint64_t table_bytes; /* under deleted ranges; an estimate */
     atomic_uint rounds;   /* of compaction that are still to come, one after each flush */
+    /* Deletions of large ranges, whose tables are compacted whatever their share of the store: */
+    struct write_batch large;    /* on the loop */
+    struct write_batch assigned; /* to the flushes under way, whose thread owns it */
 };
 
 struct engine_rocksdb {

@@ -16,7 +16,10 @@ enum {
     MEMTABLE_BYTES = 8 * 1024 * 1024, /* beyond this it slows scans down, whatever the tables */
     /* Deleted ranges are also in the way by their number: so many, and one per MiB of tables. */
     MANY_RANGES = 64,
-    BYTES_PER_RANGE = 1024 * 1024
+    BYTES_PER_RANGE = 1024 * 1024,
+    LARGE_RANGE_BYTES = 2 * 1024 * 1024,
+    LARGE_RANGES_MAX = 16 * 1024,
+    LARGE_RANGES_PER_FLUSH = 4 /* the flush waits for them, and log truncation for the flush */
 };
 
 #define LOOK_INTERVAL_NS (10 * NS_PER_MS)
@@ -75,7 +78,10 @@ void engine_rocksdb_note_garbage(struct engine_rocksdb *engine, const struct wri
             garbage->keys++;
         } else if (op.kind == WRITE_DELETE_RANGE) {
             garbage->any_range = true;
-            garbage->table_bytes += engine_size_estimate(&engine->base, op.key, op.value);
+            uint64_t bytes = engine_size_estimate(&engine->base, op.key, op.value);
+            garbage->table_bytes += bytes;
+            if (bytes >= LARGE_RANGE_BYTES && garbage->large.count < LARGE_RANGES_MAX)
+                write_batch_delete_range(&garbage->large, op.key, op.value);
         }
     }
 }
@@ -123,12 +129,24 @@ static bool is_compacting(const struct engine_rocksdb *engine) {
 
 bool engine_rocksdb_wants_flush(struct engine *base) {
     const struct engine_rocksdb *engine = rocksdb_of(base);
-    if (atomic_load(&engine->garbage.rounds) > 0) return !is_compacting(engine);
+    if (atomic_load(&engine->garbage.rounds) > 0 || engine->garbage.large.count > 0)
+        return !is_compacting(engine);
     return tables_hold_garbage(engine) || memtable_may_hold_garbage(engine);
+}
+
+static void assign_large_ranges(struct garbage *garbage) {
+    struct write_batch all = garbage->large;
+    struct slice rest = write_batch_encoded(&all);
+    write_batch_init(&garbage->large);
+    write_batch_clear(&garbage->assigned);
+    write_batch_append_next(&garbage->assigned, &rest, LARGE_RANGES_PER_FLUSH);
+    write_batch_append_next(&garbage->large, &rest, SIZE_MAX);
+    write_batch_deinit(&all);
 }
 
 /* A round takes the deletions one level down, and what they hide may lie on the lowest. */
 void engine_rocksdb_plan_room(struct engine_rocksdb *engine) {
+    if (engine->flushes == 1) assign_large_ranges(&engine->garbage);
     engine->garbage.written_bytes = 0;
     engine->garbage.any_range = false;
     if (!tables_hold_garbage(engine)) return;
@@ -220,6 +238,15 @@ static void compact_a_round(struct engine_rocksdb *engine) {
     rocksdb_free(message);
 }
 
+/* Unlike a round, this takes a deletion through all levels, and leaves other keys' tables alone. */
+static void compact_large_ranges(struct engine_rocksdb *engine) {
+    struct slice rest = write_batch_encoded(&engine->garbage.assigned);
+    struct write_op op;
+    while (write_batch_next(&rest, &op))
+        engine_compact(&engine->base, op.key, op.value);
+    write_batch_clear(&engine->garbage.assigned);
+}
+
 /* What was deleted stands in the way of every scan, and keeps its room, until it is compacted.
  * RocksDB does that once enough is written: on a full disk or a quiet node, never. */
 void engine_rocksdb_make_room(struct engine_rocksdb *engine) {
@@ -228,6 +255,7 @@ void engine_rocksdb_make_room(struct engine_rocksdb *engine) {
     if (planned) atomic_fetch_sub(&engine->garbage.rounds, 1);
     wake_compaction(engine, &room);
     if (room.free < room.compaction) return;
+    if (!is_short(engine, &room)) compact_large_ranges(engine);
     if (planned || is_short(engine, &room) || has_many_deleted_ranges(engine))
         compact_a_round(engine);
 }

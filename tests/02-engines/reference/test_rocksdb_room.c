@@ -145,6 +145,25 @@ TEST("8", 0, rocksdb_gives_back_the_room_of_rows_that_lie_on_a_lower_level) {
     teardown(&f);
 }
 
+/* The tiny buffer spreads the rows over several levels. The range is a fifth of them. */
+TEST("8", 0, rocksdb_gives_back_the_room_of_a_large_range_in_a_much_larger_store) {
+    TEST_LIMIT(60 * 1000);
+    struct fixture f;
+    char end[16];
+    setup(&f, "rocksdb");
+    f.options.write_buffer_bytes = 128 * 1024;
+    reopen(&f);
+    put_rows(&f);
+    write_and_flush(&f);
+    snprintf(end, sizeof(end), "%06u", ROWS / 5);
+    write_batch_delete_range(&f.batch, text("0"), text(end));
+    commit(&f);
+    while (engine_size_estimate(f.engine, text("0"), text(end)) > 100 * ROW_BYTES) {
+        if (engine_wants_flush(f.engine)) write_and_flush(&f);
+    }
+    teardown(&f);
+}
+
 TEST("8", 0, rocksdb_asks_for_a_flush_of_a_large_memtable_with_a_deleted_range) {
     struct fixture f;
     setup(&f, "rocksdb");
