@@ -319,6 +319,7 @@ static void open_sql(struct cairn_node *node) {
     struct sql_server_options sql = {.env = node->env,
                                      .txns = node->txns,
                                      .kv = node->router,
+                                     .engine = node->engine,
                                      .tickets = cluster_clock_tickets(node->clock),
                                      .metrics = node->metrics,
                                      .node_id = node->options.node_id,

@@ -89,7 +89,7 @@ TEST("5.2", 3, keys_sort_as_the_index_declares) {
 
 static void create_users(struct client *client) {
     query_succeeds(client, "CREATE TABLE users (id int PRIMARY KEY, email text UNIQUE, city text)");
-    query_succeeds(client, "CREATE INDEX ON users (city)");
+    query_succeeds(client, "BEGIN; CREATE INDEX ON users (city); COMMIT");
     query_succeeds(
         client,
         "INSERT INTO users VALUES (1, 'ada', 'Oslo'), (2, 'bob', 'Oslo'), (3, NULL, 'Rome')");
@@ -122,7 +122,7 @@ SQL_TEST("5.3", 4, inside_a_transaction_the_insert_itself_reports_a_duplicate) {
 
 SQL_TEST("5.3", 0, an_error_in_an_index_expression_fails_the_insert) {
     create_users(client);
-    query_succeeds(client, "CREATE INDEX ON users ((12 / id))");
+    query_succeeds(client, "BEGIN; CREATE INDEX ON users ((12 / id)); COMMIT");
     query_fails(client, "INSERT INTO users VALUES (0, 'eve', 'Bern')", "division by zero");
 }
 
@@ -162,8 +162,8 @@ SQL_TEST("5.4", 1, a_deleted_row_leaves_no_entry_behind) {
 
 SQL_TEST("5.4", 1, a_partial_index_is_untouched_by_the_rows_that_it_excludes) {
     create_users(client);
-    query_succeeds(client, "CREATE UNIQUE INDEX ON users (city) WHERE id > 1");
-    query_succeeds(client, "CREATE UNIQUE INDEX ON users (upper(email))");
+    query_succeeds(client, "BEGIN; CREATE UNIQUE INDEX ON users (city) WHERE id > 1; COMMIT");
+    query_succeeds(client, "BEGIN; CREATE UNIQUE INDEX ON users (upper(email)); COMMIT");
     query_succeeds(client, "INSERT INTO users VALUES (0, 'eve', 'Oslo'), (-1, 'joe', 'Oslo')");
     query_succeeds(client, "DELETE FROM users WHERE id <= 1");
     query_fails(client, "INSERT INTO users VALUES (4, 'kim', 'Oslo')", "duplicate key");

@@ -1,10 +1,11 @@
 """Room on the disk: what is deleted gives it back, also when there is none left."""
+import glob
 import os
 import time
 
 import pgwire
 from check import equal, say, test
-from processes import SLOW, until
+from processes import SLOW, Cluster, until
 from test_bad_input import MIB, Ballast, disk_full, unharmed
 from test_basic import metric
 
@@ -55,18 +56,41 @@ def delete_and_fill_again(cluster, _disks):
 
 @test
 def a_table_that_is_dropped_on_a_full_disk_is_swept():
-    disk_full((250, 250, 250), drop_when_full)
+    disk_full((250, 250, 250), drop_when_full, flags=["--retention=5s"])
 
 
 def drop_when_full(cluster, disks):
     with cluster[1].connect(timeout_s=60 * SLOW) as connection:
         connection.query("CREATE TABLE many (id int4 PRIMARY KEY)")
-        connection.query("INSERT INTO many SELECT generate_series(1, 2500)")  # three slices of a sweep
+        connection.query("INSERT INTO many SELECT generate_series(1, 2500)")  # enough for a range deletion
         for disk in disks:
             Ballast(disk, 60)  # less to fill
         fill_up(cluster[1], 0)
         connection.query("DROP TABLE many")
     until("the rows are swept", lambda: sum(metric(node, "cairn_sql_swept_rows_total") for node in cluster.nodes) == 2500, 30 * SLOW, 0.2)
+
+
+def table_file_bytes(node):
+    try:
+        return sum(os.path.getsize(path) for path in glob.glob(f"{node.data}/**/*.sst", recursive=True))
+    except FileNotFoundError:  # compacted meanwhile
+        return table_file_bytes(node)
+
+
+@test
+def a_dropped_table_frees_its_disk_space_on_every_replica():
+    with Cluster(flags=["--retention=5s", "--range-size=16M"]) as cluster:
+        with cluster[1].connect(timeout_s=60 * SLOW) as connection:
+            connection.query("CREATE TABLE big AS SELECT g, '" + os.urandom(20_000).hex() + "' AS filler "
+                             "FROM generate_series(1, 1200) g")
+            until("the rows are in table files", lambda: min(map(table_file_bytes, cluster.nodes)) > 20 * MIB)
+            connection.query("DROP TABLE big")
+
+            def is_free():
+                connection.run("CREATE TABLE wakes_the_sweeper (); DROP TABLE wakes_the_sweeper")
+                return max(map(table_file_bytes, cluster.nodes)) < MIB
+            until("the space is free", is_free, 90 * SLOW, 1)
+        assert 1 <= sum(metric(node, "cairn_sql_swept_ranges_total") for node in cluster.nodes) <= 10
 
 
 @test

@@ -10,6 +10,7 @@
  *  2. A page fails with CONFLICT if `after` is below the range's GC threshold. It never has a gap.
  *  3. Every page makes progress, and its size and work are bounded. It may end inside a key.
  *
+ * Invariant 1 does not cover spans that MVCC_CLEAR has removed, which nobody reads any more.
  * The etcd span never appears, because its versions lie above all tickets. */
 #ifndef CAIRN_MVCC_CHANGES_H
 #define CAIRN_MVCC_CHANGES_H

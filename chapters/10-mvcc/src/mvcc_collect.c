@@ -313,3 +313,8 @@ enum status mvcc_collect_evaluate(struct evaluation *evaluation, struct error *e
     rpc_pack(evaluation->reply, &reply.base);
     return STATUS_OK;
 }
+
+void mvcc_threshold_raise(struct evaluation *evaluation, struct mvcc_threshold *threshold,
+                          hlc_timestamp value) {
+    raise_threshold(evaluation, threshold, value);
+}

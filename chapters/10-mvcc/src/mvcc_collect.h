@@ -49,6 +49,10 @@ enum status mvcc_threshold_read(const struct evaluation *evaluation,
                                 struct mvcc_threshold *threshold, hlc_timestamp *out,
                                 struct error *error) MUST_CHECK;
 
+/* Adds a threshold that is not below the current one to the batch. The command holds its latch. */
+void mvcc_threshold_raise(struct evaluation *evaluation, struct mvcc_threshold *threshold,
+                          hlc_timestamp value);
+
 /* For the table of commands; the context is the mvcc_store. */
 enum status mvcc_collect_declare(struct evaluation *evaluation, struct error *error) MUST_CHECK;
 enum status mvcc_collect_evaluate(struct evaluation *evaluation, struct error *error) MUST_CHECK;
@@ -59,6 +63,7 @@ enum status mvcc_collect_evaluate(struct evaluation *evaluation, struct error *e
 struct mvcc_collector;
 
 #define DEFAULT_RETENTION_NS (600 * NS_PER_S)
+#define SHORT_RETENTION_NS (60 * NS_PER_S) /* when the disk runs short */
 
 struct mvcc_collector_options {
     struct env *env;

@@ -12,8 +12,6 @@
 #define SHORT_PAUSE_NS (2 * NS_PER_MS)
 #define SLICE_LIMIT_NS (10 * NS_PER_S)
 
-#define SHORT_RETENTION_NS (60 * NS_PER_S) /* when the disk runs short */
-
 enum { RETENTION_TICKS = 30 };
 
 enum collector_state { COLLECTOR_RESTS, COLLECTOR_PAUSES, COLLECTOR_CALLS, COLLECTOR_FREED };

@@ -7,6 +7,7 @@
 #include "codec.h"
 #include "mem.h"
 #include "mvcc_changes.h"
+#include "mvcc_clear.h"
 #include "mvcc_digest.h"
 #include "mvcc_gaps.h"
 #include "recent_writes.h"
@@ -379,6 +380,8 @@ void mvcc_store_init(struct mvcc_store *mvcc, const struct store_options *option
              mvcc_collect_evaluate},
             {MVCC_CHANGES, COMMAND_READ, "mvcc_changes", mvcc, mvcc_changes_declare,
              mvcc_changes_evaluate},
+            {MVCC_CLEAR, COMMAND_WRITE, "mvcc_clear", mvcc, mvcc_clear_declare,
+             mvcc_clear_evaluate},
         }};
     mvcc->threshold.range = store_range(mvcc->store);
     mvcc_fences_init(&mvcc->fences, options->env);

@@ -6,6 +6,7 @@
  *   MVCC_DELETE  KvDelete  -> KvWriteReply
  *   MVCC_COLLECT           see mvcc_collect.h
  *   MVCC_CHANGES           see mvcc_changes.h
+ *   MVCC_CLEAR             see mvcc_clear.h
  *
  * "Now" (read timestamp 0) is linearizable: a new ticket, which the answer names. A timestamp that
  * no clock has given out is INVALID, one below the threshold of old versions CONFLICT: begin anew.
@@ -35,7 +36,7 @@ struct mvcc_store {
     struct mvcc_fences fences;
     const struct mvcc_digester *digester; /* NULL: all rows that are asked for travel */
     struct row_shelf shelf;               /* for the digester; the owner may set its cache */
-    struct command commands[6];
+    struct command commands[7];
 };
 
 /* More commands may be registered. remembered_writes: capacity of `recent`; 0: 65,536. */

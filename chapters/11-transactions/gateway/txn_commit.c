@@ -88,6 +88,7 @@ void txn_pack_part(struct buf *out, const struct txn *txn, const struct txn_part
     commit->n_fences = part->n_fences;
     commit->raised = part->raised;
     commit->n_raised = part->n_raised;
+    commit->batch_prefix_bytes = txn->batch_prefix_bytes;
     commit->yields = txn->lock_log.enabled;
     buf_clear(out);
     rpc_pack(out, &commit->base);

@@ -114,8 +114,9 @@ struct txn {
     struct read_set seen;              /* what must not either if the snapshot is to move */
     hlc_timestamp unchanged_timestamp; /* up to which they have not; 0: nothing was read */
     struct write_set writes;
-    struct txn_fence *fences; /* that are to hold */
-    struct txn_fence *raised; /* by the commit */
+    uint32_t batch_prefix_bytes; /* txn_use_batches */
+    struct txn_fence *fences;    /* that are to hold */
+    struct txn_fence *raised;    /* by the commit */
     struct txn_fence_index fence_index;
     struct txn_owned *owned;
     bool is_outdated, peeks; /* peeks: inside txn_peek */

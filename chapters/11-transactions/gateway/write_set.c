@@ -40,11 +40,17 @@ void write_set_deinit(struct write_set *set) {
     }
     memtable_free(set->entries);
     mem_free(set->log);
+    buf_deinit(&set->greatest);
     *set = (struct write_set){0};
+}
+
+static bool is_above_all(const struct write_set *set, struct slice key) {
+    return slice_compare(key, buf_slice(&set->greatest)) > 0;
 }
 
 static struct write_entry *find_entry(const struct write_set *set, struct slice key) {
     struct slice value;
+    if (is_above_all(set, key)) return NULL;
     if (set->entries == NULL || !memtable_get(set->entries, key, &value)) return NULL;
     return entry_of(value);
 }
@@ -55,6 +61,10 @@ static struct write_entry *get_or_add_entry(struct write_set *set, struct slice 
     if (set->entries == NULL) {
         struct memtable_options options = {.seed = set->seed};
         set->entries = memtable_new(&options);
+    }
+    if (is_above_all(set, key)) {
+        buf_clear(&set->greatest);
+        buf_append_slice(&set->greatest, key);
     }
     entry = MEM_NEW(struct write_entry);
     enum status status = memtable_put(set->entries, key, slice_of(&entry, sizeof entry));

@@ -13,6 +13,7 @@
 #ifndef CAIRN_WRITE_SET_H
 #define CAIRN_WRITE_SET_H
 
+#include "buf.h"
 #include "memtable.h"
 #include "slice.h"
 #include "status.h"
@@ -35,6 +36,7 @@ struct write_entry;
 struct write_set {
     struct memtable *entries; /* key -> struct write_entry *; NULL until the first write */
     struct write_entry **log; /* one for each version, in order */
+    struct buf greatest;      /* no key is above it, so ascending writes need no lookup */
     size_t log_len, log_capacity;
     uint64_t number, barrier;
     uint64_t seed;

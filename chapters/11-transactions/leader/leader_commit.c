@@ -3,6 +3,7 @@
  * Everything happens under latches on what was read and what is written, held until the batch is
  * applied: between the validation and the commit timestamp taking effect, nothing in these spans
  * moves. */
+#include "leader_batch.h"
 #include "leader_internal.h"
 
 /* Others may read what it has only read. What it writes is its alone. */
@@ -14,6 +15,18 @@ static void latch_keys(struct evaluation *evaluation, const Cairn__TxnCommit *pa
         declaration_add(evaluation, span_point(STORE_SPACE_DATA, rpc_slice(write->key)),
                         write->skip ? SPAN_READ : SPAN_WRITE);
     }
+}
+
+static void latch_part(struct evaluation *evaluation, const Cairn__TxnCommit *part) {
+    Cairn__TxnCommit reads = *part, batch;
+    if (part->batch_prefix_bytes == 0) {
+        latch_keys(evaluation, part);
+        return;
+    }
+    reads.n_writes = 0;
+    latch_keys(evaluation, &reads);
+    for (size_t position = 0; leader_batch_next(part, &position, &batch);)
+        if (!leader_batch_latch(evaluation, &batch)) latch_keys(evaluation, &batch);
 }
 
 enum status leader_declare_part(struct evaluation *evaluation, const Cairn__TxnCommit *part,
@@ -32,7 +45,7 @@ enum status leader_declare_part(struct evaluation *evaluation, const Cairn__TxnC
     TRY(leader_check_participant(rpc_slice(part->participant), error));
     evaluation->needs_ticket = true;
     leader_declare_record(evaluation, leader_txn_id(part->commit_id), rpc_slice(part->participant));
-    latch_keys(evaluation, part);
+    latch_part(evaluation, part);
     TRY(leader_declare_predicates(evaluation, part, error));
     return leader_fences_declare(evaluation, part, error);
 }
@@ -62,6 +75,18 @@ static enum status check_absent(struct evaluation *evaluation, const Cairn__TxnC
     return status;
 }
 
+static enum status check_new_keys(struct evaluation *evaluation, const Cairn__TxnCommit *commit,
+                                  Cairn__TxnCommitReply *reply, struct error *error) {
+    Cairn__TxnCommit batch;
+    for (size_t position = 0; reply->outcome == CAIRN__TXN_OUTCOME__TXN_COMMITTED &&
+                              leader_batch_next(commit, &position, &batch);) {
+        bool absent;
+        TRY(leader_batch_is_absent(evaluation, &batch, &absent, error));
+        if (!absent) TRY(check_absent(evaluation, &batch, reply, error));
+    }
+    return STATUS_OK;
+}
+
 /* CONFLICT in the reply, and the key, if something that it read has a newer version by now.
  * Otherwise the reply is left as it is. */
 static enum status check_reads(struct evaluation *evaluation, const Cairn__TxnCommit *commit,
@@ -87,7 +112,7 @@ enum status leader_validate(struct evaluation *evaluation, const Cairn__TxnCommi
     if (commit->n_predicates > 0) TRY(leader_check_predicates(evaluation, commit, reply, error));
     if (reply->outcome != CAIRN__TXN_OUTCOME__TXN_COMMITTED) return STATUS_OK;
     if (leader_must_yield(evaluation, commit, reply)) return STATUS_OK;
-    return check_absent(evaluation, commit, reply, error);
+    return check_new_keys(evaluation, commit, reply, error);
 }
 
 /* It is valid. One batch holds its versions, at the command's ticket, and its record, for a gateway

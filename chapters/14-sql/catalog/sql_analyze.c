@@ -1,12 +1,14 @@
 /* sql_analyze.c - goes over a table's rows and keeps some of them. */
 #include "sql_analyze.h"
 
+#include "feature_level.h"
 #include "sql_analyzer.h"
 #include "sql_roles.h"
 #include "sql_shards.h"
 #include "sql_statistics.h"
 #include "sql_transaction.h"
 #include "sql_walk.h"
+#include "txn_history.h"
 
 enum { SLICE_ROWS = 10000 };
 
@@ -61,12 +63,41 @@ static bool may_have_own_rows(const struct sql_session *session, const struct sq
     return written;
 }
 
+/* ANALYZE often follows a load, which has sampled the same rows. The ranges can usually tell from
+ * memory that nothing was written since. Any failure means no. */
+static bool is_as_loaded(struct sql_session *session, const struct sql_table *table,
+                         struct arena *arena) {
+    const struct sql_server_options *options = &session->server->options;
+    struct txn_changes cursor = {.after = sql_analyzer_loaded_at(session->server, table),
+                                 .limit = 1};
+    hlc_timestamp now = txn_read_timestamp(session->txn);
+    if (cursor.after == 0 || now < cursor.after ||
+        !feature_enabled(options->features, FEATURE_LEVEL_1))
+        return false;
+    struct txn *txn = txn_begin_at(options->txns, &session->request, now);
+    struct buf end = BUF_INIT;
+    sql_index_span(table, SQL_PRIMARY_INDEX_ID, &cursor.start, &end);
+    cursor.end = buf_slice(&end);
+    bool unchanged = true;
+    while (unchanged && !cursor.done) {
+        const Cairn__KvChangesReply *page;
+        unchanged =
+            txn_changes_next(txn, &cursor, arena, &page, NULL) == STATUS_OK && page->n_changes == 0;
+    }
+    buf_deinit(&cursor.start);
+    buf_deinit(&end);
+    txn_free(txn);
+    return unchanged;
+}
+
 static enum status analyze_table(struct sql_session *session, const struct sql_table *table,
                                  struct arena *arena, struct sql_error *error) {
     struct sql_table changed = *table;
     if (table->kind != AST_TABLE) return STATUS_OK;
     sql_analyzer_note_analysis(session, table);
-    TRY(sql_analyze_rows(session->server->options.txns, &session->request, &changed, arena, error));
+    if (!is_as_loaded(session, table, arena))
+        TRY(sql_analyze_rows(session->server->options.txns, &session->request, &changed, arena,
+                             error));
     if (changed.rows == 0) { /* new or empty: nothing to go by, but an old count is wrong */
         changed.columns = table->columns;
     }

@@ -8,12 +8,18 @@ enum { TABLES_MAX = 1024, LEAST_ROWS = 50, TABLE_SHARE = 10, LOOKS_PER_WAIT = 6,
 enum { INTERVAL_FACTOR = 10 }; /* between two analyses of a table, times what the first one took */
 #define SLICE_LIMIT_NS (10 * NS_PER_S)
 
+struct sampled_load {
+    uint64_t storage_id, rows;
+    hlc_timestamp timestamp;
+};
+
 struct sql_table_changes {
     uint64_t table_id;
     uint64_t rows, enough_rows;
     uint64_t analyzed_rows; /* of a session: so many of the node's rows its ANALYZE has seen */
     uint64_t due_ns;        /* 0: there were not enough at the last look */
     uint64_t not_before_ns; /* the last analysis is too recent until then */
+    struct sampled_load load;
 };
 
 struct sql_analyzer {
@@ -199,4 +205,21 @@ void sql_analyzer_stop(struct sql_server *server) {
     mem_free(server->analyzer->changes.tables);
     mem_free(server->analyzer);
     server->analyzer = NULL;
+}
+
+/* ---- loads ----------------------------------------------------------------------------------- */
+
+void sql_analyzer_note_load(struct sql_server *server, const struct sql_table *table, uint64_t rows,
+                            hlc_timestamp timestamp) {
+    changes_of(&server->analyzer->changes, table->id)->load =
+        (struct sampled_load){sql_table_storage(table), rows, timestamp};
+}
+
+hlc_timestamp sql_analyzer_loaded_at(struct sql_server *server, const struct sql_table *table) {
+    if (!server->analyzer) return 0;
+    struct sampled_load load = changes_of(&server->analyzer->changes, table->id)->load;
+    if (load.storage_id != sql_table_storage(table) || load.rows != (uint64_t)table->rows) return 0;
+    for (uint32_t c = 0; c < table->column_count; c++)
+        if (!table->columns[c].hidden && table->columns[c].statistics == NULL) return 0;
+    return load.timestamp;
 }

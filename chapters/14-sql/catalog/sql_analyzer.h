@@ -31,5 +31,10 @@ void sql_analyzer_commit(struct sql_session *session);
 /* The session begins to analyze the table itself. If it commits, the changes that were counted
  * until now no longer count. */
 void sql_analyzer_note_analysis(struct sql_session *session, const struct sql_table *table);
+/* A load has saved statistics (sql_bulk.h) on the rows that the table had at `timestamp`. */
+void sql_analyzer_note_load(struct sql_server *server, const struct sql_table *table, uint64_t rows,
+                            hlc_timestamp timestamp);
+/* That timestamp, if this node knows it and the table still has those statistics; otherwise 0. */
+hlc_timestamp sql_analyzer_loaded_at(struct sql_server *server, const struct sql_table *table);
 
 #endif

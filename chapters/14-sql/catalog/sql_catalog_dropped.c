@@ -16,7 +16,9 @@ enum status sql_catalog_put_dropped(struct txn *txn, const struct sql_catalog_dr
     struct buf key = BUF_INIT;
     struct buf value = BUF_INIT;
     put_key(&key, dropped->what);
-    if (dropped->since_ms != 0 || dropped->last_swept.len > 0) {
+    if (dropped->unused_since != 0) {
+        put_u64le(&value, dropped->unused_since);
+    } else if (dropped->since_ms != 0 || dropped->last_swept.len > 0) {
         put_u64le(&value, dropped->node_id);
         put_u64le(&value, dropped->since_ms);
         buf_append_slice(&value, dropped->last_swept);
@@ -53,7 +55,9 @@ static enum status decode(const struct txn_row *row, struct sql_catalog_dropped 
     struct reader value = reader_of(row->value);
     *out = (struct sql_catalog_dropped){.what.table_id = get_ordered_u64(&key)};
     out->what.index_id = get_u32be(&key);
-    if (row->value.len > 0) {
+    if (row->value.len == sizeof(uint64_t)) {
+        out->unused_since = get_u64le(&value);
+    } else if (row->value.len > 0) {
         out->node_id = get_u64le(&value);
         out->since_ms = get_u64le(&value);
         out->last_swept = get_raw(&value, value.len);
@@ -62,6 +66,21 @@ static enum status decode(const struct txn_row *row, struct sql_catalog_dropped 
     return error_set(error, STATUS_CORRUPT, "the list of dropped tables is damaged");
 }
 
+enum status sql_catalog_get_dropped(struct txn *txn, struct sql_catalog_name what,
+                                    struct arena *arena, struct sql_catalog_dropped *out,
+                                    struct error *error) {
+    struct buf key = BUF_INIT;
+    struct buf value = BUF_INIT;
+    put_key(&key, what);
+    enum status status = txn_get(txn, buf_slice(&key), TXN_KEEP, &value, error);
+    struct txn_row row = {buf_slice(&key), arena_dup_slice(arena, buf_slice(&value))};
+    if (status == STATUS_OK) status = decode(&row, out, error);
+    buf_deinit(&key);
+    buf_deinit(&value);
+    return status;
+}
+
+/* Only the chosen note is validated: others may come and go meanwhile. */
 enum status sql_catalog_first_dropped(struct txn *txn, sql_catalog_is_free *is_free, void *arg,
                                       struct arena *arena, struct sql_catalog_dropped *out,
                                       struct error *error) {
@@ -69,18 +88,21 @@ enum status sql_catalog_first_dropped(struct txn *txn, sql_catalog_is_free *is_f
     struct buf end = BUF_INIT;
     put_key(&start, (struct sql_catalog_name){0});
     put_key(&end, (struct sql_catalog_name){UINT64_MAX, UINT32_MAX});
-    struct txn_scan scan = {.start = buf_slice(&start), .end = buf_slice(&end), .page_rows = 1};
+    struct txn_scan scan = {.start = buf_slice(&start), .end = buf_slice(&end), .flags = TXN_LOOSE};
     struct txn_cursor *cursor = txn_scan_open(txn, &scan);
-    const struct txn_row *rows;
-    size_t count = 0;
-    enum status status, at_end = STATUS_NOT_FOUND;
+    const struct txn_row *rows = NULL;
+    size_t count = 0, next = 0;
+    enum status status = STATUS_OK, at_end = STATUS_NOT_FOUND;
     do {
-        status = txn_scan_next(cursor, &rows, &count, error);
+        if (next == count) {
+            status = txn_scan_next(cursor, &rows, &count, error);
+            next = 0;
+        }
         if (status == STATUS_OK && count == 0) status = at_end;
         at_end = STATUS_BUSY;
-        if (status == STATUS_OK) status = decode(&rows[0], out, error);
+        if (status == STATUS_OK) status = decode(&rows[next++], out, error);
     } while (status == STATUS_OK && !is_free(arg, out));
-    if (status == STATUS_OK) out->last_swept = arena_dup_slice(arena, out->last_swept);
+    if (status == STATUS_OK) status = sql_catalog_get_dropped(txn, out->what, arena, out, error);
     txn_scan_close(cursor);
     buf_deinit(&start);
     buf_deinit(&end);

@@ -201,6 +201,9 @@ struct sql_catalog_dropped {
      * not, what it names. */
     uint64_t node_id, since_ms;
     struct slice last_swept; /* the keys up to this one are deleted; empty: none yet */
+    /* Not 0: it awaits a range deletion, and no snapshot at or above this one uses it. Then the
+     * three fields above are not stored. Feature level 1. */
+    hlc_timestamp unused_since;
 };
 enum status sql_catalog_note_dropped(struct sql_catalog_view *view, struct sql_catalog_name what,
                                      struct sql_error *error) MUST_CHECK;
@@ -208,6 +211,10 @@ enum status sql_catalog_put_dropped(struct txn *txn, const struct sql_catalog_dr
                                     struct error *error) MUST_CHECK;
 /* Has the transaction made or deleted such a note? */
 bool sql_catalog_was_noted(struct txn *txn, struct sql_catalog_name what);
+/* One note, which the commit validates; its key lies in the arena. NOT_FOUND. */
+enum status sql_catalog_get_dropped(struct txn *txn, struct sql_catalog_name what,
+                                    struct arena *arena, struct sql_catalog_dropped *out,
+                                    struct error *error) MUST_CHECK;
 /* The first of those that may be deleted now; its key lies in the arena. NOT_FOUND: nothing is
  * noted. BUSY: none is free. */
 typedef bool sql_catalog_is_free(void *arg, const struct sql_catalog_dropped *dropped);

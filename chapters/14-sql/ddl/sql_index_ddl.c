@@ -54,6 +54,7 @@ static enum status load_entries(void *arg, const struct sql_batch *rows, struct 
         TRY(sql_row_writer_insert_entry(&build->writer, build->index, build->row, error));
     }
     sql_statement_go_on(build->writer.session); /* a partial index may write nothing for long */
+    sql_load_sample(&build->load, rows);
     return sql_load_step(&build->load, error);
 }
 
@@ -159,6 +160,7 @@ static sql_visit_rows pass(const struct sql_table *table, uint32_t number) {
     return number == 0 ? fill : NULL;
 }
 
+/* Lets readers use the index. NOT_FOUND: it was dropped. */
 static enum status publish(struct sql_job_slice *slice, struct sql_error *error) {
     struct sql_table changed = *slice->table;
     struct sql_index *indexes =
@@ -170,6 +172,7 @@ static enum status publish(struct sql_job_slice *slice, struct sql_error *error)
     return sql_catalog_change_table(&slice->session->catalog, &changed, error);
 }
 
+/* Removes an index that cannot be completed. NOT_FOUND: it was dropped. */
 static enum status give_up(struct sql_job_slice *slice, struct sql_error *error) {
     uint32_t index;
     TRY(find_built(slice, &index));

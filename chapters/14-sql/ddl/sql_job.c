@@ -7,6 +7,7 @@
 #include "mem.h"
 #include "retry.h"
 #include "rpc.h"
+#include "sql_bulk.h"
 #include "sql_database.h"
 #include "sql_row_writer.h"
 #include "sql_statement.h"
@@ -115,6 +116,7 @@ struct worker {
     struct sql_error why; /* it is to be taken back, or was; no SQLSTATE: it goes well */
     /* A step's descriptors. Of no budget: a job that lacks memory is read to be taken back. */
     struct arena read;
+    struct sql_bulk_sample *sample; /* of an index build; may be NULL */
 };
 
 static enum status load(struct worker *worker, struct sql_job_slice *slice, JobDescriptor **job,
@@ -125,12 +127,27 @@ static enum status load(struct worker *worker, struct sql_job_slice *slice, JobD
     return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
 }
 
+struct visitor {
+    sql_visit_rows visit;
+    struct sql_job_slice *slice;
+    struct sql_bulk_sample *sample;
+    uint64_t position;
+};
+
+static enum status sample_and_visit(void *arg, const struct sql_batch *rows,
+                                    struct sql_error *error) {
+    struct visitor *visitor = arg;
+    sql_bulk_sample_add(visitor->sample, visitor->slice->table, rows, visitor->position);
+    visitor->position += rows->row_count;
+    return visitor->visit(visitor->slice, rows, error);
+}
+
 /* A single row is locked: so one that is written all the time has its turn too. */
-static enum status walk_on(struct sql_job_slice *slice, JobDescriptor *job, uint64_t max_rows,
+static enum status walk_on(struct worker *worker, struct sql_job_slice *slice, JobDescriptor *job,
                            struct sql_error *error) {
     struct sql_session *session = slice->session;
     struct sql_walk walk = {.table = slice->table};
-    unsigned flags = max_rows == 1 ? TXN_FOR_UPDATE : 0;
+    unsigned flags = worker->max_rows == 1 ? TXN_FOR_UPDATE : 0;
     uint64_t storage_id = 0;
     uint32_t index_id;
     bool begun = row_key_read_prefix(rpc_slice(job->next), &storage_id, &index_id);
@@ -139,10 +156,16 @@ static enum status walk_on(struct sql_job_slice *slice, JobDescriptor *job, uint
         buf_append_slice(&walk.next, rpc_slice(job->next));
         buf_append_slice(&walk.end, rpc_slice(job->end));
     }
+    const struct sql_job_kind *kind = find_kind(job->kind);
+    if (kind == &sql_job_create_index && !begun && worker->sample == NULL)
+        worker->sample = sql_bulk_sample_new(worker->server, slice->table);
+    struct visitor visitor = {kind->pass(slice->table, job->pass), slice, worker->sample,
+                              walk.rows};
+    sql_bulk_use_batches(worker->server, session->txn);
     enum status status = sql_walk_bound(&walk, session->txn, error);
     if (status == STATUS_OK)
-        status = sql_walk_rows(&walk, session->txn, flags, max_rows, &session->memory,
-                               find_kind(job->kind)->pass(slice->table, job->pass), slice, error);
+        status = sql_walk_rows(&walk, session->txn, flags, worker->max_rows, &session->memory,
+                               sample_and_visit, &visitor, error);
     job->pass += walk.done;
     if (walk.done) buf_clear(&walk.next);
     job->rows = walk.rows;
@@ -163,7 +186,7 @@ static enum status work(struct worker *worker, struct sql_job_slice *slice, JobD
     txn_set_request(session->txn, &session->request);
     TRY(sql_database_enter_job(session, error));
     TRY(sql_session_set(session, "TimeZone", job->time_zone, error));
-    TRY(walk_on(slice, job, worker->max_rows, error));
+    TRY(walk_on(worker, slice, job, error));
     if (txn_has_writes(session->txn)) return STATUS_OK;
     sql_transaction_rollback(session);
     TRY(load(worker, slice, &stored, error));
@@ -182,6 +205,8 @@ static enum status advance(struct worker *worker, struct sql_job_slice *slice, J
     if (!failed && kind->pass(slice->table, job->pass) != NULL)
         return work(worker, slice, job, error);
     job->finished = true;
+    if (!failed && sql_bulk_sample_save(worker->sample, slice->session, slice->table))
+        sql_analyzer_note_analysis(slice->session, slice->table);
     if (!failed) return kind->finish(slice, error);
     job->sqlstate = arena_strdup(slice->arena, worker->why.sqlstate);
     job->message = arena_strdup(slice->arena, worker->why.message);
@@ -207,6 +232,7 @@ static enum status step(struct worker *worker, struct sql_job_slice *slice,
         status = write_job(worker->server, session->txn, job, &lower);
         if (status == STATUS_OK) status = txn_commit(session->txn, &lower);
         if (status != STATUS_OK) return sql_error_from(error, &lower);
+        sql_analyzer_commit(session);
     }
     if (job->finished) worker->outcome = job->sqlstate[0] == '\0' ? JOB_DONE : JOB_TAKEN_BACK;
     if (worker->outcome != JOB_TAKEN_BACK) return STATUS_OK;
@@ -262,6 +288,30 @@ static enum status take_back(struct worker *worker, enum status status, struct s
 }
 
 /* Rows that others write all the time are treated fewer at a time, in the end one by one. */
+static enum status run_steps(struct worker *worker, struct sql_error *error) {
+    unsigned failures = 0;
+    while (worker->outcome == JOB_RUNNING) {
+        enum status status = run_step(worker, error);
+        if (worker->cancel != NULL && worker->cancel->cancelled)
+            return take_back(worker, sql_error_from_status(error, STATUS_CANCELLED), error);
+        bool too_large = status == STATUS_TOO_LARGE && worker->max_rows == 1;
+        if (status == STATUS_INVALID || status == STATUS_UNSUPPORTED || too_large)
+            return take_back(worker, STATUS_INVALID, error);
+        if (status == STATUS_CORRUPT) return status;
+        if (status == STATUS_NOT_FOUND) return leave_to_others(error); /* finished long ago */
+        if (status == STATUS_OK) {
+            failures = 0;
+            if (worker->max_rows < ROWS_MAX) worker->max_rows *= 2;
+        } else {
+            if (worker->max_rows > 1) worker->max_rows /= 2;
+            if (pause_after(worker, failures++) != STATUS_OK) return leave_to_others(error);
+        }
+    }
+    if (worker->outcome == JOB_LOST) return STATUS_BUSY;
+    *error = worker->why;
+    return worker->outcome == JOB_DONE ? STATUS_OK : STATUS_INVALID;
+}
+
 static enum status run_to_end(struct sql_server *server, uint64_t id, struct cancel_token *cancel,
                               struct sql_error *error) {
     struct worker worker = {.server = server,
@@ -269,27 +319,9 @@ static enum status run_to_end(struct sql_server *server, uint64_t id, struct can
                             .adopted = cancel == NULL,
                             .cancel = cancel,
                             .max_rows = FIRST_ROWS};
-    unsigned failures = 0;
-    while (worker.outcome == JOB_RUNNING) {
-        enum status status = run_step(&worker, error);
-        if (cancel != NULL && cancel->cancelled)
-            return take_back(&worker, sql_error_from_status(error, STATUS_CANCELLED), error);
-        bool too_large = status == STATUS_TOO_LARGE && worker.max_rows == 1;
-        if (status == STATUS_INVALID || status == STATUS_UNSUPPORTED || too_large)
-            return take_back(&worker, STATUS_INVALID, error);
-        if (status == STATUS_CORRUPT) return status;
-        if (status == STATUS_NOT_FOUND) return leave_to_others(error); /* finished long ago */
-        if (status == STATUS_OK) {
-            failures = 0;
-            if (worker.max_rows < ROWS_MAX) worker.max_rows *= 2;
-        } else {
-            if (worker.max_rows > 1) worker.max_rows /= 2;
-            if (pause_after(&worker, failures++) != STATUS_OK) return leave_to_others(error);
-        }
-    }
-    if (worker.outcome == JOB_LOST) return STATUS_BUSY;
-    *error = worker.why;
-    return worker.outcome == JOB_DONE ? STATUS_OK : STATUS_INVALID;
+    enum status status = run_steps(&worker, error);
+    sql_bulk_sample_free(worker.sample);
+    return status;
 }
 
 enum status sql_job_run(struct sql_session *session, const struct sql_job_kind *kind,

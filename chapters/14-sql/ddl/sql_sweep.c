@@ -1,5 +1,4 @@
-/* sql_sweep.c - deletes the keys of dropped tables and indexes, a slice at a time, behind the
- * clients' backs.
+/* sql_sweep.c - the background coroutine that reclaims dropped storage (sql_reclaim.h).
  *
  * DROP and TRUNCATE only note ids (sql_catalog_store.h), so that they cost the same for every
  * table. So does whoever fills storage that may never be needed (sql_load.h). One
@@ -7,23 +6,18 @@
  * catalog, and now and then, for what a node that has died left behind. Two nodes at work on one
  * table meet in a conflict, and one of them comes back later. The same coroutine adopts jobs.
  *
- * The note says how far the sweep has come. A deleted row leaves a mark until old versions are
- * collected, so a slice that began at the table's start would have to step over all earlier ones.
- *
  * Reading the catalog wakes its Raft group. So a node that has found nothing looks again only
  * after its replica of the catalog has changed. */
 #include "sql_sweep.h"
 #include "co.h"
 #include "mem.h"
-#include "row_codec.h"
 #include "sql_database.h"
 #include "sql_job.h"
+#include "sql_reclaim.h"
 #include "sql_session_internal.h"
 
-enum { SLICE_ROWS = 1000, PAUSE_FACTOR = 9, ABANDONED_MS = 24 * 3600 * 1000 };
 #define REST_NS (10 * NS_PER_S)
-#define WATCH_NS (1 * NS_PER_S)     /* the rest while another node runs a job */
-#define PAUSE_MAX_NS (1 * NS_PER_S) /* between slices */
+#define WATCH_NS (1 * NS_PER_S) /* the rest while another node runs a job */
 #define SLICE_LIMIT_NS (10 * NS_PER_S)
 
 struct sql_sweep {
@@ -32,107 +26,10 @@ struct sql_sweep {
     struct env_timer timer;
     bool wanted;
     uint64_t clean_at; /* catalog_progress before the last look, if that found nothing; or 0 */
-    struct counter *rows;
+    struct sql_reclaim reclaim;
     uint64_t *removed; /* ids of nodes */
     size_t removed_count, removed_capacity;
 };
-
-/* ---- one slice ------------------------------------------------------------------------------ */
-
-/* Advances dropped->last_swept. */
-static enum status delete_rows(struct txn *txn, struct sql_catalog_dropped *dropped,
-                               struct arena *arena, size_t *deleted, struct error *error) {
-    struct sql_catalog_name what = dropped->what;
-    struct buf start = BUF_INIT;
-    struct buf end = BUF_INIT;
-    row_key_prefix(&start, what.table_id, what.index_id);
-    row_key_prefix(&end, what.table_id, what.index_id == 0 ? UINT32_MAX : what.index_id + 1);
-    struct txn_scan scan = {.start = dropped->last_swept.len > 0 ? dropped->last_swept
-                                                                 : buf_slice(&start),
-                            .end = buf_slice(&end),
-                            .limit = SLICE_ROWS};
-    struct txn_cursor *cursor = txn_scan_open(txn, &scan);
-    const struct txn_row *rows;
-    size_t count;
-    enum status status;
-    *deleted = 0;
-    do {
-        count = 0;
-        status = txn_scan_next(cursor, &rows, &count, error);
-        for (size_t i = 0; i < count && status == STATUS_OK; i++)
-            status = txn_delete(txn, rows[i].key, error);
-        if (count > 0) dropped->last_swept = arena_dup_slice(arena, rows[count - 1].key);
-        *deleted += count;
-    } while (status == STATUS_OK && count > 0);
-    txn_scan_close(cursor);
-    buf_deinit(&start);
-    buf_deinit(&end);
-    return status;
-}
-
-/* Is whoever filled it gone? Of other nodes' transactions we know only that none takes a day. */
-static bool is_free(void *arg, const struct sql_catalog_dropped *dropped) {
-    const struct sql_server_options *options = arg;
-    uint64_t now_ms = env_wall_ns(options->env) / NS_PER_MS;
-    if (dropped->since_ms == 0 || dropped->since_ms + ABANDONED_MS < now_ms) return true;
-    struct buf key = BUF_INIT;
-    row_key_prefix(&key, dropped->what.table_id, 0);
-    bool live = txn_manager_owns(options->txns, buf_slice(&key));
-    buf_deinit(&key);
-    return dropped->node_id == options->node_id && !live;
-}
-
-/* Who commits what he has filled takes the note back: he fails if it was touched here. NOT_FOUND:
- * there is nothing to sweep. */
-static enum status sweep_slice(struct sql_server *server, struct txn *txn, bool notes_progress,
-                               struct arena *arena, size_t *deleted, struct error *error) {
-    struct sql_catalog_dropped dropped;
-    TRY(sql_catalog_first_dropped(txn, is_free, &server->options, arena, &dropped, error));
-    TRY(delete_rows(txn, &dropped, arena, deleted, error));
-    if (*deleted < SLICE_ROWS) {
-        TRY(sql_catalog_forget_dropped(txn, dropped.what, error));
-    } else if (notes_progress || dropped.since_ms != 0) {
-        dropped.since_ms = 0;
-        TRY(sql_catalog_put_dropped(txn, &dropped, error));
-    }
-    return txn_commit(txn, error);
-}
-
-static enum status try_slice(struct sql_server *server, bool notes_progress, size_t *deleted) {
-    struct env *env = server->options.env;
-    struct request request = request_init(env_deadline_ns(env, SLICE_LIMIT_NS));
-    struct error error = {.status = STATUS_OK};
-    struct arena arena;
-    request.priority = PRIORITY_LOW;
-    struct txn *txn = txn_begin(server->options.txns, &request);
-    arena_init(&arena, 0);
-    enum status status = sweep_slice(server, txn, notes_progress, &arena, deleted, &error);
-    arena_deinit(&arena);
-    txn_free(txn);
-    if (status == STATUS_CORRUPT) log_error(env_log(env), "sql", "cannot sweep: %s", error.message);
-    return status;
-}
-
-/* Leaves nine tenths of the time to clients. This node may have none, but the deletions load every
- * replica, and it cannot see their clients. CANCELLED. */
-static enum status give_way(struct sql_sweep *sweep, uint64_t slice_ns) {
-    uint64_t pause_ns = PAUSE_FACTOR * slice_ns;
-    return co_sleep(sweep->server->options.env, pause_ns < PAUSE_MAX_NS ? pause_ns : PAUSE_MAX_NS);
-}
-
-/* A full disk takes deletions, but no note of them. */
-static enum status sweep_once(struct sql_sweep *sweep) {
-    struct env *env = sweep->server->options.env;
-    uint64_t since_ns = env_now_ns(env);
-    size_t deleted = 0;
-    enum status status = try_slice(sweep->server, true, &deleted);
-    if (status == STATUS_NO_SPACE) status = try_slice(sweep->server, false, &deleted);
-    TRY(status);
-    counter_add(sweep->rows, deleted);
-    return deleted < SLICE_ROWS ? STATUS_OK : give_way(sweep, env_now_ns(env) - since_ns);
-}
-
-/* ---- the coroutine -------------------------------------------------------------------------- */
 
 static uint64_t catalog_progress(const struct sql_sweep *sweep) {
     const struct sql_server_options *options = &sweep->server->options;
@@ -212,7 +109,7 @@ static void run(void *arg) {
         struct sql_error ignored;
         bool purged = sql_database_purge(sweep->server, &ignored) == STATUS_OK;
         do { /* in turns, so that no job waits for a large table to be swept */
-            swept = sweep_once(sweep);
+            swept = sql_reclaim_step(&sweep->reclaim);
             if (co_cancelled(sweep->co)) return;
             adopted = sql_job_adopt(sweep->server);
         } while (!co_cancelled(sweep->co) && (swept == STATUS_OK || adopted == STATUS_OK));
@@ -225,8 +122,7 @@ void sql_sweep_start(struct sql_server *server) {
     if (server->options.coroutines == NULL) return;
     struct sql_sweep *sweep = MEM_NEW(struct sql_sweep);
     sweep->server = server;
-    sweep->rows = metrics_counter(server->options.metrics, "cairn_sql_swept_rows_total",
-                                  "Rows of dropped tables deleted by this node.");
+    sql_reclaim_init(&sweep->reclaim, &server->options);
     env_timer_init(&sweep->timer, on_timer, sweep);
     if (co_spawn(server->options.coroutines, run, sweep, &sweep->co) != STATUS_OK) {
         mem_free(sweep); /* as many coroutines as there may be: other nodes sweep */
@@ -240,6 +136,7 @@ void sql_sweep_stop(struct sql_server *server) {
     if (sweep == NULL) return;
     co_finish(sweep->co);
     env_timer_stop(&sweep->timer);
+    sql_reclaim_deinit(&sweep->reclaim);
     mem_free(sweep->removed);
     mem_free(sweep);
     server->sweep = NULL;

@@ -83,6 +83,7 @@ static enum status insert_batch(struct dml *dml, struct sql_eval_context *contex
         dml_count(dml, at);
     }
     TRY(sql_row_writer_flush(&dml->writer, error));
+    sql_load_sample(&dml->load, &dml->inserted.rows);
     TRY(sql_load_step(&dml->load, error));
     if (dml->load.oversized) sql_references_check_whole_table(dml->references);
     return STATUS_OK;
@@ -204,7 +205,7 @@ enum status dml_write(struct dml_statement *statement, const struct sql_plan *pl
     if (status == STATUS_OK) status = write_rows(&dml, plan, error);
     status = sql_load_end(&dml.load, status, error);
     *rows = dml.count;
-    sql_analyzer_note(session, plan->write.table, dml.count);
+    if (!dml.load.analyzed) sql_analyzer_note(session, plan->write.table, dml.count);
     *returned = dml.returning.rows;
     sql_references_add(session, dml.references);
     sql_row_writer_deinit(&dml.writer);

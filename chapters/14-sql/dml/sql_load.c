@@ -8,6 +8,7 @@
 #include "sql_shards.h"
 #include "sql_statement.h"
 #include "txn_buffer.h"
+#include "txn_bulk.h"
 
 enum {
     PORTION_BYTES = 2 << 20,
@@ -19,7 +20,7 @@ enum {
     CATALOG_RESERVE_BYTES = 4 << 20,
     REFRESH_PAUSE_FACTOR = 10
 };
-#define REFRESH_INTERVAL_NS (500 * NS_PER_MS)
+#define REFRESH_INTERVAL_MAX_NS (5 * NS_PER_S)
 
 static struct sql_catalog_name storage_of(const struct sql_load *load) {
     return (struct sql_catalog_name){.table_id = sql_table_storage(load->writer->table)};
@@ -47,6 +48,7 @@ static void release_memory(struct sql_load *load) {
 static void begin_portion(struct sql_load *load) {
     load->state = SQL_LOAD_IN_PORTIONS;
     load->portion = txn_begin_beside(load->writer->session->txn);
+    sql_bulk_use_batches(load->writer->session->server, load->portion);
     load->writer->txn = load->portion;
     load->writer->alone = true;
 }
@@ -73,7 +75,9 @@ static enum status refresh_snapshot(struct sql_load *load, struct sql_error *err
     if (txn_catch_up(session->txn, load->committed, &lower) != STATUS_OK)
         return sql_error_from(error, &lower);
     uint64_t pause_ns = REFRESH_PAUSE_FACTOR * (env_now_ns(env) - start_ns);
-    load->refresh_due_ns = start_ns + REFRESH_INTERVAL_NS + pause_ns;
+    uint64_t interval_ns = session->server->options.retention_ns / 8;
+    if (interval_ns > REFRESH_INTERVAL_MAX_NS) interval_ns = REFRESH_INTERVAL_MAX_NS;
+    load->refresh_due_ns = start_ns + interval_ns + pause_ns;
     return STATUS_OK;
 }
 
@@ -112,6 +116,19 @@ static bool joins_buffer(const struct sql_load *load) {
            session->written_bytes < session->memory.limit_bytes / 4;
 }
 
+/* NOT_FOUND: the load was taken for abandoned, and its rows may be gone. */
+static enum status remove_note(const struct sql_load *load, struct error *error) {
+    struct txn *txn = load->writer->session->txn;
+    struct sql_catalog_dropped dropped;
+    struct arena arena;
+    arena_init(&arena, 0);
+    enum status status = sql_catalog_get_dropped(txn, storage_of(load), &arena, &dropped, error);
+    arena_deinit(&arena);
+    TRY(status);
+    if (dropped.since_ms == 0) return STATUS_NOT_FOUND;
+    return sql_catalog_forget_dropped(txn, storage_of(load), error);
+}
+
 /* The session's transaction sees what was committed for it, and needs it. */
 static enum status take_over(struct sql_load *load, struct sql_error *error) {
     struct txn *txn = load->writer->session->txn;
@@ -123,8 +140,7 @@ static enum status take_over(struct sql_load *load, struct sql_error *error) {
     TRY(commit_portion(load, error));
     if (load->committed == 0) return STATUS_OK;
     enum status status = txn_catch_up(txn, load->committed, &lower);
-    if (status == STATUS_OK && !load->noted)
-        status = sql_catalog_forget_dropped(txn, storage_of(load), &lower);
+    if (status == STATUS_OK && !load->noted) status = remove_note(load, &lower);
     if (status == STATUS_NOT_FOUND) return sql_error_from_status(error, STATUS_CONFLICT);
     return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
 }
@@ -144,6 +160,20 @@ static struct txn_cursor *open_index(struct txn *txn, const struct sql_table *ta
     return cursor;
 }
 
+static enum status was_empty(const struct sql_load *load, txn_savepoint_id before, unsigned flags,
+                             bool *empty, struct sql_error *error) {
+    struct buf start = BUF_INIT;
+    struct buf end = BUF_INIT;
+    struct error lower;
+    sql_index_span(load->writer->table, SQL_PRIMARY_INDEX_ID, &start, &end);
+    struct txn_scan scan = {
+        .start = buf_slice(&start), .end = buf_slice(&end), .flags = flags, .savepoint = &before};
+    enum status status = txn_scan_is_empty(load->writer->session->txn, scan, empty, &lower);
+    buf_deinit(&start);
+    buf_deinit(&end);
+    return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
+}
+
 /* A COPY needs a table that was empty before the statement; an index, before the transaction. */
 static enum status may_relocate(const struct sql_load *load, bool *allowed,
                                 struct sql_error *error) {
@@ -153,15 +183,7 @@ static enum status may_relocate(const struct sql_load *load, bool *allowed,
     *allowed = load->kind == SQL_LOAD_INDEX && txn_owns(txn, storage_prefix(table, prefix), NULL);
     if (*allowed) return STATUS_OK;
     txn_savepoint_id before = load->kind == SQL_LOAD_COPY ? load->start : 0;
-    struct txn_scan scan = {.limit = 1, .flags = TXN_KEEP, .savepoint = &before};
-    struct txn_cursor *cursor = open_index(txn, table, SQL_PRIMARY_INDEX_ID, scan);
-    const struct txn_row *rows;
-    size_t count;
-    struct error lower;
-    enum status status = txn_scan_next(cursor, &rows, &count, &lower);
-    txn_scan_close(cursor);
-    *allowed = count == 0;
-    return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
+    return was_empty(load, before, TXN_KEEP, allowed, error);
 }
 
 /* Changes the descriptor as TRUNCATE does, and directs the writer to the new storage. */
@@ -296,6 +318,39 @@ void sql_load_begin_index(struct sql_load *load, struct sql_row_writer *writer, 
     begin_load(load, writer, SQL_LOAD_INDEX, index_id);
 }
 
+void sql_load_sample(struct sql_load *load, const struct sql_batch *rows) {
+    const struct sql_row_writer *writer = load->writer;
+    bool sees_all_rows =
+        load->kind == SQL_LOAD_INDEX || (load->kind != SQL_LOAD_INSERT && !load->noted);
+    if (load->rows == 0 && sees_all_rows)
+        load->sample = sql_bulk_sample_new(writer->session->server, writer->table);
+    sql_bulk_sample_add(load->sample, writer->table, rows, load->rows);
+    load->rows += sql_batch_rows(rows);
+}
+
+/* A COPY into a table that has rows stays an ordinary write. A batch would block the readers of the
+ * rows between its own, and the sample would describe only a part of the table. */
+static enum status finish_bulk(struct sql_load *load, struct sql_error *error) {
+    struct sql_session *session = load->writer->session;
+    bool is_private = load->state == SQL_LOAD_IN_PORTIONS || load->kind == SQL_LOAD_INDEX;
+    bool is_bulk = is_private;
+    if (!is_private && load->kind == SQL_LOAD_COPY)
+        TRY(was_empty(load, load->start, TXN_LOOSE, &is_bulk, error));
+    if (!is_bulk) return STATUS_OK;
+    if (load->committed == 0) sql_bulk_use_batches(session->server, session->txn);
+    /* Under snapshot isolation, the write could conflict with that of another COPY or ANALYZE. */
+    bool in_block = session->state != TRANSACTION_IDLE;
+    if ((in_block ? session->modes : session->default_modes).isolation == AST_REPEATABLE_READ)
+        return STATUS_OK;
+    /* Another COPY may be filling shared storage too, so there the analyzer still checks later. */
+    load->analyzed = sql_bulk_sample_save(load->sample, session, load->writer->table) && is_private;
+    if (!load->analyzed) return STATUS_OK;
+    sql_analyzer_note_analysis(session, load->writer->table);
+    if (load->kind != SQL_LOAD_INDEX)
+        sql_analyzer_note_load(session->server, load->writer->table, load->rows, load->committed);
+    return STATUS_OK;
+}
+
 enum status sql_load_step(struct sql_load *load, struct sql_error *error) {
     if (load->state == SQL_LOAD_RELOCATABLE) return relocate_if_full(load, error);
     return load->state == SQL_LOAD_IN_PORTIONS ? commit_full_portion(load, error) : STATUS_OK;
@@ -305,12 +360,14 @@ enum status sql_load_end(struct sql_load *load, enum status status, struct sql_e
     struct sql_session *session = load->writer->session;
     struct error lower;
     if (load->state == SQL_LOAD_IN_PORTIONS && status == STATUS_OK) status = take_over(load, error);
+    if (load->rows >= SQL_BULK_ROWS_MIN && status == STATUS_OK) status = finish_bulk(load, error);
     /* ROLLBACK TO alone would leave the buffer full of undone keys. */
     if (load->state == SQL_LOAD_RELOCATABLE && status != STATUS_OK && session->savepoints != NULL &&
         discard_buffered(load, load->writer->table, &lower) != STATUS_OK)
         status = sql_error_from(error, &lower);
     if (load->limit_bytes != 0) txn_buffer_set_limit(session->txn, load->limit_bytes);
     txn_free(load->portion);
+    sql_bulk_sample_free(load->sample);
     mem_free(load->relocated);
     return status;
 }

@@ -18,6 +18,7 @@
 #ifndef CAIRN_SQL_LOAD_H
 #define CAIRN_SQL_LOAD_H
 
+#include "sql_bulk.h"
 #include "sql_row_writer.h"
 
 enum sql_load_kind {
@@ -47,11 +48,17 @@ struct sql_load {
     uint64_t committed_bytes;
     uint64_t refresh_due_ns;
     bool noted; /* an earlier load has marked the storage for sweeping */
+
+    uint64_t rows;
+    struct sql_bulk_sample *sample; /* may be NULL */
+    bool analyzed;                  /* after the end: the table has statistics on all of its rows */
 };
 
 /* Before the first row, or the first entry of a new index. Neither suspends. */
 void sql_load_begin(struct sql_load *load, struct sql_row_writer *writer);
 void sql_load_begin_index(struct sql_load *load, struct sql_row_writer *writer, uint32_t index_id);
+/* The rows of each batch, for the table's statistics. Never suspends. */
+void sql_load_sample(struct sql_load *load, const struct sql_batch *rows);
 /* After each batch, with the writer flushed: commits a portion or relocates the table when that is
  * due. 23505, 40001, 54000. */
 enum status sql_load_step(struct sql_load *load, struct sql_error *error) MUST_CHECK;

@@ -375,13 +375,17 @@ static enum status convert_key(struct question *question, struct sql_error *erro
                VALIDATE_SPANS, error);
 }
 
+/* Whether parents are found by their keys. A query could name only one composite key at a time. */
+static bool looks_up_parents(const struct txn *txn, const struct reference *item) {
+    return !item->from_parent && txn_has_lock_modes(txn) &&
+           sql_keys_referenced_index(item->parent, item->key) != NULL;
+}
+
 static enum status count_parents(struct question *question, uint64_t *count,
                                  struct sql_error *error) {
     const struct reference *item = question->item;
     struct txn *txn = question->session->txn;
-    if (item->from_parent || !txn_has_lock_modes(txn) ||
-        !sql_keys_referenced_index(item->parent, item->key))
-        return count_rows(question, true, count, error);
+    if (!looks_up_parents(txn, item)) return count_rows(question, true, count, error);
     struct sql_datum *values = keys_of(question);
     if (needs_conversion(item)) {
         TRY(convert_key(question, error));
@@ -526,7 +530,8 @@ static enum status settle_item(struct sql_session *session, const struct referen
                                struct sql_error *error) {
     enum ast_reference_action action = action_of(item);
     bool checks = action == AST_NO_ACTION || action == AST_RESTRICT;
-    bool one_by_one = item->key->column_count > 1 || (!checks && item->updated);
+    bool one_by_one = (item->key->column_count > 1 && !looks_up_parents(session->txn, item)) ||
+                      (!checks && item->updated);
     if (item->whole_table) {
         return sql_references_validate(session, item->child, item->parent, item->key,
                                        &session->memory, error);

@@ -39,8 +39,8 @@ struct sql_server_options {
     struct env *env;
     struct txn_manager *txns;
     struct ticket_clock *tickets; /* the manager's */
-    /* Only asked for the sizes of tables: the ranges behind `kv`, or if that is NULL the engine,
-     * which then has all data. */
+    /* Asked for the sizes of tables: the ranges behind `kv`, or if that is NULL the engine,
+     * which then has all data. The engine also tells whether the disk is nearly full. */
     struct kv *kv;
     struct engine *engine;
     struct metrics *metrics;

@@ -81,6 +81,7 @@ static void assert_entries(int expected, struct client *client, const char *inde
 static void await_swept(struct client *client, uint64_t keys) {
     struct metrics *metrics = sql_solo_metrics(client->fixture->solo);
     const struct counter *swept = metrics_counter(metrics, "cairn_sql_swept_rows_total", "");
+    client->session->server->options.retention_ns = 1;
     succeed(client, "CREATE TABLE wakes_the_sweeper (x int)");
     while (swept->value < keys) /* the test's limit ends it */
         assert_status(STATUS_OK, co_sleep(client->fixture->env, NS_PER_MS));
@@ -271,4 +272,68 @@ SQL_TEST("1", 0, many_small_tables_do_not_add_up_to_a_limit) {
     for_each_table(client, "COPY", "FROM STDIN");
     succeed(client, "COMMIT");
     assert_count(500, client, "t0 JOIN t19 USING (w)");
+}
+
+static void assert_estimate(const char *rows, struct client *client, const char *from) {
+    char query[200];
+    snprintf(query, sizeof query, "EXPLAIN SELECT * FROM %s", from);
+    assert_answer_has(rows, client, query);
+}
+
+SQL_TEST("1", 0, copies_rewrites_and_index_builds_collect_statistics) {
+    client->session->server->options.analyze_after_ns = 3600 * NS_PER_S;
+    sql_analyzer_start(client->session->server);
+    set_up(client, "BEGIN; CREATE TABLE t (id int, v int, w text)");
+    input = (struct input){.rows = 1200, .row_bytes = 1};
+    succeed(client, COPY "; COMMIT");
+    assert_estimate("rows=1200 ", client, "t");
+    assert_estimate("rows=300 ", client, "t WHERE v < 301");
+    succeed(client, "DELETE FROM t WHERE id > 1100; ALTER TABLE t ADD PRIMARY KEY (id)");
+    assert_estimate("rows=1100 ", client, "t");
+    succeed(client, "DELETE FROM t WHERE id > 1050");
+    succeed(client, "CREATE INDEX ON t (v)");
+    assert_estimate("rows=1050 ", client, "t");
+    succeed(client, "DELETE FROM t WHERE id > 1010; CREATE INDEX ON t (w)");
+    assert_estimate("rows=1010 ", client, "t");
+}
+
+SQL_TEST("1", 0, only_a_copy_into_an_empty_table_describes_the_whole_table) {
+    const char *rows = "SELECT reltuples FROM pg_class WHERE relname = 't'";
+    client->session->server->options.analyze_after_ns = 3600 * NS_PER_S;
+    sql_analyzer_start(client->session->server);
+    set_up(client, "CREATE TABLE t (id int, v int, w text)");
+    input = (struct input){.rows = 1200, .row_bytes = 1};
+    succeed(client, COPY);
+    assert_answer_has("\n1200\n", client, rows);
+    input.rows = 1001;
+    succeed(client, COPY);
+    assert_answer_has("\n1200\n", client, rows);
+}
+
+SQL_TEST("1", 0, composite_foreign_keys_are_validated_many_at_a_time) {
+    const struct counter *commands =
+        metrics_counter(sql_solo_metrics(client->fixture->solo), "cairn_store_commands_total", "");
+    succeed(client, "CREATE TABLE p (a int, b int, PRIMARY KEY (b, a)); "
+                    "INSERT INTO p SELECT g, -g FROM generate_series(1, 1000) g; CREATE TABLE c AS "
+                    "SELECT * FROM p");
+    uint64_t before = commands->value;
+    succeed(client, "ALTER TABLE c ADD FOREIGN KEY (a, b) REFERENCES p (a, b)");
+    assert_in_range(commands->value - before, 1, 300);
+    assert_answer_has("Key (a, b)=(1, -2) is not present", client,
+                      "INSERT INTO c VALUES (1, -1), (1, -2), (2, -2)");
+}
+
+SQL_TEST("1", 0, analyze_reads_a_loaded_table_only_if_it_has_changed) {
+    const struct counter *commands =
+        metrics_counter(sql_solo_metrics(client->fixture->solo), "cairn_store_commands_total", "");
+    client->session->server->options.analyze_after_ns = 3600 * NS_PER_S;
+    sql_analyzer_start(client->session->server);
+    set_up(client, "BEGIN; " TABLE "; " COPY "; COMMIT");
+    uint64_t before = commands->value;
+    succeed(client, "ANALYZE t");
+    assert_in_range(commands->value - before, 1, LARGE / 256); /* the pages of a scan */
+    assert_estimate("rows=7000 ", client, "t");
+    succeed(client, "DELETE FROM t WHERE id = 7000");
+    succeed(client, "ANALYZE t");
+    assert_estimate("rows=6999 ", client, "t");
 }

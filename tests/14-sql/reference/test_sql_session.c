@@ -3,9 +3,11 @@
 #include <time.h>
 
 #include "co.h"
+#include "feature_level.h"
 #include "harness.h"
 #include "mem.h"
 #include "session_fixture.h"
+#include "sql_session_internal.h"
 
 /* ---- tables ---------------------------------------------------------------------------------- */
 
@@ -43,7 +45,14 @@ SQL_TEST("1", 0, a_table_of_the_same_name_starts_empty) {
     assert_answer("id\nSELECT 0\n", client, "SELECT * FROM t");
 }
 
+/* Without range deletions (test_sql_reclaim.c). */
+static void sweep_by_keys(struct client *client) {
+    static const struct feature_gate level_0 = {FEATURE_LEVEL_0};
+    client->session->server->options.features = &level_0;
+}
+
 SQL_TEST("1", 0, the_rows_of_a_dropped_table_are_deleted_in_the_end) {
+    sweep_by_keys(client);
     struct metrics *metrics = sql_solo_metrics(client->fixture->solo);
     struct counter *swept = metrics_counter(metrics, "cairn_sql_swept_rows_total", "");
     run(client, "CREATE TABLE t (id int PRIMARY KEY); CREATE TABLE u (id int PRIMARY KEY)");
@@ -79,12 +88,14 @@ static uint64_t commands_to_sweep(struct client *client, unsigned rows) {
 
 SQL_TEST("1", 0, the_last_rows_of_a_dropped_table_cost_no_more_to_delete_than_the_first) {
     TEST_LIMIT(60000);
+    sweep_by_keys(client);
     uint64_t small = commands_to_sweep(client, 10000);
     assert_in_range(commands_to_sweep(client, 40000), small, 4 * small);
 }
 
 /* The sweep should use a tenth of the time. A busy machine only lowers its share. */
 SQL_TEST("1", 0, a_node_without_clients_still_pauses_between_slices_of_a_sweep) {
+    sweep_by_keys(client);
     TEST_LIMIT(60000);
     struct env *env = client->fixture->env;
     struct metrics *metrics = sql_solo_metrics(client->fixture->solo);

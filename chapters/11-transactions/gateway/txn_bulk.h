@@ -1,0 +1,23 @@
+/* txn_bulk.h - writing and deleting many neighbouring keys. The conventions are those of txn.h. */
+#ifndef CAIRN_TXN_BULK_H
+#define CAIRN_TXN_BULK_H
+
+#include "txn.h"
+
+/* At commit, writes whose keys share their first `prefix_bytes` form one sorted batch in each range
+ * (leader_batch.h). That is much cheaper, but other transactions may have to wait for keys that lie
+ * between those written. The caller checks that feature level 1 is active. Never suspends. */
+void txn_use_batches(struct txn *txn, uint32_t prefix_bytes);
+
+/* *empty: the scan would return no row. Its limit is ignored. */
+enum status txn_scan_is_empty(struct txn *txn, struct txn_scan scan, bool *empty,
+                              struct error *error) MUST_CHECK;
+
+/* Sends MVCC_CLEAR for the part of [start, end) that lies in the range of `start`, and advances
+ * `start` past it. It takes effect at once, whether or not the transaction commits; mvcc_clear.h
+ * has the preconditions. *keys: how many had a value. */
+enum status txn_clear_next(struct txn *txn, struct buf *start, struct slice end,
+                           hlc_timestamp unused_since, uint64_t *keys,
+                           struct error *error) MUST_CHECK;
+
+#endif

@@ -1,0 +1,61 @@
+/* leader_batch.c - one latch and one absence check for a sorted batch of writes. */
+#include "leader_batch.h"
+
+#include "mvcc_commands.h"
+#include "rpc.h"
+
+/* For fewer keys, point lookups with Bloom filters are cheaper than opening a scan. */
+enum { BATCH_KEYS_MIN = 16 };
+
+bool leader_batch_next(const Cairn__TxnCommit *part, size_t *position, Cairn__TxnCommit *batch) {
+    size_t first = *position;
+    if (first == part->n_writes) return false;
+    struct slice prefix = rpc_slice(part->writes[first]->key);
+    if (prefix.len > part->batch_prefix_bytes) prefix.len = part->batch_prefix_bytes;
+    while (*position < part->n_writes &&
+           slice_has_prefix(rpc_slice(part->writes[*position]->key), prefix))
+        (*position)++;
+    *batch = *part;
+    batch->n_reads = 0;
+    batch->writes += first;
+    batch->n_writes = *position - first;
+    return true;
+}
+
+static bool is_bulk(const Cairn__TxnCommit *batch) {
+    return batch->batch_prefix_bytes > 0 && batch->n_writes >= BATCH_KEYS_MIN;
+}
+
+static struct span batch_span(const Cairn__TxnCommit *batch, struct arena *arena) {
+    struct slice last = rpc_slice(batch->writes[batch->n_writes - 1]->key);
+    return span_range(STORE_SPACE_DATA, rpc_slice(batch->writes[0]->key),
+                      mvcc_resume_key(arena, false, last));
+}
+
+bool leader_batch_latch(struct evaluation *evaluation, const Cairn__TxnCommit *batch) {
+    if (!is_bulk(batch)) return false;
+    /* The store recognizes a write to a reserved key by its point latch. */
+    for (size_t i = 0; i < batch->n_writes; i++)
+        if (store_reserved_span(evaluation_store(evaluation), rpc_slice(batch->writes[i]->key)))
+            return false;
+    struct span span = batch_span(batch, evaluation->arena);
+    if (evaluation_write_under_way(evaluation, &span)) return false;
+    declaration_add(evaluation, span, SPAN_WRITE);
+    return true;
+}
+
+enum status leader_batch_is_absent(struct evaluation *evaluation, const Cairn__TxnCommit *batch,
+                                   bool *absent, struct error *error) {
+    *absent = true;
+    for (size_t i = 0; i < batch->n_writes && *absent; i++)
+        *absent = !batch->writes[i]->must_be_absent;
+    if (*absent || !is_bulk(batch)) return STATUS_OK;
+    struct span span = batch_span(batch, evaluation->arena);
+    struct mvcc_scan_options options = {
+        .start = span.start, .end = span.end, .tombstones = true, .timestamp = HLC_MAX};
+    struct mvcc_scan *scan = mvcc_scan_new(&evaluation->reader, &options);
+    *absent = !mvcc_scan_step(scan);
+    enum status status = *absent ? mvcc_scan_status(scan, error) : STATUS_OK;
+    mvcc_scan_free(scan);
+    return status;
+}

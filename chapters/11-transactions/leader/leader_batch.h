@@ -1,0 +1,24 @@
+/* leader_batch.h - the sorted batches of a bulk commit (txn_use_batches).
+ *
+ * A batch is a run of writes whose keys share a prefix, such as the entries of one index. The
+ * leader treats the span from its first key to its last as a unit: it takes one latch, and one seek
+ * proves that all keys are absent. Where either shortcut does not apply, the caller falls back to
+ * single keys, so batches change the cost of a commit and never its result. */
+#ifndef CAIRN_LEADER_BATCH_H
+#define CAIRN_LEADER_BATCH_H
+
+#include "store.h"
+#include "txn.pb-c.h"
+
+/* Sets *batch to a copy of `part` that has no reads, and only the writes of the batch at *position.
+ * Advances *position, which starts at 0. False at the end. An ordinary commit is a single batch, to
+ * which no shortcut applies. */
+bool leader_batch_next(const Cairn__TxnCommit *part, size_t *position, Cairn__TxnCommit *batch);
+/* Declares one latch for the batch. False, and no latch, if the batch is small or other commands
+ * are writing between its keys: they would all have to wait for it. */
+bool leader_batch_latch(struct evaluation *evaluation, const Cairn__TxnCommit *batch);
+/* *absent: no key that must be absent exists; false means unknown. WOULD_BLOCK, IO, CORRUPT. */
+enum status leader_batch_is_absent(struct evaluation *evaluation, const Cairn__TxnCommit *batch,
+                                   bool *absent, struct error *error) MUST_CHECK;
+
+#endif

@@ -1,0 +1,32 @@
+/* sql_bulk.h - what COPY, table rewrites and index builds share: their transactions commit sorted
+ * batches, and they sample the rows that pass, which spares the table an automatic ANALYZE.
+ *
+ * Nothing here suspends. */
+#ifndef CAIRN_SQL_BULK_H
+#define CAIRN_SQL_BULK_H
+
+#include "sql_session_internal.h"
+
+/* Fewer rows are cheap to commit and to analyze in the ordinary way. */
+enum { SQL_BULK_ROWS_MIN = 1000 };
+
+/* The transaction's writes to each index will form one batch in each range (txn_bulk.h). Does
+ * nothing below feature level 1. */
+void sql_bulk_use_batches(const struct sql_server *server, struct txn *txn);
+
+/* Sampling is best effort and never fails a statement. Every function accepts a NULL sample. */
+struct sql_bulk_sample;
+
+/* NULL if automatic ANALYZE is off. */
+struct sql_bulk_sample *sql_bulk_sample_new(struct sql_server *server,
+                                            const struct sql_table *table);
+void sql_bulk_sample_free(struct sql_bulk_sample *sample);
+/* `position` rows of the table precede these. After a retry, rows that were seen are skipped. */
+void sql_bulk_sample_add(struct sql_bulk_sample *sample, const struct sql_table *table,
+                         const struct sql_batch *rows, uint64_t position);
+/* Writes the statistics in the session's transaction, once the sample has seen all rows. False if
+ * it did not: the table is small or has changed, or memory is short. */
+bool sql_bulk_sample_save(struct sql_bulk_sample *sample, struct sql_session *session,
+                          const struct sql_table *table);
+
+#endif

@@ -1,0 +1,173 @@
+/* Building an index while other sessions read and write its table. */
+#include <stdio.h>
+
+#include "harness.h"
+#include "query_checks.h"
+#include "sql_backfill.h"
+#include "sql_walk.h"
+
+/* Several slices of a job. */
+static void create_table(struct client *client) {
+    query_succeeds(client, "CREATE TABLE t (id int PRIMARY KEY, v int, w int)");
+    query_succeeds(client, "INSERT INTO t SELECT g, g, g % 2 FROM generate_series(1, 1000) g");
+}
+
+static void expect_index_scan(struct client *client, const char *index, const char *query) {
+    char explain[200];
+    (void)snprintf(explain, sizeof explain, "EXPLAIN %s", query);
+    if (strstr(run(client, explain), index) == NULL)
+        fail_msg("the build has ended, but the planner cannot use %s for %s", index, query);
+}
+
+/* ---- entries: ALTER TABLE uses the same backfill, and none of the later functions
+ * ------------- */
+
+SQL_TEST("6.1", 2, every_existing_row_gets_its_entry) {
+    create_table(client);
+    query_succeeds(client, "UPDATE t SET v = NULL WHERE id IN (5, 6, 900)");
+    query_succeeds(client, "ALTER TABLE t ADD UNIQUE (v)");
+    query_returns(client, "SELECT id FROM t WHERE v IN (1, 257, 1000) ORDER BY v", "1 257 1000");
+    query_returns(client, "SELECT v FROM t ORDER BY v DESC LIMIT 4", "null null null 1000");
+}
+
+SQL_TEST("6.1", 4, a_duplicate_within_one_page_fails_the_build) {
+    create_table(client);
+    query_succeeds(client, "UPDATE t SET v = 1 WHERE id = 2");
+    query_fails(client, "ALTER TABLE t ADD UNIQUE (v)", "could not create unique index");
+}
+
+SQL_TEST("6.1", 4, a_duplicate_of_an_earlier_slice_fails_the_build) {
+    create_table(client);
+    query_succeeds(client, "UPDATE t SET v = 1 WHERE id = 1000");
+    query_fails(client, "ALTER TABLE t ADD UNIQUE (v)", "could not create unique index");
+}
+
+struct refill {
+    struct sql_session *session;
+    struct sql_walk walk;
+};
+
+static enum status refill_page(void *arg, const struct sql_batch *rows, struct sql_error *error) {
+    const struct refill *refill = arg;
+    return sql_backfill(refill->session, refill->walk.table, 1, rows, error);
+}
+
+SQL_TEST("6.1", 4, an_entry_that_a_writer_made_for_the_same_row_is_no_duplicate) {
+    struct sql_session *session = client->session;
+    struct refill refill = {.session = session};
+    struct sql_catalog_pins pins = {0};
+    struct sql_error error;
+    query_succeeds(client, "CREATE TABLE t (id int PRIMARY KEY, v int UNIQUE)");
+    query_succeeds(client, "INSERT INTO t VALUES (1, 10), (2, 20)");
+    query_succeeds(client, "BEGIN; SELECT 1");
+    session->catalog.pins = &pins;
+    assert_ok(sql_catalog_view_read(&session->catalog, NULL, "t", &refill.walk.table, &error),
+              NULL);
+    session->catalog.pins = NULL;
+    if (sql_walk_rows(&refill.walk, session->txn, 0, 0, &session->memory, refill_page, &refill,
+                      &error) != STATUS_OK)
+        fail_msg("the backfill rejects a row that already has its own entry: %s", error.message);
+    if (strcmp(run(client, "COMMIT"), "COMMIT\n") != 0)
+        fail_msg("the backfill cannot commit if a row already has its own entry");
+    sql_walk_deinit(&refill.walk);
+    sql_catalog_pins_release(&pins);
+}
+
+/* ---- states ---------------------------------------------------------------------------------- */
+
+struct build {
+    struct client client;
+    const char *statement;
+    bool done;
+};
+
+static void run_build(void *arg) {
+    struct build *build = arg;
+    query_succeeds(&build->client, build->statement);
+    build->done = true;
+}
+
+/* Returns once the job exists. */
+static void start_build(struct build *build, struct client *client, const char *statement) {
+    *build = (struct build){.statement = statement};
+    client_open(&build->client, client->fixture);
+    fixture_spawn(client->fixture, run_build, build);
+    while (!build->done && strstr(run(client, "SHOW JOBS"), "CREATE INDEX") == NULL)
+        assert_status(STATUS_OK, co_yield());
+    if (build->done) fail_msg("%s ended without a job that others could run beside", statement);
+}
+
+static void finish_build(struct build *build) {
+    while (!build->done)
+        assert_status(STATUS_OK, co_yield());
+    client_close(&build->client);
+}
+
+SQL_TEST("6.3", 0, the_planner_uses_a_finished_index) {
+    create_table(client);
+    query_succeeds(client, "CREATE INDEX by_v ON t (v)");
+    expect_index_scan(client, "by_v", "SELECT id FROM t WHERE v = 700");
+    query_returns(client, "SELECT id FROM t WHERE v = 700", "700");
+}
+
+SQL_TEST("6.3", 3, no_query_reads_an_incomplete_index) {
+    struct build build;
+    create_table(client);
+    start_build(&build, client, "CREATE INDEX by_v ON t (v)");
+    while (!build.done) {
+        if (strcmp(query_rows(client, "SELECT id FROM t WHERE v = 1000"), "1000") != 0)
+            fail_msg("a query during the build misses a row that the backfill has not reached");
+        assert_status(STATUS_OK, co_yield());
+    }
+    finish_build(&build);
+}
+
+SQL_TEST("6.3", 1, writes_during_the_build_are_in_the_index) {
+    struct build build;
+    create_table(client);
+    start_build(&build, client, "CREATE INDEX by_v ON t (v)");
+    query_succeeds(client,
+                   "DELETE FROM t WHERE id IN (1, 999); UPDATE t SET v = 1 WHERE id IN (2, 998); "
+                   "INSERT INTO t VALUES (0, 1), (2000, 1)");
+    finish_build(&build);
+    query_returns(client, "SELECT id FROM t WHERE v IN (1, 2, 998, 999) ORDER BY id",
+                  "0 2 998 2000");
+}
+
+SQL_TEST("6.3", 1, a_writer_that_has_not_heard_of_the_index_cannot_commit) {
+    struct client writer;
+    create_table(client);
+    client_open(&writer, client->fixture);
+    query_succeeds(&writer, "BEGIN; INSERT INTO t VALUES (0, 0)");
+    query_succeeds(client, "CREATE INDEX by_v ON t (v)");
+    query_fails(&writer, "COMMIT", "40001");
+    client_close(&writer);
+}
+
+SQL_TEST("6.3", 3, each_of_two_builds_publishes_its_own_index) {
+    struct build build;
+    create_table(client);
+    start_build(&build, client, "CREATE INDEX by_v ON t (v)");
+    query_succeeds(client, "CREATE INDEX by_w ON t (w)");
+    finish_build(&build);
+    expect_index_scan(client, "by_v", "SELECT id FROM t WHERE v = 7");
+    expect_index_scan(client, "by_w", "SELECT id FROM t WHERE w = 7");
+}
+
+SQL_TEST("6.3", 0, an_index_that_is_dropped_during_its_build_stays_dropped) {
+    struct build build;
+    create_table(client);
+    start_build(&build, client, "CREATE INDEX by_v ON t (v)");
+    query_succeeds(client, "DROP INDEX by_v");
+    finish_build(&build);
+    query_fails(client, "DROP INDEX by_v", "does not exist");
+}
+
+SQL_TEST("6.4", 5, a_failed_build_leaves_no_index_behind) {
+    create_table(client);
+    query_succeeds(client, "UPDATE t SET v = 1 WHERE id = 1000");
+    query_fails(client, "CREATE UNIQUE INDEX by_v ON t (v)", "could not create unique index");
+    if (strcmp(run(client, "INSERT INTO t VALUES (0, 2)"), "INSERT 0 1\n") != 0)
+        fail_msg("the index of a failed build still rejects rows");
+    query_succeeds(client, "CREATE INDEX by_v ON t (v)");
+}
