@@ -82,129 +82,157 @@ static const struct option flags[] = {
     {NULL, 0, NULL, 0},
 };
 
-/* 0, or the exit status. */
-static int parse_flags(int argc, char **argv, struct cli_options *options) {
+/* The next three return 0, the exit status, or OTHER_FLAG if the flag is not theirs. */
+enum { OTHER_FLAG = -1 };
+
+static int parse_numeric_flag(int flag, struct cli_options *options) {
     unsigned long value;
-    int flag, index = 0;
-    while ((flag = getopt_long(argc, argv, "c:p:h:", flags, &index)) != -1) {
-        switch (flag) {
-        case 'p':
-            if (!cli_parse_number(optarg, UINT16_MAX, &value))
-                return usage_error("--port=%s is not a port", optarg);
-            options->port = (uint16_t)value;
-            break;
-        case 'n':
-            if (!cli_parse_number(optarg, CLI_NODES_MAX, &value))
-                return usage_error("--nodes=%s: 1 to 15 nodes", optarg);
-            options->nodes = (unsigned)value;
-            break;
-        case 'w':
-            if (!cli_parse_number(optarg, 3600, &value))
-                return usage_error("--wait=%s: 1 to 3600 seconds", optarg);
-            options->wait_s = (unsigned)value;
-            break;
-        case 'Z':
-            if (!cli_parse_number(optarg, 1000, &value))
-                return usage_error("--faults=%s: 1 to 1000 faults", optarg);
-            options->faults = (unsigned)value;
-            break;
-        case 'l':
-            if (!cli_parse_number(optarg, 1000000000, &value))
-                return usage_error("--lines=%s: 1 to 1000000000 lines", optarg);
-            options->log_lines = (unsigned)value;
-            break;
-        case 'G':
-            options->regions = optarg;
-            break;
-        case 'D':
-            if (!cli_parse_number(optarg, CLI_ROUND_TRIP_MAX_MS, &value))
-                return usage_error("--round-trip=%s: 1 to 300 milliseconds", optarg);
-            options->round_trip_ms = (unsigned)value;
-            break;
-        case 'v':
-            options->remove = true;
-            break;
-        case 'T':
-            if (!ttl_parse(slice_of_string(optarg), &options->ttl_s))
-                return usage_error("--ttl=%s: expected a time such as 30s, 5m, 2h or 7d", optarg);
-            break;
-        case DATABASE:
-            options->database = optarg;
-            break;
-        case FEED_NAME:
-            options->feed.name = optarg;
-            break;
-        case FEED_CURSOR:
-            options->feed.cursor = optarg;
-            break;
-        case FEED_UNTIL:
-            options->feed.until = optarg;
-            break;
-        case FEED_INITIAL_SCAN:
-            options->feed.initial_scan = true;
-            break;
-        case BACKUP_TO:
-            options->backup.to = optarg;
-            break;
-        case BACKUP_FROM:
-            options->backup.from = optarg;
-            break;
-        case BACKUP_AT:
-            options->backup.at = optarg;
-            break;
-        case BACKUP_FULL:
-            options->backup.full = true;
-            break;
-        case 'R':
-            if (!cli_parse_number(optarg, LONG_MAX, &value))
-                return usage_error("--revision=%s: expected a positive number", optarg);
-            options->revision = (int64_t)value;
-            break;
-        case 'F':
-            options->follow = true;
-            break;
-        case 'h':
-            options->host = address_canonicalize(optarg);
-            break;
-        case 'd':
-            options->dir = optarg;
-            break;
-        case 'X':
-            options->secure = true;
-            break;
-        case 'C':
-            if (*optarg == '\0') return usage_error("%s", "--certs needs a directory");
-            options->certs = optarg;
-            break;
-        case 'U':
-            options->user = optarg;
-            break;
-        case PASSED_ON:
-            pass_on(&flags[index], optarg, options);
-            break;
-        case 'c':
-            if (options->sql) return usage_error("%s", "give -c once, with ; between statements");
-            options->sql = optarg;
-            break;
-        case 'o':
-            if (*optarg == '\0') return usage_error("%s", "--output needs a directory");
-            options->output = optarg;
-            break;
-        case 'f':
-            options->force = true;
-            break;
-        case 'H':
-            options->help = true;
-            break;
-        case 'V':
-            puts("cairn " CAIRN_VERSION);
-            exit(0);
-        default: /* getopt has said what is wrong */
-            fputs("cairn: see cairn help\n", stderr);
-            return 2;
-        }
+    switch (flag) {
+    case 'p':
+        if (!cli_parse_number(optarg, UINT16_MAX, &value))
+            return usage_error("--port=%s is not a port", optarg);
+        options->port = (uint16_t)value;
+        break;
+    case 'n':
+        if (!cli_parse_number(optarg, CLI_NODES_MAX, &value))
+            return usage_error("--nodes=%s: 1 to 15 nodes", optarg);
+        options->nodes = (unsigned)value;
+        break;
+    case 'w':
+        if (!cli_parse_number(optarg, 3600, &value))
+            return usage_error("--wait=%s: 1 to 3600 seconds", optarg);
+        options->wait_s = (unsigned)value;
+        break;
+    case 'Z':
+        if (!cli_parse_number(optarg, 1000, &value))
+            return usage_error("--faults=%s: 1 to 1000 faults", optarg);
+        options->faults = (unsigned)value;
+        break;
+    case 'l':
+        if (!cli_parse_number(optarg, 1000000000, &value))
+            return usage_error("--lines=%s: 1 to 1000000000 lines", optarg);
+        options->log_lines = (unsigned)value;
+        break;
+    case 'D':
+        if (!cli_parse_number(optarg, CLI_ROUND_TRIP_MAX_MS, &value))
+            return usage_error("--round-trip=%s: 1 to 300 milliseconds", optarg);
+        options->round_trip_ms = (unsigned)value;
+        break;
+    case 'T':
+        if (!ttl_parse(slice_of_string(optarg), &options->ttl_s))
+            return usage_error("--ttl=%s: expected a time such as 30s, 5m, 2h or 7d", optarg);
+        break;
+    case 'R':
+        if (!cli_parse_number(optarg, LONG_MAX, &value))
+            return usage_error("--revision=%s: expected a positive number", optarg);
+        options->revision = (int64_t)value;
+        break;
+    default:
+        return OTHER_FLAG;
     }
     return 0;
+}
+
+static int parse_feed_or_backup_flag(int flag, struct cli_options *options) {
+    switch (flag) {
+    case FEED_NAME:
+        options->feed.name = optarg;
+        break;
+    case FEED_CURSOR:
+        options->feed.cursor = optarg;
+        break;
+    case FEED_UNTIL:
+        options->feed.until = optarg;
+        break;
+    case FEED_INITIAL_SCAN:
+        options->feed.initial_scan = true;
+        break;
+    case BACKUP_TO:
+        options->backup.to = optarg;
+        break;
+    case BACKUP_FROM:
+        options->backup.from = optarg;
+        break;
+    case BACKUP_AT:
+        options->backup.at = optarg;
+        break;
+    case BACKUP_FULL:
+        options->backup.full = true;
+        break;
+    default:
+        return OTHER_FLAG;
+    }
+    return 0;
+}
+
+static int parse_general_flag(int flag, struct cli_options *options) {
+    switch (flag) {
+    case 'G':
+        options->regions = optarg;
+        break;
+    case 'v':
+        options->remove = true;
+        break;
+    case DATABASE:
+        options->database = optarg;
+        break;
+    case 'F':
+        options->follow = true;
+        break;
+    case 'h':
+        options->host = address_canonicalize(optarg);
+        break;
+    case 'd':
+        options->dir = optarg;
+        break;
+    case 'X':
+        options->secure = true;
+        break;
+    case 'C':
+        if (*optarg == '\0') return usage_error("%s", "--certs needs a directory");
+        options->certs = optarg;
+        break;
+    case 'U':
+        options->user = optarg;
+        break;
+    case 'c':
+        if (options->sql) return usage_error("%s", "give -c once, with ; between statements");
+        options->sql = optarg;
+        break;
+    case 'o':
+        if (*optarg == '\0') return usage_error("%s", "--output needs a directory");
+        options->output = optarg;
+        break;
+    case 'f':
+        options->force = true;
+        break;
+    case 'H':
+        options->help = true;
+        break;
+    case 'V':
+        puts("cairn " CAIRN_VERSION);
+        exit(0);
+    default:
+        return OTHER_FLAG;
+    }
+    return 0;
+}
+
+/* 0, or the exit status. */
+static int parse_flags(int argc, char **argv, struct cli_options *options) {
+    int flag, index = 0, status = 0;
+    while (status == 0 && (flag = getopt_long(argc, argv, "c:p:h:", flags, &index)) != -1) {
+        if (flag == PASSED_ON) {
+            pass_on(&flags[index], optarg, options);
+            continue;
+        }
+        status = parse_numeric_flag(flag, options);
+        if (status == OTHER_FLAG) status = parse_feed_or_backup_flag(flag, options);
+        if (status == OTHER_FLAG) status = parse_general_flag(flag, options);
+    }
+    if (status != OTHER_FLAG) return status;
+    fputs("cairn: see cairn help\n", stderr); /* getopt has said what is wrong */
+    return 2;
 }
 
 static int refuse_command(const char *name) {
