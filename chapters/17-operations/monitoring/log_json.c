@@ -53,14 +53,27 @@ static json_t *field_value(struct log_event *event, const char *start, const cha
     return number != NULL ? number : string_value(text);
 }
 
-static json_t *fields_from(struct log_event *event, const char *pair) {
+/* After the closing quote, or else before the next blank and any punctuation ahead of it. */
+static const char *value_end(const char *start) {
+    const char *quote = *start == '"' ? strchr(start + 1, '"') : NULL;
+    if (quote != NULL) return quote + 1;
+    const char *end = start + strcspn(start, " ");
+    return end > start && strchr(":,;", end[-1]) != NULL ? end - 1 : end;
+}
+
+/* Returns the pairs, and appends the words around them to `prose`. */
+static json_t *split_message(struct log_event *event, struct buf *prose) {
+    const char *pair = find_pair(event->format);
+    buf_append_slice(prose, expansion(event, event->format, pair));
     json_t *fields = json_object();
     while (*pair != '\0') {
         const char *equals = strchr(pair, '=');
         char *key = mem_printf("%.*s", (int)(equals - pair - 1), pair + 1);
-        pair = find_pair(equals);
-        json_object_set_new(fields, key, field_value(event, equals + 1, pair));
+        const char *end = value_end(equals + 1);
+        json_object_set_new(fields, key, field_value(event, equals + 1, end));
         mem_free(key);
+        pair = find_pair(end);
+        buf_append_slice(prose, expansion(event, end, pair));
     }
     return fields;
 }
@@ -71,15 +84,18 @@ static int append_output(const char *data, size_t len, void *line) {
 }
 
 void log_json_format(struct log_event *event, struct buf *line) {
-    const char *pairs = find_pair(event->format);
+    struct buf prose = BUF_INIT;
+    json_t *fields = split_message(event, &prose);
     json_t *object = json_object();
     if (event->time.len > 0) json_object_set_new(object, "time", string_value(event->time));
     json_object_set_new(object, "level", json_string(event->level));
     json_object_set_new(object, "module", json_string(event->module));
     if (event->node_id != 0)
         json_object_set_new(object, "node", json_integer((json_int_t)event->node_id));
-    json_object_set_new(object, "message", string_value(expansion(event, event->format, pairs)));
-    if (*pairs != '\0') json_object_set_new(object, "fields", fields_from(event, pairs));
+    json_object_set_new(object, "message", string_value(buf_slice(&prose)));
+    if (json_object_size(fields) > 0) json_object_set(object, "fields", fields);
     json_dump_callback(object, append_output, line, JSON_COMPACT | JSON_REAL_PRECISION(15));
     json_decref(object);
+    json_decref(fields);
+    buf_deinit(&prose);
 }

@@ -12,11 +12,11 @@ TEST("4", 0, pairs_become_fields_of_the_type_of_their_conversion) {
     struct buf out = BUF_INIT;
     struct log log = {.node_id = 2, .colour = true, .write = append_line, .write_arg = &out};
     log_set_formatter(log_json_format);
-    log_warn(&log, "m", "no --join=%s term=%d ms=%.3f user=%s reason=\"%.*s\"", "a b=c", 4, 0.1,
+    log_warn(&log, "m", "no --join=%s term=%d: so ms=%.3f user=%s reason=\"%.*s\"", "a b=c", 4, 0.1,
              "123", 3, "x y z");
     assert_slice_equal(
         SLICE_LITERAL("{\"level\":\"warn\",\"module\":\"m\",\"node\":2,"
-                      "\"message\":\"no --join=a b=c\",\"fields\":"
+                      "\"message\":\"no --join=a b=c: so\",\"fields\":"
                       "{\"term\":4,\"ms\":0.1,\"user\":\"123\",\"reason\":\"x y\"}}\n"),
         buf_slice(&out));
     buf_deinit(&out);
