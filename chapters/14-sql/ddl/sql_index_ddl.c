@@ -205,14 +205,12 @@ static enum status drop_from(struct sql_session *session, const struct sql_table
     return STATUS_INVALID;
 }
 
-static enum status drop_one(struct sql_session *session, const struct ast_relation *name,
-                            const struct ast_drop_index *drop, struct arena *arena,
-                            struct sql_error *error) {
-    struct sql_catalog_pins pins = {0};
-    struct sql_catalog_name what;
-    const struct sql_table *table;
+/* Leaves *what unchanged if IF EXISTS skips the name. */
+static enum status find_dropped(struct sql_session *session, const struct ast_relation *name,
+                                const struct ast_drop_index *drop, struct sql_catalog_name *what,
+                                struct sql_error *error) {
     enum status status =
-        sql_catalog_read_name(&session->catalog, name->schema, name->name, &what, error);
+        sql_catalog_read_name(&session->catalog, name->schema, name->name, what, error);
     if (status == STATUS_NOT_FOUND && drop->if_exists) {
         sql_notice_skip(session, "00000", "index", name->name, "does not exist");
         return STATUS_OK;
@@ -222,17 +220,27 @@ static enum status drop_one(struct sql_session *session, const struct ast_relati
                              name->name);
     }
     TRY(status);
-    if (what.index_id == 0) {
+    if (what->index_id == 0) {
         (void)sql_error_set(error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not an index",
                             name->name);
         sql_error_hint(error, "Use DROP TABLE to remove a table.");
         return STATUS_INVALID;
     }
+    return STATUS_OK;
+}
+
+/* An index that is named twice is gone the second time. */
+static enum status drop_one(struct sql_session *session, struct sql_catalog_name what, bool cascade,
+                            struct arena *arena, struct sql_error *error) {
+    struct sql_catalog_pins pins = {0};
+    const struct sql_table *table;
     session->catalog.pins = &pins;
-    status = sql_catalog_view_read_id(&session->catalog, what.table_id, &table, error);
+    enum status status = sql_catalog_view_read_id(&session->catalog, what.table_id, &table, error);
     session->catalog.pins = NULL;
-    if (status == STATUS_OK)
-        status = drop_from(session, table, what.index_id, drop->cascade, arena, error);
+    for (uint32_t i = 0; status == STATUS_OK && i < table->index_count; i++) {
+        if (table->indexes[i].id == what.index_id)
+            status = drop_from(session, table, what.index_id, cascade, arena, error);
+    }
     sql_catalog_pins_release(&pins);
     return status;
 }
@@ -240,7 +248,13 @@ static enum status drop_one(struct sql_session *session, const struct ast_relati
 enum status sql_drop_index(struct sql_session *session, const struct ast_drop_index *drop,
                            bool last, struct arena *arena, struct sql_error *error) {
     TRY(check_concurrently(session, drop->concurrently, last, "DROP", error));
+    /* Dropping an index can uncover one later in the search path, whose owner was not checked. */
+    struct sql_catalog_name *found =
+        ARENA_ARRAY(arena, struct sql_catalog_name, drop->relation_count);
     for (size_t i = 0; i < drop->relation_count; i++)
-        TRY(drop_one(session, &drop->relations[i], drop, arena, error));
+        TRY(find_dropped(session, &drop->relations[i], drop, &found[i], error));
+    for (size_t i = 0; i < drop->relation_count; i++) {
+        if (found[i].index_id != 0) TRY(drop_one(session, found[i], drop->cascade, arena, error));
+    }
     return STATUS_OK;
 }
