@@ -38,6 +38,7 @@ def psql_logs_in_with_scram_or_a_certificate():
     for i, password in enumerate(UNICODE_PASSWORDS):
         equal(f"u{i}", psql(cluster.libpq(f"u{i}", password)))
     equal("app", psql(cluster.libpq("app")))
+    equal("t|TLSv1.3|/CN=app", psql(cluster.libpq("app"), "SELECT DISTINCT ssl, version, client_dn FROM pg_stat_ssl"))
     for user in ("ada", "nobody"):
         within(psql(cluster.libpq(user, "secret-no", node=2), status=2),
                f'password authentication failed for user "{user}"')

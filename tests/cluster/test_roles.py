@@ -84,8 +84,40 @@ def check_administration(admin, app):
     for text in (f"SELECT pg_cancel_backend({pid})", f"SELECT pg_terminate_backend({pid})", "DROP FEED f",
                  "SHOW HOLDS", "DROP HOLD 'x'"):
         equal("42501", state_of(app.query, text), text)
+    key = "A" * 43 + "="
+    equal("54000", state_of(app.query, f"ALTER ROLE app PASSWORD 'SCRAM-SHA-256$1000001:c2FsdA==${key}:{key}'"))
     admin.run("GRANT pg_monitor TO app; ALTER ROLE app PASSWORD 'open sesame'")
     equal("ALTER ROLE app PASSWORD <redacted>", app.query(look).value)
+
+
+def check_sessions_follow_their_role(cluster, admin):
+    admin.query("CREATE USER first")
+    with cluster[3].connect(database="shop", user="first") as old:
+        pid = old.query("SELECT pg_backend_pid()").value
+        admin.run("ALTER ROLE first RENAME TO second; CREATE USER first")
+        with cluster[2].connect(database="shop", user="first") as new:
+            equal("second <insufficient privilege>",
+                  new.query(f"SELECT usename || ' ' || query FROM pg_stat_activity WHERE pid = {pid}").value)
+            equal("42501", state_of(new.query, f"SELECT pg_terminate_backend({pid})"))
+            admin.run("CREATE SCHEMA AUTHORIZATION first; CREATE TABLE first.t (a int)")
+            until("Parse finds the user's schema", lambda: not error_of(new.prepare, "own", "TABLE t"))
+
+
+def check_jobs_follow_their_role(admin, app):
+    jobs = app.query("SHOW JOBS").rows
+    assert jobs
+    admin.query("ALTER ROLE app RENAME TO renamed")
+    app.query("ALTER TABLE own ADD d serial")
+    equal(len(jobs) + 1, len(app.query("SHOW JOBS").rows))
+    equal("42501", state_of(app.query, "ALTER TABLE own ADD e int8 DEFAULT nextval('s.t_id_seq')"))
+    admin.query("ALTER ROLE renamed RENAME TO app")
+
+
+def check_default_privileges(cluster, admin, app):
+    with cluster[3].connect(database="shop") as other:
+        other.query("ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO app")
+        admin.query("CREATE TABLE later AS SELECT 5")
+        equal("5", app.query("TABLE later").value)
 
 
 def check_schema_changes_have_no_extra_privileges(admin, app):
@@ -111,6 +143,9 @@ def privileges_hold_on_every_node():
                 check_revoke(admin, app)
                 check_administration(admin, app)
                 check_schema_changes_have_no_extra_privileges(admin, app)
+                check_jobs_follow_their_role(admin, app)
+                check_default_privileges(cluster, admin, app)
+            check_sessions_follow_their_role(cluster, admin)
             admin.query("REVOKE CONNECT ON DATABASE shop FROM PUBLIC")
         within(cluster[1].log_text(), "PASSWORD <redacted>")
         assert "sesame" not in cluster[1].log_text()
@@ -137,6 +172,9 @@ CREATE TABLE t AS SELECT 'default' AS v;
 \c shop
 CREATE SCHEMA s AUTHORIZATION staff;
 GRANT ALL ON SCHEMA s, public TO "Odd ""one";
+ALTER DEFAULT PRIVILEGES GRANT USAGE ON SCHEMAS TO staff;
+ALTER DEFAULT PRIVILEGES FOR ROLE staff REVOKE TRUNCATE ON TABLES FROM staff;
+ALTER DEFAULT PRIVILEGES FOR ROLE staff IN SCHEMA s, public GRANT USAGE ON SEQUENCES TO PUBLIC;
 SET ROLE staff;
 CREATE TYPE s.mood AS ENUM ('good');
 CREATE TABLE s.t (id serial PRIMARY KEY, m s.mood);
@@ -153,6 +191,7 @@ SELECT rolpassword FROM pg_authid ORDER BY rolname;
 TABLE t;
 \c shop
 \dn+
+\ddp
 \dp s.*
 \dts s.*
 TABLE s.t;

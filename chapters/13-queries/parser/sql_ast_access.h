@@ -21,16 +21,20 @@ enum ast_global_action {
     AST_GLOBAL_RENAME,
     AST_GLOBAL_SET_OWNER,
     AST_GLOBAL_SET,
-    AST_GLOBAL_DROP
+    AST_GLOBAL_DROP,
+    AST_GLOBAL_DROP_OWNED,
+    AST_GLOBAL_REASSIGN_OWNED
 };
 
-/* CREATE, ALTER or DROP of a database or a role. */
+/* CREATE, ALTER or DROP of a database or a role; DROP OWNED and REASSIGN OWNED. */
 struct ast_global {
     enum ast_global_action action;
     const char *tag; /* "CREATE ROLE" */
     const char *name;
     struct ast_names dropped; /* DROP ROLE */
+    struct ast_names owners;  /* OWNED BY */
     bool if_exists;
+    bool cascade;
     bool force;         /* DROP DATABASE ... WITH (FORCE) */
     bool is_user;       /* CREATE USER: LOGIN is the default */
     const char *target; /* the new name or owner */
@@ -56,20 +60,24 @@ enum sql_privilege {
     SQL_PRIVILEGE_CONNECT = 1 << 11
 };
 
+/* The numbers are stored. */
 enum ast_grant_target {
     AST_ON_TABLE,
     AST_ON_SEQUENCE,
     AST_ON_SCHEMA,
     AST_ON_DATABASE,
-    AST_ON_ROLE
+    AST_ON_ROLE,
+    AST_ON_FUNCTIONS /* all of a schema, or future ones; users cannot create any */
 };
 
 /* GRANT and REVOKE. */
 struct ast_grant {
     bool revoke;
     enum ast_grant_target target;
-    struct ast_names granted; /* privileges (none: ALL), or roles */
-    bool in_schemas;          /* ALL TABLES IN SCHEMA: the objects are schemas */
+    struct ast_names granted;  /* privileges (none: ALL), or roles */
+    bool in_schemas;           /* ALL TABLES IN SCHEMA: the objects are schemas */
+    bool defaults;             /* ALTER DEFAULT PRIVILEGES: likewise; none stands for all */
+    struct ast_names creators; /* its FOR ROLE; none: the current role */
     struct ast_relation *objects;
     size_t object_count;
     struct ast_names grantees;

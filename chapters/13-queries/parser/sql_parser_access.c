@@ -134,7 +134,33 @@ static void drop_global(struct parser *parser, const struct ast_statement *state
     parser_expect_self(parser, ')');
 }
 
+static void owned(struct parser *parser, struct ast_statement *statement, bool drops) {
+    struct ast_global *global = ARENA_NEW(parser->arena, struct ast_global);
+    statement->kind = AST_ROLE;
+    statement->global = global;
+    global->action = drops ? AST_GLOBAL_DROP_OWNED : AST_GLOBAL_REASSIGN_OWNED;
+    global->tag = drops ? "DROP OWNED" : "REASSIGN OWNED";
+    expect_word(parser, "owned");
+    parser_expect(parser, KW_BY);
+    global->owners = labels(parser);
+    if (!drops) {
+        parser_expect(parser, KW_TO);
+        global->target = parser_label(parser);
+    } else if (!parser_accept(parser, KW_RESTRICT)) {
+        global->cascade = parser_accept(parser, KW_CASCADE);
+    }
+}
+
+void parser_reassign(struct parser *parser, struct ast_statement *statement) {
+    parser_expect(parser, KW_REASSIGN);
+    owned(parser, statement, false);
+}
+
 bool parser_global(struct parser *parser, struct ast_statement *statement, const char *verb) {
+    if (strcmp(verb, "DROP") == 0 && parser_at_word(parser, "owned")) {
+        owned(parser, statement, true);
+        return true;
+    }
     bool is_database = parser_at_word(parser, "database");
     bool is_user = parser_at_word(parser, "user");
     if (!is_database && !is_user && !parser_at_word(parser, "role") && !parser_at(parser, KW_GROUP))
@@ -160,16 +186,24 @@ bool parser_global(struct parser *parser, struct ast_statement *statement, const
 
 /* ---- GRANT and REVOKE ------------------------------------------------------------------------ */
 
+static enum ast_grant_target plural_target(struct parser *parser, bool defaults) {
+    if (parser_accept(parser, KW_SEQUENCES)) return AST_ON_SEQUENCE;
+    if (defaults && parser_accept_word(parser, "schemas")) return AST_ON_SCHEMA;
+    if (parser_accept_word(parser, "functions") || parser_accept_word(parser, "routines") ||
+        parser_accept_word(parser, "procedures"))
+        return AST_ON_FUNCTIONS;
+    if (!parser_accept_word(parser, "tables"))
+        parser_refuse_word(parser, parser_position(parser), "a privilege on");
+    return AST_ON_TABLE;
+}
+
 /* After ON. A word is a kind of object only if a name follows it. */
 static void grant_target(struct parser *parser, struct ast_grant *grant) {
     int position = parser_position(parser);
     grant->target = AST_ON_TABLE;
     if (parser_accept(parser, KW_ALL)) {
         grant->in_schemas = true;
-        if (parser_accept(parser, KW_SEQUENCES))
-            grant->target = AST_ON_SEQUENCE;
-        else if (!parser_accept_word(parser, "tables"))
-            parser_refuse_word(parser, position, "a privilege on ALL");
+        grant->target = plural_target(parser, false);
         parser_expect(parser, KW_IN);
         parser_expect(parser, KW_SCHEMA);
     } else if (!parser_accept(parser, KW_TABLE) && parser_at_name_ahead(parser, 1)) {
@@ -195,12 +229,12 @@ static void grant_objects(struct parser *parser, struct ast_grant *grant) {
     } while (parser_accept_self(parser, ','));
 }
 
-void parser_grant(struct parser *parser, struct ast_statement *statement) {
-    struct ast_grant *grant = ARENA_NEW(parser->arena, struct ast_grant);
+static void grant_or_revoke(struct parser *parser, struct ast_statement *statement,
+                            struct ast_grant *grant) {
     statement->kind = AST_GRANT;
     statement->grant = grant;
-    grant->revoke = parser_at(parser, KW_REVOKE);
-    parser_advance(parser);
+    grant->revoke = parser_accept(parser, KW_REVOKE);
+    if (!grant->revoke) parser_expect(parser, KW_GRANT);
     if (grant->revoke && parser_at_ahead(parser, 2, KW_FOR)) {
         if (!parser_accept(parser, KW_GRANT)) expect_word(parser, "admin");
         expect_word(parser, "option");
@@ -214,7 +248,10 @@ void parser_grant(struct parser *parser, struct ast_statement *statement) {
     if (parser_at_self(parser, '('))
         parser_refuse(parser, parser_position(parser), "column privileges are");
     grant->target = AST_ON_ROLE;
-    if (grant->granted.count == 0 || parser_at(parser, KW_ON)) {
+    if (grant->defaults) {
+        parser_expect(parser, KW_ON);
+        grant->target = plural_target(parser, true);
+    } else if (grant->granted.count == 0 || parser_at(parser, KW_ON)) {
         parser_expect(parser, KW_ON);
         grant_target(parser, grant);
         grant_objects(parser, grant);
@@ -226,10 +263,32 @@ void parser_grant(struct parser *parser, struct ast_statement *statement) {
         expect_word(parser, "option");
         grant->option = true;
     }
-    if (parser_accept_word(parser, "granted")) {
+    if (!grant->defaults && parser_accept_word(parser, "granted")) {
         parser_expect(parser, KW_BY);
         grant->grantor = parser_label(parser);
     }
     if (grant->revoke && !parser_accept(parser, KW_RESTRICT))
         grant->cascade = parser_accept(parser, KW_CASCADE);
+}
+
+void parser_grant(struct parser *parser, struct ast_statement *statement) {
+    grant_or_revoke(parser, statement, ARENA_NEW(parser->arena, struct ast_grant));
+}
+
+void parser_default_privileges(struct parser *parser, struct ast_statement *statement) {
+    struct ast_grant *grant = ARENA_NEW(parser->arena, struct ast_grant);
+    grant->defaults = grant->in_schemas = true;
+    expect_word(parser, "privileges");
+    for (;;) {
+        if (grant->creators.count == 0 && parser_accept(parser, KW_FOR)) {
+            if (!parser_accept_word(parser, "user")) expect_word(parser, "role");
+            grant->creators = labels(parser);
+        } else if (grant->object_count == 0 && parser_accept(parser, KW_IN)) {
+            parser_expect(parser, KW_SCHEMA);
+            grant_objects(parser, grant);
+        } else {
+            break;
+        }
+    }
+    grant_or_revoke(parser, statement, grant);
 }

@@ -40,6 +40,7 @@ static void create_view(struct parser *parser, struct ast_statement *statement, 
     parser_expect(parser, KW_VIEW);
     create.relation = parser_relation(parser);
     if (parser_at_self(parser, '(')) create.columns = parser_name_list(parser);
+    parser_refuse_if(parser, KW_WITH, "view options are");
     create_as(parser, statement, &create);
 }
 
@@ -185,7 +186,10 @@ void parser_alter(struct parser *parser, struct ast_statement *statement) {
     int position = parser_position(parser);
     parser_expect(parser, KW_ALTER);
     if (parser_global(parser, statement, "ALTER")) return;
-    parser_refuse_if(parser, KW_DEFAULT, "ALTER DEFAULT PRIVILEGES is");
+    if (parser_accept(parser, KW_DEFAULT)) {
+        parser_default_privileges(parser, statement);
+        return;
+    }
     alter->kind = AST_INDEX;
     if (!parser_accept(parser, KW_INDEX) && !relation_kind(parser, position, "ALTER", &alter->kind))
         return;

@@ -212,6 +212,9 @@ void parser_feed(struct parser *parser, struct ast_statement *statement);
  * statement is about a database or a role. */
 bool parser_global(struct parser *parser, struct ast_statement *statement, const char *verb);
 void parser_grant(struct parser *parser, struct ast_statement *statement); /* REVOKE too */
+void parser_reassign(struct parser *parser, struct ast_statement *statement);
+/* After ALTER DEFAULT. */
+void parser_default_privileges(struct parser *parser, struct ast_statement *statement);
 /* A word, a string or a number, as text. */
 const char *parser_variable_value(struct parser *parser);
 /* SET ... or RESET ... within ALTER DATABASE or ALTER ROLE. */

@@ -439,12 +439,10 @@ static void explain_statement(struct parser *parser, struct ast_statement *state
 /* Statements of PostgreSQL that we have not. */
 static void refuse_statement(struct parser *parser) {
     static const struct parser_refusal refused[] = {
-        {KW_CALL, "CALL is"},         {KW_CHECKPOINT, "CHECKPOINT is"},
-        {KW_CLUSTER, "CLUSTER is"},   {KW_IMPORT, "IMPORT is"},
-        {KW_LISTEN, "LISTEN is"},     {KW_LOAD, "LOAD is"},
-        {KW_MERGE, "MERGE is"},       {KW_NOTIFY, "NOTIFY is"},
-        {KW_REASSIGN, "REASSIGN is"}, {KW_REFRESH, "REFRESH is"},
-        {KW_REINDEX, "REINDEX is"},   {KW_SECURITY, "SECURITY LABEL is"},
+        {KW_CALL, "CALL is"},       {KW_CHECKPOINT, "CHECKPOINT is"},   {KW_CLUSTER, "CLUSTER is"},
+        {KW_IMPORT, "IMPORT is"},   {KW_LISTEN, "LISTEN is"},           {KW_LOAD, "LOAD is"},
+        {KW_MERGE, "MERGE is"},     {KW_NOTIFY, "NOTIFY is"},           {KW_REFRESH, "REFRESH is"},
+        {KW_REINDEX, "REINDEX is"}, {KW_SECURITY, "SECURITY LABEL is"},
     };
     parser_refuse_any(parser, refused, ARRAY_LEN(refused));
     parser_syntax_error(parser);
@@ -499,29 +497,18 @@ struct ast_statement *parser_statement(struct parser *parser) {
         enum sql_keyword keyword;
         void (*parse)(struct parser *parser, struct ast_statement *statement);
     } statements[] = {
-        {KW_INSERT, parser_insert},
-        {KW_UPDATE, parser_update},
-        {KW_DELETE, parser_delete},
-        {KW_CREATE, parser_create},
-        {KW_DROP, parser_drop},
-        {KW_ALTER, parser_alter},
-        {KW_COPY, parser_copy},
-        {KW_PREPARE, parser_prepare},
-        {KW_EXECUTE, parser_execute},
-        {KW_DEALLOCATE, parser_deallocate},
-        {KW_DECLARE, parser_declare},
-        {KW_FETCH, parser_fetch},
-        {KW_MOVE, parser_fetch},
-        {KW_CLOSE, parser_close},
-        {KW_VACUUM, parser_vacuum},
-        {KW_ANALYZE, parser_vacuum},
-        {KW_ANALYSE, parser_vacuum},
-        {KW_LOCK, parser_lock},
-        {KW_TRUNCATE, parser_truncate},
-        {KW_COMMENT, parser_comment},
-        {KW_GRANT, parser_grant},
-        {KW_REVOKE, parser_grant},
-        {KW_DO, parser_do},
+        {KW_INSERT, parser_insert},     {KW_UPDATE, parser_update},
+        {KW_DELETE, parser_delete},     {KW_CREATE, parser_create},
+        {KW_DROP, parser_drop},         {KW_ALTER, parser_alter},
+        {KW_COPY, parser_copy},         {KW_PREPARE, parser_prepare},
+        {KW_EXECUTE, parser_execute},   {KW_DEALLOCATE, parser_deallocate},
+        {KW_DECLARE, parser_declare},   {KW_FETCH, parser_fetch},
+        {KW_MOVE, parser_fetch},        {KW_CLOSE, parser_close},
+        {KW_VACUUM, parser_vacuum},     {KW_ANALYZE, parser_vacuum},
+        {KW_ANALYSE, parser_vacuum},    {KW_LOCK, parser_lock},
+        {KW_TRUNCATE, parser_truncate}, {KW_COMMENT, parser_comment},
+        {KW_GRANT, parser_grant},       {KW_REVOKE, parser_grant},
+        {KW_REASSIGN, parser_reassign}, {KW_DO, parser_do},
     };
     struct ast_statement *statement = ARENA_NEW(parser->arena, struct ast_statement);
     parser_enter(parser);

@@ -25,14 +25,23 @@ static const DatabaseDescriptor *current_database(const struct sql_session *sess
 
 /* ---- schemas and databases ------------------------------------------------------------------- */
 
+static enum status read_stored_schema_acl(struct sql_session *session, struct txn *txn,
+                                          const char *schema, struct arena *arena,
+                                          struct sql_acl *out, struct sql_error *error) {
+    struct sql_catalog_view view = {.txn = txn, .database_id = session->catalog.database_id};
+    struct sql_catalog_name name;
+    struct sql_table descriptor = {0};
+    TRY(sql_catalog_read_name(&view, "", schema, &name, error));
+    TRY(sql_catalog_read_uncached(txn, name.table_id, arena, &descriptor, error));
+    *out = descriptor.acl;
+    return STATUS_OK;
+}
+
 static enum status read_schema_acl(struct sql_session *session, struct txn *txn, const char *schema,
                                    struct arena *arena, struct sql_acl *out,
                                    struct sql_error *error) {
     static const struct sql_grant usage = {SQL_ROLE_PUBLIC, SQL_ROLE_ADMINISTRATOR,
                                            SQL_PRIVILEGE_USAGE, 0};
-    struct sql_catalog_view view = {.txn = txn, .database_id = session->catalog.database_id};
-    struct sql_catalog_name name;
-    struct sql_table descriptor = {0};
     if (strcmp(schema, "public") == 0) {
         *out = sql_acl_of_public_schema(current_database(session), arena);
         return STATUS_OK;
@@ -44,11 +53,8 @@ static enum status read_schema_acl(struct sql_session *session, struct txn *txn,
         return STATUS_OK;
     }
     *out = (struct sql_acl){.is_explicit = true, .grants = &usage, .grant_count = 1};
-    enum status status = sql_catalog_read_name(&view, "", schema, &name, error);
-    if (status != STATUS_OK) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    TRY(sql_catalog_read_uncached(txn, name.table_id, arena, &descriptor, error));
-    *out = descriptor.acl;
-    return STATUS_OK;
+    enum status status = read_stored_schema_acl(session, txn, schema, arena, out, error);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
 enum status sql_access_schema_acl(struct sql_session *session, const char *schema,
@@ -68,6 +74,30 @@ enum status sql_access_check_schema(struct sql_session *session, const struct sq
         status = deny("schema", schema, error);
     arena_deinit(&arena);
     return status;
+}
+
+enum status sql_access_find_user_schema(struct sql_session *session, struct sql_error *error) {
+    struct sql_identity *identity = &session->identity;
+    if (identity->role == SQL_ROLE_ADMINISTRATOR) return STATUS_OK;
+    TRY(sql_globals_refresh(session, SQL_GLOBALS_MAX_AGE_NS, error));
+    const struct sql_role_set *roles = sql_roles_current(session);
+    if (identity->rights.knows_user_schema) return STATUS_OK;
+
+    bool is_private = identity->changed_globals;
+    struct txn *txn =
+        is_private ? session->txn : txn_begin(session->server->options.txns, &session->request);
+    struct sql_acl acl;
+    enum status status =
+        read_stored_schema_acl(session, txn, identity->name, &identity->rights.arena, &acl, error);
+    if (!is_private) txn_free(txn);
+    if (status != STATUS_NOT_FOUND) TRY(status);
+    identity->rights.knows_user_schema = true;
+    bool usable =
+        status == STATUS_OK && (sql_acl_held(&acl, AST_ON_SCHEMA, roles) & SQL_PRIVILEGE_USAGE);
+    if (usable == identity->has_user_schema) return STATUS_OK;
+    identity->has_user_schema = usable;
+    sql_path_changed(session, sql_session_show(session, "search_path"));
+    return STATUS_OK;
 }
 
 enum status sql_access_check_database(struct sql_session *session, uint32_t privilege,
@@ -203,9 +233,41 @@ static enum status held_now(struct sql_session *session, const struct bound_acce
     return STATUS_OK;
 }
 
+/* Whoever reads a view, its owner needs the privileges: the query could pass what it reads to
+ * setval. */
+static enum status check_view_owners(struct sql_session *session,
+                                     const struct bound_statement *bound, uint64_t max_age_ns,
+                                     struct sql_error *error) {
+    for (uint32_t i = 0; i < bound->access_count; i++) {
+        const struct bound_access *access = &bound->accesses[i];
+        if (!access->view || sql_acl_owner(&access->view->acl) == SQL_ROLE_ADMINISTRATOR) continue;
+        bool is_system = sql_system_is(access->table);
+        if (is_system && !sql_access_is_secret(access->table)) continue;
+        TRY(sql_globals_refresh(session, max_age_ns, error));
+        const RoleDescriptor *owner =
+            sql_role_by_oid(session->identity.globals, access->view->acl.owner);
+        if (owner && (owner->attributes & SQL_SUPERUSER)) continue;
+        if (is_system || (access->privileges & ~held_as_planned(session, access)))
+            return deny(ddl_kind_name(access->table->kind), access->table->name, error);
+    }
+    return STATUS_OK;
+}
+
+bool sql_access_is_secret(const struct sql_table *system_table) {
+    return strcmp(system_table->name, "pg_authid") == 0 ||
+           strcmp(system_table->name, "pg_shadow") == 0;
+}
+
 enum status sql_access_check_query(struct sql_session *session, const struct bound_statement *bound,
                                    bool runs, struct sql_error *error) {
-    if (sql_role_has(session, SQL_SUPERUSER)) return STATUS_OK;
+    if (sql_role_has(session, SQL_SUPERUSER)) {
+        /* A historical read changes nothing, and its view's owner may have been dropped. */
+        if (!runs || txn_is_historical(session->txn)) return STATUS_OK;
+        enum status status = check_view_owners(session, bound, SQL_GLOBALS_MAX_AGE_NS, error);
+        if (status != STATUS_INVALID) return status;
+        sql_error_clear(error);
+        return check_view_owners(session, bound, 0, error);
+    }
     for (uint32_t i = 0; i < bound->access_count; i++) {
         const struct bound_access *access = &bound->accesses[i];
         uint32_t held;
@@ -225,27 +287,21 @@ enum status sql_access_check_query(struct sql_session *session, const struct bou
 
 /* ---- other sessions -------------------------------------------------------------------------- */
 
-/* A name that is no role may stand for the administrator. */
-static const RoleDescriptor *role_of_user(const struct sql_session *session, const char *user) {
-    const RoleDescriptor *role = sql_role_by_name(session->identity.globals, user);
-    return role ? role : sql_role_by_oid(session->identity.globals, SQL_ROLE_ADMINISTRATOR);
-}
-
-bool sql_access_may_observe(struct sql_session *session, const char *user) {
+bool sql_access_may_observe(struct sql_session *session, uint32_t role) {
     const struct sql_role_set *roles = sql_roles_current(session);
-    return sql_roles_include(roles, SQL_ROLE_MONITOR) ||
-           sql_roles_include(roles, role_of_user(session, user)->oid);
+    return sql_roles_include(roles, SQL_ROLE_MONITOR) || sql_roles_include(roles, role);
 }
 
-enum status sql_access_check_signal(struct sql_session *session, const char *user,
+enum status sql_access_check_signal(struct sql_session *session, uint32_t role,
                                     struct sql_error *error) {
     const struct sql_role_set *roles = sql_roles_current(session);
     if (roles->superuser) return STATUS_OK;
-    const RoleDescriptor *target = role_of_user(session, user);
-    if (target->attributes & SQL_SUPERUSER)
+    /* An unknown role may be a superuser that is newer than the snapshot. */
+    const RoleDescriptor *target = sql_role_by_oid(session->identity.globals, role);
+    if (!target || (target->attributes & SQL_SUPERUSER))
         return sql_error_set(error, SQLSTATE_INSUFFICIENT_PRIVILEGE,
                              "must be a superuser to signal a superuser's session");
-    if (sql_roles_include(roles, target->oid) || sql_roles_include(roles, SQL_ROLE_SIGNAL_BACKEND))
+    if (sql_roles_include(roles, role) || sql_roles_include(roles, SQL_ROLE_SIGNAL_BACKEND))
         return STATUS_OK;
     return sql_error_set(
         error, SQLSTATE_INSUFFICIENT_PRIVILEGE,

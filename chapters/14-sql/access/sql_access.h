@@ -29,6 +29,13 @@ enum status sql_access_check_read(struct sql_session *session, uint64_t table_id
 enum status sql_access_check_sequence(struct sql_session *session, uint64_t id, const char *name,
                                       uint32_t privileges, struct sql_error *error) MUST_CHECK;
 
+/* Is it for superusers only? */
+bool sql_access_is_secret(const struct sql_table *system_table);
+/* Before a client's statement is bound: puts "$user" in the default search path if the current role
+ * may use a schema of its own name. Cached like the grants. */
+enum status sql_access_find_user_schema(struct sql_session *session,
+                                        struct sql_error *error) MUST_CHECK;
+
 /* The following are for DDL, and use the session's transaction. */
 
 /* Any of the privileges. */
@@ -44,10 +51,10 @@ enum status sql_access_schema_acl(struct sql_session *session, const char *schem
                                   struct arena *arena, struct sql_acl *out,
                                   struct sql_error *error) MUST_CHECK;
 
-/* May the session see what this user does, such as statement texts and jobs? */
-bool sql_access_may_observe(struct sql_session *session, const char *user);
-/* May it cancel or terminate this user's sessions? */
-enum status sql_access_check_signal(struct sql_session *session, const char *user,
+/* May the session see what this role does, such as statement texts and jobs? */
+bool sql_access_may_observe(struct sql_session *session, uint32_t role);
+/* May it cancel or terminate this role's sessions? */
+enum status sql_access_check_signal(struct sql_session *session, uint32_t role,
                                     struct sql_error *error) MUST_CHECK;
 
 #endif

@@ -140,16 +140,14 @@ static bool needs_no_rule(enum ast_statement_kind kind) {
     return false;
 }
 
+static bool has_query(enum ast_statement_kind kind) {
+    return kind == AST_SELECT || kind == AST_INSERT || kind == AST_UPDATE || kind == AST_DELETE ||
+           kind == AST_COPY || kind == AST_EXPLAIN;
+}
+
 static enum status apply_rule(struct check *check, const struct sql_prepared *prepared) {
     const struct ast_statement *statement = prepared->statement;
     switch (statement->kind) {
-    case AST_SELECT:
-    case AST_INSERT:
-    case AST_UPDATE:
-    case AST_DELETE:
-    case AST_COPY:
-    case AST_EXPLAIN:
-        return sql_access_check_query(check->session, prepared->bound, true, check->error);
     case AST_CREATE_INDEX:
         return check_create_index(check, prepared->bound->create_index->table);
     case AST_CREATE_SCHEMA:
@@ -184,6 +182,8 @@ static enum status apply_rule(struct check *check, const struct sql_prepared *pr
 static enum status check_with(struct sql_session *session, const struct sql_prepared *prepared,
                               uint64_t max_age_ns, struct sql_error *error) {
     TRY(sql_globals_refresh(session, max_age_ns, error));
+    if (has_query(prepared->statement->kind))
+        return sql_access_check_query(session, prepared->bound, true, error);
     struct check check = {.session = session, .roles = sql_roles_current(session), .error = error};
     if (check.roles->superuser) return STATUS_OK;
     arena_init_from(&check.arena, &session->memory);
@@ -199,7 +199,10 @@ enum status sql_access_check_statement(struct sql_session *session,
     if (session->statements_done == 0) session->identity.hides_rows = false;
     if (statement->kind == AST_SET && sql_settings_is_role(statement->variable->name))
         return sql_globals_refresh(session, 0, error);
-    if (session->identity.role == SQL_ROLE_ADMINISTRATOR) return STATUS_OK;
+    if (session->identity.role == SQL_ROLE_ADMINISTRATOR)
+        return has_query(statement->kind)
+                   ? sql_access_check_query(session, prepared->bound, true, error)
+                   : STATUS_OK;
     if (txn_is_historical(session->txn)) sql_globals_prefetch(session->server);
     if (!sql_is_ddl(statement)) {
         enum status status = check_with(session, prepared, SQL_GLOBALS_MAX_AGE_NS, error);

@@ -82,6 +82,8 @@ uint32_t sql_privileges_on(enum ast_grant_target target) {
         return SQL_PRIVILEGE_SELECT | SQL_PRIVILEGE_UPDATE | SQL_PRIVILEGE_USAGE;
     case AST_ON_SCHEMA:
         return SQL_PRIVILEGE_USAGE | SQL_PRIVILEGE_CREATE;
+    case AST_ON_FUNCTIONS:
+        return SQL_PRIVILEGE_EXECUTE;
     case AST_ON_DATABASE:
         return SQL_PRIVILEGE_CREATE | SQL_PRIVILEGE_TEMPORARY | SQL_PRIVILEGE_CONNECT;
     default:
@@ -230,6 +232,14 @@ bool sql_acl_revoke(struct sql_acl *acl, struct sql_grant revoked, struct arena 
     }
     acl->grant_count = kept;
     return cascaded;
+}
+
+void sql_acl_revoke_all(struct sql_acl *acl, uint32_t grantee, struct arena *arena) {
+    struct sql_grant *grants = copy_grants(acl, arena);
+    for (uint32_t i = 0; i < acl->grant_count; i++) {
+        if (grants[i].grantee == grantee) grants[i].privileges = grants[i].grantable = 0;
+    }
+    (void)sql_acl_revoke(acl, (struct sql_grant){0}, arena);
 }
 
 void sql_acl_set_owner(struct sql_acl *acl, uint32_t owner, struct arena *arena) {

@@ -54,6 +54,8 @@ void sql_acl_make_explicit(struct sql_acl *acl, enum ast_grant_target target, st
  * grant option, and returns whether there were any. */
 void sql_acl_grant(struct sql_acl *acl, struct sql_grant grant, struct arena *arena);
 bool sql_acl_revoke(struct sql_acl *acl, struct sql_grant revoked, struct arena *arena);
+/* Revokes what any grantor has given to the role, and what depended on that. */
+void sql_acl_revoke_all(struct sql_acl *acl, uint32_t grantee, struct arena *arena);
 /* The new owner takes the old one's place in all grants. */
 void sql_acl_set_owner(struct sql_acl *acl, uint32_t owner, struct arena *arena);
 

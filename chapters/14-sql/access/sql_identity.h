@@ -28,6 +28,7 @@ struct sql_rights {
     uint32_t role;
     const struct sql_role_set *roles; /* NULL: nothing was derived yet */
     struct sql_table_rights *tables;  /* a direct-mapped cache, or NULL */
+    bool knows_user_schema;           /* has_user_schema is up to date */
 };
 
 /* Embedded in a session. */
@@ -40,6 +41,7 @@ struct sql_identity {
     struct sql_globals *globals; /* NULL until sql_globals_refresh */
     bool changed_globals;        /* in this transaction */
     bool validated;              /* `globals`, during the running statement */
+    bool has_user_schema;        /* the current role may use a schema of its own name */
     bool hides_rows;             /* this transaction writes a table that it may not read */
     bool
         applies_defaults; /* stored settings, whose privileges were checked when they were stored */

@@ -7,6 +7,8 @@
 /* The superuser that always exists. It has no password until ALTER ROLE sets one. */
 #define SQL_ADMINISTRATOR "cairn"
 
+enum { SQL_VERIFIER_ITERATIONS_MAX = 1000000 };
+
 struct sql_login {
     uint32_t oid; /* differs from that of any earlier role of the same name */
     bool can_login, superuser;

@@ -141,5 +141,6 @@ void sql_roles_settings_changed(struct sql_session *session, const char *authori
     identity->role = has_role ? role_of_setting(session, "role", role) : identity->session_role;
     copy_name(identity->session_name, authorization ? authorization : session->user);
     copy_name(identity->name, has_role ? role : identity->session_name);
+    identity->has_user_schema = identity->rights.knows_user_schema = false;
     session->catalog.creator = identity->role == SQL_ROLE_ADMINISTRATOR ? 0 : identity->role;
 }

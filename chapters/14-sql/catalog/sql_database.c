@@ -173,16 +173,14 @@ enum status sql_database_resolve(struct sql_session *session, const struct ast_s
     return resolve_names(session, 0, error);
 }
 
-enum status sql_database_enter_job(struct sql_session *session, struct sql_error *error) {
-    const RoleDescriptor *role;
+enum status sql_database_enter_job(struct sql_session *session, uint32_t role,
+                                   struct sql_error *error) {
     TRY(sql_globals_refresh(session, SQL_GLOBALS_MAX_AGE_NS, error));
     const DatabaseDescriptor *database =
         sql_database_by_id(session->identity.globals, session->catalog.database_id);
     mem_free(session->database);
     session->database = mem_strdup(database ? database->name : "");
-    session->identity.login_role = SQL_ROLE_PUBLIC; /* the name must not stand for itself */
-    TRY(sql_role_find_user(session, session->user, &role, error));
-    sql_roles_log_in(session, role->oid);
+    sql_roles_log_in(session, role != 0 ? role : SQL_ROLE_ADMINISTRATOR);
     return STATUS_OK;
 }
 

@@ -16,8 +16,9 @@ enum { SQL_ALIASES_MAX = 100 };
 enum status sql_database_resolve(struct sql_session *session, const struct ast_statement *statement,
                                  struct sql_error *error) MUST_CHECK;
 /* For the session of a job, whose user name and database id are set. Defaults and checks are then
- * evaluated with the privileges of that user. 42704. */
-enum status sql_database_enter_job(struct sql_session *session, struct sql_error *error) MUST_CHECK;
+ * evaluated with the privileges of `role`; 0 is the administrator. */
+enum status sql_database_enter_job(struct sql_session *session, uint32_t role,
+                                   struct sql_error *error) MUST_CHECK;
 /* Before a statement that writes rows or changes the catalog. Records the alias, and makes DDL
  * conflict with DROP DATABASE. 3D000. */
 enum status sql_database_prepare_write(struct sql_session *session,

@@ -29,6 +29,7 @@ static const char *next_name(char **at) {
 
 void sql_path_changed(struct sql_session *session, const char *value) {
     struct sql_path *path = &session->path;
+    bool skips_user = !session->identity.has_user_schema && strcmp(value, SQL_PATH_DEFAULT) == 0;
     size_t count = 0;
     mem_free(path->text);
     path->text = mem_strdup(value);
@@ -40,8 +41,7 @@ void sql_path_changed(struct sql_session *session, const char *value) {
             memmove(path->names, path->names + 1, --count * sizeof(*path->names));
             name = path->temporary; /* it is sought here, and not first */
         }
-        if (strcmp(name, "$user") == 0)
-            name = strcmp(value, SQL_PATH_DEFAULT) == 0 ? "" : session->identity.name;
+        if (strcmp(name, "$user") == 0) name = skips_user ? "" : session->identity.name;
         if (name[0] != '\0') path->names[count++] = name;
     }
     path->names[count] = NULL;

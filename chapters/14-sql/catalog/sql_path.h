@@ -1,7 +1,7 @@
 /* sql_path.h - the search path: in which schemas a name without one is sought, and made.
  *
  * Each schema before the right one costs a statement a look at the catalog, unless it is prepared.
- * So the default path skips "$user", which hardly ever exists. Any other path honors it. */
+ * So the default path skips "$user" unless sql_access_find_user_schema has found that schema. */
 #ifndef CAIRN_SQL_PATH_H
 #define CAIRN_SQL_PATH_H
 

@@ -64,6 +64,7 @@ const char *sql_ddl_tag(const struct ast_statement *statement) {
         return statement->global->tag;
     if (statement->kind == AST_GRANT) {
         static const char *const tags[2][2] = {{"GRANT", "REVOKE"}, {"GRANT ROLE", "REVOKE ROLE"}};
+        if (statement->grant->defaults) return "ALTER DEFAULT PRIVILEGES";
         return tags[statement->grant->target == AST_ON_ROLE][statement->grant->revoke];
     }
     if (statement->kind == AST_DROP) return drops[statement->drop->kind];
@@ -200,7 +201,7 @@ static enum status create_column_sequence(struct ddl *ddl, const struct bound_se
     bool is_free;
     TRY(ddl_check_free(ddl, sequence.schema, sequence.name, false, &is_free));
     sql_sequence_describe(&sequence);
-    TRY(sql_catalog_create_table(ddl->catalog, &sequence, ddl->error));
+    TRY(ddl_create_object(ddl, &sequence));
     TRY(sql_sequence_write(ddl->session, sequence.id, &bound->sequence, ddl->error));
     column->default_text =
         arena_printf(ddl->arena, "nextval('%u'::regclass)", sql_table_oid(sequence.id));
@@ -303,7 +304,7 @@ enum status ddl_create_table(struct ddl *ddl) {
     for (uint32_t i = 0; i < table.foreign_key_count; i++)
         if (keys[i].parent_id == 0) keys[i].parent_id = table.id;
     table.foreign_keys = keys;
-    TRY(sql_catalog_create_table(ddl->catalog, &table, ddl->error));
+    TRY(ddl_create_object(ddl, &table));
     /* A rule such as 't'::regclass binds here, but would make the descriptor unreadable. */
     TRY(sql_catalog_read_uncached(ddl->catalog->txn, table.id, ddl->arena, &(struct sql_table){0},
                                   ddl->error));

@@ -3,7 +3,7 @@
 
 #include "sql_access.h"
 #include "sql_binder.h"
-#include "sql_ddl_internal.h"
+#include "sql_ddl_global.h"
 #include "sql_inner.h"
 #include "sql_lexer.h"
 #include "sql_parser.h"
@@ -192,7 +192,7 @@ static enum status create_view(struct ddl *ddl, const struct ast_create_as *crea
         return sql_catalog_change_table(ddl->catalog, view, ddl->error);
     }
     TRY(ddl_check_free(ddl, view->schema, view->name, false, &is_free));
-    return sql_catalog_create_table(ddl->catalog, view, ddl->error);
+    return ddl_create_object(ddl, view);
 }
 
 /* A view of something temporary is temporary too. */
@@ -241,7 +241,7 @@ static enum status create_table(struct ddl *ddl, const struct ast_create_as *cre
     struct sql_inner inner = {.arena = ddl->arena, .checks_privileges = true};
     table->use_count = 0; /* its rows are its own */
     TRY(ddl_take_options(ddl, table, create->options));
-    TRY(sql_catalog_create_table(ddl->catalog, table, ddl->error));
+    TRY(ddl_create_object(ddl, table));
     TRY(sql_placement_check(ddl->catalog->txn, table, ddl->error));
     if (create->no_data) return STATUS_OK;
     inner.text =

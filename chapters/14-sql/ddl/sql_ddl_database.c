@@ -139,7 +139,7 @@ static enum status count_sessions(struct ddl *ddl, uint64_t id, struct arena *ar
         bool found;
         if (other->database_id != id) continue;
         if (ddl->statement->global->force) {
-            TRY(sql_access_check_signal(ddl->session, other->user, ddl->error));
+            TRY(sql_access_check_signal(ddl->session, other->role, ddl->error));
             TRY(sql_activity_signal(ddl->session, other->pid, CAIRN__SESSION_SIGNAL__TERMINATE,
                                     &found, ddl->error));
         } else {

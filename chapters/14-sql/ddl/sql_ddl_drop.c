@@ -7,7 +7,7 @@
 
 #include "buf.h"
 #include "sql_catalog_enum.h"
-#include "sql_ddl_internal.h"
+#include "sql_ddl_global.h"
 #include "sql_settings.h"
 #include "sql_transaction.h"
 
@@ -228,7 +228,7 @@ static enum status follow_schema(struct drop *drop, const struct sql_table *sche
     bool *inside = ARENA_ARRAY(drop->ddl->arena, bool, drop->all.count);
     for (size_t i = 0; i < drop->all.count; i++) {
         const struct sql_table *table = drop->all.items[i];
-        inside[i] = strcmp(table->schema, schema->name) == 0;
+        inside[i] = !drop->doomed[i] && strcmp(table->schema, schema->name) == 0;
         drop->doomed[i] |= inside[i];
         if (!inside[i] || table->owner_id != 0) continue;
         add_line(drop,
@@ -299,8 +299,10 @@ static enum status drop_doomed(struct drop *drop) {
     for (size_t i = 0; i < drop->all.count; i++) {
         if (drop->doomed[i] && drop->all.items[i]->kind == AST_TYPE)
             TRY(drop_type(drop, drop->all.items[i]));
+        if (drop->doomed[i] && drop->all.items[i]->kind == AST_SCHEMA)
+            TRY(ddl_forget_schema_grants(ddl, drop->all.items[i]));
     }
-    return STATUS_OK;
+    return drop->public_schema ? ddl_forget_schema_grants(ddl, NULL) : STATUS_OK;
 }
 
 enum status ddl_drop(struct ddl *ddl) {
@@ -322,6 +324,20 @@ enum status ddl_drop_owned(struct ddl *ddl, uint64_t table_id, uint32_t column_i
     for (size_t i = 0; i < drop.all.count; i++) {
         const struct sql_table *table = drop.all.items[i];
         drop.doomed[i] = table->owner_id == table_id && table->owner_column_id == column_id;
+    }
+    enum status status = drop_doomed(&drop);
+    buf_deinit(&drop.lines);
+    return status;
+}
+
+enum status ddl_drop_objects_of(struct ddl *ddl, const struct sql_role_set *owners,
+                                bool public_schema, bool cascade) {
+    struct drop drop = {.ddl = ddl, .cascade = cascade, .public_schema = public_schema};
+    TRY(ddl_find_all(ddl, &drop.all));
+    drop.doomed = ARENA_ARRAY(ddl->arena, bool, drop.all.count);
+    for (size_t i = 0; i < drop.all.count; i++) {
+        const struct sql_table *table = drop.all.items[i];
+        drop.doomed[i] = sql_roles_list(owners, table->acl.owner) && !ddl_is_temporary(table);
     }
     enum status status = drop_doomed(&drop);
     buf_deinit(&drop.lines);

@@ -14,6 +14,18 @@ enum status ddl_grant_roles(struct ddl *ddl, const struct ast_grant *grant) MUST
 enum status ddl_change_owner(struct ddl *ddl, const struct sql_table *table,
                              const char *name) MUST_CHECK;
 
+/* Stores a new table, view, sequence or schema, with its owner's default privileges. */
+enum status ddl_create_object(struct ddl *ddl, struct sql_table *table) MUST_CHECK;
+/* Removes what the database's descriptor says about a dropped schema. NULL: public. */
+enum status ddl_forget_schema_grants(struct ddl *ddl, const struct sql_table *schema) MUST_CHECK;
+/* Drops the roles' permanent objects. 2BP01 if others depend on them, unless `cascade`. */
+enum status ddl_drop_objects_of(struct ddl *ddl, const struct sql_role_set *owners,
+                                bool public_schema, bool cascade) MUST_CHECK;
+
+static inline bool ddl_is_temporary(const struct sql_table *table) {
+    return sql_path_temporary_node(table->kind == AST_SCHEMA ? table->name : table->schema) != 0;
+}
+
 /* 0A000 below the feature level that introduced these statements. */
 enum status ddl_require_globals(struct ddl *ddl) MUST_CHECK;
 /* 42501 with this message. */

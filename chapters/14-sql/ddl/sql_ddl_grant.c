@@ -1,47 +1,45 @@
-/* sql_ddl_grant.c - GRANT and REVOKE on objects, and ALTER ... OWNER TO. */
-#include "feature_level.h"
+/* sql_ddl_grant.c - GRANT and REVOKE on objects. */
+#include "sql_ddl_grant.h"
+
 #include "sql_access.h"
 #include "sql_catalog_codec.h"
 #include "sql_database.h"
-#include "sql_ddl_global.h"
 #include "sql_transaction.h"
 
 enum { GRANTS_MAX = 1000 };
-#define INVALID_GRANT "0LP01"
 
-/* Anything that has an access control list. */
-struct object {
-    enum ast_grant_target target;
-    const char *kind, *name;
-    struct sql_acl acl;
-    const struct sql_table *table; /* NULL: a database, or its schema public */
-    const DatabaseDescriptor *database;
-};
-
-static struct object object_of(const struct sql_table *table) {
-    return (struct object){
+struct ddl_object ddl_object_of(const struct sql_table *table) {
+    return (struct ddl_object){
         sql_acl_target(table), ddl_kind_name(table->kind), table->name, table->acl, table, NULL};
 }
 
-static enum status find_schema(struct ddl *ddl, const char *name, struct object *out) {
+struct ddl_object ddl_object_of_database(struct ddl *ddl, const DatabaseDescriptor *database) {
+    return (struct ddl_object){.target = AST_ON_DATABASE,
+                               .kind = "database",
+                               .name = database->name,
+                               .acl = sql_acl_unpack(database->acl, ddl->arena),
+                               .database = database};
+}
+
+enum status ddl_find_schema(struct ddl *ddl, const char *name, struct ddl_object *out) {
     const struct sql_table *table;
     if (strcmp(name, "public") == 0) {
         const DatabaseDescriptor *database =
             sql_database_by_id(ddl->session->identity.globals, ddl->catalog->database_id);
-        *out = (struct object){AST_ON_SCHEMA, "schema",
-                               name,          sql_acl_of_public_schema(database, ddl->arena),
-                               NULL,          database};
+        *out = (struct ddl_object){AST_ON_SCHEMA, "schema",
+                                   name,          sql_acl_of_public_schema(database, ddl->arena),
+                                   NULL,          database};
         return database ? STATUS_OK : sql_error_from_status(ddl->error, STATUS_CONFLICT);
     }
     if (sql_system_has_schema(name))
         return ddl_deny(ddl, "permission denied: \"%s\" is a system schema", name);
     enum status status = ddl_find(ddl, &(struct ast_relation){.schema = "", .name = name}, &table);
-    if (status == STATUS_OK) *out = object_of(table);
+    if (status == STATUS_OK) *out = ddl_object_of(table);
     if (status != STATUS_NOT_FOUND) return status;
     return sql_error_set(ddl->error, "3F000", "schema \"%s\" does not exist", name);
 }
 
-static enum status save_object(struct ddl *ddl, const struct object *object) {
+enum status ddl_save_object(struct ddl *ddl, const struct ddl_object *object) {
     if (object->table) {
         struct sql_table changed = *object->table;
         changed.acl = object->acl;
@@ -56,8 +54,8 @@ static enum status save_object(struct ddl *ddl, const struct object *object) {
 
 /* ---- GRANT and REVOKE ------------------------------------------------------------------------ */
 
-static enum status requested_privileges(struct ddl *ddl, const struct object *object,
-                                        uint32_t *out) {
+enum status ddl_requested_privileges(struct ddl *ddl, const struct ddl_object *object,
+                                     uint32_t *out) {
     const struct ast_grant *statement = ddl->statement->grant;
     uint32_t valid = sql_privileges_on(object->target);
     *out = statement->granted.count == 0 ? valid : 0;
@@ -84,7 +82,7 @@ static enum status requested_privileges(struct ddl *ddl, const struct object *ob
 
 /* Of the session's roles, the one that may grant most of what is wanted. */
 static struct sql_grant choose_grantor(const struct sql_role_set *roles,
-                                       const struct object *object, uint32_t wanted) {
+                                       const struct ddl_object *object, uint32_t wanted) {
     struct sql_grant best = {.grantor = sql_acl_owner(&object->acl)};
     if (sql_roles_include(roles, best.grantor)) best.privileges = wanted;
     for (size_t i = 0; i < roles->count; i++) {
@@ -120,14 +118,23 @@ static enum status change_grantee(struct ddl *ddl, const char *name, struct sql_
     return STATUS_INVALID;
 }
 
-static enum status change_grants(struct ddl *ddl, struct object object) {
+enum status ddl_change_grantees(struct ddl *ddl, struct sql_grant grant, struct sql_acl *acl) {
+    const struct ast_names *grantees = &ddl->statement->grant->grantees;
+    for (size_t i = 0; i < grantees->count; i++) {
+        TRY(sql_arena_check(ddl->arena, ddl->error));
+        TRY(change_grantee(ddl, grantees->items[i], grant, acl));
+    }
+    return STATUS_OK;
+}
+
+static enum status change_grants(struct ddl *ddl, struct ddl_object object) {
     const struct ast_grant *statement = ddl->statement->grant;
     const struct sql_role_set *roles = sql_roles_current(ddl->session);
     uint32_t wanted;
     if (object.target <= AST_ON_SEQUENCE)
         TRY(sql_access_check_schema(ddl->session, roles, object.table->schema, SQL_PRIVILEGE_USAGE,
                                     ddl->error));
-    TRY(requested_privileges(ddl, &object, &wanted));
+    TRY(ddl_requested_privileges(ddl, &object, &wanted));
     struct sql_grant grant = choose_grantor(roles, &object, wanted);
     if (grant.privileges == 0 && sql_acl_held(&object.acl, object.target, roles) == 0)
         return ddl_deny(ddl, "permission denied for %s %s", object.kind, object.name);
@@ -140,36 +147,34 @@ static enum status change_grants(struct ddl *ddl, struct object object) {
     }
     if (grant.privileges == 0) return STATUS_OK;
     sql_acl_make_explicit(&object.acl, object.target, ddl->arena);
-    for (size_t i = 0; i < statement->grantees.count; i++) {
-        TRY(sql_arena_check(ddl->arena, ddl->error));
-        TRY(change_grantee(ddl, statement->grantees.items[i], grant, &object.acl));
-    }
-    return save_object(ddl, &object);
+    TRY(ddl_change_grantees(ddl, grant, &object.acl));
+    return ddl_save_object(ddl, &object);
 }
 
 static enum status change_all_in(struct ddl *ddl, const char *schema) {
     struct sql_catalog_tables all;
+    /* Reports an unknown grantee even if the schema is empty. */
+    TRY(ddl_change_grantees(ddl, (struct sql_grant){0}, &(struct sql_acl){0}));
     TRY(ddl_find_all(ddl, &all));
     for (size_t i = 0; i < all.count; i++) {
         const struct sql_table *table = all.items[i];
         if (table->kind != AST_TYPE && sql_acl_target(table) == ddl->statement->grant->target &&
             strcmp(table->schema, schema) == 0)
-            TRY(change_grants(ddl, object_of(table)));
+            TRY(change_grants(ddl, ddl_object_of(table)));
     }
     return STATUS_OK;
 }
 
 static enum status change_named(struct ddl *ddl, const struct ast_relation *named) {
     const struct ast_grant *statement = ddl->statement->grant;
-    struct object object = {.target = AST_ON_DATABASE, .kind = "database", .name = named->name};
+    struct ddl_object object;
     const struct sql_table *table;
     if (statement->target == AST_ON_DATABASE) {
         TRY(sql_database_find(ddl->session, named->name, &object.database, ddl->error));
-        object.acl = sql_acl_unpack(object.database->acl, ddl->arena);
-        return change_grants(ddl, object);
+        return change_grants(ddl, ddl_object_of_database(ddl, object.database));
     }
     if (statement->target == AST_ON_SCHEMA || statement->in_schemas) {
-        TRY(find_schema(ddl, named->name, &object));
+        TRY(ddl_find_schema(ddl, named->name, &object));
         return statement->in_schemas ? change_all_in(ddl, named->name) : change_grants(ddl, object);
     }
     if (sql_system_has_table(ddl->session, named->schema, named->name))
@@ -179,7 +184,7 @@ static enum status change_named(struct ddl *ddl, const struct ast_relation *name
     if (table->kind == AST_TYPE || (wants_sequence && table->kind != AST_SEQUENCE))
         return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a %s",
                              table->name, wants_sequence ? "sequence" : "table");
-    return change_grants(ddl, object_of(table));
+    return change_grants(ddl, ddl_object_of(table));
 }
 
 enum status ddl_grant(struct ddl *ddl) {
@@ -188,6 +193,7 @@ enum status ddl_grant(struct ddl *ddl) {
     TRY(ddl_require_globals(ddl));
     TRY(sql_globals_begin_change(ddl->session, ddl->error));
     if (statement->target == AST_ON_ROLE) return ddl_grant_roles(ddl, statement);
+    if (statement->defaults) return ddl_alter_default_privileges(ddl);
     if (statement->grantor) {
         TRY(sql_role_find(ddl->session, statement->grantor, &role, ddl->error));
         if (role->oid != ddl->session->identity.role)
@@ -197,53 +203,4 @@ enum status ddl_grant(struct ddl *ddl) {
     for (size_t i = 0; i < statement->object_count; i++)
         TRY(change_named(ddl, &statement->objects[i]));
     return STATUS_OK;
-}
-
-/* ---- owners ---------------------------------------------------------------------------------- */
-
-static enum status give_to(struct ddl *ddl, struct object object, uint32_t owner) {
-    sql_acl_set_owner(&object.acl, owner, ddl->arena);
-    return save_object(ddl, &object);
-}
-
-static enum status give_column_sequences(struct ddl *ddl, const struct sql_table *table,
-                                         uint32_t owner) {
-    for (uint32_t i = 0; i < table->column_count; i++) {
-        const struct sql_table *sequence;
-        if (table->columns[i].sequence_id == 0) continue;
-        TRY(sql_catalog_view_read_id(ddl->catalog, table->columns[i].sequence_id, &sequence,
-                                     ddl->error));
-        if (sequence->owner_id == table->id) TRY(give_to(ddl, object_of(sequence), owner));
-    }
-    return STATUS_OK;
-}
-
-/* The change must not achieve what dropping and creating the object could not. */
-static enum status check_could_create(struct ddl *ddl, const struct sql_table *table,
-                                      uint32_t owner) {
-    if (sql_role_has(ddl->session, SQL_SUPERUSER)) return STATUS_OK;
-    if (!table || table->kind == AST_SCHEMA)
-        return sql_access_check_database(ddl->session, SQL_PRIVILEGE_CREATE, ddl->error);
-    return sql_access_check_schema(ddl->session,
-                                   sql_roles_in_session(ddl->session, owner, true, ddl->arena),
-                                   table->schema, SQL_PRIVILEGE_CREATE, ddl->error);
-}
-
-enum status ddl_change_owner(struct ddl *ddl, const struct sql_table *table, const char *name) {
-    struct sql_session *session = ddl->session;
-    uint32_t owner;
-    /* Below level 1 there are no roles, and every user owns everything. */
-    if (!feature_enabled(session->server->options.features, FEATURE_LEVEL_1)) return STATUS_OK;
-    TRY(sql_globals_refresh(session, 0, ddl->error));
-    TRY(ddl_find_new_owner(ddl, name, &owner));
-    if (table && owner == sql_acl_owner(&table->acl)) return STATUS_OK;
-    TRY(check_could_create(ddl, table, owner));
-    TRY(sql_globals_begin_change(session, ddl->error));
-    if (!table) {
-        struct object schema;
-        TRY(find_schema(ddl, "public", &schema));
-        return give_to(ddl, schema, owner);
-    }
-    TRY(give_to(ddl, object_of(table), owner));
-    return give_column_sequences(ddl, table, owner);
 }

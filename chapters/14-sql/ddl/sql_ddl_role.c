@@ -1,10 +1,12 @@
 /* sql_ddl_role.c - CREATE, ALTER and DROP ROLE, and membership.
  *
  * The rules are those of PostgreSQL 15: CREATEROLE manages every role that is not a superuser. */
+#include <stdlib.h>
+
 #include "mem.h"
 #include "sql_catalog_codec.h"
 #include "sql_database.h"
-#include "sql_ddl_global.h"
+#include "sql_ddl_grant.h"
 #include "sql_format.h"
 #include "sql_login.h"
 #include "sql_transaction.h"
@@ -151,6 +153,11 @@ static enum status set_password(struct ddl *ddl, const char *password, RoleDescr
         return STATUS_OK;
     }
     if (is_verifier(password)) {
+        unsigned long iterations = strtoul(strchr(password, '$') + 1, NULL, 10);
+        if (iterations == 0 || iterations > SQL_VERIFIER_ITERATIONS_MAX)
+            return sql_error_set(ddl->error, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                                 "a verifier must have 1 to %d iterations",
+                                 SQL_VERIFIER_ITERATIONS_MAX);
         role->verifier = arena_strdup(ddl->arena, password);
         return STATUS_OK;
     }
@@ -343,13 +350,14 @@ static enum status refuse_dependents(struct ddl *ddl, const RoleDescriptor *role
                        database);
         note_dependent(&found, sql_acl_unpack(database->acl, ddl->arena), "database",
                        database->name, NULL);
+        for (size_t d = 0; d < database->n_default_acls; d++)
+            note_dependent(&found, sql_acl_unpack(database->default_acls[d]->acl, ddl->arena),
+                           "default privileges in database", database->name, NULL);
     }
     for (size_t i = 0; i < all.count; i++) {
         const struct sql_table *table = all.items[i];
         const DatabaseDescriptor *database = sql_database_by_id(globals, table->database_id);
-        bool temporary =
-            sql_path_temporary_node(table->kind == AST_SCHEMA ? table->name : table->schema) != 0;
-        if (database && !temporary)
+        if (database && !ddl_is_temporary(table))
             note_dependent(&found, table->acl, ddl_kind_name(table->kind), table->name, database);
     }
     if (found.count == 0) return STATUS_OK;
@@ -391,6 +399,7 @@ enum status ddl_role(struct ddl *ddl) {
     TRY(ddl_require_globals(ddl));
     TRY(sql_globals_begin_change(ddl->session, ddl->error));
     if (statement->action == AST_GLOBAL_CREATE) return create_role(ddl, statement);
+    if (statement->owners.count > 0) return ddl_owned(ddl);
     if (statement->action != AST_GLOBAL_DROP) return alter_role(ddl, statement);
     for (size_t i = 0; i < statement->dropped.count; i++)
         TRY(drop_role(ddl, statement->dropped.items[i], statement->if_exists));

@@ -1,5 +1,6 @@
 /* sql_ddl_schema.c - CREATE SCHEMA, and where new things belong. A schema has a descriptor, too: a
  * table without rows in the schema "". */
+#include "feature_level.h"
 #include "sql_access.h"
 #include "sql_ddl_global.h"
 #include "sql_path.h"
@@ -70,11 +71,19 @@ enum status ddl_choose_schema(struct ddl *ddl, const struct ast_relation *relati
 }
 
 static enum status make_owned_schema(struct ddl *ddl, const struct ast_create_schema *create) {
-    const struct sql_table *schema;
-    TRY(make_schema(ddl, create->name));
-    if (create->owner == NULL) return STATUS_OK;
-    TRY(ddl_find(ddl, &(struct ast_relation){.schema = "", .name = create->name}, &schema));
-    return ddl_change_owner(ddl, schema, create->owner);
+    struct sql_session *session = ddl->session;
+    struct sql_table schema = ddl_rowless(AST_SCHEMA, "", create->name);
+    if (create->owner && feature_enabled(session->server->options.features, FEATURE_LEVEL_1)) {
+        TRY(sql_globals_refresh(session, 0, ddl->error));
+        TRY(ddl_find_new_owner(ddl, create->owner, &schema.acl.owner));
+    }
+    TRY(ddl_keep_role(ddl, session->identity.role));
+    TRY(ddl_create_object(ddl, &schema));
+    /* A new version of the globals makes a role's sessions look for "$user" again. */
+    const struct sql_globals *globals = session->identity.globals;
+    const RoleDescriptor *namesake = globals ? sql_role_by_name(globals, create->name) : NULL;
+    if (!namesake || namesake->oid == SQL_ROLE_ADMINISTRATOR) return STATUS_OK;
+    return sql_globals_begin_change(session, ddl->error);
 }
 
 /* The schema public is built in, and DROP SCHEMA only empties it. So that scripts can drop and

@@ -1,5 +1,5 @@
 /* sql_ddl_sequence.c - CREATE SEQUENCE and ALTER SEQUENCE. */
-#include "sql_ddl_internal.h"
+#include "sql_ddl_global.h"
 
 /* OWNED BY t.c */
 static enum status set_owner(struct ddl *ddl, const struct ast_sequence_options *options,
@@ -41,7 +41,7 @@ enum status ddl_create_sequence(struct ddl *ddl) {
     TRY(sql_sequence_apply(&create->options, &sequence, ddl->error));
     sql_sequence_describe(&table);
     if (create->options.owned_written) TRY(set_owner(ddl, &create->options, &table));
-    TRY(sql_catalog_create_table(ddl->catalog, &table, ddl->error));
+    TRY(ddl_create_object(ddl, &table));
     return sql_sequence_write(ddl->session, table.id, &sequence, ddl->error);
 }
 

@@ -184,7 +184,7 @@ static enum status work(struct worker *worker, struct sql_job_slice *slice, JobD
     mem_free(session->user);
     session->request.principal = session->user = mem_strdup(job->user);
     txn_set_request(session->txn, &session->request);
-    TRY(sql_database_enter_job(session, error));
+    TRY(sql_database_enter_job(session, job->role, error));
     TRY(sql_session_set(session, "TimeZone", job->time_zone, error));
     TRY(walk_on(worker, slice, job, error));
     if (txn_has_writes(session->txn)) return STATUS_OK;
@@ -335,6 +335,7 @@ enum status sql_job_run(struct sql_session *session, const struct sql_job_kind *
     job.table_id = table_id;
     job.object_id = object_id;
     job.user = session->identity.name;
+    job.role = session->catalog.creator;
     job.time_zone = (char *)(uintptr_t)sql_session_show(session, "TimeZone");
     if (write_job(session->server, session->txn, &job, &lower) != STATUS_OK)
         return sql_error_from(error, &lower);

@@ -16,7 +16,8 @@
 static const struct system_schema *const system_schemas[] = {
     &system_relations, &system_sequences, &system_types,      &system_server,
     &system_globals,   &system_enums,     &system_extensions, &system_standard_empty,
-    &system_activity,  &system_locks,     &system_views,      &system_standard};
+    &system_activity,  &system_locks,     &system_privileges, &system_views,
+    &system_standard};
 
 /* ---- descriptors ----------------------------------------------------------------------------- */
 

@@ -1,4 +1,4 @@
-/* sql_system_activity.c - pg_stat_activity, pg_cancel_backend and pg_terminate_backend. */
+/* sql_system_activity.c - pg_stat_activity, pg_stat_ssl, and signals to sessions. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -14,6 +14,23 @@ static struct sql_datum number_or_null(int64_t value) {
     return value != 0 ? number(value) : sql_datum_null(SQL_INT8);
 }
 
+static bool is_visible(struct sql_session *session, const Cairn__SessionActivity *row) {
+    return row->pid == session->pid || sql_access_may_observe(session, row->role);
+}
+
+static void list_tls(struct system_rows *rows) {
+    struct arena *arena = &rows->system->arena;
+    Cairn__SessionList list;
+    rows->status = sql_activity_list(rows->system->session, false, arena, &list, rows->error);
+    for (size_t i = 0; rows->status == STATUS_OK && i < list.n_sessions; i++) {
+        const Cairn__SessionActivity *row = list.sessions[i];
+        const char *name = row->certificate_name;
+        if (is_visible(rows->system->session, row))
+            ROW(rows, number(row->pid), truth(row->tls), text(row->tls ? "TLSv1.3" : NULL),
+                text(name[0] != '\0' ? arena_printf(arena, "/CN=%s", name) : NULL));
+    }
+}
+
 static void list_activity(struct system_rows *rows) {
     static const Cairn__SessionActivity hidden = CAIRN__SESSION_ACTIVITY__INIT;
     Cairn__SessionList list;
@@ -22,12 +39,12 @@ static void list_activity(struct system_rows *rows) {
     for (size_t i = 0; i < list.n_sessions && rows->status == STATUS_OK; i++) {
         const Cairn__SessionActivity *row = list.sessions[i];
         struct sql_session *session = rows->system->session;
-        const RoleDescriptor *role = sql_role_by_name(session->identity.globals, row->user);
-        const Cairn__SessionActivity *shown =
-            row->pid == session->pid || sql_access_may_observe(session, row->user) ? row : &hidden;
+        const RoleDescriptor *role = sql_role_by_oid(session->identity.globals, row->role);
+        /* The name at login stays for a dropped role, and for a stand-in of the administrator. */
+        const char *user = role && role->oid != SQL_ROLE_ADMINISTRATOR ? role->name : row->user;
+        const Cairn__SessionActivity *shown = is_visible(session, row) ? row : &hidden;
         ROW(rows, number(sql_database_oid(row->database_id)), text(row->database), number(row->pid),
-            number(role ? role->oid : SQL_ROLE_ADMINISTRATOR), text(row->user),
-            text(row->application), text_or_null(shown->client_host),
+            number(row->role), text(user), text(row->application), text_or_null(shown->client_host),
             number_or_null(shown->client_port), number_or_null(shown->session_start_us),
             number_or_null(shown->transaction_start_us), number_or_null(shown->query_start_us),
             number_or_null(shown->state_change_us), text_or_null(shown->wait_event_type),
@@ -44,6 +61,10 @@ static const struct system_table tables[] = {
      "wait_event, state, backend_xid xid=NULL, backend_xmin=NULL, query_id int8=NULL, query text, "
      "backend_type=client backend",
      list_activity},
+    {12250, "pg_stat_ssl",
+     "pid int4, ssl bool, version text, cipher=NULL, bits int4=NULL, client_dn text, "
+     "client_serial numeric=NULL, issuer_dn text=NULL",
+     list_tls},
 };
 
 const struct system_schema system_activity = {"pg_catalog", tables, ARRAY_LEN(tables)};
@@ -74,7 +95,7 @@ static enum status check_target(struct sql_session *session, int64_t pid, bool *
     for (size_t i = 0; status == STATUS_OK && i < list.n_sessions; i++) {
         if (list.sessions[i]->pid != pid) continue;
         *listed = true;
-        status = sql_access_check_signal(session, list.sessions[i]->user, error);
+        status = sql_access_check_signal(session, list.sessions[i]->role, error);
     }
     arena_deinit(&arena);
     return status;

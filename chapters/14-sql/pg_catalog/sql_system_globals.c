@@ -180,6 +180,23 @@ static void list_settings(struct system_rows *rows) {
     }
 }
 
+/* The entries have no stored OID, but pg_dump needs distinct ones. */
+static void list_default_acls(struct system_rows *rows) {
+    enum { FIRST_OID = 14000 };
+    static const char *const kinds[] = {
+        [AST_ON_TABLE] = "r", [AST_ON_SEQUENCE] = "S", [AST_ON_SCHEMA] = "n"};
+    const struct sql_session *session = rows->system->session;
+    const DatabaseDescriptor *database =
+        sql_database_by_id(globals_of(rows), session->catalog.database_id);
+    for (uint32_t i = 0; database && i < database->n_default_acls; i++) {
+        const DefaultAclDescriptor *entry = database->default_acls[i];
+        struct sql_acl acl = sql_acl_unpack(entry->acl, &rows->system->arena);
+        if (entry->schema_oid == 0 || system_schema_name(rows->system, entry->schema_oid))
+            ROW(rows, number(FIRST_OID + i), number(acl.owner), number(entry->schema_oid),
+                text(kinds[entry->target]), system_acl_text(session, &acl, &rows->system->arena));
+    }
+}
+
 static const struct system_table tables[] = {
     {1262, "pg_database",
      "oid oid, datname name, datdba oid, encoding int4=6, datlocprovider char=c, "
@@ -199,6 +216,9 @@ static const struct system_table tables[] = {
      list_roles},
     {1261, "pg_auth_members", "roleid oid, member, grantor, admin_option bool", list_members},
     {2964, "pg_db_role_setting", "setdatabase oid, setrole, setconfig _text", list_settings},
+    {826, "pg_default_acl",
+     "oid oid, defaclrole, defaclnamespace, defaclobjtype char, defaclacl _aclitem",
+     list_default_acls},
 };
 
 const struct system_schema system_globals = {"pg_catalog", tables, ARRAY_LEN(tables)};

@@ -5,7 +5,7 @@
 #include "sql_roles.h"
 #include "sql_system_internal.h"
 
-extern const struct system_schema system_globals;
+extern const struct system_schema system_globals, system_privileges;
 
 /* Brings the session's snapshot of databases and roles up to date, once for each statement. */
 enum status system_read_globals(struct sql_session *session, struct sql_error *error) MUST_CHECK;

@@ -1,10 +1,9 @@
-/* sql_system_privileges.c - answers for has_table_privilege and its kin, and for acldefault. */
+/* sql_system_privileges.c - the privilege inquiry functions, acldefault and table_privileges. */
+#include "mem.h"
 #include "sql_access.h"
 #include "sql_catalog_codec.h"
 #include "sql_database.h"
 #include "sql_system_globals.h"
-
-enum { OID_PG_AUTHID = 1260 };
 
 struct inquiry {
     struct sql_session *session;
@@ -74,7 +73,7 @@ static enum status find_acl(const struct inquiry *inquiry, const struct sql_datu
     if (!relation) return STATUS_NOT_FOUND;
     *target = sql_acl_target(relation->table);
     *acl = relation->table->acl;
-    if (sql_system_is(relation->table) && oid != OID_PG_AUTHID)
+    if (sql_system_is(relation->table) && !sql_access_is_secret(relation->table))
         *acl = (struct sql_acl){.is_explicit = true, .grants = &readable, .grant_count = 1};
     return STATUS_OK;
 }
@@ -121,3 +120,48 @@ enum status system_default_acl(struct sql_session *session, const struct sql_dat
     return sql_datum_parse(arena, NULL, SQL_TYPED(out->type),
                            system_acl_text(session, &acl, arena).text, out, error);
 }
+
+/* ---- information_schema.table_privileges ----------------------------------------------------- */
+
+static void add_grant(struct system_rows *rows, const struct sql_table *table,
+                      const struct sql_grant *grant) {
+    struct sql_session *session = rows->system->session;
+    const struct sql_role_set *roles = sql_roles_current(session);
+    bool is_public = grant->grantee == SQL_ROLE_PUBLIC;
+    if (!is_public && !sql_roles_include(roles, grant->grantee) &&
+        !sql_roles_include(roles, grant->grantor))
+        return;
+    uint32_t grantable =
+        grant->grantee == sql_acl_owner(&table->acl) ? grant->privileges : grant->grantable;
+    for (uint32_t privilege = 1; privilege <= SQL_PRIVILEGE_TRIGGER; privilege <<= 1) {
+        if (!(grant->privileges & privilege)) continue;
+        ROW(rows, text(sql_role_name(session, grant->grantor)),
+            text(is_public ? "PUBLIC" : sql_role_name(session, grant->grantee)),
+            text(session->database), text(table->schema), text(table->name),
+            text(sql_privilege_name(privilege)), text(grantable & privilege ? "YES" : "NO"),
+            text(privilege == SQL_PRIVILEGE_SELECT ? "YES" : "NO"));
+    }
+}
+
+static void list_table_privileges(struct system_rows *rows) {
+    struct sql_system *system = rows->system;
+    rows->status = system_read_globals(system->session, rows->error);
+    for (size_t i = 0; i < system->relation_count && rows->status == STATUS_OK; i++) {
+        const struct sql_table *table = system->relations[i].table;
+        struct sql_acl acl = table->acl;
+        if (system->relations[i].index || sql_system_is(table) || table->kind == AST_SEQUENCE)
+            continue;
+        sql_acl_make_explicit(&acl, AST_ON_TABLE, &system->arena);
+        for (uint32_t g = 0; g < acl.grant_count; g++)
+            add_grant(rows, table, &acl.grants[g]);
+    }
+}
+
+static const struct system_table tables[] = {
+    {13120, "table_privileges",
+     "grantor name, grantee, table_catalog, table_schema, table_name, privilege_type varchar, "
+     "is_grantable, with_hierarchy",
+     list_table_privileges},
+};
+
+const struct system_schema system_privileges = {"information_schema", tables, ARRAY_LEN(tables)};

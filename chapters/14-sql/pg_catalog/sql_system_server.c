@@ -97,8 +97,6 @@ static const struct system_table tables[] = {
      "oid oid, conname name, connamespace oid, conowner, conforencoding int4, contoencoding, "
      "conproc regproc, condefault bool",
      NULL},
-    {826, "pg_default_acl",
-     "oid oid, defaclrole, defaclnamespace, defaclobjtype char, defaclacl _aclitem", NULL},
     {3466, "pg_event_trigger",
      "oid oid, evtname name, evtevent, evtowner oid, evtfoid, evtenabled char, "
      "evttags _text",

@@ -17,6 +17,13 @@
     "(SELECT s.nspname FROM pg_namespace s WHERE s.oid = k.connamespace) AS constraint_schema, " \
     "k.conname AS constraint_name"
 
+/* The standard's views show only what the current role owns, or holds one of these privileges
+ * on. */
+#define OWNED "pg_has_role(c.relowner, 'USAGE')"
+#define HOLDS(privileges) "(" OWNED " OR has_table_privilege(c.oid, '" privileges "'))"
+#define BEYOND_SELECT "INSERT, UPDATE, DELETE, TRUNCATE, REFERENCES, TRIGGER"
+#define ON_COLUMNS "SELECT, INSERT, UPDATE, REFERENCES"
+
 /* Columns of what Cairn has none of. */
 #define NAMES(a, b, c) "NULL::name AS " a ", NULL::name AS " b ", NULL::name AS " c ", "
 
@@ -74,6 +81,10 @@ static const struct system_table for_people[] = {
      "rolsuper AS usesuper, rolreplication AS userepl, rolbypassrls AS usebypassrls, "
      "'********' AS passwd, rolvaliduntil AS valuntil, rolconfig AS useconfig "
      "FROM pg_roles WHERE rolcanlogin", NULL},
+    {12005, "pg_shadow",
+     "SELECT usename, usesysid, usecreatedb, usesuper, userepl, usebypassrls, "
+     "rolpassword AS passwd, valuntil, useconfig "
+     "FROM pg_user JOIN pg_authid a ON a.oid = usesysid", NULL},
 };
 
 static const struct system_table standard[] = {
@@ -82,7 +93,8 @@ static const struct system_table standard[] = {
      "pg_get_userbyid(nspowner) AS schema_owner, "
      NAMES("default_character_set_catalog", "default_character_set_schema",
            "default_character_set_name")
-     "NULL::varchar AS sql_path FROM pg_namespace", NULL},
+     "NULL::varchar AS sql_path FROM pg_namespace "
+     "WHERE pg_has_role(nspowner, 'USAGE') OR has_schema_privilege(oid, 'CREATE, USAGE')", NULL},
     {13002, "tables",
      "SELECT " OF_TABLE ", "
      "CASE c.relkind WHEN 'v' THEN 'VIEW' ELSE 'BASE TABLE' END::varchar AS table_type, "
@@ -90,14 +102,15 @@ static const struct system_table standard[] = {
      NAMES("user_defined_type_catalog", "user_defined_type_schema", "user_defined_type_name")
      "CASE c.relkind WHEN 'v' THEN 'NO' ELSE 'YES' END::varchar(3) AS is_insertable_into, "
      "'NO'::varchar(3) AS is_typed, NULL::varchar AS commit_action"
-     RELATIONS "WHERE c.relkind IN ('r', 'v')", NULL},
+     RELATIONS "WHERE c.relkind IN ('r', 'v') AND " HOLDS("SELECT, " BEYOND_SELECT), NULL},
     {13003, "views",
      "SELECT " OF_TABLE ", "
-     "pg_get_viewdef(c.oid)::varchar AS view_definition, 'NONE'::varchar AS check_option, "
+     "CASE WHEN " OWNED " THEN pg_get_viewdef(c.oid) END::varchar AS view_definition, "
+     "'NONE'::varchar AS check_option, "
      "'NO'::varchar(3) AS is_updatable, 'NO'::varchar(3) AS is_insertable_into, "
      "'NO'::varchar(3) AS is_trigger_updatable, 'NO'::varchar(3) AS is_trigger_deletable, "
      "'NO'::varchar(3) AS is_trigger_insertable_into"
-     RELATIONS "WHERE c.relkind = 'v'", NULL},
+     RELATIONS "WHERE c.relkind = 'v' AND " HOLDS("SELECT, " BEYOND_SELECT), NULL},
     {13004, "columns",
      "SELECT " OF_TABLE ", a.attname AS column_name, a.attnum::int4 AS ordinal_position, "
      "CASE a.attgenerated WHEN '' THEN pg_get_expr(d.adbin, d.adrelid) END::varchar"
@@ -149,7 +162,8 @@ static const struct system_table standard[] = {
      "JOIN pg_attribute a ON a.attrelid = c.oid JOIN pg_type t ON t.oid = a.atttypid "
      "JOIN pg_namespace tn ON tn.oid = t.typnamespace "
      "LEFT JOIN pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum "
-     "WHERE c.relkind IN ('r', 'v') AND a.attnum > 0 AND NOT a.attisdropped", NULL},
+     "WHERE c.relkind IN ('r', 'v') AND a.attnum > 0 AND NOT a.attisdropped AND "
+     HOLDS(ON_COLUMNS), NULL},
     {13010, "sequences",
      "SELECT current_database()::name AS sequence_catalog, schemaname AS sequence_schema, "
      "sequencename AS sequence_name, format_type(t.oid, NULL)::varchar AS data_type, "
@@ -158,7 +172,9 @@ static const struct system_table standard[] = {
      "max_value::varchar AS maximum_value, increment_by::varchar AS increment, "
      "CASE WHEN cycle THEN 'YES' ELSE 'NO' END::varchar(3) AS cycle_option "
      "FROM pg_sequences JOIN pg_type t ON t.oid = data_type "
-     "WHERE (schemaname, sequencename) NOT IN "
+     "WHERE (pg_has_role(sequenceowner, 'USAGE') OR has_sequence_privilege("
+     "quote_ident(schemaname) || '.' || quote_ident(sequencename), 'SELECT, UPDATE, USAGE')) "
+     "AND (schemaname, sequencename) NOT IN "
      "(SELECT nspname, relname FROM pg_depend JOIN pg_class c ON c.oid = objid "
      "JOIN pg_namespace n ON n.oid = relnamespace WHERE deptype = 'i')", NULL},
     {13005, "table_constraints",
@@ -168,7 +184,8 @@ static const struct system_table standard[] = {
      "CASE WHEN k.condeferrable THEN 'YES' ELSE 'NO' END::varchar(3) AS is_deferrable, "
      "CASE WHEN k.condeferred THEN 'YES' ELSE 'NO' END::varchar(3) AS initially_deferred, "
      "'YES'::varchar(3) AS enforced, "
-     "CASE k.contype WHEN 'u' THEN 'YES' END::varchar(3) AS nulls_distinct" CONSTRAINTS, NULL},
+     "CASE k.contype WHEN 'u' THEN 'YES' END::varchar(3) AS nulls_distinct"
+     CONSTRAINTS "WHERE " HOLDS(BEYOND_SELECT), NULL},
     {13006, "key_column_usage",
      "SELECT " OF_CONSTRAINT ", " OF_TABLE ", a.attname AS column_name, "
      "array_position(k.conkey, a.attnum) AS ordinal_position, "
@@ -177,28 +194,33 @@ static const struct system_table standard[] = {
      " AS position_in_unique_constraint"
      CONSTRAINTS "LEFT JOIN pg_index x ON x.indexrelid = k.conindid "
      "JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum = ANY (k.conkey) "
-     "WHERE k.contype IN ('p', 'u', 'f')", NULL},
+     "WHERE k.contype IN ('p', 'u', 'f') AND " HOLDS(ON_COLUMNS), NULL},
     {13007, "constraint_column_usage",
      "SELECT " OF_TABLE ", a.attname AS column_name, " OF_CONSTRAINT
      " FROM pg_constraint k "
      "JOIN pg_class c ON c.oid = CASE k.contype WHEN 'f' THEN k.confrelid ELSE k.conrelid END "
      "JOIN pg_namespace n ON n.oid = c.relnamespace "
      "JOIN pg_attribute a ON a.attrelid = c.oid AND "
-     "a.attnum = ANY (CASE k.contype WHEN 'f' THEN k.confkey ELSE k.conkey END)", NULL},
+     "a.attnum = ANY (CASE k.contype WHEN 'f' THEN k.confkey ELSE k.conkey END) "
+     "WHERE " OWNED, NULL},
     {13100, "constraint_table_usage",
      "SELECT " OF_TABLE ", " OF_CONSTRAINT RELATIONS "JOIN pg_constraint k "
      "ON c.oid = CASE k.contype WHEN 'f' THEN k.confrelid ELSE k.conrelid END "
-     "WHERE k.contype <> 'c'", NULL},
+     "WHERE k.contype <> 'c' AND " OWNED, NULL},
     {13008, "check_constraints",
      "SELECT " OF_CONSTRAINT ", substr(pg_get_constraintdef(k.oid), 7)::varchar AS check_clause"
-     CONSTRAINTS "WHERE k.contype = 'c'", NULL},
+     CONSTRAINTS "WHERE k.contype = 'c' AND " OWNED, NULL},
     {13009, "referential_constraints",
      "SELECT " OF_CONSTRAINT ", current_database()::name AS unique_constraint_catalog, "
      "(SELECT s.nspname FROM pg_namespace s WHERE s.oid = u.relnamespace)"
      " AS unique_constraint_schema, "
      "u.relname AS unique_constraint_name, 'NONE'::varchar AS match_option, "
      RULE("k.confupdtype") " AS update_rule, " RULE("k.confdeltype") " AS delete_rule"
-     CONSTRAINTS "LEFT JOIN pg_class u ON u.oid = k.conindid WHERE k.contype = 'f'", NULL},
+     CONSTRAINTS "LEFT JOIN pg_class u ON u.oid = k.conindid WHERE k.contype = 'f' AND "
+     HOLDS(BEYOND_SELECT), NULL},
+    {13121, "role_table_grants",
+     "SELECT * FROM information_schema.table_privileges "
+     "WHERE grantee <> 'PUBLIC' OR pg_has_role(grantor, 'USAGE')", NULL},
 };
 /* clang-format on */
 

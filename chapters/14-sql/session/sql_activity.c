@@ -103,6 +103,13 @@ void sql_session_set_peer(struct sql_session *session, const char *address) {
     (void)snprintf(session->activity.peer, sizeof session->activity.peer, "%s", address);
 }
 
+void sql_session_set_tls(struct sql_session *session, const char *certificate_name) {
+    struct sql_activity *activity = &session->activity;
+    activity->tls = true;
+    (void)snprintf(activity->certificate_name, sizeof activity->certificate_name, "%s",
+                   certificate_name);
+}
+
 /* Background jobs have sessions too, but no user. */
 static bool has_client(const struct sql_session *session) { return session->user[0] != '\0'; }
 
@@ -226,6 +233,9 @@ static Cairn__SessionActivity *sql_activity_describe(const struct sql_session *s
     row->database_id = session->catalog.database_id;
     row->database = copy_name(arena, session->database);
     row->user = copy_name(arena, session->user);
+    row->role = session->identity.login_role;
+    row->tls = activity->tls;
+    row->certificate_name = copy_name(arena, activity->certificate_name);
     row->application = copy_name(arena, sql_session_show(session, "application_name"));
     describe_peer(activity->peer, arena, row);
     row->session_start_us = activity->session_start_us;

@@ -39,6 +39,8 @@ struct sql_activity {
     int64_t timed_transaction_us; /* start of the transaction that the timer runs for */
 
     char peer[SQL_ACTIVITY_PEER_BYTES];
+    bool tls;
+    char certificate_name[SQL_ACTIVITY_PEER_BYTES];
     size_t query_len;
     uint8_t query[SQL_ACTIVITY_QUERY_BYTES]; /* the running or last statement, truncated */
 };

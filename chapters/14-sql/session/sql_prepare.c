@@ -10,6 +10,7 @@
 
 #include "codec.h"
 #include "mem.h"
+#include "sql_access.h"
 #include "sql_cursor.h"
 #include "sql_database.h"
 #include "sql_gather.h"
@@ -320,6 +321,7 @@ static enum status bind_first(struct sql_session *session, struct sql_prepared *
     struct sql_execution_request request = {.prepared = prepared, .memory = &prepared->memory};
     TRY(sql_history_enter(session, &request, error));
     if (session->txn) txn_read_at(session->txn, 0); /* not the snapshot of the last statement */
+    TRY(sql_access_find_user_schema(session, error));
     enum status status = sql_prepared_bind(session, prepared, error);
     status = sql_statement_confirm(session, status, error);
     if (status == STATUS_CONFLICT && session->statements_done == 0) {

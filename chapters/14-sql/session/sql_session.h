@@ -159,6 +159,8 @@ const struct sql_clock *sql_session_clock(const struct sql_session *session);
 struct sql_converter *sql_session_converter(const struct sql_session *session);
 /* The client's "host:port", for pg_stat_activity; copied. */
 void sql_session_set_peer(struct sql_session *session, const char *address);
+/* The client uses TLS, for pg_stat_ssl. The common name is copied; "": it has no certificate. */
+void sql_session_set_tls(struct sql_session *session, const char *certificate_name);
 /* The client has been told that the session is ready (true), or has sent a message (false). The
  * idle timeouts run in between. */
 void sql_session_set_idle(struct sql_session *session, bool idle);

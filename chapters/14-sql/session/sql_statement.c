@@ -343,6 +343,7 @@ static enum status begin_attempt(struct sql_session *session, struct sql_prepare
                                  struct sql_error *error) {
     if (session->txn != NULL) txn_read_at(session->txn, 0);
     sql_system_forget(session);
+    TRY(sql_access_find_user_schema(session, error));
     TRY(sql_prepared_bind(session, prepared, error));
     bool writes_in_with = writes(prepared) && prepared->bound->write_count > 0;
     TRY(sql_modes_check(session, what_runs(prepared), writes_in_with, error));

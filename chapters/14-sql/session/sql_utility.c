@@ -157,7 +157,8 @@ static enum status show_jobs(struct sql_session *session,
     enum status status = sql_job_list(sql_transaction(session), rows->arena, &jobs, &count, &lower);
     if (status != STATUS_OK) return sql_error_from(error, &lower);
     for (size_t i = 0; i < count; i++) {
-        if (!sql_access_may_observe(session, jobs[i]->user)) continue;
+        uint32_t role = jobs[i]->role != 0 ? jobs[i]->role : SQL_ROLE_ADMINISTRATOR;
+        if (!sql_access_may_observe(session, role)) continue;
         const char **row = add_row(rows);
         bool failed = jobs[i]->sqlstate[0] != '\0';
         row[0] = arena_printf(rows->arena, "%" PRIu64, jobs[i]->id);

@@ -136,6 +136,8 @@ static void converse(struct pg_connection *connection) {
     sql_error_clear(&error);
     if (connection->stream)
         sql_session_set_peer(connection->session, stream_peer(connection->stream));
+    if (connection->stream && stream_security(connection->stream))
+        sql_session_set_tls(connection->session, stream_security(connection->stream)->name);
     sql_session_set_idle(connection->session, true);
     for (;;) {
         struct pg_message message;
