@@ -6,6 +6,7 @@
 
 #include "codec.h"
 #include "mem.h"
+#include "mvcc_cached.h"
 #include "mvcc_changes.h"
 #include "mvcc_clear.h"
 #include "mvcc_digest.h"
@@ -93,9 +94,15 @@ static enum status read_value(struct mvcc_points *points, const struct recent_wr
     return mvcc_points_read(points, key, timestamp, out, error);
 }
 
+/* The row cache belongs to the leader's loop; an evaluation on a lane has a snapshot. */
+static bool may_read_cache(const struct evaluation *evaluation) {
+    return !evaluation->reader.snapshot && !evaluation->on_follower;
+}
+
 static enum status read_values(struct evaluation *evaluation, const struct recent_writes *recent,
-                               hlc_timestamp timestamp, const Cairn__KvGet *request,
-                               Cairn__KvGetReply *reply, struct error *error) {
+                               const struct row_shelf *shelf, hlc_timestamp timestamp,
+                               const Cairn__KvGet *request, Cairn__KvGetReply *reply,
+                               struct error *error) {
     struct arena *arena = evaluation->arena;
     cairn__kv_get_reply__init(reply);
     reply->read_timestamp = timestamp;
@@ -109,8 +116,9 @@ static enum status read_values(struct evaluation *evaluation, const struct recen
         Cairn__KvValue *out = reply->values[i] = ARENA_NEW(arena, Cairn__KvValue);
         cairn__kv_value__init(out);
         struct mvcc_version version = {0};
-        status =
-            read_value(&points, recent, rpc_slice(request->keys[i]), timestamp, &version, error);
+        struct slice key = rpc_slice(request->keys[i]);
+        if (!shelf || !mvcc_cached_get(shelf, key, timestamp, &version))
+            status = read_value(&points, recent, key, timestamp, &version, error);
         out->timestamp = version.timestamp;
         if (status != STATUS_OK || !version.found) continue;
         bytes += version.value.len;
@@ -127,7 +135,7 @@ static enum status read_values(struct evaluation *evaluation, const struct recen
 enum status mvcc_evaluate_get(struct evaluation *evaluation, hlc_timestamp timestamp,
                               const Cairn__KvGet *request, Cairn__KvGetReply *reply,
                               struct error *error) {
-    return read_values(evaluation, NULL, timestamp, request, reply, error);
+    return read_values(evaluation, NULL, NULL, timestamp, request, reply, error);
 }
 
 enum status mvcc_evaluate_get_for_update(struct evaluation *evaluation, struct mvcc_store *mvcc,
@@ -136,7 +144,7 @@ enum status mvcc_evaluate_get_for_update(struct evaluation *evaluation, struct m
     /* The ring belongs to the loop; an evaluation on a lane has a snapshot. */
     struct recent_writes *recent = evaluation->reader.snapshot ? NULL : mvcc->recent;
     if (recent) recent_writes_enter_term(recent, evaluation->term, evaluation->applied_timestamp);
-    return read_values(evaluation, recent, evaluation->ticket, request, reply, error);
+    return read_values(evaluation, recent, NULL, evaluation->ticket, request, reply, error);
 }
 
 enum status mvcc_check_get(const Cairn__KvGet *get, struct error *error) {
@@ -160,7 +168,9 @@ static enum status get_evaluate(struct evaluation *evaluation, struct error *err
     TRY(mvcc_fences_check(evaluation, mvcc, get->fences, get->n_fences, evaluation->ticket, error));
     TRY(mvcc_check_moment(evaluation, mvcc, get->read_timestamp, error));
     Cairn__KvGetReply reply;
-    TRY(mvcc_evaluate_get(evaluation, evaluation->ticket, get, &reply, error));
+    const struct row_shelf *shelf =
+        get->n_keys > 1 && may_read_cache(evaluation) ? &mvcc->shelf : NULL;
+    TRY(read_values(evaluation, NULL, shelf, evaluation->ticket, get, &reply, error));
     rpc_pack(evaluation->reply, &reply.base);
     return STATUS_OK;
 }
@@ -285,6 +295,11 @@ static enum status scan_evaluate(struct evaluation *evaluation, struct error *er
     TRY(mvcc_fences_check(evaluation, mvcc, scan->fences, scan->n_fences, evaluation->ticket,
                           error));
     TRY(mvcc_check_moment(evaluation, mvcc, scan->read_timestamp, error));
+    if (scan->n_gaps > 0 && may_read_cache(evaluation) &&
+        mvcc_cached_scan(&mvcc->shelf, scan, evaluation->ticket, evaluation->arena, &reply)) {
+        rpc_pack(evaluation->reply, &reply.base);
+        return STATUS_OK;
+    }
     enum status status =
         scan->program.len > 0
             ? mvcc_evaluate_digest(evaluation, evaluation->ticket, scan, &reply, error)

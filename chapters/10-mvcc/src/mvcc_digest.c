@@ -92,7 +92,7 @@ static bool next_stored(struct mvcc_feed *feed, struct slice *key, struct slice 
         struct slice decoded = mvcc_scan_key(feed->scan);
         feed->bytes += decoded.len;
         if (key != NULL) *key = decoded;
-        if (blank != NULL) row_run_add(blank, decoded, *value);
+        if (blank != NULL) row_run_add_version(blank, decoded, *value, version);
         return !feed->ended;
     }
     return false;

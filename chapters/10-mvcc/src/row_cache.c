@@ -33,10 +33,15 @@ struct row_cache {
 /* ---- runs ----------------------------------------------------------------------------------- */
 
 void row_run_add(struct row_run *run, struct slice key, struct slice value) {
+    row_run_add_version(run, key, value, 0);
+}
+
+void row_run_add_version(struct row_run *run, struct slice key, struct slice value,
+                         hlc_timestamp version) {
     assert(run->bytes.len + key.len + value.len <= UINT32_MAX);
     MEM_GROW(run->places, run->count, run->capacity);
     uint32_t key_at = (uint32_t)run->bytes.len;
-    run->places[run->count++] = (struct row_place){key_at, key_at + (uint32_t)key.len};
+    run->places[run->count++] = (struct row_place){key_at, key_at + (uint32_t)key.len, version};
     buf_append_slice(&run->bytes, key);
     buf_append_slice(&run->bytes, value);
 }
@@ -182,6 +187,18 @@ static size_t shelf_find(const struct row_shelf *shelf, struct slice key) {
             low = middle + 1;
     }
     return low;
+}
+
+const struct row_run *row_shelf_peek(const struct row_shelf *shelf, struct span span,
+                                     hlc_timestamp timestamp) {
+    size_t at = shelf_find(shelf, span.start);
+    if (at == shelf->count) return NULL;
+    const struct row_run *run = shelf->runs[at];
+    if (run->newest > timestamp || slice_compare(buf_slice(&run->start), span.start) > 0)
+        return NULL;
+    struct memtable_iterator stale = memtable_iterator_of(shelf->stale);
+    memtable_seek(&stale, span.start);
+    return memtable_valid(&stale) && span_contains(&span, memtable_key(&stale)) ? NULL : run;
 }
 
 static void shelf_note_scan(struct row_shelf *shelf, hlc_timestamp timestamp) {

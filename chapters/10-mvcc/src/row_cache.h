@@ -34,6 +34,7 @@
 
 struct row_place {
     uint32_t key_at, value_at; /* in the run's bytes; the value ends where the next key begins */
+    hlc_timestamp version;     /* 0: unknown */
 };
 
 struct row_run {
@@ -48,6 +49,9 @@ struct row_run {
 
 /* Keys in ascending order; less than 4 GiB in all. */
 void row_run_add(struct row_run *run, struct slice key, struct slice value);
+/* The same with the row's timestamp, without which it cannot answer a get. */
+void row_run_add_version(struct row_run *run, struct slice key, struct slice value,
+                         hlc_timestamp version);
 /* It has all rows below `end`, and no key there has a newer version than `newest`. A run that is
  * not ended is not kept. */
 void row_run_end(struct row_run *run, struct slice end, hlc_timestamp newest);
@@ -84,6 +88,12 @@ void row_shelf_clear(struct row_shelf *shelf);
 /* For each version that is about to be written or deleted, by its key in the engine (mvcc.h). May
  * clear the shelf. */
 void row_shelf_note_write(struct row_shelf *shelf, struct slice engine_key);
+
+/* The run that has the span's first key, if a read at `timestamp` sees all its versions and no key
+ * of the span is stale; else NULL. It may end before the span does. Valid until the shelf
+ * changes. */
+const struct row_run *row_shelf_peek(const struct row_shelf *shelf, struct span span,
+                                     hlc_timestamp timestamp);
 
 /* What a page gets for its time on the lane: at most one of the two runs. */
 struct row_loan {

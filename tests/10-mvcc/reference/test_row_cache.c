@@ -321,6 +321,88 @@ TEST("5", 0, a_digest_of_any_span_at_any_time_has_the_rows_of_a_plain_scan) {
     finish(&fixture);
 }
 
+/* The rows of all pages of a scan with gaps, then the versions of the gaps' boundaries. */
+static const char *look_up(struct fixture *fixture, Cairn__KvScan scan, hlc_timestamp *newest) {
+    struct buf text = BUF_INIT;
+    for (bool more = true; more;) {
+        assert_status(STATUS_OK, call(fixture, MVCC_SCAN, &scan.base));
+        const Cairn__KvScanReply *page = answer(fixture, &cairn__kv_scan_reply__descriptor);
+        assert_in_range(page->n_rows, 0, scan.limit_rows);
+        for (size_t i = 0; i < page->n_rows; i++) {
+            buf_append_slice(&text, rpc_slice(page->rows[i]->key));
+            buf_append_slice(&text, rpc_slice(page->rows[i]->value));
+        }
+        if (page->newest > *newest) *newest = page->newest;
+        scan.start = page->resume_key;
+        more = page->more;
+    }
+    Cairn__KvGet get = CAIRN__KV_GET__INIT;
+    get.keys = scan.gaps;
+    get.n_keys = scan.n_gaps;
+    get.read_timestamp = scan.read_timestamp;
+    assert_status(STATUS_OK, call(fixture, MVCC_GET, &get.base));
+    const Cairn__KvGetReply *got = answer(fixture, &cairn__kv_get_reply__descriptor);
+    for (size_t i = 0; i < got->n_values; i++) {
+        buf_printf(&text, " %llu:", (unsigned long long)got->values[i]->timestamp);
+        buf_append_slice(&text, rpc_slice(got->values[i]->value));
+    }
+    const char *all = arena_string(&fixture->arena, buf_slice(&text));
+    buf_deinit(&text);
+    return all;
+}
+
+static Cairn__KvScan random_lookup(struct fixture *fixture, struct prng *prng) {
+    Cairn__KvScan scan = CAIRN__KV_SCAN__INIT;
+    scan.limit_rows = (uint32_t)prng_between(prng, 1, 30);
+    scan.limit_bytes = (uint32_t)prng_between(prng, 1, 200);
+    scan.n_gaps = 6;
+    scan.gaps = ARENA_ARRAY(&fixture->arena, ProtobufCBinaryData, scan.n_gaps);
+    for (size_t i = 0; i < scan.n_gaps; i++)
+        scan.gaps[i] = rpc_bytes(slice_of_string(
+            arena_printf(&fixture->arena, "%zu%u", i, (unsigned)prng_below(prng, 10))));
+    return scan;
+}
+
+TEST("5", 0, lookups_have_the_same_answers_with_and_without_the_cache) {
+    struct fixture fixture;
+    struct prng prng;
+    start_with_digester(&fixture);
+    prng_seed(&prng, 1);
+    for (int round = 0; round < 200; round++) {
+        Cairn__KvScan scan = random_lookup(&fixture, &prng);
+        for (int i = 0; i < 4; i++) {
+            const char *value = prng_below(&prng, 4) > 0 ? random_key(&fixture, &prng) : NULL;
+            hlc_timestamp commit = write_key(&fixture, random_key(&fixture, &prng), value);
+            if (prng_below(&prng, 4) == 0) scan.read_timestamp = commit;
+            struct listing listing = random_listing(&fixture, &prng);
+            listing.page_rows = (uint8_t)prng_between(&prng, 3, 30);
+            if (i > 0) list(&fixture, listing, NULL);
+        }
+        hlc_timestamp cached_newest = 0, newest = 0;
+        const char *cached = look_up(&fixture, scan, &cached_newest);
+        row_shelf_clear(&fixture.node.mvcc.shelf);
+        assert_string_equal(look_up(&fixture, scan, &newest), cached);
+        assert_true(cached_newest >= newest);
+    }
+    finish(&fixture);
+}
+
+TEST("5", 0, lookups_of_cached_rows_do_not_read_the_engine) {
+    struct fixture fixture;
+    struct prng prng;
+    hlc_timestamp newest = 0;
+    start_with_digester(&fixture);
+    prng_seed(&prng, 1);
+    Cairn__KvScan scan = random_lookup(&fixture, &prng);
+    const char *key = arena_string(&fixture.arena, rpc_slice(scan.gaps[1]));
+    write_past_the_store(&fixture, key, "cached");
+    digest_all(&fixture, 0);
+    const char *before = look_up(&fixture, scan, &newest);
+    write_past_the_store(&fixture, key, "engine");
+    assert_string_equal(before, look_up(&fixture, scan, &newest));
+    finish(&fixture);
+}
+
 /* ---- shelves by themselves ------------------------------------------------------------------ */
 
 enum { VALUE_BYTES = 10000 };
