@@ -189,13 +189,15 @@ struct numeric get_numeric(struct reader *reader, struct arena *arena) {
     if (sign >= NUMERIC_NAN) return numeric_special((enum numeric_sign)sign);
     uint64_t scale = get_varint(reader);
     uint64_t count = get_varint(reader);
-    int32_t weight = (int16_t)get_u16le(reader);
-    if (!reader_ok(reader) || scale > NUMERIC_MAX_SCALE || count > reader->len / 2) {
+    if (!reader_ok(reader) || scale > NUMERIC_MAX_SCALE || count >= reader->len / 2) {
         return fail(reader);
     }
-    uint16_t *digits = ARENA_ARRAY(arena, uint16_t, count + 1);
+    /* the weight, then the digits */
+    const uint8_t *words = get_raw(reader, 2 * ((size_t)count + 1)).data;
+    int32_t weight = (int16_t)(words[0] | words[1] << 8);
+    uint16_t *digits = arena_alloc(arena, sizeof(*digits) * ((size_t)count + 1));
     for (uint64_t i = 0; i < count; i++)
-        digits[i] = get_u16le(reader);
+        digits[i] = (uint16_t)(words[2 * i + 2] | words[2 * i + 3] << 8);
     if (!digits_valid(digits, (uint32_t)count, weight)) return fail(reader);
     return numeric_make(digits, (uint32_t)count, weight, sign, (int32_t)scale);
 }

@@ -39,31 +39,27 @@ void sql_column_init_constant(struct sql_column *column, struct arena *arena,
     column->constant = true;
 }
 
+/* Each case builds the result in place. Copying a datum whose fields were just stored stalls the
+ * CPU. */
 struct sql_datum sql_column_get(const struct sql_column *column, uint32_t row) {
     uint32_t at = sql_column_at(column, row);
-    struct sql_datum datum = {.type = column->type, .is_null = sql_column_is_null(column, row)};
-    if (datum.is_null) return datum;
-    switch (sql_type_storage(column->type)) {
+    enum sql_type type = column->type;
+    if (sql_column_is_null(column, row)) return (struct sql_datum){.type = type, .is_null = true};
+    switch (sql_type_storage(type)) {
     case SQL_STORE_INT:
-        datum.integer = column->integers[at];
-        break;
+        return (struct sql_datum){.type = type, .integer = column->integers[at]};
     case SQL_STORE_FLOAT:
-        datum.float8 = column->floats[at];
-        break;
+        return (struct sql_datum){.type = type, .float8 = column->floats[at]};
     case SQL_STORE_BOOL:
-        datum.boolean = column->booleans[at] != 0;
-        break;
+        return (struct sql_datum){.type = type, .boolean = column->booleans[at] != 0};
     case SQL_STORE_NUMERIC:
-        datum.numeric = column->numerics[at];
-        break;
+        return (struct sql_datum){.type = type, .numeric = column->numerics[at]};
     case SQL_STORE_INTERVAL:
-        datum.interval = column->intervals[at];
-        break;
+        return (struct sql_datum){.type = type, .interval = column->intervals[at]};
     case SQL_STORE_BYTES:
-        datum.text = column->texts[at];
         break;
     }
-    return datum;
+    return (struct sql_datum){.type = type, .text = column->texts[at]};
 }
 
 void sql_column_set_null(struct sql_column *column, uint32_t row) {
