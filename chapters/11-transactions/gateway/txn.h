@@ -255,7 +255,7 @@ struct txn_scan {
      * and the following pages hold the rows that are left. */
     struct slice program;
     /* The start and end of each span to skip, in ascending order (mvcc_gaps.h); copied. Not with a
-     * program or FOR_UPDATE. The caller checks that feature level 1 is active. */
+     * program. The caller checks that feature level 1 is active. */
     const struct slice *gaps;
     size_t gap_count; /* half the length of `gaps` */
 };

@@ -211,15 +211,16 @@ static enum status take_ahead(struct txn_cursor *cursor, Cairn__KvScanReply **re
     return txn_ahead_take(&cursor->ahead, &rest, reply, error);
 }
 
-/* A write into a gap is no conflict. */
+/* A write into a gap is no conflict. Locked rows are recorded once, with the first span. */
 static void keep_spans(struct txn_cursor *cursor, const Cairn__KvScanReply *reply) {
+    static const Cairn__KvScanReply no_rows = CAIRN__KV_SCAN_REPLY__INIT;
     Cairn__KvScan piece = cursor->base;
     piece.start = rpc_bytes(buf_slice(&cursor->piece_start));
     piece.end = rpc_bytes(buf_slice(&cursor->piece_end));
     if (!mvcc_gaps_trim(&piece)) return;
     for (size_t i = 0; i <= piece.n_gaps / 2; i++) {
         struct span span = mvcc_gaps_span(&piece, i);
-        txn_keep_piece(cursor->txn, cursor->flags, span.start, span.end, reply);
+        txn_keep_piece(cursor->txn, cursor->flags, span.start, span.end, i == 0 ? reply : &no_rows);
     }
 }
 

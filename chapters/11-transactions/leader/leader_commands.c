@@ -6,6 +6,7 @@
 
 #include "leader_internal.h"
 #include "mem.h"
+#include "mvcc_gaps.h"
 
 enum status leader_decode(struct evaluation *evaluation, const ProtobufCMessageDescriptor *type,
                           struct error *error) {
@@ -40,6 +41,13 @@ static bool any_key_was_overtaken(struct evaluation *evaluation, const Cairn__Kv
     for (size_t i = 0; i < get->n_keys; i++)
         if (was_overtaken(evaluation, span_point(STORE_SPACE_DATA, rpc_slice(get->keys[i]))))
             return true;
+    return false;
+}
+
+static bool any_span_was_overtaken(struct evaluation *evaluation, Cairn__KvScan scan) {
+    if (!mvcc_gaps_trim(&scan)) return false;
+    for (size_t i = 0; i <= scan.n_gaps / 2; i++)
+        if (was_overtaken(evaluation, mvcc_gaps_span(&scan, i))) return true;
     return false;
 }
 
@@ -153,9 +161,8 @@ static enum status lock_scan_evaluate(struct evaluation *evaluation, struct erro
     TRY(mvcc_fences_check(evaluation, commands->mvcc, request->scan->fences,
                           request->scan->n_fences, evaluation->ticket, error));
     TRY(mvcc_check_moment(evaluation, commands->mvcc, request->scan->read_timestamp, error));
-    struct span span = span_range(STORE_SPACE_DATA, rpc_slice(request->scan->start),
-                                  rpc_slice(request->scan->end));
-    if (was_overtaken(evaluation, span) && evaluation_redate(evaluation)) return STATUS_OK;
+    if (any_span_was_overtaken(evaluation, *request->scan) && evaluation_redate(evaluation))
+        return STATUS_OK;
     TRY(mvcc_evaluate_skip_scan(evaluation, commands->mvcc, request->scan, &reply, error));
     struct lock_request lock = leader_lock_request(request->id, request->options);
     for (size_t i = 0; i < reply.n_rows; i++)

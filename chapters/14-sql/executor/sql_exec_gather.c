@@ -3,6 +3,8 @@
  * Where they cannot be made there (the transaction has written some of them itself, or a page is
  * too much work), the same part runs here, on rows that travel. The operators above and below do
  * not notice. */
+#include <math.h>
+
 #include "sql_exec_internal.h"
 #include "sql_program.h"
 
@@ -30,13 +32,17 @@ static struct sql_node *scan_below(struct sql_node *node) {
 }
 
 /* A program costs a request and two thread switches for each span. Reading a few rows costs less:
- * the leader does it on its loop, for many spans at once. */
+ * the leader does it on its loop, for many spans at once. A long list of spans of unknown size is
+ * assumed to name small ones. */
 static bool spans_are_small(const struct sql_plan_scan *scan, const struct sql_span *spans,
                             size_t count) {
-    enum { SMALL_SPAN_ROWS = 128, SAMPLED_SPANS = 64 };
-    for (size_t i = 0; i < count; i += 1 + count / SAMPLED_SPANS)
-        if (sql_span_rows(scan, &spans[i]) > SMALL_SPAN_ROWS) return false;
-    return true;
+    enum { SMALL_SPAN_ROWS = 128, SAMPLED_SPANS = 64, MANY_SPANS = 16 };
+    double excess_rows = 0;
+    for (size_t i = 0; i < count; i += 1 + count / SAMPLED_SPANS) {
+        double rows = sql_span_rows(scan, &spans[i]);
+        if (count < MANY_SPANS || isfinite(rows)) excess_rows += rows - SMALL_SPAN_ROWS;
+    }
+    return excess_rows <= 0;
 }
 
 /* Asks the ranges, if they can answer. What goes wrong while the program is made goes wrong here,

@@ -284,8 +284,7 @@ static void end_range(struct source_cursor *cursor) {
 /* How many of the next spans one request may carry. */
 static size_t spans_per_request(const struct source_cursor *cursor) {
     const struct feature_gate *features = cursor->source->session->server->options.features;
-    bool locks = cursor->scan->for_write && reads_rows(cursor->scan);
-    if (locks || cursor->program.len > 0 || !feature_enabled(features, FEATURE_LEVEL_1)) return 1;
+    if (cursor->program.len > 0 || !feature_enabled(features, FEATURE_LEVEL_1)) return 1;
     size_t left = cursor->span_count - cursor->next_span;
     return left < REQUEST_SPANS_MAX ? left : REQUEST_SPANS_MAX;
 }
