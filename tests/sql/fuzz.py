@@ -150,7 +150,9 @@ def compare(options, cairn, postgres, seeds, indexes, layout):
             except pgwire.Lost as error:
                 sys.exit(f"{query};\nseed {seed}, {indexes} indexes, {layout}: the connection is lost: {error}")
             equal += found == expected
-            slow += found == TOO_SLOW
+            if found == TOO_SLOW:
+                slow += 1
+                print(f"seed {seed}, too slow: {query};", flush=True)
             if found not in (expected, TOO_SLOW) or slow > 10 + equal / 100:
                 report(cairn, postgres, schema + rows, query)
                 sys.exit(f"seed {seed}, {indexes} indexes, {layout}: {str(found)[:200]}")

@@ -17,6 +17,20 @@ ROLLBACK;
 -- filters from an OR
 SELECT count(*), count(b.id) FROM t a LEFT JOIN t b ON a.k = b.k AND (a.v = 0 AND b.v = 37 OR a.v = 74 AND b.v IS NULL);
 SELECT count(*) FROM t a LEFT JOIN t b ON a.k = b.k WHERE a.id = 12 AND b.v IS NULL OR a.id = 1 AND b.v = 0;
+-- transitive equalities; no equality may be lost if one input has two of the columns
+SELECT count(*), sum(b.id) FROM t a, t b, t c WHERE a.v = b.v AND b.v = c.v AND a.k = 0 AND c.k = 25;
+SELECT count(*) FROM t a, t b, t c WHERE a.k = b.id AND b.id = c.id AND c.id = a.v;
+SELECT count(*) FROM t a LEFT JOIN t b ON b.id = a.k, t c, t d WHERE a.v = c.id AND c.id = d.id AND d.id = coalesce(b.v, 44);
+SELECT count(*), sum(d.id) FROM t a LEFT JOIN (t b JOIN t c ON c.id = b.v JOIN t d ON d.k = c.id) ON b.k = a.v WHERE a.k = 0;
+-- timestamps as bounds of dates; Apia skipped 30 December 2011
+CREATE TABLE days (day date PRIMARY KEY);
+INSERT INTO days SELECT date '2011-12-27' + i FROM generate_series(0, 6) i UNION VALUES (date '-infinity'), ('infinity');
+SELECT * FROM days WHERE day > timestamp '2011-12-28 12:00' AND day < timestamp '2011-12-30 12:00' ORDER BY 1;
+SELECT * FROM days WHERE day = timestamp '2011-12-28' OR day >= timestamptz 'infinity' ORDER BY 1;
+SET TimeZone = 'Pacific/Apia';
+SELECT * FROM days WHERE day = timestamptz '2011-12-31' ORDER BY 1;
+SELECT * FROM days WHERE day <= timestamptz '-infinity';
+RESET TimeZone;
 -- semi-joins
 SELECT b.id FROM t a JOIN t b ON b.k = a.v WHERE a.k = 7 AND EXISTS (SELECT FROM t WHERE k = b.id AND v > 90) AND NOT EXISTS (SELECT FROM t WHERE id = b.v AND v < 20) ORDER BY 1;
 SELECT b.id FROM t a JOIN t b ON b.k = a.v WHERE a.id = 0 AND b.v NOT IN (SELECT v FROM t WHERE id < 2) ORDER BY 1;

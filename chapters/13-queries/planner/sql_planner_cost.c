@@ -75,6 +75,7 @@ static double null_fraction(const struct sql_column_statistics *column) {
 /* low, high: NULL where there is none. */
 static double range_fraction(const struct sql_column_statistics *column, const struct sql_expr *low,
                              const struct sql_expr *high) {
+    if (low && low == high) return equal_fraction(column, low); /* an equality within an OR */
     bool unknown = (low != NULL && known(low) == NULL) || (high != NULL && known(high) == NULL);
     if (column == NULL || unknown) return low && high ? BETWEEN_FRACTION : RANGE_FRACTION;
     double below = high != NULL ? sql_statistics_below(column, known(high)) : 1 - column->nulls;
@@ -298,11 +299,14 @@ void planner_estimate_lookups(struct sql_plan *join, const struct sql_plan *foun
     join->rows = smaller(join->rows, left->rows * found->rows);
 }
 
-/* The estimate of a nested loop counts each pair as a row; most are only tested. */
+/* The estimate of a nested loop counts each pair as a row; most are only tested, at a
+ * cost for each operator of the condition. */
 bool planner_worth_lookups(const struct sql_plan *join, const struct sql_plan *other) {
     if (other->kind != SQL_PLAN_NESTED_LOOP) return join->cost < other->cost;
     double pairs = other->left->rows * other->right->rows;
-    return join->cost < other->cost - (ROW_COST - PAIR_COST) * pairs;
+    double operators =
+        other->join.condition ? at_least_one(sql_expr_cost(other->join.condition)) : 1;
+    return join->cost < other->cost - (ROW_COST - smaller(ROW_COST, PAIR_COST * operators)) * pairs;
 }
 
 /* A whole unique key is taken to be a foreign key: each row has a partner. */

@@ -2,6 +2,7 @@
  *
  *   s LIKE 'abc%'                  s >= 'abc' and s <= 'abd': texts are in the order of their bytes
  *   a > 5 OR (a = 5 AND b > 7)     a >= 5: paging by key
+ *   day < a timestamp              day <= its date: the comparison itself casts the column
  *
  * Such an end lets through more than the condition does, which therefore stays a filter
  * (PostgreSQL's "lossy" index conditions, like_support.c). */
@@ -44,6 +45,25 @@ static struct sql_expr *like_end(struct planner *planner, const struct sql_expr 
     return sql_build_const(&build, sql_datum_text(SQL_TEXT, slice_of(prefix, len)), 0);
 }
 
+static bool is_date_as_timestamp(const struct sql_expr *expr, const struct sql_expr *date) {
+    return expr->kind == SQL_EXPR_CAST && date->type == SQL_DATE &&
+           (expr->type == SQL_TIMESTAMP || expr->type == SQL_TIMESTAMPTZ) &&
+           sql_expr_equal(expr->args[0], date);
+}
+
+/* With a time zone the end lies a day further out, since a zone may skip or repeat a midnight. */
+static struct sql_expr *date_end(struct planner *planner, struct sql_expr *timestamp, bool low) {
+    struct sql_build build = {.arena = planner->arena};
+    struct sql_error ignored = {0};
+    struct sql_expr *end = NULL;
+    struct sql_expr *margin = sql_build_const(&build, sql_datum_int(SQL_INT4, low ? -1 : 1), 0);
+    enum status status = sql_build_cast(&build, sql_expr_copy(planner->arena, timestamp),
+                                        (struct sql_typed){SQL_DATE, -1}, 0, &end, &ignored);
+    if (status == STATUS_OK && timestamp->type == SQL_TIMESTAMPTZ)
+        status = sql_build_operator(&build, SLICE_LITERAL("+"), end, margin, 0, &end, &ignored);
+    return status == STATUS_OK ? sql_expr_fold(planner->arena, end) : NULL;
+}
+
 struct sql_expr *planner_implied_end(struct planner *planner, const struct sql_expr *expr,
                                      const struct sql_expr *side, bool low) {
     const char *op = planner_operator(expr);
@@ -58,7 +78,8 @@ struct sql_expr *planner_implied_end(struct planner *planner, const struct sql_e
     }
     struct comparison test = planner_comparison(expr);
     bool limits = test.op[0] == '=' || test.op[0] == (low ? '>' : '<');
-    if (!limits || !sql_expr_equal(test.side, side)) return end;
     /* A scan that has taken no condition with an OUTER is read once for all who ask. */
-    return planner_has_outer(test.value) ? NULL : test.value;
+    if (!limits || planner_has_outer(test.value)) return end;
+    if (is_date_as_timestamp(test.side, side)) return date_end(planner, test.value, low);
+    return sql_expr_equal(test.side, side) ? test.value : end;
 }

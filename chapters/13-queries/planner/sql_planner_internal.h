@@ -66,6 +66,7 @@ struct conjunct {
     relation_set relations; /* that it speaks of */
     bool asks;              /* a query that will be joined instead */
     bool used;              /* expressed by bounds, a join or a filter already */
+    uint32_t equivalence;   /* the class of equal columns that it belongs to; 0: none */
 };
 
 struct planner {
@@ -195,6 +196,13 @@ void planner_add_folded(struct planner *planner, struct sql_expr *expr);
  * for single tables that follow from an OR. */
 void planner_derive(struct planner *planner);
 
+/* ---- equivalence classes (sql_planner_equivalence.c) ----------------------------------------- */
+
+/* Adds the join conditions that follow by transitivity, and numbers their classes. */
+void planner_close_equalities(struct planner *planner, const struct join_inputs *inputs);
+/* In a join of these relations, does an earlier equality of its class imply conjunct `i`? */
+bool planner_is_implied(const struct planner *planner, uint32_t i, relation_set joined);
+
 /* ---- one table (sql_planner_access.c, _scan.c, _ends.c, _arms.c, _extreme.c) ----------------- */
 
 /* A scan of a table, through the cheapest of its indexes: takes the conjuncts that it can express
@@ -235,8 +243,9 @@ struct planned planner_join_cheapest(struct planner *planner, struct planned a, 
 /* A copy of the inputs without number `first`. */
 struct planned *planner_others(struct planner *planner, const struct planned *inputs,
                                uint32_t count, uint32_t first);
-/* Removes from `others` the input that is best joined next, and returns it. */
-struct planned planner_take_next(const struct planner *planner, const struct planned *joined,
+/* Removes from `others` the input that is best joined next, and returns it. Uses up the
+ * equalities that this join need not test. */
+struct planned planner_take_next(struct planner *planner, const struct planned *joined,
                                  struct planned *others, uint32_t *count);
 /* The same with the sides as they are given, and without lookups. `hashed`: on keys, if any. */
 struct planned planner_pair(struct planner *planner, struct planned left, struct planned right,

@@ -237,6 +237,7 @@ static double joined_rows(const struct planner *planner, const struct planned *l
     double values = 0;
     for (uint32_t i = 0; i < planner->conjunct_count; i++) {
         const struct sql_expr *a = NULL, *b = NULL;
+        if (planner_is_implied(planner, i, left->relations | right->relations)) continue;
         if (is_join_key(&planner->conjuncts[i], left->relations, right->relations, &a, &b))
             values = planner_key_values(planner, values, a, left->plan, b, right->plan);
     }
@@ -279,12 +280,16 @@ struct planned *planner_others(struct planner *planner, const struct planned *in
     return others;
 }
 
-struct planned planner_take_next(const struct planner *planner, const struct planned *joined,
+struct planned planner_take_next(struct planner *planner, const struct planned *joined,
                                  struct planned *others, uint32_t *count) {
     relation_set all = joined->relations;
     for (uint32_t i = 0; i < *count; i++)
         all |= others[i].relations;
-    return take(others, count, choose(planner, all, joined, others, *count));
+    struct planned next = take(others, count, choose(planner, all, joined, others, *count));
+    for (uint32_t i = 0; i < planner->conjunct_count; i++)
+        planner->conjuncts[i].used |=
+            planner_is_implied(planner, i, joined->relations | next.relations);
+    return next;
 }
 
 /* ---- everything in FROM --------------------------------------------------------------------- */

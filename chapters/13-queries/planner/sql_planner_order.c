@@ -131,10 +131,11 @@ struct planned planner_order_joins(struct planner *planner, const struct join_in
     uint32_t count = inputs->count;
     const struct planned *items = filter_early(planner, inputs, 0);
     if (count == 1) return items[0];
+    bool searches = is_worth_searching(planner, inputs);
+    if (searches) planner_close_equalities(planner, inputs);
     struct planned out =
-        is_worth_searching(planner, inputs)
-            ? cheapest_placement(planner, inputs)
-            : join_from(planner_trial(planner), items, count, smallest_input(items, count));
+        searches ? cheapest_placement(planner, inputs)
+                 : join_from(planner_trial(planner), items, count, smallest_input(items, count));
     out.page = join_for_page(planner, items, count);
     if (out.page) out.page->instead_of = out.plan;
     planner_note_join(&out, (struct join_recipe){out.plan, planner, items, count, SQL_JOIN_INNER});

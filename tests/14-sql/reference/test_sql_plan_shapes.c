@@ -68,6 +68,59 @@ SQL_TEST("8", 0, only_a_large_scan_goes_to_another_thread) {
     assert_int_equal(1, increase(client, lane, "EXECUTE s (100, 1099)", "49500"));
 }
 
+static void fill_lines(struct client *client) {
+    query_succeeds(client,
+                   "CREATE TABLE line (p int, n int, v int, PRIMARY KEY (p, n));"
+                   "INSERT INTO line VALUES (1, 1, 0), (2, 1, 0), (3, 1, 0), (3, 2, 0), (5, 1, 0)");
+    /* the first reads after DDL also check the catalog */
+    query_succeeds(client, "SELECT * FROM line");
+}
+
+SQL_TEST("8", 0, one_request_locks_many_spans_but_not_the_gaps) {
+    fill_lines(client);
+    query_succeeds(client, "BEGIN");
+    assert_int_equal(
+        1, requests(client, "SELECT p FROM line WHERE p IN (1, 3, 5) FOR UPDATE", "1 3 3 5"));
+    struct client other;
+    client_open(&other, client->fixture);
+    query_returns(&other, "SELECT p FROM line FOR UPDATE SKIP LOCKED", "2");
+    query_succeeds(&other, "UPDATE line SET v = 1 WHERE p = 2; INSERT INTO line VALUES (4, 1, 0)");
+    query_succeeds(client, "DELETE FROM line WHERE p IN (1, 5); COMMIT");
+    query_returns(client, "SELECT p FROM line", "2 3 3 4");
+    client_close(&other);
+}
+
+SQL_TEST("8", 0, a_long_list_of_spans_without_statistics_takes_one_request) {
+    fill_lines(client);
+    assert_int_equal(
+        1, requests(
+               client,
+               "SELECT count(*) FROM line WHERE p = ANY (ARRAY(SELECT generate_series(1, 99, 2)))",
+               "4"));
+}
+
+SQL_TEST("8", 0, tables_are_joined_on_an_equality_that_follows_from_two_others) {
+    fill(client);
+    expect_few_rows(
+        client, 20,
+        "SELECT * FROM t a, t b, t c WHERE a.v = b.v AND b.v = c.v AND a.k = 1 AND c.k = 2");
+}
+
+SQL_TEST("8", 0, a_join_on_an_or_of_ranges_uses_an_index) {
+    fill(client);
+    assert_answer_has(
+        "Index Cond", client,
+        "EXPLAIN SELECT b.k FROM t a JOIN t b ON b.k BETWEEN a.v AND a.v + 1 OR b.k = a.id");
+}
+
+SQL_TEST("8", 0, a_timestamp_bounds_an_index_of_dates) {
+    query_succeeds(client, "CREATE TABLE d (day date PRIMARY KEY)");
+    assert_answer_has("Index Cond", client,
+                      "EXPLAIN SELECT * FROM d WHERE day > now() - interval '7 days'");
+    assert_answer_has("Index Cond", client,
+                      "EXPLAIN SELECT * FROM d WHERE day < date '2020-01-01' + interval '1 year'");
+}
+
 static void append_comparison(struct buf *out, struct prng *prng) {
     static const char *const operators[] = {"<", "<=", ">", ">=", "="};
     static const char *const values[] = {"1", "2", "3", "4", "5", "6", "NULL", "9999999999"};
