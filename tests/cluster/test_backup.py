@@ -5,6 +5,7 @@ import re
 import shutil
 import signal
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pgwire
@@ -86,7 +87,7 @@ def bad_backups_are_refused_before_anything_is_written_and_format_1_still_restor
     with Cluster(nodes=1, flags=["--engine=btree"]) as target:
         for name in os.listdir(SAMPLE):
             intact = Path(SAMPLE, name).read_bytes()
-            for damaged in (intact[:-1] + bytes([intact[-1] ^ 1]), None):
+            for damaged in (intact[:-1] + bytes([intact[-1] ^ 1]), intact + b"\r\n", None):
                 shutil.copytree(SAMPLE, backups, dirs_exist_ok=True)
                 (backups / name).write_bytes(damaged) if damaged else (backups / name).unlink()
                 for words in (("backup", "verify"), ("restore",)):
@@ -240,6 +241,39 @@ def a_killed_backup_and_a_killed_restore_can_be_run_again():
             equal("t", restored.query("SELECT pg_try_advisory_lock(1)").value)
             equal([], restored.query("SELECT nspname FROM pg_namespace WHERE nspname LIKE 'pg_temp%'").rows)
             equal([], restored.query("SHOW HOLDS").rows)
+
+
+@test
+def an_upgraded_cluster_is_restored_to_the_middle_of_an_index_build_and_of_a_load():
+    def time_of_running_job():
+        jobs, now = sql.run(f"SHOW JOBS; {NOW}")
+        return any("running" in row for row in jobs.rows) and now.value
+
+    long_form()
+    backups = temporary_directory()
+    with Cluster(nodes=1, flags=["--max-feature-level=0"]) as source, Cluster(nodes=1) as target:
+        cairn(source, "sql", "-c", "CREATE TABLE t AS SELECT md5(i::text) v FROM generate_series(1, 100000) i")
+        within(cairn(source, "backup", f"--to={backups}", status=1), "cairn cluster upgrade")
+        source.kill_all()
+        source.flags.remove("--max-feature-level=0")
+        cairn(source.start(), "cluster", "upgrade")
+        until("the level is active", lambda: source.cairn("backup", f"--to={backups}")[0] == 0)
+        with Cluster(nodes=1) as early:
+            cairn(early, "restore", f"--from={backups}")
+            within(cairn(early, "sql", "-c", "SELECT lower('É') || count(*) FROM t"), "É100000")  # LC_CTYPE C
+        with source[1].connect() as sql, source[1].connect(timeout_s=300) as loader, ThreadPoolExecutor() as pool:
+            loader.query("BEGIN; CREATE TABLE loaded AS SELECT repeat('x', 1000) FROM generate_series(1, 30000)")
+            build = pool.submit(cairn, source, "sql", "-c", "CREATE UNIQUE INDEX ON t (v)")
+            time = until("the index is being built", time_of_running_job, every_s=0.001)
+            build.result()
+            loader.query("COMMIT")
+        cairn(source, "backup", f"--to={backups}")
+        cairn(target, "restore", f"--from={backups}", f"--at={time}")
+        with target[1].connect() as sql:
+            until("the job is resumed", lambda: "done" in sql.query("SHOW JOBS").rows[0], 120)
+            fails("23505", lambda: sql.query("INSERT INTO t VALUES (md5('100000'))"))
+            fails("42P01", lambda: sql.query("TABLE loaded"))
+        cairn(target, "check")
 
 
 @test

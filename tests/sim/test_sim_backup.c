@@ -233,12 +233,15 @@ static struct moment read_moment(struct world *world) {
 static void run_history(uint64_t seed) {
     struct world *world = world_new(seed, NODES);
     struct moment moments[MOMENTS]; /* a uniform sample of the reads */
-    sim_client_surely(&world->reader, "CREATE TABLE accounts (id int PRIMARY KEY, balance int); "
-                                      "INSERT INTO accounts SELECT generate_series(0, 19), 100");
-    sim_client_surely(&world->reader,
-                      arena_printf(&world->arena,
-                                   "CREATE TABLE notes (id int PRIMARY KEY, v int, n serial) %s",
-                                   seed % 4 < 2 ? "WITH (hash_shards = 3)" : ""));
+    sim_client_surely(
+        &world->reader,
+        "CREATE TABLE IF NOT EXISTS accounts (id int PRIMARY KEY, balance int); "
+        "INSERT INTO accounts SELECT generate_series(0, 19), 100 ON CONFLICT DO NOTHING");
+    sim_client_surely(
+        &world->reader,
+        arena_printf(&world->arena,
+                     "CREATE TABLE IF NOT EXISTS notes (id int PRIMARY KEY, v int, n serial) %s",
+                     seed % 4 < 2 ? "WITH (hash_shards = 3)" : ""));
     chaos_join(&world->chaos);
     world->writer_count = WRITERS;
     run_command(world);

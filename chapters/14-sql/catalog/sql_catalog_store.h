@@ -13,6 +13,7 @@
  *   table 0 | 10 | id            a job, under way or finished (sql_job.h)
  *   table 0 | 11 | class | key   an advisory lock (sql_advisory.h)
  *   table 0 | 30 | name          a GC hold (sql_holds.h)
+ *   table 0 | 31 | 0             the record of a restore (backup_service.c)
  *   table 0 | 5 | id             a copy of the descriptor with newer statistics (sql_analyzer.h)
  *   table 0 | 6 | id             how the table is to be placed (sql_placement.h)
  *   table N | 1 | key ...        the rows of table N (row_codec.h), unless it has shards

@@ -1,6 +1,6 @@
 /* backup_restore.c - verifies a chain, and writes its rows to a new cluster in batches.
  *
- * A node skips a batch whose first key exists. So a repeated run must cut the same batches, and the
+ * A node skips a batch whose first row exists. So a repeated run must cut the same batches, and the
  * restore's id covers everything that they depend on. */
 #include "backup.h"
 #include "backup_etcd.h"

@@ -191,7 +191,9 @@ static enum status write_batch(struct call *call, struct error *error) {
     TRY(read_own_record(call, TXN_LOOSE, &record, error));
     if (record.finished) return STATUS_OK;
     enum status status = txn_get(call->txn, first.key, 0, &call->scratch, error);
-    return status == STATUS_NOT_FOUND ? put_versions(call, error) : status;
+    if (status != STATUS_NOT_FOUND) TRY(status);
+    bool is_written = status == STATUS_OK && slice_equal(buf_slice(&call->scratch), first.value);
+    return is_written ? STATUS_OK : put_versions(call, error);
 }
 
 static enum status finish_restore(struct call *call, struct error *error) {

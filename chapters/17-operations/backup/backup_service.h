@@ -7,7 +7,7 @@
  *   BACKUP_READ      after, timestamp, resume_* -> versions, more, resume_*: a page of changes, or
  *                    of the snapshot if `after` is 0. OUTDATED: they were garbage collected
  *   RESTORE_BEGIN    id, timestamp: closes the cluster to SQL. EXISTS: it is not empty
- *   RESTORE_WRITE    id, versions: writes a batch, unless its first key exists
+ *   RESTORE_WRITE    id, versions: writes a batch, unless its first row is there
  *   RESTORE_FINISH   id, versions: writes the last batch and opens the cluster
  *
  * Invariants
