@@ -233,9 +233,10 @@ static struct moment read_moment(struct world *world) {
 static void run_history(uint64_t seed) {
     struct world *world = world_new(seed, NODES);
     struct moment moments[MOMENTS]; /* a uniform sample of the reads */
+    sim_client_surely(&world->reader,
+                      "CREATE TABLE IF NOT EXISTS accounts (id int PRIMARY KEY, balance int)");
     sim_client_surely(
         &world->reader,
-        "CREATE TABLE IF NOT EXISTS accounts (id int PRIMARY KEY, balance int); "
         "INSERT INTO accounts SELECT generate_series(0, 19), 100 ON CONFLICT DO NOTHING");
     sim_client_surely(
         &world->reader,

@@ -7,9 +7,11 @@
 #include "mem.h"
 #include "mvcc_timestamp.h"
 #include "restore_filter.h"
+#include "row_codec.h"
 #include "sql_globals.h"
 #include "sql_holds.h"
 #include "sql_sweep.h"
+#include "txn_bulk.h"
 #include "txn_history.h"
 
 enum { CALLS_MAX = 16, METHOD_COUNT = 6, CATALOG_KEY_BYTES = 24 };
@@ -193,6 +195,7 @@ static enum status write_batch(struct call *call, struct error *error) {
     enum status status = txn_get(call->txn, first.key, 0, &call->scratch, error);
     if (status != STATUS_NOT_FOUND) TRY(status);
     bool is_written = status == STATUS_OK && slice_equal(buf_slice(&call->scratch), first.value);
+    txn_use_batches(call->txn, ROW_KEY_PREFIX_BYTES);
     return is_written ? STATUS_OK : put_versions(call, error);
 }
 
