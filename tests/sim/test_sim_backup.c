@@ -235,9 +235,12 @@ static void run_history(uint64_t seed) {
     struct moment moments[MOMENTS]; /* a uniform sample of the reads */
     sim_client_surely(&world->reader,
                       "CREATE TABLE IF NOT EXISTS accounts (id int PRIMARY KEY, balance int)");
-    sim_client_surely(
-        &world->reader,
-        "INSERT INTO accounts SELECT generate_series(0, 19), 100 ON CONFLICT DO NOTHING");
+    /* Row by row: with tiny commit pieces and slow disks, one statement would time out. */
+    for (int id = 0; id < ACCOUNTS; id++)
+        sim_client_surely(
+            &world->reader,
+            arena_printf(&world->arena,
+                         "INSERT INTO accounts VALUES (%d, 100) ON CONFLICT DO NOTHING", id));
     sim_client_surely(
         &world->reader,
         arena_printf(&world->arena,
