@@ -167,3 +167,22 @@ def level_0_keeps_ascii_case_mapping_and_asks_no_other_node():
         equal("active", activity(client, pid_of(client), "state"))
         within(client.notices[-1]["M"], "cairn cluster upgrade")
         fails("0A000", lambda: client.run("SELECT pg_cancel_backend(500001)"))
+
+
+@test
+def a_new_statement_has_the_columns_that_another_node_has_added():
+    with Cluster() as cluster, cluster[1].connect() as migrator, cluster[2].connect() as client:
+        migrator.query("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)")
+        row = ("1",)
+        for begin in ("SELECT 1", "BEGIN ISOLATION LEVEL READ COMMITTED; SELECT 1"):
+            for sql in ("SELECT * FROM t WHERE id = $1", "UPDATE t SET id = $1 RETURNING *"):
+                for named in (False, True):
+                    name, row = f"c{len(row)}", row + ("7",)
+                    client.query("SELECT * FROM t")
+                    migrator.query(f"ALTER TABLE t ADD {name} int DEFAULT 7")
+                    client.query(begin)
+                    if named:
+                        client.prepare(name, sql)
+                    result = client.execute(name, 1) if named else client.query(sql, 1)
+                    equal((len(row), [row]), (len(result.columns), result.rows))
+                    client.query("COMMIT")

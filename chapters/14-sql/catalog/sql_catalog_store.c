@@ -280,6 +280,22 @@ void sql_catalog_view_keep(struct sql_catalog_view *view, const struct sql_catal
         go_by(view, pins->entries[i]);
 }
 
+enum status sql_catalog_view_verify(struct sql_catalog_view *view,
+                                    const struct sql_catalog_pins *pins, bool *outdated,
+                                    struct sql_error *error) {
+    *outdated = false;
+    if (view->changed || txn_is_historical(view->txn) || pins->count == 0) return STATUS_OK;
+    struct txn *txn = txn_begin_beside(view->txn);
+    struct sql_catalog_view probe = {.cache = view->cache, .txn = txn};
+    struct error lower;
+    sql_catalog_view_keep(&probe, pins);
+    enum status status = txn_check_fences(txn, true, &lower);
+    *outdated = txn_is_outdated(txn);
+    sql_catalog_view_end(&probe);
+    txn_free(txn);
+    return status == STATUS_OK || *outdated ? STATUS_OK : sql_error_from(error, &lower);
+}
+
 bool sql_catalog_view_reuse(struct sql_catalog_view *view, const struct sql_catalog_pins *pins,
                             bool any_statistics) {
     for (size_t i = 0; i < pins->count; i++) {

@@ -113,6 +113,11 @@ enum status sql_catalog_read_name(struct sql_catalog_view *view, const char *sch
  * any_statistics: also by those of which only the statistics are out of date. Never suspends. */
 bool sql_catalog_view_reuse(struct sql_catalog_view *view, const struct sql_catalog_pins *pins,
                             bool any_statistics);
+/* Asks the ranges, in a transaction of its own, whether these descriptors are current. If not, they
+ * are evicted from the cache, and *outdated is set. */
+enum status sql_catalog_view_verify(struct sql_catalog_view *view,
+                                    const struct sql_catalog_pins *pins, bool *outdated,
+                                    struct sql_error *error) MUST_CHECK;
 /* Rows were written with these descriptors, so they must hold until the commit, even if newer ones
  * were read while the statement was planned. Never suspends. */
 void sql_catalog_view_keep(struct sql_catalog_view *view, const struct sql_catalog_pins *pins);

@@ -159,6 +159,15 @@ const struct sql_prepared *sql_portal_prepared(const struct sql_portal *portal) 
     return portal->prepared;
 }
 
+bool sql_portal_defer_description(struct sql_portal *portal) {
+    const struct sql_prepared *prepared = portal->prepared;
+    /* The session and this portal refer to it: no other portal relies on its columns. */
+    portal->describes = prepared == sql_session_prepared(portal->session, "") &&
+                        prepared->references <= 2 && prepared->plan && prepared->column_count > 0 &&
+                        prepared->statement->kind != AST_COPY && !portal->run && !portal->done;
+    return portal->describes;
+}
+
 /* COMMIT and ROLLBACK free the portals, this one too: nothing of it is touched after they ran. */
 static enum status execute_portal(struct sql_portal *portal,
                                   const struct sql_execution_request *request, bool *suspended,
@@ -188,6 +197,9 @@ enum status sql_portal_execute(struct sql_portal *portal, uint64_t max_rows, boo
                                             .memory = &portal->memory,
                                             .last = last,
                                             .portal = portal,
+                                            .describe = portal->describes,
                                             .max_rows = max_rows};
+    portal->describes = false;
+    portal->prepared->describes_anew = request.describe;
     return execute_portal(portal, &request, suspended, tag, error);
 }

@@ -22,6 +22,7 @@ struct sql_portal {
     int64_t at;      /* the row that it stands on; 0: before the first */
     bool hold, held; /* it outlives its transaction; it has */
     char tag[SQL_TAG_MAX];
+    bool describes; /* sql_portal_defer_description */
 };
 
 /* Converts the parameters that were bound as text: enum labels, and names for regclass and its

@@ -226,7 +226,7 @@ enum status sql_prepared_bind(struct sql_session *session, struct sql_prepared *
     unbind(prepared);
     prepared->path_version = session->path.version;
     TRY(bind_statement(session, prepared, error));
-    if (prepared->told == NULL) {
+    if (prepared->told == NULL || prepared->describes_anew) {
         remember(prepared);
     } else if (!still_true(prepared)) {
         return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
@@ -311,7 +311,25 @@ static void declare_types(struct sql_prepared *prepared, const uint32_t *type_oi
     prepared->type_count = (uint32_t)count;
 }
 
-/* Outside a transaction the binding trusts the cache: execution checks it. */
+/* A named statement keeps its column and parameter types for good, so they must not come from an
+ * outdated cache. The unnamed one trusts the cache: execution checks it. */
+static enum status bind_current(struct sql_session *session, struct sql_prepared *prepared,
+                                struct sql_error *error) {
+    const uint32_t *declared = prepared->type_oids;
+    uint32_t declared_count = prepared->type_count;
+    bool outdated = false;
+    TRY(sql_prepared_bind(session, prepared, error));
+    if (prepared->name[0] != '\0')
+        TRY(sql_catalog_view_verify(&session->catalog, &prepared->pins, &outdated, error));
+    if (!outdated) return STATUS_OK;
+    unbind(prepared);
+    prepared->told = NULL;
+    prepared->type_oids = declared;
+    prepared->type_count = declared_count;
+    txn_read_at(session->txn, 0);
+    return sql_prepared_bind(session, prepared, error);
+}
+
 static enum status bind_first(struct sql_session *session, struct sql_prepared *prepared,
                               struct sql_error *error) {
     bool borrowed = session->txn != NULL;
@@ -322,7 +340,7 @@ static enum status bind_first(struct sql_session *session, struct sql_prepared *
     TRY(sql_history_enter(session, &request, error));
     if (session->txn) txn_read_at(session->txn, 0); /* not the snapshot of the last statement */
     TRY(sql_access_find_user_schema(session, error));
-    enum status status = sql_prepared_bind(session, prepared, error);
+    enum status status = bind_current(session, prepared, error);
     status = sql_statement_confirm(session, status, error);
     if (status == STATUS_CONFLICT && session->statements_done == 0) {
         sql_transaction_restart(session); /* the cache was out of date */

@@ -33,6 +33,7 @@ struct sql_prepared {
     struct sql_plan *plan;         /* of what is planned */
     struct sql_result_column *columns;
     size_t column_count;
+    bool describes_anew; /* the running execution will replace `told` for the client */
 };
 
 /* In a session's list, which is in no order. */

@@ -210,6 +210,9 @@ enum status sql_session_bind(struct sql_session *session, const char *name,
                              struct sql_portal **out, struct sql_error *error) MUST_CHECK;
 struct sql_portal *sql_session_portal(struct sql_session *session, const char *name);
 const struct sql_prepared *sql_portal_prepared(const struct sql_portal *portal);
+/* Before the first execution. True: that execution will give the columns to the sink, when it knows
+ * that the cached descriptors are current. Only for queries of the unnamed statement. */
+bool sql_portal_defer_description(struct sql_portal *portal);
 
 /* Runs a portal or goes on with it: at most max_rows rows (0: all) to the sink. *suspended: more
  * may follow; otherwise tag (at least SQL_TAG_MAX bytes) is set. last: Sync comes next; then,

@@ -220,6 +220,10 @@ static bool on_describe(struct pg_connection *connection, struct slice body,
         if (!portal) return false;
         prepared = sql_portal_prepared(portal);
         formats = *find_formats(connection, text(target.name));
+        bool fits_any_columns = !formats || formats->count == 1;
+        if (target.name.len == 0 && fits_any_columns && pg_execute_is_next(connection) &&
+            sql_portal_defer_description(portal))
+            return true;
     }
     size_t count;
     const struct sql_result_column *columns = sql_prepared_columns(prepared, &count);

@@ -94,6 +94,12 @@ bool pg_sync_is_next(const struct pg_connection *connection) {
     return stream_input(connection->stream).data[0] == PG_SYNC;
 }
 
+bool pg_execute_is_next(const struct pg_connection *connection) {
+    static const uint8_t head[] = {PG_EXECUTE, 0, 0, 0, 9, '\0'};
+    return pg_unread(connection) >= sizeof head &&
+           memcmp(stream_input(connection->stream).data, head, sizeof head) == 0;
+}
+
 /* The statement that waits for data of its client is to end. */
 static bool stopped(const struct pg_connection *connection) {
     return connection->copy == PG_COPY_IN && connection->cancelled;
