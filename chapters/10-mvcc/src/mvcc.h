@@ -107,7 +107,7 @@ struct slice mvcc_scan_key(const struct mvcc_scan *scan);
 struct slice mvcc_scan_value(const struct mvcc_scan *scan);
 bool mvcc_scan_is_tombstone(const struct mvcc_scan *scan);
 hlc_timestamp mvcc_scan_version(const struct mvcc_scan *scan);
-/* Forward: true once it has passed a version above its timestamp. */
+/* True once it has passed a version above its timestamp. */
 bool mvcc_scan_met_newer(const struct mvcc_scan *scan);
 /* How often it moved the engine's iterator: what invariant 3 bounds. */
 uint64_t mvcc_scan_moves(const struct mvcc_scan *scan);

@@ -5,6 +5,7 @@
 #include "mvcc_commands.h"
 
 #include "codec.h"
+#include "hot_rows.h"
 #include "mem.h"
 #include "mvcc_cached.h"
 #include "mvcc_changes.h"
@@ -203,9 +204,19 @@ static struct mvcc_scan_options scan_options(Cairn__KvScan request, hlc_timestam
                                       .timestamp = timestamp};
 }
 
+/* Did the page pass many old versions, and does it show the newest state? */
+static bool is_hot_page(const struct evaluation *evaluation, const struct mvcc_scan *scan,
+                        size_t rows, size_t keys) {
+    enum { ROWS_MIN = 8, MOVES_PER_KEY_MIN = 3 };
+    return rows >= ROWS_MIN && mvcc_scan_moves(scan) >= MOVES_PER_KEY_MIN * keys &&
+           !mvcc_scan_met_newer(scan) && !store_is_applying(evaluation_store(evaluation));
+}
+
+/* `view` and `hot` may be NULL. */
 static enum status read_page(struct evaluation *evaluation, struct empty_view *view,
-                             hlc_timestamp timestamp, const Cairn__KvScan *request,
-                             Cairn__KvScanReply *reply, struct error *error) {
+                             struct hot_rows *hot, hlc_timestamp timestamp,
+                             const Cairn__KvScan *request, Cairn__KvScanReply *reply,
+                             struct error *error) {
     struct arena *arena = evaluation->arena;
     size_t limit_rows = request->limit_rows != 0 ? request->limit_rows : DEFAULT_PAGE_ROWS;
     size_t limit_bytes = request->limit_bytes != 0 ? request->limit_bytes : MVCC_MAX_PAGE_BYTES;
@@ -215,6 +226,8 @@ static enum status read_page(struct evaluation *evaluation, struct empty_view *v
     reply->read_timestamp = timestamp;
     reply->rows = ARENA_ARRAY(arena, Cairn__KvRow *, limit_rows);
     struct mvcc_scan_options options = scan_options(*request, timestamp);
+    if (hot && hot_rows_read(hot, &options, limit_rows, limit_bytes, arena, reply))
+        return STATUS_OK;
     struct skip_scan skip;
     skip_scan_init(&skip, &evaluation->reader, &options, view);
     struct mvcc_scan *scan = skip.rows;
@@ -239,6 +252,8 @@ static enum status read_page(struct evaluation *evaluation, struct empty_view *v
     }
     enum status status = reply->more ? STATUS_OK : mvcc_scan_status(scan, error);
     if (skip.newest_skipped > reply->newest) reply->newest = skip.newest_skipped;
+    if (hot && status == STATUS_OK && is_hot_page(evaluation, scan, reply->n_rows, visited))
+        hot_rows_add(hot, &options, reply);
     skip_scan_deinit(&skip);
     return status;
 }
@@ -246,7 +261,7 @@ static enum status read_page(struct evaluation *evaluation, struct empty_view *v
 enum status mvcc_evaluate_scan(struct evaluation *evaluation, hlc_timestamp timestamp,
                                const Cairn__KvScan *request, Cairn__KvScanReply *reply,
                                struct error *error) {
-    return read_page(evaluation, NULL, timestamp, request, reply, error);
+    return read_page(evaluation, NULL, NULL, timestamp, request, reply, error);
 }
 
 static void close_lent_view(struct evaluation *evaluation) {
@@ -259,9 +274,12 @@ enum status mvcc_evaluate_skip_scan(struct evaluation *evaluation, struct mvcc_s
                                     const Cairn__KvScan *request, Cairn__KvScanReply *reply,
                                     struct error *error) {
     if (evaluation->reader.snapshot != NULL)
-        return read_page(evaluation, evaluation->lent, evaluation->ticket, request, reply, error);
+        return read_page(evaluation, evaluation->lent, NULL, evaluation->ticket, request, reply,
+                         error);
     struct empty_view *view = empty_view_open(mvcc->empty_spans, evaluation);
-    enum status status = read_page(evaluation, view, evaluation->ticket, request, reply, error);
+    struct hot_rows *hot = request->n_gaps == 0 ? mvcc->hot_rows : NULL;
+    enum status status =
+        read_page(evaluation, view, hot, evaluation->ticket, request, reply, error);
     empty_view_close(view);
     if (status == STATUS_WOULD_BLOCK) {
         struct mvcc_scan_options options = scan_options(*request, evaluation->ticket);
@@ -372,6 +390,7 @@ static enum status delete_evaluate(struct evaluation *evaluation, struct error *
 
 static void tell_caches(void *arg, const struct write_op *op) {
     struct mvcc_store *mvcc = arg;
+    hot_rows_note_write(mvcc->hot_rows, op);
     empty_spans_note_write(mvcc->empty_spans, op);
     if (op->kind == WRITE_DELETE_RANGE)
         row_shelf_clear(&mvcc->shelf);
@@ -386,6 +405,7 @@ void mvcc_store_init(struct mvcc_store *mvcc, const struct store_options *option
         .store = store_new(options),
         .recent = recent_writes_new(remembered_writes),
         .empty_spans = empty_spans_new(options->metrics),
+        .hot_rows = hot_rows_new(options->metrics),
         .commands = {
             {MVCC_GET, COMMAND_READ, "mvcc_get", mvcc, get_declare, get_evaluate},
             {MVCC_SCAN, COMMAND_READ, "mvcc_scan", mvcc, scan_declare, scan_evaluate},
@@ -409,6 +429,7 @@ void mvcc_store_deinit(struct mvcc_store *mvcc) {
     store_free(mvcc->store);
     row_shelf_clear(&mvcc->shelf);
     empty_spans_free(mvcc->empty_spans);
+    hot_rows_free(mvcc->hot_rows);
     recent_writes_free(mvcc->recent);
     mvcc_fences_deinit(&mvcc->fences);
     *mvcc = (struct mvcc_store){0};

@@ -23,6 +23,7 @@
 #include "row_cache.h"
 
 struct empty_spans;
+struct hot_rows;
 struct mvcc_digester;
 struct recent_writes;
 
@@ -32,6 +33,7 @@ struct mvcc_store {
     struct store *store;
     struct recent_writes *recent; /* whatever writes versioned keys through the store tells it */
     struct empty_spans *empty_spans;
+    struct hot_rows *hot_rows;
     struct mvcc_threshold threshold;
     struct mvcc_fences fences;
     const struct mvcc_digester *digester; /* NULL: all rows that are asked for travel */
@@ -73,7 +75,7 @@ enum status mvcc_evaluate_get(struct evaluation *evaluation, hlc_timestamp times
 enum status mvcc_evaluate_scan(struct evaluation *evaluation, hlc_timestamp timestamp,
                                const Cairn__KvScan *request, Cairn__KvScanReply *reply,
                                struct error *error) MUST_CHECK;
-/* A scan at the command's own ticket that skips cached runs of tombstones (empty_spans.h). It uses
+/* A scan at the command's own ticket through the caches of empty_spans.h and hot_rows.h. It uses
  * evaluation->lent, so the caller must pass WOULD_BLOCK on. */
 enum status mvcc_evaluate_skip_scan(struct evaluation *evaluation, struct mvcc_store *mvcc,
                                     const Cairn__KvScan *request, Cairn__KvScanReply *reply,

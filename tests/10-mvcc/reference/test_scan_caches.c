@@ -1,6 +1,7 @@
-/* test_empty_spans.c - scans read few tombstones, and return what a plain mvcc_scan returns. */
+/* test_scan_caches.c - empty spans and hot rows save work, and never change a result. */
 #include "engine_impl.h"
 #include "harness.h"
+#include "hot_rows.h"
 #include "mem.h"
 #include "mvcc_digest.h"
 #include "mvcc_fixture.h"
@@ -79,9 +80,10 @@ static ProtobufCBinaryData key_of(struct fixture *fixture, uint64_t n) {
     return rpc_bytes(slice_of_string(name_of(fixture, n)));
 }
 
-/* A row's value is its key. */
+/* Every value is different. */
 static hlc_timestamp put(struct fixture *fixture, uint64_t n) {
-    return write_key(fixture, name_of(fixture, n), name_of(fixture, n));
+    static uint64_t puts;
+    return write_key(fixture, name_of(fixture, n), name_of(fixture, ++puts));
 }
 
 static hlc_timestamp erase(struct fixture *fixture, uint64_t first, uint64_t count) {
@@ -99,6 +101,10 @@ static Cairn__KvScan request_for(struct fixture *fixture, int path, bool reverse
     if (path == PUSHED_DOWN) scan.program = rpc_bytes(slice_of_string("values"));
     scan.reverse = reverse;
     return scan;
+}
+
+static uint64_t hot_hits(const struct fixture *fixture) {
+    return metrics_counter(fixture->node.metrics, "cairn_hot_rows_hits_total", "")->value;
 }
 
 static uint64_t tombstones_read(const struct fixture *fixture) {
@@ -230,6 +236,39 @@ TEST("5", 0, a_key_that_is_too_long_to_be_a_bound_is_still_found) {
     finish(&fixture);
 }
 
+TEST("5", 0, scans_of_hot_rows_stay_out_of_the_engine_while_the_rows_are_updated) {
+    struct fixture fixture;
+    start_node(&fixture);
+    for (uint64_t i = 0; i < 200; i++)
+        put(&fixture, i % 20);
+    scan_all(&fixture);
+    for (uint64_t i = 0; i < 100; i++) {
+        put(&fixture, i % 20);
+        checked_scan(&fixture, request_for(&fixture, ON_LOOP, i % 2));
+    }
+    assert_int_equal(100, hot_hits(&fixture));
+    finish(&fixture);
+}
+
+TEST("5", 0, hot_rows_keep_to_their_limit_and_are_freed_by_garbage_collection) {
+    enum { VALUE_BYTES = HOT_ROWS_RANGE_BYTES / 10 };
+    struct fixture fixture;
+    start_node(&fixture);
+    const struct counter *bytes = metrics_gauge(fixture.node.metrics, "cairn_hot_rows_bytes", "");
+    for (uint64_t i = 0; i < 200; i++)
+        put(&fixture, i % 20);
+    scan_all(&fixture);
+    const char *large = arena_printf(&fixture.arena, "%*s", VALUE_BYTES, "");
+    for (uint64_t n = 0; n < 20; n++)
+        write_key(&fixture, name_of(&fixture, n), large);
+    scan_all(&fixture);
+    assert_in_range(bytes->value, HOT_ROWS_RANGE_BYTES, HOT_ROWS_RANGE_BYTES + VALUE_BYTES);
+    collect_up_to(&fixture, put(&fixture, 0));
+    scan_all(&fixture);
+    assert_int_equal(0, bytes->value);
+    finish(&fixture);
+}
+
 /* ---- seeded histories ----------------------------------------------------------------------- */
 
 enum { KEYS = 150 };
@@ -238,19 +277,20 @@ struct history {
     struct fixture fixture;
     struct prng prng;
     hlc_timestamp moments[8], threshold;
+    bool mostly_updates; /* otherwise most rows are deleted */
 };
 
 static Cairn__KvScan random_request(struct history *history) {
     struct fixture *fixture = &history->fixture;
     struct prng *prng = &history->prng;
-    int path = (int)prng_below(prng, PATH_COUNT);
+    int path = history->mostly_updates ? ON_LOOP : (int)prng_below(prng, PATH_COUNT);
     Cairn__KvScan scan = request_for(fixture, path, prng_below(prng, 2));
     uint64_t first = prng_below(prng, KEYS), boundary = 0;
     hlc_timestamp past = history->moments[prng_below(prng, ARRAY_LEN(history->moments))];
     if (prng_below(prng, 2)) scan.start = key_of(fixture, first);
     if (prng_below(prng, 2)) scan.end = key_of(fixture, first + 1 + prng_below(prng, KEYS));
     if (prng_below(prng, 2) && past >= history->threshold) scan.read_timestamp = past;
-    scan.limit_rows = (uint32_t)prng_below(prng, 4);
+    scan.limit_rows = (uint32_t)prng_below(prng, history->mostly_updates ? 40 : 4);
     if (path == PUSHED_DOWN || prng_below(prng, 3)) return scan;
     scan.gaps = ARENA_ARRAY(&fixture->arena, ProtobufCBinaryData, 4);
     while (scan.n_gaps < 4)
@@ -293,7 +333,7 @@ static void write_behind_a_scan(struct history *history, uint64_t n) {
     write_batch_init(&batch);
     struct slice key = rpc_slice(key_of(fixture, n));
     mvcc_write_put(&batch, key, erase(fixture, n + 1, 1), key);
-    erase(fixture, n + 2, SKIP_SCAN_RUN_MIN);
+    if (!history->mostly_updates) erase(fixture, n + 2, SKIP_SCAN_RUN_MIN);
     if (way == SLICED) report_entry(fixture, &batch);
     Cairn__KvScan scan = random_request(history);
     ask(fixture, MVCC_SCAN, &scan.base);
@@ -313,7 +353,10 @@ static void random_step(struct history *history) {
     struct prng *prng = &history->prng;
     uint64_t n = prng_below(prng, KEYS), action = prng_below(prng, 100);
     hlc_timestamp *moment = &history->moments[prng_below(prng, ARRAY_LEN(history->moments))];
-    if (action < 15) {
+    if (action < 15 && history->mostly_updates) {
+        for (uint64_t i = 0; i < 60; i++)
+            *moment = put(fixture, n + i % 15);
+    } else if (action < 15) {
         *moment = erase(fixture, n, 1 + prng_below(prng, 40));
     } else if (action < 35) {
         *moment = put(fixture, n);
@@ -326,13 +369,18 @@ static void random_step(struct history *history) {
     }
 }
 
-TEST("5", 0, scans_agree_with_plain_scans_in_seeded_histories) {
+static void run_histories(bool mostly_updates) {
     for (uint64_t seed = 1; seed <= 10; seed++) {
-        struct history history = {0};
+        struct history history = {.mostly_updates = mostly_updates};
         prng_seed(&history.prng, seed);
         start_node(&history.fixture);
         for (int step = 0; step < 600; step++)
             random_step(&history);
+        assert_true(!mostly_updates || hot_hits(&history.fixture) > 0);
         finish(&history.fixture);
     }
 }
+
+TEST("5", 0, scans_agree_with_plain_scans_in_seeded_histories_of_deletes) { run_histories(false); }
+
+TEST("5", 0, scans_agree_with_plain_scans_in_seeded_histories_of_updates) { run_histories(true); }
