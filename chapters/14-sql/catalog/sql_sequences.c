@@ -10,6 +10,7 @@
 #include "row_codec.h"
 #include "sql_access.h"
 #include "sql_modes.h"
+#include "sql_sequence_queue.h"
 #include "sql_transaction.h"
 
 /* ---- the row --------------------------------------------------------------------------------- */
@@ -221,6 +222,7 @@ typedef enum status (*change_row)(struct txn *txn, struct sql_session_sequence *
 struct wanted {
     int64_t *values;
     uint32_t count;
+    struct sql_sequence_waiter *waiter; /* NULL: the commit is not shared */
 };
 
 /* These values, and those to be kept beyond them. */
@@ -240,6 +242,7 @@ static enum status take(struct txn *txn, struct sql_session_sequence *mine, void
     mine->increment = sequence.increment;
     mine->last = sequence.last_value;
     sequence.last_value += (int64_t)mine->kept * sequence.increment;
+    if (wanted->waiter) sql_sequence_queue_reserve(wanted->waiter, &sequence);
     return write_row(txn, mine->id, &sequence, error);
 }
 
@@ -254,18 +257,43 @@ static enum status change_now(struct sql_session *session, struct sql_session_se
     for (unsigned attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
         struct error lower = {.status = STATUS_OK};
         struct txn *txn = txn_begin(node->txns, &session->request);
+        txn_set_lock_alarm(txn, &session->lock_timer, session->lock_timeout_ns);
         status = change(txn, mine, arg, error);
         if (status == STATUS_OK) {
             status = txn_commit(txn, &lower);
             if (status != STATUS_OK) sql_error_from(error, &lower);
         }
         txn_free(txn);
+        if (status != STATUS_OK && change == take) mine->kept = 0; /* they were not committed */
         if (status != STATUS_CONFLICT && status != STATUS_UNKNOWN_OUTCOME) break;
         uint64_t pause_ns =
             backoff_pause_ns(&session->server->prng, NS_PER_MS, 16 * NS_PER_MS, attempt);
         if (co_sleep(node->env, pause_ns) != STATUS_OK)
             return sql_error_from_status(error, STATUS_CANCELLED);
     }
+    return status;
+}
+
+/* Calls for a single value share their commits. */
+static enum status take_now(struct sql_session *session, struct sql_session_sequence *mine,
+                            struct wanted wanted, struct sql_error *error) {
+    if (wanted.count > 1 || mine->own)
+        return change_now(session, mine, take, &wanted, error);
+    struct sql_server *server = session->server;
+    struct sql_sequence_waiter waiter = {.id = mine->id, .queue = &server->sequence_queue};
+    wanted.waiter = &waiter;
+    struct env *env = server->options.env;
+    if (session->lock_timeout_ns > 0)
+        env_timer_start(env, &session->lock_timer, env_deadline_ns(env, session->lock_timeout_ns));
+    enum status status = sql_sequence_queue_wait(&waiter, env, &session->request);
+    env_timer_stop(&session->lock_timer);
+    if (status != STATUS_OK)
+        status = sql_error_from_status(error, status);
+    else if (waiter.state == SEQUENCE_SERVED)
+        wanted.values[0] = mine->last = waiter.value;
+    else
+        status = change_now(session, mine, take, &wanted, error);
+    sql_sequence_queue_leave(&waiter, status == STATUS_OK);
     return status;
 }
 
@@ -282,8 +310,8 @@ static enum status next(void *context, uint32_t oid, uint32_t count, int64_t *va
     TRY(sql_modes_check_write(session, "nextval()", error));
     for (; given < count && mine->kept > 0; mine->kept--)
         values[given++] = mine->last += mine->increment;
-    struct wanted wanted = {values + given, count - given};
-    if (given < count) TRY(change_now(session, mine, take, &wanted, error));
+    struct wanted wanted = {values + given, count - given, NULL};
+    if (given < count) TRY(take_now(session, mine, wanted, error));
     mine->known = true;
     session->sequences.last_oid = oid;
     return STATUS_OK;

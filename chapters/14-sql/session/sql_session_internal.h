@@ -41,6 +41,7 @@ struct sql_server {
     struct co *rules_reader;       /* sql_placement.c; NULL: none is at work */
     struct span_rules_call *rules_call;
     struct sql_retention *retention;
+    struct sql_sequence_waiter *sequence_queue;
     struct counter *statements, *errors, *retries, *descriptors_read;
     struct histogram *latency_ns;
 };
