@@ -19,9 +19,17 @@ static size_t count_in_range(struct kv *kv, const struct slice *keys, size_t cou
     return n;
 }
 
+/* The first candidates of a queue were often deleted by other workers a moment ago. The leader can
+ * pass them in the same request, unless one may be a row that only this transaction sees. */
+static bool leader_can_count_rows(const struct txn *txn, const struct slice *keys, size_t count) {
+    for (size_t i = 0; i < count; i++)
+        if (write_set_find(&txn->writes, keys[i], UINT64_MAX)) return false;
+    return txn->lock_log.enabled;
+}
+
 static enum status call_free(struct txn *txn, unsigned flags, ProtobufCBinaryData *keys,
-                             size_t count, size_t wanted, Cairn__TxnLockFreeReply **out,
-                             struct error *error) {
+                             size_t count, size_t wanted, bool rows_only,
+                             Cairn__TxnLockFreeReply **out, struct error *error) {
     Cairn__TxnId id;
     Cairn__KvGet get = CAIRN__KV_GET__INIT;
     Cairn__TxnLockFree request = CAIRN__TXN_LOCK_FREE__INIT;
@@ -34,6 +42,7 @@ static enum status call_free(struct txn *txn, unsigned flags, ProtobufCBinaryDat
     request.id = &id;
     request.get = &get;
     request.options = txn_lock_options(txn, flags);
+    request.counts_rows_only = rows_only;
     request.limit = wanted < count ? (uint32_t)wanted : (uint32_t)count;
     txn_note_locked(txn, rpc_slice(keys[0]));
     TRY(txn_call(txn, TXN_LOCK_FREE, rpc_slice(keys[0]), &request.base,
@@ -54,7 +63,8 @@ static enum status lock_range(struct txn *txn, unsigned flags, const struct slic
     ProtobufCBinaryData *asked = ARENA_ARRAY(&txn->call_arena, ProtobufCBinaryData, count);
     for (size_t i = 0; i < count; i++)
         asked[i] = rpc_bytes(keys[i]);
-    TRY(call_free(txn, flags, asked, count, *wanted, &reply, error));
+    bool rows_only = leader_can_count_rows(txn, keys, count);
+    TRY(call_free(txn, flags, asked, count, *wanted, rows_only, &reply, error));
     txn_adopt_timestamp(txn, reply->got->read_timestamp);
     for (size_t i = 0; i < reply->n_locked; i++) {
         const Cairn__KvValue *value = reply->got->values[i];
@@ -63,6 +73,7 @@ static enum status lock_range(struct txn *txn, unsigned flags, const struct slic
         if (value->timestamp > newest) newest = value->timestamp;
         const struct write_version *own =
             write_set_find(&txn->writes, rpc_slice(asked[i]), UINT64_MAX);
+        if (value->found || !rows_only) (*wanted)--;
         row->locked = true;
         row->row.found = own == NULL ? value->found : !own->deleted;
         row->row.value = arena_dup_slice(arena, own == NULL ? rpc_slice(value->value)
@@ -70,7 +81,6 @@ static enum status lock_range(struct txn *txn, unsigned flags, const struct slic
     }
     TRY(txn_reconcile(txn, flags, newest, reply->got->read_timestamp, error));
     txn_keep_keys(txn, flags, asked, reply->got);
-    *wanted -= reply->n_locked;
     return STATUS_OK;
 }
 

@@ -37,7 +37,8 @@ static inline unsigned txn_lock_flags(enum lock_mode mode) {
 enum { TXN_RESERVED_KEYS_MAX = 10000 };
 bool txn_may_reserve(struct txn *txn, size_t count);
 
-/* txn_lock_free with the flags of a locking read. */
+/* txn_lock_free with the flags of a locking read. Once lock modes are enabled, both may pass keys
+ * without a row and not count them. */
 enum status txn_lock_free_as(struct txn *txn, unsigned flags, const struct slice *keys,
                              size_t count, size_t wanted, struct arena *arena,
                              struct txn_free_row *rows, size_t *tried,

@@ -107,6 +107,32 @@ static enum status lock_free_declare(struct evaluation *evaluation, struct error
     return STATUS_OK;
 }
 
+/* Locks keys that nobody holds, up to the limit. Lists them in `get` and `reply`, also on error. */
+static enum status lock_free_keys(struct evaluation *evaluation, const Cairn__TxnLockFree *request,
+                                  Cairn__KvGet *get, Cairn__TxnLockFreeReply *reply,
+                                  struct error *error) {
+    struct lock_request lock = leader_lock_request(request->id, request->options);
+    size_t count = request->get->n_keys, left = request->limit;
+    get->keys = ARENA_ARRAY(evaluation->arena, ProtobufCBinaryData, count);
+    get->n_keys = 0;
+    reply->locked = ARENA_ARRAY(evaluation->arena, uint32_t, count);
+    struct mvcc_points points;
+    mvcc_points_init(&points, &evaluation->reader);
+    enum status status = STATUS_OK;
+    for (uint32_t i = 0; i < count && left > 0 && status == STATUS_OK; i++) {
+        struct slice key = rpc_slice(request->get->keys[i]);
+        if (!evaluation_request_lock(evaluation, lock, key, false)) continue;
+        get->keys[get->n_keys++] = request->get->keys[i];
+        reply->locked[reply->n_locked++] = i;
+        struct mvcc_version version = {.found = true};
+        if (request->counts_rows_only && request->limit < count)
+            status = mvcc_points_read(&points, key, evaluation->ticket, &version, error);
+        left -= version.found;
+    }
+    mvcc_points_deinit(&points);
+    return status;
+}
+
 static enum status lock_free_evaluate(struct evaluation *evaluation, struct error *error) {
     const Cairn__TxnLockFree *request = evaluation->decoded;
     struct txn_id txn = leader_txn_id(request->id);
@@ -118,21 +144,20 @@ static enum status lock_free_evaluate(struct evaluation *evaluation, struct erro
     TRY(mvcc_fences_check(evaluation, commands->mvcc, get.fences, get.n_fences, evaluation->ticket,
                           error));
     TRY(mvcc_check_moment(evaluation, commands->mvcc, get.read_timestamp, error));
-    if (any_key_was_overtaken(evaluation, &get) && evaluation_redate(evaluation)) return STATUS_OK;
-    get.keys = ARENA_ARRAY(evaluation->arena, ProtobufCBinaryData, get.n_keys);
-    get.n_keys = 0;
-    reply.locked = ARENA_ARRAY(evaluation->arena, uint32_t, request->get->n_keys);
-    for (uint32_t i = 0; i < request->get->n_keys && get.n_keys < request->limit; i++) {
-        if (!evaluation_request_lock(evaluation, lock, rpc_slice(request->get->keys[i]), false))
-            continue;
-        get.keys[get.n_keys++] = request->get->keys[i];
-        reply.locked[reply.n_locked++] = i;
-    }
+    /* Without options no lock can be given back, so all keys are checked beforehand. */
+    if (!request->options && any_key_was_overtaken(evaluation, &get) &&
+        evaluation_redate(evaluation))
+        return STATUS_OK;
+    enum status status = lock_free_keys(evaluation, request, &get, &reply, error);
     evaluation_touch(evaluation, txn);
-    TRY(mvcc_evaluate_get(evaluation, evaluation->ticket, &get, &got, error));
+    if (status == STATUS_OK)
+        status = mvcc_evaluate_get(evaluation, evaluation->ticket, &get, &got, error);
+    bool gives_up = status != STATUS_OK ||
+                    (any_key_was_overtaken(evaluation, &get) && evaluation_redate(evaluation));
     for (size_t i = 0; request->options && i < get.n_keys; i++)
-        if (!got.values[i]->found)
+        if (gives_up || !got.values[i]->found)
             leader_unlock_key(evaluation, lock, rpc_slice(get.keys[i]), NULL);
+    if (gives_up) return status;
     reply.got = &got;
     rpc_pack(evaluation->reply, &reply.base);
     return STATUS_OK;

@@ -277,8 +277,7 @@ static enum status change_now(struct sql_session *session, struct sql_session_se
 /* Calls for a single value share their commits. */
 static enum status take_now(struct sql_session *session, struct sql_session_sequence *mine,
                             struct wanted wanted, struct sql_error *error) {
-    if (wanted.count > 1 || mine->own)
-        return change_now(session, mine, take, &wanted, error);
+    if (wanted.count > 1 || mine->own) return change_now(session, mine, take, &wanted, error);
     struct sql_server *server = session->server;
     struct sql_sequence_waiter waiter = {.id = mine->id, .queue = &server->sequence_queue};
     wanted.waiter = &waiter;

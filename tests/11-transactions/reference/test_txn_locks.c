@@ -4,6 +4,7 @@
 #include "harness.h"
 #include "mem.h"
 #include "txn_fixture.h"
+#include "txn_locks.h"
 
 enum { CLIENTS = 64 };
 
@@ -444,6 +445,36 @@ static void pass_over_locked_rows(void *arg) {
     txn_free(first);
     txn_free(third);
     arena_deinit(&arena);
+}
+
+static void pass_over_deleted_rows(void *arg) {
+    struct node *node = arg;
+    struct arena arena;
+    arena_init(&arena, 0);
+    put_alone(node, "c", "3");
+    put_alone(node, "e", "5");
+    struct txn *txns[] = {node_begin(node), node_begin(node), node_begin(node)};
+    for (size_t i = 0; i < ARRAY_LEN(txns); i++)
+        txn_enable_lock_modes(txns[i]);
+    assert_status(STATUS_OK, put(txns[0], "a", "own"));
+    assert_string_equal("a=own of 1", lock_free(txns[0], 1, &arena));
+    assert_string_equal("a=none b=none c=3 of 3", lock_free(txns[1], 1, &arena));
+    assert_string_equal("a=none b=none d=none e=5 of 5", lock_free(txns[2], 1, &arena));
+    for (size_t i = 0; i < ARRAY_LEN(txns); i++)
+        txn_free(txns[i]);
+    arena_deinit(&arena);
+}
+
+TEST("7", 0, one_request_passes_over_keys_that_have_no_row) {
+    struct node node;
+    node_start(&node, NULL);
+    node_spawn(&node, pass_over_deleted_rows, &node);
+    node_run(&node);
+    node_stop(&node);
+    node_start(&node, &(struct node_options){.borders = {"b", "d"}});
+    node_spawn(&node, pass_over_deleted_rows, &node);
+    node_run(&node);
+    node_stop(&node);
 }
 
 TEST("7", 0, rows_that_others_have_locked_can_be_passed_over) {

@@ -5,6 +5,7 @@
 #include "harness.h"
 #include "prepare_fixture.h"
 #include "rpc.h"
+#include "txn_locks.h"
 
 enum {
     PREPARED = CAIRN__TXN_OUTCOME__TXN_PREPARED,
@@ -646,6 +647,7 @@ TEST("10", 0, a_locking_scan_finds_the_commit_that_it_has_waited_for) {
     run_prepared(scan_between_prepares);
 }
 
+static bool has_lock_modes;
 static void lock_free_new_k(void *node) {
     struct slice key = SLICE_LITERAL("k");
     struct txn_free_row found;
@@ -653,6 +655,7 @@ static void lock_free_new_k(void *node) {
     struct arena arena;
     arena_init(&arena, 0);
     struct txn *txn = node_begin(node);
+    if (has_lock_modes) txn_enable_lock_modes(txn);
     assert_status(STATUS_OK, txn_lock_free(txn, &key, 1, 1, &arena, &found, &tried, NULL));
     assert_true(found.locked && slice_equal(SLICE_LITERAL("new"), found.row.value));
     txn_free(txn);
@@ -660,6 +663,8 @@ static void lock_free_new_k(void *node) {
 }
 static void skip_between_prepares(void *node) { lock_between_two_prepares(node, lock_free_new_k); }
 TEST("10", 0, a_read_that_skips_locked_rows_finds_the_commit_that_it_has_waited_for) {
+    run_prepared(skip_between_prepares);
+    has_lock_modes = true;
     run_prepared(skip_between_prepares);
 }
 
