@@ -103,6 +103,19 @@ static void finish_build(struct build *build) {
     client_close(&build->client);
 }
 
+SQL_TEST("6.2", 0, dropping_the_index_ends_its_build) {
+    struct build build;
+    create_table(client);
+    query_succeeds(client, "INSERT INTO t SELECT generate_series(1001, 5000)");
+    start_build(&build, client, "CREATE INDEX by_v ON t (v)");
+    query_succeeds(client, "DROP INDEX by_v");
+    finish_build(&build);
+    assert_answer_has("CREATE INDEX by_v|", client, "SHOW JOBS");
+    if (strstr(run(client, "SHOW JOBS"), "|5000|") != NULL)
+        fail_msg("the backfill went on although its index was dropped");
+    query_fails(client, "DROP INDEX by_v", "does not exist");
+}
+
 SQL_TEST("6.3", 0, the_planner_uses_a_finished_index) {
     create_table(client);
     query_succeeds(client, "CREATE INDEX by_v ON t (v)");
@@ -152,15 +165,6 @@ SQL_TEST("6.3", 3, each_of_two_builds_publishes_its_own_index) {
     finish_build(&build);
     expect_index_scan(client, "by_v", "SELECT id FROM t WHERE v = 7");
     expect_index_scan(client, "by_w", "SELECT id FROM t WHERE w = 7");
-}
-
-SQL_TEST("6.3", 0, an_index_that_is_dropped_during_its_build_stays_dropped) {
-    struct build build;
-    create_table(client);
-    start_build(&build, client, "CREATE INDEX by_v ON t (v)");
-    query_succeeds(client, "DROP INDEX by_v");
-    finish_build(&build);
-    query_fails(client, "DROP INDEX by_v", "does not exist");
 }
 
 SQL_TEST("6.4", 5, a_failed_build_leaves_no_index_behind) {
