@@ -61,6 +61,7 @@ struct engine_rocksdb {
 /* State of engine_rocksdb_guard.c. */
 struct iterator_guard {
     const struct engine_iterator_ops *plain; /* the unguarded operations */
+    int trail_move; /* the step, NEXT or PREV, that the verifier follows without seeking; or 0 */
     rocksdb_t *db;
     bool no_wait;
     const void *thread; /* identifies the thread that `counters` belong to */

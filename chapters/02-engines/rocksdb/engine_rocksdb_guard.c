@@ -18,6 +18,7 @@
 #include "engine_rocksdb.h"
 
 enum move { SEEK_FIRST, SEEK_LAST, SEEK, SEEK_FOR_PREV, NEXT, PREV };
+enum { CHEAP_SEEK_BYTES = 32 * 1024 }; /* read from disk, compressed */
 
 /* The C API does not report its version. This option was added in 8.8. */
 static bool has_reliable_iterators(void) {
@@ -86,6 +87,23 @@ static bool verifier_is_behind(const struct rocksdb_iterator *it, bool forward) 
     return forward ? order < 0 : order > 0;
 }
 
+static uint64_t counter(const struct iterator_guard *guard, int metric) {
+    return rocksdb_perfcontext_metric(guard->counters, metric);
+}
+
+/* A seek looks into every level, where it may read a block that is too large for the cache, and
+ * read it again the next time. After such a seek, the verifier follows the scan by steps alone. */
+static void position_verifier(struct iterator_guard *guard, enum move move, struct slice origin) {
+    if (move != NEXT && move != PREV) {
+        make_move(guard->verifier, move, origin);
+    } else if (guard->trail_move == 0) {
+        uint64_t bytes_before = counter(guard, rocksdb_block_read_byte);
+        make_move(guard->verifier, move == NEXT ? SEEK : SEEK_FOR_PREV, origin);
+        if (counter(guard, rocksdb_block_read_byte) - bytes_before > CHEAP_SEEK_BYTES)
+            guard->trail_move = (int)move;
+    }
+}
+
 /* Walks the verifier from `origin`, where the move began, to where it ended. */
 static enum status verify_move(struct rocksdb_iterator *it, enum move move, struct slice origin) {
     struct iterator_guard *guard = &it->guard;
@@ -95,10 +113,8 @@ static enum status verify_move(struct rocksdb_iterator *it, enum move move, stru
         rocksdb_readoptions_set_fill_cache(it->options, 0);
         guard->verifier = rocksdb_create_iterator(guard->db, it->options);
     }
-    if (move == NEXT) move = SEEK;
-    if (move == PREV) move = SEEK_FOR_PREV;
-    bool forward = move == SEEK_FIRST || move == SEEK;
-    make_move(guard->verifier, move, origin);
+    bool forward = move == SEEK_FIRST || move == SEEK || move == NEXT;
+    position_verifier(guard, move, origin);
     while (verifier_is_behind(it, forward))
         make_move(guard->verifier, forward ? NEXT : PREV, SLICE_EMPTY);
     return engine_rocksdb_iterator_status(guard->verifier, &guard->error);
@@ -126,10 +142,6 @@ static void bind_counters(struct iterator_guard *guard) {
     guard->thread = &thread_marker;
 }
 
-static uint64_t counter(const struct iterator_guard *guard, int metric) {
-    return rocksdb_perfcontext_metric(guard->counters, metric);
-}
-
 /* RocksDB can be built without counters. Then not even seeks are counted. */
 static bool may_have_read(const struct iterator_guard *guard, uint64_t bytes_before) {
     uint64_t bytes = counter(guard, rocksdb_block_read_byte);
@@ -144,6 +156,7 @@ static inline void guarded_move(struct engine_iterator *base, enum move move, st
     if (guard->status != STATUS_OK) return;
     bind_counters(guard);
     if (!guard->no_wait) {
+        if ((int)move != guard->trail_move) guard->trail_move = 0;
         buf_clear(&guard->origin);
         buf_append_slice(&guard->origin,
                          move == NEXT || move == PREV ? current_key(it->handle) : key);
