@@ -6,6 +6,8 @@
 
 #include "mem.h"
 
+enum { MESSAGE_CUT_BYTES = 1023 }; /* where log.c cuts a message */
+
 /* The blank before the next "key=", or the end of the format. */
 static const char *find_pair(const char *format) {
     for (; *format != '\0'; format++) {
@@ -26,9 +28,21 @@ static size_t message_offset(struct log_event *event, const char *position) {
     return strnlen(event->message, len > 0 ? (size_t)len : 0);
 }
 
+/* The length limit may cut a character in two, which would make the whole value invalid UTF-8. */
+static struct slice without_cut_character(struct slice text) {
+    for (size_t back = 1; back <= 3 && back <= text.len; back++) {
+        uint8_t byte = text.data[text.len - back];
+        if ((byte & 0xc0) == 0x80) continue;
+        size_t needed = 1 + (size_t)((byte >= 0xc0) + (byte >= 0xe0) + (byte >= 0xf0));
+        return slice_of(text.data, needed > back ? text.len - back : text.len);
+    }
+    return text;
+}
+
 static struct slice expansion(struct log_event *event, const char *start, const char *end) {
-    size_t offset = message_offset(event, start);
-    return slice_of(event->message + offset, message_offset(event, end) - offset);
+    size_t offset = message_offset(event, start), limit = message_offset(event, end);
+    struct slice text = slice_of(event->message + offset, limit - offset);
+    return limit == MESSAGE_CUT_BYTES ? without_cut_character(text) : text;
 }
 
 /* Text that is not UTF-8 is written with \xNN escapes. */

@@ -42,3 +42,23 @@ TEST("4", 0, no_argument_breaks_a_line_or_adds_a_field) {
     }
     buf_deinit(&out);
 }
+
+TEST("4", 0, a_long_value_is_cut_between_characters) {
+    struct buf out = BUF_INIT, text = BUF_INIT;
+    struct log log = {.write = append_line, .write_arg = &out};
+    log_set_formatter(log_json_format);
+    while (text.len < 2000)
+        buf_append_string(&text, "\xc3\xa9\xe2\x82\xac\xf0\x9f\x98\x80");
+    for (int shift = 1; shift <= 9; shift++) {
+        buf_clear(&out);
+        log_info(&log, "m", "%*s text=\"%.*s\"", shift, "x", (int)text.len,
+                 (const char *)text.data);
+        json_t *line = json_loadb((const char *)out.data, out.len, 0, NULL);
+        json_t *value = json_object_get(json_object_get(line, "fields"), "text");
+        struct slice kept = slice_of_string(json_string_value(value));
+        assert_true(kept.len > 1000 && slice_has_prefix(buf_slice(&text), kept));
+        json_decref(line);
+    }
+    buf_deinit(&out);
+    buf_deinit(&text);
+}
