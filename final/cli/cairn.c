@@ -9,6 +9,7 @@
 #include "address.h"
 #include "cairn_node.h"
 #include "cli_commands.h"
+#include "cli_endpoints.h"
 #include "cli_region.h"
 #include "cli_security.h"
 #include "mem.h"
@@ -180,7 +181,7 @@ static int parse_general_flag(int flag, struct cli_options *options) {
         options->follow = true;
         break;
     case 'h':
-        options->host = address_canonicalize(optarg);
+        options->host = cli_is_host_list(optarg) ? optarg : address_canonicalize(optarg);
         break;
     case 'd':
         options->dir = optarg;
@@ -254,6 +255,11 @@ static int print_help(char **words) {
     return 0;
 }
 
+static bool takes_host_list(const struct cli_command *command) {
+    return command->run == cli_feed || command->run == cli_backup || command->run == cli_restore ||
+           strcmp(command->name, "kv") == 0;
+}
+
 int main(int argc, char **argv) {
     struct cli_options options = {.host = "127.0.0.1",
                                   .dir = "data",
@@ -279,6 +285,8 @@ int main(int argc, char **argv) {
         if (i == max) return usage_error("unexpected argument \"%s\"", arguments[i]);
         options.arguments[i] = arguments[i];
     }
+    if (cli_is_host_list(options.host) && !takes_host_list(command))
+        return usage_error("%s takes a single --host", command->name);
     if (command->run == cli_chaos) return cli_chaos(&options); /* uses no existing cluster */
     cli_recall_cluster(&options);
     status = cli_security_open(command, &options) ? command->run(&options) : 2;

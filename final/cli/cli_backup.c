@@ -5,6 +5,7 @@
 #include "backup.h"
 #include "calendar.h"
 #include "cli_ask.h"
+#include "cli_endpoints.h"
 #include "co.h"
 #include "env_uv.h"
 #include "mem.h"
@@ -21,13 +22,13 @@ typedef enum status (*command_step)(struct backup_command *command, struct error
 struct backup_command {
     const struct cli_options *options;
     const char *dir;
+    struct cli_endpoints endpoints;
     struct rpc_context rpc;
     struct arena arena;
     struct backup_observer observer;
     struct backup_client client;
     struct backup_series series;
     struct restore_options restore;
-    struct backup_manifest written;
     uint64_t progress_due_ns;
     command_step running; /* on the coroutine; NULL when it has finished */
     struct error error;
@@ -88,12 +89,19 @@ static void on_warning(void *arg, const char *consequence, const char *cause) {
 }
 
 static void on_file(void *arg, const struct backup_file *file) {
-    struct backup_command *command = arg;
+    (void)arg;
     const struct backup_manifest *manifest = &file->manifest;
-    command->written = *manifest;
     clear_progress();
     printf("wrote %s: %s backup as of %s, %s\n", file->path, kind_of(manifest),
            time_label(manifest->upto).text, size_label(manifest->size_bytes).text);
+}
+
+static void on_hold(void *arg, uint64_t series_id, uint32_t ttl_s) {
+    struct backup_command *command = arg;
+    hlc_timestamp expiry = hlc_from_wall(env_wall_ns(command->rpc.env) + ttl_s * NS_PER_S);
+    printf("the hold '" BACKUP_HOLD_NAME
+           "' keeps old versions for the next backup until %.16s UTC\n",
+           series_id, time_label(expiry).text);
 }
 
 /* ---- backup and restore ---------------------------------------------------------------------- */
@@ -105,22 +113,34 @@ static void run_coroutine(void *arg) {
     env_stop(command->rpc.env);
 }
 
+static enum status ask_for_nodes(struct backup_command *command,
+                                 const struct cli_endpoint *endpoint, struct cli_nodes *out,
+                                 struct error *error) {
+    struct cli_options options = {.host = endpoint->host, .port = endpoint->port, .nodes = 1};
+    TRY(cli_find_nodes(&command->rpc, &options, &command->arena, out, error));
+    if (out->cluster_id != 0) return STATUS_OK;
+    return error_set(error, STATUS_UNAVAILABLE, "the node has not joined a cluster yet");
+}
+
+/* The given addresses come first, because the advertised ones may be unreachable from here. */
 static enum status find_cluster(struct backup_command *command, struct error *error) {
-    struct cli_options options = *command->options;
+    const struct cli_endpoints *given = &command->endpoints;
     struct cli_nodes nodes;
-    options.nodes = options.known_nodes; /* the next port may belong to another cluster */
-    TRY(cli_find_nodes(&command->rpc, &options, &command->arena, &nodes, error));
-    if (nodes.cluster_id == 0)
-        return error_set(error, STATUS_UNAVAILABLE, "the node has not joined a cluster yet");
-    const char **addresses = ARENA_ARRAY(&command->arena, const char *, nodes.count + 1);
-    addresses[0] = arena_printf(&command->arena, "%s:%u", options.host, options.port);
+    size_t first = 0;
+    while (ask_for_nodes(command, &given->items[first], &nodes, error) != STATUS_OK)
+        if (++first == given->count) return error->status;
+    const char **addresses = ARENA_ARRAY(&command->arena, const char *, given->count + nodes.count);
+    for (size_t i = 0; i < given->count; i++) {
+        const struct cli_endpoint *endpoint = &given->items[(first + i) % given->count];
+        addresses[i] = arena_printf(&command->arena, "%s:%u", endpoint->host, endpoint->port);
+    }
     for (size_t i = 0; i < nodes.count; i++)
-        addresses[i + 1] = nodes.items[i].address;
+        addresses[given->count + i] = nodes.items[i].address;
     command->rpc.self.cluster_id = nodes.cluster_id;
     command->client = (struct backup_client){.rpc = &command->rpc,
                                              .addresses = addresses,
-                                             .address_count = nodes.count + 1,
-                                             .retry_ns = options.wait_s * NS_PER_S};
+                                             .address_count = given->count + nodes.count,
+                                             .retry_ns = command->options->wait_s * NS_PER_S};
     return STATUS_OK;
 }
 
@@ -142,12 +162,7 @@ static enum status take_backup(struct backup_command *command, struct error *err
     int64_t ttl_s = command->options->ttl_s != 0 ? command->options->ttl_s : TTL_DEFAULT_S;
     struct backup_options options = {
         .dir = command->dir, .full = command->options->backup.full, .ttl_s = (uint32_t)ttl_s};
-    TRY(backup_take(&command->client, &options, &command->observer, error));
-    hlc_timestamp expiry = hlc_from_wall(env_wall_ns(command->rpc.env) + options.ttl_s * NS_PER_S);
-    printf("the hold '" BACKUP_HOLD_NAME
-           "' keeps old versions for the next backup until %.16s UTC\n",
-           command->written.series_id, time_label(expiry).text);
-    return STATUS_OK;
+    return backup_take(&command->client, &options, &command->observer, error);
 }
 
 static enum status run_backup(struct backup_command *command, struct error *error) {
@@ -305,10 +320,14 @@ static int run_command(const struct cli_options *options, const char *name, cons
     if (options->backup.at != NULL && step != run_restore)
         return usage_error(name, "does not take --at");
     if (strstr(dir, "://") != NULL) return usage_error(name, "takes a local directory, not a URL");
+    if (dir[0] == '~') return usage_error(name, "does not expand ~ in a path: use $HOME");
     if (strcmp(options->database, "cairn") != 0)
         return usage_error(name, "covers all databases and does not take --database");
     struct backup_command command = {
-        .options = options, .dir = dir, .observer = {on_progress, on_warning, on_file, &command}};
+        .options = options,
+        .dir = dir,
+        .observer = {on_progress, on_warning, on_file, on_hold, &command}};
+    if (!cli_endpoints_parse(options, &command.endpoints)) return 2;
     struct metrics *metrics = metrics_new();
     struct error error = {0};
     struct log log;

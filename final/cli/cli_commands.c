@@ -23,9 +23,12 @@
     "  --output=DIR  write the files there instead, with a copy of ca.crt\n"                       \
     "  --ttl=TIME    validity, such as 90d (default: 730d)\n"                                      \
     "  --force       replace an existing certificate and key\n"
+#define FAILOVER_FLAGS                                                                             \
+    CONNECT_FLAGS                                                                                  \
+    "  --host=A,B:P  fail over among these nodes; the default port is that of --port\n"
 #define KV_FLAGS                                                                                   \
-    CONNECT_FLAGS "  --nodes=N     fail over among N ports from P on (default: all in DIR, or 1 "  \
-                  "with --port)\n"
+    FAILOVER_FLAGS "  --nodes=N     fail over among N ports from P on (default: all in DIR, or 1 " \
+                   "with --port)\n"
 #define SERVER_FLAGS                                                                               \
     "\nPassed on to the nodes (see cairnd --help):\n"                                              \
     "  --engine=KIND, --cache=SIZE, --sql-memory=SIZE, --retention=TIME, --range-size=SIZE,\n"     \
@@ -183,7 +186,7 @@ const struct cli_command cli_commands[] = {
      "  --to=PATH     the backup directory; created if it is missing\n"
      "  --full        also write a new full backup, so that older files can be deleted\n"
      "  --ttl=TIME    how long the cluster keeps old versions for the next backup (default: "
-     "48h)\n" RETRY_FLAG CONNECT_FLAGS},
+     "48h)\n" RETRY_FLAG FAILOVER_FLAGS},
     {"backup", "list", "[PATH]", cli_backup_list, "List backups and the times that they cover",
      "Needs no cluster. The exit status is 1 if a file is missing or has a damaged header.\n",
      FROM_FLAG},

@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli.h"
+#include "cli_endpoints.h"
 #include "env_uv.h"
 #include "mvcc_timestamp.h"
 #include "pg_frontend.h"
@@ -169,9 +169,10 @@ static void start_stream(struct consumer *consumer) {
     consumer->heard_ns = env_now_ns(consumer->env);
 }
 
-static enum status connect_to(struct consumer *consumer, uint16_t port, struct sql_client **out) {
+static enum status connect_to(struct consumer *consumer, const struct cli_endpoint *node,
+                              struct sql_client **out) {
     const struct cli_options *options = consumer->options;
-    return sql_client_connect(consumer->env, options->host, port, "cairn", options->database,
+    return sql_client_connect(consumer->env, node->host, node->port, "cairn", options->database,
                               CALL_TIMEOUT_NS, out, &consumer->error);
 }
 
@@ -180,10 +181,10 @@ static bool is_busy(struct consumer *consumer, const struct sql_client *client) 
 }
 
 /* Returns OK when the feed has reached --until. */
-static enum status follow(struct consumer *consumer, uint16_t port) {
+static enum status follow(struct consumer *consumer, const struct cli_endpoint *node) {
     consumer->error.status = STATUS_OK;
-    TRY(connect_to(consumer, port, &consumer->stream));
-    if (consumer->name != NULL) TRY(connect_to(consumer, port, &consumer->control));
+    TRY(connect_to(consumer, node, &consumer->stream));
+    if (consumer->name != NULL) TRY(connect_to(consumer, node, &consumer->control));
     if (consumer->name != NULL && consumer->tables != NULL && !consumer->created)
         TRY(create_feed(consumer));
     start_stream(consumer);
@@ -192,7 +193,8 @@ static enum status follow(struct consumer *consumer, uint16_t port) {
         if (env_now_ns(consumer->env) - consumer->heard_ns > consumer->silence_limit_ns) {
             consumer->silence_limit_ns *= 2;
             consumer->progress_ns = env_now_ns(consumer->env);
-            return error_set(&consumer->error, STATUS_DEADLINE, "port %u sends nothing", port);
+            return error_set(&consumer->error, STATUS_DEADLINE, "%s:%u sends nothing", node->host,
+                             node->port);
         }
         if (env_now_ns(consumer->env) >= consumer->acknowledge_ns)
             TRY(acknowledge(consumer, false));
@@ -204,10 +206,11 @@ static enum status follow(struct consumer *consumer, uint16_t port) {
 
 static int follow_with_failover(struct consumer *consumer) {
     const struct cli_options *options = consumer->options;
+    struct cli_endpoints nodes;
+    if (!cli_endpoints_parse(options, &nodes)) return 2;
     for (unsigned attempt = 0;; attempt++) {
         uint64_t earlier_ns = consumer->progress_ns;
-        enum status status =
-            follow(consumer, (uint16_t)(options->port + attempt % options->known_nodes));
+        enum status status = follow(consumer, &nodes.items[attempt % nodes.count]);
         sql_client_close(consumer->stream);
         sql_client_close(consumer->control);
         consumer->stream = consumer->control = NULL;
@@ -215,7 +218,7 @@ static int follow_with_failover(struct consumer *consumer) {
         /* A feed that has never started tries each node once. */
         bool exhausted =
             consumer->progress_ns == 0
-                ? attempt + 1 >= options->known_nodes
+                ? attempt + 1 >= nodes.count
                 : env_now_ns(consumer->env) - consumer->progress_ns > options->wait_s * NS_PER_S;
         if (status == STATUS_INVALID || exhausted) {
             fprintf(stderr, "cairn: %s\n", consumer->error.message);

@@ -9,6 +9,7 @@
 
 #include "cairn.h"
 #include "cli.h"
+#include "cli_endpoints.h"
 #include "cli_security.h"
 #include "etcd_api.h"
 #include "mem.h"
@@ -111,9 +112,12 @@ static int execute(struct cairn *client, kv_action *action, const struct kv_requ
 
 static struct cairn *open_client(const struct cli_options *options) {
     struct buf list = BUF_INIT;
-    for (unsigned i = 0; i < options->known_nodes; i++)
-        buf_printf(&list, strchr(options->host, ':') ? "[%s]:%u," : "%s:%u,", options->host,
-                   options->port + i);
+    struct cli_endpoints nodes;
+    if (!cli_endpoints_parse(options, &nodes)) return NULL;
+    for (size_t i = 0; i < nodes.count; i++) {
+        const struct cli_endpoint *node = &nodes.items[i];
+        buf_printf(&list, strchr(node->host, ':') ? "[%s]:%u," : "%s:%u,", node->host, node->port);
+    }
     list.data[list.len - 1] = '\0';
     struct cairn *client =
         cairn_open((const char *)list.data, &(struct cairn_options){.timeout_ms = TIMEOUT_MS});

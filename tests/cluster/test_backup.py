@@ -1,4 +1,5 @@
 """`cairn backup` and `cairn restore`."""
+import contextlib
 import os
 import random
 import re
@@ -96,7 +97,8 @@ def bad_backups_are_refused_before_anything_is_written_and_format_1_still_restor
         for time, message in (("soon", "expected a time"), ("", "expected a time"), ("2001-01-01", "covers"),
                               ("-100 years", "covers"), ("infinity", "expected a time")):
             within(cairn(target, "restore", f"--from={SAMPLE}", f"--at={time}", status=1), message)
-        for words in (("restore",), ("backup",), ("backup", "list"), ("backup", f"--to={backups}", "--at=-1s")):
+        for words in (("restore",), ("backup",), ("backup", "list"), ("backup", f"--to={backups}", "--at=-1s"),
+                      ("restore", "--from=~/backups")):
             cairn(target, *words, status=2)
         last = re.search("any time from .* to (.*)", cairn(target, "backup", "list", SAMPLE))[1]
         cairn(target, "restore", f"--from={SAMPLE}", f"--at={last}")
@@ -204,6 +206,10 @@ def a_killed_backup_and_a_killed_restore_can_be_run_again():
         except pgwire.PgError as error:
             return error.sqlstate == "57P03"
 
+    def has_rows():
+        with contextlib.suppress(FileNotFoundError):  # a segment may be recycled meanwhile
+            return any(b"x" * 1000 in Path(path).read_bytes() for path in target[1].segments())
+
     long_form()
     backups = temporary_directory()
     digest = "SELECT count(*), sum(hashtext(id || v)) FROM t"
@@ -232,8 +238,9 @@ def a_killed_backup_and_a_killed_restore_can_be_run_again():
         until("the restarted cluster is closed", is_closed)
         within(cairn(target, "backup", f"--to={backups}/x", status=1), "being restored")
         within(cairn(target, "restore", f"--from={backups}", status=1), f"--at={time}")
-        interrupt(target, lambda: target.cairn("kv", "get", "k0")[0] == 0,
-                  "restore", f"--from={backups}", f"--at={time}")
+        interrupt(target, has_rows, "restore", f"--from={backups}", f"--at={time}")
+        within(cairn(target, "kv", "get", "k0", status=3), "restor")  # so no lease is running yet
+        cairn(target, "cluster", "wait")
         within(cairn(target, "restore", f"--from={backups}", f"--at={time}"), "keys: 30")
         equal("v" * 100000, cairn(target, "kv", "get", "k0"))
         with target[3].connect() as restored:
@@ -301,6 +308,27 @@ def a_backup_that_cannot_continue_its_chain_is_full_and_says_why():
 
 
 @test
+def a_cluster_that_was_reverted_to_a_disk_snapshot_starts_a_new_chain():
+    backups, snapshot = temporary_directory(), f"{temporary_directory()}/n1"
+    with Cluster(nodes=1) as source, Cluster(nodes=1) as target:
+        cairn(source, "sql", "-c", "CREATE TABLE t (id int PRIMARY KEY, u int UNIQUE)")
+        hold = re.search("'backup/.*'", cairn(source, "backup", f"--to={backups}"))[0]
+        source.kill_all()
+        shutil.copytree(source[1].data, snapshot)
+        cairn(source.start(), "sql", "-c", f"INSERT INTO t VALUES (1, 7); DROP HOLD {hold}")
+        within(cairn(source, "backup", f"--to={backups}"), "000002.backup: incremental")
+        source.kill_all()
+        shutil.rmtree(source[1].data)
+        shutil.move(snapshot, source[1].data)
+        cairn(source.start(), "sql", "-c", "INSERT INTO t VALUES (2, 7)")
+        within(cairn(source, "backup", f"--to={backups}"), "no record of the previous", "000003.backup: full")
+        within(cairn(source, "backup", f"--to={backups}"), "000004.backup: incremental")
+        cairn(target, "restore", f"--from={backups}")
+        with target[1].connect() as sql:
+            equal("2", sql.query("SELECT sum(id) FROM t").value)
+
+
+@test
 def a_full_backup_disk_leaves_the_earlier_backups_intact():
     long_form()
     backups = mount_small(1) or skip("cannot mount a small file system")
@@ -310,3 +338,20 @@ def a_full_backup_disk_leaves_the_earlier_backups_intact():
         within(cairn(source, "backup", f"--to={backups}", status=1), "No space left")
         equal(["000001.backup", "LATEST", "LOCK"], sorted(os.listdir(backups)))
         cairn(source, "backup", "verify", backups)
+
+
+@test
+def a_full_cluster_stops_a_restore_until_there_is_room_and_can_still_be_backed_up():
+    long_form()
+    disk = mount_small(250) or skip("cannot mount a small file system")
+    cluster = Cluster(nodes=1, logs=temporary_directory())
+    cluster[1].data = f"{disk}/n1"
+    with cluster:
+        Path(disk, "filler").write_bytes(bytes(shutil.disk_usage(disk).free - (8 << 20)))
+        until("writes are refused", lambda: "low on disk" in cluster[1].log_text())
+        within(cairn(cluster, "restore", f"--from={SAMPLE}", status=1), "disk is full")
+        text = cairn(cluster, "backup", f"--to={temporary_directory()}")
+        assert "without a GC hold" in text and "keeps old versions" not in text, text
+        os.remove(f"{disk}/filler")
+        until("the restore succeeds", lambda: cluster.cairn("restore", f"--from={SAMPLE}")[0] == 0)
+        within(cairn(cluster, "sql", "-c", "TABLE t"), "deux", "three")

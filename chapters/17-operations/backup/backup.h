@@ -8,12 +8,14 @@
  *     backup_etcd_save                  RESTORE_BEGIN     close the cluster to SQL
  *     BACKUP_READ -> backup_writer      backup_etcd_load
  *     backup_series_add                 backup_merge -> restore_filter -> RESTORE_WRITE
- *     move the hold to T                RESTORE_FINISH    open the cluster
+ *     move the hold to T                backup_etcd_finish
+ *                                       RESTORE_FINISH    open the cluster
  *
  * Invariants
  *  1. The GC hold moves past an interval only after the file that covers it is durable.
  *  2. A restore writes nothing until it has verified every file that it needs.
  *  3. Either operation may be interrupted at any point and run again.
+ *  4. An incremental backup is kept only if the cluster's history includes its parent.
  *
  * Functions that take a client run on a coroutine. File access blocks the loop, so they must not
  * run inside a node. `error` must not be NULL. */
@@ -32,6 +34,8 @@ struct backup_observer {
     void (*on_progress)(void *arg, const char *activity, uint64_t done_bytes, uint64_t total_bytes);
     void (*on_warning)(void *arg, const char *consequence, const char *cause);
     void (*on_file)(void *arg, const struct backup_file *written);
+    /* The hold for the next backup is in place. Not called if the cluster's disks are full. */
+    void (*on_hold)(void *arg, uint64_t series_id, uint32_t ttl_s);
     void *arg;
 };
 

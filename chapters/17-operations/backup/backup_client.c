@@ -143,6 +143,8 @@ enum status backup_client_status(struct backup_client *client, Cairn__BackupRepl
     struct arena arena = {0};
     backup_call_start(client, METHOD_BACKUP_STATUS, &request, &call);
     enum status status = backup_call_reply(&call, &arena, out, error);
+    if (status == STATUS_UNSUPPORTED)
+        (void)error_prefix(error, "the node is still starting, or its release has no backups");
     backup_call_deinit(&call);
     arena_deinit(&arena);
     return status;

@@ -83,7 +83,7 @@ enum status backup_etcd_require_unused(struct backup_client *client, struct erro
     return status;
 }
 
-static enum status load_page(struct backup_reader *reader, uint64_t number,
+static enum status load_page(struct backup_reader *reader, uint64_t number, bool finishing,
                              struct backup_client *client, struct arena *arena,
                              struct error *error) {
     Cairn__EtcdRestoreRequest request = CAIRN__ETCD_RESTORE_REQUEST__INIT;
@@ -93,7 +93,7 @@ static enum status load_page(struct backup_reader *reader, uint64_t number,
     if (unpack_page(buf_slice(&reader->plain), arena, &page, error) != STATUS_OK ||
         page.more != (reader->offset < reader->end))
         return error_set(error, STATUS_CORRUPT, "%s: damaged etcd page", reader->file->path);
-    if (client == NULL) return STATUS_OK;
+    if (client == NULL || finishing == (bool)page.more) return STATUS_OK;
     request.snapshot_id = reader->file->manifest.id;
     request.page_number = number;
     request.page = &page;
@@ -103,15 +103,25 @@ static enum status load_page(struct backup_reader *reader, uint64_t number,
     return status == STATUS_EXISTS && number == 0 && page.more ? STATUS_OK : status;
 }
 
-enum status backup_etcd_load(struct env *env, const struct backup_file *file,
-                             struct backup_client *client, struct error *error) {
+static enum status load_pages(struct env *env, const struct backup_file *file, bool finishing,
+                              struct backup_client *client, struct error *error) {
     struct backup_reader reader = backup_reader_of(env, file, BACKUP_ETCD);
     enum status status = STATUS_OK;
     for (uint64_t number = 0; status == STATUS_OK && reader.offset < reader.end; number++) {
         struct arena arena = {0};
-        status = load_page(&reader, number, client, &arena, error);
+        status = load_page(&reader, number, finishing, client, &arena, error);
         arena_deinit(&arena);
     }
     backup_reader_deinit(&reader);
     return status;
+}
+
+enum status backup_etcd_load(struct env *env, const struct backup_file *file,
+                             struct backup_client *client, struct error *error) {
+    return load_pages(env, file, false, client, error);
+}
+
+enum status backup_etcd_finish(struct env *env, const struct backup_file *file,
+                               struct backup_client *client, struct error *error) {
+    return load_pages(env, file, true, client, error);
 }

@@ -15,8 +15,12 @@ enum status backup_etcd_save(struct backup_client *client, struct backup_writer 
 /* EXISTS if the cluster's key space has been used. */
 enum status backup_etcd_require_unused(struct backup_client *client,
                                        struct error *error) MUST_CHECK;
-/* Loads the section into the cluster; may be repeated. With a NULL client it only verifies it. */
+/* Loads all pages but the last, which leaves the key space closed to clients; may be repeated. With
+ * a NULL client it only verifies the section. */
 enum status backup_etcd_load(struct env *env, const struct backup_file *file,
                              struct backup_client *client, struct error *error) MUST_CHECK;
+/* Loads the last page, which opens the key space and starts the leases; may be repeated. */
+enum status backup_etcd_finish(struct env *env, const struct backup_file *file,
+                               struct backup_client *client, struct error *error) MUST_CHECK;
 
 #endif

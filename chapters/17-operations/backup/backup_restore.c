@@ -128,6 +128,8 @@ static enum status run_restore(struct restore *restore, struct error *error) {
     TRY(backup_etcd_load(restore->env, restore->result->etcd_source, client, error));
     TRY(run_phase(restore, RESTORE_DATA, error));
     TRY(run_phase(restore, RESTORE_CATALOG, error));
+    /* Any earlier, leases would expire before their owners can connect. */
+    TRY(backup_etcd_finish(restore->env, restore->result->etcd_source, client, error));
     return run_phase(restore, RESTORE_FINISH, error);
 }
 

@@ -97,9 +97,12 @@ static enum status place_hold(struct call *call, struct error *error) {
     const Cairn__BackupRequest *request = call->request;
     TRY(report_status(call, error));
     hlc_timestamp now = call->reply.now, ttl = hlc_from_wall(request->ttl_s * NS_PER_S);
+    uint8_t details[sizeof(uint64_t)];
+    store_u64le(details, request->backup_timestamp);
     struct sql_hold hold = {.name = arena_printf(&call->arena, BACKUP_HOLD_NAME, request->id),
                             .timestamp = request->timestamp,
-                            .expiry = ttl < HLC_MAX - now ? now + ttl : HLC_MAX};
+                            .expiry = ttl < HLC_MAX - now ? now + ttl : HLC_MAX,
+                            .details = slice_of(details, sizeof details)};
     return hold.timestamp != 0 ? sql_hold_put(call->txn, &hold, error) : malformed(error);
 }
 

@@ -3,7 +3,8 @@
  * Every method takes a BackupRequest and returns a BackupReply:
  *
  *   BACKUP_STATUS    -> now, feature_level, restoring, restored
- *   BACKUP_HOLD      id, timestamp, ttl_s: places or moves the GC hold of a series
+ *   BACKUP_HOLD      id, timestamp, ttl_s, backup_timestamp: places or moves the GC hold of a
+ *                    series. Its value ends with backup_timestamp (u64le)
  *   BACKUP_READ      after, timestamp, resume_* -> versions, more, resume_*: a page of changes, or
  *                    of the snapshot if `after` is 0. OUTDATED: they were garbage collected
  *   RESTORE_BEGIN    id, timestamp: closes the cluster to SQL. EXISTS: it is not empty
@@ -32,8 +33,9 @@ enum {
     METHOD_RESTORE_FINISH = 0x1745
 };
 
+#define BACKUP_HOLD_PREFIX "backup/"
 /* Takes the id of the series. */
-#define BACKUP_HOLD_NAME "backup/%016" PRIx64
+#define BACKUP_HOLD_NAME BACKUP_HOLD_PREFIX "%016" PRIx64
 
 struct sql_server;
 struct backup_service;

@@ -2,6 +2,7 @@
 #include "backup.h"
 #include "backup_etcd.h"
 #include "co.h"
+#include "sql_holds.h"
 
 enum { RUNNING_TTL_S = 24 * 3600 }; /* the least that the hold lasts while a backup runs */
 
@@ -12,6 +13,7 @@ struct backup {
     struct env *env;
     struct backup_series series;
     Cairn__BackupReply cluster; /* its `now` is the timestamp of the backup */
+    bool held;                  /* the last request for the hold succeeded */
     struct backup_call read;
     struct arena page_arena;
 };
@@ -35,18 +37,33 @@ static enum status hold(struct backup *backup, hlc_timestamp timestamp, uint32_t
     request.id = backup->series.id;
     request.timestamp = timestamp;
     request.ttl_s = ttl_s;
+    request.backup_timestamp = backup->cluster.now;
     enum status status = backup_client_run(backup->client, METHOD_BACKUP_HOLD, &request, error);
+    backup->held = status == STATUS_OK;
     if (status != STATUS_NO_SPACE) return status;
     warn(backup, "continuing without a GC hold", error);
     return STATUS_OK;
 }
 
-static enum status write_page(struct backup_writer *writer, struct slice page,
+/* A backup records its timestamp in its hold, so the next one finds that among the changes, even if
+ * the hold has been dropped. A cluster that was reverted to a copy of its disks keeps its id, but
+ * lacks this version, and also rows that the chain contains. */
+static bool records_backup(const struct backup_version *version, hlc_timestamp timestamp) {
+    struct slice value = version->value;
+    return slice_has_prefix(version->key, SQL_HOLDS_START) &&
+           slice_has_prefix(slice_from(version->key, SQL_HOLDS_START.len),
+                            SLICE_LITERAL(BACKUP_HOLD_PREFIX)) &&
+           value.len >= sizeof timestamp &&
+           load_u64le(value.data + value.len - sizeof timestamp) == timestamp;
+}
+
+static enum status write_page(struct backup_writer *writer, struct slice page, bool *parent_found,
                               struct error *error) {
     struct reader input = reader_of(page);
     for (struct backup_version version; input.len > 0;) {
         if (!backup_version_decode(&input, &version))
             return error_set(error, STATUS_INVALID, "the node sent a malformed version");
+        *parent_found |= records_backup(&version, writer->manifest.after);
         TRY(backup_writer_add(writer, &version, error));
     }
     return STATUS_OK;
@@ -57,6 +74,7 @@ static enum status copy_versions(struct backup *backup, struct backup_writer *wr
                                  struct error *error) {
     Cairn__BackupRequest request = CAIRN__BACKUP_REQUEST__INIT;
     Cairn__BackupReply page;
+    bool parent_found = false;
     request.after = writer->manifest.after;
     request.timestamp = writer->manifest.upto;
     backup_call_start(backup->client, METHOD_BACKUP_READ, &request, &backup->read);
@@ -68,10 +86,13 @@ static enum status copy_versions(struct backup *backup, struct backup_writer *wr
         if (page.more)
             backup_call_start(backup->client, METHOD_BACKUP_READ, &request, &backup->read);
         TRY(co_yield()); /* ends the turn, which sends the request */
-        TRY(write_page(writer, rpc_slice(page.versions), error));
+        TRY(write_page(writer, rpc_slice(page.versions), &parent_found, error));
         backup_report_progress(backup->observer, "backing up", writer->manifest.size_bytes, 0);
     } while (page.more);
-    return STATUS_OK;
+    if (parent_found || backup_is_full(&writer->manifest)) return STATUS_OK;
+    return error_set(
+        error, STATUS_OUTDATED,
+        "the cluster has no record of the previous backup (its disks were reverted or full)");
 }
 
 static enum status fill_file(struct backup *backup, struct backup_writer *writer,
@@ -159,7 +180,10 @@ static enum status extend_series(struct backup *backup, struct error *error) {
         }
     }
     if (full) TRY(write_file(backup, (struct backup_manifest){0}, error));
-    return hold(backup, backup->cluster.now, ttl_s, error);
+    TRY(hold(backup, backup->cluster.now, ttl_s, error));
+    if (backup->held && backup->observer->on_hold != NULL)
+        backup->observer->on_hold(backup->observer->arg, series->id, ttl_s);
+    return STATUS_OK;
 }
 
 enum status backup_take(struct backup_client *client, const struct backup_options *options,
