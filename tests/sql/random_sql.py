@@ -44,6 +44,12 @@ def value(rng, column):
     return f"'{rng.choice('abc')}'" if TYPES[column] == "text" else str(rng.randrange(6))
 
 
+def guarded(test):
+    """The operand of IS. PostgreSQL 15 assumes that `NULL = ANY (array)` is NULL even for an empty array, and so turns
+    an outer join below `(x = ANY (array)) IS NOT NULL` into an inner join. It does not look into coalesce."""
+    return f"coalesce({test})" if "ARRAY(" in test else f"({test})"
+
+
 class Query:
     """One SELECT. `scope` holds its columns as (name, type), `outer` those of the queries around it."""
 
@@ -147,7 +153,7 @@ class Query:
             (1, lambda: f"{self.column(True)} {maybe_not}LIKE '{self.pick('a%', 'b', '_')}'"),
             (1, lambda: self.pick("true", "false", "NULL::bool")),
             (4, lambda: f"NOT ({self.test()})"),
-            (3, lambda: f"({self.test()}) IS {maybe_not}{self.pick('TRUE', 'FALSE', 'NULL')}"),
+            (3, lambda: f"{guarded(self.test())} IS {maybe_not}{self.pick('TRUE', 'FALSE', 'NULL')}"),
             (9, lambda: f"({self.test()} {self.pick('AND', 'OR', 'OR')} {self.test()})"),
             (1, lambda: "({0} AND {1} OR {2} AND {0})".format(f"{self.column()} = {self.column()}", self.test(), self.test())),
             (self.nesting(6), lambda: f"{maybe_not}EXISTS ({self.inner().subquery(1)})"),

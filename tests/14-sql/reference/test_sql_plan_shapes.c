@@ -257,3 +257,12 @@ TEST("8", 0, a_frame_of_any_length_folds_at_most_thirty_rows) {
     arena_deinit(&node.memory);
     arena_deinit(&node.scratch);
 }
+
+/* From seed 1798546565 of fuzz.py. PostgreSQL 15 loses the row (see `guarded` in random_sql.py). */
+SQL_TEST("8", 0, a_null_compared_with_an_empty_array_does_not_make_an_outer_join_inner) {
+    query_succeeds(client, "CREATE TABLE empty (d int); CREATE TABLE one AS SELECT 7 AS a");
+    query_returns(client,
+                  "SELECT a FROM one LEFT JOIN empty ON true "
+                  "WHERE (d = ANY (ARRAY(SELECT 1 FROM empty))) IS NOT NULL",
+                  "7");
+}
