@@ -348,7 +348,7 @@ def a_full_cluster_stops_a_restore_until_there_is_room_and_can_still_be_backed_u
     cluster[1].data = f"{disk}/n1"
     with cluster:
         Path(disk, "filler").write_bytes(bytes(shutil.disk_usage(disk).free - (8 << 20)))
-        until("writes are refused", lambda: "low on disk" in cluster[1].log_text())
+        until("writes are refused", lambda: "refuses writes" in cluster[1].log_text())
         within(cairn(cluster, "restore", f"--from={SAMPLE}", status=1), "disk is full")
         text = cairn(cluster, "backup", f"--to={temporary_directory()}")
         assert "without a GC hold" in text and "keeps old versions" not in text, text
