@@ -80,16 +80,22 @@ static enum status put_later(struct sql_row_writer *writer, const struct sql_ent
     return STATUS_OK;
 }
 
-/* May the row touch the entry? While a unique index is being built another row may have it; or it
- * is not there yet, and its turn will come. */
-static enum status is_mine(struct sql_row_writer *writer, uint32_t index,
-                           const struct sql_entry *entry, bool *mine, struct sql_error *error) {
+enum entry_owner { OWNER_THIS_ROW, OWNER_OTHER_ROW, OWNER_NONE };
+
+/* While a unique index is being built, a row's key may belong to another row, or not be there yet.
+ * The commit validates the answer. */
+static enum status find_owner(struct sql_row_writer *writer, uint32_t index,
+                              const struct sql_entry *entry, enum entry_owner *owner,
+                              struct sql_error *error) {
     struct error lower = {.status = STATUS_OK};
-    *mine = writer->table->indexes[index].state == SQL_PUBLIC || !entry->unique;
-    if (*mine) return STATUS_OK;
+    *owner = OWNER_THIS_ROW;
+    if (writer->table->indexes[index].state == SQL_PUBLIC || !entry->unique) return STATUS_OK;
     struct buf found = BUF_INIT;
     enum status status = txn_get(writer->txn, buf_slice(&entry->key), TXN_KEEP, &found, &lower);
-    *mine = status == STATUS_OK && row_entry_same_row(buf_slice(&found), buf_slice(&entry->value));
+    if (status != STATUS_OK)
+        *owner = OWNER_NONE;
+    else if (!row_entry_same_row(buf_slice(&found), buf_slice(&entry->value)))
+        *owner = OWNER_OTHER_ROW;
     buf_deinit(&found);
     if (status == STATUS_NOT_FOUND) return STATUS_OK;
     return lower_error(error, status, &lower);
@@ -108,12 +114,14 @@ static bool is_referable(const struct sql_index *index) {
     return index->unique && index->predicate == NULL;
 }
 
+/* A missing entry is deleted too. Otherwise the backfill could add it, and this transaction would
+ * take it for a duplicate when it reuses the key. */
 static enum status remove_entry(struct sql_row_writer *writer, uint32_t index,
                                 const struct sql_entry *entry, struct sql_error *error) {
     struct error lower = {.status = STATUS_OK};
-    bool mine;
-    TRY(is_mine(writer, index, entry, &mine, error));
-    if (!mine) return STATUS_OK;
+    enum entry_owner owner;
+    TRY(find_owner(writer, index, entry, &owner, error));
+    if (owner == OWNER_OTHER_ROW) return STATUS_OK;
     if (index > 0 && entry->unique && !writer->alone) vacate(writer, buf_slice(&entry->key));
     charge_write(writer->session, entry->key.len);
     return lower_error(error, txn_delete(writer->txn, buf_slice(&entry->key), &lower), &lower);
@@ -161,9 +169,9 @@ enum status sql_row_writer_update(struct sql_row_writer *writer, const struct sq
             in_place = row_entry_same_row(buf_slice(&before->value), value);
         if (in_place) {
             bool stays = i > 0 && slice_equal(buf_slice(&before->value), value);
-            bool mine = true;
-            if (!stays) TRY(is_mine(writer, i, after, &mine, error));
-            if (!stays && mine) TRY(put(writer, key, value, error));
+            enum entry_owner owner = OWNER_NONE;
+            if (!stays) TRY(find_owner(writer, i, after, &owner, error));
+            if (owner == OWNER_THIS_ROW) TRY(put(writer, key, value, error));
             continue;
         }
         /* waits for FOR KEY SHARE */
