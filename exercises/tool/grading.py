@@ -25,6 +25,8 @@ LINES_MAX = 300        # are shown in full: more than any story that a test tell
 FIRST_LINES, LAST_LINES = 10, 70  # are shown of more
 COLUMNS = 100
 LABEL = 17             # columns of "  what happened  "
+# ASan prints these three lines when a failed assertion jumps out of a coroutine.
+STACK_WARNING = re.compile(r"==\d+==WARNING: ASan is ignoring requested __asan_handle_no_return.*\n.*\n.*issues/189")
 
 
 class Times:
@@ -152,7 +154,7 @@ class Test:
 
     @property
     def printed(self):
-        lines = [line[6:] if line.startswith(" " * 6) else line for line in self.output.splitlines()[2:]]
+        lines = [line[6:] if line.startswith(" " * 6) else line for line in STACK_WARNING.sub("", self.output).splitlines()[2:]]
         lines = [re.sub(r"^(\[ *(ERROR|LINE) *\] -+ ?)*(ERROR: (?!\w+Sanitizer))?", "", line).replace(ROOT + "/", "") for line in lines]
         drop = ("again: ", "0 passed", "Test failed", "TODO ", "[       OK ]")
         return [line for line in lines if line.strip() and not line.startswith(drop)]

@@ -4,6 +4,7 @@
 #include "harness.h"
 #include "query_checks.h"
 #include "sql_backfill.h"
+#include "sql_job.h"
 #include "sql_walk.h"
 
 /* Several slices of a job. */
@@ -19,8 +20,18 @@ static void expect_index_scan(struct client *client, const char *index, const ch
         fail_msg("the build has ended, but the planner cannot use %s for %s", index, query);
 }
 
-/* ---- entries: ALTER TABLE uses the same backfill, and none of the later functions
- * ------------- */
+/* Of table t, in the session's open transaction. */
+static const struct sql_table *read_descriptor(struct sql_session *session,
+                                               struct sql_catalog_pins *pins) {
+    const struct sql_table *table;
+    struct sql_error error;
+    session->catalog.pins = pins;
+    assert_ok(sql_catalog_view_read(&session->catalog, NULL, "t", &table, &error), NULL);
+    session->catalog.pins = NULL;
+    return table;
+}
+
+/* ---- entries: ALTER TABLE uses the same backfill, and none of the later functions ------------ */
 
 SQL_TEST("6.1", 2, every_existing_row_gets_its_entry) {
     create_table(client);
@@ -60,10 +71,7 @@ SQL_TEST("6.1", 4, an_entry_that_a_writer_made_for_the_same_row_is_no_duplicate)
     query_succeeds(client, "CREATE TABLE t (id int PRIMARY KEY, v int UNIQUE)");
     query_succeeds(client, "INSERT INTO t VALUES (1, 10), (2, 20)");
     query_succeeds(client, "BEGIN; SELECT 1");
-    session->catalog.pins = &pins;
-    assert_ok(sql_catalog_view_read(&session->catalog, NULL, "t", &refill.walk.table, &error),
-              NULL);
-    session->catalog.pins = NULL;
+    refill.walk.table = read_descriptor(session, &pins);
     if (sql_walk_rows(&refill.walk, session->txn, 0, 0, &session->memory, refill_page, &refill,
                       &error) != STATUS_OK)
         fail_msg("the backfill rejects a row that already has its own entry: %s", error.message);
@@ -123,6 +131,13 @@ SQL_TEST("6.3", 0, the_planner_uses_a_finished_index) {
     query_returns(client, "SELECT id FROM t WHERE v = 700", "700");
 }
 
+SQL_TEST("6.3", 0, a_build_finds_its_index_after_another_was_dropped) {
+    create_table(client);
+    query_succeeds(client, "CREATE INDEX by_w ON t (w); DROP INDEX by_w");
+    query_succeeds(client, "CREATE INDEX by_v ON t (v)");
+    expect_index_scan(client, "by_v", "SELECT id FROM t WHERE v = 700");
+}
+
 SQL_TEST("6.3", 3, no_query_reads_an_incomplete_index) {
     struct build build;
     create_table(client);
@@ -174,4 +189,45 @@ SQL_TEST("6.4", 5, a_failed_build_leaves_no_index_behind) {
     if (strcmp(run(client, "INSERT INTO t VALUES (0, 2)"), "INSERT 0 1\n") != 0)
         fail_msg("the index of a failed build still rejects rows");
     query_succeeds(client, "CREATE INDEX by_v ON t (v)");
+}
+
+/* ---- the last transaction of the first of two builds ----------------------------------------- */
+
+/* Returns the descriptor that it has stored. */
+static const struct sql_table *end_first_build(struct client *client, bool succeeded,
+                                               struct sql_catalog_pins *pins) {
+    query_succeeds(client,
+                   "BEGIN; CREATE TABLE t (id int PRIMARY KEY, v int UNIQUE, w int UNIQUE)");
+    struct sql_table table = *read_descriptor(client->session, pins);
+    struct sql_index indexes[] = {table.indexes[0], table.indexes[1], table.indexes[2]};
+    indexes[1].state = indexes[2].state = SQL_WRITE_ONLY;
+    table.indexes = indexes;
+    struct arena arena;
+    struct sql_error error;
+    arena_init(&arena, 0);
+    struct sql_job_slice slice = {client->session, &table, indexes[1].id, &arena};
+    const struct sql_job_kind *kind = &sql_job_create_index;
+    client->session->catalog.pins = pins;
+    assert_status(STATUS_OK, (succeeded ? kind->finish : kind->undo)(&slice, &error));
+    if (table.indexes != indexes || indexes[1].state != SQL_WRITE_ONLY)
+        fail_msg("the descriptor that other sessions share was changed in place");
+    arena_deinit(&arena);
+    return read_descriptor(client->session, pins);
+}
+
+SQL_TEST("6.3", 3, publishing_an_index_changes_nothing_else) {
+    struct sql_catalog_pins pins = {0};
+    const struct sql_table *table = end_first_build(client, true, &pins);
+    if (table->index_count != 3 || table->indexes[2].state != SQL_WRITE_ONLY)
+        fail_msg("the index of another, unfinished build is no longer write-only");
+    if (table->indexes[1].state != SQL_PUBLIC) fail_msg("the finished index is not public");
+    sql_catalog_pins_release(&pins);
+}
+
+SQL_TEST("6.4", 5, a_failed_build_removes_only_its_own_index) {
+    struct sql_catalog_pins pins = {0};
+    const struct sql_table *table = end_first_build(client, false, &pins);
+    if (table->index_count != 2 || strcmp(table->indexes[1].name, "t_w_key") != 0)
+        fail_msg("after one of two builds has failed, only the other's index should remain");
+    sql_catalog_pins_release(&pins);
 }
