@@ -23,9 +23,12 @@ enum { A = 1, B = 2, AB = A | B };
     { .reads = (what) | (locked), .locks = (locked), .writes = (locked) }
 /* A foreign key from b to a. */
 #define INSERT_CHILD                                                                               \
-    { .reads = A, .locks = A, .checks = A, .writes = B }
+    { .reads = A, .locks = A, .checks = A, .writes = B, .matches = B }
 #define DELETE_PARENT                                                                              \
     { .reads = B, .writes = A, .deletes = A }
+/* The search for children is validated by a predicate. TXN(0, B) writes another parent's child. */
+#define SEARCH_AND_DELETE                                                                          \
+    { .reads = B, .searches = B, .writes = A, .deletes = A }
 #define CHECK_AND_READ                                                                             \
     { .reads = AB, .locks = AB, .checks = A }
 
@@ -45,6 +48,9 @@ static const struct model_options worlds[] = {
     {.programs = {LOCKING(A, B), LOCKING(B, A)}},
     {.programs = {INSERT_CHILD, DELETE_PARENT}, .elections = 1},
     {.programs = {INSERT_CHILD, TXN(AB, A)}},
+    {.programs = {INSERT_CHILD, SEARCH_AND_DELETE}, .joined = true, .elections = 1},
+    {.programs = {SEARCH_AND_DELETE, INSERT_CHILD}, .joined = true, .elections = 1},
+    {.programs = {SEARCH_AND_DELETE, TXN(A, B)}, .elections = 1},
     {.programs = {CHECK_AND_READ, {.writes = AB, .deletes = A}, TXN(0, A)}},
 };
 /* More of everything, for `make soak`. */
@@ -60,6 +66,7 @@ static const struct model_options large_worlds[] = {
     {.programs = {TXN(0, AB), TXN(AB, AB)}, .elections = 1, .floors = 3, .repeats = true},
     {.programs = {LOCKING(A, B), TXN(AB, AB), TXN(0, B)}, .elections = 1},
     {.programs = {INSERT_CHILD, DELETE_PARENT, TXN(0, A)}},
+    {.programs = {INSERT_CHILD, SEARCH_AND_DELETE, TXN(0, B)}, .elections = 1},
 };
 
 static void expect_no_wrong_story(const struct model_options *worlds_of, size_t count) {
@@ -112,6 +119,8 @@ static const struct model_options small_worlds[] = {
     {.programs = {TXN(0, AB), TXN(AB, 0), POINT_READ(A)}},
     {.programs = {TXN(A, A), TXN(A, A), POINT_READ(A)}, .elections = 1},
     {.programs = {INSERT_CHILD, DELETE_PARENT}},
+    {.programs = {INSERT_CHILD, SEARCH_AND_DELETE}},
+    {.programs = {INSERT_CHILD, SEARCH_AND_DELETE}, .elections = 1},
 };
 
 /* No world suits all rules: one needs an election, another one a third transaction. */

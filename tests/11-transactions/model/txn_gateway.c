@@ -41,10 +41,18 @@ void begin(struct search *search, const struct world *world, int t) {
 
 /* ---- reading -------------------------------------------------------------------------------- */
 
+static bool has_found_match(const struct world *world, const struct txn *txn) {
+    for (int key = 0; key < MODEL_KEYS; key++)
+        if (has(txn->searches, key) && is_match(world, txn->saw[key], key)) return true;
+    return false;
+}
+
 static void go_on(struct world *world, int t) {
     struct txn *txn = &world->txn[t];
     if (txn->phase == MOVING || txn->unread != 0) return;
-    if (txn->writes != 0)
+    if (has_found_match(world, txn))
+        answer_client(world, t, ABORTED);
+    else if (txn->writes != 0)
         send_commit(world, t);
     else
         answer_client(world, t, COMMITTED);

@@ -10,6 +10,9 @@ static bool is_in_the_way(const struct world *world, int t, int u, int key) {
     if (dropped(world, MODEL_LATCHED_UNTIL_APPLIED) && seat->latch == PROPOSED &&
         !is_multi_range(&world->txn[u]))
         return false;
+    if (dropped(world, MODEL_PREDICATES_ARE_LATCHED) &&
+        has(world->txn[t].searches | world->txn[u].searches, key))
+        return false;
     return conflict(&world->txn[t], &world->txn[u], key);
 }
 
@@ -130,7 +133,16 @@ void grant(struct search *search, const struct world *world, int t, int key) {
     ADD(search, next, "T%d has its latches at %c", T(t), K(key));
 }
 
+/* Only the newest version is tested: a match that has been overwritten is no conflict. */
+static bool has_new_match(const struct world *world, int t, int key) {
+    uint8_t newest = newest_version(&world->place[key], UINT8_MAX);
+    return is_match(world, newest, key) &&
+           world->place[key].seat[newest - 1].version > world->txn[t].snapshot;
+}
+
 static bool read_is_outdated(const struct world *world, int t, int key) {
+    if (has(world->txn[t].searches, key))
+        return !dropped(world, MODEL_PREDICATES_ARE_VALIDATED) && has_new_match(world, t, key);
     if (needs_existence(world, t, key))
         return !dropped(world, MODEL_EXISTENCE_IS_VALIDATED) &&
                !is_live(world, newest_version(&world->place[key], UINT8_MAX), key);

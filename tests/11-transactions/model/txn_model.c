@@ -28,6 +28,8 @@ static struct txn transaction(const struct model_program *program) {
                         .locks = program->locks,
                         .checks = program->checks,
                         .deletes = program->deletes,
+                        .searches = program->searches,
+                        .matches = program->matches,
                         .writes = program->writes,
                         .point = program->point,
                         .pieces = program->pieces,

@@ -44,6 +44,12 @@ enum { MODEL_TXNS = 3, MODEL_KEYS = 2 };
       "an update is lost")                                                                         \
     X(EXISTENCE_IS_VALIDATED, 4, "a key that was only checked for existence still exists",         \
       "a child row loses its parent")                                                              \
+    X(PREDICATES_ARE_VALIDATED, 4, "no row that was written since a search matches it",            \
+      "a parent is deleted although it has a new child")                                           \
+    X(PREDICATES_ARE_LATCHED, 4, "the span of a predicate is latched like any other read",         \
+      "a parent is deleted although it has a new child")                                           \
+    X(PREDICATES_COME_BACK, 4, "a new leader restores the latches of predicates, too",             \
+      "a parent is deleted although it has a new child")                                           \
     X(READ_RANGES_STAY_LATCHED, 4, "ranges that were only read keep their latches as well",        \
       "two writers each miss what the other one did")                                              \
     X(ONE_TICKET, 4, "all ranges use the largest ticket", "a reader sees half of a commit")        \
@@ -89,11 +95,13 @@ enum model_rule {
 /* What a transaction does. Keys are bits: 1 is a, 2 is b. */
 struct model_program {
     uint8_t reads, writes;
-    uint8_t locks;   /* of the reads: for update */
-    uint8_t checks;  /* of the reads: it learns only whether the key exists */
-    uint8_t deletes; /* of the writes */
-    bool point;      /* one read, of the newest version, without a snapshot */
-    bool pieces;     /* too large for one entry: a PREPARE for each key, even within one range */
+    uint8_t locks;    /* of the reads: for update */
+    uint8_t checks;   /* of the reads: it learns only whether the key exists */
+    uint8_t deletes;  /* of the writes */
+    uint8_t searches; /* of the reads: by a predicate; it rolls back if a row matches */
+    uint8_t matches;  /* of the writes: the new version matches that predicate */
+    bool point;       /* one read, of the newest version, without a snapshot */
+    bool pieces;      /* too large for one entry: a PREPARE for each key, even within one range */
 };
 
 struct model_options {

@@ -6,7 +6,9 @@
 
 static void take_over_seat(struct world *world, int t, int key) {
     struct seat *seat = &world->place[key].seat[t];
-    if (seat->latch == HELD && !dropped(world, MODEL_LATCHES_COME_BACK)) {
+    bool is_lost = dropped(world, MODEL_LATCHES_COME_BACK) ||
+                   (dropped(world, MODEL_PREDICATES_COME_BACK) && has(world->txn[t].searches, key));
+    if (seat->latch == HELD && !is_lost) {
         seat->known_ticket =
             dropped(world, MODEL_RESTORED_MAY_BE_OLD) ? world_last_ticket(world) : 0;
     } else if (seat->latch == PROPOSED && dropped(world, MODEL_PROPOSED_IN_ONE_TERM)) {

@@ -31,6 +31,10 @@ bool is_live(const struct world *world, uint8_t version, int key) {
     return version == 0 || !has(world->txn[version - 1].deletes, key);
 }
 
+bool is_match(const struct world *world, uint8_t version, int key) {
+    return version != 0 && has(world->txn[version - 1].matches, key);
+}
+
 bool needs_existence(const struct world *world, int t, int key) {
     return has(world->txn[t].checks, key) && is_live(world, world->txn[t].saw[key], key);
 }

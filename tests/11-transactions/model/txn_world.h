@@ -16,7 +16,8 @@ enum record { NO_RECORD, PREPARED, REFUSED, DECIDED_COMMIT, DECIDED_ABORT, GONE 
 
 /* At its gateway. */
 struct txn {
-    uint8_t reads, locks, checks, writes, deletes, point, pieces; /* its program */
+    /* its program */
+    uint8_t reads, locks, checks, searches, writes, deletes, matches, point, pieces;
     uint8_t phase;
     uint8_t snapshot;        /* the ticket at which it reads; 0: not drawn */
     uint8_t target;          /* MOVING: the one to which it moves up; 0: not drawn */
@@ -79,6 +80,8 @@ bool conflict(const struct txn *a, const struct txn *b, int key);
 uint8_t newest_version(const struct place *place, uint8_t up_to);
 /* Whether that version is not a deletion. */
 bool is_live(const struct world *world, uint8_t version, int key);
+/* Whether a search would return that version. The initial version does not match. */
+bool is_match(const struct world *world, uint8_t version, int key);
 /* The transaction relies on the key's existence, and not on its value. */
 bool needs_existence(const struct world *world, int t, int key);
 uint8_t world_last_ticket(const struct world *world);
