@@ -178,12 +178,14 @@ enum status txn_peek(struct txn *txn, struct slice key, struct buf *value,
  * CONFLICT. When it is called again the later `since` counts. Copies. Never suspends. */
 void txn_expect_fence(struct txn *txn, struct slice prefix, hlc_timestamp since);
 /* The same for a caller that may meet several versions of the description. The transaction moves on
- * to a newer version only if it has written nothing under the prefix. An older version counts with
- * its own `since`. */
+ * to a newer version only if it has no write and no validated read under the prefix. An older
+ * version counts with its own `since`. */
 void txn_expect_version(struct txn *txn, struct slice prefix, uint64_t version,
                         hlc_timestamp since);
 /* Up to when it is known now. 0: not expected. Never suspends. */
 hlc_timestamp txn_fence_since(const struct txn *txn, struct slice prefix);
+/* The same, but 0 if the transaction goes by another version. */
+hlc_timestamp txn_version_since(const struct txn *txn, struct slice prefix, uint64_t version);
 /* Finds out about those fences that no read has asked about yet; `written`: also where the commit
  * will ask, because there are writes. OK: what the caller has concluded is true at read_ts.
  * CONFLICT. */

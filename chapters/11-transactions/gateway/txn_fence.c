@@ -161,12 +161,33 @@ static bool has_written(const struct txn *txn, struct slice prefix) {
            txn_span_meets(write_iterator_key(&it), SLICE_EMPTY, true, prefix);
 }
 
+static bool span_meets_prefix(const struct span *span, struct slice prefix) {
+    return txn_span_meets(span->start, span->end, span->point, prefix);
+}
+
+/* Buffered writes would lack a new index's entries, and a read of a dropped index would pass
+ * validation whatever was inserted since. */
+static bool depends_on_version(const struct txn *txn, struct slice prefix) {
+    for (size_t i = 0; i < txn->reads.count; i++)
+        if (span_meets_prefix(&txn->reads.spans[i], prefix)) return true;
+    for (size_t i = 0; i < txn->lock_log.count; i++) {
+        const struct txn_log_entry *entry = &txn->lock_log.entries[i];
+        if (entry->validation == TXN_VALIDATE_VERSION && span_meets_prefix(&entry->span, prefix))
+            return true;
+    }
+    return has_written(txn, prefix);
+}
+
+hlc_timestamp txn_version_since(const struct txn *txn, struct slice prefix, uint64_t version) {
+    const struct txn_fence *fence = find(txn, prefix);
+    return fence != NULL && fence->version == version ? fence->since : 0;
+}
+
 void txn_expect_version(struct txn *txn, struct slice prefix, uint64_t version,
                         hlc_timestamp since) {
     txn_expect_fence(txn, prefix, 0);
     struct txn_fence *fence = find(txn, prefix);
-    /* Buffered writes follow the old description: they would lack a new index's entries. */
-    if (version > fence->version && fence->since != 0 && has_written(txn, prefix)) return;
+    if (version > fence->version && fence->since != 0 && depends_on_version(txn, prefix)) return;
     if (version < fence->version) reopen_all(txn);
     if (version != fence->version || since > fence->since) fence->since = since;
     fence->version = version;

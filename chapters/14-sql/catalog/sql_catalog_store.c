@@ -25,12 +25,14 @@ struct sql_catalog_entry {
     uint64_t statistics_hash; /* of the row that they are from; 0: none */
     unsigned references;
     hlc_timestamp from, until; /* the table was like this, at least between these */
+    bool maybe_stale;          /* read below the cache's changed_at: not used beyond `until` */
     struct arena arena;
     struct sql_table table;
 };
 
 struct sql_catalog_cache {
     struct sql_catalog_entry *ids, *names; /* two hash tables of the same entries */
+    hlc_timestamp changed_at;              /* when this node last made or noticed a schema change */
     struct buf key;                        /* scratch */
 };
 
@@ -232,6 +234,9 @@ void sql_catalog_view_begin(struct sql_catalog_view *view, struct txn *txn) {
 }
 
 static void forget_used(const struct sql_catalog_view *view) {
+    hlc_timestamp moment = txn_commit_timestamp(view->txn);
+    if (moment == 0) moment = txn_read_timestamp(view->txn);
+    if (moment > view->cache->changed_at) view->cache->changed_at = moment;
     for (size_t i = 0; i < view->used.count; i++)
         cache_forget(view->cache, &view->used.entries[i]->table);
 }
@@ -245,10 +250,12 @@ bool sql_catalog_view_resume(struct sql_catalog_view *view) {
 
 void sql_catalog_view_end(struct sql_catalog_view *view) {
     uint8_t prefix[TABLE_PREFIX_BYTES];
-    for (size_t i = 0; i < view->used.count; i++) {
+    /* A schema change finds its fences intact at its commit, the very moment at which it raises
+     * them. Running statements share these entries, and must not take them as valid then. */
+    for (size_t i = 0; i < view->used.count && !view->changed; i++) {
         struct sql_catalog_entry *entry = view->used.entries[i];
-        hlc_timestamp known =
-            txn_fence_since(view->txn, catalog_table_prefix(&entry->table, prefix));
+        hlc_timestamp known = txn_version_since(
+            view->txn, catalog_table_prefix(&entry->table, prefix), entry->table.version);
         if (known > entry->until) entry->until = known;
     }
     if (view->changed || txn_is_outdated(view->txn)) forget_used(view);
@@ -262,6 +269,7 @@ static bool is_valid(const struct sql_catalog_view *view, const struct sql_catal
     /* A historical reader must not depend on fences: ranges forget the old ones. */
     if (txn_is_historical(view->txn))
         return entry->state != ENTRY_PRIVATE && entry->from <= moment && moment <= entry->until;
+    if (entry->maybe_stale && (moment == 0 || moment > entry->until)) return false;
     return entry->state != ENTRY_PRIVATE && !view->changed &&
            (moment == 0 || moment >= entry->from);
 }
@@ -376,6 +384,7 @@ static enum status read_table(struct sql_catalog_view *view, uint64_t id, bool p
     bool news = !txn_is_historical(view->txn) && (cached == NULL || cached->until < moment);
     if (news) cache_forget(view->cache, &entry->table);
     entry->from = entry->until = moment;
+    entry->maybe_stale = moment < view->cache->changed_at;
     if (news && !view->changed) cache_add(view->cache, entry);
     go_by(view, entry);
     pin(view->pins, entry);
@@ -486,6 +495,7 @@ static enum status supersede(struct sql_catalog_cache *cache, struct sql_catalog
     TRY(status);
     entry->from = old->from;
     entry->until = old->until;
+    entry->maybe_stale = old->maybe_stale;
     cache_forget(cache, &entry->table);
     old->state = ENTRY_SUPERSEDED;
     cache_add(cache, entry);

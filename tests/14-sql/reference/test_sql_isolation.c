@@ -188,6 +188,23 @@ SQL_TEST("4", 0, a_later_statement_does_not_hide_that_a_written_table_was_altere
     client_close(&other);
 }
 
+SQL_TEST("4", 0, an_old_snapshot_does_not_pass_its_descriptor_to_later_transactions) {
+    static const char *const changes[] = {"ALTER TABLE u ADD b int", "CREATE INDEX ON u (a)",
+                                          "TRUNCATE u", "DROP TABLE u; CREATE TABLE u (a int)"};
+    struct client dump;
+    client_open(&dump, client->fixture);
+    run(client, "CREATE TABLE first (a int); CREATE TABLE u (a int)");
+    for (size_t i = 0; i < ARRAY_LEN(changes); i++) {
+        assert_answer_has("SELECT 0", &dump,
+                          "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SELECT * FROM first");
+        assert_null(strstr(run(client, changes[i]), "ERROR"));
+        assert_answer_has("COMMIT", &dump, "SELECT * FROM u; COMMIT");
+        assert_answer_has("COMMIT", client,
+                          "BEGIN; SELECT * FROM first; INSERT INTO u VALUES (1); COMMIT");
+    }
+    client_close(&dump);
+}
+
 /* ---- waiting --------------------------------------------------------------------------------- */
 
 struct waiting {
@@ -286,6 +303,31 @@ SQL_TEST("4", 0, at_read_committed_only_its_own_children_conflict_with_a_deleted
             race_with_children(client, children[i], 1, parent);
             race_with_children(client, children[i], 300, parent); /* validated on a lane */
         }
+    }
+}
+
+static void race_with_drop_index(struct client *client, const char *child, const char *index) {
+    struct client other;
+    client_open(&other, client->fixture);
+    run(client, "CREATE TABLE p (id int PRIMARY KEY); INSERT INTO p VALUES (1)");
+    run(client, child);
+    run(client, index);
+    assert_answer("BEGIN\nDELETE 1\n", client,
+                  "BEGIN ISOLATION LEVEL READ COMMITTED; DELETE FROM p WHERE id = 1");
+    client_lose_locks(client);
+    assert_answer("DROP INDEX\n", &other, "DROP INDEX by_p");
+    assert_answer("INSERT 0 1\n", &other, "INSERT INTO c VALUES (1)");
+    assert_answer_has("40001", client, "SELECT * FROM c; COMMIT");
+    run(client, "ROLLBACK; DROP TABLE c, p");
+    client_close(&other);
+}
+
+SQL_TEST("4", 0, a_search_for_children_is_not_validated_by_an_index_that_was_dropped) {
+    static const char *const children[] = {"CREATE TABLE c (p int REFERENCES p)",
+                                           "CREATE TABLE c (p int REFERENCES p ON DELETE CASCADE)"};
+    for (size_t i = 0; i < ARRAY_LEN(children); i++) {
+        race_with_drop_index(client, children[i], "CREATE INDEX by_p ON c (p)");
+        race_with_drop_index(client, children[i], "CREATE UNIQUE INDEX by_p ON c (p)");
     }
 }
 
