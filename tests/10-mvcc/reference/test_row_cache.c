@@ -293,9 +293,16 @@ static struct listing random_listing(struct fixture *fixture, struct prng *prng)
     return listing;
 }
 
+static bool sees_write(const struct listing *listing, const char *key, hlc_timestamp commit) {
+    return (listing->timestamp == 0 || commit <= listing->timestamp) &&
+           (listing->start == NULL || strcmp(key, listing->start) >= 0) &&
+           (listing->end == NULL || strcmp(key, listing->end) < 0);
+}
+
 TEST("5", 0, a_digest_of_any_span_at_any_time_has_the_rows_of_a_plain_scan) {
     enum { ROUNDS = 200, WRITES = 3, READS = 12 };
     static hlc_timestamp commits[ROUNDS * WRITES];
+    static const char *keys[ROUNDS * WRITES];
     struct fixture fixture;
     struct prng prng;
     start_with_digester(&fixture);
@@ -304,7 +311,9 @@ TEST("5", 0, a_digest_of_any_span_at_any_time_has_the_rows_of_a_plain_scan) {
         if (prng_below(&prng, 10) == 0) row_shelf_clear(&fixture.node.mvcc.shelf);
         for (int i = 0; i < WRITES; i++) {
             const char *value = prng_below(&prng, 4) > 0 ? random_key(&fixture, &prng) : NULL;
-            commits[count++] = write_key(&fixture, random_key(&fixture, &prng), value);
+            keys[count] = random_key(&fixture, &prng);
+            commits[count] = write_key(&fixture, keys[count], value);
+            count++;
         }
         for (int i = 0; i < READS; i++) {
             struct listing listing = random_listing(&fixture, &prng);
@@ -314,7 +323,9 @@ TEST("5", 0, a_digest_of_any_span_at_any_time_has_the_rows_of_a_plain_scan) {
             const char *rows = list(&fixture, listing, &newest);
             listing.page_rows = (uint8_t)prng_between(&prng, 1, 30);
             assert_string_equal(rows, list(&fixture, listing, &digest_newest));
-            assert_true(digest_newest >= newest);
+            for (size_t k = 0; k < count; k++)
+                if (sees_write(&listing, keys[k], commits[k]))
+                    assert_true(newest >= commits[k] && digest_newest >= commits[k]);
         }
     }
     assert_true(hits(&fixture) > ROUNDS * READS);
