@@ -79,14 +79,15 @@ TEST("1", 0, whoever_works_with_a_table_that_his_node_knows_never_goes_to_the_sy
     sim_client_surely(&client, "CREATE TABLE t (id INT PRIMARY KEY, v INT)");
     sim_run(cluster.sim, 2 * NS_PER_S); /* the first leaders publish their descriptors */
     count_visits(&cluster);
-    for (int node = 0; node < NODES; node++)
+    for (int node = 0; node < NODES; node++) {
         run_on_each(&client, "SELECT v FROM t WHERE id = %d", node);
-    assert_true(way.visits >= NODES); /* there each of them has met the table */
-    way.visits = 0;
-    for (int row = 0; row < ROWS; row++)
-        for (size_t i = 0; i < ARRAY_LEN(statements); i++)
-            run_on_each(&client, statements[i], row);
-    assert_int_equal(0, way.visits);
+        assert_true(way.visits > 0); /* connecting and the table's first use read the catalog */
+        way.visits = 0;
+        for (int row = node; row < ROWS; row += NODES)
+            for (size_t i = 0; i < ARRAY_LEN(statements); i++)
+                run_on_each(&client, statements[i], row);
+        assert_int_equal(0, way.visits);
+    }
     sim_client_deinit(&client);
     sim_cluster_stop(&cluster);
 }
