@@ -80,7 +80,7 @@ def run_postgres(directory: str, rows: int) -> tuple[float, float]:
 
 
 def run_cairn(directory: str, rows: int, nodes: int) -> tuple[float, float]:
-    with processes.Cluster(nodes) as source:
+    with processes.Cluster(nodes, flags=["--cache=256M"]) as source:
         load(source.port, rows)
         backup = [processes.CAIRN, "backup", f"--to={directory}", f"--port={source.port}"]
         backup_s = measure("cairn backup", backup, f"{directory}/000001.backup")
@@ -90,7 +90,7 @@ def run_cairn(directory: str, rows: int, nodes: int) -> tuple[float, float]:
         measure("cairn backup, 1% changed", backup, f"{directory}/000002.backup")
         digest = query(source.port, DIGEST)
     measure("cairn backup verify", [processes.CAIRN, "backup", "verify", directory])
-    with processes.Cluster(nodes) as target:
+    with processes.Cluster(nodes, flags=["--cache=256M"]) as target:
         restore_s = measure("cairn restore",
                             [processes.CAIRN, "restore", f"--from={directory}", f"--port={target.port}"])
         print(f"| largest node during the restore | | {max(map(peak_mib, target.pids())):.0f} MiB | |")
