@@ -29,7 +29,8 @@ enum { BACKUP_TO = 440, BACKUP_FROM, BACKUP_AT, BACKUP_FULL };
 
 static void pass_on(const struct option *flag, const char *value, struct cli_options *options) {
     char text[sizeof(options->node_flags.items[0])];
-    snprintf(text, sizeof(text), "--%s%s%s", flag->name, value ? "=" : "", value ? value : "");
+    const char *name = strcmp(flag->name, "log") == 0 ? "log-level" : flag->name;
+    snprintf(text, sizeof(text), "--%s%s%s", name, value ? "=" : "", value ? value : "");
     cli_set_node_flag(&options->node_flags, text);
 }
 
@@ -56,6 +57,7 @@ static const struct option flags[] = {
     {"cache", required_argument, NULL, PASSED_ON},
     {"sql-memory", required_argument, NULL, PASSED_ON},
     {"log-level", required_argument, NULL, PASSED_ON},
+    {"log", required_argument, NULL, PASSED_ON}, /* --log-level, which shares its prefix */
     {"log-format", required_argument, NULL, PASSED_ON},
     {"otlp-endpoint", required_argument, NULL, PASSED_ON},
     {"trace-sample", required_argument, NULL, PASSED_ON},

@@ -267,6 +267,7 @@ static void read_flags(int argc, char **argv, struct cairnd_flags *flags) {
         {"max-feature-level", .set = set_feature_level},
         {"strict-databases", .enabled = &node->strict_databases},
         {"log-level", .set = set_log_level},
+        {"log", .set = set_log_level}, /* as an abbreviation it would be ambiguous */
         {"log-format", .set = set_log_format},
         {"otlp-endpoint", .set = set_collector},
         {"trace-sample", .set = set_sample_rate},
