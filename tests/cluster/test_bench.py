@@ -76,3 +76,10 @@ def the_peer_and_scale_benchmarks_run():
     text = script("peers.py", "--alone", "--parts=queue", "--rounds=1", "--seconds=1", "--queue-seconds=2")
     within(text, "| jobs per second after 2 s |")
     within(succeeds(f"{BUILD}/bench/scale_bench", 4, 100), "updates per second", "the clock's leader")
+
+
+@test
+def the_backup_feed_and_catalog_benchmarks_run():
+    within(script("backup.py", "--mb=1"), "contents verified")
+    within(script("feed.py", "--rate=100", "--seconds=1", "--rows=100"), "all delivered")
+    within(script("catalog.py", "20"), "20 tables:")
