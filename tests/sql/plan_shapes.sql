@@ -30,6 +30,11 @@ SELECT * FROM days WHERE day = timestamp '2011-12-28' OR day >= timestamptz 'inf
 SET TimeZone = 'Pacific/Apia';
 SELECT * FROM days WHERE day = timestamptz '2011-12-31' ORDER BY 1;
 SELECT * FROM days WHERE day <= timestamptz '-infinity';
+SELECT count(*) FROM days WHERE day > timestamptz '4714-11-24 00:00+00 BC';
+SET TimeZone = 'America/New_York';
+SELECT count(*) FROM days WHERE day > timestamptz '4714-11-24 00:00+00 BC';
+SELECT * FROM days WHERE day < timestamptz '4714-11-24 00:00+00 BC';
+SELECT count(*) FROM days WHERE day < timestamptz '294276-12-31 23:00+00';
 RESET TimeZone;
 -- semi-joins
 SELECT b.id FROM t a JOIN t b ON b.k = a.v WHERE a.k = 7 AND EXISTS (SELECT FROM t WHERE k = b.id AND v > 90) AND NOT EXISTS (SELECT FROM t WHERE id = b.v AND v < 20) ORDER BY 1;

@@ -51,16 +51,29 @@ static bool is_date_as_timestamp(const struct sql_expr *expr, const struct sql_e
            sql_expr_equal(expr->args[0], date);
 }
 
-/* With a time zone the end lies a day further out, since a zone may skip or repeat a midnight. */
+/* Moves the end one day outward, since a time zone may skip or repeat a midnight. On the first days
+ * of the calendar that date may not exist, so the end is infinite there. */
+static enum status widen_date_end(struct sql_build *build, const struct sql_expr *timestamp,
+                                  bool low, struct sql_expr **end, struct sql_error *error) {
+    struct sql_expr *margin = sql_build_const(build, sql_datum_int(SQL_INT4, low ? -1 : 1), 0);
+    struct sql_expr *earliest = sql_build_string(build, SLICE_LITERAL("4713-01-01 00:00+00 BC"), 0);
+    struct sql_expr *infinite =
+        sql_build_string(build, low ? SLICE_LITERAL("-infinity") : SLICE_LITERAL("infinity"), 0);
+    struct sql_expr *too_early;
+    TRY(sql_build_operator(build, SLICE_LITERAL("<"), sql_expr_copy(build->arena, timestamp),
+                           earliest, 0, &too_early, error));
+    TRY(sql_build_operator(build, SLICE_LITERAL("+"), *end, margin, 0, end, error));
+    return sql_build_case(build, NULL, &too_early, &infinite, 1, *end, 0, end, error);
+}
+
 static struct sql_expr *date_end(struct planner *planner, struct sql_expr *timestamp, bool low) {
     struct sql_build build = {.arena = planner->arena};
     struct sql_error ignored = {0};
     struct sql_expr *end = NULL;
-    struct sql_expr *margin = sql_build_const(&build, sql_datum_int(SQL_INT4, low ? -1 : 1), 0);
     enum status status = sql_build_cast(&build, sql_expr_copy(planner->arena, timestamp),
                                         (struct sql_typed){SQL_DATE, -1}, 0, &end, &ignored);
     if (status == STATUS_OK && timestamp->type == SQL_TIMESTAMPTZ)
-        status = sql_build_operator(&build, SLICE_LITERAL("+"), end, margin, 0, &end, &ignored);
+        status = widen_date_end(&build, timestamp, low, &end, &ignored);
     return status == STATUS_OK ? sql_expr_fold(planner->arena, end) : NULL;
 }
 
