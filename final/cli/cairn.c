@@ -27,11 +27,15 @@ enum { PASSED_ON = 256 }; /* what getopt says of a flag that is for cairnd */
 enum { FEED_NAME = 420, FEED_CURSOR, FEED_UNTIL, FEED_INITIAL_SCAN, DATABASE };
 enum { BACKUP_TO = 440, BACKUP_FROM, BACKUP_AT, BACKUP_FULL };
 
-static void pass_on(const struct option *flag, const char *value, struct cli_options *options) {
+/* 0, or the exit status. */
+static int pass_on(const struct option *flag, const char *value, struct cli_options *options) {
     char text[sizeof(options->node_flags.items[0])];
     const char *name = strcmp(flag->name, "log") == 0 ? "log-level" : flag->name;
-    snprintf(text, sizeof(text), "--%s%s%s", name, value ? "=" : "", value ? value : "");
+    int len = snprintf(text, sizeof(text), "--%s%s%s", name, value ? "=" : "", value ? value : "");
+    if ((size_t)len >= sizeof(text))
+        return usage_error("--%s is too long: at most 127 bytes, including its name", name);
     cli_set_node_flag(&options->node_flags, text);
+    return 0;
 }
 
 static const struct option flags[] = {
@@ -84,6 +88,7 @@ static const struct option flags[] = {
     {"help", no_argument, NULL, 'H'},
     {NULL, 0, NULL, 0},
 };
+static_assert(sizeof(flags) / sizeof(flags[0]) <= CLI_NODE_FLAGS_MAX, "all flags can be passed on");
 
 /* The next three return 0, the exit status, or OTHER_FLAG if the flag is not theirs. */
 enum { OTHER_FLAG = -1 };
@@ -226,7 +231,7 @@ static int parse_flags(int argc, char **argv, struct cli_options *options) {
     int flag, index = 0, status = 0;
     while (status == 0 && (flag = getopt_long(argc, argv, "c:p:h:", flags, &index)) != -1) {
         if (flag == PASSED_ON) {
-            pass_on(&flags[index], optarg, options);
+            status = pass_on(&flags[index], optarg, options);
             continue;
         }
         status = parse_numeric_flag(flag, options);

@@ -14,7 +14,7 @@
 enum { CLI_NODES_MAX = 15, CLI_CELL_MAX = 64 * 1024 };
 
 /* Those that are passed on to cairnd, as they are written there. */
-enum { CLI_NODE_FLAGS_MAX = 16 };
+enum { CLI_NODE_FLAGS_MAX = 64 };
 struct cli_node_flags {
     char items[CLI_NODE_FLAGS_MAX][128];
     size_t count;

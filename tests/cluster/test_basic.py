@@ -100,6 +100,9 @@ def a_directory_remembers_the_shape_of_its_cluster():
     def cairn(*words):
         return run_program([CAIRN, "cluster", *words, f"--dir={cluster.directory}"])
 
+    code, text = cairn("start", f"--port={cluster.port}", "--range-size=" + "0" * 120 + "1G")
+    equal(2, code, text)
+    within(text, "--range-size is too long")
     code, text = cairn("start", f"--port={cluster.port}", "--nodes=2", "--range-size=1G", "--leaders-apart")
     equal(0, code, text)
     with open(f"/proc/{cluster.pids()[0]}/cmdline", encoding="utf-8") as flags:
