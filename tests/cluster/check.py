@@ -53,24 +53,32 @@ def fails(sqlstate, action, message=None, position=None):
     raise AssertionError(f"expected {' or '.join(allowed)}, but it succeeded")
 
 
+def summarize(problem):
+    """The location and message of a failure, short enough to be repeated at the end of a long run."""
+    frames = [frame for frame in traceback.extract_tb(problem.__traceback__) if frame.filename != __file__]
+    lines = f"{type(problem).__name__}: {problem}".splitlines()
+    return [" > ".join(f"{os.path.basename(frame.filename)}:{frame.lineno}" for frame in frames),
+            *(line[:300] for line in lines[:4] + lines[4:][-5:])]
+
+
 def main(words):
     """`words` pick parts ("basic") or tests (any piece of a name); none: all. Returns the exit status."""
     picked = [t for t in _tests if not words or any(word == t[0] or word in t[1] for word in words)]
     passed = failed = skipped = 0
     for k, (part, name, function) in enumerate(picked):
         print(f"{part}: {name}", flush=True)
-        start = time.monotonic()
+        start, cause = time.monotonic(), []
         try:
             function()
             verdict, passed = "ok", passed + 1
         except SkipTest as reason:
             print(f"skipped: {name} ({reason})")
             verdict, skipped = "skip", skipped + 1
-        except Exception:  # whatever it is, it is this test's verdict, and the others follow
+        except Exception as problem:  # whatever it is, it is this test's verdict, and the others follow
             traceback.print_exc(file=sys.stdout)
-            verdict, failed = "FAIL", failed + 1
+            verdict, failed, cause = "FAIL", failed + 1, summarize(problem)
             processes.keep_directories = os.environ.get("CLUSTER_KEEP", "") != ""
-        print(f"{verdict:<4} {part}: {name} ({time.monotonic() - start:.1f} s)", flush=True)
+        print(f"{verdict:<4} {part}: {name} ({time.monotonic() - start:.1f} s)", *cause, sep="\n     ", flush=True)
         if k + 1 == len(picked) or picked[k + 1][0] != part:
             getattr(sys.modules[function.__module__], "finish", lambda: None)()
     if not picked:

@@ -14,7 +14,7 @@ ran none, or that outlives its limit has failed. A script may write the counts a
 ("total passed failed [skipped]"); one that does not counts as one test. A script may have arguments.
 Of one that passes, only the lines that begin with "skipped: " or "retried: " are shown.
 $CAIRN_UNDER is a command that suites
-are started under: valgrind.
+are started under: valgrind. A summary of each failure is appended to the file $CAIRN_FAILURES.
 """
 import os
 import shlex
@@ -133,13 +133,13 @@ class Tally:
                     if line.startswith(("skipped: ", "retried: ")):
                         print(f"     {line}", flush=True)
 
-    def recall_failures(self):
+    def recall_failures(self, file=None):
         """After a long run they have scrolled away, and a build server may keep only the end."""
         for name, lines in self.failures:
             first = next((number for number, line in enumerate(lines) if line.startswith("FAIL")), None)
-            print(f"failed above: {name}")
+            print(f"failed above: {name}", file=file)
             for line in lines[-RECALLED_LINES:] if first is None else lines[first:first + RECALLED_LINES]:
-                print(f"    | {line}")
+                print(f"    | {line}", file=file)
 
 
 def declared(path):
@@ -167,6 +167,7 @@ def main():
     env.pop("MAKEFLAGS", None)  # a script that calls make starts afresh
     env.pop("MFLAGS", None)
     env.pop("MAKELEVEL", None)
+    failures_path = env.pop("CAIRN_FAILURES", None)  # nested runs may fail on purpose
     tally = Tally(build)
     work = [(path, True, {}) for path in suites] + [(path, False, {}) for path in scripts]
     for path in soaks:
@@ -196,6 +197,9 @@ def main():
         in_turn([job for job in jobs if not job[2] and job not in beside])
     if len(jobs) + tally.skipped > SCREEN_LINES:
         tally.recall_failures()
+    if failures_path:
+        with open(failures_path, "a", encoding="utf-8") as file:
+            tally.recall_failures(file)
     if tally.passed + tally.failed + tally.skipped == 0:
         print("no test was found")
     print(f"{tally.passed} passed, {tally.failed} failed" + (f", {tally.skipped} skipped" if tally.skipped else ""))
