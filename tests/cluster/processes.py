@@ -62,12 +62,20 @@ def is_free(port):
             return False
 
 
+_port_offset = random.randrange(1 << 16)
+
+
 def free_ports(count):
-    """`count` free ports in a row, below the range from which the system picks its own."""
+    """`count` free ports in a row, below the range from which the system picks its own.
+
+    Ports are assigned in rotation, because one that looks free may belong to a server that is yet to start.
+    """
+    global _port_offset
     first, last = map(int, os.environ.get("CLUSTER_PORTS", "22000-22999").split("-"))
     for _ in range(1000):
-        base = random.randrange(first, last + 1 - count)
-        if all(is_free(base + k) for k in range(count)):
+        base = first + _port_offset % (last + 1 - first)
+        _port_offset += count
+        if base + count <= last + 1 and all(is_free(base + k) for k in range(count)):
             return base
     raise Timeout(f"no free ports in {first}-{last}")
 
