@@ -168,6 +168,10 @@ bool sql_session_cancel(struct sql_session *session) {
     return true;
 }
 
+bool sql_session_cancel_pending(const struct sql_session *session) {
+    return session->running && session->user_cancel;
+}
+
 void sql_session_disconnect(struct sql_session *session) {
     session->disconnected = true;
     cancel_token_cancel(&session->cancel);
@@ -191,11 +195,20 @@ static enum status give_tag(struct sql_session *session, const char *tag, struct
     return status;
 }
 
+/* A cancel that came too late to fail one statement of a script fails the next. */
+static enum status check_late_cancel(struct sql_session *session, struct sql_error *error) {
+    if (!session->user_cancel) return STATUS_OK;
+    sql_transaction_fail(session);
+    (void)sql_error_set(error, SQLSTATE_QUERY_CANCELED, "canceling statement due to user request");
+    return STATUS_CANCELLED;
+}
+
 static enum status run_statement(struct sql_session *session, const struct ast_statement *statement,
                                  bool last, struct sql_error *error) {
     char tag[SQL_TAG_MAX] = "";
     bool suspended;
     struct budget memory;
+    TRY(check_late_cancel(session, error));
     sql_statement_budget(session, &session->memory, &memory);
     struct sql_prepared *prepared = sql_prepared_new(session, &memory, "");
     prepared->statement = statement;

@@ -169,6 +169,8 @@ const char *sql_session_show(const struct sql_session *session, const char *name
 /* From the loop: the running statement ends with 57014. False: there is none that could be
  * ended. */
 bool sql_session_cancel(struct sql_session *session);
+/* The running statement has been canceled, so the sink must not wait for the client. */
+bool sql_session_cancel_pending(const struct sql_session *session);
 /* From the loop, when the connection is lost: the running statement ends, later ones are
  * refused. */
 void sql_session_disconnect(struct sql_session *session);

@@ -31,7 +31,6 @@ struct pg_connection {
     bool at_work; /* from a message until the client is told that no transaction is open */
     struct sql_error farewell; /* why, if it is we who end it; sent as FATAL */
     bool muted;                /* terminated: no output but the farewell is sent */
-    bool cancelled;            /* a cancel request came while output waited for the client */
     unsigned in_a_row;         /* messages since it last waited for one, or let others run */
     size_t read_limit;
     struct buf message; /* the message in hand: input may move while it is worked on */

@@ -9,7 +9,6 @@ enum status pg_copy_begin(void *arg, bool from, bool binary, size_t column_count
     pg_put_copy_response(&connection->out, from, binary ? PG_BINARY : PG_TEXT,
                          (uint16_t)column_count);
     connection->copy = from ? PG_COPY_IN : PG_COPY_OUT;
-    connection->cancelled = false;
     buf_swap(&connection->message, &connection->aside);
     return pg_write_some(connection);
 }

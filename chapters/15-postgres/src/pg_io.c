@@ -36,6 +36,11 @@ static void on_close(void *arg, struct stream *stream, enum status reason) {
 
 const struct stream_handler pg_stream_handler = {NULL, on_input, on_drain, on_close};
 
+/* Checked before every wait for the client, since the request may have arrived earlier. */
+static bool is_cancelled(const struct pg_connection *connection) {
+    return connection->session && sql_session_cancel_pending(connection->session);
+}
+
 /* ---- out ------------------------------------------------------------------------------------ */
 
 void pg_flush(struct pg_connection *connection) {
@@ -58,10 +63,9 @@ enum status pg_write_all(struct pg_connection *connection) {
     pg_count_memory(connection);
     enum status status = STATUS_OK;
     connection->awaiting = PG_AWAIT_DRAIN;
-    connection->cancelled = false;
     while (status == STATUS_OK && connection->stream && !connection->ending &&
            !stream_writable(connection->stream))
-        status = co_await() == STATUS_OK && !connection->cancelled ? STATUS_OK : STATUS_CANCELLED;
+        status = is_cancelled(connection) ? STATUS_CANCELLED : co_await();
     connection->awaiting = PG_AWAIT_NOTHING;
     return connection->stream && !connection->ending ? status : STATUS_CLOSED;
 }
@@ -102,7 +106,7 @@ bool pg_execute_is_next(const struct pg_connection *connection) {
 
 /* The statement that waits for data of its client is to end. */
 static bool stopped(const struct pg_connection *connection) {
-    return connection->copy == PG_COPY_IN && connection->cancelled;
+    return connection->copy == PG_COPY_IN && is_cancelled(connection);
 }
 
 /* Waits until more than `have` bytes are unread; they will have to grow to `need`. */

@@ -68,7 +68,6 @@ bool pg_server_admit(struct pg_connection *connection) {
 
 void pg_server_interrupt(void *arg) {
     struct pg_connection *connection = arg;
-    connection->cancelled = true;
     if (connection->awaiting != PG_AWAIT_NOTHING) co_wake(connection->co);
 }
 

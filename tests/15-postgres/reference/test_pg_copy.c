@@ -156,3 +156,38 @@ TEST("3", 4, a_cancel_request_ends_a_copy_that_waits_for_data) {
     pg_peer_deinit(&canceller);
     end(&c);
 }
+
+static bool is_ready(void *arg) { return ((struct pg_peer *)arg)->ready_count > 0; }
+
+/* The two sessions alternate at each request to the store, so each additional read moves the cancel
+ * to a later point: into a COMMIT, and into the start of the second COPY. */
+TEST("3", 4, one_cancel_ends_a_script_wherever_it_arrives) {
+    for (int reads = 0; reads < 16; reads++) {
+        struct conversation c;
+        struct pg_peer canceller;
+        begin(&c);
+        pg_peer_connect(&c.fixture, &canceller);
+        pg_peer_query(&canceller, "CREATE TABLE u (a int PRIMARY KEY)", "C CREATE TABLE\nZ I\n");
+        pg_send_query(&c.out, SQL("BEGIN; COPY t FROM STDIN; COMMIT; SELECT b FROM t WHERE a = 1;"
+                                  "BEGIN; INSERT INTO t VALUES (2); COMMIT; COPY u FROM STDIN"));
+        pg_peer_send(&c.peer, &c.out);
+        pg_fixture_run(&c.fixture, has_begun, &c.peer);
+
+        put_message(&c.out, 'd', SQL("1\tx\n"));
+        put_message(&c.out, 'c', SLICE_EMPTY);
+        pg_peer_send(&c.peer, &c.out);
+        struct buf script = BUF_INIT;
+        for (int i = 0; i < reads; i++)
+            buf_append_string(&script, "SELECT a FROM u WHERE a = 1;");
+        buf_printf(&script, "SELECT pg_cancel_backend(%u)", c.peer.pid);
+        pg_send_query(&c.out, buf_slice(&script));
+        pg_peer_send(&canceller, &c.out);
+        pg_fixture_run(&c.fixture, is_ready, &c.peer);
+
+        buf_append_byte(&c.peer.transcript, 0);
+        assert_non_null(strstr((const char *)c.peer.transcript.data, "E 57014"));
+        buf_deinit(&script);
+        pg_peer_deinit(&canceller);
+        end(&c);
+    }
+}
