@@ -101,7 +101,8 @@ const struct cli_command cli_commands[] = {
 
     {"feed", NULL, "TABLE...", cli_feed, "Print the changes of tables as JSON lines",
      "Runs until interrupted, and resumes on another node after a failure. TIME is a resolved\n"
-     "timestamp, a date and time, a negative interval such as -5m, or now.\n",
+     "timestamp, a date and time, a negative interval such as -5m, or now.\n"
+     "Omit TABLE to resume a named feed whose tables were renamed or dropped.\n",
      "  --initial-scan  start with the existing rows, unless the feed resumes\n"
      "  --cursor=TIME start after this time (default: now)\n"
      "  --until=TIME  exit at this time, which must not be in the future\n"
