@@ -78,6 +78,16 @@ def another_node_sees_cancels_and_terminates_a_session():
 
 
 @test
+def statement_timeout_ends_a_statement_that_waits_for_its_client():
+    for statement in ("COPY t FROM STDIN", "SELECT repeat('x', 10000) FROM generate_series(1, 100000)"):
+        with shared()[1].connect() as admin, shared()[2].connect() as client:
+            pid = pid_of(client)
+            client.send(query(f"BEGIN; SET statement_timeout = 200; {statement}".encode()))
+            until("it fails", lambda: activity(admin, pid, "state") == "idle in transaction (aborted)")
+            within(fields_of(exchange(client)[b"E"])["M"], "statement timeout")
+
+
+@test
 def timeouts_end_the_session_and_release_its_locks():
     update = "BEGIN; UPDATE t SET v = 'lost' WHERE id = 1;"
     for script, sqlstate in ((update + "SET idle_in_transaction_session_timeout = 20", "25P03"),

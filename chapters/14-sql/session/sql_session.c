@@ -88,6 +88,7 @@ static void on_statement_timeout(void *arg) {
     struct sql_session *session = arg;
     session->timed_out = TIMEOUT_STATEMENT;
     cancel_token_cancel(&session->cancel);
+    if (session->sink->interrupt) session->sink->interrupt(session->sink_arg);
 }
 
 static void on_lock_timeout(void *arg) {
@@ -169,7 +170,7 @@ bool sql_session_cancel(struct sql_session *session) {
 }
 
 bool sql_session_cancel_pending(const struct sql_session *session) {
-    return session->running && session->user_cancel;
+    return session->running && session->cancel.cancelled;
 }
 
 void sql_session_disconnect(struct sql_session *session) {

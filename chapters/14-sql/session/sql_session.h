@@ -125,7 +125,7 @@ struct sql_sink_ops {
     /* The session is to be disconnected, with this FATAL error. Called from the loop or from any
      * coroutine; must neither suspend nor free the session. Optional. */
     void (*terminate)(void *arg, const struct sql_error *reason);
-    /* Likewise: another session has canceled the statement, so stop waiting for the client. */
+    /* Likewise: the statement was canceled or timed out, so stop waiting for the client. */
     void (*interrupt)(void *arg);
 };
 
@@ -169,7 +169,7 @@ const char *sql_session_show(const struct sql_session *session, const char *name
 /* From the loop: the running statement ends with 57014. False: there is none that could be
  * ended. */
 bool sql_session_cancel(struct sql_session *session);
-/* The running statement has been canceled, so the sink must not wait for the client. */
+/* The running statement was canceled or timed out, so the sink must not wait for the client. */
 bool sql_session_cancel_pending(const struct sql_session *session);
 /* From the loop, when the connection is lost: the running statement ends, later ones are
  * refused. */
