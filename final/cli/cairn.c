@@ -27,17 +27,6 @@ enum { PASSED_ON = 256 }; /* what getopt says of a flag that is for cairnd */
 enum { FEED_NAME = 420, FEED_CURSOR, FEED_UNTIL, FEED_INITIAL_SCAN, DATABASE };
 enum { BACKUP_TO = 440, BACKUP_FROM, BACKUP_AT, BACKUP_FULL };
 
-/* 0, or the exit status. */
-static int pass_on(const struct option *flag, const char *value, struct cli_options *options) {
-    char text[sizeof(options->node_flags.items[0])];
-    const char *name = strcmp(flag->name, "log") == 0 ? "log-level" : flag->name;
-    int len = snprintf(text, sizeof(text), "--%s%s%s", name, value ? "=" : "", value ? value : "");
-    if ((size_t)len >= sizeof(text))
-        return usage_error("--%s is too long: at most 127 bytes, including its name", name);
-    cli_set_node_flag(&options->node_flags, text);
-    return 0;
-}
-
 static const struct option flags[] = {
     {"port", required_argument, NULL, 'p'},
     {"host", required_argument, NULL, 'h'},
@@ -61,7 +50,6 @@ static const struct option flags[] = {
     {"cache", required_argument, NULL, PASSED_ON},
     {"sql-memory", required_argument, NULL, PASSED_ON},
     {"log-level", required_argument, NULL, PASSED_ON},
-    {"log", required_argument, NULL, PASSED_ON}, /* --log-level, which shares its prefix */
     {"log-format", required_argument, NULL, PASSED_ON},
     {"otlp-endpoint", required_argument, NULL, PASSED_ON},
     {"trace-sample", required_argument, NULL, PASSED_ON},
@@ -86,9 +74,40 @@ static const struct option flags[] = {
     {"follow", no_argument, NULL, 'F'},
     {"version", no_argument, NULL, 'V'},
     {"help", no_argument, NULL, 'H'},
+    /* Abbreviations that a release accepted and that would otherwise be ambiguous. */
+    {"c", required_argument, NULL, 'c'},
+    {"d", required_argument, NULL, 'd'},
+    {"e", required_argument, NULL, PASSED_ON},
+    {"f", no_argument, NULL, 'f'},
+    {"fo", no_argument, NULL, 'f'},
+    {"lo", required_argument, NULL, PASSED_ON},
+    {"log", required_argument, NULL, PASSED_ON},
+    {"log-", required_argument, NULL, PASSED_ON},
+    {"n", required_argument, NULL, 'n'},
+    {"re", required_argument, NULL, PASSED_ON},
+    {"s", required_argument, NULL, PASSED_ON},
     {NULL, 0, NULL, 0},
 };
 static_assert(sizeof(flags) / sizeof(flags[0]) <= CLI_NODE_FLAGS_MAX, "all flags can be passed on");
+
+static const char *full_name(const char *name) {
+    static const char *const abbreviated[] = {"engine", "log-level", "retention", "sql-memory"};
+    for (size_t i = 0; i < ARRAY_LEN(abbreviated); i++) {
+        if (strncmp(abbreviated[i], name, strlen(name)) == 0) return abbreviated[i];
+    }
+    return name;
+}
+
+/* 0, or the exit status. */
+static int pass_on(const struct option *flag, const char *value, struct cli_options *options) {
+    char text[sizeof(options->node_flags.items[0])];
+    const char *name = full_name(flag->name);
+    int len = snprintf(text, sizeof(text), "--%s%s%s", name, value ? "=" : "", value ? value : "");
+    if ((size_t)len >= sizeof(text))
+        return usage_error("--%s is too long: at most 127 bytes, including its name", name);
+    cli_set_node_flag(&options->node_flags, text);
+    return 0;
+}
 
 /* The next three return 0, the exit status, or OTHER_FLAG if the flag is not theirs. */
 enum { OTHER_FLAG = -1 };

@@ -267,12 +267,21 @@ static void read_flags(int argc, char **argv, struct cairnd_flags *flags) {
         {"max-feature-level", .set = set_feature_level},
         {"strict-databases", .enabled = &node->strict_databases},
         {"log-level", .set = set_log_level},
-        {"log", .set = set_log_level}, /* as an abbreviation it would be ambiguous */
         {"log-format", .set = set_log_format},
         {"otlp-endpoint", .set = set_collector},
         {"trace-sample", .set = set_sample_rate},
         {"version", .print = print_version},
         {"help", .print = print_usage},
+        /* Abbreviations that a release accepted and that would otherwise be ambiguous. */
+        {"a", .text = &node->advertise},
+        {"c", .size_bytes = &node->cache_bytes},
+        {"d", .text = &node->data_dir},
+        {"e", .text = &node->engine},
+        {"l", .set = set_log_level},
+        {"lo", .set = set_log_level},
+        {"log", .set = set_log_level},
+        {"log-", .set = set_log_level},
+        {"p", .set = set_port},
     };
     apply_arguments(argc, argv, table, ARRAY_LEN(table), flags);
 }
