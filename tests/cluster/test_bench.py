@@ -1,4 +1,5 @@
 """A short run of every benchmark in final/bench. Each one reads back what it wrote, and fails if that differs."""
+import os
 import re
 import sys
 
@@ -83,3 +84,12 @@ def the_backup_feed_and_catalog_benchmarks_run():
     within(script("backup.py", "--mb=1"), "contents verified")
     within(script("feed.py", "--rate=100", "--seconds=1", "--rows=100"), "all delivered")
     within(script("catalog.py", "20"), "20 tables:")
+
+
+def the_tls_and_tracing_benchmarks_run():
+    within(script("tls.py", "--seconds=1", "--rounds=1"), "| Cairn |", "| PostgreSQL |")
+    within(script("tracing.py", "--seconds=1", "--rounds=1"), "| off |", "| all, stalled collector |")
+
+
+if os.environ.get("CLUSTER_BENCH"):
+    test(the_tls_and_tracing_benchmarks_run)
