@@ -13,6 +13,7 @@ stop_postgres() {
     rm -rf "$dir"
 }
 trap stop_postgres EXIT
+trap 'exit 1' INT TERM HUP
 start_postgres() {
     as_postgres "$PGBIN/initdb -D $dir/data -U postgres -A trust --locale=C --lc-ctype=C.UTF-8 --encoding=UTF8" >/dev/null
     as_postgres "$PGBIN/pg_ctl -D $dir/data -l $dir/log -w -o '$1 -c fsync=off -c timezone=UTC' start" >/dev/null
