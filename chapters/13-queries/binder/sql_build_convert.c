@@ -54,6 +54,14 @@ static void note_moment(struct sql_build *build, const struct sql_expr *literal,
     buf_deinit(&text);
 }
 
+static void note_object_name(struct sql_build *build, const struct sql_expr *constant) {
+    struct sql_expansions *expansions = build->expansions;
+    if (constant->type != SQL_REGCLASS && constant->type != SQL_REGTYPE) return;
+    ARENA_GROW(build->arena, expansions->object_names, expansions->object_name_count);
+    expansions->object_names[expansions->object_name_count++] =
+        arena_dup(build->arena, constant, sizeof(*constant));
+}
+
 static enum status settle_literal(struct sql_build *build, struct sql_expr *arg,
                                   struct sql_typed type, bool explicit_cast, struct sql_expr **out,
                                   struct sql_error *error) {
@@ -76,7 +84,10 @@ static enum status settle_literal(struct sql_build *build, struct sql_expr *arg,
         sql_error_locate(error, arg->position);
         return status;
     }
-    if (build->expansions != NULL) note_moment(build, arg, &constant->constant);
+    if (build->expansions != NULL) {
+        note_moment(build, arg, &constant->constant);
+        note_object_name(build, constant);
+    }
     return sql_datum_apply_typmod(build->arena, type.typmod, explicit_cast, &constant->constant,
                                   error);
 }

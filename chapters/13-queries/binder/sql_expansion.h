@@ -29,6 +29,8 @@ struct sql_expansions {
     uint64_t meaning; /* a hash of the columns that its names stand for, and of their types */
     bool needs_keys;  /* it shows columns that follow from a primary key in its GROUP BY */
     bool of_rule;     /* the text speaks of one table's row, and is kept with that table */
+    const struct sql_expr **object_names; /* its regclass and regtype literals, as constants */
+    size_t object_name_count;
 };
 
 void sql_expansions_add(struct arena *arena, struct sql_expansions *expansions,

@@ -453,6 +453,7 @@ struct ast_sequence {
     struct ast_relation relation;
     bool if_exists; /* CREATE: IF NOT EXISTS */
     struct ast_sequence_options options;
+    bool temporary;
 };
 
 /* CREATE VIEW, CREATE TABLE ... AS, SELECT ... INTO. */

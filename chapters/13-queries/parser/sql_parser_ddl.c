@@ -148,6 +148,7 @@ void parser_create(struct parser *parser, struct ast_statement *statement) {
         bool if_not_exists = parser_if_exists(parser, true);
         statement->kind = AST_CREATE_SEQUENCE;
         parser_sequence(parser, statement, parser_relation(parser), if_not_exists);
+        statement->sequence->temporary = temporary;
     } else if (parser_at(parser, KW_UNIQUE) || parser_at(parser, KW_INDEX)) {
         parser_create_index(parser, statement);
     } else {

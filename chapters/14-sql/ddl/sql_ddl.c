@@ -292,10 +292,6 @@ enum status ddl_create_table(struct ddl *ddl) {
     struct sql_table table = *create->table;
     TRY(ddl_take_options(ddl, &table, written->options));
     TRY(ddl_check_references(ddl, NULL, &table));
-    if (written->temporary && table.foreign_key_count > 0) {
-        return sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                             "foreign keys of temporary tables are not supported");
-    }
     TRY(sql_catalog_new_id(ddl->catalog, &table.id, ddl->error));
     TRY(ddl_create_column_sequences(ddl, create, &table));
     TRY(bind_late_defaults(ddl, &table));

@@ -20,4 +20,10 @@ enum status sql_alter_refuse_busy(const struct sql_table *table,
 /* Rewords the error of a new row as one of the rows that were there. Returns `status`. */
 enum status alter_say_of_old(struct sql_error *error, enum status status) MUST_CHECK;
 
+/* Drops the abandoned temporary schemas of all databases, as DROP SCHEMA ... CASCADE would, in the
+ * transaction of `catalog`. Overwrites catalog->database_id. May suspend. */
+enum status sql_ddl_drop_temporary(struct sql_server *server, struct sql_catalog_view *catalog,
+                                   bool (*is_abandoned)(struct sql_server *, const char *schema),
+                                   struct arena *arena, struct sql_error *error) MUST_CHECK;
+
 #endif

@@ -77,8 +77,28 @@ static void take_columns(struct ddl *ddl, const struct sql_prepared *prepared,
     table->next_index_id = SQL_PRIMARY_INDEX_ID + 1;
 }
 
+/* nextval('s') is stored as nextval('public.s'), so that it does not depend on the search path. */
+static enum status qualify_object_name(struct ddl *ddl, const struct sql_expr *literal,
+                                       struct sql_expansions *expansions) {
+    static const char *const empty_path[] = {NULL};
+    const char *const *path = ddl->catalog->path;
+    struct sql_eval_context context = {.arena = ddl->arena, .objects = &ddl->session->objects};
+    struct sql_datum name;
+    ddl->catalog->path = empty_path;
+    enum status status = sql_cast_datum(&context, &literal->constant, SQL_TYPED(SQL_TEXT),
+                                        SQL_CAST_EXPLICIT, &name, ddl->error);
+    ddl->catalog->path = path;
+    TRY(status);
+    const char *quoted = sql_quote_literal(ddl->arena, name.text);
+    sql_expansions_add(ddl->arena, expansions,
+                       (struct sql_expansion){literal->position, 1, quoted, false});
+    return STATUS_OK;
+}
+
 static enum status write_out(struct ddl *ddl, const char *query, struct sql_expansions *expansions,
                              const char **out) {
+    for (size_t i = 0; i < expansions->object_name_count; i++)
+        TRY(qualify_object_name(ddl, expansions->object_names[i], expansions));
     struct buf text = BUF_INIT;
     enum status status =
         sql_expand(ddl->arena, slice_of_string(query), expansions, &text, ddl->error);

@@ -126,6 +126,13 @@ static enum status change(struct drop *drop, size_t place, const struct sql_tabl
     return sql_catalog_change_table(drop->ddl->catalog, changed, drop->ddl->error);
 }
 
+static bool has_default_from(const struct sql_table *table, uint64_t sequence_id) {
+    for (uint32_t i = 0; i < table->column_count; i++) {
+        if (table->columns[i].sequence_id == sequence_id) return true;
+    }
+    return false;
+}
+
 /* Defaults that take values from a sequence go with it; the column stays. */
 static enum status drop_defaults(struct drop *drop, size_t place,
                                  const struct sql_table *sequence) {
@@ -133,7 +140,6 @@ static enum status drop_defaults(struct drop *drop, size_t place,
     struct arena *arena = drop->ddl->arena;
     struct sql_table_column *columns =
         arena_dup(arena, table->columns, table->column_count * sizeof *columns);
-    size_t before = drop->line_count;
     for (uint32_t c = 0; c < table->column_count; c++) {
         if (columns[c].sequence_id != sequence->id) continue;
         add_line(drop,
@@ -146,8 +152,7 @@ static enum status drop_defaults(struct drop *drop, size_t place,
     }
     struct sql_table changed = *table;
     changed.columns = columns;
-    if (!drop->cascade || drop->line_count == before) return STATUS_OK;
-    return change(drop, place, &changed);
+    return drop->cascade ? change(drop, place, &changed) : STATUS_OK;
 }
 
 /* So do foreign keys to a table. */
@@ -169,8 +174,7 @@ static enum status drop_foreign_keys(struct drop *drop, size_t place,
         add_line(drop, arena_printf(arena, "constraint %s on table %s", key->name, child->name),
                  parent);
     }
-    if (!drop->cascade || changed.foreign_key_count == child->foreign_key_count) return STATUS_OK;
-    return change(drop, place, &changed);
+    return drop->cascade ? change(drop, place, &changed) : STATUS_OK;
 }
 
 static void list_typed_columns(struct drop *drop, const struct sql_table *table,
@@ -210,9 +214,9 @@ static enum status follow(struct drop *drop, size_t place) {
             TRY(follow(drop, i));
         } else if (typed) {
             list_typed_columns(drop, other, gone);
-        } else if (gone->kind == AST_SEQUENCE) {
+        } else if (gone->kind == AST_SEQUENCE && has_default_from(other, gone->id)) {
             TRY(drop_defaults(drop, i, gone));
-        } else if (gone->kind == AST_TABLE) {
+        } else if (gone->kind == AST_TABLE && ddl_refers_to(other, gone->id)) {
             TRY(drop_foreign_keys(drop, i, gone));
         }
     }
@@ -340,6 +344,41 @@ enum status ddl_drop_objects_of(struct ddl *ddl, const struct sql_role_set *owne
         drop.doomed[i] = sql_roles_list(owners, table->acl.owner) && !ddl_is_temporary(table);
     }
     enum status status = drop_doomed(&drop);
+    buf_deinit(&drop.lines);
+    return status;
+}
+
+static enum status drop_abandoned(struct drop *drop) {
+    struct ddl *ddl = drop->ddl;
+    for (size_t i = 0; i < drop->all.count; i++) {
+        ddl->catalog->database_id = drop->all.items[i]->database_id;
+        if (drop->doomed[i]) TRY(follow(drop, i));
+    }
+    for (size_t i = 0; i < drop->all.count; i++) {
+        const struct sql_table *table = drop->all.items[i];
+        ddl->catalog->database_id = table->database_id;
+        if (drop->doomed[i]) TRY(sql_catalog_drop_table(ddl->catalog, table, ddl->error));
+    }
+    for (size_t i = 0; i < drop->all.count; i++) {
+        ddl->catalog->database_id = drop->all.items[i]->database_id;
+        if (drop->doomed[i]) TRY(ddl_tell_parents(ddl, drop->all.items[i], NULL));
+    }
+    return STATUS_OK;
+}
+
+enum status sql_ddl_drop_temporary(struct sql_server *server, struct sql_catalog_view *catalog,
+                                   bool (*is_abandoned)(struct sql_server *, const char *schema),
+                                   struct arena *arena, struct sql_error *error) {
+    struct ddl ddl = {.catalog = catalog, .arena = arena, .error = error}; /* has no session */
+    struct drop drop = {.ddl = &ddl, .cascade = true};
+    TRY(sql_catalog_read_cluster(catalog, arena, &drop.all, error));
+    drop.doomed = ARENA_ARRAY(arena, bool, drop.all.count);
+    for (size_t i = 0; i < drop.all.count; i++) {
+        const struct sql_table *table = drop.all.items[i];
+        const char *schema = table->kind == AST_SCHEMA ? table->name : table->schema;
+        drop.doomed[i] = is_abandoned(server, schema);
+    }
+    enum status status = drop_abandoned(&drop);
     buf_deinit(&drop.lines);
     return status;
 }

@@ -26,6 +26,11 @@ static inline bool ddl_is_temporary(const struct sql_table *table) {
     return sql_path_temporary_node(table->kind == AST_SCHEMA ? table->name : table->schema) != 0;
 }
 
+/* Both are permanent, or both are temporary objects of one session. */
+static inline bool ddl_same_lifetime(const struct sql_table *a, const struct sql_table *b) {
+    return (!ddl_is_temporary(a) && !ddl_is_temporary(b)) || strcmp(a->schema, b->schema) == 0;
+}
+
 /* 0A000 below the feature level that introduced these statements. */
 enum status ddl_require_globals(struct ddl *ddl) MUST_CHECK;
 /* 42501 with this message. */

@@ -54,7 +54,10 @@ enum status ddl_drop_owned(struct ddl *ddl, uint64_t table_id, uint32_t column_i
  * that they refer to list it accordingly. */
 enum status ddl_tell_parents(struct ddl *ddl, const struct sql_table *before,
                              const struct sql_table *after) MUST_CHECK;
-/* 42501 unless the session has REFERENCES on the parent of each key that `before` lacks. */
+/* Whether the table, which may be NULL, has a foreign key to this parent. */
+bool ddl_refers_to(const struct sql_table *table, uint64_t parent_id);
+/* Checks each foreign key that `before` lacks. 42P16 if it links a temporary and a permanent table;
+ * 42501 unless the session has REFERENCES on the parent. */
 enum status ddl_check_references(struct ddl *ddl, const struct sql_table *before,
                                  const struct sql_table *after) MUST_CHECK;
 /* 23503 if the table has rows that a new key of it forbids. */

@@ -1,11 +1,11 @@
 /* sql_ddl_reference.c - foreign keys as they come and go: the other table must know of them. */
 #include "sql_access.h"
 #include "sql_binder.h"
-#include "sql_ddl_internal.h"
+#include "sql_ddl_global.h"
 #include "sql_inner.h"
 #include "sql_lexer.h"
 
-static bool refers(const struct sql_table *table, uint64_t parent_id) {
+bool ddl_refers_to(const struct sql_table *table, uint64_t parent_id) {
     for (uint32_t i = 0; table != NULL && i < table->foreign_key_count; i++) {
         if (table->foreign_keys[i].parent_id == parent_id) return true;
     }
@@ -32,7 +32,6 @@ static enum status list_child(struct ddl *ddl, uint64_t parent_id, uint64_t chil
 
 enum status ddl_check_references(struct ddl *ddl, const struct sql_table *before,
                                  const struct sql_table *after) {
-    if (sql_role_has(ddl->session, SQL_SUPERUSER)) return STATUS_OK;
     for (uint32_t i = 0; i < after->foreign_key_count; i++) {
         const struct sql_foreign_key *key = &after->foreign_keys[i];
         struct sql_table parent = {0};
@@ -42,6 +41,13 @@ enum status ddl_check_references(struct ddl *ddl, const struct sql_table *before
                                                        ddl->arena, &parent, ddl->error);
         TRY(status == STATUS_NOT_FOUND ? sql_error_from_status(ddl->error, STATUS_CONFLICT)
                                        : status);
+        if (!ddl_same_lifetime(after, &parent)) {
+            const char *kind = ddl_is_temporary(after) ? "temporary" : "permanent";
+            return sql_error_set(ddl->error, SQLSTATE_INVALID_TABLE_DEFINITION,
+                                 "constraints on %s tables may reference only %s tables", kind,
+                                 kind);
+        }
+        if (sql_role_has(ddl->session, SQL_SUPERUSER)) continue;
         TRY(sql_access_check_table(ddl->session, &parent, SQL_PRIVILEGE_REFERENCES, ddl->error));
     }
     return STATUS_OK;
@@ -53,8 +59,8 @@ enum status ddl_tell_parents(struct ddl *ddl, const struct sql_table *before,
     for (size_t side = 0; side < 2; side++) {
         for (uint32_t i = 0; both[side] != NULL && i < both[side]->foreign_key_count; i++) {
             uint64_t parent_id = both[side]->foreign_keys[i].parent_id;
-            bool now = refers(after, parent_id);
-            if (now == refers(before, parent_id)) continue;
+            bool now = ddl_refers_to(after, parent_id);
+            if (now == ddl_refers_to(before, parent_id)) continue;
             TRY(list_child(ddl, parent_id, both[side]->id, now));
         }
     }

@@ -19,6 +19,10 @@ static enum status set_owner(struct ddl *ddl, const struct ast_sequence_options 
                              options->owner.name);
     }
     TRY(status);
+    if (!ddl_same_lifetime(sequence, table)) {
+        return sql_error_set(ddl->error, "55000",
+                             "sequence must be in same schema as table it is linked to");
+    }
     int column = sql_table_find_column(table, options->owner_column);
     if (column < 0) {
         return sql_error_set(ddl->error, SQLSTATE_UNDEFINED_COLUMN,
@@ -35,7 +39,7 @@ enum status ddl_create_sequence(struct ddl *ddl) {
     struct sql_table table = {.name = create->relation.name};
     struct sql_sequence sequence = {.type = SQL_INT8};
     bool is_free;
-    TRY(ddl_choose_schema(ddl, &create->relation, false, &table.schema));
+    TRY(ddl_choose_schema(ddl, &create->relation, create->temporary, &table.schema));
     TRY(ddl_check_free(ddl, table.schema, table.name, create->if_exists, &is_free));
     if (!is_free) return STATUS_OK;
     TRY(sql_sequence_apply(&create->options, &sequence, ddl->error));

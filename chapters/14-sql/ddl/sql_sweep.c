@@ -12,6 +12,7 @@
 #include "co.h"
 #include "mem.h"
 #include "sql_database.h"
+#include "sql_ddl.h"
 #include "sql_job.h"
 #include "sql_reclaim.h"
 #include "sql_session_internal.h"
@@ -73,7 +74,6 @@ static enum status drop_leftovers(struct sql_server *server) {
     struct request request = request_init(env_deadline_ns(env, SLICE_LIMIT_NS));
     struct sql_catalog_view view;
     struct sql_catalog_pins pins = {0};
-    struct sql_catalog_tables all;
     struct sql_error error;
     struct arena arena;
     struct txn *txn = txn_begin(server->options.txns, &request);
@@ -81,13 +81,7 @@ static enum status drop_leftovers(struct sql_server *server) {
     sql_catalog_view_init(&view, server->catalog);
     sql_catalog_view_begin(&view, txn);
     view.pins = &pins;
-    enum status status = sql_catalog_read_cluster(&view, &arena, &all, &error);
-    for (size_t i = 0; status == STATUS_OK && i < all.count; i++) {
-        const struct sql_table *table = all.items[i];
-        const char *schema = table->kind == AST_SCHEMA ? table->name : table->schema;
-        view.database_id = table->database_id;
-        if (is_leftover(server, schema)) status = sql_catalog_drop_table(&view, table, &error);
-    }
+    enum status status = sql_ddl_drop_temporary(server, &view, is_leftover, &arena, &error);
     if (status == STATUS_OK) status = txn_commit(txn, NULL);
     sql_catalog_view_end(&view);
     txn_free(txn);

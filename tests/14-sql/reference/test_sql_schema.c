@@ -186,7 +186,6 @@ SQL_TEST("4", 0, a_refusal_names_what_is_left_out) {
         {"CREATE TABLE u (LIKE t)", "LIKE"},
         {"CREATE TABLE u (a int REFERENCES t MATCH FULL)", "MATCH FULL"},
         {"CREATE TEMP TABLE u (a int) ON COMMIT DROP", "ON COMMIT"},
-        {"CREATE TEMP TABLE u (a int REFERENCES t)", "foreign keys of temporary tables"},
         {"SET CONSTRAINTS c IMMEDIATE", "SET CONSTRAINTS"},
         {"LOCK TABLE t", "LOCK TABLE"},
         {"UPDATE t SET b[1] = 1", "a part of a column"},
@@ -239,4 +238,22 @@ SQL_TEST("4", 0, a_temporary_table_is_its_sessions_and_goes_with_it) {
     client_close(&other);
     while (strstr(run(client, "SHOW TABLES"), "|t\n") != NULL) /* the test's limit ends it */
         assert_status(STATUS_OK, co_sleep(client->fixture->env, NS_PER_MS));
+}
+
+SQL_TEST("4", 0, a_default_is_dropped_with_its_temporary_sequence) {
+    struct client other;
+    client_open(&other, client->fixture);
+    assert_answer("CREATE SEQUENCE\n", &other, "CREATE TEMP SEQUENCE s");
+    assert_answer("CREATE TABLE\n", &other, "CREATE TEMP TABLE p (a int PRIMARY KEY)");
+    assert_answer("CREATE TABLE\n", &other, "CREATE TEMP TABLE c (a int REFERENCES p)");
+    assert_answer("CREATE TABLE\n", &other, "CREATE TABLE kept (a int DEFAULT nextval('s'))");
+    assert_answer("INSERT 0 1\n", &other, "INSERT INTO kept DEFAULT VALUES");
+    assert_fails("42P01", client, "SELECT nextval('s')");
+    client_close(&other);
+    while (strstr(run(client, "SHOW TABLES"), "|c\n") != NULL) /* bounded by the test's limit */
+        assert_status(STATUS_OK, co_sleep(client->fixture->env, NS_PER_MS));
+
+    assert_answer("INSERT 0 1\n", client, "INSERT INTO kept DEFAULT VALUES");
+    assert_answer("DELETE 1\n", client, "DELETE FROM kept WHERE a IS NULL");
+    assert_answer("DELETE 1\n", client, "DELETE FROM kept WHERE a = 1");
 }
