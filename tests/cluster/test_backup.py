@@ -34,6 +34,19 @@ def long_form():
         skip("set CLUSTER_BACKUP_ROUNDS above 1")
 
 
+@test
+def a_restore_omits_defaults_that_use_temporary_sequences():
+    backups = temporary_directory()
+    with Cluster(nodes=1) as source, source[1].connect() as sql, Cluster(nodes=1) as target:
+        sql.query("CREATE TABLE t (a serial, b int, c int); CREATE TEMP SEQUENCE s")
+        sql.query("ALTER TABLE t ALTER b SET DEFAULT nextval('s'), "
+                  "ALTER c SET DEFAULT nextval('t_a_seq') + nextval('s')")
+        cairn(source, "backup", f"--to={backups}")
+        cairn(target, "restore", f"--from={backups}")
+        with target[1].connect() as restored:
+            equal("1||", restored.query("INSERT INTO t DEFAULT VALUES RETURNING concat(a, '|', b, '|', c)").value)
+
+
 SCHEMA = """
 CREATE TYPE mood AS ENUM ('sad', 'ok');
 CREATE SCHEMA app;

@@ -2,7 +2,7 @@
 import os
 
 from bank import Bank
-from check import equal, say, test, within
+from check import equal, fails, say, test, within
 from processes import TABLES, until
 from releases import (LAYOUTS, LEVEL_0, ReleaseNode, cairn, cluster_of, expected, levels, run_checks, run_script,
                       truncate_log)
@@ -133,3 +133,27 @@ def the_old_binary_refuses_an_upgraded_log_after_its_truncation():
         node.stop()
         expect_old_binary_refuses(node)
         node.start().await_serving()
+
+
+@test
+def old_views_and_foreign_keys_do_not_come_to_depend_on_temporary_objects():
+    temporary = "SELECT count(*) FROM pg_namespace WHERE nspname LIKE 'pg_temp%'"
+    with cluster_of(OLD, nodes=1) as cluster:
+        node = cluster[1]
+        with node.connect() as sql:
+            sql.query("CREATE SEQUENCE s START 7; CREATE VIEW v AS SELECT nextval('s')")
+            sql.query("CREATE TEMP TABLE t (a int PRIMARY KEY); CREATE TABLE p (a int PRIMARY KEY REFERENCES t)")
+            sql.query("ALTER TABLE t ADD FOREIGN KEY (a) REFERENCES p")
+            node.kill()
+        node.release = NEW
+        node.start().await_serving()
+        cairn(cluster, 0, "cluster", "upgrade")
+        with node.connect() as sql, node.connect() as other:
+            until("the temporary table is dropped", lambda: sql.query(temporary).value == "0")
+            equal("1", sql.query("INSERT INTO p VALUES (1) RETURNING a").value)
+            other.query("CREATE TEMP SEQUENCE s; CREATE TYPE e AS ENUM ('a')")
+            other.query("ALTER TYPE e RENAME VALUE 'a' TO 'b'")
+            equal("7", sql.query("TABLE v").value)
+            fails("42P01", lambda: sql.query("SET search_path = ''; TABLE public.v"))
+            sql.query("RESET search_path; CREATE OR REPLACE VIEW v AS SELECT nextval('s')")
+            equal("8", other.query("TABLE v").value)

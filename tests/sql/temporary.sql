@@ -35,6 +35,21 @@ ALTER SEQUENCE s OWNED BY kept.a;
 ALTER SEQUENCE s OWNED BY child.a;
 DROP TABLE child;
 SELECT nextval('s');
+CREATE TEMP SEQUENCE second;
+CREATE TABLE defaults (a int DEFAULT nextval('s') + nextval('second'), b regclass DEFAULT 'second', c int DEFAULT nextval('s'));
+\set VERBOSITY sqlstate
+DROP SEQUENCE second;
+DROP SEQUENCE second CASCADE;
+\set VERBOSITY verbose
+INSERT INTO defaults DEFAULT VALUES RETURNING *;
+
+\set ECHO none
+SELECT 'defaults'::regclass::oid AS number \gset
+CREATE VIEW by_number AS SELECT :'number'::regclass::text AS name;
+\set ECHO queries
+ALTER TABLE defaults RENAME TO renamed;
+SELECT * FROM by_number;
+
 CREATE TEMP SEQUENCE discarded;
 DROP TABLE parent;
 DISCARD TEMP;

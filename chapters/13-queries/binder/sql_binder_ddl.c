@@ -80,9 +80,10 @@ enum status check_default(struct binder *binder, const struct ast_column_def *de
     enum status status = bind_expr(binder, def->default_value, &expr);
     binder->block = NULL;
     if (status != STATUS_OK) return status;
-    column->sequence_id = find_sequence(expr);
     const struct sql_expr *written = expr;
     TRY(check_value(binder, def, column->type, &expr));
+    if (written->type == SQL_UNKNOWN) written = expr; /* a literal takes the column's type */
+    column->sequence_id = find_sequence(written);
     if (column->sequence_id != 0) { /* by its OID: other sessions have other search paths */
         column->default_text = sql_expr_text(binder->arena, written);
         return STATUS_OK;

@@ -54,9 +54,11 @@ static void note_moment(struct sql_build *build, const struct sql_expr *literal,
     buf_deinit(&text);
 }
 
-static void note_object_name(struct sql_build *build, const struct sql_expr *constant) {
+static void note_object_name(struct sql_build *build, struct slice written,
+                             const struct sql_expr *constant) {
     struct sql_expansions *expansions = build->expansions;
     if (constant->type != SQL_REGCLASS && constant->type != SQL_REGTYPE) return;
+    if (written.len == 0 || isdigit(written.data[0])) return; /* an OID */
     ARENA_GROW(build->arena, expansions->object_names, expansions->object_name_count);
     expansions->object_names[expansions->object_name_count++] =
         arena_dup(build->arena, constant, sizeof(*constant));
@@ -86,7 +88,7 @@ static enum status settle_literal(struct sql_build *build, struct sql_expr *arg,
     }
     if (build->expansions != NULL) {
         note_moment(build, arg, &constant->constant);
-        note_object_name(build, constant);
+        note_object_name(build, arg->constant.text, constant);
     }
     return sql_datum_apply_typmod(build->arena, type.typmod, explicit_cast, &constant->constant,
                                   error);

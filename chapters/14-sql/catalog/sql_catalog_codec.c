@@ -4,6 +4,8 @@
  * their `const` on the way out: protobuf-c packs them and does not write there. */
 #include "sql_catalog_codec.h"
 
+#include <stdlib.h>
+
 #include "rpc.h"
 #include "sql_binder.h"
 #include "sql_catalog.pb-c.h"
@@ -443,4 +445,15 @@ enum status sql_table_decode(struct slice bytes, struct arena *arena, struct sql
     }
     TRY(sql_bind_rules(arena, out, error));
     return sql_bind_indexes(arena, out, error);
+}
+
+uint64_t sql_default_next_relation(const char **text) {
+    static const char cast[] = "'::regclass";
+    for (const char *quote; (quote = strchr(*text, '\'')) != NULL;) {
+        char *end;
+        uint64_t id = sql_table_id((uint32_t)strtoul(quote + 1, &end, 10));
+        *text = end;
+        if (id != 0 && strncmp(end, cast, strlen(cast)) == 0) return id;
+    }
+    return 0;
 }

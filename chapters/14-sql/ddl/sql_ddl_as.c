@@ -97,7 +97,8 @@ static enum status qualify_object_name(struct ddl *ddl, const struct sql_expr *l
 
 static enum status write_out(struct ddl *ddl, const char *query, struct sql_expansions *expansions,
                              const char **out) {
-    for (size_t i = 0; i < expansions->object_name_count; i++)
+    /* A session that renames an enum need not have the search path of the view's author. */
+    for (size_t i = 0; !expansions->renamed && i < expansions->object_name_count; i++)
         TRY(qualify_object_name(ddl, expansions->object_names[i], expansions));
     struct buf text = BUF_INIT;
     enum status status =

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "buf.h"
+#include "sql_catalog_codec.h"
 #include "sql_catalog_enum.h"
 #include "sql_ddl_global.h"
 #include "sql_settings.h"
@@ -126,9 +127,17 @@ static enum status change(struct drop *drop, size_t place, const struct sql_tabl
     return sql_catalog_change_table(drop->ddl->catalog, changed, drop->ddl->error);
 }
 
+static bool default_uses(const struct sql_table_column *column, uint64_t sequence_id) {
+    const char *text = column->sequence_id != 0 && column->default_text ? column->default_text : "";
+    uint64_t id = column->sequence_id;
+    while (id != 0 && id != sequence_id)
+        id = sql_default_next_relation(&text);
+    return id != 0;
+}
+
 static bool has_default_from(const struct sql_table *table, uint64_t sequence_id) {
     for (uint32_t i = 0; i < table->column_count; i++) {
-        if (table->columns[i].sequence_id == sequence_id) return true;
+        if (default_uses(&table->columns[i], sequence_id)) return true;
     }
     return false;
 }
@@ -141,7 +150,7 @@ static enum status drop_defaults(struct drop *drop, size_t place,
     struct sql_table_column *columns =
         arena_dup(arena, table->columns, table->column_count * sizeof *columns);
     for (uint32_t c = 0; c < table->column_count; c++) {
-        if (columns[c].sequence_id != sequence->id) continue;
+        if (!default_uses(&columns[c], sequence->id)) continue;
         add_line(drop,
                  arena_printf(arena, "default value for column %s of table %s", columns[c].name,
                               table->name),

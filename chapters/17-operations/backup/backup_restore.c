@@ -11,7 +11,7 @@
 
 enum { BATCH_DEFAULT_BYTES = 512 * 1024, BATCHES_IN_FLIGHT = 4 };
 /* Raise it when the filter or the batching changes. */
-enum { BATCHING_VERSION = 1 };
+enum { BATCHING_VERSION = 2 };
 
 struct restore {
     struct backup_client *client;
@@ -22,6 +22,7 @@ struct restore {
     size_t batch_bytes;
     uint64_t total_bytes;
     Cairn__BackupRequest request; /* with the id and the timestamp */
+    struct restore_filter filter;
     struct buf batch;
     struct backup_call calls[BATCHES_IN_FLIGHT];
     size_t batch_count;
@@ -77,14 +78,12 @@ static enum status send_rows(struct restore *restore, enum restore_phase phase,
 /* Returns when all rows of the phase are committed. */
 static enum status run_phase(struct restore *restore, enum restore_phase phase,
                              struct error *error) {
-    struct restore_filter filter = {0};
     struct backup_merge merge;
     enum status status = backup_merge_open(restore->env, restore->chain, &merge, error);
-    if (status == STATUS_OK) status = send_rows(restore, phase, &merge, &filter, error);
+    if (status == STATUS_OK) status = send_rows(restore, phase, &merge, &restore->filter, error);
     for (size_t i = 0; status == STATUS_OK && i < BATCHES_IN_FLIGHT; i++)
         status = backup_call_await(&restore->calls[i], error);
     backup_merge_close(&merge);
-    restore_filter_deinit(&filter);
     return status;
 }
 
@@ -148,6 +147,7 @@ enum status backup_restore(struct backup_client *client, const struct restore_op
     enum status status = run_restore(&restore, error);
     for (size_t i = 0; i < BATCHES_IN_FLIGHT; i++)
         backup_call_deinit(&restore.calls[i]);
+    restore_filter_deinit(&restore.filter);
     buf_deinit(&restore.batch);
     return status;
 }

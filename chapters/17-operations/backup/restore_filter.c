@@ -7,6 +7,7 @@
 #include "row_codec.h"
 #include "rpc.h"
 #include "sql_catalog.pb-c.h"
+#include "sql_catalog_codec.h"
 #include "sql_catalog_store.h"
 #include "sql_path.h"
 
@@ -24,16 +25,18 @@ static struct live_object object_of(uint64_t id, uint32_t index_id) {
     return object;
 }
 
-static bool is_live(const struct restore_filter *filter, uint64_t id, uint32_t index_id) {
-    struct live_object wanted = object_of(id, index_id), *found = NULL;
-    HASH_FIND(hh, filter->live, wanted.key, sizeof wanted.key, found);
+static bool contains(const struct live_object *set, uint64_t id, uint32_t index_id) {
+    struct live_object wanted = object_of(id, index_id);
+    const struct live_object *found = NULL;
+    HASH_FIND(hh, set, wanted.key, sizeof wanted.key, found);
     return found != NULL;
 }
 
-static void add_live(struct restore_filter *filter, uint64_t id, uint32_t index_id) {
-    struct live_object *object = ARENA_NEW(&filter->arena, struct live_object);
+static void add(struct arena *arena, struct live_object **set, uint64_t id, uint32_t index_id) {
+    if (contains(*set, id, index_id)) return;
+    struct live_object *object = ARENA_NEW(arena, struct live_object);
     *object = object_of(id, index_id);
-    HASH_ADD(hh, filter->live, key, sizeof object->key, object);
+    HASH_ADD(hh, *set, key, sizeof object->key, object);
 }
 
 /* A schema's own name is stored in the schema "". */
@@ -53,18 +56,43 @@ static bool is_temporary_name(struct reader *key) {
     return temporary;
 }
 
-static enum status add_table(struct restore_filter *filter, struct slice value,
+/* Returns whether the table has changed. */
+static bool drop_temporary_defaults(const struct restore_filter *filter, TableDescriptor *table) {
+    bool changed = false;
+    for (size_t i = 0; i < table->n_columns; i++) {
+        ColumnDescriptor *column = table->columns[i];
+        const char *text = column->default_text;
+        uint64_t id = column->sequence_id;
+        while (id != 0 && !contains(filter->temporary, id, DESCRIPTOR))
+            id = sql_default_next_relation(&text);
+        if (id == 0) continue;
+        column->has_default = false;
+        column->sequence_id = 0;
+        changed = true;
+    }
+    return changed;
+}
+
+static enum status add_table(struct restore_filter *filter, struct buf *value,
                              struct error *error) {
-    const TableDescriptor *table =
-        (const TableDescriptor *)rpc_unpack(&table_descriptor__descriptor, value, &filter->scratch);
+    struct slice bytes = buf_slice(value);
+    TableDescriptor *table =
+        (TableDescriptor *)rpc_unpack(&table_descriptor__descriptor, bytes, &filter->scratch);
     if (table == NULL)
         return error_set(error, STATUS_CORRUPT, "the backup has a malformed table descriptor");
-    if (is_temporary(table->schema, table->name)) return STATUS_OK;
+    if (is_temporary(table->schema, table->name)) {
+        add(&filter->arena, &filter->temporary, table->id, DESCRIPTOR);
+        return STATUS_OK;
+    }
+    if (drop_temporary_defaults(filter, table)) {
+        buf_clear(value);
+        rpc_pack(value, &table->base);
+    }
     uint64_t storage_id = table->storage_id != 0 ? table->storage_id : table->id;
-    add_live(filter, table->id, DESCRIPTOR);
-    add_live(filter, storage_id, SQL_PRIMARY_INDEX_ID);
+    add(&filter->arena, &filter->live, table->id, DESCRIPTOR);
+    add(&filter->arena, &filter->live, storage_id, SQL_PRIMARY_INDEX_ID);
     for (size_t i = 0; i < table->n_indexes; i++)
-        add_live(filter, storage_id, table->indexes[i]->id);
+        add(&filter->arena, &filter->live, storage_id, table->indexes[i]->id);
     return STATUS_OK;
 }
 
@@ -90,7 +118,8 @@ static enum restore_phase catalog_phase(const struct restore_filter *filter, uin
     case CATALOG_DESCRIPTOR:
     case CATALOG_STATISTICS:
     case CATALOG_PLACEMENT:
-        return is_live(filter, get_ordered_u64(key), DESCRIPTOR) ? RESTORE_CATALOG : RESTORE_NEVER;
+        return contains(filter->live, get_ordered_u64(key), DESCRIPTOR) ? RESTORE_CATALOG
+                                                                        : RESTORE_NEVER;
     case CATALOG_JOB:
     case CATALOG_GLOBALS_VERSION:
         return RESTORE_FINISH;
@@ -112,12 +141,12 @@ enum status restore_filter_classify(struct restore_filter *filter, struct slice 
     if (id != SQL_CATALOG_TABLE_ID) {
         uint32_t index_id = get_u32be(&fields);
         if (index_id >= ROW_FIRST_SHARD_ID) index_id = SQL_PRIMARY_INDEX_ID;
-        *out = is_live(filter, id, index_id) ? RESTORE_DATA : RESTORE_NEVER;
+        *out = contains(filter->live, id, index_id) ? RESTORE_DATA : RESTORE_NEVER;
         return STATUS_OK;
     }
     uint64_t kind = get_ordered_u64(&fields);
     arena_reset(&filter->scratch);
-    if (kind == CATALOG_DESCRIPTOR) TRY(add_table(filter, buf_slice(value), error));
+    if (kind == CATALOG_DESCRIPTOR) TRY(add_table(filter, value, error));
     if (kind == CATALOG_JOB) TRY(release_job(filter, value, error));
     *out = catalog_phase(filter, kind, &fields);
     return STATUS_OK;
@@ -125,6 +154,7 @@ enum status restore_filter_classify(struct restore_filter *filter, struct slice 
 
 void restore_filter_deinit(struct restore_filter *filter) {
     HASH_CLEAR(hh, filter->live);
+    HASH_CLEAR(hh, filter->temporary);
     arena_deinit(&filter->arena);
     arena_deinit(&filter->scratch);
 }

@@ -2,7 +2,8 @@
  *
  * Omitted are the state of the old cluster's sessions (temporary tables, advisory locks, GC holds)
  * and the data that no descriptor refers to (dropped tables and indexes, uncommitted loads). The
- * catalog sorts first, so one pass in key order suffices. Pure. */
+ * catalog sorts first, so a row's table is known when the row is read. All phases share one
+ * filter: the first finds the temporary sequences, and the second removes their defaults. Pure. */
 #ifndef CAIRN_RESTORE_FILTER_H
 #define CAIRN_RESTORE_FILTER_H
 
@@ -34,7 +35,7 @@ enum restore_phase {
 
 /* Zero-filled is empty. Its memory is proportional to the number of tables and indexes. */
 struct restore_filter {
-    struct live_object *live;
+    struct live_object *live, *temporary;
     struct arena arena, scratch;
 };
 
