@@ -15,6 +15,7 @@ from cairntest import pgwire, postgres, processes
 ROW_BYTES = 250
 LOAD_ROWS = 20000
 TIMEOUT_S = 3600
+BACKUP, SIZE, RESTORE = "full backup, s", "full backup, MB", "restore, s"
 ROW = ("i, i % 1000, md5(i::text) || md5((-i)::text), md5(i || 'a') || md5(i || 'b'), "
        "rpad('order ' || i, 107, ' shipped to the customer')")
 DIGEST = "SELECT count(*), sum(hashtext(concat_ws(',', id, account, token, signature, note))) FROM t"
@@ -58,7 +59,7 @@ def measure(name: str, command: list[str], output: str = "") -> float:
     return seconds
 
 
-def run_postgres(directory: str, rows: int) -> tuple[float, float]:
+def run_postgres(directory: str, rows: int) -> dict[str, float]:
     def tool(name: str, port: int, *words: str) -> list[str]:
         return [postgres.program(name), "-d", f"postgresql://cairn@127.0.0.1:{port}/cairn", *words]
 
@@ -66,15 +67,15 @@ def run_postgres(directory: str, rows: int) -> tuple[float, float]:
     with postgres.Postgres("fsync=on") as source:
         digest = load(source.port, rows)
         query(source.port, "CHECKPOINT")
-        measure("pg_dump -Fc -Z0", tool("pg_dump", source.port, "-Fc", "-Z0", "-f", dump), dump)
+        plain_s = measure("pg_dump -Fc -Z0", tool("pg_dump", source.port, "-Fc", "-Z0", "-f", dump), dump)
         dump_s = measure("pg_dump -Fc", tool("pg_dump", source.port, "-Fc", "-f", dump), dump)
     with postgres.Postgres("fsync=on") as target:
         restore_s = measure("pg_restore", tool("pg_restore", target.port, dump))
         assert query(target.port, DIGEST) == digest, "pg_restore changed the table"
-    return dump_s, restore_s
+    return {BACKUP: dump_s, SIZE: os.path.getsize(dump) / 1e6, RESTORE: restore_s, "uncompressed dump, s": plain_s}
 
 
-def run_cairn(directory: str, rows: int, nodes: int) -> tuple[float, float]:
+def run_cairn(directory: str, rows: int, nodes: int) -> dict[str, float]:
     with processes.Cluster(nodes, flags=["--cache=256M"]) as source:
         load(source.port, rows)
         backup = [processes.CAIRN, "backup", f"--to={directory}", f"--port={source.port}"]
@@ -82,7 +83,7 @@ def run_cairn(directory: str, rows: int, nodes: int) -> tuple[float, float]:
         for first in range(0, rows, 100 * LOAD_ROWS):
             query(source.port, "UPDATE t SET account = -1 "
                                f"WHERE id % 100 = 0 AND id > {first} AND id <= {first + 100 * LOAD_ROWS}")
-        measure("cairn backup, 1% changed", backup, f"{directory}/000002.backup")
+        incremental_s = measure("cairn backup, 1% changed", backup, f"{directory}/000002.backup")
         digest = query(source.port, DIGEST)
     measure("cairn backup verify", [processes.CAIRN, "backup", "verify", directory])
     with processes.Cluster(nodes, flags=["--cache=256M"]) as target:
@@ -90,7 +91,8 @@ def run_cairn(directory: str, rows: int, nodes: int) -> tuple[float, float]:
                             [processes.CAIRN, "restore", f"--from={directory}", f"--port={target.port}"])
         print(f"| largest node during the restore | | {max(map(peak_mib, target.pids())):.0f} MiB | |")
         assert query(target.port, DIGEST) == digest, "cairn restore changed the table"
-    return backup_s, restore_s
+    return {BACKUP: backup_s, SIZE: os.path.getsize(f"{directory}/000001.backup") / 1e6, RESTORE: restore_s,
+            "incremental backup of 1% of the rows, s": incremental_s}
 
 
 def main() -> None:
@@ -103,12 +105,13 @@ def main() -> None:
     print(f"{rows} rows, {options.mb} MB, nodes: {options.nodes}\n")
     print("| command | time | peak memory | file |\n|---|---|---|---|")
     if not options.alone:
-        dump_s, pg_restore_s = run_postgres(processes.temporary_directory(), rows)
+        theirs = run_postgres(processes.temporary_directory(), rows)
         processes.clean_up()
-    backup_s, restore_s = run_cairn(processes.temporary_directory(), rows, options.nodes)
+    ours = run_cairn(processes.temporary_directory(), rows, options.nodes)
     print("\ncontents verified")
     if not options.alone:
-        print(f"backup / pg_dump -Fc: {backup_s / dump_s:.2f}; restore / pg_restore: {restore_s / pg_restore_s:.2f}")
+        print(f"backup / pg_dump -Fc: {ours[BACKUP] / theirs[BACKUP]:.2f}; "
+              f"restore / pg_restore: {ours[RESTORE] / theirs[RESTORE]:.2f}")
 
 
 if __name__ == "__main__":

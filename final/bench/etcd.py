@@ -28,14 +28,14 @@ class System:
         return sum(map(int, sizes.split())) / 1024
 
 
-def measure_watchers(system: System, options: argparse.Namespace) -> None:
-    command = system.command("watch", options.watchers, options.connections, 1)
+def measure_watchers(system: System, watchers: int, connections: int) -> tuple[float, float]:
+    """The memory in MiB before the watchers, and with them."""
+    command = system.command("watch", watchers, connections, 1)
     before = system.resident_mib()
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as client:
-        if not client.stdout or client.stdout.readline() != f"{options.watchers}\n":
+        if not client.stdout or client.stdout.readline() != f"{watchers}\n":
             sys.exit(f"the watchers failed on {system.name}")
-        after = system.resident_mib()
-    print(f"{system.name}: three nodes use {before:.0f} MiB idle, {after:.0f} MiB with {options.watchers:,} watchers")
+        return before, system.resident_mib()
 
 
 def measure_calls(systems: list[System], work: str, clients: int, options: argparse.Namespace) -> None:
@@ -70,7 +70,9 @@ def main() -> None:
         if "watch" in works:  # first, while no other workload has used memory
             works.remove("watch")
             for system in systems:
-                measure_watchers(system, options)
+                before, after = measure_watchers(system, options.watchers, options.connections)
+                print(f"{system.name}: three nodes use {before:.0f} MiB idle, "
+                      f"{after:.0f} MiB with {options.watchers:,} watchers")
         titles = ["call | clients"] + [f"{system.name} calls/s | p99 ms" for system in systems]
         titles += [] if options.alone else ["rate ratio | p99 ratio"]
         print("\n| " + " | ".join(titles) + " |\n" + "|---|---" * len(titles) + "|")

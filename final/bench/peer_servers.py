@@ -4,16 +4,18 @@ import re
 import shutil
 import subprocess
 import sys
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Iterator
 
 from cairntest import etcd_tools, processes
 from cairntest.ports import free_ports
 from cairntest.postgres import Postgres
+from peer_report import BASELINE, ONE_NODE, THREE_NODES
 
 BUILD: str = processes.BUILD
 CACHE_MIB = 1024
+LEADERS_NODE, ANOTHER_NODE = f"{THREE_NODES}: leaders' node", f"{THREE_NODES}: another node"
 ENV = {name: value for name, value in etcd_tools.ENV.items() if not name.startswith(("PG", "REDIS"))}
 ENV |= {"LC_ALL": "C", "PGOPTIONS": r"-c default_transaction_isolation=read\ committed"}
 
@@ -34,9 +36,69 @@ def number(pattern: str, text: str) -> float:
 
 
 @dataclass
+class Samples:
+    """What the rounds of one part have measured."""
+    values: dict[str, dict[str, list[float]]] = field(default_factory=dict)  # by column, then by measure
+    rounds: int = 0  # that are complete
+    last_round_s: float = 0
+    disturbed: int = 0  # measurements during which a leader left the leaders' node
+
+    def add(self, column: str, figures: dict[str, float]) -> None:
+        for measure, value in figures.items():
+            print(f"  {column}: {measure}: {value:,.2f}", flush=True)
+            if value <= 0:
+                sys.exit("bench: no work was measured")
+            self.values.setdefault(column, {}).setdefault(measure, []).append(value)
+
+
+def leaders(cluster: processes.Cluster) -> dict[str, str]:
+    """The node that leads the clock and each range, by ID; "-" during an election."""
+    ranges = processes.until("a list of the ranges", cluster.ranges)
+    return {"clock": str(cluster.clock_leader().number)} | {row["range"]: row["leader"] for row in ranges}
+
+
+def gather_leaders(cluster: processes.Cluster) -> int:
+    """Returns the node that leads the clock and all ranges. The transfers save waiting for the cluster to make them."""
+    def gathered() -> int:
+        found = leaders(cluster)
+        strays = [group for group, node in found.items() if node != found["clock"]]
+        for group in strays:
+            cluster.cairn("range", "transfer", group, found["clock"])
+        return 0 if strays else int(found["clock"])
+    return int(processes.until("the leaders are on one node", gathered))
+
+
+@dataclass
 class Server:
+    column: str  # where its figures go
     ports: list[int]  # SQL clients use the first
     pids: list[int]
+    cluster: processes.Cluster = None
+    samples: Samples = field(default_factory=Samples)
+
+    def record(self, measure: str, value: float) -> None:
+        self.samples.add(self.column, {measure: value})
+
+    def each_node(self, *columns: str) -> Iterator["Server"]:
+        """The server itself; or, of three Cairn nodes, the leaders' node and then another one, or only those named.
+
+        The leaders are located before and after the caller uses each node.
+        """
+        if self.column != THREE_NODES:
+            yield self
+            return
+        for column in columns or (LEADERS_NODE, ANOTHER_NODE):
+            leader = gather_leaders(self.cluster)
+            node = self.cluster[leader if column == LEADERS_NODE else leader % 3 + 1]
+            yield Server(column, [node.port], self.pids, samples=self.samples)
+            moved = {group: now for group, now in leaders(self.cluster).items() if now not in ("-", str(leader))}
+            if moved:
+                print(f"  leaders have left node {leader}: {moved}", flush=True)
+                self.samples.disturbed += 1
+
+    def each_node_for_writes(self) -> Iterator["Server"]:
+        """Write workloads are long, so only the first round repeats them on another node."""
+        return self.each_node(LEADERS_NODE) if self.samples.rounds else self.each_node()
 
     def client(self, program: str, *flags: object, stdin: str = "") -> str:
         return call(program, "-h", "127.0.0.1", "-p", self.ports[0], "-U", "cairn", *flags, "cairn", stdin=stdin)
@@ -62,16 +124,14 @@ class Server:
 @contextlib.contextmanager
 def cairn(nodes: int) -> Iterator[Server]:
     with processes.Cluster(nodes, [f"--cache={CACHE_MIB}M"]) as cluster:
-        processes.until("the leaders are on one node", lambda: cluster.leader() is cluster.clock_leader())
-        leader = cluster.leader().port
-        yield Server(sorted(etcd_tools.ports_of(cluster), key=lambda port: port != leader), cluster.pids())
+        yield Server(ONE_NODE if nodes == 1 else THREE_NODES, etcd_tools.ports_of(cluster), cluster.pids(), cluster)
     shutil.rmtree(cluster.directory)
 
 
 @contextlib.contextmanager
-def postgres() -> Iterator[Server]:
-    with Postgres("fsync=on", f"shared_buffers={CACHE_MIB}MB", "max_wal_size=4GB") as started:
-        server = Server([started.port], [started.process.pid])
+def postgres(*settings: str) -> Iterator[Server]:
+    with Postgres("fsync=on", f"shared_buffers={CACHE_MIB}MB", "max_wal_size=4GB", *settings) as started:
+        server = Server(BASELINE, [started.port], [started.process.pid])
         server.expect("SHOW fsync", "on")
         directory = server.sql("SHOW data_directory")
         yield server
@@ -79,9 +139,9 @@ def postgres() -> Iterator[Server]:
 
 
 @contextlib.contextmanager
-def etcd(nodes: int) -> Iterator[Server]:
-    with etcd_tools.reference_etcd(nodes) as members:
-        yield Server(list(members), list(members.values()))
+def etcd() -> Iterator[Server]:
+    with etcd_tools.reference_etcd(3) as members:
+        yield Server("etcd, 3 nodes", list(members), list(members.values()))
 
 
 @contextlib.contextmanager
@@ -92,7 +152,7 @@ def redis() -> Iterator[Server]:
                                "--appendfsync", "always"], stdout=subprocess.DEVNULL)
     try:
         processes.until("Redis serves", lambda: "PONG" in processes.run_program(["redis-cli", "-p", port, "ping"])[1])
-        yield Server([port], [process.pid])
+        yield Server("Redis", [port], [process.pid])
     finally:
         process.kill()
         process.wait()

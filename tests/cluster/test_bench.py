@@ -2,6 +2,7 @@
 import os
 import re
 import sys
+from pathlib import Path
 
 from cairntest.check import equal, test, within
 from cairntest.ports import free_ports
@@ -78,6 +79,29 @@ def the_peer_and_scale_benchmarks_run():
     text = script("peers.py", "--alone", "--parts=queue", "--rounds=1", "--seconds=1", "--queue-seconds=2")
     within(text, "| jobs per second after 2 s |")
     within(succeeds(f"{BUILD}/bench/scale_bench", 4, 100), "updates per second", "the clock's leader")
+
+
+@test
+def published_results_reach_the_page_the_chart_and_the_readme():
+    sys.path.append(f"{ROOT}/final/bench")
+    import peer_report as report
+    import peers
+
+    page, readme = (Path(ROOT, name).read_text() for name in (report.PAGE, report.README))
+    equal(sorted(set(peers.PARTS) - set(peers.NOT_ON_PAGE)), sorted(re.findall(r"<!-- bench: (.*) -->", page)))
+    within(readme, report.summary(page))
+    root = Path(temporary_directory())
+    for folder in "diagrams", "final/docs":
+        (root / folder).mkdir(parents=True)
+    (root / report.PAGE).write_text(page)
+    (root / report.README).write_text(readme)
+    report.publish(root, "load", {"Cairn, 1 node": {"small total": 3, "large total": 30},
+                                  "Cairn, 3 nodes: one": {"small total": 5, "large total": 50},
+                                  "Cairn, 3 nodes: two": {"large total": 60},
+                                  "PostgreSQL": {"small total": 2, "large total": 10}}, "A caption.")
+    within((root / report.PAGE).read_text(), "| small total | 3 (1.50) | 5 (2.50) |  | 2 |", "A caption.")
+    within((root / report.README).read_text(), "large total | 30 (3.00) | 50 (5.00) / 60 (6.00) | PostgreSQL: 10 |")
+    equal(7, (root / "diagrams/bench-load.svg").read_text().count('height="15"'))
 
 
 @test
