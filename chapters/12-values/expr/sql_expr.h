@@ -108,9 +108,17 @@ struct sql_expr {
     };
 };
 
+/* The rows of a batch for which a subquery is evaluated, in order. */
+struct sql_questions {
+    const struct sql_column *const *args;
+    struct sql_selection rows;
+    uint32_t current; /* position in `rows` */
+};
+
 /* Who answers queries within expressions: whoever runs plans. One per execution. */
 struct sql_subqueries {
-    struct sql_datum *values; /* what those under way were asked with: for SQL_EXPR_OUTER */
+    struct sql_datum *values;       /* what those under way were asked with: for SQL_EXPR_OUTER */
+    struct sql_questions questions; /* set before each `ask`, which may read ahead for later rows */
     /* Asks `expr`, a SUBQUERY, with the values of its args. Results live in `arena`. May suspend
      * the coroutine: what the args borrow from must stay. */
     enum status (*ask)(struct sql_subqueries *subqueries, const struct sql_expr *expr,

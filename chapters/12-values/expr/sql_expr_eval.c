@@ -110,6 +110,7 @@ static enum status evaluate_subquery(struct sql_expr_state *state,
         struct sql_datum result = {.type = expr->type};
         for (uint32_t a = 0; a < expr->arg_count; a++)
             state->values[a] = sql_column_get(state->inputs[a], row);
+        subqueries->questions = (struct sql_questions){state->inputs, rows, i};
         TRY(subqueries->ask(subqueries, expr, state->values, evaluation->context->arena, &result,
                             evaluation->error));
         sql_column_set(column, row, &result);

@@ -272,3 +272,8 @@ size_t sql_spans_merge_at(struct pace *pace, struct sql_span *spans, size_t coun
     }
     return kept;
 }
+
+const struct sql_span *sql_spans_find(const struct sql_span *spans, size_t count,
+                                      const struct sql_span *wanted) {
+    return count > 0 ? bsearch(wanted, spans, count, sizeof(*spans), compare_places) : NULL;
+}

@@ -40,5 +40,8 @@ double sql_span_rows(const struct sql_plan_scan *scan, const struct sql_span *sp
 size_t sql_spans_merge(struct sql_span *spans, size_t count);
 /* The same, letting others run. If the pace is stopped, spans may be missing. */
 size_t sql_spans_merge_at(struct pace *pace, struct sql_span *spans, size_t count);
+/* The one of the merged spans that has the prefix of `wanted`; or NULL. */
+const struct sql_span *sql_spans_find(const struct sql_span *spans, size_t count,
+                                      const struct sql_span *wanted);
 
 #endif

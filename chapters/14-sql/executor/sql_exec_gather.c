@@ -83,7 +83,7 @@ static enum status next_result(struct sql_node *node, struct sql_batch **out,
     arena_reset(&node->scratch);
     enum status status = node->exec->source->scan_next(state->cursor, 1, &page, error);
     if (status == STATUS_TOO_LARGE) {
-        sql_exec_scan_from(scan_below(node), state->cursor);
+        sql_exec_scan_from(scan_below(node), node->exec->source, state->cursor);
         state->cursor = NULL;
         state->here = true;
         return STATUS_OK;

@@ -87,10 +87,20 @@ extern const struct sql_node_ops sql_exec_gather;
 enum status sql_exec_ask(struct sql_subqueries *subqueries, const struct sql_expr *expr,
                          const struct sql_datum *args, struct arena *arena, struct sql_datum *out,
                          struct sql_error *error) MUST_CHECK;
+/* While a subquery runs: sets its OUTER values to those of the first question that has no cached
+ * answer and is at least *ahead rows past the current one, and updates *ahead. False if there is
+ * none. With *ahead 0 it restores the values of the current question. */
+bool sql_exec_peek_question(struct sql_answers *answers, uint32_t *ahead);
 void sql_exec_end_subqueries(struct sql_exec *exec);
 void sql_exec_end_shared(struct sql_exec *exec);
 /* What expressions of kind OUTER find under that number. Borrowed. */
 void sql_exec_set_outer(struct sql_exec *exec, uint32_t slot, const struct sql_datum *value);
+
+/* sql_exec_prefetch.c: makes a scan of a correlated subquery read for many outer rows at a time.
+ * NULL if no scan below `root` qualifies. */
+struct sql_prefetch *sql_prefetch_new(struct sql_answers *answers, enum sql_subquery_kind kind,
+                                      struct sql_node *root);
+void sql_prefetch_end(struct sql_prefetch *prefetch); /* NULL is fine */
 
 /* For joins of one left row with many right ones (sql_exec_join.c): the left columns become
  * constants, the right ones are used as they are; nothing is copied. */
@@ -102,8 +112,14 @@ void sql_exec_pair(struct sql_node *node, const struct sql_batch *left, uint32_t
  * selected. They must live until it begins again. */
 enum status sql_exec_look_up(struct sql_node *side, struct sql_batch *const *batches,
                              uint32_t count, struct sql_error *error) MUST_CHECK;
-/* A scan that has not begun reads from this cursor, and closes it. */
-void sql_exec_scan_from(struct sql_node *scan, void *cursor);
+/* A scan that has not begun reads from this source from now on. `cursor`: an open one of the
+ * source, for the scan to read and close; or NULL. */
+void sql_exec_scan_from(struct sql_node *scan, const struct sql_row_source *source, void *cursor);
+/* For the pages that a scan reads. `columns` are indexes into its table's. */
+struct row_decoder;
+void sql_exec_scan_decoder(struct row_decoder *decoder, struct arena *arena,
+                           const struct sql_plan_scan *scan, const uint32_t *columns,
+                           uint32_t count);
 /* Counts rows of work; every so often others run, and it may turn out that the statement is no
  * longer wanted. */
 enum status sql_exec_pause(struct sql_node *node, uint32_t rows,

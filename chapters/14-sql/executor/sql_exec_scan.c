@@ -5,6 +5,7 @@
 #include "sql_exec_internal.h"
 
 struct scan_state {
+    const struct sql_row_source *source;
     struct row_decoder decoder;
     struct sql_expr_state *filter, *recheck; /* NULL: none */
     enum sql_type *types;
@@ -15,18 +16,25 @@ struct scan_state {
     bool done;
 };
 
+void sql_exec_scan_decoder(struct row_decoder *decoder, struct arena *arena,
+                           const struct sql_plan_scan *scan, const uint32_t *columns,
+                           uint32_t count) {
+    const struct sql_table *table = scan->table;
+    /* The index of a system table yields whole rows. */
+    bool entries = scan->index_only && table->id < SQL_SYSTEM_TABLES;
+    sql_entry_decoder_init(decoder, arena, table, entries ? scan->index : &table->indexes[0],
+                           columns, count);
+}
+
 static enum status scan_init(struct sql_node *node, struct sql_error *error) {
     (void)error;
     const struct sql_plan *plan = node->plan;
-    const struct sql_table *table = plan->scan.table;
     struct arena *arena = &node->exec->arena;
     struct scan_state *state = ARENA_NEW(arena, struct scan_state);
     state->types = sql_exec_types(node->exec, plan);
-    /* The index of a system table yields whole rows. */
-    bool entries = plan->scan.index_only && table->id < SQL_SYSTEM_TABLES;
-    sql_entry_decoder_init(&state->decoder, arena, table,
-                           entries ? plan->scan.index : &table->indexes[0], plan->scan.columns,
-                           plan->column_count);
+    state->source = node->exec->source;
+    sql_exec_scan_decoder(&state->decoder, arena, &plan->scan, plan->scan.columns,
+                          plan->column_count);
     if (plan->scan.recheck != NULL) state->recheck = sql_expr_state_new(arena, plan->scan.recheck);
     if (plan->scan.filter != NULL) state->filter = sql_expr_state_new(arena, plan->scan.filter);
     const struct sql_plan *other = plan->scan.lookup;
@@ -40,7 +48,7 @@ static enum status scan_init(struct sql_node *node, struct sql_error *error) {
 
 static enum status open_cursor(struct sql_node *node, struct sql_error *error) {
     struct scan_state *state = node->state;
-    const struct sql_row_source *source = node->exec->source;
+    const struct sql_row_source *source = state->source;
     const struct sql_plan_scan *scan = &node->plan->scan;
     uint64_t wanted;
     struct sql_eval_context context = node->context; /* the spans outlive a batch */
@@ -74,7 +82,7 @@ static enum status decode_page(struct sql_node *node, const struct sql_row_page 
 static enum status scan_next(struct sql_node *node, struct sql_batch **out,
                              struct sql_error *error) {
     struct scan_state *state = node->state;
-    const struct sql_row_source *source = node->exec->source;
+    const struct sql_row_source *source = state->source;
     uint32_t page_rows = state->filter ? sql_exec_batch_rows(node) : SQL_BATCH_ROWS;
     *out = NULL;
     if (state->cursor == NULL && !state->done) TRY(open_cursor(node, error));
@@ -102,7 +110,7 @@ static enum status scan_next(struct sql_node *node, struct sql_batch **out,
 static void scan_end(struct sql_node *node) {
     struct scan_state *state = node->state;
     if (state == NULL || state->cursor == NULL) return;
-    node->exec->source->scan_close(state->cursor);
+    state->source->scan_close(state->cursor);
     state->cursor = NULL;
 }
 
@@ -157,8 +165,10 @@ enum status sql_exec_look_up(struct sql_node *side, struct sql_batch *const *bat
     return sql_pace_check(pace, error);
 }
 
-void sql_exec_scan_from(struct sql_node *node, void *cursor) {
-    ((struct scan_state *)node->state)->cursor = cursor;
+void sql_exec_scan_from(struct sql_node *node, const struct sql_row_source *source, void *cursor) {
+    struct scan_state *state = node->state;
+    state->source = source;
+    state->cursor = cursor;
 }
 
 const struct sql_node_ops sql_exec_scan = {scan_init, scan_next, scan_rescan, scan_end};

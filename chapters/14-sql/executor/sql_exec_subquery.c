@@ -19,6 +19,8 @@ struct sql_answers {
     struct arena memory;
     struct sql_batch asked; /* one row */
     const struct sql_column **columns;
+    struct sql_questions questions; /* valid while the query runs */
+    struct sql_prefetch *prefetch;  /* or NULL */
 };
 
 static void forget(struct sql_answers *answers) {
@@ -44,7 +46,10 @@ static enum status start(struct sql_exec *exec, const struct sql_expr *expr,
         answers->columns[i] = &answers->asked.columns[i];
     arena_init_from(&answers->memory, exec->memory);
     forget(answers);
-    return sql_exec_make_node(exec, expr->subquery->plan, &answers->root, error);
+    TRY(sql_exec_make_node(exec, expr->subquery->plan, &answers->root, error));
+    if (count > 0 && !expr->subquery->fickle)
+        answers->prefetch = sql_prefetch_new(answers, expr->subquery->kind, answers->root);
+    return STATUS_OK;
 }
 
 /* The states of a query, by its number. */
@@ -142,18 +147,20 @@ static enum status run(struct sql_exec *exec, const struct sql_subquery *subquer
 /* ---- remembering ----------------------------------------------------------------------------- */
 
 /* Values that compare equal but are not the same, as 1.0 and 1.00, may have other answers. */
-static bool is_exact(const struct sql_datum *args, uint32_t count) {
+static bool is_exact(const struct sql_column *const *args, uint32_t count, uint32_t row) {
     for (uint32_t i = 0; i < count; i++) {
-        if (!args[i].is_null && !row_key_is_exact(&args[i])) return false;
+        struct sql_datum value = sql_column_get(args[i], row);
+        if (!value.is_null && !row_key_is_exact(&value)) return false;
     }
     return true;
 }
 
-static uint32_t recall(struct sql_answers *answers, uint64_t hash) {
+static uint32_t recall(struct sql_answers *answers, const struct sql_column *const *args,
+                       uint32_t row, uint64_t hash) {
     uint32_t count = answers->expr->arg_count;
     uint32_t number = sql_row_index_first(&answers->index, hash);
     while (number != SQL_ROW_NONE &&
-           !sql_row_store_equals(&answers->store, number, 0, answers->columns, count, 0)) {
+           !sql_row_store_equals(&answers->store, number, 0, args, count, row)) {
         number = sql_row_index_next(&answers->index, number);
     }
     return number;
@@ -167,6 +174,24 @@ void sql_exec_set_outer(struct sql_exec *exec, uint32_t slot, const struct sql_d
     exec->subqueries.values[slot] = *value;
 }
 
+bool sql_exec_peek_question(struct sql_answers *answers, uint32_t *ahead) {
+    const struct sql_questions *questions = &answers->questions;
+    const struct sql_column *const *args = questions->args;
+    uint32_t count = answers->expr->arg_count;
+    for (; questions->current + *ahead < questions->rows.count; (*ahead)++) {
+        uint32_t row = sql_selected(questions->rows, questions->current + *ahead);
+        if (*ahead > 0 && is_exact(args, count, row) &&
+            recall(answers, args, row, sql_row_hash(args, count, row)) != SQL_ROW_NONE)
+            continue;
+        for (uint32_t i = 0; i < count; i++) {
+            struct sql_datum value = sql_column_get(args[i], row);
+            sql_exec_set_outer(answers->root->exec, answers->expr->subquery->slots[i], &value);
+        }
+        return true;
+    }
+    return false;
+}
+
 enum status sql_exec_ask(struct sql_subqueries *subqueries, const struct sql_expr *expr,
                          const struct sql_datum *args, struct arena *arena, struct sql_datum *out,
                          struct sql_error *error) {
@@ -177,8 +202,8 @@ enum status sql_exec_ask(struct sql_subqueries *subqueries, const struct sql_exp
     for (uint32_t i = 0; i < count; i++)
         sql_column_set(&answers->asked.columns[i], 0, &args[i]);
     uint64_t hash = sql_row_hash(answers->columns, count, 0);
-    bool exact = !expr->subquery->fickle && is_exact(args, count);
-    uint32_t number = exact ? recall(answers, hash) : SQL_ROW_NONE;
+    bool exact = !expr->subquery->fickle && is_exact(answers->columns, count, 0);
+    uint32_t number = exact ? recall(answers, answers->columns, 0, hash) : SQL_ROW_NONE;
     if (number != SQL_ROW_NONE) {
         struct sql_datum known = sql_column_get(
             sql_row_store_column(&answers->store, number, count), number % SQL_BATCH_ROWS);
@@ -187,6 +212,7 @@ enum status sql_exec_ask(struct sql_subqueries *subqueries, const struct sql_exp
     }
     for (uint32_t i = 0; i < count; i++)
         sql_exec_set_outer(exec, expr->subquery->slots[i], &args[i]);
+    answers->questions = subqueries->questions;
     TRY(run(exec, expr->subquery, answers->root, arena, out, error));
     out->type = expr->type;
     if (!exact) return STATUS_OK;
@@ -199,6 +225,8 @@ enum status sql_exec_ask(struct sql_subqueries *subqueries, const struct sql_exp
 
 void sql_exec_end_subqueries(struct sql_exec *exec) {
     for (uint32_t i = 0; i < exec->answers_count; i++) {
-        if (exec->answers[i] != NULL) arena_deinit(&exec->answers[i]->memory);
+        if (exec->answers[i] == NULL) continue;
+        sql_prefetch_end(exec->answers[i]->prefetch);
+        arena_deinit(&exec->answers[i]->memory);
     }
 }

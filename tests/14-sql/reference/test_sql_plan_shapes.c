@@ -60,6 +60,36 @@ SQL_TEST("8", 0, one_request_carries_many_spans_from_feature_level_1_on) {
     assert_int_equal(21, requests(client, join, "80"));
 }
 
+/* One request for the outer rows, then one for each 4, 16, 64 and 256 different keys. */
+SQL_TEST("8", 0, a_correlated_subquery_reads_for_many_outer_rows_at_a_time) {
+    const char *entries =
+        "SELECT sum((SELECT count(*) FROM t WHERE k = a.id)) FROM t a WHERE id < 300";
+    const char *rows = "SELECT sum((SELECT sum(v) FROM t WHERE k = a.id)) FROM t a WHERE id < 300";
+    const char *points = "SELECT sum((SELECT v FROM t WHERE id = a.id)) FROM t a WHERE id < 300";
+    const char *repeats =
+        "SELECT sum((SELECT count(*) FROM t WHERE k = a.k)) FROM t a WHERE id < 300";
+    fill(client);
+    assert_int_equal(1 + 4, requests(client, entries, "1200"));
+    assert_int_equal(1 + 2 * 4, requests(client, rows, "59400"));
+    assert_int_equal(1 + 4, requests(client, points, "14850"));
+    assert_int_equal(1 + 3, requests(client, repeats, "1200"));
+}
+
+SQL_TEST("8", 0, a_correlated_subquery_does_not_prefetch_what_it_may_not_need) {
+    const char *first =
+        "SELECT sum((SELECT id FROM t WHERE k = a.id LIMIT 1)) FROM t a WHERE id < 20";
+    fill(client);
+    assert_int_equal(1 + 20, requests(client, first, "760"));
+}
+
+SQL_TEST("8", 0, prefetching_ends_at_the_first_large_span) {
+    const char *query =
+        "SELECT sum((SELECT count(*) FROM t WHERE k = a.id)) FROM t a WHERE id < 20";
+    fill(client);
+    query_succeeds(client, "INSERT INTO t SELECT i, 0 FROM generate_series(6000, 6599) i");
+    assert_int_equal(1 + 1 + 20, requests(client, query, "680"));
+}
+
 SQL_TEST("8", 0, only_a_large_scan_goes_to_another_thread) {
     const char *lane = "cairn_store_lane_evaluations_total";
     fill(client);
