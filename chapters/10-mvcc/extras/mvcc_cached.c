@@ -6,6 +6,51 @@
 #include "mvcc_gaps.h"
 #include "rpc.h"
 
+/* Of a sampled run, which is recorded on the loop. Deleted rows count. */
+enum { SAMPLE_ROWS_MAX = 512, SAMPLE_BYTES_MAX = 128 * 1024 };
+
+/* Copies the newest versions, whatever the timestamp of the read that was sampled. The run ends at
+ * `end`, or at its limits, or where the engine would have to wait for the disk. */
+static void record_run(const struct evaluation *evaluation, struct row_run *run, struct slice end) {
+    struct mvcc_scan_options options = {
+        .start = buf_slice(&run->start), .end = end, .tombstones = true, .timestamp = HLC_MAX};
+    struct mvcc_scan *scan = mvcc_scan_new(&evaluation->reader, &options);
+    hlc_timestamp newest = 0;
+    size_t rows = 0;
+    bool has_room = true;
+    while (has_room && mvcc_scan_next(scan)) {
+        hlc_timestamp version = mvcc_scan_version(scan);
+        if (version > newest) newest = version;
+        if (!mvcc_scan_is_tombstone(scan))
+            row_run_add_version(run, mvcc_scan_key(scan), mvcc_scan_value(scan), version);
+        has_room = ++rows < SAMPLE_ROWS_MAX && run->bytes.len < SAMPLE_BYTES_MAX;
+    }
+    enum status status = mvcc_scan_status(scan, NULL);
+    if (status == STATUS_OK && has_room)
+        row_run_end(run, end, newest);
+    else if (rows > 0 && (status == STATUS_OK || status == STATUS_WOULD_BLOCK))
+        row_run_end(run, mvcc_resume_key(evaluation->arena, false, mvcc_scan_key(scan)), newest);
+    mvcc_scan_free(scan);
+}
+
+/* While the store is applying, the engine lacks writes that the shelf will not hear of again. */
+const struct row_shelf *mvcc_cached_prepare(const struct evaluation *evaluation,
+                                            struct mvcc_store *mvcc, struct span span) {
+    struct row_shelf *shelf = &mvcc->sampled;
+    struct span first = span_point(STORE_SPACE_DATA, span.start);
+    if (!shelf->cache || row_shelf_peek(&mvcc->shelf, first, evaluation->ticket))
+        return &mvcc->shelf;
+    if (store_is_applying(mvcc->store)) return shelf;
+    struct row_loan loan = row_shelf_sample(shelf, span, evaluation->ticket, evaluation->arena);
+    if (!loan.blank) return shelf;
+    struct span rest = store_span(mvcc->store);
+    if (loan.stop.len > 0 && span_contains(&rest, loan.stop)) rest.end = loan.stop;
+    if (span_contains(&rest, buf_slice(&loan.blank->start)))
+        record_run(evaluation, loan.blank, rest.end);
+    row_shelf_take_back(shelf, &loan);
+    return shelf;
+}
+
 bool mvcc_cached_get(const struct row_shelf *shelf, struct slice key, hlc_timestamp timestamp,
                      struct mvcc_version *out) {
     const struct row_run *run = row_shelf_peek(shelf, span_point(STORE_SPACE_DATA, key), timestamp);
@@ -59,13 +104,16 @@ static bool has_usable_limits(const Cairn__KvScan *scan) {
            scan->limit_bytes > 0 && scan->limit_bytes <= MVCC_MAX_PAGE_BYTES;
 }
 
-bool mvcc_cached_scan(const struct row_shelf *shelf, const Cairn__KvScan *request,
-                      hlc_timestamp timestamp, struct arena *arena, Cairn__KvScanReply *reply) {
+bool mvcc_cached_scan(const struct evaluation *evaluation, struct mvcc_store *mvcc,
+                      const Cairn__KvScan *request, Cairn__KvScanReply *reply) {
     Cairn__KvScan scan = *request;
-    if (scan.reverse || !has_usable_limits(&scan) || !mvcc_gaps_trim(&scan)) return false;
-    struct cached_page page = {.request = request, .reply = reply, .arena = arena};
+    if (scan.reverse || scan.program.len > 0 || !has_usable_limits(&scan)) return false;
+    if (!mvcc_gaps_trim(&scan)) return false;
+    const struct row_shelf *shelf = mvcc_cached_prepare(
+        evaluation, mvcc, span_range(STORE_SPACE_DATA, rpc_slice(scan.start), rpc_slice(scan.end)));
+    struct cached_page page = {.request = request, .reply = reply, .arena = evaluation->arena};
     cairn__kv_scan_reply__init(reply);
-    reply->read_timestamp = timestamp;
+    reply->read_timestamp = evaluation->ticket;
     for (size_t i = 0; i <= scan.n_gaps / 2 && !reply->more; i++)
         if (!append_span(&page, shelf, mvcc_gaps_span(&scan, i))) return false;
     return true;

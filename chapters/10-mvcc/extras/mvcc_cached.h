@@ -1,8 +1,10 @@
-/* mvcc_cached.h - answers the lookups of a join from the row cache (row_cache.h).
+/* mvcc_cached.h - answers gets and short scans from the row cache (row_cache.h).
  *
- * A binary search in a cached run costs a fraction of a seek through the engine's levels. Lookups
- * only use what scans have cached; they add nothing. Whenever a function returns false, the caller
- * reads the engine. Loop only, on the leader. Results borrow from the shelf until it changes. */
+ * A binary search in a cached run costs a fraction of a seek through the engine's levels, and a
+ * step in it next to nothing. Reads use what digests have cached. Where those have cached nothing,
+ * a sample of the reads records the rows that follow its key, so that the most frequently read rows
+ * tend to be cached first. Whenever a function returns false, the caller reads the engine. Loop
+ * only, on the leader. Results borrow from the shelf until it changes. */
 #ifndef CAIRN_MVCC_CACHED_H
 #define CAIRN_MVCC_CACHED_H
 
@@ -11,13 +13,19 @@
 #include "recent_writes.h"
 #include "row_cache.h"
 
+struct mvcc_store;
+
+/* The shelf that a read of `span` should try. Call it once for each read: it may record a run. */
+const struct row_shelf *mvcc_cached_prepare(const struct evaluation *evaluation,
+                                            struct mvcc_store *mvcc, struct span span);
+
 /* As mvcc_points_read. False also for an absent key, whose deletion has a timestamp to report. */
 bool mvcc_cached_get(const struct row_shelf *shelf, struct slice key, hlc_timestamp timestamp,
                      struct mvcc_version *out);
-/* One page of a forward scan with explicit limits, if all of it is cached. reply->newest is an
- * upper bound. */
-bool mvcc_cached_scan(const struct row_shelf *shelf, const Cairn__KvScan *request,
-                      hlc_timestamp timestamp, struct arena *arena, Cairn__KvScanReply *reply);
+/* One page of a forward scan with explicit limits and no program, at the command's ticket, if all
+ * of it is cached. reply->newest is an upper bound. Calls mvcc_cached_prepare. */
+bool mvcc_cached_scan(const struct evaluation *evaluation, struct mvcc_store *mvcc,
+                      const Cairn__KvScan *request, Cairn__KvScanReply *reply);
 
 /* As mvcc_points_read, but tries the row cache first, and then the version that `recent` knows to
  * be the newest. Either cache may be NULL. */

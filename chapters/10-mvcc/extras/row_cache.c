@@ -21,6 +21,9 @@ enum { STALE_SHARE = 64, STALE_SPARE_KEYS = 64, STALE_SPARE_BYTES = 4096 };
 /* Writes between two scans. At that pace runs would be gone before they have paid for their
  * recording. */
 enum { MANY_WRITES = 1024 };
+/* A write cancels the reads that earn one sample, so a range is sampled only if it has more reads
+ * than that for each write. The debt is limited, so that sampling resumes soon after a load. */
+enum { READS_PER_SAMPLE = 32, CREDIT_MIN = -1024 };
 
 struct row_cache {
     hlc_timestamp now;
@@ -131,17 +134,22 @@ void row_shelf_clear(struct row_shelf *shelf) {
     *shelf = (struct row_shelf){.cache = shelf->cache,
                                 .generation = shelf->generation + 1,
                                 .writes = shelf->writes,
+                                .credit = shelf->credit,
                                 .busy_scan = shelf->busy_scan};
 }
 
 /* Invariant 3. The run that fills the cache may reach beyond its limit. */
-static bool cache_try_make_room(struct row_cache *cache) {
-    while (cache->bytes->value >= cache->limit_bytes) {
+static bool cache_try_shrink(struct row_cache *cache, size_t limit_bytes) {
+    while (cache->bytes->value >= limit_bytes) {
         if (cache->oldest == NULL || hlc_to_wall_ns(cache->now - cache->oldest->used) < UNUSED_NS)
             return false;
         row_shelf_clear(cache->oldest);
     }
     return true;
+}
+
+static bool cache_try_make_room(struct row_cache *cache) {
+    return cache_try_shrink(cache, cache->limit_bytes);
 }
 
 /* ---- stale keys ----------------------------------------------------------------------------- */
@@ -153,6 +161,7 @@ static bool has_too_many_stale_keys(const struct row_shelf *shelf) {
 
 void row_shelf_note_write(struct row_shelf *shelf, struct slice engine_key) {
     shelf->writes++;
+    if (shelf->credit > CREDIT_MIN) shelf->credit -= READS_PER_SAMPLE;
     if (!shelf->stale) return;
     struct buf key = BUF_INIT;
     hlc_timestamp version;
@@ -233,10 +242,35 @@ struct row_loan row_shelf_lend(struct row_shelf *shelf, struct span span, hlc_ti
     return loan;
 }
 
+/* Moves the span's start past the runs that cover it. False: they cover the whole span. */
+static bool skip_cached(const struct row_shelf *shelf, struct span *span) {
+    for (size_t at = shelf_find(shelf, span->start); at < shelf->count; at++) {
+        const struct row_run *run = shelf->runs[at];
+        if (slice_compare(buf_slice(&run->start), span->start) > 0) break;
+        if (run->end.len == 0 || !span_contains(span, buf_slice(&run->end))) return false;
+        span->start = buf_slice(&run->end);
+    }
+    return true;
+}
+
+/* Half of the cache is left to digests, which gain more from each byte. */
+struct row_loan row_shelf_sample(struct row_shelf *shelf, struct span span, hlc_timestamp timestamp,
+                                 struct arena *arena) {
+    struct row_cache *cache = shelf->cache;
+    if (!cache || ++shelf->credit < READS_PER_SAMPLE) return (struct row_loan){0};
+    shelf->credit = 0;
+    shelf_note_scan(shelf, timestamp); /* so it is not this shelf that makes room */
+    if (!skip_cached(shelf, &span) || !cache_try_shrink(cache, cache->limit_bytes / 2))
+        return (struct row_loan){0};
+    struct row_loan loan = row_shelf_lend(shelf, span, timestamp, arena);
+    if (loan.blank) loan.blank->sampled = true;
+    return loan;
+}
+
 /* False: the run is not worth its place, or another page has recorded some of it meanwhile, or the
  * shelf has forgotten which of its keys are stale. Making room may be what clears it. */
 static bool shelf_try_keep(struct row_shelf *shelf, struct row_run *run, uint64_t generation) {
-    if (run->count < SHORT_RUN_ROWS && shelf->count >= FEW_RUNS) return false;
+    if (!run->sampled && run->count < SHORT_RUN_ROWS && shelf->count >= FEW_RUNS) return false;
     if (!cache_try_make_room(shelf->cache)) return false;
     if (generation != shelf->generation) return false;
     size_t at = shelf_find(shelf, buf_slice(&run->start));

@@ -10,6 +10,9 @@
  * the runs go, and so they do when the collector deletes a span of versions. A scan records nothing
  * if a thousand writes came before it, so a busy range pays little.
  *
+ * Short reads have a second shelf in each range, which is filled by sampling them (mvcc_cached.h).
+ * Its runs are small, and would cut a digest into as many pages.
+ *
  * Invariants
  *  1. But for its shelf's stale keys, a run holds what the engine holds in its span. It is lent
  *     only to a read that sees all its versions.
@@ -44,6 +47,7 @@ struct row_run {
     struct row_place *places;
     size_t count, capacity;
     bool complete;  /* row_run_end was called */
+    bool sampled;   /* by row_shelf_sample: it is kept however short it is */
     size_t holders; /* its shelf, and loans */
 };
 
@@ -80,6 +84,7 @@ struct row_shelf {
     uint64_t generation;     /* how often it was cleared */
     uint64_t writes;         /* since the last scan began */
     hlc_timestamp busy_scan; /* the last one that came after many; its pages share the timestamp */
+    int credit;              /* towards the next sample: reads add to it, writes take from it */
     hlc_timestamp used;
     struct row_shelf *older, *newer; /* by that time, among those that have runs */
 };
@@ -110,6 +115,11 @@ struct row_loan {
  * this shelf and others. */
 struct row_loan row_shelf_lend(struct row_shelf *shelf, struct span span, hlc_timestamp timestamp,
                                struct arena *arena);
+/* Counts a short read of `span`. Now and then, if reads far outnumber writes and the cache is less
+ * than half full, it lends a blank that begins at the span's first uncached key. Otherwise the loan
+ * is empty. The engine must have all writes noted so far. May clear other shelves. */
+struct row_loan row_shelf_sample(struct row_shelf *shelf, struct span span, hlc_timestamp timestamp,
+                                 struct arena *arena);
 /* Once for each loan; keeps or frees its blank. */
 void row_shelf_take_back(struct row_shelf *shelf, struct row_loan *loan);
 

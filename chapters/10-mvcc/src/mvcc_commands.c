@@ -155,8 +155,10 @@ static enum status get_evaluate(struct evaluation *evaluation, struct error *err
     TRY(mvcc_fences_check(evaluation, mvcc, get->fences, get->n_fences, evaluation->ticket, error));
     TRY(mvcc_check_moment(evaluation, mvcc, get->read_timestamp, error));
     Cairn__KvGetReply reply;
-    const struct row_shelf *shelf =
-        get->n_keys > 1 && may_read_cache(evaluation) ? &mvcc->shelf : NULL;
+    const struct row_shelf *shelf = NULL;
+    if (get->n_keys > 0 && may_read_cache(evaluation))
+        shelf = mvcc_cached_prepare(evaluation, mvcc,
+                                    span_point(STORE_SPACE_DATA, rpc_slice(get->keys[0])));
     TRY(read_values(evaluation, NULL, shelf, evaluation->ticket, get, &reply, error));
     rpc_pack(evaluation->reply, &reply.base);
     return STATUS_OK;
@@ -290,8 +292,7 @@ static enum status scan_evaluate(struct evaluation *evaluation, struct error *er
     TRY(mvcc_fences_check(evaluation, mvcc, scan->fences, scan->n_fences, evaluation->ticket,
                           error));
     TRY(mvcc_check_moment(evaluation, mvcc, scan->read_timestamp, error));
-    if (scan->n_gaps > 0 && may_read_cache(evaluation) &&
-        mvcc_cached_scan(&mvcc->shelf, scan, evaluation->ticket, evaluation->arena, &reply)) {
+    if (may_read_cache(evaluation) && mvcc_cached_scan(evaluation, mvcc, scan, &reply)) {
         rpc_pack(evaluation->reply, &reply.base);
         return STATUS_OK;
     }
@@ -369,10 +370,13 @@ static void tell_caches(void *arg, const struct write_op *op) {
     struct mvcc_store *mvcc = arg;
     hot_rows_note_write(mvcc->hot_rows, op);
     empty_spans_note_write(mvcc->empty_spans, op);
-    if (op->kind == WRITE_DELETE_RANGE)
+    if (op->kind == WRITE_DELETE_RANGE) {
         row_shelf_clear(&mvcc->shelf);
-    else
+        row_shelf_clear(&mvcc->sampled);
+    } else {
         row_shelf_note_write(&mvcc->shelf, op->key);
+        row_shelf_note_write(&mvcc->sampled, op->key);
+    }
 }
 
 void mvcc_store_init(struct mvcc_store *mvcc, const struct store_options *options,
@@ -405,6 +409,7 @@ void mvcc_store_init(struct mvcc_store *mvcc, const struct store_options *option
 void mvcc_store_deinit(struct mvcc_store *mvcc) {
     store_free(mvcc->store);
     row_shelf_clear(&mvcc->shelf);
+    row_shelf_clear(&mvcc->sampled);
     empty_spans_free(mvcc->empty_spans);
     hot_rows_free(mvcc->hot_rows);
     recent_writes_free(mvcc->recent);

@@ -38,6 +38,7 @@ struct mvcc_store {
     struct mvcc_fences fences;
     const struct mvcc_digester *digester; /* NULL: all rows that are asked for travel */
     struct row_shelf shelf;               /* for the digester; the owner may set its cache */
+    struct row_shelf sampled;             /* for short reads; likewise */
     struct command commands[7];
 };
 

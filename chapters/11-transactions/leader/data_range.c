@@ -28,7 +28,7 @@ static void *open(void *arg, const struct range_descriptor *range) {
                                     .metrics = parts->metrics};
     mvcc_store_init(&data->mvcc, &options, 0);
     data->mvcc.digester = parts->digester;
-    data->mvcc.shelf.cache = parts->row_cache;
+    data->mvcc.shelf.cache = data->mvcc.sampled.cache = parts->row_cache;
     leader_commands_register(&data->commands, &data->mvcc, parts->metrics);
     if (parts->extend != NULL) parts->extend(parts->extend_arg, data->mvcc.store);
     data->env = parts->env;

@@ -8,6 +8,7 @@
 #include "mem.h"
 #include "mvcc_digest.h"
 #include "mvcc_fixture.h"
+#include "mvcc_gaps.h"
 #include "prng.h"
 #include "rpc.h"
 #include "store.pb-c.h"
@@ -414,6 +415,130 @@ TEST("5", 0, lookups_of_cached_rows_do_not_read_the_engine) {
     finish(&fixture);
 }
 
+/* ---- runs that short reads record ----------------------------------------------------------- */
+
+static struct row_shelf *start_sampling(struct fixture *fixture) {
+    start(fixture);
+    fixture->node.mvcc.sampled.cache = fixture->node.row_cache;
+    return &fixture->node.mvcc.sampled;
+}
+
+/* Enough reads for a sample, whatever was written before. Returns the last value. */
+static const char *get_often(struct fixture *fixture, const char *key) {
+    ProtobufCBinaryData bytes = rpc_bytes(slice_of_string(key));
+    Cairn__KvGet get = CAIRN__KV_GET__INIT;
+    get.keys = &bytes;
+    get.n_keys = 1;
+    for (int i = 0; i < 1100; i++)
+        assert_status(STATUS_OK, call(fixture, MVCC_GET, &get.base));
+    const Cairn__KvGetReply *reply = answer(fixture, &cairn__kv_get_reply__descriptor);
+    return arena_string(&fixture->arena, rpc_slice(reply->values[0]->value));
+}
+
+TEST("5", 0, frequent_gets_cache_the_following_rows_until_these_are_written) {
+    struct fixture fixture;
+    const struct row_shelf *shelf = start_sampling(&fixture);
+    write_many(&fixture, 1000, "old");
+    write_past_the_store(&fixture, "0100x", "cached");
+    assert_string_equal("old", get_often(&fixture, "0100"));
+    assert_int_equal(1, shelf->count);
+    assert_int_equal(512, shelf->rows);
+    write_past_the_store(&fixture, "0100x", "engine");
+    assert_string_equal("cached", get_often(&fixture, "0100x"));
+    write_key(&fixture, "0100x", "new");
+    assert_string_equal("new", get_often(&fixture, "0100x"));
+    finish(&fixture);
+}
+
+TEST("5", 0, reads_record_nothing_in_a_range_that_is_written_often) {
+    struct fixture fixture;
+    struct prng prng;
+    hlc_timestamp newest = 0;
+    const struct row_shelf *shelf = start_sampling(&fixture);
+    prng_seed(&prng, 1);
+    for (int i = 0; i < 100; i++) {
+        write_key(&fixture, "hot", "1");
+        for (int read = 0; read < 10; read++)
+            look_up(&fixture, random_lookup(&fixture, &prng), &newest);
+    }
+    assert_int_equal(0, shelf->count);
+    finish(&fixture);
+}
+
+TEST("5", 0, reads_record_nothing_in_the_middle_of_an_apply) {
+    struct fixture fixture;
+    struct write_batch batch;
+    start_sampling(&fixture);
+    write_key(&fixture, "a", "1");
+    begin_to_apply(&fixture, "a", "2", write_key(&fixture, "b", "1"), &batch);
+    assert_string_equal("1", get_often(&fixture, "a"));
+    end_applying(&fixture, &batch);
+    assert_string_equal("2", get_often(&fixture, "a"));
+    finish(&fixture);
+}
+
+TEST("5", 0, sampled_rows_are_read_anew_after_a_snapshot) {
+    struct fixture fixture;
+    start_sampling(&fixture);
+    write_past_the_store(&fixture, "a", "1");
+    assert_string_equal("1", get_often(&fixture, "a"));
+    write_past_the_store(&fixture, "a", "2");
+    store_state_machine.restored(fixture.node.mvcc.store, 0);
+    assert_string_equal("2", get_often(&fixture, "a"));
+    finish(&fixture);
+}
+
+static bool scan_sees_write(const Cairn__KvScan *scan, const char *key, hlc_timestamp commit) {
+    struct span span = span_range(STORE_SPACE_DATA, rpc_slice(scan->start), rpc_slice(scan->end));
+    struct slice resume;
+    return (scan->read_timestamp == 0 || commit <= scan->read_timestamp) &&
+           span_contains(&span, slice_of_string(key)) &&
+           !mvcc_gaps_contain(scan, slice_of_string(key), &resume);
+}
+
+/* Wide rows fill a run after a few keys, so that pages cross runs and the holes between them. */
+TEST("5", 0, short_reads_have_the_same_answers_with_and_without_sampled_runs) {
+    static char wide[40 * 1024];
+    struct fixture fixture;
+    struct prng prng;
+    struct row_shelf *shelf = start_sampling(&fixture);
+    size_t most_runs = 0;
+    struct {
+        char key[3];
+        hlc_timestamp commit;
+    } writes[400];
+    memset(wide, 'w', sizeof(wide) - 1);
+    prng_seed(&prng, 1);
+    for (size_t count = 0; count < ARRAY_LEN(writes); count++) {
+        const char *values[] = {NULL, wide, random_key(&fixture, &prng), "x"};
+        if (prng_below(&prng, 8) == 0) row_shelf_clear(shelf);
+        memcpy(writes[count].key, random_key(&fixture, &prng), sizeof(writes[count].key));
+        writes[count].commit = write_key(&fixture, writes[count].key, values[prng_below(&prng, 4)]);
+        for (int read = 0; read < 4; read++) {
+            Cairn__KvScan scan = random_lookup(&fixture, &prng);
+            hlc_timestamp cached_newest = 0, newest = 0;
+            size_t first = prng_below(&prng, 5);
+            scan.start = scan.gaps[first];
+            scan.end = scan.gaps[prng_between(&prng, first + 1, 5)];
+            if (prng_below(&prng, 2) == 0) scan.n_gaps = 0;
+            if (prng_below(&prng, 3) == 0)
+                scan.read_timestamp = writes[count - prng_below(&prng, count < 9 ? 1 : 9)].commit;
+            shelf->credit = 1000; /* the next read is sampled */
+            const char *cached = look_up(&fixture, scan, &cached_newest);
+            shelf->cache = NULL; /* hides the shelf */
+            assert_string_equal(look_up(&fixture, scan, &newest), cached);
+            shelf->cache = fixture.node.row_cache;
+            for (size_t i = 0; i <= count; i++)
+                if (writes[i].commit > cached_newest)
+                    assert_false(scan_sees_write(&scan, writes[i].key, writes[i].commit));
+            if (shelf->count > most_runs) most_runs = shelf->count;
+            arena_reset(&fixture.arena);
+        }
+    }
+    assert_true(most_runs > 5);
+    finish(&fixture);
+}
+
 /* ---- shelves by themselves ------------------------------------------------------------------ */
 
 enum { VALUE_BYTES = 10000 };
@@ -519,5 +644,20 @@ TEST("5", 0, a_run_on_loan_outlives_its_shelf_and_counts_until_it_is_back) {
     assert_true(bytes->value > VALUE_BYTES);
     give_back(&shelves.first, loan, 1);
     assert_int_equal(0, bytes->value);
+    close_shelves(&shelves);
+}
+
+TEST("5", 0, sampled_runs_leave_half_of_the_cache_to_digests) {
+    struct shelves shelves;
+    open_shelves(&shelves, 40 * (size_t)VALUE_BYTES);
+    for (uint8_t key = 0; key < 100; key++) {
+        struct span span = span_point(STORE_SPACE_DATA, slice_of(&key, 1));
+        shelves.first.credit = 1000; /* the next read is sampled */
+        give_back(&shelves.first, row_shelf_sample(&shelves.first, span, 1, &shelves.arena),
+                  key + 1);
+    }
+    assert_int_equal(20, shelves.first.count);
+    scan_pages(&shelves, &shelves.second, 10, 1);
+    assert_int_equal(10, scan_pages(&shelves, &shelves.second, 10, 1));
     close_shelves(&shelves);
 }
