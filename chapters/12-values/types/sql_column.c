@@ -5,6 +5,7 @@
 
 #include "sql_array.h"
 #include "sql_batch.h"
+#include "sql_text.h"
 
 static size_t value_size(enum sql_type type) {
     switch (sql_type_storage(type)) {
@@ -148,6 +149,9 @@ int sql_column_compare(const struct sql_column *a, uint32_t a_row, const struct 
     case SQL_STORE_BYTES:
         break;
     }
+    if (a->type == SQL_BPCHAR) /* common enough to be spared the general way */
+        return slice_compare(sql_text_without_blanks(a->texts[i]),
+                             sql_text_without_blanks(b->texts[j]));
     if (sql_type_sorted_bytes(a->type) == NULL) return slice_compare(a->texts[i], b->texts[j]);
     struct sql_datum left = sql_column_get(a, a_row);
     struct sql_datum right = sql_column_get(b, b_row);
