@@ -209,10 +209,11 @@ static void estimate_scan(struct sql_plan *plan) {
     double spans = 1;
     double rows = table_rows(scan->table);
     for (uint32_t i = 0; i < bounds->equal_count; i++) {
+        spans *= (double)bounds->equal[i].count;
+        if (scan->points) continue; /* one row each, whatever the statistics say */
         double fraction =
             list_fraction(statistics_of(scan, i), bounds->equal[i].values, bounds->equal[i].count);
         if (bounds->equal[i].is_null) fraction = null_fraction(statistics_of(scan, i));
-        spans *= (double)bounds->equal[i].count;
         rows *= fraction;
     }
     rows = scan->points ? spans : larger(rows, spans);
