@@ -191,8 +191,9 @@ const struct cli_command cli_commands[] = {
      CONNECT_FLAGS, NULL},
     {"range", "list", "", cli_range_list, "List the ranges with their leader, size and load", "",
      CONNECT_FLAGS, NULL},
-    {"range", "split", "KEY", cli_range_split, "Split a range at a key",
-     "The key /104/1/42 is row 42 of table 104. Automatic merges keep this boundary.\n",
+    {"range", "split", "KEY...", cli_range_split, "Split a range at a key",
+     "The key /104/1/42 is row 42 of table 104. Automatic merges keep this boundary.\n"
+     "Several keys are taken in order, until one fails.\n",
      CONNECT_FLAGS, NULL},
     {"range", "transfer", "RANGE NODE", cli_range_transfer, "Transfer the leadership of a range",
      "The rebalancer may move it again unless the nodes run with --leaders-apart.\n",

@@ -320,26 +320,32 @@ static void print_new_range(struct slice reply, const char *key) {
     arena_deinit(&arena);
 }
 
-int cli_range_split(const struct cli_options *options) {
-    struct buf key = BUF_INIT, reply = BUF_INIT;
-    struct error error;
-    int exit_status = 1;
-    if (options->arguments[0] == NULL)
-        error_set(&error, STATUS_INVALID, "range split: at which key?");
-    if (options->arguments[0] == NULL ||
-        cli_key_parse(options->arguments[0], &key, &error) != STATUS_OK) {
-        fprintf(stderr, "cairn: %s\n", error.message);
-    } else {
-        Cairn__RangeSplit message = CAIRN__RANGE_SPLIT__INIT;
-        message.key = rpc_bytes(buf_slice(&key));
-        message.pin = true;
-        struct question question = {METHOD_RANGE_CUT, FIRST_THAT_CAN, &message.base,
-                                    SPLIT_TIMEOUT_NS};
-        exit_status = ask(options, &question, &reply);
-    }
-    if (exit_status == 0) print_new_range(buf_slice(&reply), options->arguments[0]);
-    buf_deinit(&key);
+static int split_at(const struct cli_options *options, struct slice key, const char *text) {
+    struct buf reply = BUF_INIT;
+    Cairn__RangeSplit message = CAIRN__RANGE_SPLIT__INIT;
+    message.key = rpc_bytes(key);
+    message.pin = true;
+    struct question question = {METHOD_RANGE_CUT, FIRST_THAT_CAN, &message.base, SPLIT_TIMEOUT_NS};
+    int exit_status = ask(options, &question, &reply);
+    if (exit_status == 0) print_new_range(buf_slice(&reply), text);
     buf_deinit(&reply);
+    return exit_status;
+}
+
+/* Stops at the first key that fails. */
+int cli_range_split(const struct cli_options *options) {
+    int exit_status = options->list[0] == NULL;
+    if (exit_status != 0) fputs("cairn: range split: at which key?\n", stderr);
+    for (const char *const *text = options->list; exit_status == 0 && *text != NULL; text++) {
+        struct buf key = BUF_INIT;
+        struct error error;
+        exit_status = cli_key_parse(*text, &key, &error) != STATUS_OK;
+        if (exit_status != 0)
+            fprintf(stderr, "cairn: %s\n", error.message);
+        else
+            exit_status = split_at(options, buf_slice(&key), *text);
+        buf_deinit(&key);
+    }
     return exit_status;
 }
 
