@@ -28,6 +28,7 @@
 #include "sql_retention.h"
 #include "sql_spill.h"
 #include "sql_sweep.h"
+#include "urgent_elections.h"
 
 #define GRACE_NS (3 * NS_PER_S)          /* for transactions to end by themselves */
 #define FAREWELL_NS (2 * NS_PER_S)       /* for those that are cancelled then */
@@ -175,6 +176,7 @@ static enum status open_ranges(struct cairn_node *node, struct error *error) {
     node->closer = closer_new(node->env, node->metrics);
     TRY(ranges_open(&ranges, &node->ranges, error));
     closer_attach(node->closer, node->ranges);
+    urgent_elections_enable(node->ranges);
     if (!node->options.leaders_apart)
         node->colocation = colocation_new(node->env, node->ranges, node->options.node_id);
     for (size_t i = 0; node->colocation != NULL && i < ranges_count(node->ranges); i++)

@@ -8,8 +8,8 @@
  * So a node that is behind rations the work that its timers start: heartbeats and elections. The
  * groups whose turn it is get their answers in time, fall asleep, and make room for the next. A
  * tick that comes late is never unsafe, but it has a price: a leader that has to wait too long is
- * deposed, and a group without a leader waits for its election like all others, also if a client
- * wants it. So only a node that is far behind, and stays so, does this.
+ * deposed, and a group without a leader waits for its election, unless a client wants it
+ * (replica_urgent.h). So only a node that is far behind, and stays so, does this.
  *
  * A single stall of the loop does other harm. When it ends, Raft's timers have expired, but the
  * silence was this node's own: what the others said meanwhile is unread, and they have had no
@@ -18,6 +18,7 @@
 #include <assert.h>
 
 #include "replica_internal.h"
+#include "replica_urgent.h"
 
 /* In each heartbeat interval. A node with fewer groups awake hardly notices. */
 enum { HEARTBEAT_TICKS = 32, ELECTION_TICKS = 4 };
@@ -84,7 +85,7 @@ static bool postpones_after_stall(struct replica *replica) {
 
 bool replica_pace_defers_tick(struct replica *replica) {
     struct replica_set *set = replica->set;
-    if (replica->wakes_first || !replica_pace_is_behind(set) ||
+    if (replica->wakes_first || !replica_pace_is_behind(set) || replica_is_urgent(replica) ||
         take_ration(set, raft_status(replica->raft).role == RAFT_LEADER))
         return postpones_after_stall(replica);
     uint64_t pause_ns = 1 + prng_below(&set->pace.prng, set->options.election_timeout_ns);

@@ -13,7 +13,8 @@
  *
  * Thousands wake a few at a time, and fewer while many are awake: a machine that is too busy for
  * its heartbeats must not get more to do because of that. The same holds for a start: a group that
- * is opened gets its election timer when it is its turn.
+ * is opened gets its election timer when it is its turn. A group that a client waits for does not
+ * queue (replica_urgent.h).
  *
  * Silence is counted in our own heartbeats: a process that was stopped for a while has missed none.
  *
@@ -129,7 +130,12 @@ uint64_t replica_vouched_ns(const struct replica *replica) {
 
 /* ---- waking --------------------------------------------------------------------------------- */
 
-static void wake(struct replica *replica) {
+bool replica_waits_to_wake(const struct replica *replica) {
+    const struct watched_node *node = replica->watched;
+    return node != NULL && node->state != WATCH_VOUCHES && replica->list == &node->trusting;
+}
+
+void replica_wake(struct replica *replica) {
     struct raft_event event = {.type = RAFT_EVENT_WAKE};
     if (replica_step(replica, &event, NULL) != STATUS_OK) assert(false);
     leave_list(replica);
@@ -139,7 +145,7 @@ static void wake(struct replica *replica) {
 
 static void wake_some_of(struct watched_node *node, size_t *count) {
     for (struct replica **list; *count > 0 && (list = due_list(node)) != NULL; --*count)
-        wake(*list);
+        replica_wake(*list);
     if (node->state == WATCH_RESTARTED && node->trusting == NULL) node->state = WATCH_VOUCHES;
 }
 
@@ -162,7 +168,7 @@ void replica_set_extend_timeout(struct replica_set *set, struct raft_extension e
     set->extension = extension;
     for (struct replica *replica = set->replicas; replica != NULL; replica = replica->next) {
         if (replica->fate == REPLICA_DOOMED) continue;
-        if (raft_status(replica->raft).sleeps_without != 0) wake(replica);
+        if (raft_status(replica->raft).sleeps_without != 0) replica_wake(replica);
         raft_extend_timeout(replica->raft, extension);
     }
 }
@@ -231,6 +237,11 @@ bool replica_set_hear_node(struct replica_set *set, const struct raft_wire_messa
 bool replica_set_hears(const struct replica_set *set, uint64_t node_id) {
     const struct watched_node *node = find_node(set, node_id);
     return node != NULL && node->state != WATCH_SILENT;
+}
+
+uint64_t replica_set_silence_ns(const struct replica_set *set, uint64_t node_id) {
+    const struct watched_node *node = find_node(set, node_id);
+    return node != NULL ? node->missed * set->options.heartbeat_interval_ns : 0;
 }
 
 /* ---- life ----------------------------------------------------------------------------------- */

@@ -97,6 +97,11 @@ struct node_pace {
     struct prng prng;
 };
 
+struct urgent_quota {
+    unsigned used; /* groups that have become urgent in the interval that ends at refill_ns */
+    uint64_t refill_ns;
+};
+
 struct disk_watch {
     uint64_t sync_started_ns; /* of the WAL's sync in flight; 0: there is none */
     uint64_t checks;          /* that have found it still in flight */
@@ -135,6 +140,7 @@ struct replica {
     struct raft_update update;
     struct env_timer timer;
     uint64_t postponed_ns; /* since when a stall has kept its tick waiting; 0: it has not */
+    uint64_t urgent_until_ns;
     struct election_backoff backoff;
     struct payload_cache cache;
 
@@ -226,6 +232,7 @@ struct replica_set {
 
     struct node_watch watch;
     struct node_pace pace;
+    struct urgent_quota urgent;
     struct disk_watch disk;
     struct demolition *demolitions; /* of groups that are being destroyed */
     struct write_batch unborn;      /* see replica_set_erase_unborn; not in the engine yet */
@@ -339,6 +346,11 @@ void replica_watch_open(struct replica *replica);
 void replica_watch_forget(struct replica *replica);
 /* End of a group's turn: its next tick, or, if it sleeps, none. */
 void replica_set_timer(struct replica *replica, uint64_t deadline_ns);
+/* It has just been opened, or its leader's node is silent or has restarted; its turn is to come. */
+bool replica_waits_to_wake(const struct replica *replica);
+void replica_wake(struct replica *replica);
+/* For how long that node's heartbeats have been missing; 0 if it is not watched. */
+uint64_t replica_set_silence_ns(const struct replica_set *set, uint64_t node_id);
 /* For struct raft_event. */
 uint64_t replica_vouched_ns(const struct replica *replica);
 /* True: the message is a node's heartbeat, and has been dealt with. */

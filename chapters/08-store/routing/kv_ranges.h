@@ -38,6 +38,14 @@ struct kv_ranges_ops {
 
 struct kv_ranges {
     const struct kv_ranges_ops *ops;
+    /* A call, of this node or another, waits for a range that this node does not lead. Comes again
+     * and again while it waits. It must not call the router. May be NULL. */
+    void (*on_wait)(void *arg, uint64_t range);
+    void *on_wait_arg;
 };
+
+static inline void kv_ranges_note_wait(const struct kv_ranges *ranges, uint64_t range) {
+    if (ranges != NULL && ranges->on_wait != NULL) ranges->on_wait(ranges->on_wait_arg, range);
+}
 
 #endif

@@ -33,6 +33,7 @@ struct kv_router {
     struct kv_route only; /* without options.ranges: the one range */
     uint64_t only_leader;
     size_t next_member; /* with whom the next call begins to ask around */
+    uint64_t silent;    /* the node that last failed to answer, until it is heard again; 0: none */
     struct prng prng;
     struct routed *first;        /* calls under way */
     struct routed *next_watched; /* during `watch` */
@@ -262,6 +263,13 @@ static void on_reply(struct routed *routed, struct slice bytes) {
     arena_deinit(&arena);
 }
 
+/* A node that died may have led thousands of ranges, and each must not find that out anew. */
+static void note_silence(const struct routed *routed) {
+    const struct kv_router_options *options = &routed->router->options;
+    if (options->hears != NULL && !options->hears(options->client_arg, routed->target))
+        routed->router->silent = routed->target;
+}
+
 static void on_rpc(void *arg, enum status status, struct slice reply, const struct error *error) {
     struct routed *routed = arg;
     if (status == STATUS_OK) {
@@ -269,6 +277,7 @@ static void on_rpc(void *arg, enum status status, struct slice reply, const stru
         return;
     }
     routed->error = *error;
+    note_silence(routed);
     /* A node that has just started answers calls before it serves the range. */
     if (status == STATUS_UNSUPPORTED)
         error_set(&routed->error, STATUS_UNAVAILABLE, "node %llu does not serve the range: %.180s",
@@ -344,9 +353,11 @@ static void watch_one(struct kv_router *router, struct routed *routed) {
         watch_nearest(router, routed);
         return;
     }
+    kv_ranges_note_wait(router->options.ranges, routed->range);
     uint64_t leader = successor(router, routed);
     if (leader == 0 || awaits_former_leader(router, routed)) return;
     rpc_cancel(routed->pending);
+    note_silence(routed);
     routed->followed = false;
     error_set(&routed->error, STATUS_UNKNOWN_OUTCOME,
               "node %llu did not answer, and node %llu leads now",
@@ -369,20 +380,27 @@ static void watch(void *arg) {
 
 /* ---- attempts ------------------------------------------------------------------------------- */
 
+static uint64_t silent_node(struct kv_router *router) {
+    if (router->silent != 0 && router->options.hears(router->options.client_arg, router->silent))
+        router->silent = 0;
+    return router->silent;
+}
+
 static uint64_t choose_target(struct routed *routed, const struct kv_route *route) {
     uint64_t self = routed->router->options.node_id, leader = 0, hint = routed->hint;
+    uint64_t silent = silent_node(routed->router), noted = *route->leader;
     routed->hint = 0;
     if (route->store != NULL && store_leads(route->store, &leader)) return self;
     routed->raft_leader = leader;
-    if (hint != 0 && hint != self) return hint;
+    if (hint != 0 && hint != self && hint != silent) return hint;
     /* May be this node, elected and not yet ready to serve: nobody else is worth asking. */
-    if (leader != 0) return leader;
-    if (*route->leader != 0 && *route->leader != self) return *route->leader;
+    if (leader != 0 && leader != silent) return leader;
+    if (noted != 0 && noted != self && noted != silent) return noted;
     for (size_t i = 0; i < route->member_count; i++) {
         uint64_t member = route->members[routed->next_member++ % route->member_count];
-        if (member != self) return member;
+        if (member != self && member != silent) return member;
     }
-    return self;
+    return silent != 0 && is_member(route, silent) ? silent : self;
 }
 
 /* A follower read alternates between the nearest replica and the leader. 0: the leader's turn. */
@@ -437,6 +455,7 @@ static void attempt(struct routed *routed) {
         store_execute(route.store, routed->call->command, routed->call->payload, &routed->request,
                       on_store, routed);
     } else {
+        if (!routed->at_nearest) kv_ranges_note_wait(router->options.ranges, routed->range);
         attempt_remote(routed);
     }
 }

@@ -15,7 +15,7 @@
  * one whose outcome is unknown. One that is still heard from, as after a leadership transfer, gets
  * time to answer a call that cannot be repeated. A node without a replica of the range hears
  * nothing from Raft, and asks around instead (kv_search.h); so it does when nobody that it knows of
- * holds the range.
+ * holds the range. The node that last failed to answer is avoided until `hears` reports it again.
  *
  * Invariants
  *  1. A call that is not idempotent is repeated only after answers that exclude any effect of it.

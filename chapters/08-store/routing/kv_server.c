@@ -109,6 +109,7 @@ static void reply_not_leader(struct kv_ranges *ranges, struct rpc_call *call, st
 static void on_ranged_result(void *arg, const struct store_result *result) {
     struct ranged_call *ranged = arg;
     struct slice key = slice_of(ranged->key, ranged->key_len);
+    if (result->status == STATUS_NOT_LEADER) kv_ranges_note_wait(ranged->ranges, ranged->range);
     if (result->status == STATUS_WRONG_RANGE)
         reply_wrong_range(ranged->ranges, ranged->call, ranged->range, key);
     else if (result->status == STATUS_NOT_LEADER)
@@ -167,6 +168,7 @@ static void on_who_leads(void *arg, struct rpc_call *call, struct slice payload)
         ranges->ops->describe(ranges, rpc_slice(question->key), &description);
     }
     bool leads = store != NULL && store_leads(store, NULL);
+    if (store != NULL && !leads) kv_ranges_note_wait(ranges, question->range);
     leader_poll_reply(call, leads ? store_status(store).term : 0, buf_slice(&description));
     buf_deinit(&description);
     arena_deinit(&arena);

@@ -1,0 +1,24 @@
+/* replica_urgent.h - elections that a client waits for go first.
+ *
+ * When a node dies, the sleeping groups that it led wake one after another (replica_sleep.c), and a
+ * node that is behind rations their elections (replica_pace.c). An urgent group skips both queues.
+ * Only the timing changes: pre-vote, promises and leases work as for any other election.
+ *
+ * On the loop; nothing suspends, and no callback runs inside. */
+#ifndef CAIRN_REPLICA_URGENT_H
+#define CAIRN_REPLICA_URGENT_H
+
+#include "replica.h"
+
+enum urgency {
+    URGENCY_EXPECTED, /* a request is likely to come */
+    URGENCY_WAITING   /* one is waiting */
+};
+
+/* Makes the group urgent for a few election timeouts, if it lacks a leader. Returns whether it is
+ * urgent and lacks one. Only so many groups become urgent in a heartbeat interval, so call again
+ * while the request waits. Cheap, and without effect, as long as the leader's node is heard. */
+bool replica_urge(struct replica *replica, enum urgency urgency);
+bool replica_is_urgent(const struct replica *replica);
+
+#endif
