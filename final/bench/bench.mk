@@ -17,7 +17,7 @@ bench-etcd: $(FINAL_BINS) $(B)/bench/etcd_bench
 	@$(INSTALL_DEPS) final/bench/etcd-deps
 	@BUILD=$(B) tests/python -u final/bench/etcd.py $(ARGS)
 
-## bench | make bench-ranges | the cost of ranges (ARGS=commit, idle, load, bulk or garbage)
+## bench | make bench-ranges | the cost of ranges (ARGS=commit, idle, failover, load, bulk or garbage)
 ## bench | make bench-tls | the cost of TLS for point reads, compared with PostgreSQL; two minutes
 ## bench | make bench-tracing | the cost of tracing for point reads: off, on, and with a failed collector; two minutes
 bench-ranges bench-tls bench-tracing: $(FINAL_BINS)

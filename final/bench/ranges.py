@@ -3,6 +3,7 @@
 
     make bench-ranges ARGS=commit     a commit in two ranges against one in a single range
     make bench-ranges ARGS=idle       5,000 idle ranges: memory, CPU, messages; then a scan, a commit, a death, a restart
+    make bench-ranges ARGS=failover   5,000 idle ranges lose their leader: how long clients wait, and until all have a new one
     make bench-ranges ARGS=load       a table of 2 GB through psql, while another client writes to it
     make bench-ranges ARGS=bulk       one INSERT of 100,000 rows, and how long other clients wait meanwhile
     make bench-ranges ARGS=garbage    what remains of a million updates, and of a million deleted rows
@@ -12,17 +13,23 @@
 import argparse
 import glob
 import os
+import random
 import re
 import statistics
 import subprocess
 import threading
 import time
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
+from typing import NamedTuple
 
+from cairntest import pgwire
 from cairntest.processes import Cluster, spawn, until
 
 ROW_BYTES, ROWS_A_STATEMENT = 1024, 1000
 RETENTION_S = 5  # in `garbage`
+SPLITTERS, KEYS_A_COMMAND = 4, 250
+WRITERS, WRITE_PAUSE_S = 8, 0.05  # in `failover`
 
 
 def timed(action, *arguments):
@@ -86,6 +93,17 @@ def watch_idle(cluster, when, seconds):
     return memory
 
 
+def split_rows(cluster, count):
+    """Starts a range at each of the rows 3 to `count`. With the system range, that makes `count` ranges."""
+    def split(keys):
+        until("splits", lambda: cluster.cairn("range", "split", *(f"/101/1/{key}" for key in keys), deadline_s=300)[0] == 0, 600)
+
+    keys = range(3, count + 1)
+    split(keys[::KEYS_A_COMMAND])
+    with ThreadPoolExecutor(SPLITTERS) as pool:
+        list(pool.map(split, (keys[at:at + KEYS_A_COMMAND] for at in range(0, len(keys), KEYS_A_COMMAND))))
+
+
 def idle(cluster, options):
     def count(node):
         with node.connect(timeout_s=300) as connection:
@@ -98,8 +116,7 @@ def idle(cluster, options):
         connection.query(f"INSERT INTO t SELECT id, '' FROM generate_series(1, {options.ranges}) id")
     time.sleep(10 / options.shrink)
     few = watch_idle(cluster, "soon after the last write", 10 / options.shrink)
-    for key in range(3, options.ranges + 1):
-        until("a split", lambda: cluster.cairn("range", "split", f"/101/1/{key}")[0] == 0)
+    split_rows(cluster, options.ranges)
     leader = await_leaders_together(cluster, options)
     time.sleep(10 / options.shrink)
     watch_idle(cluster, "in the first minute", 60 / options.shrink)  # each new range still has to look at its records, which wakes the clock
@@ -117,6 +134,98 @@ def idle(cluster, options):
     for node in cluster.nodes:
         node.start()
     report_count("after the death of all nodes", leader)
+
+
+class Failover(NamedTuple):
+    """Times are in seconds. A write's time includes its retries."""
+    ranges: int  # that the dead node led
+    first_write_s: float  # from kill -9 until every client has had a write acknowledged
+    longest_write_s: float  # of all writes until then, or until all ranges have leaders if that is later
+    all_leaders_s: float  # from kill -9 until the surviving nodes lead all ranges
+    writes: int  # acknowledged, and found afterwards
+
+
+def groups_led(node):
+    page = urllib.request.urlopen(f"http://127.0.0.1:{node.port}/metrics").read().decode()
+    return int(re.search(r"^cairn_raft_groups_led (\d+)", page, re.M).group(1))
+
+
+def await_quiescence(cluster, seconds):
+    """Until the nodes exchange little more than their own heartbeats, of which there are 120 a second."""
+    def is_quiet():
+        before = counter(cluster, "raft_messages_sent")
+        time.sleep(seconds)
+        return counter(cluster, "raft_messages_sent") - before < 500 * seconds + 500
+    until("the ranges are idle", is_quiet, 600)
+
+
+def write_until(finished, connection, rows):
+    """Updates random rows, at least one. Returns (row, value, start, end) for every write, in order."""
+    def update():
+        try:
+            return connection.query(f"UPDATE t SET v = '{value}' WHERE id = {row}").count == 1
+        except pgwire.PgError as error:
+            if error.sqlstate not in ("40001", "40003", "57P03"):
+                raise AssertionError(f"a write failed: {error}") from error
+            return False
+
+    writes = []
+    while not writes or not finished.wait(WRITE_PAUSE_S):
+        row, value, began = random.choice(rows), str(len(writes)), time.monotonic()
+        until("a write", update, 300)
+        writes.append((row, value, began, time.monotonic()))
+    return writes
+
+
+def fail_over(cluster, options):
+    count = options.ranges
+    with cluster[1].connect() as connection:
+        connection.query(f"INSERT INTO t SELECT id, '' FROM generate_series(1, {count}) id")
+    await_leaders_together(cluster, options)  # a new range is led where its parent is
+    split_rows(cluster, count)
+    return kill_leader(cluster, options)
+
+
+def kill_leader(cluster, options):
+    """Kills the node that leads most ranges: all, unless the machine is overloaded. Clients then write through both other nodes, each to rows of its own."""
+    await_quiescence(cluster, 3 / options.shrink)
+    leader = max(cluster.nodes, key=groups_led)
+    survivors = [node for node in cluster.nodes if node is not leader]
+    count = options.ranges
+    clients = min(WRITERS, count)
+    connections = [survivors[number % 2].connect(timeout_s=300) for number in range(clients)]
+    lost, groups, finished = groups_led(leader), sum(map(groups_led, cluster.nodes)), threading.Event()
+    with ThreadPoolExecutor(clients) as pool:
+        died = leader.kill()
+        writers = [pool.submit(write_until, finished, connection, range(number + 1, count + 1, clients))
+                   for number, connection in enumerate(connections)]
+        try:
+            until("all ranges have leaders", lambda: sum(map(groups_led, survivors)) >= groups, 300, 0.2)
+            all_leaders_s = time.monotonic() - died
+        finally:
+            finished.set()
+        histories = [writer.result() for writer in writers]
+    writes = [write for history in histories for write in history]
+    for row, value in {row: value for row, value, _, _ in writes}.items():
+        found = connections[0].query(f"SELECT v FROM t WHERE id = {row}").value
+        assert found == value, f"row {row} has {found!r}, but {value!r} was acknowledged"
+    for connection in connections:
+        connection.close()
+    return Failover(ranges=lost - 1,  # the clock's group is no range
+                    first_write_s=max(history[0][3] for history in histories) - died,
+                    longest_write_s=max(ended - began for _, _, began, ended in writes),
+                    all_leaders_s=all_leaders_s, writes=len(writes))
+
+
+def measure_failover(ranges: int = 5000) -> Failover:
+    """For other tools: `failover` on a cluster of its own."""
+    return run_part(fail_over, argparse.Namespace(ranges=ranges, shrink=1))
+
+
+def failover(cluster, options):
+    result = fail_over(cluster, options)
+    print(f"{result.ranges} ranges, after kill -9 of their leader: every client has written after {result.first_write_s:.2f} s, "
+          f"the longest of {result.writes} writes takes {result.longest_write_s:.2f} s, all have leaders after {result.all_leaders_s:.1f} s")
 
 
 def load(cluster, options):
@@ -204,8 +313,15 @@ def garbage(cluster, options):
         print(f"a count of {100 * batch:,} rows takes {living_ms:.0f} ms; {took:.0f} s after all but ten were deleted, {count_ms():.1f} ms")
 
 
+def run_part(part, options):
+    with Cluster(flags=[f"--retention={RETENTION_S}s"] if part is garbage else []) as cluster:
+        with cluster[1].connect() as connection:
+            connection.query("CREATE TABLE t (id bigint PRIMARY KEY, v text)")
+        return part(cluster, options)
+
+
 def main():
-    parts = {part.__name__: part for part in (commit, idle, load, bulk, garbage)}
+    parts = {part.__name__: part for part in (commit, idle, failover, load, bulk, garbage)}
     parser = argparse.ArgumentParser(prog="make bench-ranges", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("part", nargs="?", choices=parts, help="without one: all")
     parser.add_argument("--ranges", type=int, default=5000)
@@ -214,10 +330,7 @@ def main():
     options = parser.parse_args()
     for name in [options.part] if options.part else parts:
         print(f"{name} ({os.cpu_count()} cores, load average {os.getloadavg()[0]:.1f})")
-        with Cluster(flags=[f"--retention={RETENTION_S}s"] if name == "garbage" else []) as cluster:
-            with cluster[1].connect() as connection:
-                connection.query("CREATE TABLE t (id bigint PRIMARY KEY, v text)")
-            parts[name](cluster, options)
+        run_part(parts[name], options)
 
 
 if __name__ == "__main__":

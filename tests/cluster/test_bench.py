@@ -66,7 +66,8 @@ def the_gossip_benchmark_runs():
 @test
 def the_range_benchmarks_run():
     text = script("ranges.py", "--shrink=500", "--ranges=4", "--megabytes=1")
-    within(text, "in two ranges", "death of all nodes", "writes meanwhile", "into one range", "all but ten")
+    within(text, "in two ranges", "death of all nodes", "all have leaders", "writes meanwhile",
+           "into one range", "all but ten")
 
 
 @test
