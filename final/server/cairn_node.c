@@ -237,8 +237,6 @@ static enum status open_gossip(struct cairn_node *node, struct error *error) {
                                     .connection = client_of,
                                     .arg = node};
     node->gossip = gossip_new(&gossip);
-    node->partial_partition =
-        partial_partition_new(node->env, node->ranges, node->peers, gossip_directory(node->gossip));
     for (size_t i = 0; i < node->options.join_count; i++)
         TRY(gossip_add_contact(node->gossip, node->options.join[i], error));
     node->vitals = (struct node_vitals){.env = node->env,
@@ -280,6 +278,8 @@ static void open_roster(struct cairn_node *node) {
     if (node->options.gateway) roster.watched_end = SQL_CATALOG_END;
     node->roster = node_roster_new(&roster);
     cluster_time_set_roster(node->time, node->roster);
+    node->partial_partition = partial_partition_new(node->env, node->ranges, node->peers,
+                                                    gossip_directory(node->gossip), node->roster);
     node->follower_routing = (struct follower_routing){.env = node->env,
                                                        .node_id = node->options.node_id,
                                                        .directory = gossip_directory(node->gossip),

@@ -2,8 +2,8 @@
 #include "cairn_node_internal.h"
 #include "cluster_time.h"
 #include "node_warnings.h"
+#include "partial_partition.h"
 
-#define BROKEN_LINK_AFTER_NS (5 * NS_PER_S)
 enum { STUCK_AFTER_CHECKS = 5 }; /* a second apart */
 
 /* ---- commits --------------------------------------------------------------------------------- */
@@ -69,24 +69,6 @@ static void look_at_clock(const struct cairn_node *node, NodeStatus *status) {
     status->clock_is_stuck = node->commit_watch.checks >= STUCK_AFTER_CHECKS;
 }
 
-/* Gossip probes through third nodes, so it still finds a peer alive when only the link is down. It
- * needs a few seconds to notice a peer that has died. */
-static void find_broken_links(const struct cairn_node *node, NodeStatus *status,
-                              struct arena *arena) {
-    struct unreachable_peer *unreachable =
-        ARENA_ARRAY(arena, struct unreachable_peer, status->n_peers);
-    size_t count = peers_unreachable(node->peers, unreachable, status->n_peers), at = 0;
-    for (size_t i = 0; i < status->n_peers && at < count; i++) {
-        if (status->peers[i]->node_id != unreachable[at].node_id) continue;
-        const struct node_entry *entry =
-            node_directory_find(gossip_directory(node->gossip), unreachable[at].node_id);
-        status->peers[i]->link_broken =
-            entry != NULL && entry->health == NODE_ALIVE &&
-            env_now_ns(node->env) - unreachable[at].since_ns >= BROKEN_LINK_AFTER_NS;
-        at++;
-    }
-}
-
 static void look_at_others(const struct cairn_node *node, NodeStatus *status, struct arena *arena) {
     if (node->roster == NULL) return;
     if (ranges_find(node->ranges, CAIRN_SYSTEM_RANGE) == NULL)
@@ -99,10 +81,10 @@ static void look_at_others(const struct cairn_node *node, NodeStatus *status, st
         peer_status__init(peer);
         peer->node_id = peers_at(node->peers, i);
         peer->gateway = node_roster_is_gateway(node->roster, peer->node_id);
+        peer->link_broken = partial_partition_is_broken(node->partial_partition, peer->node_id);
         peer->address =
             arena_strdup(arena, rpc_client_address(peers_client(node->peers, peer->node_id)));
     }
-    find_broken_links(node, status, arena);
 }
 
 /* All but the groups, which may be thousands. */

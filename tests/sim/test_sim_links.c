@@ -4,6 +4,7 @@
 #include "etcd_server.h"
 #include "harness.h"
 #include "local_call.h"
+#include "partial_partition.h"
 #include "sim_client.h"
 
 enum { NODES = 3, MIB = 1024 * 1024, CALLS = 12 };
@@ -252,26 +253,41 @@ TEST("2", 0, nodes_that_stall_together_keep_their_leader) {
 
 /* ---- broken links --------------------------------------------------------------------------- */
 
+static bool finds_broken(uint64_t node, uint64_t other) {
+    return partial_partition_is_broken(node_at(node)->partial_partition, other);
+}
+
 TEST("3", 0, a_one_way_break_between_idle_followers_is_listed_until_it_heals) {
-    struct unreachable_peer listed;
     start(0);
     struct peers *peers = node_at(follower)->peers;
-    assert_int_equal(0, peers_unreachable(peers, NULL, 0));
+    assert_false(finds_broken(follower, other_follower));
     assert_ptr_not_equal(peers_client(peers, leader), peers_data_client(peers, leader));
-    uint64_t cut_ns = env_now_ns(node_at(follower)->env);
 
     sim_cut_one_way(cluster.sim, follower, other_follower, true);
     sim_run(cluster.sim, 20 * NS_PER_S);
 
-    assert_int_equal(1, peers_unreachable(peers, &listed, 1));
-    assert_int_equal(other_follower, listed.node_id);
-    assert_in_range(listed.since_ns, cut_ns, cut_ns + 7 * NS_PER_S);
-    assert_int_equal(1, peers_unreachable(node_at(other_follower)->peers, NULL, 0));
-    assert_int_equal(0, peers_unreachable(node_at(leader)->peers, NULL, 0));
+    assert_true(finds_broken(follower, other_follower) && finds_broken(other_follower, follower));
+    assert_false(finds_broken(follower, leader) || finds_broken(leader, follower));
     sim_heal(cluster.sim);
     sim_run(cluster.sim, 5 * NS_PER_S);
-    assert_int_equal(0, peers_unreachable(peers, NULL, 0));
+    assert_false(finds_broken(follower, other_follower));
     assert_ptr_not_equal(peers_client(peers, other_follower),
                          peers_data_client(peers, other_follower));
+    sim_cluster_stop(&cluster);
+}
+
+TEST("3", 0, a_broken_link_to_a_gateway_node_is_listed_but_moves_no_leader) {
+    start(0);
+    uint64_t gateway = sim_cluster_add(&cluster);
+    cluster.options[gateway].gateway = true;
+    sim_cluster_restart(&cluster, gateway);
+    sim_run(cluster.sim, 10 * NS_PER_S);
+    uint64_t term_before = term();
+
+    sim_cut(cluster.sim, leader, gateway, true);
+    sim_run(cluster.sim, 20 * NS_PER_S);
+
+    assert_true(finds_broken(leader, gateway));
+    expect_same_leader(term_before);
     sim_cluster_stop(&cluster);
 }

@@ -22,7 +22,6 @@ struct peer {
     uint64_t node_id;
     enum peer_state state;
     struct rpc_client *client, *data_client;
-    uint64_t unreachable_since_ns; /* while `client` is not connected */
 };
 
 struct peers {
@@ -72,7 +71,6 @@ static void on_state(void *arg, struct rpc_client *client, const struct rpc_iden
     } else {
         log_info(env_log(peer->peers->rpc->env), "peers", "lost peer=%" PRIu64 " at %s: %s",
                  peer->node_id, rpc_client_address(client), reason->message);
-        peer->unreachable_since_ns = env_now_ns(peer->peers->rpc->env);
         stop_dialling_data(peer);
     }
     if (peer->peers->set != NULL)
@@ -127,10 +125,7 @@ void peers_set_address(struct peers *peers, uint64_t node_id, const char *addres
                  address);
         rpc_client_move(peer->client, host, port);
     }
-    if (peer->state == PEER_UNPLACED) {
-        list_as_placed(peers, node_id);
-        peer->unreachable_since_ns = env_now_ns(peers->rpc->env);
-    }
+    if (peer->state == PEER_UNPLACED) list_as_placed(peers, node_id);
     peer->state = PEER_PLACED;
 }
 
@@ -198,19 +193,6 @@ bool peers_hears(const struct peers *peers, uint64_t node_id) {
     uint64_t silence_ns = env_now_ns(peers->rpc->env) - rpc_client_heard_ns(peer->client);
     return silence_ns < RAFT_ELECTION_TIMEOUT_NS ||
            (peers->set != NULL && replica_set_hears(peers->set, node_id));
-}
-
-size_t peers_unreachable(const struct peers *peers, struct unreachable_peer *out, size_t capacity) {
-    size_t count = 0;
-    for (size_t i = 0; i < peers->placed_count; i++) {
-        const struct peer *peer = group_map_find(&peers->by_id, peers->placed[i]);
-        if (rpc_client_connected(peer->client)) continue;
-        if (count < capacity)
-            out[count] = (struct unreachable_peer){peer->node_id, peer->unreachable_since_ns,
-                                                   rpc_client_last_error(peer->client)->message};
-        count++;
-    }
-    return count;
 }
 
 size_t peers_count(const struct peers *peers) { return peers->placed_count; }

@@ -48,18 +48,6 @@ struct rpc_client *peers_data_client(struct peers *peers, uint64_t node_id);
  * group with this node gives signs only when it is called. */
 bool peers_hears(const struct peers *peers, uint64_t node_id);
 
-struct unreachable_peer {
-    uint64_t node_id;
-    uint64_t since_ns;  /* env_now_ns when the connection was lost, or first dialled */
-    const char *reason; /* "" while the first dial lasts; valid until the loop's next step */
-};
-
-/* The nodes of peers_at to which this node has no control connection, whether they are down or only
- * the link is. Returns their number, and fills in at most `capacity`. Connections are pinged, so a
- * link that drops packets in either direction is listed after the silence timeout (rpc.h), also if
- * it is idle. */
-size_t peers_unreachable(const struct peers *peers, struct unreachable_peer *out, size_t capacity);
-
 /* The other nodes that are not dismissed, ascending by id, whether they answer or not. */
 size_t peers_count(const struct peers *peers);
 uint64_t peers_at(const struct peers *peers, size_t i);

@@ -11,13 +11,20 @@
  * one that has restarted must have time to come back. */
 enum { CHECKS_UNTIL_BROKEN = 5 };
 
+struct down_link {
+    uint64_t node_id;
+    uint64_t checks; /* in a row that have found the node alive, and no connection to it */
+};
+
 struct partial_partition {
     struct env *env;
     const struct ranges *ranges;
     struct peers *peers;
     const struct node_directory *directory;
+    const struct node_roster *roster;
+    struct down_link *links; /* as of the last check */
+    size_t link_count;
     uint64_t node_id; /* found unreachable, and not connected since; 0: none */
-    uint64_t checks;  /* in a row that have found it so */
     uint64_t pause_ns, not_before_ns;
     struct env_timer timer;
 };
@@ -27,13 +34,39 @@ static bool is_connected(const struct partial_partition *watch, uint64_t node_id
     return client != NULL && rpc_client_connected(client);
 }
 
-/* A node that others reach and this one does not; 0: there is none. */
-static uint64_t find_unreachable(const struct partial_partition *watch) {
+static uint64_t checks_of(const struct partial_partition *watch, uint64_t node_id) {
+    for (size_t i = 0; i < watch->link_count; i++)
+        if (watch->links[i].node_id == node_id) return watch->links[i].checks;
+    return 0;
+}
+
+/* To nodes that others reach and this one does not. */
+static void find_down_links(struct partial_partition *watch) {
+    struct down_link *links = NULL;
+    size_t count = 0, capacity = 0;
     for (size_t i = 0; i < peers_count(watch->peers); i++) {
         uint64_t node_id = peers_at(watch->peers, i);
         const struct node_entry *entry = node_directory_find(watch->directory, node_id);
         bool alive = entry != NULL && entry->health == NODE_ALIVE && entry->incarnation > 0;
-        if (alive && !is_connected(watch, node_id)) return node_id;
+        if (!alive || is_connected(watch, node_id)) continue;
+        MEM_GROW(links, count, capacity);
+        links[count++] = (struct down_link){node_id, checks_of(watch, node_id) + 1};
+    }
+    mem_free(watch->links);
+    watch->links = links;
+    watch->link_count = count;
+}
+
+bool partial_partition_is_broken(const struct partial_partition *watch, uint64_t node_id) {
+    return watch != NULL && checks_of(watch, node_id) >= CHECKS_UNTIL_BROKEN;
+}
+
+/* The first node with a broken link that is no gateway node; 0: there is none. */
+static uint64_t find_unreachable(const struct partial_partition *watch) {
+    for (size_t i = 0; i < watch->link_count; i++) {
+        uint64_t node_id = watch->links[i].node_id;
+        bool is_gateway = node_roster_is_gateway(watch->roster, node_id);
+        if (!is_gateway && partial_partition_is_broken(watch, node_id)) return node_id;
     }
     return 0;
 }
@@ -65,25 +98,25 @@ static void transfer_all(struct partial_partition *watch) {
 
 static void check_links(void *arg) {
     struct partial_partition *watch = arg;
+    find_down_links(watch);
     uint64_t node_id = find_unreachable(watch);
     if (node_id != 0 && node_id != watch->node_id) {
         watch->node_id = node_id;
-        watch->checks = watch->not_before_ns = 0;
+        watch->not_before_ns = 0;
         watch->pause_ns = PAUSE_MIN_NS;
     }
-    watch->checks = node_id == 0 ? 0 : watch->checks + 1;
     if (watch->node_id != 0 && is_connected(watch, watch->node_id)) watch->node_id = 0;
-    if (watch->checks >= CHECKS_UNTIL_BROKEN && env_now_ns(watch->env) >= watch->not_before_ns)
-        transfer_all(watch);
+    if (node_id != 0 && env_now_ns(watch->env) >= watch->not_before_ns) transfer_all(watch);
     env_timer_start(watch->env, &watch->timer, env_next_period_ns(watch->env, NS_PER_S));
 }
 
 struct partial_partition *partial_partition_new(struct env *env, const struct ranges *ranges,
                                                 struct peers *peers,
-                                                const struct node_directory *directory) {
+                                                const struct node_directory *directory,
+                                                const struct node_roster *roster) {
     struct partial_partition *watch = MEM_NEW(struct partial_partition);
     *watch = (struct partial_partition){
-        .env = env, .ranges = ranges, .peers = peers, .directory = directory};
+        .env = env, .ranges = ranges, .peers = peers, .directory = directory, .roster = roster};
     env_timer_init(&watch->timer, check_links, watch);
     env_timer_start(env, &watch->timer, env_next_period_ns(env, NS_PER_S));
     return watch;
@@ -92,5 +125,6 @@ struct partial_partition *partial_partition_new(struct env *env, const struct ra
 void partial_partition_free(struct partial_partition *watch) {
     if (watch == NULL) return;
     env_timer_stop(&watch->timer);
+    mem_free(watch->links);
     mem_free(watch);
 }
