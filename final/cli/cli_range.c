@@ -1,5 +1,6 @@
 /* cli_range.c - `cairn range list`, `split KEY`, `merge LEFT RIGHT`, `transfer RANGE NODE` and
  * `move RANGE FROM TO`. */
+#include <assert.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
@@ -320,32 +321,44 @@ static void print_new_range(struct slice reply, const char *key) {
     arena_deinit(&arena);
 }
 
-static int split_at(const struct cli_options *options, struct slice key, const char *text) {
-    struct buf reply = BUF_INIT;
+/* 0 or, after saying why, the exit status. A mistyped key must not leave the work half done. */
+static int check_keys(const char *const *keys) {
+    if (keys[0] == NULL) {
+        fputs("cairn: range split: at which key?\n", stderr);
+        return 1;
+    }
+    for (size_t i = 0; keys[i] != NULL; i++) {
+        struct buf key = BUF_INIT;
+        struct error error;
+        enum status status = cli_key_parse(keys[i], &key, &error);
+        buf_deinit(&key);
+        if (status == STATUS_OK) continue;
+        if (i > 0) fprintf(stderr, "cairn: unexpected argument \"%s\"\n", keys[i]);
+        fprintf(stderr, "cairn: %s\n", error.message);
+        return i > 0 ? 2 : 1;
+    }
+    return 0;
+}
+
+static int split_at(const struct cli_options *options, const char *text) {
+    struct buf key = BUF_INIT, reply = BUF_INIT;
+    struct error error;
+    if (cli_key_parse(text, &key, &error) != STATUS_OK) assert(false);
     Cairn__RangeSplit message = CAIRN__RANGE_SPLIT__INIT;
-    message.key = rpc_bytes(key);
+    message.key = rpc_bytes(buf_slice(&key));
     message.pin = true;
     struct question question = {METHOD_RANGE_CUT, FIRST_THAT_CAN, &message.base, SPLIT_TIMEOUT_NS};
     int exit_status = ask(options, &question, &reply);
     if (exit_status == 0) print_new_range(buf_slice(&reply), text);
+    buf_deinit(&key);
     buf_deinit(&reply);
     return exit_status;
 }
 
-/* Stops at the first key that fails. */
 int cli_range_split(const struct cli_options *options) {
-    int exit_status = options->list[0] == NULL;
-    if (exit_status != 0) fputs("cairn: range split: at which key?\n", stderr);
-    for (const char *const *text = options->list; exit_status == 0 && *text != NULL; text++) {
-        struct buf key = BUF_INIT;
-        struct error error;
-        exit_status = cli_key_parse(*text, &key, &error) != STATUS_OK;
-        if (exit_status != 0)
-            fprintf(stderr, "cairn: %s\n", error.message);
-        else
-            exit_status = split_at(options, buf_slice(&key), *text);
-        buf_deinit(&key);
-    }
+    int exit_status = check_keys(options->list);
+    for (size_t i = 0; exit_status == 0 && options->list[i] != NULL; i++)
+        exit_status = split_at(options, options->list[i]);
     return exit_status;
 }
 
