@@ -100,6 +100,17 @@ static enum status refuse_line_end(bool csv, bool bare_cr, struct sql_error *err
     return STATUS_INVALID;
 }
 
+/* Passes over bytes that neither end a line nor begin a quote or an escape: nearly all. */
+static size_t skip_plain(const struct sql_copy_format *format, struct slice input, size_t at) {
+    bool csv = format->kind == SQL_COPY_CSV;
+    uint8_t quote = csv ? (uint8_t)format->quote : '\\';
+    uint8_t escape = csv ? (uint8_t)format->escape : '\\';
+    while (at < input.len && input.data[at] > '\r' && input.data[at] != quote &&
+           input.data[at] != escape)
+        at++;
+    return at;
+}
+
 /* Where the next line ends: at a CR or LF that is neither escaped nor in quotes. It looks at each
  * byte once, however small the pieces are. */
 static enum status find_line(struct sql_copy_reader *reader, struct slice *line,
@@ -108,6 +119,8 @@ static enum status find_line(struct sql_copy_reader *reader, struct slice *line,
     bool csv = format->kind == SQL_COPY_CSV;
     const struct buf *input = &reader->input;
     for (; reader->looked < input->len; reader->looked++) {
+        if (!reader->escaped) reader->looked = skip_plain(format, buf_slice(input), reader->looked);
+        if (reader->looked == input->len) break;
         char c = (char)input->data[reader->looked];
         if ((c == '\n' || c == '\r') && !reader->quoted && !reader->escaped) break;
         bool escape = csv ? reader->quoted && c == format->escape && c != format->quote : c == '\\';
@@ -155,11 +168,25 @@ static char unescape(const char **at, const char *end) {
     return (char)value;
 }
 
+/* A field without a backslash needs no unescaping. False: it has one, and nothing was taken. */
+static bool take_plain(const struct sql_copy_format *format, struct slice rest,
+                       struct sql_copy_field *field) {
+    const uint8_t *delimiter = memchr(rest.data, format->delimiter, rest.len);
+    if (delimiter != NULL) rest.len = (size_t)(delimiter - rest.data);
+    if (memchr(rest.data, '\\', rest.len) != NULL) return false;
+    *field = (struct sql_copy_field){.is_null = slice_equal(rest, format->null), .bytes = rest};
+    return true;
+}
+
 /* One field, from *at; its text becomes what it says, in the place of what was written. False: it
  * is the last one. */
 static bool take_text(const struct sql_copy_format *format, char **at, const char *end,
                       struct sql_copy_field *field) {
     char *begin = *at, *out = begin;
+    if (take_plain(format, slice_of(begin, (size_t)(end - begin)), field)) {
+        *at += field->bytes.len + 1;
+        return begin + field->bytes.len < end;
+    }
     const char *in = begin;
     while (in < end && *in != format->delimiter) {
         if (*in == '\\' && in + 1 < end)
