@@ -8,6 +8,7 @@
 #include <assert.h>
 #include <stdint.h>
 
+#include "co_join.h"
 #include "co_stack.h"
 #include "co_switch.h"
 #include "env_impl.h"
@@ -31,6 +32,7 @@ struct co {
     struct co_context own;
     struct co_context loop;
     struct co *next_free;
+    struct co *joiner, *joined; /* who waits for its end, and for whose end it waits */
     struct loop_task name;
     uint64_t turn;     /* of the loop, in which it ran last */
     uint64_t first_ns; /* when it first ran in that turn */
@@ -84,6 +86,10 @@ static void co_main(void) {
 
 static void recycle(struct co *co) {
     struct co_pool *pool = co->pool;
+    if (co->joiner != NULL) {
+        co->joiner->joined = NULL;
+        co_wake(co->joiner);
+    }
     co_stack_reset(&co->stack);
     co->next_free = pool->free_list;
     pool->free_list = co;
@@ -204,9 +210,21 @@ void co_cancel(struct co *co) {
 
 bool co_cancelled(const struct co *co) { return co->cancelled; }
 
+void co_join(struct co *child) {
+    struct co *co = running;
+    assert(child->state != CO_DONE && child->joiner == NULL);
+    bool cancelled = false;
+    co->joined = child;
+    child->joiner = co;
+    while (co->joined != NULL)
+        cancelled |= co_await() != STATUS_OK;
+    co->cancel_pending |= cancelled;
+}
+
 void co_finish(struct co *co) {
     assert(running == NULL);
     while (co->state != CO_DONE) {
+        if (co->joined != NULL) co_finish(co->joined);
         env_unpost(co->pool->env, &co->resume);
         co->cancelled = true;
         co->cancel_pending = true;

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "co.h"
+#include "co_join.h"
 #include "env_uv.h"
 #include "harness.h"
 #include "mem.h"
@@ -114,6 +115,59 @@ TEST("1", 3, finish_returns_when_the_function_has_with_every_await_cancelled) {
     co_finish(unstarted);
     assert_int_equal(3, waiting);
     assert_int_equal(3, fresh);
+    assert_int_equal(0, co_pool_live(pool));
+    finish();
+}
+
+/* ---- join --------------------------------------------------------------------------------- */
+
+struct family {
+    void (*child_function)(void *arg);
+    struct co *parent;
+    int child_steps, steps_at_join;
+    enum status next_await;
+};
+
+static void cancel_parent_and_go_on(void *arg) {
+    struct family *family = arg;
+    co_cancel(family->parent);
+    for (; family->child_steps < 3; family->child_steps++)
+        assert_status(STATUS_OK, co_yield());
+}
+
+static void stop_and_await_three_times(void *arg) {
+    struct family *family = arg;
+    env_stop(env);
+    await_three_times(&family->child_steps);
+}
+
+static void spawn_and_join(void *arg) {
+    struct family *family = arg;
+    struct co *child;
+    assert_status(STATUS_OK, co_spawn(pool, family->child_function, family, &child));
+    co_join(child);
+    family->steps_at_join = family->child_steps;
+    family->next_await = co_await();
+    env_stop(env);
+}
+
+TEST("1", 3, a_join_outlasts_a_cancellation_and_leaves_it_to_the_next_await) {
+    start(2);
+    struct family family = {.child_function = cancel_parent_and_go_on};
+    assert_status(STATUS_OK, co_spawn(pool, spawn_and_join, &family, &family.parent));
+    env_run(env);
+    assert_int_equal(3, family.steps_at_join);
+    assert_status(STATUS_CANCELLED, family.next_await);
+    finish();
+}
+
+TEST("1", 3, finishing_a_joiner_finishes_its_child_first) {
+    start(2);
+    struct family family = {.child_function = stop_and_await_three_times};
+    assert_status(STATUS_OK, co_spawn(pool, spawn_and_join, &family, &family.parent));
+    env_run(env);
+    co_finish(family.parent);
+    assert_int_equal(3, family.steps_at_join);
     assert_int_equal(0, co_pool_live(pool));
     finish();
 }

@@ -231,22 +231,16 @@ static enum status put_entries(struct merge *merge, struct sql_error *error) {
  * commit. */
 static enum status merge_batch(struct merge *merge, struct sql_context *context,
                                struct sql_error *error) {
-    struct error lower;
     TRY(check_index(merge, error));
     TRY(find_changed(merge, context, error));
     if (is_unique(merge)) TRY(find_present(merge, error));
     if (!merge->guards_keys) txn_guard_span(merge->txn, merge->start, merge->end);
-    TRY(put_entries(merge, error));
-    size_t buffered_bytes = txn_buffer_bytes(merge->txn);
-    TRY(sql_budget_check(&context->memory, buffered_bytes, error));
-    budget_charge(&context->memory, buffered_bytes);
-    enum status status = txn_commit(merge->txn, &lower);
-    budget_release(&context->memory, buffered_bytes);
-    return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
+    return put_entries(merge, error);
 }
 
-enum status sql_entry_merge(struct sql_context *context, const struct sql_entry_batch *batch,
-                            struct sql_error *error) {
+enum status sql_entry_merge_prepare(struct sql_context *context,
+                                    const struct sql_entry_batch *batch, struct txn **txn,
+                                    struct sql_error *error) {
     struct merge merge = {.batch = batch, .guards_keys = batch->contended};
     merge.txn = txn_begin(context->server->options.txns, &context->request);
     txn_use_batches(merge.txn, ROW_KEY_PREFIX_BYTES);
@@ -261,6 +255,22 @@ enum status sql_entry_merge(struct sql_context *context, const struct sql_entry_
     sql_entry_maker_deinit(&merge.maker);
     arena_deinit(&merge.page);
     arena_deinit(&merge.arena);
-    txn_free(merge.txn);
+    if (status == STATUS_OK)
+        status = sql_budget_check(&context->memory, txn_buffer_bytes(merge.txn), error);
+    if (status != STATUS_OK) txn_free(merge.txn);
+    *txn = status == STATUS_OK ? merge.txn : NULL;
     return status;
+}
+
+enum status sql_entry_merge(struct sql_context *context, const struct sql_entry_batch *batch,
+                            struct sql_error *error) {
+    struct txn *txn;
+    struct error lower;
+    TRY(sql_entry_merge_prepare(context, batch, &txn, error));
+    size_t buffered_bytes = txn_buffer_bytes(txn);
+    budget_charge(&context->memory, buffered_bytes);
+    enum status status = txn_commit(txn, &lower);
+    budget_release(&context->memory, buffered_bytes);
+    txn_free(txn);
+    return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
 }

@@ -39,6 +39,11 @@ struct sql_entry_batch {
  * have been collected. INVALID: 23505, 53200. Otherwise the statuses of txn_commit. */
 enum status sql_entry_merge(struct sql_context *context, const struct sql_entry_batch *batch,
                             struct sql_error *error) MUST_CHECK;
+/* The attempt without its commit, which is left to the caller and may come later. The caller owns
+ * *txn, which is NULL after a failure. */
+enum status sql_entry_merge_prepare(struct sql_context *context,
+                                    const struct sql_entry_batch *batch, struct txn **txn,
+                                    struct sql_error *error) MUST_CHECK;
 /* Sets 23505 "could not create unique index" for this entry, and returns INVALID. */
 enum status sql_entry_duplicate_error(const struct sql_table *table, struct sql_pair entry,
                                       struct sql_error *error);

@@ -3,6 +3,7 @@
 
 #include "feature_level.h"
 #include "retry.h"
+#include "sql_async_commit.h"
 #include "sql_catalog_store.h"
 #include "sql_entry_merge.h"
 #include "sql_entry_sort.h"
@@ -11,6 +12,12 @@
 enum { BATCH_BYTES = 1 << 20, SHRINK_FACTOR = 4, ATTEMPTS_MAX = 30 };
 #define PAUSE_MIN_NS (1 * NS_PER_MS)
 #define PAUSE_MAX_NS (500 * NS_PER_MS)
+
+struct batch {
+    struct arena arena;
+    struct sql_pair *entries;
+    size_t count, bytes;
+};
 
 struct run {
     struct sql_sorted_build *build;
@@ -25,9 +32,10 @@ struct run {
     uint64_t first_row; /* rows before the run */
     uint64_t rows_read, entries_written;
 
-    struct arena arena; /* of the batch */
-    struct sql_pair *entries;
-    size_t entry_count, entry_bytes;
+    struct batch next;     /* that is being filled */
+    struct batch previous; /* not empty while `commit` of `txn` is under way */
+    struct txn *txn;
+    struct sql_async_commit *commit;
 };
 
 static const struct sql_sorted_build_sizes *sizes_of(const struct sql_context *context) {
@@ -110,22 +118,34 @@ static bool is_final(enum status status) {
            status == STATUS_CANCELLED;
 }
 
+static struct sql_entry_batch describe(const struct run *run, const struct batch *batch) {
+    return (struct sql_entry_batch){.table = run->table,
+                                    .index = index_of(run, batch->entries[0].key),
+                                    .snapshot = txn_read_timestamp(run->context->txn),
+                                    .entries = batch->entries,
+                                    .count = batch->count};
+}
+
+static void clear_batch(struct batch *batch) {
+    batch->entries = NULL;
+    batch->count = batch->bytes = 0;
+    arena_reset(&batch->arena);
+}
+
 /* A key that caused a conflict is settled in the next attempt. If others keep changing, the rest of
  * the batch is written in smaller parts. */
-static enum status write_batch(struct run *run, struct sql_error *error) {
+static enum status write_batch(struct run *run, struct batch *batch, bool contended,
+                               struct sql_error *error) {
     struct sql_context *context = run->context;
-    struct sql_entry_batch part = {.table = run->table,
-                                   .index = index_of(run, run->entries[0].key),
-                                   .snapshot = txn_read_timestamp(context->txn),
-                                   .entries = run->entries,
-                                   .count = run->entry_count};
-    for (unsigned failures = 0; run->entry_count > 0;) {
+    struct sql_entry_batch part = describe(run, batch);
+    part.contended = contended;
+    for (unsigned failures = 0; batch->count > 0;) {
         if (!pace_step(&context->pace, PACE_STEPS)) return sql_pace_check(&context->pace, error);
-        if (part.count > run->entry_count) part.count = run->entry_count;
+        if (part.count > batch->count) part.count = batch->count;
         enum status status = sql_entry_merge(context, &part, error);
         if (status == STATUS_OK) {
             part.entries += part.count;
-            run->entry_count -= part.count;
+            batch->count -= part.count;
             run->entries_written += part.count;
             failures = 0;
             continue;
@@ -138,27 +158,66 @@ static enum status write_batch(struct run *run, struct sql_error *error) {
         status = co_sleep(context->server->options.env, pause_ns);
         if (status != STATUS_OK) return sql_error_from_status(error, status);
     }
-    run->entries = NULL;
-    run->entry_bytes = 0;
-    arena_reset(&run->arena);
+    clear_batch(batch);
     return STATUS_OK;
 }
 
-/* Adds an entry to the batch, after writing the batch if the entry does not belong in it. */
-static enum status add_entry(struct run *run, struct sql_pair entry, struct sql_error *error) {
-    if (run->entry_count > 0) {
-        struct slice previous = run->entries[run->entry_count - 1].key;
-        if (slice_equal(previous, entry.key))
-            return sql_entry_duplicate_error(run->table, entry, error);
-        if (run->entry_count == sizes_of(run->context)->batch_entries ||
-            run->entry_bytes >= BATCH_BYTES ||
-            !slice_has_prefix(entry.key, slice_of(previous.data, ROW_KEY_PREFIX_BYTES)))
-            TRY(write_batch(run, error));
+/* Waits for the commit that is under way, if any. False: it has failed. */
+static bool await_commit(struct run *run) {
+    if (run->commit == NULL) return true;
+    struct sql_error ignored = {0};
+    enum status status = sql_async_commit_finish(run->commit, &ignored);
+    run->commit = NULL;
+    txn_free(run->txn);
+    return status == STATUS_OK;
+}
+
+static enum status finish_previous(struct run *run, struct sql_error *error) {
+    if (!await_commit(run)) return write_batch(run, &run->previous, true, error);
+    run->entries_written += run->previous.count;
+    clear_batch(&run->previous);
+    return STATUS_OK;
+}
+
+/* Prepares the next batch while the previous one commits, and then starts its commit. Any failure
+ * is left to write_batch, which repeats the attempt with nothing else under way. */
+static enum status submit_next(struct run *run, struct sql_error *error) {
+    struct sql_entry_batch whole = describe(run, &run->next);
+    struct sql_error ignored = {0};
+    struct txn *txn = NULL;
+    bool prepared = sql_async_commit_has_room(run->context) &&
+                    sql_entry_merge_prepare(run->context, &whole, &txn, &ignored) == STATUS_OK;
+    enum status status = finish_previous(run, error);
+    if (status == STATUS_OK && prepared) {
+        txn_set_request(txn, &run->context->request); /* the wait may have been long */
+        run->commit = sql_async_commit_start(run->context, txn);
     }
-    ARENA_GROW(&run->arena, run->entries, run->entry_count);
-    run->entries[run->entry_count++] = (struct sql_pair){arena_dup_slice(&run->arena, entry.key),
-                                                         arena_dup_slice(&run->arena, entry.value)};
-    run->entry_bytes += entry.key.len + entry.value.len;
+    if (run->commit == NULL) {
+        txn_free(txn);
+        return status == STATUS_OK ? write_batch(run, &run->next, false, error) : status;
+    }
+    struct batch empty = run->previous;
+    run->previous = run->next;
+    run->next = empty;
+    run->txn = txn;
+    return STATUS_OK;
+}
+
+/* Adds an entry to the batch, after submitting the batch if the entry does not belong in it. */
+static enum status add_entry(struct run *run, struct sql_pair entry, struct sql_error *error) {
+    struct batch *batch = &run->next;
+    if (batch->count > 0) {
+        struct slice last = batch->entries[batch->count - 1].key;
+        if (slice_equal(last, entry.key))
+            return sql_entry_duplicate_error(run->table, entry, error);
+        if (batch->count == sizes_of(run->context)->batch_entries || batch->bytes >= BATCH_BYTES ||
+            !slice_has_prefix(entry.key, slice_of(last.data, ROW_KEY_PREFIX_BYTES)))
+            TRY(submit_next(run, error));
+    }
+    ARENA_GROW(&batch->arena, batch->entries, batch->count);
+    batch->entries[batch->count++] = (struct sql_pair){arena_dup_slice(&batch->arena, entry.key),
+                                                       arena_dup_slice(&batch->arena, entry.value)};
+    batch->bytes += entry.key.len + entry.value.len;
     return STATUS_OK;
 }
 
@@ -166,9 +225,11 @@ static enum status write_entries(struct run *run, struct sql_error *error) {
     for (;;) {
         const struct sql_pair *entry;
         TRY(sql_entry_sort_next(&run->sort, sql_table_storage(run->table), &entry, error));
-        if (entry == NULL) return run->entry_count > 0 ? write_batch(run, error) : STATUS_OK;
+        if (entry == NULL) break;
         TRY(add_entry(run, *entry, error));
     }
+    TRY(finish_previous(run, error));
+    return run->next.count > 0 ? write_batch(run, &run->next, false, error) : STATUS_OK;
 }
 
 /* ---- a run ----------------------------------------------------------------------------------- */
@@ -207,11 +268,14 @@ enum status sql_sorted_build_run(struct sql_sorted_build *build, struct sql_job_
     sql_statement_budget(context, &context->memory, &memory);
     sql_retention_keep(context->server, context->txn);
     context->pace = (struct pace){.ask = give_way_and_renew, .arg = &run};
-    arena_init_from(&run.arena, &memory);
+    arena_init_from(&run.next.arena, &memory);
+    arena_init_from(&run.previous.arena, &memory);
     sql_entry_sort_init(&run.sort, context, run.table, &memory);
     enum status status = read_and_write(&run, walk, error);
+    (void)await_commit(&run); /* after a failure */
     sql_entry_sort_deinit(&run.sort);
-    arena_deinit(&run.arena);
+    arena_deinit(&run.next.arena);
+    arena_deinit(&run.previous.arena);
     budget_deinit(&memory);
     context->pace = run.statement_pace;
     sql_statement_go_on(context);

@@ -83,31 +83,62 @@ static enum status refresh_snapshot(struct sql_load *load, struct sql_error *err
     return STATUS_OK;
 }
 
-static enum status commit_portion(struct sql_load *load, struct sql_error *error) {
+/* Takes the outcome of a portion's commit. */
+static enum status conclude(struct sql_load *load, const struct txn *portion, enum status status,
+                            struct sql_error *error) {
+    if (status == STATUS_OK) load->committed = txn_commit_timestamp(portion);
+    if (status != STATUS_EXISTS) return status;
+    return sql_duplicate_key_error(&load->writer->context->clock, load->writer->table,
+                                   txn_failed_key(portion), txn_failed_value(portion), error);
+}
+
+static enum status await_previous(struct sql_load *load, struct sql_error *error) {
+    if (load->previous == NULL) return STATUS_OK;
+    enum status status = sql_async_commit_finish(load->commit, error);
+    status = conclude(load, load->previous, status, error);
+    txn_free(load->previous);
+    load->previous = NULL;
+    sql_statement_go_on(load->writer->context);
+    return status;
+}
+
+/* With `overlap`, the commit may still be under way afterwards. That of the first portion never is:
+ * load->committed tells whether the storage is in use. */
+static enum status commit_portion(struct sql_load *load, bool overlap, struct sql_error *error) {
     struct sql_context *context = load->writer->context;
-    if (!txn_has_writes(load->portion)) return STATUS_OK;
+    struct txn *portion = load->portion;
+    TRY(await_previous(load, error));
+    if (!txn_has_writes(portion)) return STATUS_OK;
     if (!load->noted && load->committed == 0) TRY(note(load, error));
-    txn_set_request(load->portion, &context->request); /* the client may have been slow */
-    enum status status = sql_catalog_commit_beside(load->portion, error);
-    if (status == STATUS_EXISTS) {
-        status = sql_duplicate_key_error(&context->clock, load->writer->table,
-                                         txn_failed_key(load->portion),
-                                         txn_failed_value(load->portion), error);
+    txn_set_request(portion, &context->request); /* the client may have been slow */
+    load->committed_bytes += txn_buffer_bytes(portion);
+    load->commit =
+        overlap && load->committed != 0 ? sql_async_commit_start(context, portion) : NULL;
+    if (load->commit != NULL) {
+        load->previous = portion;
+    } else {
+        TRY(conclude(load, portion, sql_catalog_commit_beside(portion, error), error));
+        txn_free(portion);
     }
-    TRY(status);
-    load->committed = txn_commit_timestamp(load->portion);
-    load->committed_bytes += txn_buffer_bytes(load->portion);
     release_memory(load);
     load->oversized |= load->committed_bytes > TXN_MAX_BUFFERED_BYTES || memory_is_short(context);
     sql_statement_go_on(context);
-    txn_free(load->portion);
     begin_portion(load);
     return refresh_snapshot(load, error);
 }
 
 static enum status commit_full_portion(struct sql_load *load, struct sql_error *error) {
     if (txn_buffer_bytes(load->portion) < PORTION_BYTES) return STATUS_OK;
-    return commit_portion(load, error);
+    return commit_portion(load, true, error);
+}
+
+/* The load has failed. A duplicate in the previous portion came earlier in the input. */
+static enum status await_after_failure(struct sql_load *load, enum status status,
+                                       struct sql_error *error) {
+    struct sql_error earlier = {0};
+    if (await_previous(load, &earlier) != STATUS_INVALID || status != STATUS_INVALID) return status;
+    *error = earlier;
+    return status;
 }
 
 /* Many small tables, restored in one transaction, must not add up to its limit. */
@@ -140,7 +171,7 @@ static enum status take_over(struct sql_load *load, struct sql_error *error) {
         enum status status = txn_take_writes(txn, load->portion, &lower);
         return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
     }
-    TRY(commit_portion(load, error));
+    TRY(commit_portion(load, false, error));
     if (load->committed == 0) return STATUS_OK;
     enum status status = txn_catch_up(txn, load->committed, &lower);
     if (status == STATUS_OK && !load->noted) status = remove_note(load, &lower);
@@ -259,7 +290,7 @@ static enum status relocate(struct sql_load *load, struct sql_error *error) {
     buf_deinit(&key);
     if (discard_buffered(load, old, &lower) != STATUS_OK) return sql_error_from(error, &lower);
     TRY(status);
-    return commit_portion(load, error);
+    return commit_portion(load, false, error);
 }
 
 static enum status relocate_if_full(struct sql_load *load, struct sql_error *error) {
@@ -385,6 +416,7 @@ enum status sql_load_end(struct sql_load *load, enum status status, struct sql_e
     struct sql_context *context = load->writer->context;
     struct error lower;
     if (load->state == SQL_LOAD_IN_PORTIONS && status == STATUS_OK) status = take_over(load, error);
+    if (status != STATUS_OK) status = await_after_failure(load, status, error);
     if (load->rows >= SQL_BULK_ROWS_MIN && status == STATUS_OK) status = finish_bulk(load, error);
     /* ROLLBACK TO alone would leave the buffer full of undone keys. */
     if (load->state == SQL_LOAD_RELOCATABLE && status != STATUS_OK &&

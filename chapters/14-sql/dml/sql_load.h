@@ -18,6 +18,7 @@
 #ifndef CAIRN_SQL_LOAD_H
 #define CAIRN_SQL_LOAD_H
 
+#include "sql_async_commit.h"
 #include "sql_bulk.h"
 #include "sql_row_writer.h"
 
@@ -44,6 +45,8 @@ struct sql_load {
     struct sql_table *relocated; /* the writer's table with its new storage; or NULL */
 
     struct txn *portion;
+    struct txn *previous; /* the portion before it, while `commit` is under way; else NULL */
+    struct sql_async_commit *commit;
     hlc_timestamp committed; /* the last portion; 0: none */
     uint64_t committed_bytes;
     uint64_t refresh_due_ns;
@@ -65,7 +68,7 @@ void sql_load_forget_sample(struct sql_load *load);
 enum status sql_load_put_entry(struct sql_load *load, struct slice key, struct slice value,
                                bool unique, struct sql_error *error) MUST_CHECK;
 /* After each batch, with the writer flushed: commits a portion or relocates the table when that is
- * due. 23505, 40001, 54000. */
+ * due. A portion's failure may be reported by a later call. 23505, 40001, 54000. */
 enum status sql_load_step(struct sql_load *load, struct sql_error *error) MUST_CHECK;
 /* Ends a load that has had `status` so far, and returns that if it is a failure. Otherwise the
  * session's transaction now sees the writes. The writer is of no further use. 23505, 40001. */

@@ -129,6 +129,22 @@ SQL_TEST("1", 0, a_bad_last_row_leaves_the_table_empty) {
     assert_int_equal(0, client->session->context.written_bytes);
 }
 
+/* The duplicate is in the third portion, which commits while the fourth is built. */
+SQL_TEST("1", 0, a_duplicate_in_a_portion_that_commits_in_the_background_fails_the_load) {
+    static const char *const later_rows[] = {"g", "g / (g - 3500)"}; /* then good rows, or 22012 */
+    set_up(client, TABLE);
+    client->session->context.memory.limit_bytes = 256 << 20;
+    for (size_t i = 0; i < ARRAY_LEN(later_rows); i++) {
+        char script[300];
+        snprintf(script, sizeof script,
+                 "TRUNCATE t; INSERT INTO t SELECT CASE g WHEN 2500 THEN 7 ELSE g END, "
+                 "g + 0 * (%s), repeat('x', 2000) FROM generate_series(1, 6000) g",
+                 later_rows[i]);
+        assert_answer_has("Key (id)=(7) already exists.", client, script);
+        assert_count(0, client, "t");
+    }
+}
+
 SQL_TEST("1", 0, a_copy_that_is_rolled_back_is_swept) {
     set_up(client, TABLE);
     succeed(client, "BEGIN; " COPY);

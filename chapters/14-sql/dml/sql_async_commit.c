@@ -1,0 +1,67 @@
+/* sql_async_commit.c - a coroutine for each commit. */
+#include "sql_async_commit.h"
+
+#include "co_join.h"
+#include "mem.h"
+#include "sql_catalog_store.h"
+#include "txn_buffer.h"
+
+enum {
+    HEADROOM_BYTES = 14 << 20, /* two batches, and the input of the second */
+    HEAD_START_TURNS = 32
+};
+
+struct sql_async_commit {
+    struct txn *txn;
+    struct budget *memory;
+    size_t charged_bytes;
+    struct co *co; /* NULL: it has ended */
+    enum status status;
+    struct sql_error error;
+};
+
+static void run_commit(void *arg) {
+    struct sql_async_commit *commit = arg;
+    commit->status = sql_catalog_commit_beside(commit->txn, &commit->error);
+    commit->co = NULL;
+}
+
+bool sql_async_commit_has_room(const struct sql_context *context) {
+    return budget_exceeded(&context->memory, HEADROOM_BYTES) == NULL;
+}
+
+/* txn_commit yields many times while it builds its request. If the statement used those turns, its
+ * next batch would be ready before this one was sent, and it would have nothing to do during the
+ * wait. Turns that the commit does not need cost microseconds. */
+static void give_head_start(const struct sql_async_commit *commit) {
+    for (int turn = 0; turn < HEAD_START_TURNS && commit->co != NULL; turn++) {
+        if (co_yield() == STATUS_OK) continue;
+        co_cancel(co_self()); /* for the caller's next await */
+        return;
+    }
+}
+
+struct sql_async_commit *sql_async_commit_start(struct sql_context *context, struct txn *txn) {
+    struct co_pool *pool = context->server->options.coroutines;
+    if (pool == NULL || !sql_async_commit_has_room(context)) return NULL;
+    struct sql_async_commit *commit = MEM_NEW(struct sql_async_commit);
+    if (co_spawn(pool, run_commit, commit, &commit->co) != STATUS_OK) {
+        mem_free(commit);
+        return NULL;
+    }
+    commit->txn = txn;
+    commit->memory = &context->memory;
+    commit->charged_bytes = txn_buffer_bytes(txn);
+    budget_charge(commit->memory, commit->charged_bytes);
+    give_head_start(commit);
+    return commit;
+}
+
+enum status sql_async_commit_finish(struct sql_async_commit *commit, struct sql_error *error) {
+    if (commit->co != NULL) co_join(commit->co);
+    enum status status = commit->status;
+    if (status != STATUS_OK) *error = commit->error;
+    budget_release(commit->memory, commit->charged_bytes);
+    mem_free(commit);
+    return status;
+}
