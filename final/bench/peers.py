@@ -68,9 +68,9 @@ def backups(column: str, run: Callable[[str, int], dict[str, float]], samples: S
 def failover(samples: Samples, options: Namespace) -> None:
     for count in 10, 500 * options.scale:
         result = ranges.measure_failover(count)
-        samples.add(THREE_NODES, {f"{count:,} ranges: until writes resume, s": result.first_write_s,
-                                  f"{count:,} ranges: longest write, s": result.longest_write_s,
-                                  f"{count:,} ranges: until all have a leader, s": result.all_leaders_s})
+        samples.add(THREE_NODES, {f"{result.ranges:,} ranges: until writes resume, s": result.first_write_s,
+                                  f"{result.ranges:,} ranges: longest write, s": result.longest_write_s,
+                                  f"{result.ranges:,} ranges: until all have a leader, s": result.all_leaders_s})
 
 
 def simulated(nodes: int, samples: Samples, _: Namespace) -> None:
