@@ -10,6 +10,7 @@
 #define CAIRN_ENV_IMPL_H
 
 #include "env.h"
+#include "env_datagram.h"
 #include "places.h"
 
 /* ---- the core: timers, tasks, hooks --------------------------------------------------------- */
@@ -71,6 +72,9 @@ struct env_ops {
     void (*listener_close)(struct listener *listener);
     struct stream *(*dial)(struct env *env, const char *host, uint16_t port, uint64_t timeout_ns,
                            const struct stream_handler *handler, void *arg);
+    /* env_datagram.h. May be NULL. */
+    enum status (*datagram_open)(struct env *env, const struct datagram_options *options,
+                                 struct datagram_socket **out, struct error *error);
 
     enum status (*file_open)(struct env *env, const char *path, enum file_mode mode,
                              struct file **out, struct error *error);
@@ -102,6 +106,19 @@ struct env {
 
 struct listener {
     struct env *env;
+};
+
+struct datagram_ops {
+    enum status (*receive)(struct datagram_socket *socket, void *out, size_t capacity, size_t *len,
+                           struct datagram_address *from);
+    void (*send)(struct datagram_socket *socket, const struct datagram_address *to,
+                 struct slice data);
+    void (*close)(struct datagram_socket *socket);
+};
+
+struct datagram_socket {
+    const struct datagram_ops *ops;
+    struct datagram_address peer;
 };
 
 struct dir_lock {

@@ -182,6 +182,7 @@ static const struct env_ops machine_ops = {
     .listener_port = machine_listener_port,
     .listener_close = machine_listener_close,
     .dial = machine_dial,
+    .datagram_open = machine_datagram_open,
     .file_open = machine_file_open,
     .file_rename = machine_file_rename,
     .file_remove = machine_file_remove,

@@ -141,6 +141,11 @@ void uv_stream_broke(struct uv_stream *stream);
 void machine_flush(struct uv_machine *machine);
 
 /* env_uv_net.c */
+/* False if `host` is a name. */
+bool machine_parse_address(const char *host, uint16_t port, struct sockaddr_storage *out);
+/* Blocks to look up a name. Returns 0 or an error of libuv. */
+int machine_listen_address(struct uv_machine *machine, const char *host, uint16_t port,
+                           struct sockaddr_storage *out);
 enum status machine_listen(struct env *env, const char *host, uint16_t port,
                            void (*on_accept)(void *arg, struct stream *stream), void *arg,
                            struct listener **out, struct error *error);
@@ -150,6 +155,10 @@ void machine_listener_close(struct listener *listener);
 void machine_accept_waiting(struct uv_machine *machine);
 struct stream *machine_dial(struct env *env, const char *host, uint16_t port, uint64_t timeout_ns,
                             const struct stream_handler *handler, void *arg);
+
+/* env_uv_datagram.c */
+enum status machine_datagram_open(struct env *env, const struct datagram_options *options,
+                                  struct datagram_socket **out, struct error *error);
 
 /* env_uv_resolver.c */
 /* wait->done is called in a later step, unless the wait is cancelled. False: `host` is no name. */

@@ -16,8 +16,7 @@ static void set_options(uv_tcp_t *tcp) {
     uv_tcp_keepalive(tcp, 1, KEEPALIVE_S);
 }
 
-/* False if `host` is a name. */
-static bool parse_address(const char *host, uint16_t port, struct sockaddr_storage *out) {
+bool machine_parse_address(const char *host, uint16_t port, struct sockaddr_storage *out) {
     memset(out, 0, sizeof(*out));
     return uv_ip4_addr(host, port, (struct sockaddr_in *)out) == 0 ||
            uv_ip6_addr(host, port, (struct sockaddr_in6 *)out) == 0;
@@ -113,8 +112,9 @@ static enum status listen_error(struct error *error, const char *host, uint16_t 
 }
 
 /* Addresses of names are looked up at once: nothing runs yet when a node starts to listen. */
-static int resolve_now(struct uv_machine *machine, const char *host, uint16_t port,
-                       struct sockaddr_storage *out) {
+int machine_listen_address(struct uv_machine *machine, const char *host, uint16_t port,
+                           struct sockaddr_storage *out) {
+    if (machine_parse_address(host, port, out)) return 0;
     uv_getaddrinfo_t request;
     struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE};
     char service[8];
@@ -129,13 +129,11 @@ static int resolve_now(struct uv_machine *machine, const char *host, uint16_t po
 
 static int bind_and_listen(struct uv_listener *listener, const char *host, uint16_t port) {
     struct sockaddr_storage address;
-    if (!parse_address(host, port, &address)) {
-        int result = resolve_now(listener->machine, host, port, &address);
-        if (result != 0) return result;
-    }
+    int result = machine_listen_address(listener->machine, host, port, &address);
+    if (result != 0) return result;
     /* libuv sets SO_REUSEADDR, so that a restart need not wait; a socket that is listening on the
      * port still refuses us, at the latest in uv_listen. */
-    int result = uv_tcp_bind(&listener->tcp, (const struct sockaddr *)&address, 0);
+    result = uv_tcp_bind(&listener->tcp, (const struct sockaddr *)&address, 0);
     if (result == 0)
         result = uv_listen((uv_stream_t *)&listener->tcp, LISTEN_BACKLOG, on_connection);
     if (result != 0) return result;
@@ -264,7 +262,7 @@ static void start_dial(struct uv_stream *stream, const char *host, uint16_t port
     struct sockaddr_storage numeric;
     stream->port = port;
     stream->name_wait.done = on_resolved;
-    if (parse_address(host, port, &numeric)) {
+    if (machine_parse_address(host, port, &numeric)) {
         on_resolved(&stream->name_wait, &(struct uv_addresses){&numeric, 1});
     } else if (!machine_resolve(stream->machine, host, &stream->name_wait)) {
         stream_ended(&stream->base, STATUS_UNAVAILABLE);
