@@ -67,6 +67,10 @@ FINAL_MAINS := $(wildcard final/server/cairnd.c final/cli/cairn.c)
 BENCHES     := $(wildcard final/bench/*.c)
 DEPS_FILES  := $(wildcard lib/deps chapters/*/deps final/deps tests/deps)
 
+# What only `make QUIC=1` links, and its rules.
+QUIC_SOURCES := $(filter-out %/quic_absent.c,$(wildcard chapters/*/quic/*.c))
+QUIC_RULES   := $(wildcard chapters/*/quic/quic.mk)
+
 # Included after the rules for compiling and linking, which they use. A fragment may use those before it.
 FRAGMENTS := exercises/project/project.mk tests/tests.mk final/client/client.mk final/deploy/install.mk \
              final/live/live.mk final/bench/bench.mk diagrams/diagrams.mk tests/tour/tour.mk
@@ -127,7 +131,7 @@ upto = $(strip $(foreach l,$(UPTO.$(2)),$($(1).$(l))))
 $(eval $(call layer,lib,lib,$(sort $(wildcard lib/*.c)),))
 LAYERS := lib
 $(foreach c,$(CHAPTERS),\
-  $(eval $(call layer,$(c),chapters/$(c),$(filter-out %/node.c,$(call sources,chapters/$(c),*.c)),$(LAYERS)))\
+  $(eval $(call layer,$(c),chapters/$(c),$(filter-out %/node.c $(QUIC_SOURCES),$(call sources,chapters/$(c),*.c)),$(LAYERS)))\
   $(eval LAYERS += $(c)))
 
 TOP         := $(lastword $(LAYERS))
@@ -215,6 +219,7 @@ OWN_LIBS.cairnd := $(if $(VARIANT),,$(if $(filter Linux,$(MACHINE)),-ljemalloc))
 PRODUCT       := $(filter-out $(call upto,DEMO,$(TOP)) $(B)/obj/final/live/%,$(WHOLE))
 LINKED.cairn  := $(call object,final/cli/cairn.c) $(PRODUCT)
 LINKED.cairnd := $(call object,final/server/cairnd.c) $(filter-out $(B)/obj/final/chaos/% $(B)/obj/final/cli/% $(B)/obj/final/client/%,$(PRODUCT))
+include $(QUIC_RULES)
 $(foreach p,$(basename $(notdir $(FINAL_MAINS)) $(BENCHES:final/%=%)),$(if $(call needed,$(p)),\
   $(eval $(call program,$(p),$(or $(LINKED.$(p)),$(call object,final/$(p).c) $(WHOLE)),$(OWN_LIBS.$(p)) $(FAST_LIBS)))))
 # For `make run MINE=1`: a learner's files may call anything that their tests link, demo/ included.
@@ -321,6 +326,6 @@ HELP_GROUPS := learn:Taking the course,run:Running the database,test:Testing,ben
 help:
 	@echo '$(HELP_GROUPS)' | tr , '\n' | while IFS=: read -r group title; do \
 	  echo "$$title"; \
-	  awk -F ' [|] ' -v tag="## $$group" '$$1 == tag { printf "  %-27s  %s\n", $$2, $$3 }' exercises/course.mk Makefile $(FRAGMENTS); \
+	  awk -F ' [|] ' -v tag="## $$group" '$$1 == tag { printf "  %-27s  %s\n", $$2, $$3 }' exercises/course.mk Makefile $(FRAGMENTS) $(QUIC_RULES); \
 	  echo; done
 	@echo 'Any target takes V=1 (show the commands), CC=clang, WERROR=1 (warnings are errors) and VARIANT=asan, tsan or cov.'

@@ -581,6 +581,7 @@ static void end_transactions(struct cairn_node *node) {
 static void free_node(struct cairn_node *node) {
     tell_step(node, __func__);
     node_etcd_close(node);
+    quic_free(node->quic);
     security_free(node->security);
     co_pool_free(node->coroutines);
     metrics_free(node->metrics);

@@ -26,6 +26,7 @@
 #include "peers.h"
 #include "pg_server.h"
 #include "port.h"
+#include "quic.h"
 #include "range_janitor.h"
 #include "range_merge.h"
 #include "range_publisher.h"
@@ -82,6 +83,7 @@ struct cairn_node {
     struct rpc_server *rpc_server;
     struct port *port;
     struct security *security; /* NULL: insecure */
+    struct quic *quic;         /* NULL: TCP only */
     struct http_server *http;
     struct node_pages pages;
     struct dashboard *dashboard;

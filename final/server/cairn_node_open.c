@@ -27,6 +27,20 @@ enum status cairn_node_open_files(struct cairn_node *node, struct error *error) 
     return STATUS_OK;
 }
 
+static enum status open_quic(struct cairn_node *node, struct error *error) {
+    struct quic_options options = {.env = node->env,
+                                   .metrics = node->metrics,
+                                   .tls = security_endpoint(node->security),
+                                   .host = node->options.host};
+    if (options.tls == NULL) return error_set(error, STATUS_INVALID, "QUIC needs secure mode");
+    return quic_open(&options, &node->quic, error);
+}
+
+static void render_quic_links(void *arg, struct buf *out) {
+    const struct cairn_node *node = arg;
+    quic_render_links(node->quic, out);
+}
+
 static void open_pages(struct cairn_node *node) {
     struct http_server_options http = {
         .env = node->env, .metrics = node->metrics, .max_connections = node->limits.http_clients};
@@ -34,6 +48,7 @@ static void open_pages(struct cairn_node *node) {
     security_guard_pages(node->security, node->http);
     node->pages =
         (struct node_pages){.metrics = node->metrics, .look = cairn_node_look, .arg = node};
+    node->pages.more_metrics = render_quic_links;
     node_pages_add(node->http, &node->pages);
     node->dashboard = dashboard_new(node->env, node->metrics, node->http);
     node_etcd_listen(node);
@@ -49,6 +64,7 @@ enum status cairn_node_open_network(struct cairn_node *node, struct error *error
     TRY(port_listen(node->env, &port, &node->port, error));
     cairn_node_set_address(node);
     TRY(cairn_node_load_certificates(node, error));
+    if (node->options.quic) TRY(open_quic(node, error));
     rpc_context_init(&node->rpc, node->env, node->metrics);
     node->rpc.self.feature_level = node->options.max_feature_level;
     node->rpc.max_connections *= TRAFFIC_CLASS_COUNT; /* each peer has one of each class */

@@ -11,6 +11,7 @@
 #include "mem.h"
 #include "node_registry.h"
 #include "placer.h"
+#include "quic.h"
 
 static _Noreturn PRINTF_LIKE(1, 2) void refuse(const char *format, ...) {
     va_list arguments;
@@ -125,6 +126,11 @@ static bool set_log_format(struct cairnd_flags *flags, const char *value) {
     return flags->logs_json || strcmp(value, "text") == 0;
 }
 
+static bool set_transport(struct cairnd_flags *flags, const char *value) {
+    flags->node.quic = strcmp(value, "quic") == 0;
+    return flags->node.quic || strcmp(value, "tcp") == 0;
+}
+
 static bool set_collector(struct cairnd_flags *flags, const char *value) {
     struct error error;
     flags->collector.port = 0;
@@ -198,6 +204,9 @@ const struct cairnd_flag cairnd_flag_table[] = {
      "reloads them",
      TEXT(node.certs_dir)},
     {"insecure", NULL, "allow any --host; whoever can connect has full access", SWITCH(insecure)},
+    {"transport", "NAME",
+     "between nodes: tcp, or quic, which is experimental and needs --certs and make QUIC=1 (tcp)",
+     .set = set_transport, .forwarded = true},
     {"advertise", "A", "HOST:PORT at which other nodes reach this one", TEXT(node.advertise)},
     {"locality", "L", "failure domains: region=eu,zone=a,host=x, or some of these",
      .set = set_locality},
@@ -309,8 +318,18 @@ bool cairnd_listens_on_loopback(const struct cairnd_flags *flags) {
            strcmp(host, "localhost") == 0;
 }
 
+static void check_quic(const struct cairnd_flags *flags) {
+    const char *build = quic_is_built_in() ? "" : "a cairnd built with make QUIC=1";
+    const char *mode = flags->node.certs_dir != NULL ? "" : "secure mode (--certs=DIR)";
+    if (*build != '\0' || *mode != '\0')
+        refuse("--transport=quic needs %s%s%s", build, *build && *mode ? ", and " : "", mode);
+    if (flags->simulated_network != NULL)
+        refuse("--simulated-network works only with --transport=tcp");
+}
+
 static void check_flags(const struct cairnd_flags *flags) {
     bool secure = flags->node.certs_dir != NULL;
+    if (flags->node.quic) check_quic(flags);
     if (flags->node.port == 0) refuse("--port is missing");
     if (flags->node.data_dir == NULL) refuse("--data is missing");
     if (secure && flags->insecure) refuse("a node takes --certs or --insecure, not both");

@@ -62,7 +62,7 @@ def message(kind, body=b""):
 
 
 class Connection:
-    def __init__(self, port, host="127.0.0.1", timeout_s=30.0, connect_timeout_s=5.0, **settings):
+    def __init__(self, port, host="127.0.0.1", timeout_s=30.0, connect_timeout_s=5.0, tls=None, **settings):
         self.port, self.host, self.timeout_s = port, host, timeout_s
         self.buffer = bytearray()
         self.status, self.parameters, self.notices = "", {}, []
@@ -70,6 +70,8 @@ class Connection:
         self.closed = False
         try:
             self.socket = socket.create_connection((host, port), timeout=connect_timeout_s)
+            if tls is not None:
+                self.socket = tls.wrap_socket(self.socket)
         except OSError as problem:
             self.closed = True
             raise Lost(f"cannot connect to port {port}: {problem}") from None

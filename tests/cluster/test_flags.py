@@ -1,5 +1,5 @@
-"""Every abbreviation of a flag that a release accepted is still accepted."""
-from cairntest.check import equal, test
+"""Every abbreviation of a flag that a release accepted is still accepted, and QUIC says what it needs."""
+from cairntest.check import equal, skip, test, within
 from cairntest.processes import BUILD, run_program
 
 # One string for each release.
@@ -28,3 +28,20 @@ def released_abbreviations_of_flags_are_accepted():
         for word in sorted({word for flags in releases for word in abbreviations(flags.split())}):
             code, text = run_program([f"{BUILD}/{program}", word, "--version"])
             equal(0, code, f"{program} {word}: {text}")
+
+
+@test
+def quic_needs_secure_mode():
+    code, text = run_program([f"{BUILD}/cairnd", "--transport=quic"])
+    equal(2, code, text)
+    within(text, "--transport=quic needs", "--certs=DIR")
+
+
+@test
+def the_default_build_refuses_quic_and_names_the_make_variable():
+    with open(f"{BUILD}/cairnd", "rb") as program:
+        if b"SSL_new_listener" in program.read():
+            skip("built with QUIC=1")
+    code, text = run_program([f"{BUILD}/cairnd", "--transport=quic", "--certs=none"])
+    equal(2, code, text)
+    within(text, "make QUIC=1")

@@ -94,6 +94,8 @@ translate() {
     dnf:libjemalloc-dev) echo jemalloc-devel ;;
     dnf:librocksdb-dev) echo rocksdb-devel ;;
     dnf:libpcre2-dev) echo pcre2-devel ;;
+    dnf:iproute2) echo iproute ;;
+    brew:iproute2 | brew:nftables) ;;
     dnf:procps | pacman:procps) echo procps-ng ;;
     dnf:libidn-dev) echo libidn-devel ;;
     pacman:libidn-dev | brew:libidn-dev) echo libidn ;;

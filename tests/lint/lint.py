@@ -366,7 +366,12 @@ def run_linter(linter, applies, each=in_parallel):
 
 def check_tidy():
     # What only emscripten compiles is not for this machine's clang.
-    run_linter(linters.clang_tidy, lambda path: path in SOURCES and "<emscripten/" not in read(path))
+    left_out = {path for path in SOURCES if "<emscripten/" in read(path)}
+    quic = {path for path in LOOKED_AT if '#include "quic_internal.h"' in read(path)}
+    if quic and subprocess.run(["make", "-s", "build/openssl/found"], check=False).returncode != 0:
+        print("skipped: tidy on the QUIC transport (no headers of OpenSSL 3.5)")
+        left_out |= quic
+    run_linter(linters.clang_tidy, lambda path: path in SOURCES and path not in left_out)
 
 
 def check_flake8():

@@ -237,6 +237,7 @@ static unsigned write_metrics(void *arg, struct buf *body) {
     struct arena arena;
     arena_init(&arena, 0);
     metrics_render(pages->metrics, body);
+    if (pages->more_metrics != NULL) pages->more_metrics(pages->arg, body);
     node_gauges(pages->look(pages->arg, &arena), &arena, body);
     arena_deinit(&arena);
     return 200;

@@ -21,6 +21,8 @@ struct node_pages {
     /* The node as it is at this moment, in `arena`. */
     const NodeStatus *(*look)(void *arg, struct arena *arena);
     void *arg;
+    /* Appends further metrics. May be NULL. */
+    void (*more_metrics)(void *arg, struct buf *out);
 };
 
 /* `pages` must outlive the server. */

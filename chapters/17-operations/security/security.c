@@ -47,6 +47,10 @@ void security_reload(struct security *security) {
         log_error(env_log(security->env), "tls", "keeping the old certificates: %s", error.message);
 }
 
+struct tls_endpoint *security_endpoint(struct security *security) {
+    return security != NULL ? &security->endpoint : NULL;
+}
+
 static void on_tls_failure(struct tls_endpoint *endpoint, const struct stream *stream) {
     struct security *security = CONTAINER_OF(endpoint, struct security, endpoint);
     uint64_t suppressed;

@@ -11,6 +11,7 @@
 #include "pg_server.h"
 
 struct security;
+struct tls_endpoint;
 
 struct security_options {
     struct env *env;
@@ -26,6 +27,8 @@ enum status security_open(const struct security_options *options, struct securit
 /* Reads the files again, for new connections. If they are unusable, the old certificates stay in
  * use. Logs the outcome. */
 void security_reload(struct security *security);
+/* For another transport that uses the same certificates. */
+struct tls_endpoint *security_endpoint(struct security *security);
 
 /* Each is called at most once. */
 void security_guard_sql(struct security *security, struct pg_server_options *options);

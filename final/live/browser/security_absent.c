@@ -9,6 +9,11 @@ enum status security_open(const struct security_options *options, struct securit
 
 void security_reload(struct security *security) { (void)security; }
 
+struct tls_endpoint *security_endpoint(struct security *security) {
+    (void)security;
+    return NULL;
+}
+
 void security_guard_sql(struct security *security, struct pg_server_options *options) {
     (void)security, (void)options;
 }
