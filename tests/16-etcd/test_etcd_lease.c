@@ -1,5 +1,6 @@
 /* The Lease service. */
 #include "etcd_fixture.h"
+#include "etcd_lessor.h"
 
 static void put_with_ttl(int ttl_s) {
     ETCD_DO("Lease/LeaseGrant", "ID:7 TTL:%d", ttl_s);
@@ -128,4 +129,23 @@ ETCD_TEST("3", 0, a_thousand_leases_expire_together) {
     etcd_wait_ms(2200);
     assert_etcd("@2001", "KV/Range", "key:k range_end:l");
     assert_etcd("@2001", "Lease/LeaseLeases", " ");
+}
+
+/* The ID -1 is stored last, so the request for it arrives before it is loaded. */
+ETCD_TEST("3", 0, a_new_leader_loads_its_leases_in_portions_and_requests_wait_for_that) {
+    ETCD_DO("Lease/LeaseGrant", "ID:-1 TTL:20");
+    for (int id = 1; id <= 2 * ETCD_LEASES_PER_LOAD + 1; id++) {
+        etcd_start("Lease/LeaseGrant", "ID:%d TTL:10", id);
+        if (id % 1000 == 0) etcd_wait_ms(10);
+    }
+    etcd_wait_ms(100);
+    etcd_change_leader(false);
+
+    const Etcdserverpb__LeaseTimeToLiveResponse *left = ETCD_DO("Lease/LeaseTimeToLive", "ID:-1");
+    assert_in_range(left->ttl, 19, 20);
+    etcd_wait_ms(9000);
+    const Etcdserverpb__LeaseLeasesResponse *all = ETCD_DO("Lease/LeaseLeases", " ");
+    assert_int_equal(2 * ETCD_LEASES_PER_LOAD + 2, all->n_leases);
+    etcd_wait_ms(3000);
+    assert_etcd("@1 leases{ID:-1}", "Lease/LeaseLeases", " ");
 }

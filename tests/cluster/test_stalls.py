@@ -158,7 +158,7 @@ def etcd_leases_500000_are_granted_listed_and_loaded_by_a_new_leader():
         node.start().await_serving(PATIENCE_S)
         until("the last lease is known",
               lambda: Http(node.port).call("lease/timetolive", ID=500_000).get("grantedTTL") == "86400", PATIENCE_S)
-        check_iterations(node, 1300)  # an exception that performance.md lists
+        check_iterations(node, 300)
 
 
 if os.environ.get("CLUSTER_LIMITS"):

@@ -178,7 +178,7 @@ static void add_queued_requests(struct etcd_leader *leader) {
 /* A task, so that it runs after all input of the turn has been queued. */
 static void start_batch(void *arg) {
     struct etcd_leader *leader = arg;
-    if (leader->batch != NULL) return;
+    if (leader->batch != NULL || leader->lessor.next_to_load != 0) return;
     add_own_requests(leader);
     add_queued_requests(leader);
     if (leader->batch == NULL) return;

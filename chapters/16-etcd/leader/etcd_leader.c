@@ -93,6 +93,26 @@ static const struct error *refusal(const struct etcd_leader *leader) {
     return leader->pending_bytes > PENDING_MAX_BYTES ? &busy : leader->damage;
 }
 
+static void answer_failure(struct etcd_leader *leader, struct etcd_pending *pending,
+                           enum etcd_error failure) {
+    etcd_reply_begin(&pending->reply, failure, 0, 0);
+    answer(leader, pending, NULL);
+}
+
+static void admit(struct etcd_leader *leader, struct etcd_pending *pending) {
+    if (leader->lessor.next_to_load != 0) {
+        DL_APPEND(leader->held, pending);
+        return;
+    }
+    enum etcd_error failure = etcd_lessor_admit(&leader->lessor, &pending->request);
+    if (failure != ETCD_OK) {
+        answer_failure(leader, pending, failure);
+        return;
+    }
+    DL_APPEND(leader->queue, pending);
+    env_post(leader->options.env, &leader->batch_task);
+}
+
 static void enqueue(struct store_extension *extension, struct slice payload,
                     const struct request *request, store_callback callback, void *arg) {
     struct etcd_leader *leader = leader_of(extension);
@@ -105,18 +125,14 @@ static void enqueue(struct store_extension *extension, struct slice payload,
         return;
     }
     enum etcd_error failure = etcd_request_parse(payload, &pending->arena, &pending->request);
-    if (failure == ETCD_OK) failure = etcd_lessor_admit(&leader->lessor, &pending->request);
     pending->size_bytes = pending->arena.used_bytes + PENDING_OVERHEAD_BYTES;
     leader->pending_bytes += pending->size_bytes;
-    if (failure != ETCD_OK) {
-        etcd_reply_begin(&pending->reply, failure, 0, 0);
-        answer(leader, pending, NULL);
-    } else if (pending->request.op == ETCD_OP_EVENTS) {
+    if (failure != ETCD_OK)
+        answer_failure(leader, pending, failure);
+    else if (pending->request.op == ETCD_OP_EVENTS)
         add_poll(leader, pending);
-    } else {
-        DL_APPEND(leader->queue, pending);
-        env_post(leader->options.env, &leader->batch_task);
-    }
+    else
+        admit(leader, pending);
 }
 
 /* ---- the state ------------------------------------------------------------------------------ */
@@ -133,7 +149,8 @@ void etcd_leader_schedule_purge(struct etcd_leader *leader) {
         env_timer_start(env, &leader->purge_timer, env_deadline_ns(env, PURGE_DELAY_NS));
 }
 
-/* Damage stops etcd writes at this leader, but not the SQL tables that share its node. */
+/* Damage stops etcd writes at this leader, but not the SQL tables that share its node. Runs
+ * once for each portion of the leases. */
 static void load_state(struct etcd_leader *leader) {
     struct store_reader reader = {.engine = store_engine(leader->store)};
     struct etcd_view view;
@@ -143,16 +160,37 @@ static void load_state(struct etcd_leader *leader) {
     if (status == STATUS_OK && view.stored.size_bytes > 0 && !view.stored.restoring)
         status = etcd_lessor_load(&leader->lessor, &view);
     etcd_view_close(&view);
-    if (status == STATUS_OK) return;
-    log_error(env_log(leader->options.env), "etcd", "cannot load the key space reason=\"%s\"",
-              error.message);
+    struct env *env = leader->options.env;
+    if (status == STATUS_OK) {
+        if (leader->lessor.next_to_load != 0)
+            env_timer_start(env, &leader->load_timer, env_deadline_ns(env, NS_PER_MS));
+        return;
+    }
+    log_error(env_log(env), "etcd", "cannot load the key space reason=\"%s\"", error.message);
+    leader->lessor.next_to_load = 0;
     leader->damage = mem_dup(&error, sizeof error);
+    finish_all(leader, &leader->held, leader->damage);
+}
+
+static void continue_loading(void *arg) {
+    struct etcd_leader *leader = arg;
+    load_state(leader);
+    if (leader->lessor.next_to_load != 0) return;
+    env_post(leader->options.env, &leader->batch_task);
+    while (leader->held != NULL) {
+        struct etcd_pending *pending = leader->held;
+        DL_DELETE(leader->held, pending);
+        admit(leader, pending);
+    }
 }
 
 void etcd_leader_advance(struct etcd_leader *leader, const struct etcd_state *state) {
     struct etcd_state before = leader->state;
     leader->state = *state;
-    if (state->restored_pages != before.restored_pages && !state->restoring) load_state(leader);
+    if (state->restored_pages != before.restored_pages && !state->restoring) {
+        etcd_lessor_clear(&leader->lessor);
+        load_state(leader);
+    }
     if (state->alarm && !before.alarm)
         log_warn(env_log(leader->options.env), "etcd",
                  "NOSPACE alarm raised: puts are refused until it is disarmed");
@@ -171,11 +209,13 @@ static void deactivate(struct etcd_leader *leader) {
     static const struct error moved = {STATUS_NOT_LEADER, true, "the etcd span has another leader"};
     env_timer_stop(&leader->poll_timer);
     env_timer_stop(&leader->purge_timer);
+    env_timer_stop(&leader->load_timer);
     env_unpost(leader->options.env, &leader->batch_task);
     etcd_lessor_clear(&leader->lessor);
     mem_free(leader->damage);
     leader->damage = NULL;
     leader->purge_due = false;
+    finish_all(leader, &leader->held, &moved);
     finish_all(leader, &leader->queue, &moved);
     finish_all(leader, &leader->polls, &moved);
     while (leader->purgers != NULL) {
@@ -215,6 +255,7 @@ void etcd_leader_install(struct store *store, const struct etcd_leader_options *
     leader->lessor = (struct etcd_lessor){.env = options->env, .on_due = &leader->batch_task};
     env_timer_init(&leader->poll_timer, serve_polls, leader);
     env_timer_init(&leader->purge_timer, start_purge, leader);
+    env_timer_init(&leader->load_timer, continue_loading, leader);
     etcd_batch_init(leader);
     etcd_read_init(leader);
     store_extend(store, &leader->extension);

@@ -32,7 +32,8 @@ struct etcd_leader {
     struct etcd_lessor lessor;
     struct etcd_count_cache *counts;
 
-    size_t pending_bytes; /* of these four lists: */
+    size_t pending_bytes;      /* of these five lists: */
+    struct etcd_pending *held; /* wait to be admitted until the leases are loaded */
     struct etcd_pending *queue;
     struct etcd_pending *batch;   /* in flight; a lane may be using it */
     struct etcd_pending *polls;   /* wait for a new revision */
@@ -42,7 +43,7 @@ struct etcd_leader {
     bool starting_batch;
     bool purge_due;
     struct env_task batch_task;
-    struct env_timer poll_timer, purge_timer;
+    struct env_timer poll_timer, purge_timer, load_timer;
 };
 
 /* etcd_leader.c */

@@ -57,13 +57,19 @@ static enum status collect_lease(struct etcd_view *view, const struct etcd_row *
     lease.id = (int64_t)load_u64be(row->key.data);
     ARENA_GROW(&view->arena, list->items, list->count);
     list->items[list->count++] = lease;
-    return STATUS_OK;
+    return list->count == list->limit ? ETCD_SCAN_STOP : STATUS_OK;
+}
+
+enum status etcd_lease_page(struct etcd_view *view, int64_t first_id, size_t limit,
+                            struct etcd_lease_list *out) {
+    uint8_t key[8];
+    struct etcd_interval rest = {etcd_number_key(first_id, key), ETCD_UNBOUNDED};
+    *out = (struct etcd_lease_list){.limit = limit};
+    return etcd_view_scan(view, ETCD_LEASES, rest, 0, collect_lease, out);
 }
 
 enum status etcd_lease_list(struct etcd_view *view, struct etcd_lease_list *out) {
-    struct etcd_interval all = {SLICE_EMPTY, ETCD_UNBOUNDED};
-    *out = (struct etcd_lease_list){0};
-    return etcd_view_scan(view, ETCD_LEASES, all, 0, collect_lease, out);
+    return etcd_lease_page(view, 0, SIZE_MAX, out);
 }
 
 /* ---- attached keys -------------------------------------------------------------------------- */

@@ -65,8 +65,10 @@ static void add_lease(struct etcd_lessor *lessor, int64_t id, int64_t ttl_s, int
 
 enum status etcd_lessor_load(struct etcd_lessor *lessor, struct etcd_view *view) {
     struct etcd_lease_list list;
-    etcd_lessor_clear(lessor);
-    TRY(etcd_lease_list(view, &list));
+    int64_t first_id = lessor->next_to_load;
+    lessor->next_to_load = 0;
+    TRY(etcd_lease_page(view, first_id, ETCD_LEASES_PER_LOAD + 1, &list));
+    if (list.count > ETCD_LEASES_PER_LOAD) lessor->next_to_load = list.items[--list.count].id;
     for (size_t i = 0; i < list.count; i++)
         add_lease(lessor, list.items[i].id, list.items[i].row.ttl_s,
                   list.items[i].row.checkpoint_s);
@@ -74,6 +76,7 @@ enum status etcd_lessor_load(struct etcd_lessor *lessor, struct etcd_view *view)
 }
 
 void etcd_lessor_clear(struct etcd_lessor *lessor) {
+    lessor->next_to_load = 0;
     while (lessor->leases != NULL)
         remove_lease(lessor, lessor->leases->id);
 }

@@ -18,9 +18,14 @@ struct etcd_lessor {
     struct env_task *on_due;         /* posted when `due` gains a lease */
     struct etcd_timed_lease *leases; /* by id */
     struct etcd_timed_lease *due;    /* those that need a revocation or a checkpoint */
+    int64_t next_to_load;            /* a lease's id; 0: no load is under way */
 };
 
-/* Starts a countdown for every stored lease. Statuses of etcd_view.h. */
+/* Loading all at once could hold the loop for long enough to cause another election. */
+enum { ETCD_LEASES_PER_LOAD = 4096 };
+
+/* Starts the countdowns of the next stored leases. Call it after etcd_lessor_clear, and again until
+ * next_to_load is 0; no request may be admitted or applied meanwhile. Statuses of etcd_view.h. */
 enum status etcd_lessor_load(struct etcd_lessor *lessor, struct etcd_view *view) MUST_CHECK;
 void etcd_lessor_clear(struct etcd_lessor *lessor);
 

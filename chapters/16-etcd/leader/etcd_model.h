@@ -81,9 +81,12 @@ struct etcd_lease_list {
         int64_t id;
         struct etcd_lease_row row;
     } * items; /* in the view's arena */
-    size_t count;
+    size_t count, limit;
 };
 enum status etcd_lease_list(struct etcd_view *view, struct etcd_lease_list *out) MUST_CHECK;
+/* At most `limit` of them, from `first_id` on. IDs are ordered as unsigned numbers. */
+enum status etcd_lease_page(struct etcd_view *view, int64_t first_id, size_t limit,
+                            struct etcd_lease_list *out) MUST_CHECK;
 
 /* The leader has already chosen the id and applied the minimum TTL. */
 enum status etcd_eval_grant(struct etcd_view *view, const Etcdserverpb__LeaseGrantRequest *request,
