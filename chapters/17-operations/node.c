@@ -47,7 +47,7 @@ static void *open_node(const struct group_node_parts *parts) {
     struct http_server_options options = {.env = parts->env, .metrics = parts->metrics};
     operations.started_ns = env_now_ns(parts->env);
     operations.http = http_server_new(&options);
-    operations.pages = (struct node_pages){parts->metrics, look, (void *)(uintptr_t)parts};
+    operations.pages = (struct node_pages){parts->metrics, look, (void *)(uintptr_t)parts, NULL};
     node_pages_add(operations.http, &operations.pages);
     struct port_protocol protocol = http_server_protocol(operations.http);
     port_add(parts->port, &protocol);
