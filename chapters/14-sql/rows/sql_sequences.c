@@ -10,7 +10,9 @@
 #include "row_codec.h"
 #include "sql_access.h"
 #include "sql_catalog_store.h"
+#include "sql_path.h"
 #include "sql_sequence_queue.h"
+#include "txn_history.h"
 #include "txn_locks.h"
 
 /* ---- the row --------------------------------------------------------------------------------- */
@@ -271,6 +273,23 @@ static enum status find_sequence(struct sql_context *context, uint32_t oid, uint
     return sql_access_check_sequence(context, id, (*out)->name, privileges, error);
 }
 
+/* READ ONLY does not protect a temporary sequence. */
+static enum status check_write(struct sql_context *context, uint64_t id, const char *command,
+                               struct sql_error *error) {
+    struct sql_catalog_pins pins = {0};
+    struct sql_catalog_pins *outer = context->catalog.pins;
+    const struct sql_table *table;
+    if (!sql_modes_forbid_writes(context)) return STATUS_OK;
+    sql_transaction(context);
+    context->catalog.pins = &pins;
+    enum status status = sql_catalog_view_find_id(&context->catalog, id, &table, error);
+    bool temporary = status == STATUS_OK && sql_path_temporary_node(table->schema) != 0;
+    context->catalog.pins = outer;
+    sql_catalog_pins_release(&pins);
+    if (temporary && !txn_is_historical(context->txn)) return STATUS_OK;
+    return sql_modes_check_write(context, command, error);
+}
+
 static enum status refuse_end(const char *name, const struct sql_sequence *sequence,
                               struct sql_error *error) {
     bool up = sequence->increment > 0;
@@ -413,7 +432,7 @@ static enum status next(void *arg, uint32_t oid, uint32_t count, int64_t *values
     TRY(find_sequence(context, oid,
                       SQL_PRIVILEGE_USAGE | SQL_PRIVILEGE_UPDATE | SQL_PRIVILEGE_INSERT, &mine,
                       error));
-    TRY(sql_modes_check_write(context, "nextval()", error));
+    TRY(check_write(context, mine->id, "nextval()", error));
     TRY(confirm_kept(context, mine, error));
     for (; given < count && mine->kept > 0; mine->kept--)
         values[given++] = mine->last += mine->increment;
@@ -464,7 +483,7 @@ static enum status set(void *arg, uint32_t oid, int64_t value, bool is_called,
     struct sql_context *context = arg;
     struct sql_session_sequence *mine;
     TRY(find_sequence(context, oid, SQL_PRIVILEGE_UPDATE, &mine, error));
-    TRY(sql_modes_check_write(context, "setval()", error));
+    TRY(check_write(context, mine->id, "setval()", error));
     struct setting setting = {value, is_called};
     TRY(change_now(context, mine, put, &setting, error));
     mine->kept = 0;

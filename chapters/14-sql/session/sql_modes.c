@@ -78,7 +78,7 @@ enum status sql_modes_set(struct sql_session *session, const struct ast_transact
 }
 
 enum status sql_modes_check(struct sql_session *session, const struct ast_statement *statement,
-                            bool writes_in_with, struct sql_error *error) {
+                            bool writes_in_with, bool only_temporary, struct sql_error *error) {
     struct sql_context *context = &session->context;
     const char *command = sql_statement_writes_as(statement);
     if (command == NULL && writes_in_with) command = "SELECT";
@@ -87,6 +87,7 @@ enum status sql_modes_check(struct sql_session *session, const struct ast_statem
         context->state == TRANSACTION_IDLE ? command == NULL : sql_modes_forbid_writes(context);
     if (only_reads && !sql_statement_is(statement, SQL_OWN_SNAPSHOTS))
         sql_retention_keep(context->server, context->txn);
+    if (only_temporary && !txn_is_historical(context->txn)) return STATUS_OK;
     return command == NULL ? STATUS_OK : sql_modes_check_write(context, command, error);
 }
 

@@ -18,9 +18,11 @@ enum status sql_modes_set(struct sql_session *session, const struct ast_transact
                           struct sql_error *error) MUST_CHECK;
 /* The session's transaction is new, or has other modes than before. */
 void sql_modes_apply(const struct sql_session *session);
-/* A statement is about to run. 25006: it writes, or its WITH does, and may not. */
+/* A statement is about to run. 25006: it writes, or its WITH does, and may not. READ ONLY admits
+ * one that writes only temporary tables. */
 enum status sql_modes_check(struct sql_session *session, const struct ast_statement *statement,
-                            bool writes_in_with, struct sql_error *error) MUST_CHECK;
+                            bool writes_in_with, bool only_temporary,
+                            struct sql_error *error) MUST_CHECK;
 /* A transaction with these modes has failed. If that is a serialization failure, and the
  * transaction was serializable by default, the hint says how to change the default. */
 void sql_modes_advise(const struct sql_context *context, struct sql_modes modes,

@@ -21,6 +21,7 @@
 #include "sql_history.h"
 #include "sql_load.h"
 #include "sql_modes.h"
+#include "sql_path.h"
 #include "sql_portal.h"
 #include "sql_references.h"
 #include "sql_run.h"
@@ -252,6 +253,16 @@ static bool writes(const struct sql_prepared *prepared) {
     return runs && (written_table(prepared) != NULL || prepared->bound->write_count > 0);
 }
 
+static bool writes_only_temporary(const struct sql_prepared *prepared) {
+    if (!writes(prepared)) return false;
+    for (uint32_t i = 0; i < prepared->bound->access_count; i++) {
+        const struct bound_access *access = &prepared->bound->accesses[i];
+        bool only_reads = (access->privileges & ~(uint32_t)SQL_PRIVILEGE_SELECT) == 0;
+        if (!only_reads && sql_path_temporary_node(access->table->schema) == 0) return false;
+    }
+    return true;
+}
+
 static enum status commit_last(struct sql_session *session,
                                const struct sql_execution_request *request,
                                struct sql_error *error) {
@@ -313,7 +324,8 @@ static enum status begin_attempt(struct sql_session *session, struct sql_prepare
     TRY(sql_access_find_user_schema(context, error));
     TRY(sql_prepared_bind(session, prepared, error));
     bool writes_in_with = writes(prepared) && prepared->bound->write_count > 0;
-    TRY(sql_modes_check(session, what_runs(prepared), writes_in_with, error));
+    TRY(sql_modes_check(session, what_runs(prepared), writes_in_with,
+                        writes_only_temporary(prepared), error));
     TRY(sql_statement_authorize(session, prepared, error));
     bool is_ddl = sql_statement_is(prepared->statement, SQL_DDL);
     if (!is_ddl && !writes(prepared)) return STATUS_OK;
