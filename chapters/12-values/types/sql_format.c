@@ -173,6 +173,7 @@ static enum status parse_integer(const struct sql_input *input, struct slice tex
         overflow |= __builtin_sub_overflow(value, (int64_t)(rest.data[i] - '0'), &value);
     }
     if (!negative) overflow |= __builtin_sub_overflow((int64_t)0, value, &value);
+    if (type == SQL_OID && value < 0 && value >= INT32_MIN) value = (uint32_t)value; /* wraps */
     out->integer = value;
     overflow |= !sql_type_holds(type, value);
     return overflow ? out_of_range(type, text, error) : STATUS_OK;

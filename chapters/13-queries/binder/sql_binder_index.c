@@ -40,17 +40,19 @@ enum status sql_bind_table_expr(struct arena *arena, const struct sql_table *tab
 /* What an index keeps must depend on the row alone. `what`: "index expression". */
 struct constancy {
     const char *what;
+    bool is_folded; /* it has one value, like `a = NULL`, in every time zone */
     struct sql_error *error;
     enum status status;
 };
 
 static bool is_constant_part(void *arg, struct sql_expr *node) {
     struct constancy *constancy = arg;
+    bool takes_zone = node->kind == SQL_EXPR_CAST && node->type == SQL_TIMESTAMPTZ;
     if (node->kind == SQL_EXPR_PARAM) {
         constancy->status =
             sql_error_set_at(constancy->error, node->position, SQLSTATE_UNDEFINED_PARAMETER,
                              "there is no parameter $%u", node->param + 1);
-    } else if (sql_expr_node_is_immutable(node)) {
+    } else if (sql_expr_node_is_immutable(node) || (constancy->is_folded && takes_zone)) {
         return true;
     } else if (node->kind == SQL_EXPR_CALL && strcmp(node->call.function->name, "timezone") == 0) {
         constancy->status = sql_error_set(
@@ -66,6 +68,8 @@ static bool is_constant_part(void *arg, struct sql_expr *node) {
 
 static enum status check_constancy(struct binder *binder, struct sql_expr *expr, const char *what) {
     struct constancy constancy = {.what = what, .error = binder->error};
+    constancy.is_folded =
+        sql_expr_fold(binder->arena, sql_expr_copy(binder->arena, expr))->kind == SQL_EXPR_CONST;
     (void)sql_expr_walk(expr, is_constant_part, &constancy);
     return constancy.status;
 }
@@ -439,6 +443,10 @@ static enum status retype_column(struct binder *binder, const struct sql_table *
         column->column = expr->column.index;
     }
     if (column->expression == NULL) column->type = table->columns[column->column].type;
+    enum sql_collation inherited =
+        expr ? sql_expr_collation(expr) : table->columns[column->column].collation;
+    TRY(bind_collation(binder, (struct ast_collate){column->collation, 0}, column->type.type,
+                       inherited, &column->collation));
     return bind_check_indexable(binder, column->type.type);
 }
 
@@ -450,9 +458,11 @@ enum status sql_bind_retyped_index(struct sql_build *build, const struct sql_tab
     struct sql_index_column *columns =
         arena_dup(build->arena, index->columns, sizeof(*columns) * index->column_count);
     index->columns = columns;
+    if (index->predicate != NULL) {
+        TRY(bind_text_again(&binder, table, index->predicate, "index predicate", &predicate));
+        TRY(sql_build_boolean(build, predicate, "WHERE", &predicate, error));
+    }
     for (uint32_t i = 0; i < index->column_count; i++)
         TRY(retype_column(&binder, table, &columns[i]));
-    if (index->predicate == NULL) return STATUS_OK;
-    TRY(bind_text_again(&binder, table, index->predicate, "index predicate", &predicate));
-    return sql_build_boolean(build, predicate, "WHERE", &predicate, error);
+    return STATUS_OK;
 }

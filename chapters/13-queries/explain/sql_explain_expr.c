@@ -99,6 +99,14 @@ static void print_function(const struct sql_expr *expr, const struct explain_sco
     buf_append_byte(out, array ? ']' : ')');
 }
 
+/* PostgreSQL compares a name with a text without a cast. */
+static void print_operand(const struct sql_expr *expr, const struct explain_scope *scope,
+                          struct buf *out) {
+    bool is_name = expr->kind == SQL_EXPR_CAST && expr->cast.context == SQL_CAST_IMPLICIT &&
+                   expr->args[0]->type == SQL_NAME;
+    explain_expr(is_name ? expr->args[0] : expr, scope, out);
+}
+
 static void print_call(const struct sql_expr *expr, const struct explain_scope *scope,
                        struct buf *out) {
     const char *name = expr->call.function->name;
@@ -112,23 +120,31 @@ static void print_call(const struct sql_expr *expr, const struct explain_scope *
     }
     buf_append_byte(out, '(');
     if (expr->arg_count == 2) {
-        explain_expr(expr->args[0], scope, out);
+        print_operand(expr->args[0], scope, out);
         buf_append_byte(out, ' ');
     }
     buf_append_string(out, name);
     buf_append_byte(out, ' ');
-    explain_expr(expr->args[expr->arg_count - 1], scope, out);
+    print_operand(expr->args[expr->arg_count - 1], scope, out);
     buf_append_byte(out, ')');
 }
 
-/* (x)::type; casts that were not written are not shown, as long as they change nothing visible. */
+/* A plan omits the casts that were not written and keep the value's storage. A definition shows
+ * those that chose an operator or function, so that it keeps its meaning if a column changes its
+ * type. Among numbers and among dates, PostgreSQL's operators need no cast. */
+static bool is_cast_shown(const struct sql_expr *expr, const struct explain_scope *scope) {
+    if (expr->cast.context == SQL_CAST_EXPLICIT || expr->cast.cast == NULL ||
+        sql_type_storage(expr->type) != sql_type_storage(expr->args[0]->type))
+        return true;
+    return scope->style != EXPLAIN_PLAN && expr->cast.context == SQL_CAST_IMPLICIT &&
+           (sql_type_is_string(expr->type) || expr->type == SQL_INET || expr->type == SQL_OID);
+}
+
+/* (x)::type */
 static void print_cast(const struct sql_expr *expr, const struct explain_scope *scope,
                        struct buf *out) {
-    bool shown = scope->style != EXPLAIN_PLAN && expr->args[0]->type == SQL_VARCHAR &&
-                 expr->type == SQL_TEXT;
     bool bare = scope->style == EXPLAIN_PRETTY && expr->args[0]->kind == SQL_EXPR_COLUMN;
-    if (!shown && expr->cast.context != SQL_CAST_EXPLICIT && expr->cast.cast != NULL &&
-        sql_type_storage(expr->type) == sql_type_storage(expr->args[0]->type)) {
+    if (!is_cast_shown(expr, scope)) {
         explain_expr(expr->args[0], scope, out);
         return;
     }

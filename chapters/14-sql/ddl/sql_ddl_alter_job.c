@@ -125,6 +125,8 @@ static enum status fill_and_check(struct ddl *ddl, const struct sql_table *table
             TRY(sql_bind_fill(ddl_build(ddl), table, c, &fill, ddl->error));
             TRY(sql_expr_eval(sql_expr_state_new(ddl->arena, fill), &eval, rows, &values,
                               ddl->error));
+        } else {
+            rules->generated[c] = NULL; /* keep it: a change of type may have converted it */
         }
         rules->rows.columns[c] = *values;
     }

@@ -201,6 +201,14 @@ static enum status check_replaced(struct ddl *ddl, const struct sql_table *old,
                            "column instead.");
             return STATUS_INVALID;
         }
+        enum sql_collation had = sql_collation_of(was->type.type, was->collation);
+        enum sql_collation has = sql_collation_of(is->type.type, is->collation);
+        if (was->type.type == is->type.type && had != has) {
+            return sql_error_set(
+                ddl->error, SQLSTATE_INVALID_TABLE_DEFINITION,
+                "cannot change collation of view column \"%s\" from \"%s\" to \"%s\"", was->name,
+                sql_collation_name(had), sql_collation_name(has));
+        }
         /* Release 0.3 stored the modifier of a column that the query casts to a type without. */
         bool same_typmod =
             was->type.typmod == is->type.typmod || (same_query && is->type.typmod < 0);

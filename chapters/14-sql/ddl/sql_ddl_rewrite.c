@@ -112,7 +112,9 @@ static enum status rewrite(struct alter *alter, const struct sql_table *after,
     TRY(set_aside(alter, &old));
     TRY(sql_catalog_new_id(ddl->catalog, &changed.storage_id, ddl->error));
     for (uint32_t i = 0; i < after->column_count; i++) {
-        bool computed = columns[i].generation == AST_STORED && !(values && values[i]);
+        /* Generated values are kept, unless they may spell an enum label that is renamed. */
+        bool computed = columns[i].generation == AST_STORED && values && !values[i] &&
+                        ddl->statement->kind != AST_ALTER_TABLE;
         if (!computed && has_column(&old, columns[i].id)) columns[i].generation = AST_DEFAULTED;
     }
     struct sql_table bare = changed; /* the rules hold, or are checked later */

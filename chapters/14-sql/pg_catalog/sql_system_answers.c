@@ -29,7 +29,7 @@ static void put_index_column(struct buf *out, const struct sql_table *table,
 
 static void put_collation(struct buf *out, const struct sql_index_column *column) {
     const char *name = sql_collation_name(column->collation);
-    if (name == NULL || !sql_collation_of(column->type.type, column->collation)) return;
+    if (name == NULL) return;
     buf_append_string(out, " COLLATE ");
     sql_put_identifier(out, name);
 }
