@@ -20,28 +20,36 @@ from seeded import EMPTY, Failure, ask, contrast, describe, main, shorten
 
 UNSUPPORTED = "0A000"
 PUBLIC = "(SELECT oid FROM pg_namespace WHERE nspname = 'public')"  # a restore gives it another OID
-# Documented differences (final/docs/sql.md), which end the comparison of a history.
-# name: patterns of the step, of Cairn's answer and of PostgreSQL's. An error is its SQLSTATE and message.
+BROKEN = "operator class|does not exist|IMMUTABLE|collations are not|cannot be implemented|cannot cast|used by a gen"
+# Documented differences (final/docs/sql.md), which end the comparison of a history. name: patterns of the step, of
+# Cairn's answer, of PostgreSQL's and, if there is a fourth, of the whole history. An error is its SQLSTATE and message.
 LENIENCIES = {
     "a view's column is retyped, and the view stays the same":
         ("ALTER .* TYPE ", "", "cannot alter type of a column used by a view"),
-    # Earlier releases accepted these two, and stored schemas may rely on them.
+    # Earlier releases accepted these, and stored schemas or programs may rely on them.
     "an array of json is indexed": ("", "", "could not identify .* for type json$"),
     "a foreign key compares an integer with a fraction": (" TYPE ", "", "foreign key .* cannot be implemented"),
-    # Cairn refuses this too unless another unique index serves the foreign key (seed 10745).
+    "an index casts a date, an interval, an enum or an array to text":
+        (r" TYPE (date|timestamp\b|interval|mood|\S+( \w+)*(\(\d\))?\[\])", "'ALTER TABLE'", "marked IMMUTABLE"),
+    "DEFAULT NULL is no obstacle to a new type":
+        (" TYPE ", "", "default for column .* cannot be cast",
+         r"\b(c\d+) (SET|[\w ]+\([-\d,]+\)(\[\])?) DEFAULT NULL.*ALTER \1 TYPE [^\n]*$"),
     "a foreign key moves to a second unique index":
-        ("CREATE UNIQUE INDEX .* DROP CONSTRAINT .*_pkey", "ALTER TABLE", "cannot drop constraint .* other objects"),
-    # PostgreSQL turns the implicit cast to inet into an explicit one. Cairn refuses the change (seed 10310).
-    "a cidr column under an index on masklen becomes text": (" TYPE ", r"function masklen\(.* does not exist", ""),
+        ("DROP CONSTRAINT ", "", "cannot drop constraint .* other objects", r"CREATE UNIQUE INDEX i\d+ ON \w \(id\)"),
+    '"char" is cast to or from an integer': ("", r'cannot cast type (integer.* to "char"|"char".* to integer)', ""),
+    '"char" holds a character of two bytes': ("", "é", r"\\303", r'"char"'),
+    # These two concern checks that PostgreSQL queues although no key was set or changed.
+    "a schema change does not wait for a needless check": ("^(ALTER|CREATE|DROP|TRUNCATE)", "", "pending trigger"),
+    "an update leaves an invalid foreign key as it is":
+        (r"UPDATE (\w )?SET c\d+ =|^COMMIT", r"'(UPDATE \d+|INSERT 0 1|COMMIT)'", r'^bad data insert or .*_id_fkey\d*"',
+         r"NOT VALID.*UPDATE (\w )?SET c\d+ =(?!.*\nBEGIN)"),
     "a value that is cast to the type name has the default collation":
         (r"^\\options", r"'c\d+', '950'", r"'c\d+', '100'"),
-    # Both refuse the statement. As in agree(), either mistake may be reported first (seed 11262).
+    # Both refuse the statement. As in agree(), either mistake may be reported first (seeds 11262 and 14085).
     "a default of NaN is one of two mistakes": ("", "^42P10", "cannot convert (NaN|infinity)"),
-    "REINDEX while a deferred check is pending": ("^REINDEX", "pending trigger events", ""),
-    # PostgreSQL names it after the column's name when the original was created (seed 11368).
-    "LIKE copies an index on a renamed column":
-        (r"^\\(constraints|indexes)", "", r"_(c\d+)_(key|idx)\d*', '[^(]*\((?![^)]*\b\1\b)"),
+    "a new type is wrong for two reasons": (" TYPE ", BROKEN, BROKEN),
     "a column is retyped twice, and one retyping is wrong": ("", "an action failed", "type of column .* twice"),
+    "a table is rebuilt while a deferred check is pending": ("^(REINDEX|ALTER TYPE)", "pending trigger events", ""),
     # PostgreSQL 15 copies the limits of the sequence, but not its type.
     "LIKE copies an identity column": (r"^\\sequences", "", "'bigint', '5', '1', '(32767|2147483647)'"),
     # PostgreSQL accepts the default or CHECK, and then fails every statement that uses it.
@@ -49,10 +57,8 @@ LENIENCIES = {
         (r"(DEFAULT|CHECK [^']*) '[^']*'::(numeric|decimal)\(", "numeric field overflow", ""),
 }
 FIRST_MIGRATION_SEED = 10000  # earlier seeds use fewer kinds of statement
-# Seeds that still show a difference: COLLATE "C" stays in the definition of an index on a column that becomes a
-# name (13104), and a date column under the predicate `c <> NULL` cannot become timestamptz (13268).
 # Seeds that once showed a difference.
-REGRESSIONS = [165, 458, 544, 631, 644, 1014, 1057, 10073, 10095, 12904]
+REGRESSIONS = [165, 458, 544, 631, 644, 1014, 1057, 10073, 10095, 12904, 13104, 13268]
 
 
 def parse(text):
@@ -65,7 +71,8 @@ def as_answer(rows):
 
 def blur(step, sqlstate):
     """Of several bad values, rows or actions of ALTER TABLE, either may be found first."""
-    if sqlstate[:2] in ("22", "23", "42", "2B") and re.match("ALTER TABLE .*, (ADD|ALTER|DROP) ", step, re.DOTALL):
+    has_actions = re.match("ALTER TABLE .*, (ADD|ALTER|DROP|VALIDATE) ", step, re.DOTALL)
+    if has_actions and sqlstate[:2] in ("22", "23", "42", "2B"):
         return "an action failed"
     return "bad data" if sqlstate[:2] in ("22", "23") and not step.startswith("SELECT") else sqlstate
 
@@ -74,6 +81,21 @@ def agree(ours, theirs):
     """A bad constant, a name in use, or a missing or second key may be reported before or after another mistake."""
     return ours == theirs or any(one in ("bad data", "42P07", "42P10", "42P16") and other[:2] == "42"
                                  for one, other in ((ours, theirs), (theirs, ours)))
+
+
+def without_names(answer):
+    return sorted(re.sub(r"\b([tuw])_\w+_(check|fkey|key|idx)\d*", r"\1_\2", repr(row)) for row in answer[0][-1])
+
+
+def leniency(steps, ours, theirs):
+    """The name of the documented difference that the last step shows, or None."""
+    history = "\n".join(step.replace("\n", " ") for step in steps)
+    lists_names = steps[-1] in ("\\constraints", "\\indexes") and isinstance(ours, list) and isinstance(theirs, list)
+    if lists_names and re.search("LIKE|RENAME TO", history) and without_names(ours) == without_names(theirs):
+        return "a generated name differs after LIKE or RENAME"
+    texts = steps[-1], describe(ours), describe(theirs), history
+    return next((name for name, patterns in LENIENCIES.items()
+                 if all(re.search(*pair, re.DOTALL) for pair in zip(patterns, texts))), None)
 
 
 class Player:
@@ -167,11 +189,11 @@ class Histories:
                 if ours == UNSUPPORTED and not step.startswith("\\"):
                     postgres.play("SELECT 1 / 0")
                 elif not agree(ours, theirs := postgres.play(step)):
-                    for name, patterns in LENIENCIES.items():
-                        if all(map(re.search, patterns, (step, describe(ours), describe(theirs)))):
-                            counts[f"ended because {name}"] += 1
-                            return None
-                    return [step for step, _ in log[:index + 1]], ours, theirs
+                    steps = [step for step, _ in log[:index + 1]]
+                    if name := leniency(steps, ours, theirs):
+                        counts[f"ended because {name}"] += 1
+                        return None
+                    return steps, ours, theirs
         return None
 
     def replay(self, steps):

@@ -5,18 +5,19 @@ rows, so a statement takes at most one value from a sequence."""
 import random
 import re
 
+# The names let both servers use an index, which halves the time of a history.
+OURS = "relnamespace = 'public'::regnamespace AND relname IN ('t', 'u', 'w', 'v') AND attnum > 0 AND NOT attisdropped"
 # Cairn may spell the casts of an expression differently. What defaults, checks and predicates mean is compared through
 # the rows that they give and admit, before and after a restore.
 COLUMNS = """SELECT relname, attname, format_type(atttypid, atttypmod), attnotnull, attidentity, attgenerated,
 substring(pg_get_expr(adbin, adrelid) FROM 'nextval.*'), pg_get_expr(adbin, adrelid) !~ '^[(]*NULL' IS TRUE
 FROM pg_class c JOIN pg_attribute ON attrelid = c.oid
 LEFT JOIN pg_attrdef ON adrelid = c.oid AND adnum = attnum
-WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'v') AND attnum > 0 AND NOT attisdropped"""
+WHERE """ + OURS
 CATALOGS = {
     "\\columns": COLUMNS,
     "\\options": "SELECT relname, relpersistence, attname, attcollation, attstattarget, attoptions::text "
-                 "FROM pg_class c JOIN pg_attribute ON attrelid = c.oid WHERE relnamespace = 'public'::regnamespace "
-                 "AND relkind = 'r' AND attnum > 0 AND NOT attisdropped",
+                 "FROM pg_class c JOIN pg_attribute ON attrelid = c.oid WHERE relkind = 'r' AND " + OURS,
     "\\constraints": "SELECT conrelid::regclass::text, conname, split_part(pg_get_constraintdef(oid), 'CHECK', 1), "
                      "convalidated FROM pg_constraint WHERE connamespace = 'public'::regnamespace",
     "\\indexes": "SELECT tablename, indexname, regexp_replace(indexdef, '(WHERE|lower[(]|abs[(]|masklen[(]).*', '') "

@@ -29,6 +29,14 @@ class Migrations(Generator):
         more = f", {self.definition(self.fresh('c'))}" * self.chance(0.3)
         return f"CREATE TABLE {table} (LIKE {self.pick(list(self.tables))}{options}{more})"
 
+    def run(self, step):
+        """Compares what a statement has named or copied at once, before later steps can depend on it."""
+        super().run(step)
+        for pattern, query in [("LIKE|CHECK|REFERENCES", "\\constraints"), ("LIKE", "\\indexes"),
+                               ("LIKE", "\\sequences"), ("AS SELECT id, .*::name", "\\options")]:
+            if re.search(pattern, step):
+                self.play(query)
+
     def names(self, query, table):
         """Asks a catalog query whose rows begin with a table and a name."""
         answer = self.play(query)
