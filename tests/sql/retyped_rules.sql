@@ -45,7 +45,31 @@ SELECT * FROM retyped;
 ALTER TABLE retyped DROP CONSTRAINT retyped_pkey, ALTER id TYPE text;
 SELECT * FROM retyped;
 UPDATE retyped SET id = '2' RETURNING *;
+CREATE UNIQUE INDEX ON retyped (id);
+INSERT INTO retyped VALUES ('2') ON CONFLICT (id) DO UPDATE SET serial = 7 RETURNING *;
 DROP TABLE retyped;
+
+-- A default that no longer fits fails before a sequence is used.
+CREATE TABLE retyped (id serial, n numeric DEFAULT 'NaN');
+ALTER TABLE retyped ALTER n TYPE int USING 'NaN'::numeric;
+ALTER TABLE retyped ALTER n TYPE int;
+INSERT INTO retyped DEFAULT VALUES;
+INSERT INTO retyped (n) VALUES (1) RETURNING *;
+SELECT lastval();
+DROP TABLE retyped;
+SELECT lastval();
+
+-- A change of type checks only the foreign keys of its column.
+CREATE TABLE retyped (id int PRIMARY KEY, note int);
+CREATE TABLE retyped_child (id int REFERENCES retyped DEFERRABLE INITIALLY DEFERRED);
+BEGIN;
+INSERT INTO retyped_child VALUES (1);
+ALTER TABLE retyped ALTER note TYPE text;
+INSERT INTO retyped VALUES (1);
+COMMIT;
+ALTER TABLE retyped ALTER id TYPE bigint USING 2;
+ALTER TABLE retyped_child ALTER id TYPE bigint USING 2;
+DROP TABLE retyped, retyped_child;
 
 -- A negative OID wraps around.
 SELECT '-1'::oid, '-2147483648'::oid;

@@ -355,6 +355,7 @@ enum status sql_expr_check_folded(struct arena *arena, struct sql_expr *expr,
     if (expr->kind == SQL_EXPR_CONST || !is_constant(expr)) return STATUS_OK;
     enum status status = evaluate(arena, &expr, error);
     if (status == STATUS_OK || strncmp(error->sqlstate, "22", 2) == 0) return status;
+    if (strcmp(error->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) == 0) return status; /* NaN::int */
     sql_error_clear(error);
     return STATUS_OK;
 }

@@ -33,18 +33,31 @@ static void relabel_missing(struct arena *arena, struct sql_table *changed, uint
     }
 }
 
-/* The new values may break them. */
+static bool converts_any(const struct alter *alter, const uint32_t *ids, uint32_t count) {
+    for (uint32_t i = 0; i < count; i++) {
+        const struct sql_table_column *column = sql_table_public_column(alter->table, ids[i]);
+        if (alter->conversions[column - alter->table->columns] != NULL) return true;
+    }
+    return false;
+}
+
+/* The new values may break them. Other keys may have violations whose check is deferred. */
 static enum status check_foreign_keys(struct alter *alter) {
     const struct sql_table *table = alter->table;
-    for (uint32_t i = 0; i < table->foreign_key_count; i++)
-        TRY(ddl_check_foreign_key(alter->ddl, table, &table->foreign_keys[i]));
+    for (uint32_t i = 0; i < table->foreign_key_count; i++) {
+        const struct sql_foreign_key *key = &table->foreign_keys[i];
+        if (converts_any(alter, key->column_ids, key->column_count))
+            TRY(ddl_check_foreign_key(alter->ddl, table, key));
+    }
     for (uint32_t i = 0; i < table->referrer_count; i++) {
         const struct sql_table *child;
         TRY(sql_catalog_view_read_id(alter->ddl->catalog, table->referrers[i], &child,
                                      alter->ddl->error));
         for (uint32_t k = 0; k < child->foreign_key_count; k++) {
-            if (child->foreign_keys[k].parent_id == table->id)
-                TRY(ddl_check_foreign_key(alter->ddl, child, &child->foreign_keys[k]));
+            const struct sql_foreign_key *key = &child->foreign_keys[k];
+            if (key->parent_id == table->id &&
+                converts_any(alter, key->parent_column_ids, key->column_count))
+                TRY(ddl_check_foreign_key(alter->ddl, child, key));
         }
     }
     return STATUS_OK;

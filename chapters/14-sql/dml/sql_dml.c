@@ -204,6 +204,7 @@ static void prepare(struct dml *dml, struct dml_statement *statement, const stru
         sql_load_begin(&dml->load, &dml->writer);
     if (count == 0) return;
     sql_row_rules_init(&dml->changed, &dml->arena, table);
+    if (plan->kind == SQL_PLAN_INSERT) return; /* as in PostgreSQL 15, an upsert computes all */
     for (uint32_t c = 0; c < table->column_count; c++)
         if (dml->changed.generated[c] && !affects(&plan->write, c))
             dml->changed.generated[c] = NULL;

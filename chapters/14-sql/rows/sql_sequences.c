@@ -273,19 +273,28 @@ static enum status find_sequence(struct sql_context *context, uint32_t oid, uint
     return sql_access_check_sequence(context, id, (*out)->name, privileges, error);
 }
 
-/* READ ONLY does not protect a temporary sequence. */
-static enum status check_write(struct sql_context *context, uint64_t id, const char *command,
-                               struct sql_error *error) {
+/* NOT_FOUND: the sequence has been dropped since the session used it. */
+static enum status find_again(struct sql_context *context, uint64_t id, bool *temporary,
+                              struct sql_error *error) {
     struct sql_catalog_pins pins = {0};
     struct sql_catalog_pins *outer = context->catalog.pins;
     const struct sql_table *table;
-    if (!sql_modes_forbid_writes(context)) return STATUS_OK;
     sql_transaction(context);
     context->catalog.pins = &pins;
     enum status status = sql_catalog_view_find_id(&context->catalog, id, &table, error);
-    bool temporary = status == STATUS_OK && sql_path_temporary_node(table->schema) != 0;
+    *temporary = status == STATUS_OK && sql_path_temporary_node(table->schema) != 0;
     context->catalog.pins = outer;
     sql_catalog_pins_release(&pins);
+    return status;
+}
+
+/* READ ONLY does not protect a temporary sequence. */
+static enum status check_write(struct sql_context *context, uint64_t id, const char *command,
+                               struct sql_error *error) {
+    bool temporary;
+    if (!sql_modes_forbid_writes(context)) return STATUS_OK;
+    enum status status = find_again(context, id, &temporary, error);
+    if (status != STATUS_NOT_FOUND) TRY(status);
     if (temporary && !txn_is_historical(context->txn)) return STATUS_OK;
     return sql_modes_check_write(context, command, error);
 }
@@ -443,12 +452,19 @@ static enum status next(void *arg, uint32_t oid, uint32_t count, int64_t *values
     return STATUS_OK;
 }
 
+static enum status find_last(struct sql_context *context, uint32_t *oid, struct sql_error *error) {
+    bool temporary;
+    *oid = context->sequences.last_oid;
+    enum status status =
+        *oid == 0 ? STATUS_NOT_FOUND : find_again(context, sql_table_id(*oid), &temporary, error);
+    if (status != STATUS_NOT_FOUND) return status;
+    return sql_error_set(error, "55000", "lastval is not yet defined in this session");
+}
+
 static enum status current(void *arg, uint32_t oid, int64_t *value, struct sql_error *error) {
     struct sql_context *context = arg;
     struct sql_session_sequence *mine;
-    if (oid == 0) oid = context->sequences.last_oid;
-    if (oid == 0)
-        return sql_error_set(error, "55000", "lastval is not yet defined in this session");
+    if (oid == 0) TRY(find_last(context, &oid, error));
     TRY(find_sequence(context, oid, SQL_PRIVILEGE_USAGE | SQL_PRIVILEGE_SELECT, &mine, error));
     *value = mine->last;
     if (mine->known) return STATUS_OK;
