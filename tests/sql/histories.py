@@ -45,8 +45,11 @@ LENIENCIES = {
          r"NOT VALID.*UPDATE (\w )?SET c\d+ =(?!.*\nBEGIN)"),
     "a value that is cast to the type name has the default collation":
         (r"^\\options", r"'c\d+', '950'", r"'c\d+', '100'"),
-    # Both refuse the statement. As in agree(), either mistake may be reported first (seeds 11262 and 14085).
-    "a default of NaN is one of two mistakes": ("", "^42P10", "cannot convert (NaN|infinity)"),
+    # One server finds this while it plans the statement, the other at the first row.
+    "a default is too long for a new type, and no row needs it":
+        (" = DEFAULT", "value too long|'UPDATE 0'", "value too long|'UPDATE 0'", " TYPE (var)?char"),
+    "a default is too long for a new type, and leaves a gap in a sequence": ("lastval", "", "", " TYPE (var)?char"),
+    # Both refuse the statement. As in agree(), either mistake may be reported first (seed 14085).
     "a new type is wrong for two reasons": (" TYPE ", BROKEN, BROKEN),
     "a column is retyped twice, and one retyping is wrong": ("", "an action failed", "type of column .* twice"),
     "a table is rebuilt while a deferred check is pending": ("^(REINDEX|ALTER TYPE)", "pending trigger events", ""),
@@ -69,8 +72,9 @@ def as_answer(rows):
     return [(sorted(json.dumps(row, sort_keys=True) for row in rows),)]
 
 
-def blur(step, sqlstate):
+def blur(step, failure):
     """Of several bad values, rows or actions of ALTER TABLE, either may be found first."""
+    sqlstate = "22003" if re.match("cannot convert (NaN|infinity)", failure.message) else failure  # not 0A000
     has_actions = re.match("ALTER TABLE .*, (ADD|ALTER|DROP|VALIDATE) ", step, re.DOTALL)
     if has_actions and sqlstate[:2] in ("22", "23", "42", "2B"):
         return "an action failed"

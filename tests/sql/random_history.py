@@ -253,7 +253,8 @@ class Generator:
     # ---- the history ----
 
     def run(self, step):
-        failed = isinstance(self.play(step), str)
+        answer = self.play(step)
+        failed = isinstance(answer, str)
         if failed and self.savepoints is not None:
             self.run(self.control(failed))
         elif not failed and re.match("CREATE (?!.*INDEX ON)|ALTER T|DROP [^I]|ROLLBACK|COMMIT", step):
@@ -262,6 +263,7 @@ class Generator:
                            for table in TABLES if any(row[0] == table for row in rows)}
             self.counted = {row[:2] for row in rows if row[4] or row[6]}
             self.generated = {row[:2] for row in rows if row[5]}
+        return answer
 
     def step(self):
         if not self.tables or self.chance(0.04):
@@ -292,5 +294,5 @@ class Generator:
         self.look()
         self.play("SELECT nextval('s')")
         for table in self.tables:
-            self.play(f"INSERT INTO {table} (id) VALUES (0) RETURNING *")
-            self.play(self.insert(table))
+            self.run(f"INSERT INTO {table} (id) VALUES (0) RETURNING *")
+            self.run(self.insert(table))

@@ -30,12 +30,15 @@ class Migrations(Generator):
         return f"CREATE TABLE {table} (LIKE {self.pick(list(self.tables))}{options}{more})"
 
     def run(self, step):
-        """Compares what a statement has named or copied at once, before later steps can depend on it."""
-        super().run(step)
+        """Compares what a statement has named, copied or used up at once, before later steps can depend on it."""
+        answer = super().run(step)
+        if step.startswith("INSERT") and self.counted and "value too long" in getattr(answer, "message", ""):
+            self.play("SELECT lastval()")
         for pattern, query in [("LIKE|CHECK|REFERENCES", "\\constraints"), ("LIKE", "\\indexes"),
                                ("LIKE", "\\sequences"), ("AS SELECT id, .*::name", "\\options")]:
             if re.search(pattern, step):
                 self.play(query)
+        return answer
 
     def names(self, query, table):
         """Asks a catalog query whose rows begin with a table and a name."""
