@@ -20,7 +20,7 @@ from seeded import EMPTY, Failure, ask, contrast, describe, main, shorten
 
 UNSUPPORTED = "0A000"
 PUBLIC = "(SELECT oid FROM pg_namespace WHERE nspname = 'public')"  # a restore gives it another OID
-BROKEN = "operator class|does not exist|IMMUTABLE|collations are not|cannot be implemented|cannot cast|used by a gen"
+BROKEN = "operator class|does not exist|IMMUTABLE|collations are not|cannot (be implemented|(be )?cast)|used by a gen"
 # Documented differences (final/docs/sql.md), which end the comparison of a history. name: patterns of the step, of
 # Cairn's answer, of PostgreSQL's and, if there is a fourth, of the whole history. An error is its SQLSTATE and message.
 LENIENCIES = {
@@ -49,7 +49,7 @@ LENIENCIES = {
     "a default is too long for a new type, and no row needs it":
         (" = DEFAULT", "value too long|'UPDATE 0'", "value too long|'UPDATE 0'", " TYPE (var)?char"),
     "a default is too long for a new type, and leaves a gap in a sequence": ("lastval", "", "", " TYPE (var)?char"),
-    # Both refuse the statement. As in agree(), either mistake may be reported first (seed 14085).
+    # Both refuse the statement. As in agree(), either mistake may be reported first (seeds 14085 and 27069).
     "a new type is wrong for two reasons": (" TYPE ", BROKEN, BROKEN),
     "a column is retyped twice, and one retyping is wrong": ("", "an action failed", "type of column .* twice"),
     "a table is rebuilt while a deferred check is pending": ("^(REINDEX|ALTER TYPE)", "pending trigger events", ""),
