@@ -37,6 +37,7 @@ LENIENCIES = {
     "a foreign key moves to a second unique index":
         ("DROP CONSTRAINT ", "", "cannot drop constraint .* other objects", r"CREATE UNIQUE INDEX i\d+ ON \w \(id\)"),
     '"char" is cast to or from an integer': ("", r'cannot cast type (integer.* to "char"|"char".* to integer)', ""),
+    '"char" is compared as text': (" TYPE ", "", 'operator does not exist: .* "char"'),  # seed 27608
     '"char" holds a character of two bytes': ("", "é", r"\\303", r'"char"'),
     # These two concern checks that PostgreSQL queues although no key was set or changed.
     "a schema change does not wait for a needless check": ("^(ALTER|CREATE|DROP|TRUNCATE)", "", "pending trigger"),
