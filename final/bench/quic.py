@@ -69,6 +69,9 @@ class Experiment:
         if code != 0:
             sys.exit(f"cairn {words}: {text}")
 
+    def try_move(self) -> bool:
+        return self.cluster.cairn("range", "move", self.large, NO_NODE, 2, "--wait=300")[0] == 0
+
     def elections(self) -> int:
         return sum(int(node.metrics()["cairn_raft_leader_changes_total"]) for node in (self.sender, self.receiver))
 
@@ -83,10 +86,13 @@ class Experiment:
         nodes = (self.sender, self.receiver)
         offsets = [len(node.log_text()) for node in nodes]
         rules, elections = self.restrict(transport), self.elections()
+        installed = f"snapshot installed node=2 group={self.large} "
         commits, cpu = [], [(time.time(), cpu_s(nodes))]
         lossy.set_rules(*rules, "counter", "meta length > 1500 counter", lossy.lose(loss))
         with ThreadPoolExecutor() as pool:
-            move = pool.submit(self.command, "range", "move", self.large, NO_NODE, 2, "--wait=300")
+            # The command loses packets too, and may fail although the snapshot arrives.
+            move = pool.submit(until, "the snapshot is installed",
+                               lambda: self.try_move() or installed in self.receiver.log_text()[offsets[1]:], 300)
             while not move.done():
                 began = time.time()
                 client.query("UPDATE small SET n = n + 1 WHERE id = 1")
@@ -107,6 +113,7 @@ class Experiment:
         sample.elections += self.elections() - elections
         sample.packets += seen["packets"]
         sample.lost += lost["packets"]
+        until("the move is complete", self.try_move)
         self.reset()
 
     def reset(self) -> None:
