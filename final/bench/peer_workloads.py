@@ -8,13 +8,13 @@ import sys
 import time
 from argparse import Namespace
 from concurrent.futures import ThreadPoolExecutor, wait
-from typing import Callable
 
 import etcd
 import scans
 from cairntest.processes import temporary_directory
 from peer_report import BASELINE, Results
 from peer_servers import BUILD, LEADERS_NODE, Server, call, number
+from ranges import timed
 
 CONNECTIONS, KEY_VALUE_CLIENTS, VALUE_BYTES, QUEUE_LENGTH = 8, 64, 256, 1000
 LOAD_ROWS_PER_MB, WATCHER_CONNECTIONS, REDIS_BATCH, WORST_QUERIES = 5000, 24, 50000, 3
@@ -30,12 +30,6 @@ QUEUE_SCRIPT = r"""
 INSERT INTO jobs (payload) VALUES ('a job');
 DELETE FROM jobs WHERE id = (SELECT id FROM jobs ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED) RETURNING id \gset
 """
-
-
-def timed(action: Callable[..., object], *arguments: object) -> float:
-    started = time.monotonic()
-    action(*arguments)
-    return time.monotonic() - started
 
 
 answers: dict[str, list[str]] = {}  # of each query's first run; every later run on any server must return the same

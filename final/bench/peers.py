@@ -102,7 +102,6 @@ PARTS = {
     "scans": Part(sql(workloads.table_scans), "a repeated query is timed in the last of three runs"),
     "queue": Part(sql(workloads.queue), "the first and last {seconds} s of {write_seconds} s"),
 }
-NOT_ON_PAGE = ["scans", "queue"]  # these run only when they are named
 
 
 def caption(part: Part, samples: Samples, options: Namespace) -> str:
@@ -126,7 +125,7 @@ def run_round(name: str, samples: Samples, options: Namespace) -> None:
                            for column, figures in samples.values.items()})
     text = caption(part, samples, options)
     print(f"\n{peer_report.table(results)}\n\n{text}\nThis round took {samples.last_round_s:.0f} s.", flush=True)
-    if not options.print and not options.alone and name not in NOT_ON_PAGE:
+    if not options.print and not options.alone:
         peer_report.publish(Path(ROOT), name, results, text)
 
 
@@ -150,7 +149,7 @@ def parse_options() -> Namespace:
     parser.add_argument("--print", action="store_true", help="leave the manual unchanged")
     options = parser.parse_args()
     if not options.parts:
-        options.parts = [name for name in PARTS if name not in NOT_ON_PAGE and (name != "tpch" or options.tpch)]
+        options.parts = [name for name in PARTS if name != "tpch" or options.tpch]
     options.backup_mb = 5 * options.scale
     if "tpch" in options.parts and not (options.tpch and (options.tpch / "load.sql").is_file()
                                         and any(options.tpch.glob("queries/*.sql"))):

@@ -89,7 +89,7 @@ def published_results_reach_the_page_the_chart_and_the_readme():
     import peers
 
     page, readme = (Path(ROOT, name).read_text() for name in (report.PAGE, report.README))
-    equal(sorted(set(peers.PARTS) - set(peers.NOT_ON_PAGE)), sorted(re.findall(r"<!-- bench: (.*) -->", page)))
+    equal(sorted(peers.PARTS), sorted(re.findall(r"<!-- bench: (.*) -->", page)))
     within(readme, report.summary(page))
     root = Path(temporary_directory())
     for folder in "diagrams", "final/docs":
