@@ -29,6 +29,7 @@ SHELL := /bin/sh
 ifneq ($(filter default undefined,$(origin CC)),)
 CC := cc
 endif
+PROTOC ?= protoc
 NODES ?= 3
 PORT ?= 9001
 DIR ?= data
@@ -150,7 +151,7 @@ $(B)/obj/$(1)/%.o: $(1)/%.c $(B)/obj/$(1)/.flags | $(call upto,GEN_H,$(2)) $(B)/
 COMPILED += $$(wildcard $(1)/*.c $(if $(filter tests/%,$(1)),,$(1)/*/*.c $(1)/*/*/*.c))
 endef
 
-# $(call generate_dir,layer,directory of its protos): protoc-c, and its output compiled without
+# $(call generate_dir,layer,directory of its protos): protoc, and its output compiled without
 # our warnings. Likewise embed/page.css, which becomes the string page_css.
 define generate_dir
 COMPILE.gen/$(1) := $(CC) $(BASE) -w $(call upto,QUOTE,$(1)) $(call upto,PKG_CFLAGS,$(1))

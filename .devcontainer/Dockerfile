@@ -7,10 +7,11 @@ FROM debian:bookworm
 
 RUN apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
-        ca-certificates clangd curl docker-compose etcd-client gcc gdb git libc6-dev libcmocka-dev libedit-dev \
+        ca-certificates clangd curl docker-compose etcd-client gcc gdb git libc6-dev libcmocka-dev libcrypt-dev libedit-dev \
         libhttp-parser-dev libidn-dev libjansson-dev libjemalloc-dev libnghttp2-dev libpcre2-dev libprotobuf-c-dev \
-        librocksdb-dev libssl-dev libutf8proc-dev libuv1-dev libxxhash-dev libzstd-dev make node-pg nodejs openssl patch \
-        pkg-config postgresql postgresql-client procps prometheus protobuf-c-compiler python3 python3-asyncpg \
+        librocksdb-dev libssl-dev libstemmer-dev libutf8proc-dev libuv1-dev libxxhash-dev libzstd-dev make node-pg nodejs \
+        openssl patch pkg-config postgresql postgresql-client procps prometheus protobuf-c-compiler protobuf-compiler \
+        python3 python3-asyncpg \
         python3-etcd3 python3-psycopg2 python3-yaml strace sudo systemd tzdata uthash-dev xz-utils \
     && rm -rf /var/lib/apt/lists/*
 

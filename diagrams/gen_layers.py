@@ -83,7 +83,7 @@ def main():
     for above, below in edges:
         if pile.index(below) > pile.index(above):
             sys.exit(f"{above} includes a header of {below}, which lies above it")
-    names = "".join(f'<TD BORDER="0" WIDTH="24">{label_of(layer)}</TD>' for layer in pile[:-1])
+    names = "".join(f'<TD BORDER="0" WIDTH="21">{label_of(layer)}</TD>' for layer in pile[:-1])
     rows = [row(layer, edges, pile) for layer in reversed(pile)]
     rows.append(f'<TR><TD BORDER="0" ALIGN="RIGHT">includes headers of</TD>{names}</TR>')
     print("// Drawn by diagrams/gen_layers.py from the #include lines of the sources; do not edit.")

@@ -97,13 +97,14 @@ soak: picked_deps += $(wildcard $(picked_dirs:%=tests/%/deps) $(picked_dirs:%=te
 soak: $(picked_suites) $(tested_programs)
 	$(install_picked)
 	@CC="$(CC)" CAIRN_TEST_LIMIT=$${CAIRN_TEST_LIMIT:-14400000} CAIRN_SUITE_LIMIT=28800 CAIRN_SCRIPT_LIMIT=28800 \
-	python3 tests/harness/run_suites.py --build=$(B) --progress $(if $(MINUTES),--minutes=$(MINUTES)) --soak $(wildcard $(patsubst %,tests/%/soak,$(picked_dirs)))
+	python3 tests/harness/run_suites.py --build=$(B) --progress $(if $(MINUTES),--minutes=$(MINUTES)) --soak $(wildcard $(patsubst %,tests/%/soak,$(filter-out $(SKIP),$(picked_dirs))))
 
 ## test | make asan | run the tests under AddressSanitizer and UBSan
 ## test | make tsan | run the tests under ThreadSanitizer
 # The suites; of the scripts those that start nodes, which are instrumented too.
 asan tsan:
-	@$(MAKE) test VARIANT=$@ SKIP="$(SKIP) build exam exercises films install lessons mutate"
+	@CAIRN_TEST_LIMIT=$${CAIRN_TEST_LIMIT:-900000} CAIRN_SUITE_LIMIT=$${CAIRN_SUITE_LIMIT:-3600} \
+	$(MAKE) test VARIANT=$@ SKIP="$(SKIP) build exam exercises films install lessons mutate"
 
 ## test | make valgrind CH=02 | run a chapter's suites under valgrind
 # Suites only: slow by a factor of about thirty.

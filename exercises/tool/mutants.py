@@ -195,12 +195,14 @@ def table(patches):
     return "\n".join(lines)
 
 
-def judge_all(patches, say=lambda patch: None):
+def judge_all(patches, say=lambda patch: None, is_late=lambda: False):
+    """Patches whose turn comes too late get no verdict."""
     if patches:
         build_reference(*patches)
     with ThreadPoolExecutor(max_workers=CORES) as pool:
-        for patch, _ in zip(patches, pool.map(Patch.judge, patches)):
-            say(patch)
+        for patch, late in zip(patches, pool.map(lambda patch: is_late() or patch.judge(), patches)):
+            if not late:
+                say(patch)
 
 
 def line_of(patch, cached=False):

@@ -1,6 +1,6 @@
 # The benchmarks. ARGS is passed on to each; final/docs/benchmarks.md has the results.
 
-.PHONY: bench bench-etcd bench-ranges bench-tls bench-tracing bench-catalog bench-backup bench-feed bench-engines
+.PHONY: bench bench-etcd bench-ranges bench-tls bench-tracing bench-catalog bench-backup bench-feed bench-search bench-engines
 
 ## bench | make bench | selects, inserts and TPC-B on one node and on three (ARGS="--old=DIR --postgres": compare with those)
 ## bench | make bench PEERS=1 | standard benchmarks, compared with PostgreSQL, etcd and Redis
@@ -11,6 +11,12 @@ ifeq ($(PEERS),1)
 else
 	@BUILD=$(B) exec final/bench/run $(ARGS)
 endif
+
+## bench | make bench-capacity | the capacity of 1, 3, 6 and 9 nodes, and the cost of a transaction; ten minutes (TPCC_DIR=: also TPC-C)
+.PHONY: bench-capacity
+bench-capacity: $(FINAL_BINS)
+	@$(INSTALL_DEPS) final/bench/deps $(if $(TPCC_DIR),final/bench/sysbench-deps)
+	@BUILD=$(B) tests/python -u final/bench/peers.py --parts capacity capacity-tpcc --print $(ARGS)
 
 ## bench | make bench-etcd | puts, reads and watchers on three nodes, compared with etcd; two minutes
 bench-etcd: $(FINAL_BINS) $(B)/bench/etcd_bench
@@ -27,8 +33,9 @@ bench-ranges bench-tls bench-tracing: $(FINAL_BINS)
 ## bench | make bench-catalog | the cost of pg_dump with 250 to 5,000 tables; one minute
 ## bench | make bench-backup | backup and restore of 1 GB, compared with pg_dump and pg_restore (ARGS=--mb=100)
 ## bench | make bench-feed | the lag of a change feed at 5,000 updates a second; one minute
-bench-catalog bench-backup bench-feed: $(FINAL_BINS)
-	@$(INSTALL_DEPS) final/bench/deps $(if $(filter bench-backup,$@),final/bench/postgres-deps)
+## bench | make bench-search | indexing and searching 100,000 documents, compared with PostgreSQL's GIN; two minutes
+bench-catalog bench-backup bench-feed bench-search: $(FINAL_BINS)
+	@$(INSTALL_DEPS) final/bench/deps $(if $(filter bench-backup bench-search,$@),final/bench/postgres-deps)
 	@BUILD=$(B) tests/python -u final/bench/$(@:bench-%=%).py $(ARGS)
 
 ## bench | make bench-limits | the longest iteration of the event loop at each documented limit

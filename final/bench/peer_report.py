@@ -10,10 +10,12 @@ Results = dict[str, dict[str, float]]  # by column, then by measure; a column ma
 
 PAGE, README = "final/docs/benchmarks.md", "README.md"
 BASELINE, ONE_NODE, THREE_NODES = "PostgreSQL", "Cairn, 1 node", "Cairn, 3 nodes"
+SPREAD = "halves differ by"
 PANEL_WIDTH, LABEL_WIDTH, BAR_WIDTH, BAR_STEP = 470, 180, 220, 20
 # The rows that the README repeats: the part, a pattern of the measure, the label, and how to pick the worse figure.
-HEADLINES = [("pgbench", "select-only", "reads per second (pgbench select-only)", min),
+HEADLINES = [("pgbench", "select-only, per", "reads per second (pgbench select-only)", min),
              ("pgbench", "tpcb-like", "transactions per second (pgbench tpcb-like)", min),
+             ("tpcc", "transactions", "transactions per second (TPC-C)", min),
              ("load", "200 MB, total", "seconds to load and index 200 MB", max),
              ("key-value", "puts", "key-value writes per second", min)]
 
@@ -22,7 +24,25 @@ def measures(results: Results) -> list[str]:
     return list(dict.fromkeys(measure for figures in results.values() for measure in figures))
 
 
-def table(results: Results) -> str:
+def markdown(rows: list[list[str]]) -> str:
+    head, *body = (f"| {' | '.join(row)} |" for row in rows)
+    return "\n".join([head, "|---|" + "---:|" * (len(rows[0]) - 1), *body])
+
+
+def cells_of(text: str) -> list[list[str]]:
+    """The rows of a Markdown table, without the line below its head."""
+    return [[cell.strip() for cell in row.split("|")] for row in re.findall(r"^\| (.*)\|$", text, re.MULTILINE)]
+
+
+def aligned(text: str) -> str:
+    """A Markdown table, for a terminal."""
+    rows = cells_of(text)
+    first, *widths = (max(map(len, column)) for column in zip(*rows))
+    return "\n".join("  ".join([name.ljust(first), *map(str.rjust, cells, widths)]).rstrip() for name, *cells in rows)
+
+
+def table(results: Results, spreads: dict[str, float] | None = None) -> str:
+    """`spreads` has a fraction for each measure that was repeated."""
     def cell(system: str, measure: str) -> str:
         value = results[system].get(measure)
         if value is None:
@@ -31,9 +51,13 @@ def table(results: Results) -> str:
             return two_digits(value)
         return f"{two_digits(value)} ({two_digits(value / results[BASELINE][measure])})"
 
-    lines = [f"| measure | {' | '.join(results)} |", "|---|" + "---:|" * len(results)]
-    lines += [f"| {name} | {' | '.join(cell(system, name) for system in results)} |" for name in measures(results)]
-    return "\n".join(lines)
+    rows = [["measure", *results]]
+    rows += [[name, *(cell(system, name) for system in results)] for name in measures(results)]
+    if spreads:
+        rows[0].append(SPREAD)
+        for row in rows[1:]:
+            row.append(f"{100 * spreads[row[0]]:.0f} %" if row[0] in spreads else "")
+    return markdown(rows)
 
 
 def panel(x: int, y: int, measure: str, results: Results) -> list[str]:
@@ -79,25 +103,38 @@ def two_digits(value: float) -> str:
     return f"{value:,.0f}" if value >= 100 else f"{value:.2g}"
 
 
+def published(page: str, part: str) -> Results:
+    """The first table of a block, by measure and then by column. It is empty if the part has not been measured."""
+    head, *rows = cells_of(split_at_block(page, part)[1].partition("\n\n")[0]) or [[]]
+    return {measure: {name: float(cell.split()[0].replace(",", "")) for name, cell in zip(head[1:], cells)
+                      if cell and name != SPREAD} for measure, *cells in rows}
+
+
+def capacity_gains(page: str) -> list[str]:
+    """A sentence that compares the largest cluster with three nodes."""
+    gains, largest = [], THREE_NODES
+    for workload, figures in (published(page, "capacity") | published(page, "capacity-tpcc")).items():
+        largest = list(figures)[-1]
+        gains.append(f"{workload} {two_digits(figures[largest] / figures[THREE_NODES])}")
+    sentence = f"[Capacity]({PAGE}#capacity) of {largest.removeprefix('Cairn, ')}, relative to 3: {', '.join(gains)}."
+    return ["", sentence] if gains else []
+
+
 def summary(page: str) -> str:
     """The README's table. It is copied from the page, so that it stays complete when only some parts run."""
-    lines = [f"| workload | {ONE_NODE} | {THREE_NODES} | compared with |", "|---|---:|---:|---:|"]
+    rows = [["workload", ONE_NODE, THREE_NODES, "compared with"]]
     for part, pattern, label, worse in HEADLINES:
-        head, *rows = [[cell.strip() for cell in row.split("|")]
-                       for row in re.findall(r"^\| (.*)\|$", split_at_block(page, part)[1], re.MULTILINE)]
-        for row in [row for row in rows if pattern in row[0]][-1:]:
-            figures = {name: float(cell.split()[0].replace(",", "")) for name, cell in zip(head[1:], row[1:]) if cell}
+        for figures in [figures for measure, figures in published(page, part).items() if pattern in measure][-1:]:
             ours = [[value for name, value in figures.items() if name.startswith(column)]
                     for column in (ONE_NODE, THREE_NODES)]
-            cells = [two_digits(worse(values)) if values else "" for values in ours]
             peers = [f"{name}: {two_digits(value)}" for name, value in figures.items() if not name.startswith("Cairn")]
-            lines.append(f"| {label} | {' | '.join(cells)} | {''.join(peers[:1])} |")
-    return "\n".join(lines)
+            rows.append([label, *(two_digits(worse(values)) if values else "" for values in ours), "".join(peers[:1])])
+    return "\n".join([markdown(rows), *capacity_gains(page)])
 
 
-def publish(root: Path, part: str, results: Results, caption: str) -> None:
+def publish(root: Path, part: str, results: Results, caption: str, tables: list[str] | None = None) -> None:
     """Replaces the part's block in the page, its chart, and the summary in the README."""
-    block = [table(results), caption]
+    block = [*(tables or [table(results)]), caption]
     if len(results) > 1:
         title, picture = f"The {part} table as bar charts", f"diagrams/bench-{part}.svg"
         (root / picture).write_text(chart(title, results))

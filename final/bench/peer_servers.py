@@ -4,6 +4,9 @@ import re
 import shutil
 import subprocess
 import sys
+import time
+import urllib.request
+from collections import Counter
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Iterator
@@ -12,17 +15,20 @@ from cairntest import etcd_tools, processes
 from cairntest.ports import free_ports
 from cairntest.postgres import Postgres
 from peer_report import BASELINE, ONE_NODE, THREE_NODES
+from ranges import first_number
 
 BUILD: str = processes.BUILD
-CACHE_MIB = 1024
+CACHE_MIB, NODES_MAX = 1024, 15
+IDLE_CORES, IDLE_SAMPLE_S, SETTLE_LIMIT_S = 0.05, 0.5, 600
+RANGE_CHANGES = "raft_leader_changes", "placer_moves", "placer_merges"  # a split makes a new leader
 LEADERS_NODE, ANOTHER_NODE = f"{THREE_NODES}: leaders' node", f"{THREE_NODES}: another node"
 ENV = {name: value for name, value in etcd_tools.ENV.items() if not name.startswith(("PG", "REDIS"))}
 ENV |= {"LC_ALL": "C", "PGOPTIONS": r"-c default_transaction_isolation=read\ committed"}
 
 
-def call(*command: object, stdin: str = "") -> str:
+def call(*command: object, stdin: str = "", directory: str | None = None) -> str:
     """Returns the output of a program. Its failure ends the benchmark."""
-    status, text = processes.run_program(command, 3600, env=ENV, stdin=None, input=stdin.encode())
+    status, text = processes.run_program(command, 3600, env=ENV, stdin=None, input=stdin.encode(), cwd=directory)
     if status != 0:
         sys.exit(f"bench: {' '.join(map(str, command))} exited with status {status}\n{text[-2000:]}")
     return str(text)
@@ -42,13 +48,35 @@ class Samples:
     rounds: int = 0  # that are complete
     last_round_s: float = 0
     disturbed: int = 0  # measurements during which a leader left the leaders' node
+    unsettled: int = 0  # measurements of capacity during which ranges were still split or moved
 
     def add(self, column: str, figures: dict[str, float]) -> None:
         for measure, value in figures.items():
             print(f"  {column}: {measure}: {value:,.2f}", flush=True)
             if value <= 0:
                 sys.exit("bench: no work was measured")
+        self.keep(column, figures)
+
+    def keep(self, column: str, figures: dict[str, float]) -> None:
+        for measure, value in figures.items():
             self.values.setdefault(column, {}).setdefault(measure, []).append(value)
+
+
+def family(pid: int) -> list[str]:
+    return [str(pid), *Path(f"/proc/{pid}/task/{pid}/children").read_text().split()]
+
+
+def cpu_s(pid: int) -> float:
+    """The CPU time of the living threads of a process and its children."""
+    total_ns = 0
+    for process in family(pid):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # a backend has exited
+            total_ns += sum(map(first_number, Path(f"/proc/{process}/task").glob("*/schedstat")))
+    return total_ns / 1e9
+
+
+def cairn_column(nodes: int) -> str:
+    return ONE_NODE if nodes == 1 else f"Cairn, {nodes} nodes"
 
 
 def leaders(cluster: processes.Cluster) -> dict[str, str]:
@@ -96,12 +124,12 @@ class Server:
                 print(f"  leaders have left node {leader}: {moved}", flush=True)
                 self.samples.disturbed += 1
 
-    def each_node_for_writes(self) -> Iterator["Server"]:
-        """Write workloads are long, so only the first round repeats them on another node."""
-        return self.each_node(LEADERS_NODE) if self.samples.rounds else self.each_node()
-
     def client(self, program: str, *flags: object, stdin: str = "") -> str:
         return call(program, "-h", "127.0.0.1", "-p", self.ports[0], "-U", "cairn", *flags, "cairn", stdin=stdin)
+
+    def sysbench(self, *words: str, directory: str | None = None) -> str:
+        return call("sysbench", "--db-driver=pgsql", "--pgsql-host=127.0.0.1", f"--pgsql-port={self.ports[0]}",
+                    "--pgsql-user=cairn", "--pgsql-db=cairn", *words, directory=directory)
 
     def sql(self, script: str) -> str:
         return self.client("psql", "-qAtX", "-v", "ON_ERROR_STOP=1", stdin=script).strip()
@@ -115,16 +143,62 @@ class Server:
         """The proportional set size of the servers and their children, which counts shared pages once."""
         total_kib = 0.0
         for pid in self.pids:
-            for process in [str(pid), *Path(f"/proc/{pid}/task/{pid}/children").read_text().split()]:
+            for process in family(pid):
                 with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # a backend has exited
                     total_kib += number(r"^Pss: +(\d+)", Path(f"/proc/{process}/smaps_rollup").read_text())
         return total_kib / 1024
 
+    def grow(self, nodes: int) -> None:
+        """Adds nodes until there are so many. To load one node first is much cheaper than to load while ranges move."""
+        self.settle()
+        for _ in range(len(self.ports), nodes):
+            self.cluster.add()
+        self.column, self.ports, self.pids = cairn_column(nodes), etcd_tools.ports_of(self.cluster), self.cluster.pids()
+        self.await_placement()
+
+    def cpu_s(self) -> list[float]:
+        return list(map(cpu_s, self.pids))
+
+    def counters(self) -> Counter[str]:
+        """Cairn's counters, summed over the nodes. The key of cairn_wal_syncs_total is wal_syncs."""
+        totals: Counter[str] = Counter()
+        for port in self.ports if self.cluster else []:
+            with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics") as page:
+                found = re.findall(r"^cairn_(\w+)_total (\d+)$", page.read().decode(), re.MULTILINE)
+            totals.update({name: int(value) for name, value in found})
+        return totals
+
+    def range_changes(self) -> int:
+        counters = self.counters()
+        return sum(counters[name] for name in RANGE_CHANGES)
+
+    def await_idle(self) -> None:
+        """Returns when no server is busy with background work, such as a compaction."""
+        def is_idle() -> bool:
+            before = self.cpu_s()
+            time.sleep(IDLE_SAMPLE_S)
+            return all(abs(now - then) < IDLE_CORES * IDLE_SAMPLE_S for now, then in zip(self.cpu_s(), before))
+        processes.until(f"{self.column} is idle", is_idle, SETTLE_LIMIT_S)
+
+    def await_placement(self) -> None:
+        """Returns when the servers are idle, and no range is being split or moved."""
+        def is_settled() -> bool:
+            placed = not self.cluster or self.cluster.cairn("cluster", "wait", deadline_s=SETTLE_LIMIT_S)[0] == 0
+            changes = self.range_changes()
+            self.await_idle()
+            return placed and self.range_changes() == changes
+        processes.until(f"{self.column} has settled", is_settled, SETTLE_LIMIT_S)
+
+    def settle(self) -> None:
+        """Ends the effects of a load. Maintenance that would otherwise start during a measurement is done now."""
+        self.sql("VACUUM ANALYZE; CHECKPOINT" if self.column == BASELINE else "ANALYZE")
+        self.await_placement()
+
 
 @contextlib.contextmanager
-def cairn(nodes: int) -> Iterator[Server]:
-    with processes.Cluster(nodes, [f"--cache={CACHE_MIB}M"]) as cluster:
-        yield Server(ONE_NODE if nodes == 1 else THREE_NODES, etcd_tools.ports_of(cluster), cluster.pids(), cluster)
+def cairn(nodes: int, *flags: str) -> Iterator[Server]:
+    with processes.Cluster(nodes, [f"--cache={CACHE_MIB}M", *flags], room=NODES_MAX - nodes) as cluster:
+        yield Server(cairn_column(nodes), etcd_tools.ports_of(cluster), cluster.pids(), cluster)
     shutil.rmtree(cluster.directory)
 
 

@@ -1,5 +1,4 @@
-"""The workloads of peers.py. Each loads an empty server, measures it at once, and checks the stored result."""
-import functools
+"""The workloads of peers.py. Each loads an empty server, measures it, and checks the stored result."""
 import os
 import random
 import re
@@ -8,6 +7,8 @@ import sys
 import time
 from argparse import Namespace
 from concurrent.futures import ThreadPoolExecutor, wait
+from functools import cache, partial
+from typing import Callable, Iterator, NamedTuple
 
 import etcd
 import scans
@@ -24,12 +25,19 @@ LOAD_STEPS = {"COPY": "\\copy {table} FROM '{path}'",
               "unique index on text": "CREATE UNIQUE INDEX ON {table} (token)"}
 SYSBENCH_READS = ["oltp_read_only", "select_random_points", "select_random_ranges"]
 SYSBENCH_WRITES = ["oltp_update_index", "oltp_read_write"]
-SYSBENCH_ONCE = ["select_random_points", "select_random_ranges", "oltp_read_write"]  # in the first round, to save time
 # \gset fails unless the statement returns exactly one row.
 QUEUE_SCRIPT = r"""
 INSERT INTO jobs (payload) VALUES ('a job');
 DELETE FROM jobs WHERE id = (SELECT id FROM jobs ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED) RETURNING id \gset
 """
+
+Steps = Iterator[None]  # a workload that yields whenever the other systems should have their turn
+
+
+class Rate(NamedTuple):
+    measure: str
+    run: Callable[[Server, int], float]  # works for some seconds, and returns the rate
+    writes: bool = False
 
 
 answers: dict[str, list[str]] = {}  # of each query's first run; every later run on any server must return the same
@@ -43,7 +51,27 @@ def query_ms(server: Server, query: str) -> float:
     return sum(map(float, re.findall(timing, text)))
 
 
-@functools.cache
+def rounds(server: Server, options: Namespace, rates: list[Rate], *columns: str) -> Steps:
+    """Warms each rate up, and then measures it in every round. The server is idle whenever it gives up its turn."""
+    for warming in [True] + [False] * options.steady_rounds:
+        for rate in rates:
+            yield
+            seconds = options.write_seconds if rate.writes else options.seconds
+            for node in server.each_node(*columns):
+                value = rate.run(node, options.warm_seconds if warming else seconds)
+                if not warming:
+                    node.record(rate.measure, value)
+            if rate.writes:
+                server.await_idle()
+    yield  # a check must not run before the last system has been measured
+
+
+def steady_rates(server: Server, options: Namespace, rates: list[Rate]) -> Steps:
+    server.settle()
+    yield from rounds(server, options, rates)
+
+
+@cache
 def load_file(rows: int) -> tuple[str, int]:
     """Writes rows of about 200 bytes. Returns the path, and the sum of the random column."""
     generator, total, path = random.Random(1), 0, f"{temporary_directory()}/rows"
@@ -94,38 +122,41 @@ def pgbench_check(server: Server, scale: int, transactions: int) -> None:
     server.expect("SELECT sum(bbalance) FROM pgbench_branches", total)
 
 
-def pgbench(server: Server, options: Namespace) -> None:
-    for node in server.each_node(LEADERS_NODE):
-        node.record("load, s", pgbench_load(node, options.scale))
-    for node in server.each_node():
-        node.record("select-only, per second", pgbench_run(node, "select-only", options.seconds)[0])
-    transactions = 0
-    for node in server.each_node_for_writes():
-        rate, count = pgbench_run(node, "tpcb-like", options.write_seconds)
-        node.record("tpcb-like, per second", rate)
-        transactions += count
-    pgbench_check(server, options.scale, transactions)
+def select_only(server: Server, seconds: int, connections: int = CONNECTIONS) -> float:
+    return pgbench_run(server, "select-only", seconds, connections)[0]
 
 
-def sysbench(server: Server, options: Namespace) -> None:
-    def run(node: Server, *words: str) -> str:
-        return call("sysbench", "--db-driver=pgsql", "--pgsql-host=127.0.0.1", f"--pgsql-port={node.ports[0]}",
-                    "--pgsql-user=cairn", "--pgsql-db=cairn", "--tables=2", f"--table-size={rows}", *words)
+def pgbench(server: Server, options: Namespace) -> Steps:
+    def tpcb(node: Server, seconds: int) -> float:
+        rate, count = pgbench_run(node, "tpcb-like", seconds)
+        counts.append(count)
+        return rate
+
+    counts: list[int] = []
+    reads = Rate("select-only, per second", select_only)
+    for loader in server.each_node(LEADERS_NODE):
+        loader.record("load, s", pgbench_load(loader, options.scale))
+        first = select_only(loader, options.seconds)
+    yield from steady_rates(server, options, [reads, Rate("tpcb-like, per second", tpcb, writes=True)])
+    steady = statistics.mean(server.samples.values[loader.column][reads.measure])
+    loader.record("select-only right after the load, % of the steady rate", 100 * first / steady)
+    pgbench_check(server, options.scale, sum(counts))
+
+
+def sysbench(server: Server, options: Namespace) -> Steps:
+    def run(name: str, node: Server, seconds: int) -> float:
+        before = int(node.sql(total)) if name == "oltp_update_index" else None
+        text = node.sysbench(name, *tables, f"--threads={CONNECTIONS}", f"--time={seconds}", "run")
+        if before is not None:
+            node.expect(total, before + int(number(r"transactions: +(\d+)", text)))
+        return number(r"transactions:.*\(([\d.]+)", text)
 
     rows, total = options.scale * 10000, "SELECT (SELECT sum(k) FROM sbtest1) + (SELECT sum(k) FROM sbtest2)"
+    tables = ["--tables=2", f"--table-size={rows}"]
     for node in server.each_node(LEADERS_NODE):
-        node.record("load, s", timed(run, node, "oltp_read_write", "prepare"))
-    for name in SYSBENCH_READS + SYSBENCH_WRITES:
-        if name in SYSBENCH_ONCE and server.samples.rounds > 0:
-            continue
-        writes = name in SYSBENCH_WRITES
-        seconds = options.write_seconds if writes else options.seconds
-        for node in server.each_node_for_writes() if writes else server.each_node():
-            before = int(node.sql(total)) if name == "oltp_update_index" else None
-            text = run(node, name, f"--threads={CONNECTIONS}", f"--time={seconds}", "run")
-            node.record(f"{name}, per second", number(r"transactions:.*\(([\d.]+)", text))
-            if before is not None:
-                node.expect(total, before + int(number(r"transactions: +(\d+)", text)))
+        node.record("load, s", timed(node.sysbench, "oltp_read_write", *tables, "prepare"))
+    yield from steady_rates(server, options, [Rate(f"{name}, per second", partial(run, name), name in SYSBENCH_WRITES)
+                                              for name in SYSBENCH_READS + SYSBENCH_WRITES])
     server.expect("SELECT (SELECT count(*) FROM sbtest1) + (SELECT count(*) FROM sbtest2)", 2 * rows)
 
 
@@ -134,10 +165,10 @@ def queue(server: Server, options: Namespace) -> None:
         node.sql("CREATE TABLE jobs (id bigserial PRIMARY KEY, payload text);"
                  f"INSERT INTO jobs (payload) SELECT 'a job' FROM generate_series(1, {QUEUE_LENGTH})")
         node.record("jobs per second at first", pgbench_run(node, QUEUE_SCRIPT, options.seconds)[0])
-        if options.write_seconds > 2 * options.seconds:
-            pgbench_run(node, QUEUE_SCRIPT, options.write_seconds - 2 * options.seconds)
+        if options.queue_seconds > 2 * options.seconds:
+            pgbench_run(node, QUEUE_SCRIPT, options.queue_seconds - 2 * options.seconds)
         last, _ = pgbench_run(node, QUEUE_SCRIPT, options.seconds)
-        node.record(f"jobs per second after {options.write_seconds} s", last)
+        node.record(f"jobs per second after {options.queue_seconds} s", last)
         node.expect("SELECT count(*) FROM jobs", QUEUE_LENGTH)
         node.sql("DROP TABLE jobs")
 
@@ -192,43 +223,53 @@ def gateways(server: Server, options: Namespace) -> None:
         server.samples.add(nodes[0].column, {"one join, s": one, "two joins, s": two, "two joins / one": two / one})
 
 
-def growth(server: Server, options: Namespace) -> None:
+def growth(server: Server, options: Namespace) -> Steps:
+    def read(name: str, connections: int, node: Server, seconds: int) -> float:
+        with ThreadPoolExecutor() as pool:
+            run = pool.submit(select_only, node, seconds, connections)
+            while wait([run], seconds * 0.4).not_done:
+                peaks_mib[name] = max(peaks_mib.get(name, 0), node.memory_mib())
+        return run.result()
+
     base = max(1, options.scale // 10)
     for scale, levels in (base, [CONNECTIONS, 10 * CONNECTIONS]), (10 * base, [CONNECTIONS]):
         rows = f"{scale * 100000:,} rows"
+        names = {f"{rows}, {connections} connections": connections for connections in levels}
+        peaks_mib: dict[str, float] = {}
         server.record(f"{rows}: load, s", pgbench_load(server, scale))
-        for connections in levels:
-            with ThreadPoolExecutor() as pool:
-                run = pool.submit(pgbench_run, server, "select-only", options.seconds, connections)
-                peak_mib = server.memory_mib()
-                while wait([run], options.seconds * 0.4).not_done:
-                    peak_mib = max(peak_mib, server.memory_mib())
-            server.record(f"{rows}, {connections} connections: selects per second", run.result()[0])
-            server.record(f"{rows}, {connections} connections: memory, MiB", peak_mib)
+        yield from steady_rates(server, options, [Rate(f"{name}: selects per second", partial(read, name, connections))
+                                                  for name, connections in names.items()])
+        server.samples.add(server.column, {f"{name}: memory, MiB": peak for name, peak in peaks_mib.items()})
         server.expect("SELECT count(*) FROM pgbench_accounts", scale * 100000)
 
 
-def etcd_calls(server: Server, options: Namespace) -> None:
-    for _ in server.each_node(LEADERS_NODE):  # only to gather the leaders: the clients use all nodes
-        for work, seconds in ("put", options.write_seconds), ("get", options.seconds):
-            text = call(f"{BUILD}/bench/etcd_bench", work, KEY_VALUE_CLIENTS, KEY_VALUE_CLIENTS, seconds * 1000,
-                        *server.ports)
-            server.record(f"{work}s per second", float(text.split()[0]))
+def etcd_calls(server: Server, work: str, seconds: int) -> float:
+    text = call(f"{BUILD}/bench/etcd_bench", work, KEY_VALUE_CLIENTS, KEY_VALUE_CLIENTS, seconds * 1000, *server.ports)
+    return float(text.split()[0])
 
 
-def redis_calls(server: Server, options: Namespace) -> None:
+def redis_calls(server: Server, work: str, seconds: int) -> float:
     """redis-benchmark takes a number of requests, so it is repeated until the time is over."""
+    def completed() -> float:
+        return number(rf"{counter}:(\d+)", call("redis-cli", *address, "info"))
+
+    command, counter = ("SET", "changes_since_last_save") if work == "put" else ("GET", "keyspace_hits")
     address = ["-h", "127.0.0.1", "-p", server.ports[0]]
-    for work, command, counter, seconds in (("put", "SET", "changes_since_last_save", options.write_seconds),
-                                            ("get", "GET", "keyspace_hits", options.seconds)):
-        rates, end = [], time.monotonic() + seconds
-        while time.monotonic() < end:
-            text = call("redis-benchmark", *address, "-t", command, "-n", REDIS_BATCH, "-d", VALUE_BYTES, "--csv",
-                        "-c", KEY_VALUE_CLIENTS, "-r", KEY_VALUE_CLIENTS)
-            rates.append(number(rf'"{command}","([\d.]+)', text))
-        if number(rf"{counter}:(\d+)", call("redis-cli", *address, "info")) < len(rates) * REDIS_BATCH:
-            sys.exit(f"bench: Redis did not complete every {command}")
-        server.record(f"{work}s per second", statistics.harmonic_mean(rates))
+    rates, before, end = [], completed(), time.monotonic() + seconds
+    while time.monotonic() < end:
+        text = call("redis-benchmark", *address, "-t", command, "-n", REDIS_BATCH, "-d", VALUE_BYTES, "--csv",
+                    "-c", KEY_VALUE_CLIENTS, "-r", KEY_VALUE_CLIENTS)
+        rates.append(number(rf'"{command}","([\d.]+)', text))
+    if completed() - before < len(rates) * REDIS_BATCH:
+        sys.exit(f"bench: Redis did not complete every {command}")
+    return statistics.harmonic_mean(rates)
+
+
+def key_value(calls: Callable[[Server, str, int], float], server: Server, options: Namespace) -> Steps:
+    """The clients use all nodes, so a cluster has one column."""
+    yield from rounds(server, options, [Rate("puts per second", lambda _, seconds: calls(server, "put", seconds), True),
+                                        Rate("gets per second", lambda _, seconds: calls(server, "get", seconds))],
+                      server.column)
 
 
 def watchers(server: Server, options: Namespace) -> None:

@@ -1,8 +1,10 @@
-"""Cairn beside PostgreSQL, etcd and Redis: make bench PEERS=1. Needs Linux and about half an hour.
+"""Cairn beside PostgreSQL, etcd and Redis: make bench PEERS=1. Needs Linux and about an hour and a half.
 
 Rewrites the tables and charts of final/docs/benchmarks.md, which describes the method, and the README's summary.
 """
 import argparse
+import contextlib
+import itertools
 import math
 import statistics
 import sys
@@ -17,18 +19,23 @@ from pathlib import Path
 from typing import Callable, ContextManager
 
 import backup
+import capacity
 import peer_report
 import peer_servers as servers
 import peer_workloads as workloads
 import ranges
-from cairntest.processes import temporary_directory
+import tpcc
+from cairntest import processes
 from engines import ROOT, machine
 from peer_report import BASELINE, ONE_NODE, THREE_NODES, Results
 from peer_servers import Samples, Server
+from peer_workloads import Steps
 
-SCALE = 10
+SCALE, STEADY_ROUNDS = 10, 10
+CAPACITY_NODES, SIMULATED_NODES = [1, 3, 6, 9], (3, 9, 25, 50, 100)
 
 Workload = Callable[[Server, Namespace], None]
+Start = Callable[[], ContextManager[Server]]
 Turn = Callable[[Samples, Namespace], None]  # one system's share of a round
 
 
@@ -38,6 +45,8 @@ class Part:
     method: str  # for the caption; it may name options in braces
     rounds: int = 1
     reduce: Callable[[Results], Results] = dict
+    details: Callable[[Results], str] | None = None  # a second table
+    is_steady: bool = False  # its one turn runs all rounds, on servers that are loaded once
 
 
 def turn(workload: Workload, start: Callable[..., ContextManager[Server]], *arguments: object) -> Turn:
@@ -56,13 +65,30 @@ def sql(workload: Workload, *settings: str) -> list[Turn]:
     return [*cairn(workload), turn(workload, servers.postgres, *settings)]
 
 
+def steady(method: str, *systems: tuple[Callable[[Server, Namespace], Steps], Start]) -> Part:
+    def run(samples: Samples, options: Namespace) -> None:
+        with contextlib.ExitStack() as stack:
+            runs = []
+            for workload, start in systems[:1] if options.alone else systems:
+                server = stack.enter_context(start())
+                server.samples = samples
+                runs.append(workload(server, options))
+            for _ in itertools.zip_longest(*runs):  # advances each in turn
+                pass
+    return Part([run], method, is_steady=True)
+
+
+def steady_sql(method: str, workload: Callable[[Server, Namespace], Steps]) -> Part:
+    return steady(method, (workload, ONE), (workload, THREE), (workload, servers.postgres))
+
+
 def load_through_another_node(samples: Samples, options: Namespace) -> None:
     if samples.rounds == 0:
         turn(partial(workloads.load, column=servers.ANOTHER_NODE), servers.cairn, 3)(samples, options)
 
 
 def backups(column: str, run: Callable[[str, int], dict[str, float]], samples: Samples, options: Namespace) -> None:
-    samples.add(column, run(temporary_directory(), options.backup_mb * 1000000 // backup.ROW_BYTES))
+    samples.add(column, run(processes.temporary_directory(), options.backup_mb * 1000000 // backup.ROW_BYTES))
 
 
 def failover(samples: Samples, options: Namespace) -> None:
@@ -73,19 +99,30 @@ def failover(samples: Samples, options: Namespace) -> None:
                                   f"{result.ranges:,} ranges: until all have a leader, s": result.all_leaders_s})
 
 
-def simulated(nodes: int, samples: Samples, _: Namespace) -> None:
-    lines = servers.call(f"{servers.BUILD}/bench/scale_bench", nodes).splitlines()
-    samples.add(f"Cairn, {nodes} nodes", {name: float(value) for name, value in (line.split("\t") for line in lines)})
+def simulated(nodes: int, samples: Samples, options: Namespace) -> None:
+    costs_us = capacity.simulator_costs_us(Path(ROOT, peer_report.PAGE).read_text())
+    options.costs = "{:.0f} µs for an update and {:.0f} µs for a frame".format(*costs_us)
+    lines = servers.call(f"{servers.BUILD}/bench/scale_bench", nodes, max(100, 2000 // nodes),
+                         *(round(cost) for cost in costs_us)).splitlines()
+    figures = {name: float(value) for name, value in (line.split("\t") for line in lines)}
+    samples.keep(servers.cairn_column(nodes), figures)
 
 
+ONE, THREE = partial(servers.cairn, 1), partial(servers.cairn, 3)
+ETCD_CALLS = partial(workloads.key_value, workloads.etcd_calls)
+REDIS_CALLS = partial(workloads.key_value, workloads.redis_calls)
 DURATIONS = "reads for {seconds} s, writes for {write_seconds} s"
-ONCE = "; one round only for writes through another node"
+NEED_TPCC = "tpcc", "capacity-tpcc"
 PARTS = {
     "load": Part([*cairn(workloads.load), load_through_another_node, turn(workloads.load, servers.postgres)],
-                 "each statement runs once" + ONCE, rounds=3),
-    "pgbench": Part(sql(workloads.pgbench), DURATIONS + ONCE, rounds=3),
-    "sysbench": Part(sql(workloads.sysbench),
-                     f"{DURATIONS}{ONCE} and for {', '.join(workloads.SYSBENCH_ONCE)}", rounds=3),
+                 "each statement runs once; one round only for writes through another node", rounds=3),
+    "pgbench": steady_sql(f"{DURATIONS}; one load", workloads.pgbench),
+    "sysbench": steady_sql(f"{DURATIONS}; one load", workloads.sysbench),
+    "tpcc": steady_sql("runs of {write_seconds} s; warehouses: {warehouses}", tpcc.compare),
+    "capacity": Part([capacity.pgbench_workloads], "runs of {capacity_seconds} s", reduce=capacity.capacities,
+                     details=capacity.cost_table),
+    "capacity-tpcc": Part([capacity.tpcc_workload], "runs of {capacity_seconds} s", reduce=capacity.capacities,
+                          details=capacity.cost_table),
     "tpch": Part(sql(workloads.tpch, "work_mem=64MB", "jit=off"), "the faster of two runs of each query",
                  reduce=workloads.mean_and_worst),
     "failover": Part([failover], "one failure at each size"),
@@ -95,39 +132,56 @@ PARTS = {
                     partial(backups, BASELINE, backup.run_postgres)], "a table of {backup_mb} MB"),
     "watchers": Part([turn(workloads.watchers, servers.cairn, 3), turn(workloads.watchers, servers.etcd)],
                      f"{workloads.WATCHER_CONNECTIONS} connections"),
-    "key-value": Part([*cairn(workloads.etcd_calls), turn(workloads.etcd_calls, servers.etcd),
-                       turn(workloads.redis_calls, servers.redis)], DURATIONS),
-    "growth": Part([turn(workloads.growth, servers.cairn, 1), turn(workloads.growth, servers.postgres)],
-                   "reads for {seconds} s"),
-    "nodes": Part([partial(simulated, nodes) for nodes in (3, 10, 30)], "simulated time, seed 1"),
+    "key-value": steady(DURATIONS, (ETCD_CALLS, ONE), (ETCD_CALLS, THREE), (ETCD_CALLS, servers.etcd),
+                        (REDIS_CALLS, servers.redis)),
+    "growth": steady("reads for {seconds} s; one load", (workloads.growth, ONE), (workloads.growth, servers.postgres)),
+    "nodes": Part([partial(simulated, nodes) for nodes in SIMULATED_NODES], "simulated time, seed 1; {costs}"),
     "scans": Part(sql(workloads.table_scans), "a repeated query is timed in the last of three runs"),
-    "queue": Part(sql(workloads.queue), "the first and last {seconds} s of {write_seconds} s"),
+    "queue": Part(sql(workloads.queue), "the first and last {seconds} s of {queue_seconds} s"),
 }
 
 
 def caption(part: Part, samples: Samples, options: Namespace) -> str:
-    rounds = "One round" if samples.rounds == 1 else f"Median of {samples.rounds} rounds"
+    average, count = ("Mean", options.steady_rounds) if part.is_steady else ("Median", samples.rounds)
+    rounds = "One round" if count == 1 else f"{average} of {count} rounds"
     scale = "" if options.scale == SCALE else f", with `--scale {options.scale}`"
     text = f"{rounds}{scale}; {part.method.format_map(vars(options))}; {machine().partition(', load average')[0]}."
     if samples.disturbed:
         text += f" A leader moved to another node during {samples.disturbed} of the measurements."
+    if samples.unsettled:
+        text += f" Ranges were still being split or moved during {samples.unsettled} of the measurements."
     return textwrap.fill(text, 140)
+
+
+def spreads(samples: Samples, measures: list[str]) -> dict[str, float]:
+    """For each repeated measure, how far the means of the earlier and the later rounds differ in the worst column."""
+    found: dict[str, float] = {}
+    for figures in samples.values.values():
+        for measure, values in figures.items():
+            if (half := len(values) // 2) and measure in measures:
+                difference = abs(statistics.mean(values[:half]) - statistics.mean(values[half:]))
+                found[measure] = max(found.get(measure, 0), difference / statistics.mean(values))
+    return found
 
 
 def run_round(name: str, samples: Samples, options: Namespace) -> None:
     """Only one system runs at a time, so that its background work does not slow another. Each round is published."""
     part, started = PARTS[name], time.monotonic()
-    print(f"\n{name}, round {samples.rounds + 1}", flush=True)
+    print(f"\n{name}" + (f", round {samples.rounds + 1}" if samples.rounds else ""), flush=True)
     for run in part.turns[:1] if options.alone else part.turns:
         run(samples, options)
     samples.rounds += 1
     samples.last_round_s = time.monotonic() - started
-    results = part.reduce({column: {measure: statistics.median(values) for measure, values in figures.items()}
-                           for column, figures in samples.values.items()})
-    text = caption(part, samples, options)
-    print(f"\n{peer_report.table(results)}\n\n{text}\nThis round took {samples.last_round_s:.0f} s.", flush=True)
-    if not options.print and not options.alone:
-        peer_report.publish(Path(ROOT), name, results, text)
+    average = statistics.mean if part.is_steady else statistics.median  # a rate includes its slow rounds
+    averages = {column: {measure: average(values) for measure, values in figures.items()}
+                for column, figures in sorted(samples.values.items(), key=lambda item: "Cairn" not in item[0])}
+    results, text = part.reduce(averages), caption(part, samples, options)
+    tables = [peer_report.table(results, spreads(samples, peer_report.measures(results)))]
+    tables += [part.details(averages)] if part.details else []
+    print("", *(f"{peer_report.aligned(table)}\n" for table in tables), text, sep="\n")
+    print(f"This took {samples.last_round_s:.0f} s.", flush=True)
+    if not options.print:
+        peer_report.publish(Path(ROOT), name, results, text, tables)
 
 
 def positive(text: str) -> int:
@@ -138,22 +192,39 @@ def positive(text: str) -> int:
 
 def parse_options() -> Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--parts", nargs="+", choices=PARTS, metavar="PART", help=", ".join(PARTS))
-    parser.add_argument("--rounds", type=positive, help="the median is reported (load, pgbench, sysbench: 3; else 1)")
+    parser.add_argument("--parts", nargs="+", choices=PARTS, default=list(PARTS), metavar="PART",
+                        help=", ".join(PARTS))
+    parser.add_argument("--rounds", type=positive, help="number of rounds (steady rates: 10; loads: 3; else 1)")
     parser.add_argument("--minutes", type=positive, help="skip second and later rounds that would end after this time")
-    parser.add_argument("--seconds", type=positive, default=15, help="length of a read workload (15)")
-    parser.add_argument("--write-seconds", "--queue-seconds", type=positive, default=30,
-                        help="length of a write workload (30)")
+    parser.add_argument("--seconds", type=positive, help="length of a read workload (5), or one for capacity (15)")
+    parser.add_argument("--write-seconds", "--queue-seconds", type=positive,
+                        help="length of a write workload (10), or of the job queue (30)")
+    parser.add_argument("--warm-seconds", type=positive, default=5, help="length of a warm-up (5)")
+    parser.add_argument("--adapt-seconds", type=int, choices=range(601), default=15, metavar="SECONDS",
+                        help="for capacity: length of the runs that let a cluster adapt to its load; 0: none (15)")
     parser.add_argument("--scale", type=positive, default=SCALE, help="pgbench's scale; other sizes follow it (10)")
     parser.add_argument("--tpch", type=Path, metavar="DIR", help="has load.sql and queries/*.sql; the part needs it")
+    parser.add_argument("--nodes", nargs="+", type=int, choices=range(1, servers.NODES_MAX + 1), metavar="N",
+                        default=CAPACITY_NODES, help="sizes for capacity (1 3 6 9); others imply --print")
+    parser.add_argument("--workloads", nargs="+", choices=capacity.SCRIPTS, default=list(capacity.SCRIPTS),
+                        metavar="NAME", help=f"for capacity: {', '.join(capacity.SCRIPTS)}; fewer imply --print")
+    parser.add_argument("--build", type=Path, metavar="DIR", help="use this cairnd and cairn; implies --print")
     parser.add_argument("--alone", action="store_true", help="measure only the first column; implies --print")
     parser.add_argument("--print", action="store_true", help="leave the manual unchanged")
     options = parser.parse_args()
-    if not options.parts:
-        options.parts = [name for name in PARTS if name != "tpch" or options.tpch]
-    options.backup_mb = 5 * options.scale
-    if "tpch" in options.parts and not (options.tpch and (options.tpch / "load.sql").is_file()
-                                        and any(options.tpch.glob("queries/*.sql"))):
+    options.backup_mb, options.warehouses = 5 * options.scale, math.ceil(options.scale / 5)
+    options.capacity_seconds, options.seconds = options.seconds or 15, options.seconds or 5
+    options.queue_seconds, options.write_seconds = options.write_seconds or 30, options.write_seconds or 10
+    options.steady_rounds = options.rounds or STEADY_ROUNDS
+    options.workloads = list(dict.fromkeys(options.workloads))
+    selects = options.nodes != CAPACITY_NODES or options.workloads != list(capacity.SCRIPTS)
+    options.print = options.print or options.alone or options.build or selects
+    if options.build:
+        processes.CAIRND, processes.CAIRN = (str(options.build.absolute() / name) for name in ("cairnd", "cairn"))
+    processes.require_programs()
+    if tpcc.CHECKOUT and not Path(tpcc.CHECKOUT, "tpcc.lua").is_file():
+        parser.error("TPCC_DIR must name a checkout of sysbench-tpcc")
+    if options.tpch and not ((options.tpch / "load.sql").is_file() and any(options.tpch.glob("queries/*.sql"))):
         parser.error("--tpch must name a directory with load.sql and queries/*.sql")
     return options
 
@@ -162,7 +233,9 @@ def main() -> None:
     """Every part has its first round before any has a second, so that a short run still fills the page."""
     options, failed = parse_options(), []
     end = time.monotonic() + 60 * (options.minutes or math.inf)
-    pending = deque((name, Samples()) for name in options.parts)
+    lacking = {} if options.tpch else {"tpch": "--tpch=DIR"}
+    lacking |= {} if tpcc.CHECKOUT else dict.fromkeys(NEED_TPCC, "TPCC_DIR")
+    pending = deque((name, Samples()) for name in options.parts if name not in lacking)
     while pending:
         name, samples = pending.popleft()
         if samples.rounds and time.monotonic() + samples.last_round_s > end:
@@ -174,10 +247,15 @@ def main() -> None:
             traceback.print_exc()
             failed.append(name)
             continue
-        if samples.rounds < (options.rounds or PARTS[name].rounds):
+        if not PARTS[name].is_steady and samples.rounds < (options.rounds or PARTS[name].rounds):
             pending.append((name, samples))
+    for name in options.parts:
+        if name in lacking:
+            print(f"{name}: not run; it needs {lacking[name]} (see {peer_report.PAGE})")
     if failed:
         sys.exit(f"bench: these parts failed: {' '.join(failed)}")
+    if lacking.keys() >= set(options.parts):
+        sys.exit("bench: nothing was run")
 
 
 if __name__ == "__main__":

@@ -22,6 +22,7 @@
 #include "range_checksum.h"
 #include "routines.h"
 #include "row_cache.h"
+#include "search_plugin.h"
 #include "sql_activity_service.h"
 #include "sql_catalog_store.h"
 #include "sql_check_service.h"
@@ -29,6 +30,7 @@
 #include "sql_placement.h"
 #include "sql_retention.h"
 #include "sql_spill.h"
+#include "sql_spreader.h"
 #include "sql_sweep.h"
 #include "urgent_elections.h"
 
@@ -202,6 +204,7 @@ static void open_transactions(struct cairn_node *node) {
                                        .hears = hears_node,
                                        .client_arg = node};
     node->router = kv_router_new(&router);
+    node->vitals.router = node->router;
     kv_server_register_ranges(node->rpc_server, ranges_routes(node->ranges));
     for (size_t i = 0; i < ranges_count(node->ranges); i++)
         data_range_serve(ranges_at(node->ranges, i)->machine, node->router);
@@ -224,8 +227,11 @@ static void open_splits(struct cairn_node *node) {
     node->publisher = range_publisher_new(node->ranges, node->router);
     node->janitor = range_janitor_new(node->ranges, node->router);
     node->merger = range_merger_new(node->ranges, node->router, node->peers, node->rpc_server);
-    node->range_service = (struct range_service){
-        .ranges = node->ranges, .kv = node->router, .warnings = cairn_node_warnings, .arg = node};
+    node->range_service = (struct range_service){.ranges = node->ranges,
+                                                 .kv = node->router,
+                                                 .clock = node->clock,
+                                                 .warnings = cairn_node_warnings,
+                                                 .arg = node};
     range_service_register(&node->range_service, node->rpc_server);
     node->checksums = checksum_service_new(node->ranges, node->rpc_server);
 }
@@ -318,6 +324,11 @@ static void read_span_rules(void *arg, struct span_rules_call *call) {
     sql_placement_read(node->sql, call);
 }
 
+static void on_hot_key(void *arg, struct slice key, size_t nodes) {
+    const struct cairn_node *node = arg;
+    sql_spreader_note_hot_key(node->sql, key, nodes);
+}
+
 static void open_placement(struct cairn_node *node) {
     tell_step(node, __func__);
     uint64_t dead_after_ns = node->options.dead_after_ns;
@@ -333,6 +344,8 @@ static void open_placement(struct cairn_node *node) {
                                          dead_after_ns != 0 ? dead_after_ns : DEAD_AFTER_DEFAULT_NS,
                                      .range_size_bytes = node->options.range_size_bytes,
                                      .range_load_per_s = node->options.range_load_per_s,
+                                     .on_hot_key = on_hot_key,
+                                     .on_hot_key_arg = node,
                                      .leaders_stay = node->options.leaders_apart};
     node->node_service = node_service_new(&options, node->rpc_server);
     if (node->options.placed_by_hand) return;
@@ -361,7 +374,7 @@ static void open_sql(struct cairn_node *node) {
                                      .retention_ns = node->options.retention_ns,
                                      .snapshot_hold_ns = node->options.snapshot_hold_ns,
                                      .execute_feed = feed_execute,
-                                     .plugins = {&routines_plugin, &notify_plugin},
+                                     .plugins = {&routines_plugin, &notify_plugin, &search_plugin},
                                      .spill_bytes = node->options.sql_disk_bytes,
                                      .sorted_build = node->options.sorted_build,
                                      .coroutines = node->coroutines,
@@ -567,6 +580,7 @@ static void end_replicas(struct cairn_node *node) {
 static void end_router(struct cairn_node *node) {
     tell_step(node, __func__);
     node_join_service_stop(&node->join_service);
+    node->vitals.router = NULL;
     if (node->router != NULL) kv_router_free(node->router);
     follower_routing_deinit(&node->follower_routing);
 }

@@ -72,7 +72,9 @@ void cli_key_print(struct slice key, struct buf *out) {
         struct arena arena;
         arena_init(&arena, 0);
         reader = columns;
-        while (reader.len > 0 && print_column(&reader, &arena, out))
+        bool spread = reader.len > 0 && row_is_shard_marker(reader.data[0]);
+        if (spread) buf_printf(out, "/shard%d", get_u8(&reader) - ROW_FIRST_SHARD_MARKER);
+        while (!spread && reader.len > 0 && print_column(&reader, &arena, out))
             continue;
         arena_deinit(&arena);
     }
@@ -150,6 +152,12 @@ enum status cli_key_parse(const char *text, struct buf *out, struct error *error
     if (first != 0) at += strlen("shard");
     if (!parse_number(&at, UINT32_MAX - first, &number)) return malformed(part, error);
     put_u32be(out, first + (uint32_t)number);
+    if (strncmp(at, "/shard", strlen("/shard")) == 0) {
+        part = at + 1;
+        at += strlen("/shard");
+        if (!parse_number(&at, ROW_SHARD_MARKERS - 1, &number)) return malformed(part, error);
+        put_u8(out, (uint8_t)(ROW_FIRST_SHARD_MARKER + number));
+    }
     while (*at == '/') {
         part = ++at;
         if (!parse_column(&at, out)) return malformed(part, error);

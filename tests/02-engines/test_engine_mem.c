@@ -15,7 +15,7 @@
 /* ---- versions, without files and without a loop --------------------------------------------- */
 
 static void versions_init(struct engine_mem *engine) {
-    *engine = (struct engine_mem){.base = {&engine_mem_ops}};
+    *engine = (struct engine_mem){.base.ops = &engine_mem_ops};
     engine->table = memtable_new(
         &(struct memtable_options){.compare = internal_key_compare, .flags = MEMTABLE_CONCURRENT});
 }

@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 
+#include "env_fault.h"
 #include "mem.h"
 #include "rpc_fixture.h"
 
@@ -15,6 +16,7 @@ struct side {
     struct port *port;
     uint16_t port_number;
     char dir[512];
+    struct env *disk;
     struct engine *engine;
     unsigned busy_percent; /* of the engine's writes */
     struct primary_backup_kv *pair;
@@ -39,7 +41,10 @@ static void side_start(struct side *side, const char *backup_of, bool wait_for_b
     port_add(side->port, &protocol);
     struct engine_options engine = {
         .dir = side->dir, .own_log = true, .busy_percent = side->busy_percent};
-    assert_ok(engine_open(env, "mem", &engine, &side->engine, &error), &error);
+    /* No real syncs: a slow one would block the loop until each node takes the other for dead. */
+    side->disk = env_fault_new(env, 1);
+    env_fault_arm(side->disk, FAULT_SYNC_LIES, 0);
+    assert_ok(engine_open(side->disk, "mem", &engine, &side->engine, &error), &error);
     struct primary_backup_kv_options options = {.rpc = &side->context,
                                                 .engine = side->engine,
                                                 .server = side->server,
@@ -56,6 +61,7 @@ static void side_stop(struct side *side) {
     rpc_server_free(side->server);
     primary_backup_kv_free(side->pair);
     engine_close(side->engine);
+    env_fault_free(side->disk);
     side->pair = NULL;
 }
 

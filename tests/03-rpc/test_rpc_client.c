@@ -47,7 +47,8 @@ TEST("3", 1, call_past_its_deadline_ends_with_deadline_and_the_handler_is_cancel
     struct rpc_client *client = fixture_client(&f, NULL);
     fixture_connect(&f, client);
     struct outcome outcome = {0};
-    struct request request = request_init(env_now_ns(f.env) + 30 * NS_PER_MS);
+    /* Long enough for the call to arrive first, also on a busy machine. */
+    struct request request = request_init(env_now_ns(f.env) + NS_PER_S);
     rpc_call(client, METHOD_HOLD, HELLO, &request, outcome_record, &outcome);
     fixture_run(&f, fixture_holds_a_call, &f);
     const struct request *seen = rpc_call_request(f.held[0]);

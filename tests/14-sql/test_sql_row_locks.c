@@ -79,16 +79,6 @@ SQL_TEST("7.1", 1, a_change_that_was_rolled_back_has_no_effect) {
                   "id|tries\n1|1\n2|1\nUPDATE 2\n", "A row that has not changed must be used");
 }
 
-SQL_TEST("7.1", 1, a_locked_row_keeps_its_row_number) {
-    create_jobs(client);
-    expect_behind(client, "DELETE FROM jobs WHERE id = 1", "COMMIT",
-                  "SELECT id, n FROM jobs JOIN generate_series(1, 3) n ON n - id = 0 "
-                  "ORDER BY n LIMIT 1 FOR UPDATE OF jobs",
-                  "id|n\n2|2\nSELECT 1\n",
-                  "Job 1 is deleted, so job 2 is locked next. It must keep its row number, where "
-                  "the other table's columns are");
-}
-
 SQL_TEST("7.1", 2, a_row_that_no_longer_qualifies_is_skipped) {
     create_jobs(client);
     expect_behind(client, "UPDATE jobs SET owner = 'ada' WHERE id = 1", "COMMIT", RETRY_FREE_JOBS,
@@ -101,6 +91,16 @@ SQL_TEST("7.1", 2, a_deleted_row_is_skipped) {
     expect_behind(client, "DELETE FROM jobs WHERE id = 1", "COMMIT", RETRY_FREE_JOBS,
                   "id|tries\n2|1\nUPDATE 1\n",
                   "A row that was deleted during the wait must be skipped, and only that row");
+}
+
+SQL_TEST("7.1", 1, a_locked_row_keeps_its_row_number) {
+    create_jobs(client);
+    expect_behind(client, "DELETE FROM jobs WHERE id = 1", "COMMIT",
+                  "SELECT id, n FROM jobs JOIN generate_series(1, 3) n ON n - id = 0 "
+                  "ORDER BY n LIMIT 1 FOR UPDATE OF jobs",
+                  "id|n\n2|2\nSELECT 1\n",
+                  "Job 1 is deleted, so job 2 is locked next. It must keep its row number, where "
+                  "the other table's columns are");
 }
 
 SQL_TEST("7.1", 2, a_query_with_a_limit_takes_the_next_row_instead) {

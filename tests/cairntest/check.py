@@ -1,5 +1,6 @@
 """The runner of the Python tests, and assertions that say what they saw. A test is a function named as a sentence."""
 import os
+import random
 import sys
 import time
 import traceback
@@ -9,6 +10,8 @@ from cairntest import pgwire
 
 # Where run_suites.py expects the counts. Programs that a test starts must not write there.
 _result_path = os.environ.pop("CAIRN_RESULT", None)
+# When the script's share of `make soak MINUTES=` ends (tests/harness/soak.py).
+_deadline = float(os.environ.pop("CAIRN_DEADLINE", 0))
 _tests = []
 failures = []  # the names of the tests that have failed so far
 
@@ -78,6 +81,23 @@ def summarize(problem):
             *(line[:300] for line in lines[:4] + lines[4:][-5:])]
 
 
+def is_late():
+    """Whether the deadline has passed, so that no further test should start."""
+    return 0 < _deadline < time.time()
+
+
+def rotated(tests):
+    """With a deadline, the list starts at a random position, so that repeated runs reach all of it."""
+    first = random.SystemRandom().randrange(len(tests)) if _deadline and tests else 0
+    return [*tests[first:], *tests[:first]]
+
+
+def say_left_out(count):
+    if count:
+        print(f"skipped: {count} tests (its share of MINUTES has ended)")
+    return count
+
+
 def report(passed, failed, skipped=0):
     """Prints a script's last line, writes its counts for run_suites.py, and returns its exit status."""
     print(f"{passed} passed, {failed} failed" + (f", {skipped} skipped" if skipped else ""), flush=True)
@@ -107,7 +127,7 @@ def attempt(name, function):
     return verdict
 
 
-def run(tests, after=lambda index: None):
+def run(tests, after=lambda index, is_last: None):
     """Runs (name, function) pairs in turn and ends the program. With --list on the command line it only prints the names."""
     if not tests:
         sys.exit(f"no test is called {' or '.join(arguments())}")
@@ -117,8 +137,11 @@ def run(tests, after=lambda index: None):
     verdicts = []
     for index, (name, function) in enumerate(tests):
         verdicts.append(attempt(name, function))
-        after(index)
-    sys.exit(report(*map(verdicts.count, ("ok", "FAIL", "skip"))))
+        is_last = index + 1 == len(tests) or is_late()
+        after(index, is_last)
+        if is_last:
+            break
+    sys.exit(report(verdicts.count("ok"), verdicts.count("FAIL"), verdicts.count("skip") + say_left_out(len(tests) - len(verdicts))))
 
 
 def arguments():
@@ -130,7 +153,7 @@ def is_picked(function):
     part, words = function.__module__.removeprefix("test_"), arguments()
     if ("--quick" if getattr(function, "is_slow", False) else "--slow") in sys.argv:
         return False
-    if any(word.startswith("--part=") and word != f"--part={part}" for word in sys.argv):
+    if any(word.startswith("--part=") for word in sys.argv) and f"--part={part}" not in sys.argv:
         return False
     return not words or any(word == part or word in function.__name__ for word in words)
 
@@ -139,15 +162,15 @@ def main():
     """Runs the registered tests: all, or those that the command line picks by a part or by any piece of a name.
 
     --quick leaves out the slow tests, and --slow the others. For run_suites.py, --parts prints the parts that have
-    picked tests, and --part=NAME picks only from that one."""
-    picked = list(filter(is_picked, _tests))
+    picked tests, and --part=NAME, which may be repeated, picks only from that one."""
+    picked = rotated(list(filter(is_picked, _tests)))
     if "--parts" in sys.argv:
         print(*dict.fromkeys(function.__module__.removeprefix("test_") for function in picked))
         sys.exit(0)
 
-    def finish_part(index):
+    def finish_part(index, is_last):
         module = picked[index].__module__
-        if index + 1 == len(picked) or picked[index + 1].__module__ != module:
+        if is_last or picked[index + 1].__module__ != module:
             getattr(sys.modules[module], "finish", lambda: None)()
 
     run([(function.__name__, function) for function in picked], finish_part)

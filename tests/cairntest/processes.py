@@ -154,7 +154,7 @@ class Node:
         return died
 
     def connect(self, **settings):
-        return pgwire.Connection(self.port, **settings)
+        return pgwire.Connection(self.port, **{"timeout_s": 30 * SLOW, "connect_timeout_s": 5 * SLOW, **settings})
 
     def serves(self):
         with self.connect(timeout_s=10 * SLOW) as connection:

@@ -228,6 +228,7 @@ def put_largest_values(port, count):
         etcdctl([port], "put", f"k{key}", stdin="x" * (3 * MIB // 2 - 1000))
 
 
+@known_to_take(400)
 @case
 def etcd_requests_of_1_5_mib_and_a_response_of_48_mib(sql):
     put_largest_values(sql.port, 31)
@@ -408,3 +409,17 @@ def regular_expressions_on_long_texts(sql):
     gives(sql, "x1", "SELECT substring(repeat('ab', 100000) || ' x1' FROM '[a-z]+[0-9]')")
     gives(sql, 100_000, "SELECT regexp_count(repeat('a  b', 100000), '(?<=a\\s*)b')")
     gives(sql, "t", f"SELECT repeat('w', 200) || 'word1999' ~ '{many('word{i:04}', 2000, '|')}'")
+
+
+@case
+def text_search_in_long_documents(sql):
+    prose = "repeat('The well-known cats of example.org sat there. ', 100000)"
+    gives(sql, "t", f"SELECT to_tsvector({prose}) @@ phraseto_tsquery('cats of example.org')")
+    gives(sql, "t", f"SELECT ts_headline(left({prose}, 1000000), 'cat & sat') LIKE '<b>cats</b> of%'")
+    gives(sql, 1, f"SELECT similarity({prose}, {prose})")
+    for piece, count in [("a_", 10**4), *((piece, 4 * 10**6) for piece in ("a", "/a", "-a", " "))]:
+        gives(sql, "f", f"SELECT to_tsvector('simple', repeat('{piece}', {count})) @@ 'x'")
+    sql.query("CREATE TABLE t AS SELECT to_tsvector('simple', string_agg('w' || g, ' ')) v "
+              "FROM generate_series(1, 80000) g")
+    gives(sql, "t", "SELECT ts_rank(v, q) * ts_rank_cd(v, q) > 0 AND v @@ q FROM t, to_tsquery('w:* <-> w9') q")
+    gives(sql, 80000, "SELECT length(setweight(v, 'A')::text::tsvector) FROM t")

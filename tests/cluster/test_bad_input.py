@@ -1,5 +1,6 @@
 """What people, programs and machines get wrong. Each case: a clear error (with SQLSTATE where SQL is spoken), the
 node lives unless its own data is damaged, and nothing acknowledged is lost."""
+import inspect
 import os
 import random
 import re
@@ -14,7 +15,7 @@ import time
 
 from cairntest import pgwire, processes
 from cairntest.ports import free_ports, is_free
-from cairntest.check import equal, fails, say, slow, test, within
+from cairntest.check import equal, fails, say, skip, slow, test, within
 from cairntest.processes import CAIRN, CAIRND, Cluster, SLOW, run_program, until
 
 MIB = 1024 * 1024
@@ -47,7 +48,7 @@ def fill(connection):
 
 
 def ledger_is_intact(node, timeout_s=30 * SLOW):
-    with node.connect(timeout_s=timeout_s) as connection:
+    with node.connect(timeout_s=timeout_s, connect_timeout_s=timeout_s) as connection:
         equal([(str(ROWS), str(sum(k * k for k in range(ROWS))))],
               connection.query("SELECT count(*), sum(amount) FROM ledger").rows, f"through node {node.number}")
 
@@ -579,7 +580,7 @@ def disk_full(sizes_mib, act, flags=()):
     """A cluster with its data on small disks: sizes_mib[k] for node k + 1, None: the ordinary disk."""
     disks = [size and processes.mount_small(size) for size in sizes_mib]
     if any(size and not disk for size, disk in zip(sizes_mib, disks)):
-        return in_a_namespace(act)
+        return in_a_namespace(inspect.stack()[1].function)
     cluster = Cluster(flags=flags, logs=processes.temporary_directory())
     for node, disk in zip(cluster.nodes, disks):
         if disk:
@@ -591,12 +592,14 @@ def disk_full(sizes_mib, act, flags=()):
         return act(cluster, disks)
 
 
-def in_a_namespace(act):
+def in_a_namespace(name):
     """Who may not mount may do so in a user namespace: the test again, in there."""
-    assert "CLUSTER_IN_NAMESPACE" not in os.environ and shutil.which("unshare"), \
-        "this test needs the right to mount a small tmpfs: run it as root"
-    code, text = run_program(["unshare", "--user", "--map-root-user", "--mount", sys.executable, sys.argv[0],
-                              act.__name__], 300, env={**os.environ, "CLUSTER_IN_NAMESPACE": "1", "CAIRN_RESULT": ""})
+    unshare = ["unshare", "--user", "--map-root-user", "--mount"]
+    assert "CLUSTER_IN_NAMESPACE" not in os.environ, "the mount failed in the namespace too"
+    if not shutil.which("unshare") or run_program([*unshare, "mount", "-t", "tmpfs", "tmpfs", "/tmp"])[0] != 0:
+        skip("a small file system needs root or user namespaces, on Linux")
+    code, text = run_program([*unshare, sys.executable, sys.argv[0], name], 300,
+                             env={**os.environ, "CLUSTER_IN_NAMESPACE": "1", "CAIRN_RESULT": ""})
     assert code == 0, text
 
 

@@ -8,6 +8,8 @@ from cairntest.check import equal, slow, test, within
 from cairntest.ports import free_ports
 from cairntest.processes import BUILD, ROOT, Cluster, run_program, temporary_directory
 
+ONE_SECOND = "--seconds=1", "--write-seconds=1", "--warm-seconds=1"
+
 
 def succeeds(*command):
     code, text = run_program(command, 300)
@@ -78,8 +80,70 @@ def the_schema_change_benchmark_runs():
 @slow
 def the_peer_and_scale_benchmarks_run():
     text = script("peers.py", "--alone", "--parts=queue", "--rounds=1", "--seconds=1", "--queue-seconds=2")
-    within(text, "| jobs per second after 2 s |")
-    within(succeeds(f"{BUILD}/bench/scale_bench", 4, 100), "updates per second", "the clock's leader")
+    within(text, "\njobs per second after 2 s  ")
+
+
+@slow
+def steady_rates_have_a_spread_and_the_dip_after_the_load():
+    text = script("peers.py", "--alone", "--parts=pgbench", "--scale=1", "--rounds=2", *ONE_SECOND)
+    within(text, "halves differ by", "% of the steady rate", "Mean of 2 rounds")
+    equal(2, text.count("Cairn, 1 node: tpcb-like"), "the warm-up is not recorded")
+    assert re.search(r"^tpcb-like, per second +[\d,]+ +\d+ %$", text, re.MULTILINE), text
+
+
+@slow
+def the_spread_tells_a_falling_rate_from_one_that_fluctuates():
+    sys.path.append(f"{ROOT}/final/bench")
+    import peers
+
+    samples = peers.Samples({"one": {"falls": [120, 120, 80, 80], "fluctuates": [120, 80, 80, 120], "once": [5]},
+                             "two": {"falls": [100, 100, 100, 100]}})
+    equal({"falls": 0.4, "fluctuates": 0}, peers.spreads(samples, ["falls", "fluctuates", "once"]))
+
+
+@slow
+def the_capacity_benchmark_counts_the_work_of_each_node():
+    text = script("peers.py", "--parts", "capacity", "--nodes", "1", "4", "--workloads", "read", "two-range",
+                  "--scale=1", "--adapt-seconds=1", *ONE_SECOND)
+    rows = {(name, int(nodes)): [float(cell.replace(",", "")) for cell in cells.split()]
+            for name, nodes, cells in re.findall(r"^(read|two-range) +([14]) +(.*)", text, re.MULTILINE)}
+    equal(4, len(rows), text)
+    for (name, nodes), (_, frames, entries, _, *shares) in rows.items():
+        equal(nodes, len(shares), text)
+        assert abs(sum(shares) - 100) <= 2 and (frames > 0.5) == (nodes > 1), text
+        assert entries < 0.5 if name == "read" else entries > 1.5, text
+
+
+@slow
+def tpcc_is_reported_as_not_run_without_its_checkout():
+    code, text = run_program([sys.executable, "-B", f"{ROOT}/final/bench/peers.py", "--parts=tpcc"],
+                             env=os.environ | {"TPCC_DIR": ""})
+    equal(1, code, text)
+    within(text, "tpcc: not run; it needs TPCC_DIR")
+
+
+@slow
+def simulated_nodes_saturate_at_the_given_cost():
+    """Four nodes that spend 1 ms on each statement complete at most 4,000 a second."""
+    text = succeeds(f"{BUILD}/bench/scale_bench", 4, 1000, 1000, 0)
+    figures = {name: float(value) for name, value in (line.split("\t") for line in text.splitlines())}
+    assert 3000 < figures["updates per second"] < 4200 and 75 < figures["mean CPU of the other nodes, %"] < 105, text
+
+
+@slow
+def the_simulator_gets_its_costs_from_the_published_capacity():
+    sys.path.append(f"{ROOT}/final/bench")
+    import capacity
+
+    results = {}
+    for nodes, read_us, write_us, frames in (1, 20, 50, 0), (3, 40, 150, 2), (9, 60, 230, 8):
+        results[str(nodes)] = figures = {}
+        for name, cpu_us, entries in ("read", read_us, 0), ("write", write_us, 1):
+            costs = {"CPU, µs": cpu_us, "frames": frames, "log entries": entries, "syncs": 0.5}
+            costs |= {f"share {rank}": 100 / nodes for rank in range(nodes)}
+            figures |= {name: 1} | {f"{name}: {cost}": value for cost, value in costs.items()}
+    page = f"<!-- bench: capacity -->\n{capacity.cost_table(results)}\n<!-- end of bench -->"
+    equal((50, 22.5), capacity.simulator_costs_us(page))
 
 
 @slow
@@ -103,6 +167,12 @@ def published_results_reach_the_page_the_chart_and_the_readme():
     within((root / report.PAGE).read_text(), "| small total | 3 (1.5) | 5 (2.5) |  | 2 |", "A caption.")
     within((root / report.README).read_text(), "200 MB | 30 | 62 | PostgreSQL: 10 |")
     equal(7, (root / "diagrams/bench-load.svg").read_text().count('height="15"'))
+    report.publish(root, "capacity", {"Cairn, 3 nodes": {"read": 20000}, "Cairn, 9 nodes": {"read": 50000}}, "")
+    within((root / report.README).read_text(), "of 9 nodes, relative to 3: read 2.5")
+    rates = {"Cairn, 1 node": {"transactions": 300}, "PostgreSQL": {"transactions": 600}}
+    report.publish(root, "tpcc", rates, "", [report.table(rates, {"transactions": 0.07})])
+    within((root / report.PAGE).read_text(), "| transactions | 300 (0.5) | 600 | 7 % |")
+    within((root / report.README).read_text(), "(TPC-C) | 300 |  | PostgreSQL: 600 |")
 
 
 @slow

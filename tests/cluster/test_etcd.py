@@ -17,8 +17,9 @@ MIB = 2**20
 
 @functools.cache
 def shared():
-    """Leaders stay where they are: a write may end with an unknown outcome when its leader changes."""
-    return Cluster(flags=["--leaders-apart"]).start()
+    """Leaders stay where they are: a write may end with an unknown outcome when its leader changes.
+    A busy machine can keep a leader from running for the default election timeout."""
+    return Cluster(flags=["--leaders-apart", "--min-election-timeout=1s"]).start()
 
 
 def finish():

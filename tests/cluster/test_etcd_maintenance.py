@@ -94,7 +94,8 @@ def list_in_pages(http, total):
 
 def the_largest_lease_is_listed_restored_and_revoked_with_more_data_than_cache():
     total = 262144
-    with Cluster(flags=["--cache=8M"]) as cluster:
+    # No write of the load is retried, so a busy machine must not cause an election.
+    with Cluster(flags=["--cache=8M", "--leaders-apart", "--min-election-timeout=2s"]) as cluster:
         http = Http(cluster.port)
         http.call("lease/grant", ID=7, TTL=3600)
         for first in range(0, total, 128):

@@ -1,4 +1,4 @@
-"""LISTEN and NOTIFY across real nodes, and beside PostgreSQL."""
+"""LISTEN and NOTIFY across real nodes. CLUSTER_LOCKS_REFERENCE=1 checks the expected notifications on PostgreSQL."""
 import os
 import statistics
 import tempfile
@@ -62,12 +62,25 @@ def run_drivers(listener_port, sender_port):
     return text
 
 
+def expect_conversation(listener, sender, listener_port, sender_port):
+    equal([[(False, "a", "own")], [(True, "a", "1"), (True, "b", "1"), (True, "a", "3")],
+           [(True, "b", "x" * 7999), (True, "a", "")], [], [(True, "a", "waits")], [(True, "b", r"n\xe9e")],
+           [(False, "b", "own")]], converse(listener, sender))
+    equal([str([("jobs", "it's", True), ("jobs", "née", True)]), str([("Jobs", "1"), ("Jobs", "3"), ("Jobs", "end")])],
+          run_drivers(listener_port, sender_port).splitlines())
+
+
+if os.environ.get("CLUSTER_LOCKS_REFERENCE"):
+    @test
+    def postgresql_sends_the_expected_notifications():
+        with Postgres() as postgres, postgres.connect() as listener, postgres.connect() as sender:
+            expect_conversation(listener, sender, postgres.port, postgres.port)
+
+
 @test
 def notifications_between_nodes_equal_those_of_postgresql():
-    with Postgres() as postgres, postgres.connect() as listener, postgres.connect() as sender:
-        expected = converse(listener, sender), run_drivers(postgres.port, postgres.port)
     with Cluster() as cluster, cluster[1].connect() as listener, cluster[2].connect() as sender:
-        equal(expected, (converse(listener, sender), run_drivers(cluster[3].port, cluster[1].port)))
+        expect_conversation(listener, sender, cluster[3].port, cluster[1].port)
         listener.notifications.clear()
         sender.run("CREATE DATABASE other")
         with cluster[1].connect(database="other") as stranger:

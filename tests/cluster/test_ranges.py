@@ -96,11 +96,17 @@ def a_table_that_grows_is_cut_by_itself_and_survives_the_death_of_all_nodes():
 
 @test
 def rows_count_with_their_full_size_and_the_list_shows_size_load_and_a_new_leader():
-    with Cluster(flags=["--range-size=1M", "--leaders-apart"]) as cluster, cluster[1].connect() as connection:
+    with Cluster(flags=["--range-size=1M", "--leaders-apart"]) as cluster, contextlib.ExitStack() as connections:
+        connection = connections.enter_context(cluster[1].connect())
         connection.query("CREATE TABLE t (id INT PRIMARY KEY, v TEXT)")
         connection.query("TRUNCATE t")  # gives the table another number in keys
         connection.query("INSERT INTO t SELECT id, repeat('x', 1000) FROM generate_series(1, 4000) id")
-        until("eight pieces", lambda: [row["size"] for row in cluster.ranges()[1:-1]] == ["0.5 MiB"] * 7)
+        # Rows written during a split count for every piece, so sizes are upper bounds until they are measured again.
+        until("eight pieces", lambda: ["0.5 MiB" <= row["size"] <= "1.0 MiB" for row in cluster.ranges()[1:-1]] == [True] * 7)
+        cluster.kill_all()
+        cluster.start()
+        until("exact sizes", lambda: [row["size"] for row in cluster.ranges()[1:-1]] == ["0.5 MiB"] * 7)
+        connection = connections.enter_context(cluster[1].connect())
         last = cluster.ranges()[-1]
         equal([(last["from"].split("/")[1],)], connection.query("SELECT relfilenode FROM pg_class WHERE relname = 't'").rows)
         heir = str(int(last["leader"]) % 3 + 1)

@@ -90,6 +90,16 @@ def the_hint_of_a_serialization_failure_is_a_statement_that_prevents_it():
 
 
 @test
+def the_usual_query_for_a_primary_key_lists_its_columns_in_order():
+    """MediaWiki's updater relies on that, although the query has no ORDER BY."""
+    with connect() as sql:
+        sql.run("CREATE TABLE keyed (a int, b int, c int, d int, PRIMARY KEY (a, b, d))")
+        found = sql.query("SELECT a.attname FROM pg_index i JOIN pg_attribute a ON a.attrelid = i.indrelid AND "
+                          "a.attnum = ANY (i.indkey) WHERE i.indrelid = 'keyed'::regclass AND i.indisprimary")
+        equal(["a", "b", "d"], [row[0] for row in found.rows])
+
+
+@test
 def an_index_on_a_cidr_is_searched_with_an_inet():
     with connect() as sql:
         sql.run("CREATE TABLE route (net cidr PRIMARY KEY); INSERT INTO route VALUES ('10/8'), ('11/8')")

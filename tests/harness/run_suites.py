@@ -2,25 +2,24 @@
 """Runs suites and scripts side by side; the last line is "N passed, N failed[, N skipped]".
 
 Suites keep the cores busy. Beside them run the scripts that start clusters and mostly wait, each with ports of its
-own, and one of the other scripts at a time. Those of ALONE, and those of a soak, wait until all others have ended.
+own, and one of the other scripts at a time. Those of ALONE wait until all others have ended. So do those of a
+soak, except for the ones with ports of their own when there is a time budget.
 
 run_suites.py --build=DIR [--progress] [--brief] [--minutes=N] [SUITE...] [--scripts SCRIPT...] [--soak FILE...]
 With --progress, it says every 20 seconds how many have ended, and shows the last line of each one that is running.
 With --brief, suites and scripts that pass get no line.
-
-A file tests/NAME/soak says, a line each, what is worth running for long, and how: a suite of that
-directory or one of its scripts, then what is put into the environment (what is there already wins).
-A number that follows ~ is the size of the campaign. With --minutes, each campaign gets an equal share of the time that is
-left, and is repeated at growing sizes until the next would not fit. One that does not end in time counts as skipped.
+soak.py describes the files of --soak, and the time budget that --minutes gives them.
 
 A verdict comes from exit statuses and from the counts that a suite writes into $CAIRN_RESULT, never
 from reading output. A suite that writes no counts, that ran fewer tests than it registered, that
-ran none, or that outlives its limit has failed. A script may write the counts as well
+ran none, or that outlives its limit has failed. So has a script if a sanitizer reports on any program that it starts.
+A script may write the counts as well
 ("total passed failed [skipped]"); one that does not counts as one test. A script may have arguments.
 Of one that passes, only the lines that begin with "skipped: " or "retried: " are shown.
 $CAIRN_UNDER is a command that suites
 are started under: valgrind. A summary of each failure is appended to the file $CAIRN_FAILURES.
 """
+import glob
 import os
 import queue
 import shlex
@@ -32,6 +31,9 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+sys.dont_write_bytecode = True
+import soak  # noqa: E402
+
 SUITE_LIMIT_S = float(os.environ.get("CAIRN_SUITE_LIMIT", "600"))
 UNDER = shlex.split(os.environ.get("CAIRN_UNDER", ""))
 SCRIPT_LIMIT_S = float(os.environ.get("CAIRN_SCRIPT_LIMIT", "1800"))
@@ -42,7 +44,8 @@ CORES = os.cpu_count() or 1
 ALONE = ("tests/exercises/run", "tests/exercises/mutants", "tests/harness/sanitize", "tests/lessons/run")
 # Scripts that write nothing in build/ and use only the ports of $CLUSTER_PORTS. Those of PARTED run part by part.
 PARTED = ("tests/cluster/run", "tests/releases/run")
-INDEPENDENT = (*PARTED, "tests/sql/run", "tests/build/run", "tests/site/run")
+INDEPENDENT = (*PARTED, "tests/sql/run", "tests/sql/histories.py", "tests/sql/interleavings.py", "tests/build/run",
+               "tests/site/run")
 FIRST_PORT, PORTS_EACH, INDEPENDENT_AT_ONCE = 26000, 600, min(2 * CORES, 10)
 
 
@@ -133,7 +136,7 @@ class Tally:
             self.passed += passed
             self.failed += failed
             self.skipped += skipped
-            mark = "FAIL" if failed else "ok  "
+            mark = "FAIL" if failed else "ok  " if passed else "skip"
             if failed or skipped or not self.brief:
                 print(f"{mark} {name:<44} {passed:>4} passed{f', {failed} failed' if failed else ''}"
                       f"{f', {skipped} skipped' if skipped else ''}  ({seconds:.1f} s)", flush=True)
@@ -167,82 +170,94 @@ class Tally:
                 print(f"    | {line}", file=file)
 
 
-def declared(path):
-    """(suite or script, whether it is a suite, environment) for each line of a file tests/NAME/soak."""
-    folder = os.path.dirname(path)
-    with open(path, encoding="utf-8") as file:
-        for line in file:
-            words = line.split("#")[0].split()
-            if words:
-                more = dict(word.split("=", 1) for word in words[1:])
-                yield f"{folder}/{words[0]}", not os.path.isfile(f"{folder}/{words[0]}"), more
+def sanitizer_logs(build, prefix):
+    """The environment that sends the reports of instrumented programs to files. A node's exit status would not show
+    them: tests kill nodes, and ThreadSanitizer goes on after a report."""
+    # RocksDB is not instrumented: TSan would see its calls of memcpy, but not the atomics that order them.
+    options = {"asan": {"ASAN_OPTIONS": "", "UBSAN_OPTIONS": ""}, "tsan": {"TSAN_OPTIONS": "ignore_interceptors_accesses=1"}}
+    return {name: f"{own}:{os.environ.get(name, '')}:log_path={prefix}"
+            for name, own in options.get(os.path.basename(build), {}).items()}
 
 
-def sized(settings, fraction):
-    """The environment of a campaign at that fraction of its size. A size of 1 would select the short form of a test."""
-    return {name: str(max(2, round(int(value[1:]) * fraction))) if value.startswith("~") else value
-            for name, value in settings.items()}
+def take_sanitizer_reports(prefix):
+    reports = []
+    for path in glob.glob(f"{prefix}.*"):
+        with open(path, errors="replace") as file:
+            reports.append(file.read())
+        os.remove(path)
+    return [report for report in reports if "SUMMARY: " in report or "runtime error: " in report]
 
 
-class Budget:
-    """Divides the time of a soak among its campaigns. Suites run on all cores at once, so they cost less of it."""
+class Runner:
+    def __init__(self, build, env, tally, budget):
+        self.build, self.env, self.tally, self.budget = build, env, tally, budget
 
-    def __init__(self, minutes, jobs):
-        self.end = time.monotonic() + 60 * minutes
-        self.weight_left = sum(1 / CORES if job[2] else 1 for job in jobs)
+    def name_of(self, job):
+        path = os.path.relpath(job.program, os.path.join(self.build, "tests") if job.is_suite else ".")
+        words = job.command.split()[1:] + job.settings.split()
+        return " ".join([path, *(word for word in words if self.budget or word.startswith("--part="))])
 
-    def take_share_s(self, is_suite):
-        with PRINTING:
-            share_s = (self.end - time.monotonic()) / max(self.weight_left, 1)
-            self.weight_left -= 1 / CORES if is_suite else 1
-        return max(share_s, 1)
+    def attempt(self, job, limit_s, more):
+        command = [*UNDER, *job.command.split()] if job.is_suite else os.path.join(".", job.command).split()
+        with tempfile.TemporaryDirectory(prefix="cairn-results-") as folder:
+            result, logs = f"{folder}/counts", f"{folder}/sanitizer"
+            env = {**dict(word.split("=", 1) for word in job.settings.split()), **more, **self.env,
+                   **({} if job.is_suite else sanitizer_logs(self.build, logs))}
+            try:
+                status, output, seconds = run(command, limit_s, result, env)
+            except OSError as problem:
+                status, output, seconds = 127, str(problem), 0.0
+            if reports := take_sanitizer_reports(logs):
+                status, output = status or 1, f"{output}FAIL {len(reports)} processes have sanitizer reports, such as:\n{reports[0]}"
+            return soak.Outcome(job, status, output, seconds, counts_of(result))
 
-    def run(self, attempt, settings, is_suite):
-        """The largest attempt(settings, limit_s) that ended, or the first that failed, and its settings."""
-        share_s = self.take_share_s(is_suite)
-        end, last = time.monotonic() + share_s, None
-        fraction = 0.01 if sized(settings, 0) != settings else 1
-        while True:
-            # A campaign may overrun its share; the later ones then get less.
-            outcome = attempt(sized(settings, fraction), max(end + share_s - time.monotonic(), 1))
-            if outcome[0] is None and last:
-                return last
-            last = outcome, sized(settings, fraction)
-            growth = min(10, 1 / fraction, (end - time.monotonic()) / outcome[2])
-            if outcome[0] != 0 or fraction == 1 or growth < min(2, 1 / fraction):
-                return last
-            fraction = min(1, fraction * growth)
+    def skip(self, job, reason, seconds):
+        self.tally.add(self.name_of(job), (0, 0, 1, None), f"skipped: {reason}", seconds)
+
+    def one(self, job, more):
+        limit_s = SUITE_LIMIT_S if job.is_suite else SCRIPT_LIMIT_S
+        if not self.budget:
+            done = self.attempt(job.sized(1), limit_s, more)
+        elif share_s := self.budget.take_share_s(job):
+            done = soak.run_within(share_s, job, lambda job, seconds, own: self.attempt(job, seconds, {**more, **own}))
+            if done.status is None:
+                return self.skip(done.job, "it was ended long after its share of MINUTES; run it alone to see if it hangs", done.seconds)
+        else:
+            return self.skip(job, f"it takes at least {job.smallest_s:.0f} s, which MINUTES does not leave", 0)
+        self.tally.add(self.name_of(done.job), judge(done.status, done.counts, limit_s, job.is_suite), done.output, done.seconds)
 
 
-def parts_of(script):
+def parts_of(script, env):
     """The command lines that together do the work of this one."""
-    if script.split()[0] not in PARTED:
+    if script.split()[0] not in PARTED or "--part=" in script:
         return [script]
-    listed = subprocess.run([*script.split(), "--parts"], text=True, stdout=subprocess.PIPE, check=False)
+    listed = subprocess.run([*script.split(), "--parts"], env=env, text=True, stdout=subprocess.PIPE, check=False)
     return [f"{script} --part={part}" for part in listed.stdout.split()] if listed.returncode == 0 else [script]
 
 
-def run_side_by_side(jobs, scripts, one):
-    """Calls one(job) for each job, in the order that the top of this file describes."""
+def at_once(job):
+    return CORES if job.is_suite else INDEPENDENT_AT_ONCE if job.program in INDEPENDENT else 1
+
+
+def run_side_by_side(jobs, alone, one):
+    """Calls one(job, more environment) for each job, in the order that the top of this file describes."""
     ports = queue.SimpleQueue()
     for first in range(FIRST_PORT, FIRST_PORT + INDEPENDENT_AT_ONCE * PORTS_EACH, PORTS_EACH):
         ports.put(f"{first}-{first + PORTS_EACH - 1}")
 
     def with_ports(job):
         own = ports.get()
-        one((*job[:3], {"CLUSTER_PORTS": own}))
+        one(job, {"CLUSTER_PORTS": own})
         ports.put(own)
 
-    beside = [job for job in jobs if job[1] in scripts and (job[1].split()[0] not in ALONE or "--still" in job[1])]
     with ThreadPoolExecutor(CORES) as suites, ThreadPoolExecutor(INDEPENDENT_AT_ONCE) as independent, \
             ThreadPoolExecutor(1) as serial:
-        started = [independent.submit(with_ports, job) if job[1].split()[0] in INDEPENDENT else serial.submit(one, job)
-                   for job in beside] + [suites.submit(one, job) for job in jobs if job[2]]
+        started = [independent.submit(with_ports, job) if job.program in INDEPENDENT else
+                   (suites if job.is_suite else serial).submit(one, job, {}) for job in jobs if job not in alone]
     for future in started:
         future.result()
-    for job in jobs:
-        if not job[2] and job not in beside:
-            one(job)
+    for job in alone:
+        one(job, {})
 
 
 def main():
@@ -265,45 +280,19 @@ def main():
         env.pop(name, None)
     failures_path = env.pop("CAIRN_FAILURES", None)  # nested runs may fail on purpose
     tally = Tally("--brief" in sys.argv)
-    scripts = [part for script in scripts for part in parts_of(script)]
-    work = [(path, True, {}) for path in suites] + [(path, False, {}) for path in scripts]
-    for path in soaks:
-        work += [(f"{build}/{name}" if is_suite else name, is_suite, more) for name, is_suite, more in declared(path)]
-    jobs = [(number, *job) for number, job in enumerate(work)]
-    budget = Budget(minutes, jobs) if minutes else None
+    jobs = [soak.Job(path, True) for path in suites] + [soak.Job(part, False) for script in scripts for part in parts_of(script, env)]
+    campaigns = [job for path in soaks for job in soak.declared(path, build)]
+    if minutes:  # the longest overrun most, and those that follow can still shrink
+        campaigns.sort(key=lambda job: -job.smallest_s)
+    alone = [job for job in jobs if job.program in ALONE and "--still" not in job.command]
+    alone += [job for job in campaigns if not job.is_suite and not (minutes and job.program in INDEPENDENT)]
+    jobs += campaigns
+    runner = Runner(build, env, tally, soak.Budget(minutes, jobs, at_once) if minutes else None)
     done = threading.Event()
     progress = threading.Thread(target=tally.show_progress, args=(len(jobs), done), daemon=True)
     if "--progress" in sys.argv:
         progress.start()
-    with tempfile.TemporaryDirectory(prefix="cairn-results-") as results:
-        def one(job):
-            number, words, is_suite, more = job
-            path, *arguments = words.split()
-            limit_s = SUITE_LIMIT_S if is_suite else SCRIPT_LIMIT_S
-            name = os.path.relpath(path, os.path.join(build, "tests") if is_suite else ".")
-            name += "".join(f" {word}" for word in arguments if word.startswith("--part="))
-            result = os.path.join(results, str(number))
-            command = [*UNDER, path] if is_suite else [os.path.join(".", path), *arguments]
-
-            def attempt(settings, seconds):
-                if os.path.exists(result):
-                    os.remove(result)
-                try:
-                    return (*run(command, seconds, result, dict(settings, **env)), counts_of(result))
-                except OSError as problem:
-                    return 127, str(problem), 0.0, None
-
-            if budget:
-                (status, output, seconds, counts), settings = budget.run(attempt, more, is_suite)
-                name += "".join(f" {key}={settings[key]}" for key in more if more[key].startswith("~"))
-            else:
-                status, output, seconds, counts = attempt(sized(more, 1), limit_s)
-            if budget and status is None:
-                tally.add(name, (0, 0, 1, None), "skipped: it did not end within its share of MINUTES", seconds)
-            else:
-                tally.add(name, judge(status, counts, limit_s, is_suite), output, seconds)
-
-        run_side_by_side(jobs, scripts, one)
+    run_side_by_side(jobs, alone, runner.one)
     done.set()
     if progress.is_alive():
         progress.join()

@@ -2,16 +2,16 @@
 # Finds, installs and describes what Cairn is built with. POSIX sh: it must run where nothing is.
 #
 #   deps.sh install FILE...   installs what is missing with the machine's package manager
-#   deps.sh make FILE...      prints PKG_CFLAGS.<dir>, PKG_LIBS.<dir>, PROTOC, ROCKSDB_STATIC and QUICK_LINKER for the Makefile
+#   deps.sh make FILE...      prints PKG_CFLAGS.<dir>, PKG_LIBS.<dir>, ROCKSDB_STATIC and QUICK_LINKER for the Makefile
 #   deps.sh packages MANAGER FILE...   prints the packages under the names of apt-get, dnf, pacman or brew
 #   deps.sh doctor FILE...    says what is there and how fast the machine is
 #
 # A line of a deps file: what to look for, then the Debian packages that provide it.
 #   rocksdb>=7.5 librocksdb-dev            a pkg-config name, optionally with a minimum version
-#   tool:protoc-c protobuf-c-compiler      a program
+#   tool:protoc protobuf-compiler          a program
 #   unpack:etcd etcd-server                a program of a package that would start a server (see unpack, below)
 #   header:stdio.h libc6-dev               a header that has no pkg-config file
-#   library:http_parser libhttp-parser-dev a library that has none: <NAME.h> and -lNAME
+#   library:http_parser libhttp-parser-dev a library that has none: <NAME.h> or <libNAME.h>, and -lNAME
 #   file:/usr/share/zoneinfo tzdata        a file or a directory
 #   python:psycopg2 python3-psycopg2       a module of the system's Python
 #   node:pg node-pg                        a module of Debian's for Node, or npm to get it with
@@ -29,12 +29,11 @@ present() {
     tool:gdb) command -v gdb || [ "$(uname)" = Darwin ] ;; # which has lldb, and no gdb to install
     tool:strace) command -v strace || [ "$(uname)" != Linux ] ;;
     header:jemalloc/*) [ "$(uname)" != Linux ] || echo '#include <jemalloc/jemalloc.h>' | "$CC" -E - ;; # used on Linux only
-    tool:protoc-c) command -v protoc-c || { command -v protoc && command -v protoc-gen-c; } ;;
     tool:postgres) command -v postgres || ls /usr/lib/postgresql/*/bin/postgres ;;
     unpack:*) PATH=$UNPACKED:$PATH "${1#unpack:}" --version ;; # Debian has a pgbench that only looks for the real one
     tool:*) command -v "${1#tool:}" ;;
     header:*) printf '#include <%s>\n' "${1#header:}" | "$CC" -E - ;;
-    library:*) present "header:${1#library:}.h" ;;
+    library:*) present "header:${1#library:}.h" || present "header:lib${1#library:}.h" ;;
     file:*) [ -e "${1#file:}" ] ;;
     python:*) { [ -x /usr/bin/python3 ] && /usr/bin/python3 -c "import ${1#python:}"; } || python3 -c "import ${1#python:}" ;;
     node:*) NODE_PATH=/usr/share/nodejs node -e "require('${1#node:}')" || { command -v node && command -v npm; } ;;
@@ -64,6 +63,7 @@ translate() {
     dnf:libuv1-dev) echo libuv-devel ;;
     dnf:libxxhash-dev) echo xxhash-devel ;;
     pacman:libxxhash-dev | brew:libxxhash-dev) echo xxhash ;;
+    pacman:protobuf-compiler | brew:protobuf-compiler) echo protobuf ;;
     dnf:protobuf-c-compiler) echo protobuf-c-compiler ;;
     dnf:libprotobuf-c-dev) echo protobuf-c-devel ;;
     *:protobuf-c-compiler | *:libprotobuf-c-dev) echo protobuf-c ;;
@@ -97,10 +97,14 @@ translate() {
     dnf:iproute2) echo iproute ;;
     brew:iproute2 | brew:nftables) ;;
     dnf:procps | pacman:procps) echo procps-ng ;;
+    dnf:libcrypt-dev) echo libxcrypt-devel ;;
+    pacman:libcrypt-dev | brew:libcrypt-dev) echo libxcrypt ;;
     dnf:libidn-dev) echo libidn-devel ;;
     pacman:libidn-dev | brew:libidn-dev) echo libidn ;;
     dnf:libutf8proc-dev) echo utf8proc-devel ;;
     pacman:libutf8proc-dev) echo libutf8proc ;;
+    pacman:libstemmer-dev) echo libstemmer ;;
+    brew:libstemmer-dev) echo snowball ;;
     pacman:libedit-dev | brew:libedit-dev) echo libedit ;;
     pacman:libnghttp2-dev | brew:libnghttp2-dev) echo libnghttp2 ;;
     dnf:libjansson-dev) echo jansson-devel ;;
@@ -225,8 +229,12 @@ variables() {
         # shellcheck disable=SC2086
         echo "PKG_LIBS.$key += $(pkg-config --libs $names)"
     done
-    [ "$(uname)" != Darwin ] || echo "PKG_LIBS.12-values += -liconv" # elsewhere it is in the C library
-    echo "PROTOC ?= $(command -v protoc-c >/dev/null 2>&1 && echo protoc-c || echo protoc)"
+    # iconv is in the C library, unless the header is that of libiconv, as on macOS and with conda-forge.
+    # shellcheck disable=SC2046
+    if [ "$(uname)" = Darwin ] ||
+        echo '#include <iconv.h>' | "$CC" $(pkg-config --silence-errors --cflags libutf8proc) -E - | grep -q libiconv_open; then
+        echo "PKG_LIBS.12-values += -liconv"
+    fi
     echo "ROCKSDB_STATIC := $(static_rocksdb)"
     echo "QUICK_LINKER := $(quick_linker)"
 }

@@ -30,8 +30,8 @@ FOLDER_ORDER = {
     "chapters/14-sql": "demo session background ddl dml pg_catalog executor pushdown rows access catalog context".split(),
 }
 # For each chapter, the most calls that its other sources may make into its extras/. A new extra may add one.
-EXTRAS_CALLS_MAX = {"04-raft": 40, "05-persistence": 22, "07-gossip": 20, "08-store": 36, "09-sharding": 53, "10-mvcc": 49,
-                    "11-transactions": 65}
+EXTRAS_CALLS_MAX = {"04-raft": 40, "05-persistence": 22, "07-gossip": 20, "08-store": 36, "09-sharding": 54, "10-mvcc": 49,
+                    "11-transactions": 67}
 
 CHAPTERS = sorted(os.path.basename(path) for path in glob.glob("chapters/[0-9][0-9]-*"))
 FOLDERS = {layer: layout.folders(layer) for layer in layout.layers()}

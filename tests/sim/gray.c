@@ -13,8 +13,8 @@
 static const char *const probes[] = {"UPDATE counters SET v = v WHERE id = 0",
                                      "UPDATE accounts SET v = v WHERE id IN (0, 4)",
                                      "UPDATE duty SET v = v WHERE id = 0",
-                                     "INSERT INTO groups VALUES (-1); "
-                                     "DELETE FROM groups WHERE g = -1"};
+                                     ("INSERT INTO groups VALUES (-1); "
+                                      "DELETE FROM groups WHERE g = -1")};
 
 const char *gray_fault_name(enum gray_fault fault) {
     static const char *const names[GRAY_FAULT_COUNT] = {

@@ -179,6 +179,27 @@ TEST("1", 0, missing_wrong_dangling_and_stale_index_entries_are_counted) {
     sim_cluster_stop(&cluster);
 }
 
+/* Without its newest version, row 7 has two terms that the index lacks, and not the one it has. */
+TEST("1", 0, missing_and_dangling_entries_of_an_inverted_index_are_counted) {
+    struct sim_cluster cluster;
+    struct checker checker;
+    TEST_LIMIT(60000);
+    sim_cluster_start(&cluster, &(struct sim_options){.seed = 1}, NODES);
+    run_sql(&cluster, "CREATE TABLE t (id int PRIMARY KEY, tags int[])");
+    run_sql(&cluster, "CREATE INDEX ON t USING gin (tags)");
+    run_sql(&cluster, "INSERT INTO t SELECT i, ARRAY[0, i, -i] FROM generate_series(1, 500) i");
+    run_sql(&cluster, "UPDATE t SET tags = '{0, 900}' WHERE id = 7");
+    sim_run(cluster.sim, NS_PER_S);
+    for (uint64_t node = 1; node <= NODES; node++) {
+        tamper(&cluster, node, "/101/1/7", REMOVE_VERSION);
+        tamper(&cluster, node, "/101/1/300", REMOVE_VERSION);
+    }
+    check_now(&checker, &cluster);
+    assert_finding(&checker, "rows with a missing or wrong entry: 1, the first at /101/1/7");
+    assert_finding(&checker, "entries without a matching row: 4, the first at /101/2");
+    sim_cluster_stop(&cluster);
+}
+
 TEST("1", 0, replicas_that_cannot_be_reached_are_reported_as_unchecked) {
     struct sim_cluster cluster;
     struct checker checker;

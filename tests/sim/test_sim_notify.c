@@ -59,8 +59,8 @@ static void stop(void) {
  * first statement announces before it conflicts, and is retried by the server. */
 static const char *const writes[] = {
     "UPDATE counter SET n = n + 1 RETURNING pg_notify('c', n::text)",
-    "BEGIN; NOTIFY other, '0'; SAVEPOINT s; NOTIFY c, '0'; ROLLBACK TO s;"
-    "UPDATE counter SET n = n + 1 RETURNING pg_notify('c', n::text); COMMIT",
+    ("BEGIN; NOTIFY other, '0'; SAVEPOINT s; NOTIFY c, '0'; ROLLBACK TO s;"
+     "UPDATE counter SET n = n + 1 RETURNING pg_notify('c', n::text); COMMIT"),
     "BEGIN; UPDATE counter SET n = n + 1 RETURNING pg_notify('c', '0'); ROLLBACK"};
 
 /* Checks that the numbers are consecutive. Returns the last one, or 0. */

@@ -53,7 +53,7 @@ SELECT pg_size_pretty(10239::int8), pg_size_pretty(10240::int8), pg_size_pretty(
 \d quarry_key
 \d nope
 \dp
-\du
+SELECT rolname, rolsuper, rolinherit, rolcreaterole, rolcreatedb, rolcanlogin, rolconnlimit, rolvaliduntil, rolreplication, rolbypassrls, ARRAY(SELECT roleid::regrole::text FROM pg_auth_members WHERE member = r.oid) FROM pg_roles r WHERE rolname !~ '^pg_' ORDER BY 1;
 -- arrays that are numbered from 0, and arrays of what a query finds
 SELECT indkey, indkey[0], indkey[2], indkey::int2[], 3 = ANY (indkey), array_to_string(indkey, ',') FROM pg_index WHERE indrelid = 'quarry'::regclass;
 SELECT '1 3  4'::int2vector, ''::oidvector, cardinality('7 8'::oidvector);
@@ -82,7 +82,7 @@ SHOW application_name;
 CREATE INDEX ON pg_class (relname);
 \d uq
 \df concat
-\dO
+SELECT collname FROM pg_collation WHERE collnamespace <> 'pg_catalog'::regnamespace;
 \dconfig search_path
 \d stone
 \d quarry
@@ -154,7 +154,7 @@ SELECT relname, relkind, relhasindex, relhastriggers, relhasrules FROM pg_class 
 SELECT indexrelid::regclass, koi.* FROM pg_index i, unnest(i.indkey, i.indoption) WITH ORDINALITY koi(key, option, place) WHERE indrelid = 'quarry'::regclass ORDER BY place;
 SELECT word FROM pg_get_keywords() WHERE word IN ('select', 'table', 'nonsense') ORDER BY 1;
 \dn
-\du
+SELECT rolname, rolsuper, rolinherit, rolcreaterole, rolcreatedb, rolcanlogin, rolconnlimit, rolvaliduntil, rolreplication, rolbypassrls, ARRAY(SELECT roleid::regrole::text FROM pg_auth_members WHERE member = r.oid) FROM pg_roles r WHERE rolname !~ '^pg_' ORDER BY 1;
 -- what pg_dump writes, and how it reads a view
 ALTER SEQUENCE other.t_id_seq OWNED BY other.t.id;
 ALTER SEQUENCE other.t_id_seq OWNED BY t;

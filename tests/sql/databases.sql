@@ -18,7 +18,7 @@ ALTER DATABASE db_one SET absent = 1;
 ALTER DATABASE db_absent SET app.mode = 1;
 \c db_one postgres
 SELECT datname, datctype, pg_encoding_to_char(encoding) FROM pg_database WHERE datname ILIKE 'db_t%' ORDER BY 1;
-\l db_three
+SELECT datname, pg_get_userbyid(datdba), pg_encoding_to_char(encoding), datcollate, datctype, daticulocale, datlocprovider, datacl FROM pg_database WHERE datname = 'db_three';
 \drds * db_one
 SELECT current_database(), current_setting('transaction_isolation'), current_setting('app.mode');
 SET timezone = 'UTC';

@@ -161,6 +161,11 @@ drop function yell;
 \set VERBOSITY terse
 drop function yell cascade;
 drop function if exists yell(text);
+create function brief() returns int return 1;
+\set QUIET off
+alter routine brief rename to briefer;
+drop routine briefer;
+\set QUIET on
 create function darker(s shade) returns shade language plpgsql as $$ begin return 'dark'; end $$;
 select darker('light');
 comment on function darker is 'always';
@@ -192,6 +197,26 @@ select has_function_privilege('public', 'private()', 'execute'), has_function_pr
 alter default privileges grant execute on functions to public;
 create function zone() returns text language sql set timezone = 'Asia/Tokyo' as $$ select current_setting('timezone') $$;
 select zone(), current_setting('timezone') = zone();
+-- The value of a SET clause never outlives the call. That of a plain SET in the body does, unless it is rolled back.
+create function sets(local bool, divisor int) returns text language plpgsql set work_mem = '1MB' as $$
+begin
+  perform set_config('work_mem', '2MB', local), 1 / divisor;
+  return current_setting('work_mem');
+end $$;
+create function calls_sets(local bool) returns text language sql set work_mem = '5MB' as $$ select sets(local, 1) $$;
+set work_mem = '3MB';
+select sets(true, 1), calls_sets(true), current_setting('work_mem');
+show work_mem;
+do $$ begin perform sets(false, 0); exception when division_by_zero then null; end $$;
+show work_mem;
+begin;
+select sets(false, 1);
+show work_mem;
+rollback;
+show work_mem;
+select calls_sets(false);
+show work_mem;
+reset work_mem;
 
 -- An endless loop can be stopped, whatever it catches.
 set statement_timeout = '200ms';

@@ -15,8 +15,9 @@ import subprocess
 from cairntest import pgwire
 from cairntest.postgres import program
 from random_history import CATALOGS, COLUMNS, Generator
-from random_migrations import Migrations
+from random_migrations import BitStrings, Migrations
 from random_routines import Routines
+from random_schemas import Schemas
 from seeded import EMPTY, Failure, ask, contrast, describe, main, shorten
 
 UNSUPPORTED = "0A000"
@@ -68,6 +69,7 @@ LENIENCIES = {
 }
 FIRST_MIGRATION_SEED = 10000  # earlier seeds use fewer kinds of statement
 FIRST_ROUTINE_SEED = 100001  # from here on, odd seeds have functions and triggers
+FIRST_SCHEMA_SEED = 200002  # from here on, seeds that leave 2 when divided by 4 use random_schemas.py
 # Seeds that once showed a difference.
 REGRESSIONS = [165, 458, 544, 631, 644, 1014, 1057, 10073, 10095, 12904, 13104, 13268]
 
@@ -192,6 +194,8 @@ class Histories:
     def answers(self, seed):
         with Player(self.ports[seed % len(self.ports)], True) as cairn:
             kind = Routines if seed >= FIRST_ROUTINE_SEED and seed % 2 else Migrations
+            kind = Schemas if seed >= FIRST_SCHEMA_SEED and seed % 4 == 2 else kind
+            kind = BitStrings if seed >= FIRST_ROUTINE_SEED and seed % 8 == 4 else kind
             kind = Generator if seed < FIRST_MIGRATION_SEED else kind
             kind(seed, cairn.play).history()
         return cairn.log
@@ -247,4 +251,5 @@ class Histories:
         return text + contrast(*found[1:])
 
 
-main(Histories, sample=[*range(FIRST_MIGRATION_SEED, FIRST_MIGRATION_SEED + 4), FIRST_ROUTINE_SEED, *REGRESSIONS])
+main(Histories, sample=[*range(FIRST_MIGRATION_SEED, FIRST_MIGRATION_SEED + 4), FIRST_ROUTINE_SEED, FIRST_SCHEMA_SEED,
+                        *REGRESSIONS])

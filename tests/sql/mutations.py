@@ -30,7 +30,8 @@ SAMPLE = {"outer_aggregates": 0, "extremes": 2, "upserts": 1}  # script and seed
 TIMEOUT = "2s"  # a mutant may well run for ever
 UNDETERMINED = re.compile(
     r"\b(limit|offset|fetch|distinct on|over|\w+_agg|array \( select|(next|curr|last|set)val|returning|now|version"
-    r"|(clock|statement|transaction)_timestamp|current_time\w*|localtime\w*|\w*random\w*|uuid_generate_v4)\b", re.I)
+    r"|(clock|statement|transaction)_timestamp|current_time\w*|localtime\w*|\w*random\w*|uuid_generate_v4"
+    r"|gen_salt)\b", re.I)
 
 
 class Step(NamedTuple):

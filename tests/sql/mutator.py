@@ -15,9 +15,10 @@ STRINGS = [
     "'178956970 years'", "'-2147483648 days'", "'2562047788 hours'", "repeat('ab', 3000)", "NULL"]
 TYPES = """
     int2 int4 int8 float4 float8 numeric numeric(3,1) text varchar(2) char(3) name bool bytea date time timestamp
-    timestamptz interval uuid json jsonb inet cidr oid regclass regtype "char" int[] text[] numeric[]""".split()
+    timestamptz interval uuid json jsonb inet cidr oid regclass regtype "char" tsvector tsquery
+    bit(3) varbit jsonpath int[] text[] numeric[]""".split()
 ALIKE = [words.split() for words in (
-    "= <> < <= > >=", "+ - * / % ^ || & << -> ->> @> ~", "and or", "union intersect except", "left right full inner",
+    "= <> < <= > >=", "+ - * / % ^ || & << -> ->> @> ~ @@", "and or", "union intersect except", "left right full inner",
     "any all",
     "asc desc", "first last", "rows range groups", "preceding following", "true false null", "like ilike",
     "cascade restrict",

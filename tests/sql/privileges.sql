@@ -22,7 +22,7 @@ ROLLBACK TO s;
 ALTER ROLE r_kept RENAME TO r_renamed;
 SELECT rolname FROM pg_roles WHERE rolname IN ('r_kept', 'r_undone', 'r_renamed');
 ROLLBACK;
-\du r_*
+SELECT rolname, rolsuper, rolinherit, rolcreaterole, rolcreatedb, rolcanlogin, rolconnlimit, rolvaliduntil, rolreplication, rolbypassrls, ARRAY(SELECT roleid::regrole::text FROM pg_auth_members WHERE member = r.oid) FROM pg_roles r WHERE rolname ~ '^r_' ORDER BY 1;
 SELECT rolpassword LIKE 'SCRAM-SHA-256$4096:%' FROM pg_authid WHERE rolname = 'r_anna';
 CREATE DATABASE r_shop OWNER r_anna;
 

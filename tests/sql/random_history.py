@@ -68,11 +68,14 @@ TYPES = {
     "mood": (["mood"], ["sad", "ok", "glad"]),
     "inet": (["inet"], ["10.0.0.9", "10.0.0.9/8", "10.0.0.0/8", "0.0.0.0/0", "::1", "::ffff:1.2.3.4", "fe80::1/64"]),
     "cidr": (["cidr"], ["10/8", "10.0.0.9", "192.168.1.0/24", "0.0.0.0/0", "::1", "2001:db8::/32"]),
+    "tsvector": (["tsvector"], ["", "a", "a:1", "b:2A,5 a:1", "a:1 b:2A,5", "'it''s' 'é':3"]),
+    "bit": (["bit(3)", "bit(4)"], ["000", "101", "110", "1010", "xf"]),
+    "bit varying": (["varbit", "bit varying(3)"], ["", "0", "00", "101", "1010", "x1f"]),
 }
 NUMBERS = ["smallint", "integer", "bigint", "real", "double precision", "numeric"]
 TEXTS = ["text", "character varying", "character", "bpchar", "name"]
 TIMES = ["date", "timestamp without time zone", "timestamp with time zone"]
-FAMILIES = [NUMBERS, TEXTS, TIMES, ["json", "jsonb"], ["inet", "cidr"]]
+FAMILIES = [NUMBERS, TEXTS, TIMES, ["json", "jsonb"], ["inet", "cidr"], ["bit", "bit varying"]]
 TABLES = ["t", "u", "w"]
 ACTIONS = ["NO ACTION", "RESTRICT", "CASCADE", "SET NULL"]
 
@@ -87,7 +90,7 @@ def quoted(text):
 
 
 class Generator:
-    bases = [name for name in TYPES if name not in ("inet", "cidr")]
+    bases = [name for name in TYPES if name not in ("inet", "cidr", "tsvector", "bit", "bit varying")]
 
     def __init__(self, seed, play):
         """play(step) runs a step on Cairn and returns the answer."""

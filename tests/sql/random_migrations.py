@@ -6,10 +6,16 @@ from random_history import ACTIONS, NUMBERS, TABLES, TEXTS, Generator, base_of
 
 DEFERRALS = ["", "", " DEFERRABLE", " DEFERRABLE INITIALLY DEFERRED"]
 INCLUSIONS = ["ALL", "DEFAULTS", "CONSTRAINTS", "INDEXES", "IDENTITY", "GENERATED"]
+FIRST_SEARCH_SEED = 200000  # from here on, columns may be of type tsvector
 
 
 class Migrations(Generator):
     bases = [*Generator.bases, "inet", "inet", "cidr"]
+
+    def __init__(self, seed, play):
+        super().__init__(seed, play)
+        if seed >= FIRST_SEARCH_SEED:
+            self.bases = [*self.bases, "tsvector", "tsvector"]
 
     def collation(self, type_name):
         """PostgreSQL refuses to compare "C" with "POSIX", so only one of them is used."""
@@ -97,3 +103,7 @@ class Migrations(Generator):
             f"AS SELECT id FROM {table}",
             f"INSERT INTO scratch SELECT id FROM {table}; SELECT * FROM scratch",
         ])
+
+
+class BitStrings(Migrations):
+    bases = [*Migrations.bases, *["bit", "bit varying"] * 4]

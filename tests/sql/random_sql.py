@@ -6,9 +6,9 @@ import itertools
 TABLES = {"t": ["id", "a", "b", "s"], "u": ["id", "a", "c", "s"], "v": ["a", "b", "d"], "w": ["id", "a"]}
 TYPES = {"id": "int", "a": "int", "b": "int", "c": "bigint", "d": "int", "s": "text"}
 KEYS = {"t": "id", "u": "id", "v": "a, b", "w": "id"}
-INDEXES = {"t": ["(a)", "(b, a DESC)", "((a + 1))", "(b) INCLUDE (s) WHERE a IS NOT NULL", "(s DESC)"],
-           "u": ["(a, c)", "(c NULLS FIRST) INCLUDE (a)", "(a) WHERE c = 1", "(s, a)"],
-           "v": ["(d)", "(b, d)"], "w": ["(a, id)"]}
+INDEXES = {"t": ["(a)", "(b, a DESC)", "((a + 1))", "(b) INCLUDE (s) WHERE a IS NOT NULL", "(s DESC)", "USING hash (s)"],
+           "u": ["(a, c)", "(c NULLS FIRST) INCLUDE (a)", "(a) WHERE c = 1", "(s, a)", "USING hash (c)"],
+           "v": ["(d)", "(b, d)", "USING hash (b)", "USING brin (d, a)"], "w": ["(a, id)"]}
 NUMBERS = itertools.count(1)  # of aliases
 
 

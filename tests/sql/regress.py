@@ -13,6 +13,7 @@ import re
 import subprocess
 import sys
 
+from cairntest import check
 from cairntest.postgres import Postgres
 from cairntest.processes import ROOT
 from script_reader import COPY_FILE, RECONNECT, Statement, read, statements
@@ -91,16 +92,18 @@ def main() -> None:
     schedule = " ".join(re.findall(r"(?m)^test:(.*)", read(os.path.join(directory, "parallel_schedule")))).split()
     scripts = list(dict.fromkeys(["test_setup", *options.scripts])) if options.scripts else schedule
     total: collections.Counter[str] = collections.Counter()
-    failed = 0
+    passed = failed = 0
     with Postgres("jit=off", "max_parallel_workers=0") as postgres, Pair(postgres, options.nodes) as pair:
         run = Run(pair, directory, options)
         for script in scripts:
             counts = run.play(script)
             print(f"{'FAIL' if counts['failed'] else 'ok  '} {script}: {summary(counts)}", flush=True)
             total += counts
-            failed += counts["failed"] > 0
-    print(f"{total.total()} statements: {summary(total)}\n{len(scripts) - failed} passed, {failed} failed")
-    sys.exit(0 if total["agree"] and not failed else 1)
+            passed, failed = passed + (not counts["failed"]), failed + bool(counts["failed"])
+            if check.is_late():
+                break
+    print(f"{total.total()} statements: {summary(total)}")
+    sys.exit(check.report(passed, failed, check.say_left_out(len(scripts) - passed - failed)) or not total["agree"])
 
 
 if __name__ == "__main__":

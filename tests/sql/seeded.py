@@ -1,4 +1,4 @@
-"""The driver of histories.py and interleavings.py, which play seeded lists of steps on Cairn and on PostgreSQL.
+"""The driver of histories.py, interleavings.py and searches.py, which play seeded steps on Cairn and PostgreSQL.
 
 Without options it plays a fixed sample on Cairn alone. NAME.digests holds, for each seed of the sample, a digest of
 answers that equalled PostgreSQL's; --record writes it again after a change of the generator. --seed and --seeds compare

@@ -108,3 +108,16 @@ SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL READ UNCOMMITTED;
 SHOW transaction_isolation;
 SET TRANSACTION READ ONLY;
 SET default_transaction_isolation = 'chaos';
+-- To SET LOCAL, the statements of one query are a transaction block.
+SET LOCAL application_name = 'first'\; SHOW application_name;
+SHOW application_name;
+SET LOCAL application_name = 'committed'\; COMMIT\; SHOW application_name;
+SET LOCAL application_name = 'failed'\; SELECT nosuch;
+SHOW application_name;
+SHOW application_name\; SET LOCAL application_name = 'last';
+SHOW application_name;
+SET LOCAL application_name = 'kept'\; BEGIN;
+SHOW application_name;
+COMMIT;
+SET LOCAL application_name = 'control'\; SET SESSION CHARACTERISTICS AS TRANSACTION READ WRITE;
+SHOW application_name;

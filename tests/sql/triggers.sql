@@ -53,6 +53,8 @@ create trigger when_any before update on item for each row when (old.* is distin
 \set VERBOSITY sqlstate
 create trigger bad before insert on item for each row when (old.a > 0) execute function tell();
 create trigger bad before insert on item for each row when (new.a) execute function tell();
+create trigger bad before update on doc for each row when (old.* is distinct from new.*) execute function tell();
+create trigger bad before insert on doc for each row when (new is not null) execute function tell();
 \set VERBOSITY terse
 update item set a = a;
 alter table item rename b to c;

@@ -24,7 +24,8 @@ enum {
     INFO_LOG_BYTES = 1024 * 1024,
     INFO_LOG_FILES = 2,
     MANIFEST_PREALLOCATION_BYTES = 64 * 1024, /* the default, 4 MiB, is too much for a full disk */
-    INFO_LOG_LEVEL_WARN = 2
+    INFO_LOG_LEVEL_WARN = 2,
+    INFO_LOG_LEVEL_HEADER = 5
 };
 
 #define MEMTABLE_FILTER_SHARE 0.02 /* of the write buffer: some 10 bits for each of its keys */
@@ -497,6 +498,9 @@ static enum status db_open(struct env *env, const struct engine_options *options
     engine->dir = mem_strdup(options->dir);
     size_t buffer = options->write_buffer_bytes;
     set_db_options(engine, buffer > 0 ? buffer : WRITE_BUFFER_DEFAULT);
+    /* Older libraries abort if they log a warning after the disk has refused one. */
+    if (engine_rocksdb_needs_guard())
+        rocksdb_options_set_info_log_level(engine->options, INFO_LOG_LEVEL_HEADER);
     set_call_options(engine);
     size_t cache = options->cache_bytes > 0 ? options->cache_bytes : CACHE_DEFAULT;
     char *message = NULL;

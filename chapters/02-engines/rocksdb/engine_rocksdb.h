@@ -34,7 +34,7 @@ struct garbage {
     uint64_t keys;        /* deleted one by one */
     uint64_t table_bytes; /* under deleted ranges; an estimate */
     atomic_uint rounds;   /* of compaction that are still to come, one after each flush */
-    /* What the tables will hold after those rounds, plus one; an estimate. 0: unknown. */
+    /* An estimate of what survives those rounds, plus all that was written since. 0: unknown. */
     _Atomic uint64_t surviving_bytes;
     /* Deletions of large ranges, whose tables are compacted whatever their share of the store: */
     struct write_batch large;    /* on the loop */

@@ -147,6 +147,8 @@ static void assign_large_ranges(struct garbage *garbage) {
 /* A round takes the deletions one level down, and what they hide may lie on the lowest. */
 void engine_rocksdb_plan_room(struct engine_rocksdb *engine) {
     if (engine->flushes == 1) assign_large_ranges(&engine->garbage);
+    if (atomic_load(&engine->garbage.surviving_bytes) > 0)
+        atomic_fetch_add(&engine->garbage.surviving_bytes, engine->garbage.written_bytes);
     engine->garbage.written_bytes = 0;
     engine->garbage.any_range = false;
     if (!tables_hold_garbage(engine)) return;
@@ -250,11 +252,8 @@ static void compact_large_ranges(struct engine_rocksdb *engine) {
     write_batch_clear(&engine->garbage.assigned);
 }
 
-/* A compaction writes only what survives it. The estimate of that holds until the store can have
- * grown: a node that is short of space takes no new data. */
-static bool round_fits(struct engine_rocksdb *engine, const struct disk_room *room, bool planned) {
-    if (!planned && !is_short(engine, room) && !is_compacting(engine))
-        atomic_store(&engine->garbage.surviving_bytes, 0);
+/* A compaction writes only what survives it. */
+static bool round_fits(const struct engine_rocksdb *engine, const struct disk_room *room) {
     uint64_t surviving = atomic_load(&engine->garbage.surviving_bytes);
     return room->free >= room->compaction ||
            (surviving > 0 && room->free >= surviving + engine->reserve_bytes);
@@ -267,7 +266,7 @@ void engine_rocksdb_make_room(struct engine_rocksdb *engine) {
     bool planned = atomic_load(&engine->garbage.rounds) > 0;
     if (planned) atomic_fetch_sub(&engine->garbage.rounds, 1);
     wake_compaction(engine, &room);
-    if (!round_fits(engine, &room, planned)) return;
+    if (!round_fits(engine, &room)) return;
     if (!is_short(engine, &room)) compact_large_ranges(engine);
     if (planned || is_short(engine, &room) || has_many_deleted_ranges(engine))
         compact_a_round(engine);

@@ -28,7 +28,7 @@
 struct sim;
 
 enum {
-    SIM_MAX_MACHINES = 32,
+    SIM_MAX_MACHINES = 104,
     /* A machine's monotonic clock runs fast or slow by at most so many millionths, drawn at each
      * start. Two cheap crystals are further apart than that only when one is broken. */
     SIM_MAX_DRIFT_PPM = 200

@@ -23,6 +23,7 @@ struct node_load {
     uint32_t leaders;
     uint32_t commands_per_s;
     uint32_t cpu_percent; /* of one core */
+    bool saturated;       /* it asks others to take over some of its leaderships */
 };
 
 /* What a node says of itself. Its texts are printable ASCII. */

@@ -27,6 +27,7 @@ static GossipEntry *pack_entry(const struct node_entry *entry, struct arena *are
     out->leaders = record->load.leaders;
     out->commands_per_s = record->load.commands_per_s;
     out->cpu_percent = record->load.cpu_percent;
+    out->saturated = record->load.saturated;
     return out;
 }
 
@@ -63,7 +64,8 @@ static enum status unpack_entry(const GossipEntry *in, struct node_entry *out,
                                                    .replicas = in->replicas,
                                                    .leaders = in->leaders,
                                                    .commands_per_s = in->commands_per_s,
-                                                   .cpu_percent = in->cpu_percent}},
+                                                   .cpu_percent = in->cpu_percent,
+                                                   .saturated = in->saturated}},
                                .health = (enum node_health)in->health,
                                .incarnation = in->incarnation,
                                .edition = in->edition};

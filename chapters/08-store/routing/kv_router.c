@@ -524,6 +524,11 @@ struct kv *kv_router_new(const struct kv_router_options *options) {
     return &router->kv;
 }
 
+uint64_t kv_router_commands(const struct kv *kv) {
+    const struct kv_router *router = CONTAINER_OF(kv, const struct kv_router, kv);
+    return router->local->value + router->remote->value;
+}
+
 void kv_router_free(struct kv *kv) {
     if (kv == NULL) return;
     struct kv_router *router = CONTAINER_OF(kv, struct kv_router, kv);

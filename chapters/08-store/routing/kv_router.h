@@ -62,6 +62,8 @@ struct kv_router_options {
 struct kv *kv_router_new(const struct kv_router_options *options);
 /* Calls under way end with CANCELLED, inside. */
 void kv_router_free(struct kv *kv);
+/* How many commands it has sent so far, to this node and to others. */
+uint64_t kv_router_commands(const struct kv *kv);
 
 /* Registers METHOD_STORE_EXECUTE: commands from other nodes go to `store`, whatever their range. */
 void kv_server_register(struct rpc_server *server, struct store *store);

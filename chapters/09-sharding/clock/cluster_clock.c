@@ -207,6 +207,20 @@ static uint32_t unpack_count(struct slice payload) {
     return count <= CLOCK_TICKETS_MAX ? count : 0;
 }
 
+static void count_request(struct cluster_clock *clock, uint64_t now_ns) {
+    uint64_t elapsed_ns = now_ns - clock->requests.since_ns;
+    clock->requests.count++;
+    if (elapsed_ns < NS_PER_S) return;
+    clock->requests.per_s = clock->requests.count * NS_PER_S / elapsed_ns;
+    clock->requests.since_ns = now_ns;
+    clock->requests.count = 0;
+}
+
+uint64_t cluster_clock_requests_per_s(const struct cluster_clock *clock) {
+    bool is_recent = env_now_ns(clock->options.env) - clock->requests.since_ns < 2 * NS_PER_S;
+    return is_recent ? clock->requests.per_s : 0;
+}
+
 static void on_asked(void *arg, struct rpc_call *call, struct slice payload) {
     struct cluster_clock *clock = arg;
     const struct cluster_clock_options *options = &clock->options;
@@ -222,6 +236,7 @@ static void on_asked(void *arg, struct rpc_call *call, struct slice payload) {
         refuse_call(call, STATUS_INVALID, "malformed request for tickets");
         return;
     }
+    count_request(clock, event.now_ns);
     struct rpc_call *older = take_call(clock, node_id);
     if (older != NULL) refuse_call(older, STATUS_CANCELLED, "the node has asked again");
     if (clock->caller_count == CLOCK_ASKERS_MAX) {

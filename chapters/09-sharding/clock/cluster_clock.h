@@ -52,6 +52,8 @@ struct cluster_clock *cluster_clock_new(const struct cluster_clock_options *opti
 /* Answers other nodes from now on. Once. With a `replicator`, also cluster_clock_attach. */
 enum status cluster_clock_serve(struct cluster_clock *clock, struct replicator *replicator,
                                 struct rpc_server *server, struct error *error) MUST_CHECK;
+/* How many requests of other nodes it has received lately. */
+uint64_t cluster_clock_requests_per_s(const struct cluster_clock *clock);
 /* A replica of the group is open on this node: takes up its bound. IO, CORRUPT. */
 enum status cluster_clock_attach(struct cluster_clock *clock, struct replicator *replicator,
                                  struct error *error) MUST_CHECK;

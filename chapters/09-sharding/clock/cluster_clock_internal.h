@@ -63,6 +63,9 @@ struct cluster_clock {
     struct read_barrier barrier;
     struct clock_caller callers[CLOCK_ASKERS_MAX];
     size_t caller_count;
+    struct {
+        uint64_t since_ns, count, per_s; /* the last: of the period before */
+    } requests;
     struct counter *bounds;
     struct draws draws;
 };

@@ -1,6 +1,9 @@
 /* node_vitals.c - see the header. */
 #include "node_vitals.h"
 
+#include "feature_level.h"
+#include "kv_router.h"
+
 #define MEASURE_INTERVAL_NS (2 * NS_PER_S)
 
 static void add_ranges(const struct ranges *ranges, struct node_load *load) {
@@ -21,6 +24,31 @@ static uint32_t cpu_percent(struct node_vitals *vitals) {
     return is_first || passed_ns == 0 ? 0 : (uint32_t)(100 * used_ns / passed_ns);
 }
 
+/* Gateway nodes hold no replicas, and cannot help. */
+static bool is_saturated(struct node_vitals *vitals, const struct node_load *own) {
+    const struct node_directory *directory = gossip_directory(vitals->gossip);
+    uint64_t commands = kv_router_commands(vitals->router);
+    struct saturation_sample sample = {.cpu_percent = own->cpu_percent,
+                                       .led_per_s = own->commands_per_s,
+                                       .cluster_per_s = own->commands_per_s,
+                                       .sent_per_s = (commands - vitals->measured_commands) *
+                                                     NS_PER_S / MEASURE_INTERVAL_NS};
+    vitals->measured_commands = commands;
+    for (size_t i = 0; i < directory->count; i++) {
+        const struct node_entry *entry = directory->entries[i];
+        const struct node_load *load = &entry->record.load;
+        if (entry->record.id == gossip_self(vitals->gossip)->record.id ||
+            entry->health != NODE_ALIVE || load->replicas == 0)
+            continue;
+        sample.cluster_per_s += load->commands_per_s;
+        if (load->cpu_percent > sample.others_cpu_percent)
+            sample.others_cpu_percent = load->cpu_percent;
+    }
+    saturation_update(&vitals->saturation, &sample);
+    return vitals->saturation.saturated &&
+           feature_enabled(log_store_features(vitals->log), FEATURE_LEVEL_3);
+}
+
 /* Others may fill the same disk, so its capacity is what this node has and could still get. */
 static void measure(void *arg) {
     struct node_vitals *vitals = arg;
@@ -30,6 +58,7 @@ static void measure(void *arg) {
     self.load = (struct node_load){.used_bytes = data_bytes + log_store_size_bytes(vitals->log),
                                    .cpu_percent = cpu_percent(vitals)};
     add_ranges(vitals->ranges, &self.load);
+    self.load.saturated = vitals->router && is_saturated(vitals, &self.load);
     self.capacity_bytes = free_bytes == UINT64_MAX ? 0 : self.load.used_bytes + free_bytes;
     gossip_update(vitals->gossip, &self);
     env_timer_start(vitals->env, &vitals->timer, env_deadline_ns(vitals->env, MEASURE_INTERVAL_NS));

@@ -6,6 +6,7 @@
 
 #include "gossip.h"
 #include "ranges.h"
+#include "saturation.h"
 
 /* Embedded in its owner, who sets the first members. All of them outlive it. */
 struct node_vitals {
@@ -16,9 +17,11 @@ struct node_vitals {
     const struct log_store *log;
     const char *data_dir;
     uint64_t (*cpu_ns)(void); /* that the process has used so far; NULL: nobody knows */
+    const struct kv *router;  /* kv_router.h; NULL while there is none */
 
     struct env_timer timer;
-    uint64_t measured_ns, measured_cpu_ns;
+    uint64_t measured_ns, measured_cpu_ns, measured_commands;
+    struct saturation saturation;
 };
 
 /* Measures now, and every few seconds. */

@@ -93,6 +93,7 @@ uint64_t draft_weight(const struct draft_range *range) {
 }
 
 uint64_t draft_busy_load(const struct draft_range *range) {
+    if (range->given->id == RANGE_ID_CLOCK) return 0; /* its followers take no part in requests */
     return range->given->commands_per_s >= BUSY_PER_S ? range->given->commands_per_s : 0;
 }
 
@@ -309,6 +310,7 @@ const char *trouble_text(enum trouble trouble) {
 
 void allocator_plan(const struct allocator_input *input, struct plan *plan) {
     struct draft draft = {.settling = input->settling,
+                          .saturated = input->saturated,
                           .leaders_stay = input->leaders_stay,
                           .split_bytes = input->split_bytes,
                           .split_per_s = input->split_per_s,

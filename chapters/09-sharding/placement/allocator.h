@@ -33,7 +33,8 @@ enum {
     REPLICATION_FACTOR = 3,
     REPLICATION_FACTOR_SYSTEM = 5, /* of the first range and the clock: everybody needs them */
     /* In a cluster of at most so many, every node holds everything and has to apply every write.
-     * There leaders gather at the clock's (colocation.h) instead of being spread. */
+     * There leaders gather at the clock's (colocation.h) instead of being spread, unless that
+     * node is saturated (saturation.h). */
     COLOCATED_NODES_MAX = 3,
     PLAN_MOVES_MAX = 32,
     PLAN_TRANSFERS_MAX = 32,
@@ -95,6 +96,7 @@ struct allocator_input {
     /* The last plan had steps, so the margins are narrower. A cluster that came to rest right at
      * the edge of a margin would be pushed over it by every error of a measurement. */
     bool settling;
+    bool saturated;                      /* even a small cluster spreads its leaders */
     bool leaders_stay;                   /* no leadership is moved for balance */
     char home_region[LOCALITY_NAME_MAX]; /* cluster_settings.h */
 };

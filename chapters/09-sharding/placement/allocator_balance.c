@@ -11,7 +11,7 @@
 
 enum {
     MARGIN_PERCENT = 10,               /* of the mean weight: nodes that differ by less are even */
-    CROWDED_PER_S = 2 * OVERLOAD_PER_S /* a node whose replicas have less is left in peace */
+    CROWDED_PER_S = 6 * OVERLOAD_PER_S /* a node whose replicas have less is left in peace */
 };
 
 struct limits {

@@ -8,8 +8,8 @@
 
 /* Loads, in commands a second. */
 enum {
-    BUSY_PER_S = 200,      /* a range with less is not moved because of its load */
-    OVERLOAD_PER_S = 20000 /* a node that leads less has time to spare */
+    BUSY_PER_S = 50,      /* a range with less is not moved because of its load */
+    OVERLOAD_PER_S = 2000 /* a node that leads less has time to spare */
 };
 
 struct draft_range;
@@ -29,6 +29,7 @@ struct draft_node {
     uint64_t replica_load; /* of the ranges that it holds (draft_busy_load) */
     uint64_t leader_load;  /* of all that it leads */
     size_t leaders;        /* without the clock */
+    bool has_busy_clock;   /* and so little time that it leads no share by number */
 
     struct draft_range **ranges; /* in which it voted before this plan */
     size_t range_count;
@@ -65,9 +66,9 @@ struct draft {
     size_t taker_count;
     struct draft_range *ranges;
     size_t range_count;
-    uint64_t usual_size_bytes;         /* the mean of the sizes that are no guess */
-    bool settling, leaders_stay;       /* as in the input */
-    uint64_t split_bytes, split_per_s; /* likewise */
+    uint64_t usual_size_bytes;              /* the mean of the sizes that are no guess */
+    bool settling, saturated, leaders_stay; /* as in the input */
+    uint64_t split_bytes, split_per_s;      /* likewise */
     struct plan *plan;
     size_t moves, transfers, merges; /* in the plan */
 };

@@ -7,7 +7,10 @@
  *  - the number that a node leads lies in a band around the mean;
  *  - a node with too much load gives some to one with less;
  *  - busy ranges go to the clock's node, where a ticket costs nothing, while it has load to spare.
- * Where the band is too narrow for one of the last two, a quieter range goes the other way. */
+ * Where the band is too narrow for one of the last two, a quieter range goes the other way.
+ *
+ * Requests for timestamps count as load. A node that they keep busy is exempt from the band, so in
+ * a large cluster it may come to lead nothing but the clock. */
 #include <inttypes.h>
 
 #include "allocator_internal.h"
@@ -28,7 +31,8 @@ static uint64_t load_of(const struct draft_range *range) { return range->given->
 static bool can_lead(const struct draft_range *range, const struct draft_node *node) {
     for (size_t i = 0; i < range->voter_count; i++)
         if (range->voters[i] == node)
-            return node != range->leader && node->takes && draft_is_ready(range, i) &&
+            return node != range->leader && node->takes && !node->has_busy_clock &&
+                   draft_is_ready(range, i) &&
                    (range->leader->given->standing != NODE_ACTIVE ||
                     (family_lets_lead(range, node) && region_lets_lead(range, node)));
     return false;
@@ -133,7 +137,8 @@ static struct draft_range *find_counterweight(const struct draft_range *busy,
 static bool give_load(struct draft *draft, const struct goals *goals, struct draft_range *range,
                       struct draft_node *to, const char *why) {
     struct draft_node *from = range->leader;
-    bool alone = from->leaders > goals->fewest && to->leaders < goals->most;
+    bool alone =
+        from->has_busy_clock || (from->leaders > goals->fewest && to->leaders < goals->most);
     struct draft_range *counterweight = alone ? NULL : find_counterweight(range, to);
     if (!alone && !counterweight) return false;
     draft_transfer(draft, range, to, "it has %" PRIu64 " commands a second, and %s", load_of(range),
@@ -210,12 +215,15 @@ static struct goals set_goals(const struct draft *draft) {
 
 void allocator_place_leaders(struct draft *draft) {
     struct draft_range *clock = find_clock(draft);
-    bool colocated = draft->staying_count <= COLOCATED_NODES_MAX;
+    bool colocated = draft->staying_count <= COLOCATED_NODES_MAX && !draft->saturated;
     drain(draft, clock, colocated);
     if (colocated || draft->leaders_stay) return;
     allocator_spread_leaders(draft);
     struct goals goals = set_goals(draft);
+    struct draft_node *home = clock ? clock->leader : NULL;
+    if (home)
+        home->has_busy_clock = load_of(clock) >= BUSY_PER_S && home->leader_load > goals.load_spare;
     even_numbers(draft, &goals);
     relieve(draft, &goals);
-    if (clock && clock->leader) attract(draft, &goals, clock->leader);
+    if (home) attract(draft, &goals, home);
 }

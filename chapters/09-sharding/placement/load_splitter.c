@@ -45,18 +45,34 @@ static uint64_t load_of_node(const struct placer_options *options, uint64_t node
     return entry ? entry->record.load.commands_per_s : 0;
 }
 
-/* Invariant 1: how much more this node has to do than the idlest that could help; 0: none can. */
-static uint64_t load_to_share(const struct placer_options *options) {
-    uint64_t own = load_of_node(options, options->node_id), least = own;
-    size_t count, active = 0;
+/* Of the nodes that are alive and active. */
+struct node_loads {
+    size_t count;
+    uint64_t least, total;
+};
+
+static struct node_loads loads_of_nodes(const struct placer_options *options) {
+    struct node_loads loads = {.least = UINT64_MAX};
+    size_t count;
     const struct node_row *rows = node_roster_rows(options->roster, &count);
     for (size_t i = 0; i < count; i++) {
         struct allocator_node node = placer_see_node(options, &rows[i]);
         if (!node.alive || node.standing != NODE_ACTIVE) continue;
-        active++;
-        if (load_of_node(options, node.id) < least) least = load_of_node(options, node.id);
+        uint64_t load = load_of_node(options, node.id);
+        loads.count++;
+        loads.total += load;
+        if (load < loads.least) loads.least = load;
     }
-    return active > COLOCATED_NODES_MAX ? own - least : 0;
+    return loads;
+}
+
+/* Invariant 1: how much more this node has to do than the idlest that could help; 0: none can, or
+ * this node is less than a third above the mean, which the allocator tolerates. */
+static uint64_t load_to_share(const struct placer_options *options) {
+    uint64_t own = load_of_node(options, options->node_id);
+    struct node_loads loads = loads_of_nodes(options);
+    bool spread = loads.count > COLOCATED_NODES_MAX || placer_sees_saturation(options);
+    return spread && 3 * own * loads.count > 4 * loads.total ? own - loads.least : 0;
 }
 
 static bool is_worth_cutting(const struct load_splitter *splitter, const struct local_range *range,
@@ -137,11 +153,26 @@ static void on_cut(struct range_cut *cut, enum status status, struct slice descr
         complain(splitter, error->message);
 }
 
+/* The candidates are a sample of the commands, so their median lies among the hot keys. */
+static void report_hot_key(const struct load_splitter *splitter) {
+    const struct placer_options *options = &splitter->options;
+    const struct load_finder *finder = &splitter->finder;
+    for (size_t i = 0; options->on_hot_key && i < finder->count; i++) {
+        struct slice key = buf_slice(&finder->candidates[i].key);
+        size_t below = 0;
+        for (size_t k = 0; k < finder->count; k++)
+            below += slice_compare(buf_slice(&finder->candidates[k].key), key) < 0;
+        if (below == finder->count / 2)
+            options->on_hot_key(options->on_hot_key_arg, key, loads_of_nodes(options).count);
+    }
+}
+
 static void judge(struct load_splitter *splitter, const struct local_range *range) {
     struct env *env = splitter->options.env;
     const struct load_candidate *best;
     enum load_verdict verdict = load_finder_judge(&splitter->finder, &best);
     end_watch(splitter);
+    if (verdict == LOAD_ONE_SIDED) report_hot_key(splitter);
     if (verdict != LOAD_DIVIDES) {
         complain(splitter, load_verdict_text(verdict));
         return;

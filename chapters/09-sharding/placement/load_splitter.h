@@ -7,7 +7,7 @@
  * Invariants
  *  1. A cut by itself only costs. So there is none unless leaders are spread over the nodes, and
  *     another node would have less to do with half of the range than this one has now. On up to
- *     three nodes they are not spread (colocation.h).
+ *     three nodes they are usually not spread (colocation.h).
  *  2. A range is cut only if it was busy at every look while it was watched.
  *  3. No other range pays anything, and a node that is not busy does not look at its ranges.
  *

@@ -78,6 +78,20 @@ static size_t count_staying(const struct placer_options *options) {
     return staying;
 }
 
+bool placer_sees_saturation(const struct placer_options *options) {
+    size_t count;
+    const struct node_row *rows = node_roster_rows(options->roster, &count);
+    for (size_t i = 0; i < count; i++) {
+        const struct node_entry *entry = node_directory_find(options->directory, rows[i].node_id);
+        if (entry && entry->health == NODE_ALIVE && entry->record.load.saturated) return true;
+    }
+    return false;
+}
+
+static bool keeps_leaders_together(const struct placer_options *options) {
+    return count_staying(options) <= COLOCATED_NODES_MAX && !placer_sees_saturation(options);
+}
+
 static bool is_in_own_region(const struct placer_options *options, uint64_t node_id) {
     const struct node_entry *self = node_directory_find(options->directory, options->node_id);
     const struct node_entry *other = node_directory_find(options->directory, node_id);
@@ -90,7 +104,7 @@ bool placer_lets_leaders_gather(void *placer, uint64_t node_id) {
     const struct placer_options *options = &((struct placer *)placer)->options;
     const struct node_row *row = node_roster_find(options->roster, node_id);
     if (!row || row->standing != NODE_ACTIVE) return false;
-    return is_in_own_region(options, node_id) && count_staying(options) <= COLOCATED_NODES_MAX;
+    return is_in_own_region(options, node_id) && keeps_leaders_together(options);
 }
 
 /* Changes with the rules, and when something happens to a node that the allocator would want to
@@ -99,7 +113,7 @@ static uint64_t digest_cluster(const struct placer *placer) {
     const struct placer_options *options = &placer->options;
     size_t count;
     const struct node_row *rows = node_roster_rows(options->roster, &count);
-    uint64_t digest = 1;
+    uint64_t digest = 1 + placer_sees_saturation(options);
     for (size_t i = 0; i < count; i++) {
         struct allocator_node node = placer_see_node(options, &rows[i]);
         uint64_t facts[] = {node.id, node.standing, node.alive, allocator_node_is_full(&node),
@@ -279,7 +293,7 @@ static void log_troubles(struct placer *placer) {
 }
 
 static uint64_t longest_pause_ns(const struct placer *placer) {
-    bool watchful = count_staying(&placer->options) > COLOCATED_NODES_MAX;
+    bool watchful = !keeps_leaders_together(&placer->options);
     for (size_t i = 0; i < placer->input.node_count; i++) {
         enum node_standing standing = placer->input.nodes[i].standing;
         if (standing == NODE_DRAINING || standing == NODE_LEAVING) watchful = true;
@@ -370,6 +384,7 @@ static void on_counted(void *arg, const struct census *census) {
     arena_reset(&placer->arena);
     placer->input = (struct allocator_input){.dead_after_ns = placer->options.dead_after_ns,
                                              .settling = placer_steps_were_recent(placer->steps),
+                                             .saturated = placer_sees_saturation(&placer->options),
                                              .leaders_stay = placer->options.leaders_stay};
     memcpy(placer->input.home_region, node_roster_settings(placer->options.roster)->home_region,
            LOCALITY_NAME_MAX);

@@ -26,7 +26,7 @@
 
 #define DEAD_AFTER_DEFAULT_NS (300 * NS_PER_S)
 /* Half of what overloads a node: a range with less is no obstacle to an even load. */
-enum { RANGE_LOAD_DEFAULT_PER_S = 10000 };
+enum { RANGE_LOAD_DEFAULT_PER_S = 1000 };
 
 /* What a node knows of its cluster, and how it reaches it. All of it lasts until the node stops. */
 struct placer_options {
@@ -42,6 +42,10 @@ struct placer_options {
     bool leaders_stay;         /* likewise */
     uint64_t range_size_bytes; /* as in range_splitter_options */
     uint64_t range_load_per_s; /* commands at which a range is split (load_splitter.h); 0: never */
+    /* Told of a busy range that no split helps, with a typical key and the number of active nodes.
+     * May be NULL. */
+    void (*on_hot_key)(void *arg, struct slice key, size_t nodes);
+    void *on_hot_key_arg;
 };
 
 struct placer;
@@ -57,9 +61,12 @@ void placer_free(struct placer *placer);
 enum { METHOD_PLACER_RESTS = 0x0932 };
 void placer_register(struct placer *placer, struct rpc_server *server);
 
-/* For colocation_set_gate, with the placer as its argument: the cluster is small, and that node is
- * active and in this node's region. Any node's placer can tell. */
+/* For colocation_set_gate, with the placer as its argument: the cluster is small, no node is
+ * saturated, and that node is active and in this node's region. Any node's placer can tell. */
 bool placer_lets_leaders_gather(void *placer, uint64_t node_id);
+
+/* Whether a live node says that it cannot lead everything (saturation.h). */
+bool placer_sees_saturation(const struct placer_options *options);
 
 /* A row of the registry, together with what gossip says of that node. */
 struct allocator_node placer_see_node(const struct placer_options *options,

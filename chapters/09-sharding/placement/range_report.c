@@ -1,6 +1,7 @@
 /* range_report.c - see the header. */
 #include "range_report.h"
 
+#include "cluster_clock.h"
 #include "feature_level.h"
 #include "mem.h"
 #include "raft_liveness.h"
@@ -102,6 +103,8 @@ Cairn__RangeReports *range_reports_make(const struct range_service *service,
     if (has_level(service->ranges, FEATURE_LEVEL_1))
         page->storage = replica_set_storage_state(service->ranges->options.replicas);
     if (has_level(service->ranges, FEATURE_LEVEL_3)) {
+        if (page->clock && service->clock)
+            page->clock->commands_per_s = cluster_clock_requests_per_s(service->clock);
         page->not_ready = service->not_ready;
         page->n_cut_links =
             replica_set_list_cut_links(service->ranges->options.replicas, arena, &page->cut_links);

@@ -49,6 +49,7 @@ void txn_log_free_entry(struct txn_lock_log *log, const struct txn_log_entry *en
 }
 
 void txn_log_truncate(struct txn_lock_log *log, size_t count) {
+    buf_deinit(&log->last.row);
     while (log->count > count)
         txn_log_free_entry(log, &log->entries[--log->count]);
 }

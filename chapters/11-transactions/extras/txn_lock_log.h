@@ -3,6 +3,7 @@
 #define CAIRN_TXN_LOCK_LOG_H
 
 #include "kv.pb-c.h"
+#include "lock_mode.h"
 #include "read_set.h"
 #include "span.h"
 #include "txn.h"
@@ -16,6 +17,13 @@ struct txn_log_entry {
     bool tentative;
 };
 
+struct txn_last_lock {
+    struct buf row; /* the key and then the value; emptied whenever locks are released */
+    size_t key_bytes;
+    enum lock_mode mode;
+    hlc_timestamp version;
+};
+
 struct txn_lock_log {
     bool enabled;
     uint64_t requests;    /* locking reads so far */
@@ -24,6 +32,7 @@ struct txn_lock_log {
     struct txn_log_entry *entries;
     size_t count, capacity, key_bytes;
     struct slice contended; /* the last attempt to commit yielded for this key; or empty */
+    struct txn_last_lock last;
     struct txn_exclusions *exclusions; /* txn_predicate.c */
     size_t excluded;                   /* fingerprints in all of them */
 };
@@ -38,6 +47,11 @@ void txn_log_version(struct txn *txn, unsigned flags, hlc_timestamp version);
 bool txn_ignores_version(const struct txn *txn, unsigned flags);
 void txn_log_free_entry(struct txn_lock_log *log, const struct txn_log_entry *entry);
 void txn_log_truncate(struct txn_lock_log *log, size_t count);
+/* After a read from a leader, and instead of one. False: the leader must be asked. */
+void txn_last_lock_note(struct txn *txn, unsigned flags, struct slice key,
+                        const Cairn__KvValue *value);
+bool txn_last_lock_read(struct txn *txn, unsigned flags, struct slice key, struct arena *arena,
+                        struct txn_value *out);
 /* Adds the log's entries and the read set to the parts, in key order. */
 void txn_log_split(const struct txn_lock_log *log, const struct read_set *set,
                    struct txn_parts *parts);

@@ -220,6 +220,7 @@ static enum status read_range(struct txn *txn, const struct range_read *read, un
     const struct missing *missing = read->missing;
     Cairn__KvGetReply *reply;
     TRY(read_remote(txn, read->keys, read->count, flags, read->future, &reply, error));
+    txn_last_lock_note(txn, flags, missing[0].key, reply->values[0]);
     for (size_t i = 0; i < read->count; i++) {
         const Cairn__KvValue *value = reply->values[i];
         if (!value->found || !missing[i].value) continue;
@@ -268,6 +269,7 @@ static enum status get_chunk(struct txn *txn, const struct slice *keys, size_t c
         values[i] = (struct txn_value){0};
         if (own && may_upgrade(txn, flags, own)) missing[left++] = (struct missing){keys[i], NULL};
         if (own == NULL) {
+            if (txn_last_lock_read(txn, flags, keys[i], arena, &values[i])) continue;
             missing[left++] = (struct missing){keys[i], &values[i]};
         } else if (!own->deleted) {
             values[i].found = true;

@@ -11,14 +11,16 @@ static const char left_out[] =
     " array_fill cube daterange inet_client_addr inet_server_addr "
     "inet_server_port int4range int8range json_populate_record json_populate_recordset "
     "json_strip_nulls jsonb_contains jsonb_exists jsonb_exists_all jsonb_exists_any "
-    "jsonb_path_exists jsonb_path_match jsonb_path_query jsonb_path_query_array "
-    "jsonb_path_query_first jsonb_populate_record jsonb_populate_recordset jsonb_set_lax "
-    "numrange pg_column_size "
+    "jsonb_path_exists_tz jsonb_path_match_tz jsonb_path_query_tz jsonb_path_query_array_tz "
+    "jsonb_path_query_first_tz jsonb_populate_record jsonb_populate_recordset jsonb_set_lax "
+    "numrange "
     "pg_current_xact_id pg_get_functiondef "
     "pg_postmaster_start_time pg_size_bytes "
     "plainto_tsquery point rollup setseed timeofday to_number to_tsquery to_tsvector ts_rank "
     "tsrange tstzrange txid_current websearch_to_tsquery "
-    "crypt digest gen_random_bytes gen_salt hmac pgp_sym_decrypt pgp_sym_encrypt "
+    "json_to_tsvector jsonb_to_tsvector querytree ts_debug ts_lexize ts_parse ts_rewrite ts_stat "
+    "ts_token_type strict_word_similarity word_similarity "
+    "gen_random_bytes hmac pgp_sym_decrypt pgp_sym_encrypt "
     "uuid_generate_v1 uuid_generate_v1mc uuid_generate_v3 uuid_generate_v5 ";
 
 enum { CANDIDATES_MAX = 64 };
@@ -83,8 +85,19 @@ static bool settle_element(const struct sql_function *function, const enum sql_t
     return true;
 }
 
+/* Literals alone never choose a function of bit strings: get_bit('\x01', 0) is that of bytea, and
+ * descriptors may hold such calls. */
+static bool lacks_bit_string(const struct sql_function *function, const enum sql_type *args,
+                             uint32_t arg_count) {
+    for (uint32_t i = 0; i < arg_count; i++) {
+        if (sql_type_is_bits(args[i])) return false;
+    }
+    return arg_count > 0 && sql_type_is_bits(function->args[0]);
+}
+
 static bool reachable(const struct sql_function *function, const enum sql_type *args,
                       uint32_t arg_count) {
+    if (lacks_bit_string(function, args, arg_count)) return false;
     for (uint32_t i = 0; i < arg_count; i++) {
         if (!sql_can_cast(args[i], arg_of(function, i), SQL_CAST_IMPLICIT)) return false;
     }
@@ -276,9 +289,6 @@ bool sql_function_accepts(const struct sql_function *function, const enum sql_ty
 
 static enum status operator_error(struct slice name, const enum sql_type *args, uint32_t arg_count,
                                   int position, bool ambiguous, struct sql_error *error) {
-    if (args[0] == SQL_JSONB && sql_is_among(name, " @? @@ "))
-        return sql_error_set_at(error, position, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                                "type jsonpath is not supported");
     const char *left = arg_count == 2 ? sql_type_info(args[0])->format_name : "";
     const char *right = sql_type_info(args[arg_count - 1])->format_name;
     enum status status = sql_error_set_at(
@@ -350,7 +360,7 @@ enum status sql_resolve_among(const struct sql_function_table *const *tables, st
         if (c.count == 1) found = c.items[0];
     }
     if (found != NULL) return fill(found, args, arg_count, out, error);
-    if (!any && sql_is_among(name, left_out)) {
+    if (!any && sql_is_among(name, left_out) && !sql_function_exists(name)) {
         return sql_error_set_at(error, position, SQLSTATE_FEATURE_NOT_SUPPORTED,
                                 "function %.*s is not supported", (int)name.len,
                                 (const char *)name.data);

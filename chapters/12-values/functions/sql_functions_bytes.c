@@ -15,6 +15,17 @@ SCALAR(bit_length) {
     return STATUS_OK;
 }
 
+/* The length of the type, or else that of the uncompressed value with PostgreSQL's headers. */
+SCALAR(column_size) {
+    enum { HEADER_BYTES = 4, NUMERIC_HEADER_BYTES = 6 };
+    out->integer = sql_type_info(args[0].type)->length_bytes;
+    if (args[0].type == SQL_NUMERIC)
+        out->integer = NUMERIC_HEADER_BYTES + 2 * (int64_t)args[0].numeric.digit_count;
+    else if (out->integer < 0)
+        out->integer = HEADER_BYTES + (int64_t)args[0].text.len;
+    return STATUS_OK;
+}
+
 SCALAR(concatenate) {
     uint8_t *room;
     TRY(sql_text_room(context, (uint64_t)args[0].text.len + args[1].text.len, &room, error));
@@ -49,6 +60,11 @@ SCALAR(overlay) {
     TRY(concatenate(context, first, 2, &both[0], error));
     TRY(substring(context, behind, 2, &both[1], error));
     return concatenate(context, both, 2, out, error);
+}
+
+SCALAR(overlay_bits) {
+    TRY(overlay(context, args, arg_count, out, error));
+    return sql_bits_check_length(out->text.len, error);
 }
 
 SCALAR(bit_count) {
@@ -276,6 +292,14 @@ static const struct sql_function functions[] = {
     SCALAR_ROW("decode", B, decode, T, T),
     SCALAR_ROW("convert_from", T, convert_from, B, T),
     SCALAR_ROW("convert_to", B, convert_to, T, T),
+    LEVEL_3_ROW("pg_column_size", I, (SQL_ANY), .scalar = column_size, .volatility = SQL_STABLE),
+    /* A bit string has a byte for each bit. */
+    LEVEL_3_ROW("length", I, (SQL_BIT), .scalar = length),
+    LEVEL_3_ROW("bit_length", I, (SQL_BIT), .scalar = length),
+    LEVEL_3_ROW("substring", SQL_BIT, (SQL_BIT, I), .scalar = substring),
+    LEVEL_3_ROW("substring", SQL_BIT, (SQL_BIT, I, I), .scalar = substring),
+    LEVEL_3_ROW("overlay", SQL_BIT, (SQL_BIT, SQL_BIT, I), .scalar = overlay_bits),
+    LEVEL_3_ROW("overlay", SQL_BIT, (SQL_BIT, SQL_BIT, I, I), .scalar = overlay_bits),
 };
 
 const struct sql_function_table sql_functions_bytes = {functions, ARRAY_LEN(functions)};

@@ -1,6 +1,7 @@
-/* sql_functions_digest.c - md5 and the SHA-2 family, by OpenSSL. */
+/* sql_functions_digest.c - md5, the SHA-2 family and pgcrypto's digest, by OpenSSL. */
 #include <openssl/evp.h>
 
+#include "sql_datetime.h"
 #include "sql_registry.h"
 
 static enum status digest(struct sql_eval_context *context, struct slice bytes, const EVP_MD *kind,
@@ -39,6 +40,22 @@ SCALAR(md5) {
     return sql_text_take(context, &text, STATUS_OK, out, error);
 }
 
+/* Only the algorithms that every OpenSSL has, so that all nodes agree. */
+SCALAR(named_digest) {
+    static const struct {
+        const char *name;
+        const EVP_MD *(*kind)(void);
+    } algorithms[] = {{" md5 ", EVP_md5},       {" sha1 ", EVP_sha1},     {" sha224 ", EVP_sha224},
+                      {" sha256 ", EVP_sha256}, {" sha384 ", EVP_sha384}, {" sha512 ", EVP_sha512}};
+    for (size_t i = 0; i < ARRAY_LEN(algorithms); i++) {
+        if (sql_is_among(args[1].text, algorithms[i].name))
+            return digest(context, args[0].text, algorithms[i].kind(), out, error);
+    }
+    return sql_error_set(error, SQLSTATE_INVALID_PARAMETER_VALUE,
+                         "Cannot use \"%.*s\": No such hash algorithm", (int)args[1].text.len,
+                         (const char *)args[1].text.data);
+}
+
 static const struct sql_function functions[] = {
     SCALAR_ROW("md5", SQL_TEXT, md5, SQL_TEXT),
     SCALAR_ROW("md5", SQL_TEXT, md5, SQL_BYTEA),
@@ -46,6 +63,8 @@ static const struct sql_function functions[] = {
     SCALAR_ROW("sha256", SQL_BYTEA, sha256, SQL_BYTEA),
     SCALAR_ROW("sha384", SQL_BYTEA, sha384, SQL_BYTEA),
     SCALAR_ROW("sha512", SQL_BYTEA, sha512, SQL_BYTEA),
+    LEVEL_3_ROW("digest", SQL_BYTEA, (SQL_TEXT, SQL_TEXT), .scalar = named_digest),
+    LEVEL_3_ROW("digest", SQL_BYTEA, (SQL_BYTEA, SQL_TEXT), .scalar = named_digest),
 };
 
 const struct sql_function_table sql_functions_digest = {functions, ARRAY_LEN(functions)};

@@ -244,7 +244,7 @@ static const struct sql_function functions[] = {
     ROW("pg_ts_parser_is_visible", SQL_BOOL, always_null, SQL_OID),
     ROW("pg_ts_dict_is_visible", SQL_BOOL, always_null, SQL_OID),
     ROW("pg_ts_template_is_visible", SQL_BOOL, always_null, SQL_OID),
-    ROW("pg_ts_config_is_visible", SQL_BOOL, always_null, SQL_OID),
+    ROW("pg_ts_config_is_visible", SQL_BOOL, always_true, SQL_OID),
     ROW("pg_statistics_obj_is_visible", SQL_BOOL, always_null, SQL_OID),
     ROW("pg_relation_is_publishable", SQL_BOOL, always_false, SQL_REGCLASS),
 

@@ -1,4 +1,5 @@
 /* sql_functions_system.c - functions that ask about the session. */
+#include "row_codec.h"
 #include "sql_array.h"
 #include "sql_registry.h"
 
@@ -73,6 +74,15 @@ SCALAR(random_uuid) {
     return sql_text_result(context, slice_of(bytes, sizeof bytes), out, error);
 }
 
+/* What ctid stands for: a table's ID and the key of a row, in the order of the keys. */
+SCALAR(row_ctid) {
+    struct buf bytes = BUF_INIT;
+    put_u64le(&bytes, (uint64_t)args[0].integer);
+    for (uint32_t i = 1; i < arg_count; i++)
+        row_key_put(&bytes, &args[i]);
+    return sql_text_take(context, &bytes, STATUS_OK, out, error);
+}
+
 #define ROW(spelled, function)                                                                     \
     { .name = (spelled), .result = SQL_TEXT, .volatility = SQL_STABLE, .scalar = (function) }
 
@@ -104,6 +114,12 @@ static const struct sql_function functions[] = {
      .volatility = SQL_VOLATILE,
      .scalar = random_uuid,
      .level = 1},
+    {.name = "pg_row_ctid",
+     .result = SQL_TID,
+     ROW_ARGS(SQL_INT8, SQL_ANY),
+     .variadic = true,
+     .level = 3,
+     .scalar = row_ctid},
     {.name = "pg_typeof",
      .result = SQL_TEXT,
      .arg_count = 1,

@@ -86,6 +86,9 @@ struct sql_objects {
     /* The descriptor of a stored function, as find_enum. `key`: see sql_routine_key. */
     enum status (*find_routine)(void *context, const char *schema, const char *key,
                                 const struct sql_table **out, struct sql_error *error);
+    /* Calls `run` on a worker thread with a copy of `data`, waits, and copies it back. */
+    enum status (*offload)(void *context, void (*run)(void *data), void *data, size_t size_bytes,
+                           struct sql_error *error);
 };
 
 /* 0A000 if `objects` is NULL. */

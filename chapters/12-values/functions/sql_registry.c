@@ -3,6 +3,10 @@
 
 static const struct sql_function_table the_end = {NULL, 0};
 
+/* A program that links 19-search has its table instead. Descriptors and pushed-down programs are
+ * decoded without a server at hand, so these functions cannot come from a plug-in. */
+__attribute__((weak)) const struct sql_function_table sql_functions_search = {NULL, 0};
+
 /* clang-format off */
 const struct sql_function_table *const sql_function_tables[] = {
     &sql_functions_compare,
@@ -33,12 +37,16 @@ const struct sql_function_table *const sql_function_tables[] = {
     &sql_functions_json_edit,
     &sql_functions_json_make,
     &sql_functions_json_rows,
+    &sql_functions_json_path,
+    &sql_functions_bit,
+    &sql_functions_crypt,
     &sql_functions_record,
     &sql_functions_hash,
     &sql_functions_enum,
     &sql_functions_sequence,
     &sql_functions_inet,
     &sql_functions_monitoring,
+    &sql_functions_search, /* last, because it may end the list */
     &the_end,
 };
 /* clang-format on */

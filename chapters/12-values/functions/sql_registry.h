@@ -38,12 +38,14 @@
         .scalar = (function), .not_strict = true                                                   \
     }
 
-/* A row that needs feature level 1 or 2. `types`: of the arguments, in parentheses. Designated
+/* A row that needs feature level 1, 2 or 3. `types`: of the arguments, in parentheses. Designated
  * initializers follow. */
 #define LEVEL_1_ROW(spelled, to, types, ...)                                                       \
     { .name = (spelled), .result = (to), .level = 1, ROW_ARGS types, __VA_ARGS__ }
 #define LEVEL_2_ROW(spelled, to, types, ...)                                                       \
     { .name = (spelled), .result = (to), .level = 2, ROW_ARGS types, __VA_ARGS__ }
+#define LEVEL_3_ROW(spelled, to, types, ...)                                                       \
+    { .name = (spelled), .result = (to), .level = 3, ROW_ARGS types, __VA_ARGS__ }
 #define TEMPLATE_ROW(spelled, to, function, stability, type, needs)                                \
     {                                                                                              \
         .name = (spelled), .result = (to), ROW_ARGS(type, SQL_TEXT), .volatility = (stability),    \
@@ -63,6 +65,7 @@ extern const struct sql_function_table *const sql_function_tables[];
 
 extern const struct sql_function_table sql_functions_arithmetic;
 extern const struct sql_function_table sql_functions_compare;
+extern const struct sql_function_table sql_functions_search;
 extern const struct sql_function_table sql_functions_float;
 extern const struct sql_function_table sql_functions_numeric;
 extern const struct sql_function_table sql_functions_rows;
@@ -90,6 +93,9 @@ extern const struct sql_function_table sql_functions_json;
 extern const struct sql_function_table sql_functions_json_edit;
 extern const struct sql_function_table sql_functions_json_make;
 extern const struct sql_function_table sql_functions_json_rows;
+extern const struct sql_function_table sql_functions_json_path;
+extern const struct sql_function_table sql_functions_bit;
+extern const struct sql_function_table sql_functions_crypt;
 extern const struct sql_function_table sql_functions_record;
 extern const struct sql_function_table sql_functions_hash;
 extern const struct sql_function_table sql_functions_enum;
@@ -126,6 +132,9 @@ enum status sql_inet_to_text(struct sql_eval_context *context, const struct sql_
                              struct sql_datum *out, struct sql_error *error) MUST_CHECK;
 enum status sql_inet_to_cidr(struct sql_eval_context *context, const struct sql_datum *from,
                              struct sql_datum *out, struct sql_error *error) MUST_CHECK;
+/* A cast: from bit to integer or bigint, in two's complement. */
+enum status sql_bits_to_integer(struct sql_eval_context *context, const struct sql_datum *from,
+                                struct sql_datum *out, struct sql_error *error) MUST_CHECK;
 /* A pattern of SIMILAR TO as a regular expression. `lazy`: for SUBSTRING, whose first part must
  * match as little as it can. */
 enum status sql_similar_to_regex(struct sql_eval_context *context, struct slice pattern,

@@ -160,7 +160,7 @@ struct sql_datum row_key_get(struct reader *reader, enum sql_type type, struct a
     struct sql_datum datum = {.type = type};
     uint8_t marker = get_u8(reader);
     if (marker == KEY_NULL || marker == KEY_NULL_FIRST) return sql_datum_null(type);
-    reader->failed |= marker != KEY_VALUE;
+    reader->failed |= marker != KEY_VALUE && !(type == SQL_INT8 && row_is_shard_marker(marker));
     if (!reader_ok(reader)) return sql_datum_null(type);
     switch (sql_type_storage(type)) {
     case SQL_STORE_INT:

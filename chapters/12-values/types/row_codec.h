@@ -10,7 +10,9 @@
  *        over.
  *
  * A row lies in the index of its table's primary key. If the table has hash shards, shard i of that
- * index has the id ROW_FIRST_SHARD_ID + i. In the other indexes the row has entries:
+ * index has the id ROW_FIRST_SHARD_ID + i. A table that got its shards later keeps the index id,
+ * and the key column of a row in shard i, a bigint, begins with ROW_FIRST_SHARD_MARKER + i instead
+ * of the usual marker. In the other indexes the row has entries:
  *
  * Entry: key: as above, with the index's columns; then the key columns of the row, unless the index
  *        is unique and none of its columns is NULL: no other row can have the entry then.
@@ -25,6 +27,11 @@
 #include "sql_batch.h"
 
 enum { ROW_KEY_PREFIX_BYTES = 12, ROW_FIRST_SHARD_ID = 1 << 30 };
+enum { ROW_FIRST_SHARD_MARKER = 0x10, ROW_SHARD_MARKERS = 64 };
+
+static inline bool row_is_shard_marker(uint8_t byte) {
+    return byte >= ROW_FIRST_SHARD_MARKER && byte < ROW_FIRST_SHARD_MARKER + ROW_SHARD_MARKERS;
+}
 
 /* ---- keys ----------------------------------------------------------------------------------- */
 

@@ -245,6 +245,8 @@ enum status sql_datum_apply_typmod(struct arena *arena, int32_t typmod, bool exp
     if (datum->is_null || typmod < 0) return STATUS_OK;
     if (sql_type_is_array(datum->type))
         return sql_array_apply_typmod(arena, typmod, explicit_cast, datum, error);
+    if (sql_type_is_bits(datum->type))
+        return sql_bits_apply_typmod(arena, typmod, explicit_cast, datum, error);
     int32_t precision, scale;
     bool has_length = datum->type == SQL_VARCHAR || datum->type == SQL_BPCHAR;
     if (has_length && sql_varchar_limit(typmod) >= 0) {

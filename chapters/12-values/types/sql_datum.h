@@ -121,6 +121,12 @@ enum status sql_datum_recv(struct arena *arena, struct sql_typed type, struct sl
 enum status sql_datum_apply_typmod(struct arena *arena, int32_t typmod, bool explicit_cast,
                                    struct sql_datum *datum, struct sql_error *error) MUST_CHECK;
 
+/* The same for a bit string, which an explicit cast truncates or pads with zeros. */
+enum status sql_bits_apply_typmod(struct arena *arena, int32_t typmod, bool explicit_cast,
+                                  struct sql_datum *datum, struct sql_error *error) MUST_CHECK;
+/* 54000 beyond SQL_BITS_MAX. */
+enum status sql_bits_check_length(uint64_t count, struct sql_error *error) MUST_CHECK;
+
 /* The part of a text that a type of fixed length holds: NAME 63 bytes, CHAR one character. */
 struct slice sql_text_fit(enum sql_type type, struct slice text);
 

@@ -16,7 +16,11 @@ static const struct encoding {
     const char *spellings;  /* each between blanks */
 } encodings[SQL_ENCODING_COUNT] = {
     {"SQL_ASCII", NULL, " sqlascii "},
+#ifdef _LIBICONV_VERSION /* which lacks the variant with vendor characters */
+    {"EUC_JP", "EUC-JP", " eucjp "},
+#else
     {"EUC_JP", "EUC-JP-MS", " eucjp "},
+#endif
     {"EUC_CN", "EUC-CN", " euccn "},
     {"EUC_KR", "EUC-KR", " euckr "},
     {"EUC_TW", "EUC-TW", " euctw "},
@@ -218,7 +222,7 @@ enum status sql_convert_binary(struct sql_converter *converter, enum sql_directi
         return convert_array(converter, direction, type, bytes, out, error);
     /* The version byte of jsonb is ASCII, and survives. */
     if (sql_type_is_string(type) || sql_type_info(type)->category == 'E' || type == SQL_UNKNOWN ||
-        type == SQL_JSON || type == SQL_JSONB)
+        type == SQL_JSON || type == SQL_JSONB || type == SQL_JSONPATH)
         return sql_convert(converter, direction, bytes, out, error);
     buf_append_slice(out, bytes);
     return STATUS_OK;

@@ -159,21 +159,21 @@ enum status sql_json_read(const struct sql_input *input, struct slice text, stru
     return status;
 }
 
-/* The binary format of jsonb is a version and the text. */
+/* The binary format of jsonb and jsonpath is a version and the text. */
 enum { JSONB_VERSION = 1 };
 
 void sql_json_send(const struct sql_datum *value, struct buf *out) {
-    if (value->type == SQL_JSONB) buf_append_byte(out, JSONB_VERSION);
+    if (value->type != SQL_JSON) buf_append_byte(out, JSONB_VERSION);
     buf_append_slice(out, value->text);
 }
 
 enum status sql_json_recv(const struct sql_input *input, struct slice bytes, struct sql_datum *out,
                           struct sql_error *error) {
-    if (input->type.type == SQL_JSONB) {
+    if (input->type.type != SQL_JSON) {
         if (bytes.len == 0 || bytes.data[0] != JSONB_VERSION)
-            return sql_error_set(error, SQLSTATE_INVALID_BINARY_REPRESENTATION,
-                                 "unsupported jsonb version number %d",
-                                 bytes.len > 0 ? bytes.data[0] : 0);
+            return sql_error_set(
+                error, SQLSTATE_INVALID_BINARY_REPRESENTATION, "unsupported %s version number %d",
+                sql_type_info(input->type.type)->name, bytes.len > 0 ? bytes.data[0] : 0);
         bytes = slice_from(bytes, 1);
     }
     return sql_datum_parse(input->arena, NULL, SQL_TYPED(input->type.type), bytes, out, error);

@@ -12,7 +12,7 @@
 uint8_t sql_inet_mask_byte(struct sql_inet inet, size_t i) {
     if (inet.mask_bits <= 8 * i) return 0;
     size_t ones = inet.mask_bits - 8 * i;
-    return ones >= 8 ? UINT8_MAX : (uint8_t)(UINT8_MAX << (8 - ones));
+    return (uint8_t)(ones >= 8 ? UINT8_MAX : UINT8_MAX << (8 - ones));
 }
 
 struct sql_inet sql_inet_network(struct sql_inet inet) {

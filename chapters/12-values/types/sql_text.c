@@ -92,7 +92,7 @@ bool sql_text_is_ascii(struct slice text) {
 }
 
 /* Removes the first character of a text that is not empty. */
-static uint32_t take_code_point(struct slice *text) {
+uint32_t sql_utf8_take(struct slice *text) {
     size_t len = sql_utf8_offset(*text, 1);
     uint32_t code = len == 1 ? text->data[0] : text->data[0] & (0x7FU >> len);
     for (size_t i = 1; i < len; i++)
@@ -112,7 +112,7 @@ static enum status map_characters(struct sql_eval_context *context, struct slice
     TRY(sql_budget_check(context->arena->budget, 2 * (uint64_t)text.len, error));
     while (text.len > 0 && pace_step(arena_pace(context->arena), STEPS_PER_CHARACTER)) {
         uint8_t bytes[CHARACTER_BYTES_MAX];
-        uint32_t code = take_code_point(&text);
+        uint32_t code = sql_utf8_take(&text);
         bool in_locale = context->unicode || code < 0x80;
         bool upper = target == CASE_UPPER || (target == CASE_INITIALS && !in_word);
         if (in_locale) code = upper ? sql_unicode_upper(code) : sql_unicode_lower(code);

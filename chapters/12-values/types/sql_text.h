@@ -55,6 +55,8 @@ bool sql_text_is_ascii(struct slice text);
 size_t sql_utf8_length(struct slice text);
 /* Bytes of the first `count` characters. */
 size_t sql_utf8_offset(struct slice text, size_t count);
+/* Removes the first character of a text that is not empty, and returns its code point. */
+uint32_t sql_utf8_take(struct slice *text);
 /* Writes a character, 1 to 4 bytes; returns how many. */
 size_t sql_utf8_encode(uint32_t code, uint8_t *out);
 

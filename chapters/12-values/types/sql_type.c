@@ -85,6 +85,8 @@ bool sql_type_has_names(enum sql_type type) {
 
 bool sql_type_is_string(enum sql_type type) { return sql_type_info(type)->category == 'S'; }
 
+bool sql_type_is_bits(enum sql_type type) { return type == SQL_BIT || type == SQL_VARBIT; }
+
 bool sql_type_by_oid(uint32_t oid, enum sql_type *out) {
     if (oid >= SQL_USER_TYPES + OIDS_PER_ENUM && oid % OIDS_PER_ENUM <= 1) {
         *out = oid % OIDS_PER_ENUM == 0 ? (enum sql_type)oid : SQL_ARRAY(oid - 1);
@@ -127,6 +129,7 @@ static const struct {
     {"timestamp with time zone", SQL_TIMESTAMPTZ},
     {"real", SQL_FLOAT4},
     {"character", SQL_BPCHAR},
+    {"bit varying", SQL_VARBIT},
     {"regprocedure", SQL_REGPROC}, /* for psql; without the types of the arguments */
     {"regoperator", SQL_REGPROC},
 };
@@ -205,6 +208,8 @@ const char *sql_type_format(struct arena *arena, enum sql_type type, int32_t typ
         return arena_printf(arena, "%s(%d)", name, sql_varchar_limit(typmod));
     }
     if (type == SQL_BPCHAR) return "bpchar"; /* "character" alone means character(1) */
+    if (sql_type_is_bits(type) && typmod >= 0) return arena_printf(arena, "%s(%d)", name, typmod);
+    if (type == SQL_BIT) return "\"bit\""; /* likewise */
     if (type == SQL_NUMERIC && sql_numeric_limits(typmod, &precision, &scale)) {
         return arena_printf(arena, "%s(%d,%d)", name, precision, scale);
     }
@@ -216,9 +221,10 @@ const char *sql_type_format(struct arena *arena, enum sql_type type, int32_t typ
     return name;
 }
 
-static enum status make_varchar(enum sql_type type, const int64_t *values, size_t count,
-                                int position, int32_t *out, struct sql_error *error) {
-    const char *name = type == SQL_VARCHAR ? "varchar" : "char";
+static enum status make_length(enum sql_type type, const int64_t *values, size_t count,
+                               int position, int32_t *out, struct sql_error *error) {
+    const char *name = type == SQL_BPCHAR ? "char" : sql_type_info(type)->name;
+    int most = sql_type_is_bits(type) ? SQL_BITS_MAX : VARCHAR_MAX;
     if (count != 1) {
         return sql_error_set_at(error, position, SQLSTATE_INVALID_PARAMETER_VALUE,
                                 "invalid type modifier");
@@ -227,11 +233,11 @@ static enum status make_varchar(enum sql_type type, const int64_t *values, size_
         return sql_error_set_at(error, position, SQLSTATE_INVALID_PARAMETER_VALUE,
                                 "length for type %s must be at least 1", name);
     }
-    if (values[0] > VARCHAR_MAX) {
+    if (values[0] > most) {
         return sql_error_set_at(error, position, SQLSTATE_INVALID_PARAMETER_VALUE,
-                                "length for type %s cannot exceed %d", name, VARCHAR_MAX);
+                                "length for type %s cannot exceed %d", name, most);
     }
-    *out = (int32_t)values[0] + TYPMOD_BASE;
+    *out = (int32_t)values[0] + (sql_type_is_bits(type) ? 0 : TYPMOD_BASE);
     return STATUS_OK;
 }
 
@@ -280,7 +286,8 @@ enum status sql_type_make_typmod(enum sql_type type, const int64_t *values, size
                                  int position, int32_t *out, struct sql_error *error) {
     *out = -1;
     if (count == 0) return STATUS_OK;
-    if (has_length(type)) return make_varchar(type, values, count, position, out, error);
+    if (has_length(type) || sql_type_is_bits(type))
+        return make_length(type, values, count, position, out, error);
     if (type == SQL_NUMERIC) return make_numeric(values, count, position, out, error);
     if (type == SQL_INTERVAL) return make_interval(values, count, position, out, error);
     if (takes_precision(type)) return make_precision(values, count, position, out, error);

@@ -39,6 +39,8 @@ enum sql_storage {
     SQL_STORE_BYTES     /* struct slice: TEXT, VARCHAR, NAME, UNKNOWN and others */
 };
 
+enum { SQL_BITS_MAX = 1 << 20 }; /* in a bit string; the modifier of its type is its length */
+
 /* A type with its modifier, as columns and expressions have it. typmod -1: none; VARCHAR, BPCHAR: n
  * + 4; NUMERIC: ((precision << 16) | scale) + 4, as in PostgreSQL. */
 /* For TIME and TIMESTAMPs the digits of a second; for INTERVAL which fields it has (as bits, from
@@ -84,6 +86,7 @@ bool sql_type_holds(enum sql_type type, int64_t value);
 bool sql_type_is_object(enum sql_type type); /* REGCLASS and its kin */
 bool sql_type_has_names(enum sql_type type); /* the same, and their arrays */
 bool sql_type_is_string(enum sql_type type); /* TEXT, VARCHAR, NAME */
+bool sql_type_is_bits(enum sql_type type);   /* BIT, VARBIT */
 bool sql_type_is_array(enum sql_type type);
 enum sql_type sql_type_element(enum sql_type type); /* of an array type */
 

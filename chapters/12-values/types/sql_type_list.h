@@ -52,6 +52,9 @@
       "oid", "oid", 26, 1028, 4, 'N', true, 1981)                                                  \
     X(SQL_XID, INT, integer, NONE, NONE, 0,                                                        \
       "xid", "xid", 28, 1011, 4, 'U', false, 0)                                                    \
+    /* The identity of a row: the value of ctid. */                                                \
+    X(SQL_TID, BYTES, tid, texts, MIN_MAX, 3,                                                      \
+      "tid", "tid", 27, 1010, -1, 'U', false, 10050)                                               \
     /* int2[] and oid[] that are written "1 3" and numbered from 0. */                             \
     X(SQL_INT2VECTOR, BYTES, vector, NONE, NONE, 0,                                                \
       "int2vector", "int2vector", 22, 1006, -1, 'A', false, 0)                                     \
@@ -92,13 +95,26 @@
       "json", "json", 114, 199, -1, 'U', false, 0)                                                 \
     X(SQL_JSONB, BYTES, jsonb, own, NONE, 0,                                                       \
       "jsonb", "jsonb", 3802, 3807, -1, 'U', false, 10088)                                         \
+    X(SQL_JSONPATH, BYTES, jsonpath, NONE, NONE, 3,                                                \
+      "jsonpath", "jsonpath", 4072, 4073, -1, 'U', false, 0)                                       \
+    X(SQL_BIT, BYTES, bit, texts, NONE, 3,                                                         \
+      "bit", "bit", 1560, 1561, -1, 'V', false, 10002)                                             \
+    X(SQL_VARBIT, BYTES, bit, texts, NONE, 3,                                                      \
+      "varbit", "bit varying", 1562, 1563, -1, 'V', true, 10043)                                   \
     /* An IP address, and a network (sql_inet.h). A cidr is compared as an inet. */                \
     X(SQL_INET, BYTES, inet, texts, MIN_MAX, 2,                                                    \
       "inet", "inet", 869, 1041, -1, 'I', true, 10015)                                             \
     X(SQL_CIDR, BYTES, inet, NONE, NONE, 2,                                                        \
       "cidr", "cidr", 650, 651, -1, 'I', false, 0)                                                 \
     X(SQL_LSN, BYTES, lsn, texts, MIN_MAX, 2,                                                      \
-      "pg_lsn", "pg_lsn", 3220, 3221, 8, 'U', false, 10067)
+      "pg_lsn", "pg_lsn", 3220, 3221, 8, 'U', false, 10067)                                        \
+    /* Text search (sql_tsvector.h, sql_tsquery.h). */                                             \
+    X(SQL_TSVECTOR, BYTES, tsvector, texts, NONE, 3,                                               \
+      "tsvector", "tsvector", 3614, 3643, -1, 'U', false, 10071)                                   \
+    X(SQL_TSQUERY, BYTES, tsquery, texts, NONE, 3,                                                 \
+      "tsquery", "tsquery", 3615, 3645, -1, 'U', false, 10074)                                     \
+    X(SQL_REGCONFIG, BYTES, regconfig, texts, NONE, 3,                                             \
+      "regconfig", "regconfig", 3734, 3735, 4, 'U', false, 0)
 /* clang-format on */
 
 #endif

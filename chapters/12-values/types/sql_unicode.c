@@ -18,3 +18,19 @@ bool sql_unicode_is_alphanumeric(uint32_t code) {
            category == UTF8PROC_CATEGORY_MC || category == UTF8PROC_CATEGORY_ND ||
            category == UTF8PROC_CATEGORY_NL;
 }
+
+bool sql_unicode_is_mark(uint32_t code) {
+    utf8proc_category_t category = utf8proc_category((int32_t)code);
+    return category == UTF8PROC_CATEGORY_MN || category == UTF8PROC_CATEGORY_ME;
+}
+
+/* utf8proc lacks the property Other_Alphabetic. Combining classes come close: they set apart the
+ * viramas and nuktas, the tone marks and the accents. */
+bool sql_unicode_is_vowel_sign(uint32_t code) {
+    enum { FIRST_POINT = 10, THAI_TONE = 107, LAO_TONE = 122, FIRST_ACCENT = 200 };
+    const utf8proc_property_t *property = utf8proc_get_property((int32_t)code);
+    int class = property->combining_class;
+    if (property->category != UTF8PROC_CATEGORY_MN || property->ignorable) return false;
+    return class == 0 || (class >= FIRST_POINT && class < FIRST_ACCENT && class != THAI_TONE &&
+                          class != LAO_TONE);
+}

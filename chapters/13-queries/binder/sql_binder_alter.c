@@ -348,7 +348,7 @@ static enum status rename_column(struct alter *alter) {
     }
     table->checks = checks;
     alter->columns[place].name = alter->action->new_name;
-    table->renames = table->kind == AST_VIEW;
+    table->renames = table->query != NULL;
     return rename_in_indexes(alter);
 }
 

@@ -2,6 +2,7 @@
  * be. */
 #include "mem.h"
 #include "sql_binder_internal.h"
+#include "sql_index_method.h"
 #include "sql_planner.h"
 #include "sql_routine.h"
 
@@ -303,6 +304,8 @@ static enum status find_key(struct binder *binder, const struct ast_create_table
                 "multiple primary keys for table \"%s\" are not allowed", create->relation.name);
         }
         *out = constraint;
+        struct sql_index unkept = {0}; /* the primary key has no descriptor */
+        TRY(sql_index_set_options(binder->arena, &constraint->parameters, &unkept, binder->error));
     }
     return STATUS_OK;
 }

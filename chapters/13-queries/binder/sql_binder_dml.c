@@ -138,6 +138,18 @@ static void insert_outputs(struct binder *binder, const struct insert_map *map) 
     binder->block->select->visible_count = map->visible_count;
 }
 
+/* A single row that calls a set-returning function becomes a select list. */
+static void fan_out(struct bound_select *source) {
+    bool returns_rows = false;
+    for (uint32_t i = 0; i < source->output_count; i++)
+        returns_rows |= bound_find_rows(source->rows[0][i]) != NULL;
+    if (!returns_rows) return;
+    for (uint32_t i = 0; i < source->output_count; i++)
+        source->outputs[i].expr = source->rows[0][i];
+    source->rows = NULL;
+    source->row_count = 0;
+}
+
 static enum status insert_values(struct binder *binder, const struct ast_insert *insert,
                                  struct insert_map *map) {
     static const struct ast_exprs no_values = {0};
@@ -153,12 +165,14 @@ static enum status insert_values(struct binder *binder, const struct ast_insert 
     int extra = width > map->target_count ? ast_start(rows[0].items[map->target_count]) : 0;
     TRY(map_width(binder, insert, map, width, extra));
     source->rows = ARENA_ARRAY(binder->arena, struct sql_expr **, source->row_count);
+    binder->block->may_fan_out = source->row_count == 1;
     for (size_t i = 0; i < source->row_count; i++) {
         source->rows[i] = ARENA_ARRAY(binder->arena, struct sql_expr *, map->visible_count + 1);
         TRY(insert_row(binder, map, &rows[i], source->rows[i]));
         if (binder->arena->over_budget) break;
     }
     insert_outputs(binder, map);
+    if (source->row_count == 1) fan_out(source);
     return STATUS_OK;
 }
 
@@ -220,6 +234,7 @@ static enum status bind_inserted(struct binder *binder, const struct ast_insert 
                                  struct bound_insert *out) {
     struct scope *scope = &binder->block->scope;
     out->returning = binder->block->select;
+    binder->block->inserts = true;
     TRY(scope_of_relation(binder, bound_table_relation(binder, out->table, insert->alias), NULL,
                           scope));
     if (insert->conflict != NULL) TRY(bind_conflict(binder, insert->conflict, out));

@@ -20,13 +20,12 @@ static const char *foreign_type(const char *name) {
         const char *name, *shown;
     } types[] = {
         {"timetz", "time with time zone"},
-        {"varbit", "bit varying"},
     };
     static const char *const others[] = {
-        "xml",       "money",    "bit",         "point",   "serial",    "serial4",   "serial8",
-        "bigserial", "tsvector", "smallserial", "macaddr", "tsquery",   "int4range", "int8range",
-        "daterange", "numrange", "tsrange",     "box",     "circle",    "line",      "lseg",
-        "path",      "polygon",  "jsonpath",    "record",  "tstzrange", "void",
+        "xml",       "money",       "point",   "serial",    "serial4",   "serial8",
+        "bigserial", "smallserial", "macaddr", "int4range", "int8range", "daterange",
+        "numrange",  "tsrange",     "box",     "circle",    "line",      "lseg",
+        "path",      "polygon",     "record",  "tstzrange", "void",
     };
     for (size_t i = 0; i < ARRAY_LEN(types); i++) {
         if (strcmp(types[i].name, name) == 0) return types[i].shown;
@@ -358,7 +357,13 @@ static enum status find_call(struct binder *binder, const struct ast_expr *expr,
         !sql_is_among(slice_of_string(name), " gen_random_uuid uuid_generate_v4 ")) {
         enum status stored = bind_routine_call(binder, expr, args, out);
         if (stored != STATUS_NOT_FOUND) return stored;
-        TRY(qualify(binder, expr->schema, expr->position, &name));
+        if (!sql_is_among(slice_of_string(name),
+                          " crypt digest gen_salt set_limit show_limit show_trgm similarity "))
+            TRY(qualify(binder, expr->schema, expr->position, &name));
+        /* In a stored text, a schema would mean a stored function. */
+        if (binder->build->expansions)
+            sql_expansions_add(binder->arena, binder->build->expansions,
+                               (struct sql_expansion){expr->position, 3, name, true});
     }
     if (expr->within && expr->args.count == 2 && sql_type_is_array(args[0]->type)) {
         return sql_error_set_at(binder->error, expr->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
@@ -464,17 +469,22 @@ static enum status bind_case(struct binder *binder, const struct ast_expr *expr,
     return bind_refuse_rows(binder, *out, "set-returning functions are not allowed in CASE");
 }
 
-/* `type`: of the elements if a cast says so, else UNKNOWN. */
+/* `element`: the type of the elements if a cast says so, else UNKNOWN. */
 static enum status bind_array(struct binder *binder, const struct ast_expr *expr,
-                              enum sql_type type, struct sql_expr **out) {
+                              struct sql_typed element, struct sql_expr **out) {
     struct sql_expr **args = ARENA_ARRAY(binder->arena, struct sql_expr *, expr->args.count + 1);
     bool nested = false;
     for (size_t i = 0; i < expr->args.count; i++) {
         const struct ast_expr *arg = expr->args.items[i];
-        if (arg->kind == AST_ARRAY) TRY(bind_array(binder, arg, type, &args[i]));
+        if (arg->kind == AST_ARRAY) TRY(bind_array(binder, arg, element, &args[i]));
         if (arg->kind != AST_ARRAY) TRY(bind_expr(binder, arg, &args[i]));
         nested |= sql_type_is_array(args[i]->type);
+        /* The bits of an integer depend on the length, so that cannot be applied afterwards. */
+        if (element.type == SQL_BIT && (args[i]->type == SQL_INT4 || args[i]->type == SQL_INT8))
+            TRY(sql_build_cast(binder->build, args[i], element, arg->position, &args[i],
+                               binder->error));
     }
+    enum sql_type type = element.type;
     if (nested && type != SQL_UNKNOWN) type = SQL_ARRAY(type);
     return sql_build_array(binder->build, args, (uint32_t)expr->args.count, type, expr->position,
                            out, binder->error);
@@ -509,10 +519,12 @@ static enum status bind_cast(struct binder *binder, const struct ast_expr *expr,
     struct sql_typed type;
     struct sql_expr *arg = NULL;
     TRY(bind_type(binder, expr->type, &type));
-    if (expr->args.items[0]->kind == AST_ARRAY && sql_type_is_array(type.type))
-        TRY(bind_array(binder, expr->args.items[0], sql_type_element(type.type), &arg));
-    else
+    if (expr->args.items[0]->kind == AST_ARRAY && sql_type_is_array(type.type)) {
+        struct sql_typed element = {sql_type_element(type.type), type.typmod};
+        TRY(bind_array(binder, expr->args.items[0], element, &arg));
+    } else {
         TRY(bind_expr(binder, expr->args.items[0], &arg));
+    }
     if (sql_type_info(type.type)->category == 'N')
         TRY(bind_as_regtype(binder, expr->args.items[0], &arg));
     return sql_build_cast(binder->build, arg, type, expr->position, out, binder->error);
@@ -556,7 +568,7 @@ static enum status bind_node(struct binder *binder, const struct ast_expr *expr,
     if (expr->kind == AST_CASE) return bind_case(binder, expr, out);
     if (expr->kind == AST_CAST) return bind_cast(binder, expr, out);
     if (expr->kind == AST_CALL) return bind_call(binder, expr, out);
-    if (expr->kind == AST_ARRAY) return bind_array(binder, expr, SQL_UNKNOWN, out);
+    if (expr->kind == AST_ARRAY) return bind_array(binder, expr, SQL_TYPED(SQL_UNKNOWN), out);
     if (expr->kind == AST_SUBSCRIPT) return bind_subscript(binder, expr, out);
     if (is_subquery(expr)) return bind_subquery(binder, expr, out);
     if (is_row_comparison(expr)) return bind_row_comparison(binder, expr, out);
@@ -649,6 +661,11 @@ static int subquery_name(const struct ast_select *query, const char **name) {
     return 2;
 }
 
+/* B'101' is parsed as a cast, but was not written as one. */
+static bool is_bit_string(const struct ast_expr *cast) {
+    return cast->position == cast->args.items[0]->position && strcmp(cast->type->name, "bit") == 0;
+}
+
 /* A name and how good it is: 0 none, 1 better than nothing, 2 certain. */
 static int figure_name(const struct ast_expr *expr, const char **name) {
     int strength = 0;
@@ -659,7 +676,7 @@ static int figure_name(const struct ast_expr *expr, const char **name) {
         return 2;
     case AST_CAST:
         strength = figure_name(expr->args.items[0], name);
-        if (strength > 1) return strength;
+        if (strength > 1 || is_bit_string(expr)) return strength;
         *name = expr->type->name;
         return 1;
     case AST_CASE:

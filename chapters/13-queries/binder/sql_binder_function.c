@@ -8,10 +8,10 @@ static const char *const in_from = "functions in FROM";
 
 /* ---- where they may stand -------------------------------------------------------------------- */
 
-static const struct sql_expr *find_rows(const struct sql_expr *expr) {
+const struct sql_expr *bound_find_rows(const struct sql_expr *expr) {
     if (sql_expr_returns_rows(expr)) return expr;
     for (uint32_t i = 0; i < expr->arg_count; i++) {
-        const struct sql_expr *found = find_rows(expr->args[i]);
+        const struct sql_expr *found = bound_find_rows(expr->args[i]);
         if (found != NULL) return found;
     }
     return NULL;
@@ -21,7 +21,7 @@ static enum status refuse_rows_below(struct binder *binder, const struct sql_exp
                                      const char *message) {
     const struct sql_expr *call = NULL;
     for (uint32_t i = 0; i < expr->arg_count && call == NULL; i++)
-        call = find_rows(expr->args[i]);
+        call = bound_find_rows(expr->args[i]);
     if (call == NULL) return STATUS_OK;
     return sql_error_set_at(binder->error, call->position, SQLSTATE_FEATURE_NOT_SUPPORTED, "%s",
                             message);
@@ -30,6 +30,7 @@ static enum status refuse_rows_below(struct binder *binder, const struct sql_exp
 enum status bind_check_rows(struct binder *binder, const struct sql_expr *call) {
     const struct block *block = binder->block;
     const char *clause = block->clause != NULL ? block->clause : block->no_rows;
+    if (block->may_fan_out) clause = NULL;
     if (sql_expr_returns_rows(call) && call->call.function->column_count > 1 && clause != in_from)
         return sql_error_set_at(binder->error, call->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
                                 "functions that return several columns are supported in FROM only");

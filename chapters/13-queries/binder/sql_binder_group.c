@@ -2,7 +2,9 @@
  *
  * An item is an output's name, an output's number, or an expression: SQL-92's rule first, then
  * SQL-99's, as PostgreSQL's findTargetlistEntrySQL92 has it. */
+#include "feature_level.h"
 #include "sql_binder_internal.h"
+#include "sql_datetime.h"
 
 /* Lists of thousands of expressions are compared with each other. */
 static bool is_same(const struct binder *binder, const struct sql_expr *a,
@@ -79,16 +81,33 @@ static enum status resolve_item(struct binder *binder, const struct ast_expr *it
 }
 
 enum status bind_check_comparable(struct binder *binder, const struct sql_expr *key, bool ordered) {
-    if (key == NULL || key->type != SQL_JSON) return STATUS_OK;
+    if (key == NULL || (key->type != SQL_JSON && key->type != SQL_JSONPATH)) return STATUS_OK;
     (void)sql_error_set_at(binder->error, bound_start(key), SQLSTATE_UNDEFINED_FUNCTION,
-                           "could not identify an %s operator for type json",
-                           ordered ? "ordering" : "equality");
+                           "could not identify an %s operator for type %s",
+                           ordered ? "ordering" : "equality", sql_type_info(key->type)->name);
     if (ordered)
         sql_error_hint(binder->error, "Use an explicit ordering operator or modify the query.");
     return STATUS_INVALID;
 }
 
 /* ---- ORDER BY ------------------------------------------------------------------------------- */
+
+enum status bind_check_order(struct binder *binder, const struct ast_order *item,
+                             struct sql_expr *key) {
+    if (item->op == NULL) return bind_check_comparable(binder, key, true);
+    struct slice name = slice_of_string(item->op);
+    struct sql_expr *comparison;
+    TRY(sql_build_require_level(binder->build, FEATURE_LEVEL_3, "ORDER BY USING", item->op_position,
+                                binder->error));
+    TRY(sql_build_operator(binder->build, name, key, key, item->op_position, &comparison,
+                           binder->error));
+    if (sql_is_among(name, " < > ~<~ ~>~ ")) return STATUS_OK;
+    (void)sql_error_set_at(binder->error, item->op_position, SQLSTATE_WRONG_OBJECT_TYPE,
+                           "operator %s is not a valid ordering operator", item->op);
+    sql_error_hint(binder->error,
+                   "Ordering operators must be \"<\" or \">\" members of btree operator families.");
+    return STATUS_INVALID;
+}
 
 static struct sql_sort_key sort_key(const struct ast_order *item, uint32_t column) {
     bool nulls_first =
@@ -120,7 +139,7 @@ enum status bind_order(struct binder *binder, const struct ast_select *select) {
             TRY(sql_build_output(binder->build, expr, &expr, binder->error));
             bind_add_output(binder, expr, bind_output_name(item->value));
         }
-        TRY(bind_check_comparable(binder, bound->outputs[output].expr, true));
+        TRY(bind_check_order(binder, item, bound->outputs[output].expr));
         struct sql_sort_key key = sort_key(item, (uint32_t)output);
         bool repeated = false; /* sorting twice by the same changes nothing */
         for (uint32_t j = 0; j < bound->order_count; j++) {
@@ -191,6 +210,7 @@ enum status bind_fold_order(struct binder *binder, const struct ast_expr *call,
     for (uint32_t i = 0; i < count; i++) {
         TRY(bind_expr_in(binder, call->over->order[i].value, "ORDER BY of an aggregate", &by[i]));
         TRY(sql_build_output(binder->build, by[i], &by[i], binder->error));
+        if (call->over->order[i].op) TRY(bind_check_order(binder, &call->over->order[i], by[i]));
         struct sql_sort_key key = sort_key(&call->over->order[i], i);
         order[i] = (struct sql_window_order){key.descending, key.nulls_first};
         bool argument = !aggregate->aggregate.distinct;

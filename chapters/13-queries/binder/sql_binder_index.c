@@ -1,6 +1,10 @@
 /* sql_binder_index.c - indexes: what they go by, and what they are called. */
+#include "feature_level.h"
 #include "mem.h"
 #include "sql_binder_internal.h"
+#include "sql_datetime.h"
+#include "sql_index_method.h"
+#include "sql_lexer.h"
 #include "sql_parser.h"
 #include "sql_routine.h"
 #include "time_zone.h"
@@ -118,6 +122,15 @@ static struct sql_index primary_index(struct arena *arena, const struct sql_tabl
                               .constraint = table->key_name != NULL};
 }
 
+/* NOT true. A query's conditions are folded, so none of them is equal to it. */
+static struct sql_expr *never_true(struct arena *arena) {
+    struct sql_build build = {.arena = arena};
+    struct sql_expr *truth = sql_build_const(&build, sql_datum_bool(true), 0);
+    struct sql_expr never = {.kind = SQL_EXPR_NOT, .type = SQL_BOOL, .typmod = -1, .arg_count = 1};
+    never.args = arena_dup(arena, &truth, sizeof(struct sql_expr *));
+    return arena_dup(arena, &never, sizeof(never));
+}
+
 /* The expressions of one index that was stored as text. */
 static enum status bind_texts(struct arena *arena, const struct sql_table *table,
                               struct sql_index *index, struct sql_error *error) {
@@ -128,12 +141,13 @@ static enum status bind_texts(struct arena *arena, const struct sql_table *table
         if (columns[i].expression == NULL) continue;
         TRY(sql_bind_table_expr(arena, table, columns[i].expression, "index expressions", &expr,
                                 error));
-        columns[i].bound = expr;
+        columns[i].bound = index->method == SQL_HASH ? sql_hash_wrap(arena, expr) : expr;
     }
     index->columns = columns;
+    if (index->method == SQL_GIN) index->bound_predicate = never_true(arena);
     if (index->predicate == NULL) return STATUS_OK;
     TRY(sql_bind_table_expr(arena, table, index->predicate, "index predicates", &expr, error));
-    index->bound_predicate = expr;
+    *(index->method == SQL_GIN ? &index->inverted_predicate : &index->bound_predicate) = expr;
     return STATUS_OK;
 }
 
@@ -204,12 +218,25 @@ static const char *joined_names(struct binder *binder, const char **names, size_
 }
 
 enum status bind_check_indexable(struct binder *binder, enum sql_type type) {
-    if (type != SQL_JSON) return STATUS_OK;
+    if (type != SQL_JSON && type != SQL_JSONPATH) return STATUS_OK;
     (void)sql_error_set(binder->error, SQLSTATE_UNDEFINED_OBJECT,
-                        "data type json has no default operator class for access method \"btree\"");
+                        "data type %s has no default operator class for access method \"btree\"",
+                        sql_type_info(type)->name);
     sql_error_hint(binder->error, "You must specify an operator class for the index or define a "
                                   "default operator class for the data type.");
     return STATUS_INVALID;
+}
+
+static enum status require_level_3(struct binder *binder, const char *what) {
+    return sql_build_require_level(binder->build, FEATURE_LEVEL_3, what, 0, binder->error);
+}
+
+/* WITH (...), and the level for it and for NULLS NOT DISTINCT. */
+static enum status bind_options(struct binder *binder, const struct ast_parameters *parameters,
+                                struct sql_index *index) {
+    if (index->nulls_not_distinct) TRY(require_level_3(binder, "NULLS NOT DISTINCT"));
+    if (parameters->count > 0) TRY(require_level_3(binder, "a storage parameter of an index"));
+    return sql_index_set_options(binder->arena, parameters, index, binder->error);
 }
 
 /* ---- UNIQUE ---------------------------------------------------------------------------------- */
@@ -254,6 +281,7 @@ static enum status check_distinct(struct binder *binder, const struct ast_constr
 
 static bool same_columns(const struct sql_index *a, const struct sql_index *b) {
     if (a->column_count != b->column_count || a->included_count != b->included_count) return false;
+    if (a->nulls_not_distinct != b->nulls_not_distinct) return false;
     for (uint32_t i = 0; i < a->column_count; i++)
         if (a->columns[i].column != b->columns[i].column) return false;
     for (uint32_t i = 0; i < a->included_count; i++)
@@ -291,7 +319,9 @@ enum status bind_unique(struct binder *binder, const struct ast_constraint *cons
                               .included = included,
                               .included_count = (uint32_t)constraint->included.count,
                               .unique = true,
-                              .constraint = true};
+                              .constraint = true,
+                              .nulls_not_distinct = constraint->nulls_not_distinct};
+    TRY(bind_options(binder, &constraint->parameters, &index));
     /* CREATE TABLE merges equal keys, except those that LIKE copies, which have no position. */
     for (uint32_t i = 0; i < table->index_count && table->id == 0 && constraint->position > 0; i++)
         if (same_columns(&table->indexes[i], &index)) return STATUS_OK;
@@ -307,16 +337,72 @@ enum status bind_unique(struct binder *binder, const struct ast_constraint *cons
 
 /* ---- CREATE INDEX ---------------------------------------------------------------------------- */
 
-static enum status check_method(struct binder *binder, const char *method) {
-    static const char *const others[] = {"hash", "gist", "gin", "spgist", "brin"};
-    if (strcmp(method, "btree") == 0) return STATUS_OK;
-    for (size_t i = 0; i < ARRAY_LEN(others); i++) {
-        if (strcmp(method, others[i]) != 0) continue;
+static enum status refuse_for_method(struct binder *binder, const struct sql_index *index,
+                                     const char *what) {
+    return sql_error_set(binder->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                         "access method \"%s\" does not support %s",
+                         sql_index_methods[index->method].name, what);
+}
+
+static enum status bind_method(struct binder *binder, const struct ast_create_index *create,
+                               struct sql_index *index) {
+    const char *name = create->method;
+    while (index->method < SQL_INDEX_METHODS &&
+           strcmp(name, sql_index_methods[index->method].name) != 0)
+        index->method++;
+    if (strcmp(name, "gist") == 0 || strcmp(name, "spgist") == 0)
         return sql_error_set(binder->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                             "access method \"%s\" is not supported", method);
+                             "access method \"%s\" is not supported", name);
+    if (index->method == SQL_INDEX_METHODS)
+        return sql_error_set(binder->error, SQLSTATE_UNDEFINED_OBJECT,
+                             "access method \"%s\" does not exist", name);
+    if (index->method == SQL_BTREE) return STATUS_OK;
+    if (create->unique) return refuse_for_method(binder, index, "unique indexes");
+    if (create->included.count > 0) return refuse_for_method(binder, index, "included columns");
+    if (create->column_count > 1 && !sql_index_methods[index->method].multicolumn)
+        return refuse_for_method(binder, index, "multicolumn indexes");
+    for (size_t i = 0; i < create->column_count; i++) {
+        const struct ast_order *order = &create->columns[i].order;
+        if (order->descending) return refuse_for_method(binder, index, "ASC/DESC options");
+        if (order->nulls != AST_NULLS_DEFAULT)
+            return refuse_for_method(binder, index, "NULLS FIRST/LAST options");
     }
-    return sql_error_set(binder->error, SQLSTATE_UNDEFINED_OBJECT,
-                         "access method \"%s\" does not exist", method);
+    return require_level_3(binder, arena_printf(binder->arena, "USING %s", name));
+}
+
+/* Checks the column's operator class, and keeps its name unless it is the default. Release 0.4
+ * took the btree classes of strings for any type and stored none. */
+static enum status bind_operator_class(struct binder *binder, enum sql_index_method method,
+                                       struct sql_index_column *column) {
+    static const char released[] = " text_ops varchar_ops bpchar_ops text_pattern_ops "
+                                   "varchar_pattern_ops bpchar_pattern_ops ";
+    const struct sql_objects *objects = binder->build->objects;
+    const char *name = column->operator_class;
+    struct sql_operator_class found;
+    column->operator_class = NULL;
+    if (method == SQL_BTREE) TRY(bind_check_indexable(binder, column->type.type));
+    if (method == SQL_BTREE && name == NULL) return STATUS_OK;
+    enum status status = sql_operator_class_find(binder->arena, method, column->type.type, name,
+                                                 &found, binder->error);
+    if (status != STATUS_OK) {
+        if (method != SQL_BTREE || !sql_is_among(slice_of_string(name), released)) return status;
+        sql_error_clear(binder->error);
+        return STATUS_OK;
+    }
+    if (!found.is_default && (!objects || feature_enabled(objects->features, FEATURE_LEVEL_3)))
+        column->operator_class = name;
+    return STATUS_OK;
+}
+
+/* From the column as it is declared to the column as it is stored. */
+static enum status finish_column(struct binder *binder, const struct sql_table *table,
+                                 enum sql_index_method method, struct sql_index_column *column) {
+    TRY(bind_operator_class(binder, method, column));
+    if (method != SQL_HASH) return STATUS_OK;
+    if (column->expression == NULL)
+        column->expression = sql_quote_name(binder->arena, table->columns[column->column].name);
+    column->type = SQL_TYPED(SQL_BYTEA);
+    return STATUS_OK;
 }
 
 /* A column, also in parentheses, or an expression. */
@@ -333,8 +419,8 @@ static enum status bind_index_column(struct binder *binder, const struct sql_tab
     TRY(bind_expr_in(binder, order->value, "index expressions", &expr));
     TRY(sql_build_output(binder->build, expr, &expr, binder->error));
     TRY(check_constancy(binder, expr, "index expression"));
-    TRY(bind_check_indexable(binder, expr->type));
     *out = (struct sql_index_column){.type = {expr->type, expr->typmod},
+                                     .operator_class = from->operator_class,
                                      .descending = order->descending,
                                      .nulls_first = order->nulls == AST_NULLS_DEFAULT
                                                         ? order->descending
@@ -408,13 +494,17 @@ static enum status bind_index(struct binder *binder, const struct ast_create_ind
         ARENA_ARRAY(binder->arena, struct sql_index_column, create->column_count);
     TRY(scope_of_relation(binder, bound_table_relation(binder, table, NULL), NULL,
                           &binder->block->scope));
-    TRY(check_method(binder, create->method));
+    TRY(bind_method(binder, create, index));
+    index->nulls_not_distinct = create->nulls_not_distinct;
+    TRY(bind_options(binder, &create->parameters, index));
     if (create->column_count + create->included.count > INDEX_COLUMNS_MAX) {
         return sql_error_set(binder->error, SQLSTATE_TOO_MANY_COLUMNS,
                              "cannot use more than %d columns in an index", INDEX_COLUMNS_MAX);
     }
-    for (size_t i = 0; i < create->column_count; i++)
+    for (size_t i = 0; i < create->column_count; i++) {
         TRY(bind_index_column(binder, table, &create->columns[i], &columns[i]));
+        TRY(finish_column(binder, table, index->method, &columns[i]));
+    }
     index->columns = columns;
     index->column_count = (uint32_t)create->column_count;
     index->unique = create->unique;
@@ -426,7 +516,7 @@ static enum status bind_index(struct binder *binder, const struct ast_create_ind
 }
 
 static enum status check_kind(struct binder *binder, const struct sql_table *table) {
-    if (table->kind == AST_TABLE) return STATUS_OK;
+    if (sql_has_rows(table)) return STATUS_OK;
     (void)sql_error_set(binder->error, SQLSTATE_WRONG_OBJECT_TYPE,
                         "cannot create index on relation \"%s\"", table->name);
     sql_error_detail(binder->error, "This operation is not supported for %s.",
@@ -476,9 +566,8 @@ static enum status retype_column(struct binder *binder, const struct sql_table *
     if (column->expression == NULL) column->type = table->columns[column->column].type;
     enum sql_collation inherited =
         expr ? sql_expr_collation(expr) : table->columns[column->column].collation;
-    TRY(bind_collation(binder, (struct ast_collate){column->collation, 0}, column->type.type,
-                       inherited, &column->collation));
-    return bind_check_indexable(binder, column->type.type);
+    return bind_collation(binder, (struct ast_collate){column->collation, 0}, column->type.type,
+                          inherited, &column->collation);
 }
 
 enum status sql_bind_retyped_index(struct sql_build *build, const struct sql_table *table,
@@ -493,7 +582,9 @@ enum status sql_bind_retyped_index(struct sql_build *build, const struct sql_tab
         TRY(bind_text_again(&binder, table, index->predicate, "index predicate", &predicate));
         TRY(sql_build_boolean(build, predicate, "WHERE", &predicate, error));
     }
-    for (uint32_t i = 0; i < index->column_count; i++)
+    for (uint32_t i = 0; i < index->column_count; i++) {
         TRY(retype_column(&binder, table, &columns[i]));
+        TRY(finish_column(&binder, table, index->method, &columns[i]));
+    }
     return STATUS_OK;
 }

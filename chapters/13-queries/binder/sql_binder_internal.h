@@ -34,7 +34,9 @@ struct block {
     const char *no_columns; /* what columns are forbidden in; NULL: they are allowed */
     bool no_queries;        /* nor are queries allowed in `clause` */
     const char *no_rows;    /* what functions that return rows are forbidden in, besides `clause` */
+    bool may_fan_out;       /* they are allowed in `clause`, the only row of an INSERT */
     bool has_aggregates;
+    bool inserts;               /* it holds ON CONFLICT and RETURNING of an INSERT */
     bool nullable;              /* the side of an outer join that may be NULLs is being bound */
     struct ast_window *windows; /* of the clause WINDOW */
     size_t window_count;
@@ -80,8 +82,9 @@ struct binder {
     struct bound_with *recursive; /* its set operation is the next to be bound */
     struct bound_with **writes;   /* of the statement, in WITH */
     uint32_t write_count;
-    const struct ast_expr *json_arg; /* the last argument of a JSON function that was begun */
-    bool writing;                    /* one of them is being bound */
+    const struct ast_expr *json_arg;    /* the last argument of a JSON function that was begun */
+    const struct ast_expr *json_target; /* the select list of a subquery that is such an argument */
+    bool writing;                       /* one of them is being bound */
 };
 
 /* 54001 if `count` of `what` are more than BIND_LIST_MAX; 53200 if they have not fitted. */
@@ -118,6 +121,12 @@ enum status bind_written_table(struct binder *binder, const struct ast_relation 
                                const struct sql_table **out) MUST_CHECK;
 enum status bind_column(struct binder *binder, const struct ast_expr *name,
                         struct sql_expr **out) MUST_CHECK;
+/* sql_binder_system.c: ctid of relation `number` of this block, which is a table. */
+enum status bind_ctid(struct binder *binder, uint32_t number, int position,
+                      struct sql_expr **out) MUST_CHECK;
+/* NOT_FOUND, with no error, unless the column is xmax and has a meaning here. */
+enum status bind_xmax(struct binder *binder, const struct ast_expr *name,
+                      struct sql_expr **out) MUST_CHECK;
 /* `t` or `t.*`, as a JSON object. NOT_FOUND, with no error: it is something else. */
 enum status bind_whole_row(struct binder *binder, const struct ast_expr *name,
                            struct sql_expr **out) MUST_CHECK;
@@ -232,9 +241,14 @@ enum status bind_function(struct binder *binder, const struct ast_from *from,
                           struct bound_relation *out) MUST_CHECK;
 /* 0A000 if the call returns rows where it must not. */
 enum status bind_check_rows(struct binder *binder, const struct sql_expr *call) MUST_CHECK;
+/* The first call in `expr` that returns rows, or NULL. */
+const struct sql_expr *bound_find_rows(const struct sql_expr *expr);
 /* 0A000 if something below `expr` does. */
 enum status bind_refuse_rows(struct binder *binder, const struct sql_expr *expr,
                              const char *message) MUST_CHECK;
+/* An item of a select list. It may be a whole row if the query is a JSON function's argument. */
+enum status bind_select_item(struct binder *binder, const struct ast_expr *value,
+                             struct sql_expr **out) MUST_CHECK;
 /* The columns of `*` as outputs. */
 enum status bind_star(struct binder *binder, const struct ast_expr *star) MUST_CHECK;
 /* Sort, group, distinct: sql_binder_group.c. */
@@ -244,6 +258,9 @@ enum status bind_distinct(struct binder *binder, const struct ast_select *select
 /* 42883 if values of the key's type cannot be ordered, or told apart. */
 enum status bind_check_comparable(struct binder *binder, const struct sql_expr *key,
                                   bool ordered) MUST_CHECK;
+/* The same for an item of ORDER BY, whose USING must name an ordering operator of that type. */
+enum status bind_check_order(struct binder *binder, const struct ast_order *item,
+                             struct sql_expr *key) MUST_CHECK;
 /* string_agg(x, ',' ORDER BY y) */
 enum status bind_fold_order(struct binder *binder, const struct ast_expr *call,
                             struct sql_expr *aggregate) MUST_CHECK;

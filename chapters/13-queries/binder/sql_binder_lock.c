@@ -52,6 +52,10 @@ static enum status lock_relation(struct binder *binder, const struct ast_lock *l
         return refuse(binder, lock, "cannot be applied to the nullable side of an outer join");
     if (select->relations[relation].kind != BOUND_TABLE)
         return refuse(binder, lock, "of a subquery is not supported");
+    if (select->relations[relation].table->kind == AST_MATERIALIZED_VIEW)
+        return sql_error_set(binder->error, SQLSTATE_WRONG_OBJECT_TYPE,
+                             "cannot lock rows in materialized view \"%s\"",
+                             select->relations[relation].table->name);
     bind_require(binder, select->relations[relation].table, SQL_PRIVILEGE_UPDATE);
     for (uint32_t i = 0; i < select->lock_count; i++) {
         struct bound_lock *known = &select->locks[i];

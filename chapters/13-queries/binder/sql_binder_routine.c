@@ -84,6 +84,30 @@ static enum status bind_default_argument(struct binder *binder, const RoutineArg
     return status;
 }
 
+/* In an index the body is bound without the catalog, so the call carries the labels. */
+static enum status add_enums(struct binder *binder, RoutineDescriptor *routine) {
+    routine->enums = ARENA_ARRAY(binder->arena, RoutineEnum *, routine->n_args + 1);
+    for (size_t i = 0; routine->self_contained && i < routine->n_args; i++) {
+        struct sql_enum_key key = {.type = sql_type_enum(type_of(routine->args[i]->type_oid))};
+        const struct sql_enum *type;
+        if (!key.type) continue;
+        enum status status = sql_build_find_enum(binder->build, key, &type, binder->error);
+        /* A table lacks a type that only passes between two functions. No index has such a call. */
+        if (status != STATUS_OK && !binder->build->objects) continue;
+        TRY(status);
+        RoutineEnum *copy = ARENA_NEW(binder->arena, RoutineEnum);
+        routine_enum__init(copy);
+        copy->oid = sql_type_oid(type->type);
+        copy->schema = arena_strdup(binder->arena, type->schema);
+        copy->name = arena_strdup(binder->arena, type->name);
+        copy->values = ARENA_ARRAY(binder->arena, ProtobufCBinaryData, type->count + 1);
+        for (; copy->n_values < type->count; copy->n_values++)
+            copy->values[copy->n_values] = rpc_bytes(type->values[copy->n_values]);
+        routine->enums[routine->n_enums++] = copy;
+    }
+    return STATUS_OK;
+}
+
 static struct sql_expr *definition_of(struct binder *binder, const RoutineDescriptor *routine) {
     uint8_t *bytes = arena_alloc(binder->arena, routine_descriptor__get_packed_size(routine));
     struct slice packed = slice_of(bytes, routine_descriptor__pack(routine, bytes));
@@ -128,7 +152,9 @@ enum status bind_routine_call(struct binder *binder, const struct ast_expr *call
         sql_build_node(binder->build, SQL_EXPR_CALL, function->result, count + 1, call->position);
     (*out)->call.function = function;
     (*out)->call.unicode = binder->build->unicode;
-    (*out)->args[count] = definition_of(binder, routine);
+    RoutineDescriptor definition = *routine;
+    TRY(add_enums(binder, &definition));
+    (*out)->args[count] = definition_of(binder, &definition);
     for (uint32_t i = 0; i < count; i++) {
         TRY(i < call->args.count
                 ? sql_build_implicit(binder->build, args[i], type_of(routine->args[i]->type_oid),

@@ -233,8 +233,8 @@ enum status bind_written_table(struct binder *binder, const struct ast_relation 
     if ((*out)->kind == AST_VIEW)
         return sql_error_set(binder->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "writing to a view is not supported");
-    return sql_error_set(binder->error, SQLSTATE_WRONG_OBJECT_TYPE, "cannot change sequence \"%s\"",
-                         relation->name);
+    return sql_error_set(binder->error, SQLSTATE_WRONG_OBJECT_TYPE, "cannot change %s \"%s\"",
+                         (*out)->query ? "materialized view" : "sequence", relation->name);
 }
 
 enum status bind_target_column(struct binder *binder, const struct sql_table *table,
@@ -395,6 +395,8 @@ static enum status bind_qualified(struct binder *binder, const struct ast_expr *
     }
     if (found == 0 && is_tableoid(binder, name, number))
         return bind_tableoid(binder, number, name->position, out);
+    if (found == 0 && strcmp(name->name, "ctid") == 0 && relation->kind == BOUND_TABLE)
+        return bind_ctid(binder, number, name->position, out);
     if (found == 0) return missing_column(binder, name);
     *out = scope_named_expr(binder, &column, name->position);
     return STATUS_OK;
@@ -419,6 +421,24 @@ static enum status bind_unqualified(struct binder *binder, const struct ast_expr
     if (column == NULL) return STATUS_NOT_FOUND;
     *out = scope_named_expr(binder, column, name->position);
     return STATUS_OK;
+}
+
+/* An unqualified ctid. It must not reach an outer block while this one has a table. */
+static enum status bind_bare_ctid(struct binder *binder, const struct ast_expr *name,
+                                  struct sql_expr **out) {
+    const struct scope *scope = &binder->block->scope;
+    uint32_t tables = 0, number = 0;
+    for (size_t i = 0; i < scope->relation_count; i++) {
+        if (relation_at(binder, scope->relations[i])->kind != BOUND_TABLE) continue;
+        number = scope->relations[i];
+        tables++;
+    }
+    enum status status = bind_unqualified(binder, name, out);
+    bool is_tid = status == STATUS_OK && (*out)->type == SQL_TID;
+    if (tables == 0 || (status != STATUS_NOT_FOUND && !is_tid)) return status;
+    if (tables == 1 && !is_tid) return bind_ctid(binder, number, name->position, out);
+    return sql_error_set_at(binder->error, name->position, SQLSTATE_AMBIGUOUS_COLUMN,
+                            "column reference \"ctid\" is ambiguous");
 }
 
 /* Looks for a name in the current block only. */
@@ -492,9 +512,11 @@ enum status bind_column(struct binder *binder, const struct ast_expr *name, stru
         return sql_error_set_at(binder->error, name->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
                                 "cannot use column reference in %s", binder->block->no_columns);
     }
-    enum status status = STATUS_NOT_FOUND;
-    if (name->kind == AST_COLUMN)
-        status = bind_outward(binder, name->table ? bind_qualified : bind_unqualified, name, out);
+    enum status status = name->kind == AST_COLUMN ? bind_xmax(binder, name, out) : STATUS_NOT_FOUND;
+    if (name->kind == AST_COLUMN && status == STATUS_NOT_FOUND) {
+        bind_here *bare = strcmp(name->name, "ctid") == 0 ? bind_bare_ctid : bind_unqualified;
+        status = bind_outward(binder, name->table ? bind_qualified : bare, name, out);
+    }
     if (status == STATUS_NOT_FOUND && may_name_relation(name)) {
         struct ast_expr star = star_of(name);
         status = bind_outward(binder, bind_scalar_here, &star, out);

@@ -195,7 +195,8 @@ static enum status bind_from_item(struct binder *binder, const struct ast_from *
         if (!found) bind_require(binder, table, SQL_PRIVILEGE_SELECT);
         if (!found) note_mention(binder, from, table);
         if (!found) relation = bound_table_relation(binder, table, from->alias);
-        if (!found && table->query != NULL) TRY(bind_view(binder, table, from->alias, &relation));
+        if (!found && table->query != NULL && table->kind != AST_MATERIALIZED_VIEW)
+            TRY(bind_view(binder, table, from->alias, &relation));
     } else if (from->kind == AST_FROM_FUNCTION) {
         TRY(bind_function(binder, from, &relation));
     } else {
@@ -230,13 +231,30 @@ struct bound_output *bind_add_output(struct binder *binder, struct sql_expr *exp
     struct bound_output output = {.expr = expr, .column = {.name = name}};
     if (expr != NULL && expr->kind == SQL_EXPR_COLUMN) {
         const struct bound_relation *relation = &select->relations[expr->column.relation];
-        output.column = relation->columns[expr->column.index];
+        if (expr->column.index < relation->column_count) /* else xmax */
+            output.column = relation->columns[expr->column.index];
         output.column.name = name;
     }
     if (expr != NULL) output.column.type = (struct sql_typed){expr->type, expr->typmod};
     if (expr != NULL) output.column.collation = sql_expr_collation(expr);
     BIND_APPEND(binder, select->outputs, select->output_count, output);
     return &select->outputs[select->output_count - 1];
+}
+
+/* `t.*` may name a relation of a query around this one. *outer says whether it does. */
+static enum status expand_star(struct binder *binder, const struct ast_expr *star,
+                               struct scope_column **columns, size_t *count, bool *outer) {
+    struct block *block = binder->block;
+    enum status status = scope_star(binder, star, columns, count);
+    if (status == STATUS_OK) note_star(binder, star, *columns, *count);
+    if (status == STATUS_OK || !block->around ||
+        strcmp(binder->error->sqlstate, SQLSTATE_UNDEFINED_TABLE) != 0)
+        return status;
+    *outer = true;
+    binder->block = block->around;
+    status = expand_star(binder, star, columns, count, outer);
+    binder->block = block;
+    return status == STATUS_OK ? status : scope_star(binder, star, columns, count);
 }
 
 enum status bind_star(struct binder *binder, const struct ast_expr *star) {
@@ -249,11 +267,16 @@ enum status bind_star(struct binder *binder, const struct ast_expr *star) {
     if (record) return STATUS_OK;
     struct scope_column *columns = NULL;
     size_t count = 0;
-    TRY(scope_star(binder, star, &columns, &count));
-    note_star(binder, star, columns, count);
+    bool outer = false;
+    TRY(expand_star(binder, star, &columns, &count, &outer));
     for (size_t i = 0; i < count; i++) {
-        bind_add_output(binder, scope_column_expr(binder, &columns[i], star->position),
-                        columns[i].name);
+        struct ast_expr name = *star;
+        struct sql_expr *value = NULL;
+        name.kind = AST_COLUMN;
+        name.name = columns[i].name;
+        if (outer) TRY(bind_column(binder, &name, &value));
+        if (!outer) value = scope_column_expr(binder, &columns[i], star->position);
+        bind_add_output(binder, value, columns[i].name);
     }
     return STATUS_OK;
 }
@@ -266,7 +289,7 @@ enum status bind_targets(struct binder *binder, const struct ast_target *targets
             continue;
         }
         struct sql_expr *expr = NULL;
-        TRY(bind_expr(binder, target->value, &expr));
+        TRY(bind_select_item(binder, target->value, &expr));
         const char *name = target->name != NULL ? target->name : bind_output_name(target->value);
         struct bound_output *output = bind_add_output(binder, expr, name);
         /* A cast of numeric(6,2) to numeric needs no node, but the result has no modifier. */

@@ -3,6 +3,7 @@
  * There are no composite types. Programs use whole rows to make JSON of them, so in these functions
  * a row is bound as the object that it would become: "ROW"(present, 'a', t.a, 'b', t.b).
  * In count it is bound as a key, which is equal for equal rows. */
+#include "feature_level.h"
 #include "mem.h"
 #include "sql_binder_internal.h"
 
@@ -95,6 +96,33 @@ static enum status bind_counted_row(struct binder *binder, const struct ast_expr
     return STATUS_OK;
 }
 
+enum status bind_select_item(struct binder *binder, const struct ast_expr *value,
+                             struct sql_expr **out) {
+    enum status status =
+        value == binder->json_target ? bind_record_as_json(binder, value, out) : STATUS_NOT_FOUND;
+    if (status != STATUS_OK)
+        return status == STATUS_NOT_FOUND ? bind_expr(binder, value, out) : status;
+    binder->json_target = NULL;
+    return sql_build_require_level(binder->build, FEATURE_LEVEL_3, "a subquery of a whole row",
+                                   value->position, binder->error);
+}
+
+/* *is_row: it is a whole row, or a subquery that returns one: (SELECT r FROM (...) r). */
+static enum status bind_json_argument(struct binder *binder, const struct ast_expr *arg,
+                                      struct sql_expr **out, bool *is_row) {
+    if (arg->kind != AST_SUBQUERY || arg->query->target_count != 1) {
+        enum status status = bind_record_as_json(binder, arg, out);
+        *is_row = status == STATUS_OK;
+        return status == STATUS_NOT_FOUND ? bind_expr(binder, arg, out) : status;
+    }
+    const struct ast_expr *outer = binder->json_target;
+    binder->json_target = arg->query->targets[0].value;
+    enum status status = bind_expr(binder, arg, out);
+    *is_row = binder->json_target == NULL;
+    binder->json_target = outer;
+    return status;
+}
+
 enum status bind_call_args(struct binder *binder, const struct ast_expr *call,
                            struct sql_expr ***out, const char **name) {
     const struct json_function *function = find_json_function(binder, call);
@@ -109,10 +137,10 @@ enum status bind_call_args(struct binder *binder, const struct ast_expr *call,
     for (size_t i = 0; i < call->args.count; i++) {
         const struct ast_expr *arg = binder->json_arg = call->args.items[i];
         bool key = function->pairs && i % 2 == 0;
-        enum status status = key ? STATUS_NOT_FOUND : bind_record_as_json(binder, arg, &(*out)[i]);
-        if (status == STATUS_OK && function->for_rows && call->args.count == 1)
-            *name = function->for_rows;
-        TRY(status == STATUS_NOT_FOUND ? bind_expr(binder, arg, &(*out)[i]) : status);
+        bool is_row = false;
+        TRY(key ? bind_expr(binder, arg, &(*out)[i])
+                : bind_json_argument(binder, arg, &(*out)[i], &is_row));
+        if (is_row && function->for_rows && call->args.count == 1) *name = function->for_rows;
     }
     return STATUS_OK;
 }

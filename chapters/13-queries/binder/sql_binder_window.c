@@ -149,7 +149,7 @@ static enum status bind_definition(struct binder *binder, const struct ast_windo
     for (size_t i = 0; i < window->order_count; i++) {
         const struct ast_order *item = &window->order[i];
         TRY(add_part(binder, item->value, parts));
-        TRY(bind_check_comparable(binder, parts->items[parts->count - 1], true));
+        TRY(bind_check_order(binder, item, parts->items[parts->count - 1]));
         order[i].descending = item->descending;
         order[i].nulls_first =
             item->nulls == AST_NULLS_DEFAULT ? item->descending : item->nulls == AST_NULLS_FIRST;

@@ -6,6 +6,7 @@
 
 #include "feature_level.h"
 #include "sql_build_internal.h"
+#include "sql_datetime.h"
 #include "time_zone.h"
 
 enum status sql_build_require_level(const struct sql_build *build, uint32_t level, const char *name,
@@ -75,6 +76,10 @@ enum status sql_build_param(struct sql_build *build, uint32_t number, int positi
     enum sql_type type = build->param_types[number - 1];
     struct sql_expr *expr = sql_build_node(build, SQL_EXPR_PARAM, type, 0, position);
     expr->param = number - 1;
+    if (type == SQL_UNKNOWN) {
+        ARENA_GROW(build->arena, build->untyped_params, build->untyped_param_count);
+        build->untyped_params[build->untyped_param_count++] = expr;
+    }
     *out = expr;
     return STATUS_OK;
 }
@@ -104,18 +109,29 @@ static enum status make_call(struct sql_build *build, const struct sql_resolved 
 }
 
 /* "char" is compared as text, but a literal on the other side is a "char" first: one character.
- * Likewise it is cut to the length of a name. */
+ * Likewise it is cut to the length of a name. A parameter stays text, and is not cut. */
 static enum status settle_char_literal(struct sql_build *build, struct slice name,
                                        struct sql_expr **args, struct sql_error *error) {
     if (name.len > 2 || !strchr("<=>", name.data[0]) || !strchr("=<>", name.data[name.len - 1]))
         return STATUS_OK;
     for (int i = 0; i < 2; i++) {
         bool is_literal = args[i]->kind == SQL_EXPR_CONST && args[i]->type == SQL_UNKNOWN;
+        enum sql_type other = args[1 - i]->type;
         struct slice text = args[i]->constant.text;
-        if (is_literal && sql_text_fit(args[1 - i]->type, text).len != text.len)
-            TRY(sql_build_implicit(build, args[i], args[1 - i]->type, &args[i], error));
+        if (args[i]->kind == SQL_EXPR_PARAM && (other == SQL_CHAR || other == SQL_NAME))
+            build->has_uncut_param = true;
+        if (is_literal && sql_text_fit(other, text).len != text.len)
+            TRY(sql_build_implicit(build, args[i], other, &args[i], error));
     }
     return STATUS_OK;
+}
+
+/* ~<~ and its relatives compare texts by bytes, as < does here. They are bound as the plain
+ * operators, so that indexes serve them. */
+static bool is_bytewise_comparison(struct slice name, enum sql_type left, enum sql_type right) {
+    return sql_is_among(name, " ~<~ ~<=~ ~>=~ ~>~ ") &&
+           (left == SQL_UNKNOWN || sql_type_is_string(left)) &&
+           (right == SQL_UNKNOWN || sql_type_is_string(right));
 }
 
 enum status sql_build_operator(struct sql_build *build, struct slice name, struct sql_expr *left,
@@ -124,6 +140,11 @@ enum status sql_build_operator(struct sql_build *build, struct slice name, struc
     struct sql_resolved resolved;
     enum sql_type right_type = sql_build_type(build, right);
     enum sql_type left_type = left != NULL ? sql_build_type(build, left) : SQL_UNKNOWN;
+    if (left != NULL && is_bytewise_comparison(name, left_type, right_type)) {
+        TRY(sql_build_require_level(build, FEATURE_LEVEL_3, arena_string(build->arena, name),
+                                    position, error));
+        name = slice_of(name.data + 1, name.len - 2);
+    }
     enum status status = sql_resolve_operator(name, left != NULL ? &left_type : NULL, right_type,
                                               position, &resolved, error);
     if (status != STATUS_OK && left && (sql_type_enum(left_type) || sql_type_enum(right_type))) {
@@ -134,6 +155,9 @@ enum status sql_build_operator(struct sql_build *build, struct slice name, struc
     TRY(status);
     const struct sql_type_info *operand = sql_type_info(resolved.arg_types[left != NULL]);
     TRY(sql_build_require_level(build, operand->level, operand->name, position, error));
+    if (resolved.function->level >= FEATURE_LEVEL_3) /* releases did not check the lower ones */
+        TRY(sql_build_require_level(build, resolved.function->level, "this operator", position,
+                                    error));
     struct sql_expr *args[2] = {left != NULL ? left : right, right};
     if (left != NULL) TRY(settle_char_literal(build, name, args, error));
     TRY(make_call(build, &resolved, args, left != NULL ? 2 : 1, position, out, error));

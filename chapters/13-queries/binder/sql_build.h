@@ -16,6 +16,8 @@ struct sql_build {
     const struct sql_clock *clock; /* for literals; may be NULL */
     enum sql_type *param_types;    /* UNKNOWN until something settles it; grows in `arena` */
     uint32_t param_count;
+    struct sql_expr **untyped_params; /* uses of a parameter before it had a type */
+    size_t untyped_param_count;
     bool params_fixed;                 /* true: a number above param_count is an error */
     const struct sql_objects *objects; /* for literals: 'stone'::regclass. NULL: none are known */
     const struct sql_enum *enums;      /* known without `objects` */
@@ -28,6 +30,7 @@ struct sql_build {
     bool unicode;         /* the database's LC_CTYPE is C.UTF-8, not C */
     bool stored_text;     /* of a view or default: its dates do not follow DateStyle */
     bool for_client;      /* the result's rows go to a client, and not into a table */
+    bool has_uncut_param; /* one is compared with a name or "char", where a literal would be cut */
 };
 
 /* ---- leaves --------------------------------------------------------------------------------- */
@@ -128,7 +131,7 @@ enum status sql_build_common(struct sql_build *build, struct sql_expr **args, ui
                              const char *what, struct sql_typed *out,
                              struct sql_error *error) MUST_CHECK;
 /* After binding: every parameter has a type, or 42P18 "could not determine data type of parameter
- * $1". */
+ * $1". Uses that accept any type, as in `$1 IS NULL OR id = $1`, get it now. */
 enum status sql_build_check_params(const struct sql_build *build,
                                    struct sql_error *error) MUST_CHECK;
 

@@ -67,6 +67,7 @@ enum status sql_build_quantified(struct sql_build *build, struct slice op, struc
     if (sql_build_type(build, array) == SQL_UNKNOWN) {
         if (type == SQL_UNKNOWN) type = SQL_TEXT;
         if (sql_type_is_array(type)) type = sql_type_element(type);
+        if (type == SQL_TSVECTOR && slice_equal(op, SLICE_LITERAL("@@"))) type = SQL_TSQUERY;
         TRY(sql_build_implicit(build, array, SQL_ARRAY(type), &array, error));
     }
     array = sql_expr_fold(build->arena, array);

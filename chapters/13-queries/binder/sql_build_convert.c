@@ -159,6 +159,13 @@ enum status sql_build_implicit(struct sql_build *build, struct sql_expr *arg, en
 enum status sql_build_cast(struct sql_build *build, struct sql_expr *arg, struct sql_typed type,
                            int position, struct sql_expr **out, struct sql_error *error) {
     enum sql_type from = sql_build_type(build, arg);
+    if (type.type == SQL_BIT && (from == SQL_INT4 || from == SQL_INT8)) {
+        /* This conversion needs the modifier, which a cast function is not given. */
+        struct sql_datum length = sql_datum_int(SQL_INT4, type.typmod);
+        struct sql_expr *args[] = {arg, sql_build_const(build, length, position)};
+        TRY(sql_build_function(build, SLICE_LITERAL("bit"), args, 2, (struct sql_call_options){0},
+                               position, &arg, error));
+    }
     TRY(sql_build_coerce(build, arg, type, SQL_CAST_EXPLICIT, out, error));
     if (*out != NULL) return STATUS_OK;
     return sql_error_set_at(error, position, SQLSTATE_CANNOT_COERCE, "cannot cast type %s to %s",
@@ -242,5 +249,7 @@ enum status sql_build_check_params(const struct sql_build *build, struct sql_err
         return sql_error_set(error, SQLSTATE_INDETERMINATE_DATATYPE,
                              "could not determine data type of parameter $%u", i + 1);
     }
+    for (size_t i = 0; i < build->untyped_param_count; i++)
+        (void)sql_build_type(build, build->untyped_params[i]);
     return STATUS_OK;
 }

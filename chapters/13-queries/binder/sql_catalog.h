@@ -88,7 +88,11 @@ struct sql_index_column {
     struct sql_typed type;
     enum sql_collation collation; /* NONE: that of the column or expression */
     bool descending, nulls_first;
+    const char *operator_class; /* NULL: the default for the method and type */
 };
+
+/* USING (sql_index_method.h). The numbers are stored. */
+enum sql_index_method { SQL_BTREE, SQL_HASH, SQL_BRIN, SQL_GIN, SQL_INDEX_METHODS };
 
 struct sql_index {
     uint32_t id;      /* never reused within a table; 1: the primary key */
@@ -101,12 +105,23 @@ struct sql_index {
     bool constraint;       /* made by PRIMARY KEY or UNIQUE */
     bool primary;          /* while it is being added: it becomes the key of the rows */
     const char *predicate; /* of a partial index, in SQL; NULL: it has all rows */
-    const struct sql_expr *bound_predicate;
+    /* Of an inverted index it is never true, so that code which knows only ordered indexes neither
+     * writes nor reads one. The declared predicate is then in `inverted_predicate`. */
+    const struct sql_expr *bound_predicate, *inverted_predicate;
     uint32_t replaces; /* the id of the index that REINDEX rebuilds as this one; 0: none */
     enum sql_schema_state state;
+    enum sql_index_method method;
+    bool nulls_not_distinct;    /* in a unique index, NULLs equal each other */
+    const char *const *options; /* WITH: "fillfactor=80" */
+    uint32_t option_count;
 };
 
 enum { SQL_PRIMARY_INDEX_ID = 1 };
+
+/* As it was declared; NULL: the index has all rows. */
+static inline const struct sql_expr *sql_index_predicate(const struct sql_index *index) {
+    return index->method == SQL_GIN ? index->inverted_predicate : index->bound_predicate;
+}
 
 /* Privileges (sql_ast_access.h) that one role has given to another. Roles are named by OID. */
 struct sql_grant {
@@ -130,9 +145,11 @@ struct sql_table {
     uint64_t id;         /* never reused */
     uint64_t storage_id; /* sql_table_storage */
     uint64_t version;
-    uint8_t hash_shards; /* over how many its rows are spread (sql_shards.h); 0: they are not */
-    uint8_t replicas;    /* of its ranges; 0: as many as usual */
-    bool unlogged;       /* only reported: every table is logged and replicated */
+    uint8_t hash_shards;   /* over how many its rows are spread (sql_shards.h); 0: they are not */
+    uint8_t spread_shards; /* the same for rows from a row ID on, set by sql_spreader.h; */
+    int64_t spread_from;   /* that row ID */
+    uint8_t replicas;      /* of its ranges; 0: as many as usual */
+    bool unlogged;         /* only reported: every table is logged and replicated */
     const char *leader_region; /* where its ranges should be led; NULL: no preference */
     const char *schema;        /* "public" */
     const char *name;
@@ -147,6 +164,7 @@ struct sql_table {
     uint32_t next_column_id, next_index_id;
     double rows;                          /* when it was analyzed; 0: it never was */
     const char *query;                    /* of a view: SELECT ...; NULL: it is a table */
+    bool unpopulated;                     /* a materialized view that cannot be read yet */
     bool renames;                         /* a view's columns are not named by its query */
     bool needs_keys;                      /* its GROUP BY relies on primary keys */
     const struct sql_table_check *checks; /* by name */
@@ -191,15 +209,30 @@ static inline bool sql_is_relation(const struct sql_table *table) {
     return table->kind != AST_TYPE && table->kind != AST_FUNCTION;
 }
 
+static inline bool sql_has_rows(const struct sql_table *table) {
+    return table->kind == AST_TABLE || table->kind == AST_MATERIALIZED_VIEW;
+}
+
 /* Under which number the rows lie: TRUNCATE gives a table another one. */
 static inline uint64_t sql_table_storage(const struct sql_table *table) {
     return table->storage_id != 0 ? table->storage_id : table->id;
 }
 
+static inline bool sql_table_has_inverted(const struct sql_table *table) {
+    for (uint32_t i = 1; i < table->index_count; i++)
+        if (table->indexes[i].method == SQL_GIN) return true;
+    return false;
+}
+
+/* 0: its rows are not sharded. */
+static inline unsigned sql_table_shards(const struct sql_table *table) {
+    return table->hash_shards > 0 ? table->hash_shards : table->spread_shards;
+}
+
 /* 0: the index is not sharded. */
 static inline unsigned sql_index_shards(const struct sql_table *table,
                                         const struct sql_index *index) {
-    return index->id == SQL_PRIMARY_INDEX_ID ? table->hash_shards : 0;
+    return index->id == SQL_PRIMARY_INDEX_ID ? sql_table_shards(table) : 0;
 }
 
 struct sql_catalog {

@@ -40,7 +40,7 @@ enum status sql_expand(struct arena *arena, struct slice text, struct sql_expans
         bool is_short =
             is_table || token.kind == TOKEN_STRING || slice_equal(token.source, SLICE_LITERAL("*"));
         bool is_qualified = expansions->of_rule && next->tokens > 1;
-        if (next->tokens > 0 && !is_short && !is_qualified && !next->is_type) continue;
+        if (next->tokens > 0 && !is_short && !is_qualified && !next->is_name) continue;
         buf_append(out, copied, (size_t)(begin - copied));
         /* In FROM"t", only the quote separates the two words. */
         if (begin > text.data && *begin == '"' && isalpha(begin[-1])) buf_append_byte(out, ' ');

@@ -16,7 +16,7 @@ struct sql_expansion {
     int position;
     int tokens; /* of what it takes the place of: `t.*`, `t.a`, a string; 0: it goes before them */
     const char *text;
-    bool is_type; /* replaces the name of a type */
+    bool is_name; /* replaces the name of a type or function */
 };
 
 /* Where a FROM clause names a table. */

@@ -8,7 +8,7 @@ static const char *const token_names[] = {
     [TOKEN_IDENTIFIER] = "name",   [TOKEN_KEYWORD] = "keyword", [TOKEN_INTEGER] = "integer",
     [TOKEN_NUMERIC] = "numeric",   [TOKEN_STRING] = "string",   [TOKEN_PARAM] = "parameter",
     [TOKEN_OPERATOR] = "operator", [TOKEN_SELF] = "",           [TOKEN_TYPECAST] = "cast",
-    [TOKEN_OTHER] = "other",
+    [TOKEN_BITS] = "bits",         [TOKEN_OTHER] = "other",
 };
 
 enum { TOKENS_WIDTH = 96 };

@@ -6,6 +6,7 @@
 #include <inttypes.h>
 
 #include "sql_explain_internal.h"
+#include "sql_index_method.h"
 #include "sql_planner.h"
 
 struct explain {
@@ -43,6 +44,7 @@ static bool reads_part(const struct sql_plan_scan *scan) {
 static void print_scan_name(const struct sql_plan_scan *scan, struct buf *out) {
     const char *name = scan->index->name;
     bool rows = scan->index == &scan->table->indexes[0];
+    if (scan->bounds.search_count > 0) buf_append_string(out, "Inverted ");
     if (!rows || reads_part(scan) || scan->reverse) {
         buf_printf(out, "Index%s Scan%s using %s", scan->index_only ? " Only" : "",
                    scan->reverse ? " Backward" : "", name != NULL ? name : scan->table->name);
@@ -161,9 +163,9 @@ static void add_detail(struct explain *explain, uint32_t indent, const char *lab
 
 static void print_key_name(const struct explain *explain, const struct sql_plan_scan *scan,
                            uint32_t i, struct buf *out) {
-    const struct sql_index_column *column = &scan->index->columns[i];
-    if (explain->qualify && column->expression == NULL) buf_printf(out, "%s.", scan->name);
-    sql_explain_index_column(scan->table, column, true, out);
+    struct sql_index_column column = sql_index_declared(&scan->index->columns[i]);
+    if (explain->qualify && column.expression == NULL) buf_printf(out, "%s.", scan->name);
+    sql_explain_index_column(scan->table, &column, true, out);
 }
 
 static void print_bound(const struct explain *explain, const struct sql_plan_scan *scan, uint32_t i,
@@ -176,8 +178,8 @@ static void print_bound(const struct explain *explain, const struct sql_plan_sca
     buf_append_byte(out, '(');
     print_key_name(explain, scan, i, out);
     const struct sql_index_column *column = &scan->index->columns[i];
-    enum sql_type key =
-        column->bound ? column->bound->type : scan->table->columns[column->column].type.type;
+    enum sql_type key = column->bound ? sql_hash_unwrap(column->bound)->type
+                                      : scan->table->columns[column->column].type.type;
     bool any = sql_type_is_array(value->type) && !sql_type_is_array(key);
     buf_printf(out, any ? " %s ANY (" : " %s ", op);
     explain_expr(value, &asking, out);
@@ -236,6 +238,23 @@ static void print_ranges(const struct explain *explain, const struct sql_plan_sc
     }
 }
 
+static void add_search(struct explain *explain, uint32_t indent, const struct sql_plan_scan *scan) {
+    struct explain_scope asking = {.left = scan->lookup, .qualify = explain->qualify};
+    struct buf text = BUF_INIT;
+    uint32_t count = scan->bounds.search_count;
+    buf_printf(&text, "Index Cond: %s", count > 1 ? "(" : "");
+    for (uint32_t i = 0; i < count; i++) {
+        const struct sql_search_condition *condition = &scan->bounds.search[i];
+        buf_append_string(&text, i > 0 ? " AND (" : "(");
+        print_key_name(explain, scan, condition->column, &text);
+        buf_printf(&text, " %s ", condition->op);
+        explain_expr(condition->operand, &asking, &text);
+        buf_append_byte(&text, ')');
+    }
+    if (count > 1) buf_append_byte(&text, ')');
+    add_line(explain, indent, &text);
+}
+
 static void add_scan_details(struct explain *explain, uint32_t indent,
                              const struct sql_plan *plan) {
     const struct sql_plan_scan *scan = &plan->scan;
@@ -258,10 +277,12 @@ static void add_scan_details(struct explain *explain, uint32_t indent,
         if (terms > 1) buf_append_byte(&text, ')');
         add_line(explain, indent, &text);
     }
+    if (bounds->search_count > 0) add_search(explain, indent, scan);
     unsigned shards = sql_index_shards(scan->table, scan->index);
     if (shards > 0 && !scan->points)
         add_text(explain, indent, arena_printf(explain->arena, "Hash Shards: all %u", shards));
     struct explain_scope own = {.left = plan, .qualify = explain->qualify};
+    if (bounds->search) add_detail(explain, indent, "Recheck Cond", scan->recheck, &own);
     add_detail(explain, indent, "Filter", scan->filter, &own);
 }
 

@@ -178,6 +178,8 @@ struct ast_order {
     struct ast_expr *value;
     bool descending;
     enum ast_nulls nulls;
+    const char *op; /* after USING; NULL: there is none */
+    int op_position;
 };
 
 /* OVER (...), or an item of WINDOW. */
@@ -360,6 +362,23 @@ struct ast_column_def {
     const struct ast_sequence_options *identity; /* of an identity column */
 };
 
+/* (name = value, ...) behind WITH or SET; (name, ...) behind RESET. */
+struct ast_parameters {
+    const char **names, **values;
+    size_t count;
+    bool reset;
+};
+
+/* Is the stored item, "name=value", among the first `count` of them? */
+static inline bool ast_parameters_name(const struct ast_parameters *parameters, size_t count,
+                                       const char *item) {
+    for (size_t i = 0; i < count; i++) {
+        size_t length = strlen(parameters->names[i]);
+        if (strncmp(item, parameters->names[i], length) == 0 && item[length] == '=') return true;
+    }
+    return false;
+}
+
 enum ast_constraint_kind { AST_PRIMARY_KEY, AST_UNIQUE, AST_CHECK, AST_FOREIGN_KEY };
 
 enum ast_reference_action {
@@ -377,6 +396,8 @@ struct ast_constraint {
     int position;
     struct ast_names columns;  /* of a key */
     struct ast_names included; /* INCLUDE; count 0: not written */
+    bool nulls_not_distinct;
+    struct ast_parameters parameters; /* of a key's index */
     struct ast_expr *check;
     struct slice check_text; /* its source text, without the parentheses */
     struct ast_relation references;
@@ -433,16 +454,18 @@ struct ast_index_column {
     struct ast_order order;
     struct slice text; /* of the expression, in SQL */
     struct ast_collate collate;
+    const char *operator_class; /* without its schema; NULL: not written */
 };
 
 struct ast_create_index {
-    bool unique, concurrently, if_not_exists;
+    bool unique, concurrently, if_not_exists, nulls_not_distinct;
     const char *name; /* NULL: to be chosen */
     struct ast_relation relation;
     const char *method; /* "btree" if not written */
     struct ast_index_column *columns;
     size_t column_count;
     struct ast_names included;
+    struct ast_parameters parameters;
     struct ast_expr *where;
     struct slice where_text;
 };
@@ -477,11 +500,13 @@ enum ast_alter_kind {
     AST_RENAME_COLUMN,     /* name, new_name */
     AST_RENAME_CONSTRAINT, /* name, new_name */
 
-    AST_VALIDATE_CONSTRAINT,  /* name */
-    AST_ALTER_CONSTRAINT,     /* name, deferrable, deferred */
-    AST_SET_STATISTICS,       /* name, statistics_target */
-    AST_SET_COLUMN_OPTIONS,   /* name, option_names, option_values */
-    AST_RESET_COLUMN_OPTIONS, /* name, option_names */
+    AST_VALIDATE_CONSTRAINT, /* name */
+    AST_ALTER_CONSTRAINT,    /* name, deferrable, deferred */
+    AST_SET_STATISTICS,      /* name, statistics_target */
+    AST_SET_COLUMN_OPTIONS,  /* name, parameters; RESET too */
+    AST_SET_INDEX_OPTIONS,   /* parameters; RESET too */
+    AST_SET_IDENTITY,        /* name, column: its identity, and any new generation */
+    AST_DROP_IDENTITY,       /* name, if_exists */
 };
 
 struct ast_alter_action {
@@ -492,8 +517,7 @@ struct ast_alter_action {
     struct ast_create_table *add; /* a table of this column or constraint alone */
     bool deferrable, deferred;
     int32_t statistics_target;
-    struct ast_names option_names;
-    const char **option_values;
+    struct ast_parameters parameters;
     struct ast_table_options options;
 };
 
@@ -504,7 +528,8 @@ enum ast_relation_kind {
     AST_SCHEMA,
     AST_INDEX,
     AST_TYPE,
-    AST_FUNCTION
+    AST_FUNCTION,
+    AST_MATERIALIZED_VIEW
 };
 
 struct ast_alter_table {
@@ -523,7 +548,7 @@ struct ast_sequence {
     bool temporary;
 };
 
-/* CREATE VIEW, CREATE TABLE ... AS, SELECT ... INTO. */
+/* CREATE [MATERIALIZED] VIEW, CREATE TABLE ... AS, SELECT ... INTO. */
 struct ast_create_as {
     enum ast_relation_kind kind;
     struct ast_relation relation;
@@ -536,6 +561,12 @@ struct ast_create_as {
     const char *query;        /* its text */
     int query_position;       /* of the text's first character */
     struct ast_table_options options;
+};
+
+/* REFRESH MATERIALIZED VIEW */
+struct ast_refresh {
+    struct ast_relation relation;
+    bool concurrently, no_data;
 };
 
 struct ast_create_schema {
@@ -720,6 +751,7 @@ enum ast_statement_kind {
     AST_CREATE_AS,
     AST_CREATE_SCHEMA,
     AST_TRUNCATE,
+    AST_REFRESH,
     AST_CREATE_TYPE,
     AST_ALTER_TYPE,
     AST_EXTENSION,
@@ -783,6 +815,7 @@ struct ast_statement {
         struct ast_create_as *create_as;
         struct ast_create_schema *create_schema;
         struct ast_truncate *truncate;
+        struct ast_refresh *refresh;
         struct ast_enum *enumeration;
         struct ast_extension *extension;
         struct ast_annotation *annotation;

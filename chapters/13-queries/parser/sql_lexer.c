@@ -309,7 +309,12 @@ static enum status lex_prefixed_string(struct sql_lexer *lexer, struct sql_token
         size_t begin = lexer->at++;
         return sql_lexer_string(lexer, begin, true, token, error);
     }
-    if ((c == 'b' || c == 'x') && next == '\'') what = "bit string constants";
+    if ((c == 'b' || c == 'x') && next == '\'') {
+        size_t begin = lexer->at++;
+        TRY(sql_lexer_string(lexer, begin, false, token, error));
+        token->kind = TOKEN_BITS;
+        return STATUS_OK;
+    }
     if (c == 'n' && next == '\'') { /* N'text' is the typed constant bpchar 'text' */
         lexer->at++;
         token->kind = TOKEN_IDENTIFIER;

@@ -19,6 +19,7 @@ enum sql_token_kind {
     TOKEN_INTEGER,    /* integer: an integer that fits int8 */
     TOKEN_NUMERIC,    /* any other number: its text */
     TOKEN_STRING,     /* value: unescaped */
+    TOKEN_BITS,       /* B'101', X'1f'; value: the digits */
     TOKEN_PARAM,      /* integer: n of $n */
     TOKEN_OPERATOR,   /* name: "+", "<=", "||"...; `!=` comes as "<>" */
     TOKEN_SELF,       /* one of ( ) [ ] , ; . : in `self` */

@@ -333,7 +333,7 @@ static enum status check_encoding(struct pace *pace, struct slice text, struct s
 static struct ast_statement *next_statement(struct parser *parser, struct sql_grammar grammar) {
     struct ast_statement plugged = {.kind = AST_PLUGIN};
     if (!grammar.parse || !grammar.parse(grammar.arg, parser, &plugged))
-        return parser_statement(parser);
+        return parser_outermost_statement(parser);
     return arena_dup(parser->arena, &plugged, sizeof plugged);
 }
 

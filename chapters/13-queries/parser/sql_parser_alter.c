@@ -41,23 +41,9 @@ static void set_type(struct parser *parser, struct ast_alter_action *action) {
     action->column.default_text = parser_text_from(parser, begin);
 }
 
-/* (name = value, ...) behind SET, or (name, ...) behind RESET */
 static void column_options(struct parser *parser, struct ast_alter_action *action, bool reset) {
-    struct ast_names *names = &action->option_names;
-    action->kind = reset ? AST_RESET_COLUMN_OPTIONS : AST_SET_COLUMN_OPTIONS;
-    parser_expect_self(parser, '(');
-    do {
-        size_t i = names->count++;
-        names->items = parser_grow(parser, names->items, i, sizeof(*names->items));
-        action->option_values = parser_grow(parser, action->option_values, i, sizeof(const char *));
-        names->items[i] = parser_label(parser);
-        bool has_value = parser_accept_operator(parser, "=");
-        action->option_values[i] = has_value ? parser_variable_value(parser) : "true";
-        if (has_value && reset)
-            parser_error(parser, 0, SQLSTATE_SYNTAX_ERROR,
-                         "RESET must not include values for parameters");
-    } while (parser_accept_self(parser, ','));
-    parser_expect_self(parser, ')');
+    action->kind = AST_SET_COLUMN_OPTIONS;
+    action->parameters = parser_parameters(parser, reset);
 }
 
 static void set_statistics(struct parser *parser, struct ast_alter_action *action) {
@@ -85,6 +71,33 @@ static void alter_constraint(struct parser *parser, struct ast_alter_action *act
                      "FOREIGN KEY constraints cannot be marked NOT VALID");
 }
 
+static bool at_identity_option(struct parser *parser) {
+    static const enum sql_keyword words[] = {KW_GENERATED, KW_INCREMENT, KW_MINVALUE, KW_MAXVALUE,
+                                             KW_START,     KW_CACHE,     KW_CYCLE,    KW_NO};
+    for (size_t i = 0; i < ARRAY_LEN(words) && parser_at(parser, KW_SET); i++)
+        if (parser_at_ahead(parser, 1, words[i])) return true;
+    return parser_at(parser, KW_RESTART);
+}
+
+/* Any of SET GENERATED ..., SET sequence_option and RESTART, without commas. */
+static void set_identity(struct parser *parser, struct ast_alter_action *action) {
+    struct ast_sequence_options *options = ARENA_NEW(parser->arena, struct ast_sequence_options);
+    action->kind = AST_SET_IDENTITY;
+    while (at_identity_option(parser)) {
+        (void)parser_accept(parser, KW_SET);
+        if (!parser_accept(parser, KW_GENERATED)) {
+            (void)parser_sequence_option(parser, options);
+            action->column.identity = options;
+            continue;
+        }
+        if (action->column.generation != AST_DEFAULTED)
+            parser_error(parser, 0, SQLSTATE_SYNTAX_ERROR, "conflicting or redundant options");
+        bool always = !parser_accept(parser, KW_BY);
+        parser_expect(parser, always ? KW_ALWAYS : KW_DEFAULT);
+        action->column.generation = always ? AST_IDENTITY_ALWAYS : AST_IDENTITY;
+    }
+}
+
 static void alter_column(struct parser *parser, struct ast_alter_action *action) {
     (void)parser_accept(parser, KW_COLUMN);
     action->column.position = parser_position(parser);
@@ -104,7 +117,10 @@ static void alter_column(struct parser *parser, struct ast_alter_action *action)
         column_options(parser, action, true);
         return;
     }
-    parser_refuse_if(parser, KW_RESTART, "ALTER COLUMN ... RESTART is");
+    if (at_identity_option(parser)) {
+        set_identity(parser, action);
+        return;
+    }
     bool set = parser_accept(parser, KW_SET);
     if (!set) parser_expect(parser, KW_DROP);
     if (parser_accept(parser, KW_NOT)) {
@@ -116,6 +132,9 @@ static void alter_column(struct parser *parser, struct ast_alter_action *action)
         size_t begin = parser_begin(parser);
         action->column.default_value = parser_expr(parser);
         action->column.default_text = parser_text_from(parser, begin);
+    } else if (!set && parser_accept(parser, KW_IDENTITY)) {
+        action->kind = AST_DROP_IDENTITY;
+        action->if_exists = parser_if_exists(parser, false);
     } else if (set && parser_at_self(parser, '(')) {
         column_options(parser, action, false);
     } else if (set && parser_accept(parser, KW_STATISTICS)) {
@@ -173,8 +192,11 @@ static void one_action(struct parser *parser, struct ast_alter_table *alter,
         parser_advance(parser);
         if (!reset && !parser_at_self(parser, '('))
             parser_refuse_word(parser, parser_position(parser), "ALTER TABLE ... SET");
-        action->kind = AST_SET_OPTIONS;
-        action->options = parser_table_options(parser, reset);
+        action->kind = alter->kind == AST_INDEX ? AST_SET_INDEX_OPTIONS : AST_SET_OPTIONS;
+        if (alter->kind == AST_INDEX)
+            action->parameters = parser_parameters(parser, reset);
+        else
+            action->options = parser_table_options(parser, reset);
     } else {
         parser_syntax_error(parser);
     }
@@ -195,5 +217,6 @@ void parser_alter_table(struct parser *parser, struct ast_statement *statement,
         alter->actions =
             parser_grow(parser, alter->actions, alter->action_count, sizeof(*alter->actions));
         alter->actions[alter->action_count++] = action;
-    } while (!renames && alter->kind == AST_TABLE && parser_accept_self(parser, ','));
+    } while (!renames && alter->kind != AST_SEQUENCE && alter->kind != AST_INDEX &&
+             parser_accept_self(parser, ','));
 }

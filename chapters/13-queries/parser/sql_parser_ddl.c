@@ -14,6 +14,14 @@ bool parser_if_exists(struct parser *parser, bool no) {
     return true;
 }
 
+/* WITH [NO] DATA, if it is there. True with NO. */
+static bool with_no_data(struct parser *parser) {
+    if (!parser_accept(parser, KW_WITH)) return false;
+    bool no = parser_accept(parser, KW_NO);
+    parser_expect(parser, KW_DATA);
+    return no;
+}
+
 /* AS query, behind CREATE VIEW v or CREATE TABLE t. */
 static void create_as(struct parser *parser, struct ast_statement *statement,
                       const struct ast_create_as *options) {
@@ -27,10 +35,9 @@ static void create_as(struct parser *parser, struct ast_statement *statement,
     if (!parser_failed(parser) && query->kind != AST_SELECT)
         parser_refuse(parser, create->query_position, "this kind of query here is");
     create->query = arena_string(parser->arena, parser_text_from(parser, begin));
-    if (!parser_accept(parser, KW_WITH)) return;
-    if (create->kind == AST_VIEW) parser_refuse(parser, parser_position(parser), "CHECK OPTION is");
-    create->no_data = parser_accept(parser, KW_NO);
-    parser_expect(parser, KW_DATA);
+    if (create->kind == AST_VIEW && parser_accept(parser, KW_WITH))
+        parser_refuse(parser, parser_position(parser), "CHECK OPTION is");
+    create->no_data = with_no_data(parser);
 }
 
 static void create_view(struct parser *parser, struct ast_statement *statement, bool replace,
@@ -41,6 +48,30 @@ static void create_view(struct parser *parser, struct ast_statement *statement, 
     if (parser_at_self(parser, '(')) create.columns = parser_name_list(parser);
     parser_refuse_if(parser, KW_WITH, "view options are");
     create_as(parser, statement, &create);
+}
+
+/* After the word MATERIALIZED. */
+static void create_materialized(struct parser *parser, struct ast_statement *statement) {
+    struct ast_create_as create = {.kind = AST_MATERIALIZED_VIEW};
+    parser_expect(parser, KW_VIEW);
+    create.if_not_exists = parser_if_exists(parser, true);
+    create.relation = parser_relation(parser);
+    if (parser_at_self(parser, '(')) create.columns = parser_name_list(parser);
+    parser_refuse_if(parser, KW_USING, "USING (access method) is");
+    if (parser_accept(parser, KW_WITH)) create.options = parser_table_options(parser, false);
+    create_as(parser, statement, &create);
+}
+
+void parser_refresh(struct parser *parser, struct ast_statement *statement) {
+    struct ast_refresh *refresh = ARENA_NEW(parser->arena, struct ast_refresh);
+    statement->kind = AST_REFRESH;
+    statement->refresh = refresh;
+    parser_expect(parser, KW_REFRESH);
+    parser_expect(parser, KW_MATERIALIZED);
+    parser_expect(parser, KW_VIEW);
+    refresh->concurrently = parser_accept(parser, KW_CONCURRENTLY);
+    refresh->relation = parser_relation(parser);
+    refresh->no_data = with_no_data(parser);
 }
 
 static void create_schema(struct parser *parser, struct ast_statement *statement) {
@@ -160,6 +191,8 @@ void parser_create(struct parser *parser, struct ast_statement *statement) {
         parser_refuse_word(parser, position, "CREATE OR REPLACE");
     } else if (parser_accept(parser, KW_TABLE)) {
         create_table(parser, statement, temporary, unlogged);
+    } else if (!temporary && parser_accept(parser, KW_MATERIALIZED)) {
+        create_materialized(parser, statement);
     } else if (!temporary && parser_accept(parser, KW_SCHEMA)) {
         create_schema(parser, statement);
     } else if (!temporary && parser_accept(parser, KW_TYPE)) {
@@ -189,6 +222,11 @@ static bool relation_kind(struct parser *parser, int position, const char *comma
     }
     *kind = AST_TYPE;
     if (parser_accept(parser, KW_TYPE)) return true;
+    *kind = AST_MATERIALIZED_VIEW;
+    if (parser_accept(parser, KW_MATERIALIZED)) {
+        parser_expect(parser, KW_VIEW);
+        return true;
+    }
     parser_refuse_word(parser, position, command);
     return false;
 }
@@ -223,11 +261,14 @@ void parser_alter(struct parser *parser, struct ast_statement *statement) {
     alter->relation = parser_relation(parser);
     bool renames = parser_at(parser, KW_RENAME) && parser_at_ahead(parser, 1, KW_TO);
     bool sets_logging = kind == AST_SEQUENCE && parser_at_set_logging(parser);
+    bool sets_options = kind == AST_INDEX && parser_peek(parser, 1)->self == '(' &&
+                        (parser_at(parser, KW_SET) || parser_at(parser, KW_RESET));
     if (kind != AST_INDEX && !alter->if_exists && parser_accept(parser, KW_OWNER)) {
         set_owner(parser, statement, alter);
     } else if (kind == AST_TYPE) {
         parser_alter_type(parser, statement, alter->relation);
-    } else if (kind == AST_TABLE || sets_logging || (renames && kind != AST_SCHEMA)) {
+    } else if (kind == AST_TABLE || kind == AST_MATERIALIZED_VIEW || sets_logging || sets_options ||
+               (renames && kind != AST_SCHEMA)) {
         parser_alter_table(parser, statement, alter);
     } else if (kind == AST_SEQUENCE && !parser_at(parser, KW_SET)) {
         statement->kind = AST_ALTER_SEQUENCE;

@@ -9,6 +9,13 @@ struct ast_names parser_included(struct parser *parser) {
     return parser_name_list(parser);
 }
 
+bool parser_nulls_not_distinct(struct parser *parser) {
+    if (!parser_accept(parser, KW_NULLS)) return false;
+    bool negated = parser_accept(parser, KW_NOT);
+    parser_expect(parser, KW_DISTINCT);
+    return negated;
+}
+
 /* ---- CREATE INDEX ---------------------------------------------------------------------------- */
 
 /* A name, a call of a function, or any expression in parentheses. */
@@ -33,16 +40,14 @@ static struct ast_expr *indexed_value(struct parser *parser, struct slice *text)
     return value;
 }
 
-/* Texts sort by their bytes here: as those say who want LIKE to use an index. */
-static void operator_class(struct parser *parser) {
-    static const char *const classes[] = {
-        "text_ops",         "varchar_ops",         "bpchar_ops",
-        "text_pattern_ops", "varchar_pattern_ops", "bpchar_pattern_ops"};
-    if (!parser_at_name(parser) || parser_at(parser, KW_NULLS)) return;
-    for (size_t i = 0; i < ARRAY_LEN(classes); i++) {
-        if (parser_accept_word(parser, classes[i])) return;
-    }
-    parser_refuse(parser, parser_position(parser), "this operator class is");
+/* All classes are built in, so the schema that pg_dump writes before one of an extension is
+ * ignored. */
+static const char *operator_class(struct parser *parser) {
+    if (!parser_at_name(parser) || parser_at(parser, KW_NULLS)) return NULL;
+    const char *name = parser_relation(parser).name;
+    if (parser_at_self(parser, '('))
+        parser_refuse(parser, parser_position(parser), "a parameter of an operator class is");
+    return name;
 }
 
 static void index_columns(struct parser *parser, struct ast_create_index *create) {
@@ -51,7 +56,7 @@ static void index_columns(struct parser *parser, struct ast_create_index *create
         struct ast_index_column column = {0};
         column.order.value = indexed_value(parser, &column.text);
         column.collate = parser_collation(parser);
-        operator_class(parser);
+        column.operator_class = operator_class(parser);
         parser_direction(parser, &column.order);
         create->columns =
             parser_grow(parser, create->columns, create->column_count, sizeof(column));
@@ -75,8 +80,8 @@ void parser_create_index(struct parser *parser, struct ast_statement *statement)
     create->method = parser_accept(parser, KW_USING) ? parser_name(parser) : "btree";
     index_columns(parser, create);
     create->included = parser_included(parser);
-    parser_refuse_if(parser, KW_NULLS, "NULLS [NOT] DISTINCT is");
-    parser_refuse_if(parser, KW_WITH, "WITH (storage parameters) is");
+    create->nulls_not_distinct = parser_nulls_not_distinct(parser);
+    if (parser_accept(parser, KW_WITH)) create->parameters = parser_parameters(parser, false);
     if (!parser_accept(parser, KW_WHERE)) return;
     size_t begin = parser_begin(parser);
     create->where = parser_expr(parser);

@@ -31,6 +31,7 @@ struct parser {
     uint32_t tallest; /* tree since parser_subquery began */
     uint32_t param_count;
     struct parser_as_of as_of;
+    struct parser_into *into;   /* NULL: the statement cannot be a SELECT INTO */
     struct ast_names databases; /* as in ast_script */
     size_t last_end;            /* byte behind the token consumed last */
 };
@@ -102,6 +103,8 @@ struct ast_names parser_name_list(struct parser *parser);
 
 /* (name = value, ...) of a table; with `reset`, (name, ...). */
 struct ast_table_options parser_table_options(struct parser *parser, bool reset);
+/* The same for a column or an index, whose parameters are checked later. */
+struct ast_parameters parser_parameters(struct parser *parser, bool reset);
 
 /* Room for one more item: returns `items`, or a larger copy. Capacities are 4, 8, 16... */
 void *parser_grow(struct parser *parser, void *items, size_t count, size_t item_size);
@@ -180,6 +183,10 @@ struct ast_select *parser_select_with(struct parser *parser, const struct ast_wi
 struct ast_select *parser_select_after(struct parser *parser, struct ast_select *first);
 /* Behind the word SELECT. */
 void parser_select_clauses(struct parser *parser, struct ast_select *select);
+/* INTO t, behind the select list of `select`: sql_parser_into.c. */
+void parser_into(struct parser *parser, const struct ast_select *select);
+/* As parser_statement, but SELECT INTO is allowed, and becomes CREATE TABLE AS. */
+struct ast_statement *parser_outermost_statement(struct parser *parser);
 /* Behind the word TABLE. */
 struct ast_select *parser_table_command(struct parser *parser);
 /* Behind the word ORDER; appends. */
@@ -241,6 +248,8 @@ void parser_reindex(struct parser *parser, struct ast_statement *statement);
 void parser_constraint_attributes(struct parser *parser, struct ast_constraint *constraint);
 /* INCLUDE (a, b), if it is there. */
 struct ast_names parser_included(struct parser *parser);
+/* NULLS [NOT] DISTINCT, if it is there. True with NOT. */
+bool parser_nulls_not_distinct(struct parser *parser);
 /* IF EXISTS, or (if `no`) IF NOT EXISTS. */
 bool parser_if_exists(struct parser *parser, bool no);
 /* Names behind DROP, up to CASCADE or RESTRICT. */
@@ -255,6 +264,7 @@ void parser_generated(struct parser *parser, struct ast_column_def *column, int 
                       const char *table);
 /* [[schema.]table.]column; returns the column. */
 const char *parser_column_of(struct parser *parser, struct ast_relation *table);
+void parser_refresh(struct parser *parser, struct ast_statement *statement);
 void parser_truncate(struct parser *parser, struct ast_statement *statement);
 /* (a, b) before AS: no columns are declared, a query has them. */
 bool parser_names_without_types(struct parser *parser, struct ast_names *out);

@@ -81,3 +81,21 @@ struct ast_table_options parser_table_options(struct parser *parser, bool reset)
     parser_expect_self(parser, ')');
     return options;
 }
+
+struct ast_parameters parser_parameters(struct parser *parser, bool reset) {
+    struct ast_parameters list = {.reset = reset};
+    parser_expect_self(parser, '(');
+    do {
+        size_t i = list.count++;
+        list.names = parser_grow(parser, list.names, i, sizeof(*list.names));
+        list.values = parser_grow(parser, list.values, i, sizeof(*list.values));
+        list.names[i] = parser_label(parser);
+        bool has_value = parser_accept_operator(parser, "=");
+        list.values[i] = has_value ? parser_variable_value(parser) : "true";
+        if (has_value && reset)
+            parser_error(parser, 0, SQLSTATE_SYNTAX_ERROR,
+                         "RESET must not include values for parameters");
+    } while (parser_accept_self(parser, ','));
+    parser_expect_self(parser, ')');
+    return list;
+}

@@ -51,6 +51,19 @@ static struct ast_expr *constant(struct parser *parser) {
     return node;
 }
 
+/* X'1f' becomes "bit" 'X1f', with the type at the position of the string. */
+static struct ast_expr *bit_string(struct parser *parser) {
+    const struct sql_token *token = parser_peek(parser, 0);
+    struct ast_type type = {.name = "bit", .position = token->position};
+    struct ast_expr *text = parser_node(parser, AST_STRING, token->position);
+    text->text = slice_of_string(arena_printf(parser->arena, "%c%s", token->source.data[0],
+                                              arena_string(parser->arena, token->value)));
+    parser_advance(parser);
+    struct ast_expr *node = parser_unary(parser, AST_CAST, type.position, text);
+    if (node != NULL) node->type = arena_dup(parser->arena, &type, sizeof type);
+    return node;
+}
+
 static struct ast_expr *param(struct parser *parser) {
     const struct sql_token *token = parser_peek(parser, 0);
     struct ast_expr *node = parser_node(parser, AST_PARAM, token->position);
@@ -516,6 +529,8 @@ struct ast_expr *parser_primary(struct parser *parser) {
     case TOKEN_NUMERIC:
     case TOKEN_STRING:
         return constant(parser);
+    case TOKEN_BITS:
+        return bit_string(parser);
     case TOKEN_PARAM:
         return param(parser);
     case TOKEN_IDENTIFIER:

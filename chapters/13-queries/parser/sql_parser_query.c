@@ -8,7 +8,9 @@
 /* ---- order and limits ------------------------------------------------------------------------ */
 
 void parser_direction(struct parser *parser, struct ast_order *order) {
-    if (parser_accept(parser, KW_DESC)) {
+    if (order->op != NULL) {
+        order->descending = strchr(order->op, '>') != NULL;
+    } else if (parser_accept(parser, KW_DESC)) {
         order->descending = true;
     } else {
         (void)parser_accept(parser, KW_ASC);
@@ -26,7 +28,15 @@ void parser_order(struct parser *parser, struct ast_order **items, size_t *count
     parser_expect(parser, KW_BY);
     do {
         struct ast_order item = {.value = parser_expr(parser)};
-        parser_refuse_if(parser, KW_USING, "ORDER BY USING is");
+        if (parser_accept(parser, KW_USING)) {
+            const struct sql_token *token = parser_peek(parser, 0);
+            item.op = token->name;
+            item.op_position = token->position;
+            if (token->kind == TOKEN_IDENTIFIER && strcmp(token->name, "operator") == 0)
+                parser_refuse(parser, token->position, "ORDER BY USING OPERATOR is");
+            if (token->kind != TOKEN_OPERATOR) parser_syntax_error(parser);
+            parser_advance(parser);
+        }
         parser_direction(parser, &item);
         *items = parser_grow(parser, *items, *count, sizeof(item));
         (*items)[(*count)++] = item;

@@ -366,7 +366,7 @@ void parser_select_clauses(struct parser *parser, struct ast_select *select) {
     } else if (select->distinct) {
         parser_syntax_error(parser);
     }
-    parser_refuse_if(parser, KW_INTO, "SELECT INTO is");
+    if (parser_at(parser, KW_INTO)) parser_into(parser, select);
     if (parser_accept(parser, KW_FROM)) parser_from(parser, &select->from, &select->from_count);
     select->has_as_of = parser_accept_as_of(parser);
     if (parser_accept(parser, KW_WHERE)) select->where = parser_expr(parser);

@@ -439,11 +439,15 @@ static void explain_statement(struct parser *parser, struct ast_statement *state
 /* Statements of PostgreSQL that we have not. */
 static void refuse_statement(struct parser *parser) {
     static const struct parser_refusal refused[] = {
-        {KW_CALL, "CALL is"},       {KW_CHECKPOINT, "CHECKPOINT is"},
-        {KW_CLUSTER, "CLUSTER is"}, {KW_IMPORT, "IMPORT is"},
-        {KW_LISTEN, "LISTEN is"},   {KW_LOAD, "LOAD is"},
-        {KW_MERGE, "MERGE is"},     {KW_NOTIFY, "NOTIFY is"},
-        {KW_REFRESH, "REFRESH is"}, {KW_SECURITY, "SECURITY LABEL is"},
+        {KW_CALL, "CALL is"},
+        {KW_CHECKPOINT, "CHECKPOINT is"},
+        {KW_CLUSTER, "CLUSTER is"},
+        {KW_IMPORT, "IMPORT is"},
+        {KW_LISTEN, "LISTEN is"},
+        {KW_LOAD, "LOAD is"},
+        {KW_MERGE, "MERGE is"},
+        {KW_NOTIFY, "NOTIFY is"},
+        {KW_SECURITY, "SECURITY LABEL is"},
     };
     parser_refuse_any(parser, refused, ARRAY_LEN(refused));
     parser_syntax_error(parser);
@@ -510,7 +514,7 @@ struct ast_statement *parser_statement(struct parser *parser) {
         {KW_TRUNCATE, parser_truncate}, {KW_COMMENT, parser_comment},
         {KW_GRANT, parser_grant},       {KW_REVOKE, parser_grant},
         {KW_REASSIGN, parser_reassign}, {KW_DO, parser_do},
-        {KW_REINDEX, parser_reindex},
+        {KW_REINDEX, parser_reindex},   {KW_REFRESH, parser_refresh},
     };
     struct ast_statement *statement = ARENA_NEW(parser->arena, struct ast_statement);
     parser_enter(parser);

@@ -123,15 +123,19 @@ static bool constraint_body(struct parser *parser, struct ast_constraint *constr
     } else if (parser_at(parser, KW_PRIMARY) || parser_at(parser, KW_UNIQUE)) {
         constraint->kind = parser_at(parser, KW_UNIQUE) ? AST_UNIQUE : AST_PRIMARY_KEY;
         parser_advance(parser);
-        if (constraint->kind == AST_PRIMARY_KEY) parser_expect(parser, KW_KEY);
-        parser_refuse_if(parser, KW_NULLS, "NULLS [NOT] DISTINCT is");
-        if (column == NULL && parser_accept(parser, KW_USING)) {
+        if (constraint->kind == AST_PRIMARY_KEY)
+            parser_expect(parser, KW_KEY);
+        else
+            constraint->nulls_not_distinct = parser_nulls_not_distinct(parser);
+        if (column == NULL && !constraint->nulls_not_distinct && parser_accept(parser, KW_USING)) {
             parser_expect(parser, KW_INDEX);
             constraint->index = parser_name(parser);
         } else if (column == NULL) {
             constraint->columns = parser_name_list(parser);
             constraint->included = parser_included(parser);
         }
+        if (!constraint->index && parser_accept(parser, KW_WITH))
+            constraint->parameters = parser_parameters(parser, false);
     } else {
         return false;
     }

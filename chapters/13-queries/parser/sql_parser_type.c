@@ -82,6 +82,17 @@ static void character(struct parser *parser, struct ast_type *type, enum sql_key
     }
 }
 
+/* BIT [VARYING] [(n)]; without a length BIT is of length 1, except before a constant. */
+static void bit(struct parser *parser, struct ast_type *type) {
+    static const int64_t one = 1;
+    bool varying = parser_accept(parser, KW_VARYING);
+    if (varying) type->name = "varbit";
+    parser_modifiers(parser, type, true);
+    if (type->modifier_count > 0 || varying || parser_peek(parser, 0)->kind == TOKEN_STRING) return;
+    type->modifiers = &one;
+    type->modifier_count = 1;
+}
+
 static void time_zone(struct parser *parser, struct ast_type *type, enum sql_keyword keyword) {
     parser_modifiers(parser, type, false);
     bool with = parser_at(parser, KW_WITH);
@@ -148,8 +159,7 @@ static void word_type_suffix(struct parser *parser, struct ast_type *type,
         character(parser, type, keyword);
         break;
     case KW_BIT:
-        if (parser_accept(parser, KW_VARYING)) type->name = "varbit";
-        parser_modifiers(parser, type, true);
+        bit(parser, type);
         break;
     case KW_TIMESTAMP:
     case KW_TIME:

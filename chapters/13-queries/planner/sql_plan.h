@@ -97,6 +97,13 @@ struct sql_key_values {
     bool is_null; /* IS NULL: the one value is a NULL that is looked for */
 };
 
+/* `column op operand`, for a column of an inverted index. The operand is a runtime constant. */
+struct sql_search_condition {
+    uint32_t column; /* of the index */
+    const char *op;
+    struct sql_expr *operand;
+};
+
 struct sql_scan_bounds {
     const struct sql_key_values *equal;
     uint32_t equal_count;
@@ -109,6 +116,9 @@ struct sql_scan_bounds {
      * these: (a, b) > (5, 7) begins at b = 7 among those with a = 5. Or NULL. */
     struct sql_expr *low_next, *high_next;
     bool not_null; /* in place of `low` and `high`: any value but NULL */
+    /* Of an inverted index, in place of all the above; by column. See `recheck`. */
+    const struct sql_search_condition *search;
+    uint32_t search_count;
 };
 
 struct bound_relation;
@@ -135,7 +145,8 @@ struct sql_plan_scan {
     const struct bound_relation *relation;
     struct sql_expr *bounded;
     /* What the bounds say, over the output: the latest version of a row that an entry led to may
-     * not meet it any more. NULL: they are the same. */
+     * not meet it any more. Nor may a row that an inverted index has found. NULL: they are the
+     * same. */
     struct sql_expr *recheck;
     /* Rows that will be asked for, if known beforehand (LIMIT + OFFSET, runtime constants, either
      * may be NULL); only a hint for how much to fetch at a time. Both NULL: all. */
@@ -297,7 +308,8 @@ struct sql_plan_write {
      * that do not match. NULL: the scan locks. */
     const struct sql_plan *late_lock;
     /* The output, column_count of them; none without RETURNING. Over the row as it was written (of
-     * a DELETE: as it was), all columns of the table, followed by the columns of the input. */
+     * a DELETE: as it was), all columns of the table, followed by the columns of the input; in an
+     * INSERT, by xmax instead, which is 1 if ON CONFLICT has updated the row and else 0. */
     struct sql_expr **returning;
 };
 

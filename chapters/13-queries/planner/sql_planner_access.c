@@ -302,6 +302,35 @@ static void consider_index(struct planner *planner, const struct sql_index *inde
     if (other.cost < best->cost) *best = other;
 }
 
+/* The same for an inverted index, which consider_index takes for a partial one without rows. */
+static void consider_inverted(struct planner *planner, const struct sql_index *index,
+                              struct candidate *best) {
+    uint32_t relation = best->access.relation;
+    if (index->method != SQL_GIN || index->state != SQL_PUBLIC) return;
+    struct candidate other = candidate_of(planner, relation, index);
+    other.access.needed = needed_columns(planner, &other.access); /* also by the recheck */
+    if (index->inverted_predicate != NULL &&
+        !has_all_rows(planner, &other.access,
+                      of_relation(planner, index->inverted_predicate, relation)))
+        return;
+    other.access.indexed = indexed_exprs(planner, relation, index);
+    if (!planner_find_search(planner, &other.access)) return;
+    const struct sql_plan_scan *known = &best->scan.plan->scan;
+    struct sql_plan *plan = planner_node(planner, SQL_PLAN_SCAN, NULL, NULL);
+    plan->scan = (struct sql_plan_scan){.table = known->table,
+                                        .index = index,
+                                        .name = known->name,
+                                        .for_write = known->for_write,
+                                        .bounds = other.access.bounds};
+    planner_estimate(plan);
+    other.scan = (struct planned){.plan = plan, .relations = best->scan.relations};
+    other.cost =
+        order_matters(planner->select)
+            ? planner_ordered_cost(plan, left_over(planner, &other.access), false, planner->select)
+            : plan->cost;
+    if (other.cost < best->cost) *best = other;
+}
+
 /* The needed columns in the table's order. */
 static void scan_columns(struct planner *planner, uint32_t relation, struct planned *out) {
     const struct bound_relation *bound = &planner->select->relations[relation];
@@ -328,13 +357,15 @@ struct planned planner_scan(struct planner *planner, uint32_t relation, bool for
     try_index(planner, &best, for_write);
     for (uint32_t i = 1; i < table->index_count && planner_pass(planner); i++)
         consider_index(planner, &table->indexes[i], for_write, &best);
+    for (uint32_t i = 1; i < table->index_count; i++)
+        consider_inverted(planner, &table->indexes[i], &best);
     struct planned out = best.scan;
     (void)planner_step(planner, (size_t)table->column_count * table->index_count);
     planner->needed[relation] = best.access.needed;
     scan_columns(planner, relation, &out);
     /* A sequence changes outside of transactions, even by the reader's own nextval. */
     out.plan->scan.loose = (planner->loose >> relation & 1) != 0 || table->kind == AST_SEQUENCE;
-    if (for_write && best.access.index != &table->indexes[0])
+    if ((for_write && best.access.index != &table->indexes[0]) || best.access.bounds.search != NULL)
         out.plan->scan.recheck = recheck(planner, &best.access, &out);
     for (uint32_t i = 0; i < planner->conjunct_count; i++)
         planner->conjuncts[i].used |= best.access.taken[i];

@@ -91,9 +91,10 @@ struct planned planner_scan_again(struct planner *table, const struct planned *i
     if (out.plan->kind != SQL_PLAN_SCAN) return (struct planned){0};
     struct sql_expr **list =
         ARENA_ARRAY(table->arena, struct sql_expr *, table->conjunct_count + 1);
+    bool rechecks = old->scan.for_write || out.plan->scan.bounds.search_count > 0;
     for (uint32_t i = own; i < table->conjunct_count; i++) {
         const struct conjunct *conjunct = &table->conjuncts[i];
-        if (!conjunct->used || (asked && is_list(conjunct->expr)) || old->scan.for_write)
+        if (!conjunct->used || (asked && is_list(conjunct->expr)) || rechecks)
             list[count++] = planner_remap(table, conjunct->expr, &out);
     }
     out.plan->scan.recheck = NULL; /* the filter has it all */

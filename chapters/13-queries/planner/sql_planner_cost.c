@@ -5,6 +5,8 @@
  * case. A row handled by an operator costs 1, a row fetched by its own key costs a visit to the
  * range's leader. */
 #include "calendar.h"
+#include "sql_datetime.h"
+#include "sql_index_method.h"
 #include "sql_planner_internal.h"
 #include "sql_statistics.h"
 
@@ -13,6 +15,7 @@ static const double EQUAL_FRACTION = 0.005;
 static const double RANGE_FRACTION = 1.0 / 3.0;
 static const double BETWEEN_FRACTION = 0.005; /* both ends are given; as in PostgreSQL */
 static const double LIKE_FRACTION = 0.005;
+static const double SEARCH_FRACTION = 0.005; /* there are no statistics of terms */
 static const double FILTER_FRACTION = 1.0 / 3.0;
 static const double GROUP_FRACTION = 0.2;
 static const double FUNCTION_ROWS = 100;
@@ -100,8 +103,8 @@ static double range_fraction(const struct sql_column_statistics *column, const s
 /* Of a column of an index; NULL: nothing is known. */
 static const struct sql_column_statistics *statistics_of(const struct sql_plan_scan *scan,
                                                          uint32_t i) {
-    const struct sql_index_column *column = &scan->index->columns[i];
-    return column->expression != NULL ? NULL : scan->table->columns[column->column].statistics;
+    struct sql_index_column column = sql_index_declared(&scan->index->columns[i]);
+    return column.expression != NULL ? NULL : scan->table->columns[column.column].statistics;
 }
 
 /* Of what a filter compares. A scan that has no columns yet speaks of the table's. */
@@ -156,6 +159,13 @@ static double comparison_fraction(const struct sql_plan_scan *scan, struct compa
     return range_fraction(column, value, high) / (high ? range_fraction(column, NULL, high) : 1);
 }
 
+/* Whoever has built an inverted index expects its operators to select few rows. */
+static bool is_search(const struct sql_plan_scan *scan, const struct sql_expr *expr) {
+    const char *op = planner_operator(expr);
+    return op && sql_is_among(slice_of_string(op), " @@ @> <@ && ? ?| ?& % ~~* ") &&
+           sql_table_has_inverted(scan->table);
+}
+
 /* *parts_left: those beyond it count as unknown conditions. */
 static double part_fraction(const struct sql_plan_scan *scan, const struct sql_expr *expr,
                             int64_t *parts_left) {
@@ -177,6 +187,8 @@ static double part_fraction(const struct sql_plan_scan *scan, const struct sql_e
         fraction = LIKE_FRACTION;
     } else if (planner_operator(expr) && strcmp(planner_operator(expr), "!~~") == 0) {
         fraction = 1 - LIKE_FRACTION;
+    } else if (is_search(scan, expr)) {
+        fraction = SEARCH_FRACTION;
     } else {
         fraction = comparison_fraction(scan, planner_comparison(expr));
     }
@@ -231,6 +243,26 @@ static void estimate_scan(struct sql_plan *plan) {
     plan->cost = FETCH_COST * spans + ROW_COST * rows * counted;
     if (scan->index != &scan->table->indexes[0] && !scan->index_only)
         plan->cost += FETCH_COST + LOOKUP_COST * rows * counted;
+    plan->rows = at_least_one(rows * filter_fraction(scan));
+}
+
+static double search_fraction(const struct sql_plan_scan *scan,
+                              const struct sql_search_condition *condition) {
+    if (sql_gin_class_of(&scan->index->columns[condition->column]) != SQL_GIN_SCALAR)
+        return SEARCH_FRACTION;
+    const struct sql_column_statistics *column = statistics_of(scan, condition->column);
+    if (condition->op[0] == '=') return equal_fraction(column, condition->operand);
+    return condition->op[0] == '<' ? range_fraction(column, NULL, condition->operand)
+                                   : range_fraction(column, condition->operand, NULL);
+}
+
+static void estimate_search(struct sql_plan *plan) {
+    const struct sql_plan_scan *scan = &plan->scan;
+    double rows = table_rows(scan->table);
+    for (uint32_t i = 0; i < scan->bounds.search_count; i++)
+        rows *= search_fraction(scan, &scan->bounds.search[i]);
+    rows = at_least_one(rows);
+    plan->cost = FETCH_COST * (scan->bounds.search_count + 1) + (2 * ROW_COST + LOOKUP_COST) * rows;
     plan->rows = at_least_one(rows * filter_fraction(scan));
 }
 
@@ -322,9 +354,11 @@ void planner_estimate_lookups(struct sql_plan *join, const struct sql_plan *foun
 }
 
 /* The estimate of a nested loop counts each pair as a row; most are only tested, at a
- * cost for each operator of the condition. */
+ * cost for each operator of the condition. Those of a search cost as much as a row. */
 bool planner_worth_lookups(const struct sql_plan *join, const struct sql_plan *other) {
-    if (other->kind != SQL_PLAN_NESTED_LOOP) return join->cost < other->cost;
+    const struct sql_plan *found = join->right;
+    bool searches = found->kind == SQL_PLAN_SCAN && found->scan.bounds.search_count > 0;
+    if (other->kind != SQL_PLAN_NESTED_LOOP || searches) return join->cost < other->cost;
     double pairs = other->left->rows * other->right->rows;
     double operators =
         other->join.condition ? at_least_one(sql_expr_cost(other->join.condition)) : 1;
@@ -346,7 +380,8 @@ static double page_rows(const struct sql_expr *count) {
 }
 
 static bool is_full_scan(const struct sql_plan_scan *scan) {
-    return scan->bounds.equal_count == 0 && !scan->bounds.low && !scan->bounds.high;
+    return scan->bounds.equal_count == 0 && !scan->bounds.low && !scan->bounds.high &&
+           scan->bounds.search_count == 0;
 }
 
 /* A lower bound of the groups: the distinct values of the keys that the driver is sorted by. */
@@ -427,6 +462,13 @@ bool planner_worth_arms(const struct sql_plan *arms, const struct planned *scan,
     return cost + SORT_COST * arms->rows < planner_ordered_cost(scan->plan, either, true, select);
 }
 
+/* A scalar function in FROM, such as to_tsquery, gives one row. */
+static double function_rows(const struct sql_plan_functions *functions) {
+    for (uint32_t i = 0; i < functions->count; i++)
+        if (sql_expr_returns_rows(functions->calls[i])) return FUNCTION_ROWS;
+    return 1;
+}
+
 void planner_estimate(struct sql_plan *plan) {
     const struct sql_plan *input = plan->left;
     if (input != NULL) {
@@ -442,7 +484,7 @@ void planner_estimate(struct sql_plan *plan) {
         plan->cost = ROW_COST * plan->rows;
         break;
     case SQL_PLAN_SCAN:
-        estimate_scan(plan);
+        (plan->scan.bounds.search_count > 0 ? estimate_search : estimate_scan)(plan);
         break;
     case SQL_PLAN_FILTER:
         plan->rows = at_least_one(input->rows * FILTER_FRACTION);
@@ -467,7 +509,7 @@ void planner_estimate(struct sql_plan *plan) {
         plan->cost = ROW_COST * plan->rows;
         break;
     case SQL_PLAN_ROWS:
-        plan->rows = input->rows * FUNCTION_ROWS;
+        plan->rows = input->rows * function_rows(&plan->functions);
         break;
     case SQL_PLAN_APPEND:
         plan->rows += plan->right->rows;

@@ -231,6 +231,8 @@ struct comparison planner_comparison(const struct sql_expr *expr);
 bool planner_is_available(const struct planner *planner, const struct access *access, uint32_t i);
 /* What part of access->index is to be read. */
 void planner_find_bounds(struct planner *planner, struct access *access);
+/* The same for an inverted index (sql_planner_search.c). False: it serves no condition. */
+bool planner_find_search(struct planner *planner, struct access *access);
 /* A value that `side` is at least (`low`) or at most wherever `expr` is true; or NULL. */
 struct sql_expr *planner_implied_end(struct planner *planner, const struct sql_expr *expr,
                                      const struct sql_expr *side, bool low);

@@ -30,7 +30,7 @@ static void find_columns(struct planner *planner, const struct planned *input, u
 static bool must_lock_one_by_one(const struct bound_select *select,
                                  const struct bound_lock *bound) {
     return select->order_count > 0 && bound->wait == AST_LOCK_WAIT &&
-           select->relations[bound->relation].table->hash_shards > 0;
+           sql_table_shards(select->relations[bound->relation].table) > 0;
 }
 
 static struct sql_plan *lock_node(struct planner *planner, const struct planned *input,

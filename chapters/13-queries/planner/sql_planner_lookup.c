@@ -73,7 +73,7 @@ static struct sql_plan *plan_lookup(struct lookup *lookup, uint32_t *taken, bool
         *lookup->stand_ins[i].node = *lookup->stand_ins[i].value;
     scan->scan.lookup = lookup->outer->plan;
     unsigned ends = planner_asked_ends(&scan->scan);
-    *equal &= ends == 0;
+    *equal &= ends == 0 && scan->scan.bounds.search_count == 0;
     return ends == 1 && *taken == 1 ? NULL : scan; /* half of the table for each row */
 }
 

@@ -25,6 +25,7 @@ static bool is_key_value(const struct sql_expr *value, enum sql_type column) {
     if (type == column) return true;
     if (sql_type_is_integer(type) && sql_type_is_integer(column)) return true;
     if (type == SQL_INET && column == SQL_CIDR) return true;
+    if (sql_type_is_bits(type) && sql_type_is_bits(column)) return true;
     return sql_type_is_string(type) && sql_type_is_string(column);
 }
 
@@ -127,6 +128,7 @@ bool planner_is_available(const struct planner *planner, const struct access *ac
 static uint32_t find_equality(struct planner *planner, const struct access *access,
                               const struct sql_expr *indexed, struct key_term *out) {
     uint32_t best = UINT32_MAX;
+    if (access->index->method == SQL_HASH) indexed = planner_strip(indexed->args[0]);
     for (uint32_t i = 0; i < planner->conjunct_count; i++) {
         struct key_term term;
         if (!planner_is_available(planner, access, i)) continue;

@@ -7,12 +7,14 @@
 static void plan_returning(struct planner *planner, const struct bound_select *returning,
                            const struct planned *input, struct sql_plan *write) {
     uint32_t own = write->write.table->column_count;
-    uint32_t others = input->layout == NULL ? 0 : input->plan->column_count;
+    bool inserts = write->kind == SQL_PLAN_INSERT;
+    uint32_t others = inserts ? 1 : input->plan->column_count; /* 1: xmax */
     struct sql_plan both = {.column_count = own + others};
     struct planned written = {.plan = &both};
     written.layout = ARENA_ARRAY(planner->arena, struct layout_column, (size_t)own + others);
     for (uint32_t i = 0; i < own + others; i++)
-        written.layout[i] = i < own ? (struct layout_column){0, i} : input->layout[i - own];
+        written.layout[i] =
+            i < own || inserts ? (struct layout_column){0, i} : input->layout[i - own];
     uint32_t count = returning->output_count;
     write->write.returning = ARENA_ARRAY(planner->arena, struct sql_expr *, count + 1);
     for (uint32_t i = 0; i < count; i++) {

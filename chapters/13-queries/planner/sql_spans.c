@@ -10,6 +10,7 @@
 #include "expect.h"
 #include "pace_sort.h"
 #include "sql_array.h"
+#include "sql_index_method.h"
 #include "sql_statistics.h"
 
 enum { STEPS_A_VALUE = 50 };
@@ -43,17 +44,19 @@ static enum status compute_list(struct arena *arena, const struct sql_key_values
                                 struct sql_eval_context *context, struct value_list *out,
                                 struct sql_error *error) {
     struct pace *pace = arena_pace(arena);
+    bool hashed = sql_hash_unwrap(column->bound) != column->bound;
+    enum sql_type type = sql_index_declared(column).type.type;
     *out = (struct value_list){0};
     for (uint32_t i = 0; i < list->count; i++) {
         struct sql_datum item;
         struct sql_array members;
         TRY(sql_expr_eval_datum(list->values[i], context, &item, error));
-        TRY(sql_array_members(arena, &item, column->type.type, &members, error));
+        TRY(sql_array_members(arena, &item, type, &members, error));
         for (uint32_t j = 0; j < members.count; j++) {
             struct sql_datum value = members.elements[j];
             if (!pace_step(pace, STEPS_A_VALUE)) return sql_pace_check(pace, error);
-            if (value.is_null ? !list->is_null : fit_type(&value, column->type.type) != FIT_OK)
-                continue;
+            if (value.is_null ? !list->is_null : fit_type(&value, type) != FIT_OK) continue;
+            if (hashed) TRY(sql_hash_datum(context, &value, error));
             ARENA_GROW(arena, out->values, out->count);
             out->values[out->count++] = value;
         }
@@ -201,10 +204,26 @@ bool sql_spans_may_widen(const struct sql_index *index, const struct sql_scan_bo
     return is_list && lists > 1 && any_array;
 }
 
+/* All operators of a search are strict. */
+static enum status compute_search(struct arena *arena, const struct sql_scan_bounds *bounds,
+                                  struct sql_eval_context *context, struct sql_span **out,
+                                  size_t *count, struct sql_error *error) {
+    struct sql_datum *operands = ARENA_ARRAY(arena, struct sql_datum, bounds->search_count);
+    struct sql_span span = {.prefix = operands, .prefix_count = bounds->search_count};
+    *out = arena_dup(arena, &span, sizeof(span));
+    *count = 1;
+    for (uint32_t i = 0; i < bounds->search_count; i++) {
+        TRY(sql_expr_eval_datum(bounds->search[i].operand, context, &operands[i], error));
+        if (operands[i].is_null) *count = 0;
+    }
+    return STATUS_OK;
+}
+
 enum status sql_spans_compute(struct arena *arena, const struct sql_plan_scan *scan,
                               struct sql_eval_context *context, struct sql_span **out,
                               size_t *count, struct sql_error *error) {
     const struct sql_scan_bounds *bounds = &scan->bounds;
+    if (bounds->search_count > 0) return compute_search(arena, bounds, context, out, count, error);
     struct value_list *lists = ARENA_ARRAY(arena, struct value_list, bounds->equal_count + 1);
     struct sql_span unbounded = {0};
     struct range_list last = {.ranges = &unbounded, .count = 1};

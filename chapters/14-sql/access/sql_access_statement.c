@@ -128,6 +128,10 @@ enum status sql_rule_alter_type(struct sql_rule_check *check) {
     return check_owner(check, &check->statement->enumeration->name, OWNER);
 }
 
+enum status sql_rule_refresh(struct sql_rule_check *check) {
+    return check_owner(check, &check->statement->refresh->relation, OWNER);
+}
+
 enum status sql_rule_annotation(struct sql_rule_check *check) {
     const struct ast_annotation *annotation = check->statement->annotation;
     if (annotation->kind == AST_SCHEMA) return check_schema_owner(check, annotation->relation.name);

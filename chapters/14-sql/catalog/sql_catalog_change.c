@@ -219,8 +219,8 @@ enum status sql_catalog_write_statistics(struct txn *txn, uint64_t id,
 }
 
 const char *sql_relation_kind_name(enum ast_relation_kind kind) {
-    static const char *const names[] = {"table", "sequence", "view",    "schema",
-                                        "index", "type",     "function"};
+    static const char *const names[] = {"table", "sequence", "view",     "schema",
+                                        "index", "type",     "function", "materialized view"};
     return names[kind];
 }
 

@@ -129,6 +129,7 @@ static IndexColumnDescriptor *pack_index_column(const struct sql_table *table,
     wire->collation = column->collation;
     wire->descending = column->descending;
     wire->nulls_first = column->nulls_first;
+    wire->operator_class = text_of(column->operator_class);
     return wire;
 }
 
@@ -151,6 +152,10 @@ static IndexDescriptor *pack_index(const struct sql_table *table, const struct s
     wire->predicate = text_of(index->predicate);
     wire->write_only = index->state == SQL_WRITE_ONLY;
     wire->replaces = index->replaces;
+    wire->method = index->method;
+    wire->options = (char **)(uintptr_t)index->options;
+    wire->n_options = index->option_count;
+    wire->nulls_not_distinct = index->nulls_not_distinct;
     return wire;
 }
 
@@ -186,12 +191,15 @@ void sql_table_encode(const struct sql_table *table, struct buf *out) {
     wire.kind = table->kind;
     wire.query = text_of(table->query);
     wire.renames = table->renames;
+    wire.unpopulated = table->unpopulated;
     wire.needs_keys = table->needs_keys;
     wire.comment = text_of(table->comment);
     wire.n_uses = table->use_count;
     wire.uses = (uint64_t *)(uintptr_t)table->uses;
     wire.storage_id = table->storage_id;
     wire.hash_shards = table->hash_shards;
+    wire.spread_shards = table->spread_shards;
+    wire.spread_from = table->spread_from;
     wire.replicas = table->replicas;
     wire.unlogged = table->unlogged;
     wire.leader_region = text_of(table->leader_region);
@@ -266,10 +274,15 @@ static bool copy_missing(const ColumnDescriptor *wire, struct arena *arena,
     return sql_datum_recv(arena, column->type, bytes, value, &ignored) == STATUS_OK;
 }
 
+static const char **copy_texts(char *const *texts, size_t count, struct arena *arena) {
+    const char **items = ARENA_ARRAY(arena, const char *, count);
+    for (size_t i = 0; i < count; i++)
+        items[i] = arena_strdup(arena, texts[i]);
+    return items;
+}
+
 static struct sql_column_options copy_options(const ColumnDescriptor *wire, struct arena *arena) {
-    const char **items = ARENA_ARRAY(arena, const char *, wire->n_options);
-    for (size_t i = 0; i < wire->n_options; i++)
-        items[i] = arena_strdup(arena, wire->options[i]);
+    const char **items = copy_texts(wire->options, wire->n_options, arena);
     return (struct sql_column_options){items, (uint32_t)wire->n_options,
                                        wire->has_statistics_target, wire->statistics_target};
 }
@@ -324,6 +337,7 @@ static bool copy_index(const IndexDescriptor *wire, struct arena *arena,
         to->collation = (enum sql_collation)from->collation;
         to->descending = from->descending;
         to->nulls_first = from->nulls_first;
+        to->operator_class = text_or_null(from->operator_class, arena);
     }
     for (size_t i = 0; i < wire->n_included_ids; i++) {
         if (!find_column(table, wire->included_ids[i], &included[i])) return false;
@@ -338,8 +352,12 @@ static bool copy_index(const IndexDescriptor *wire, struct arena *arena,
                                 .constraint = wire->constraint,
                                 .replaces = wire->replaces,
                                 .predicate = text_or_null(wire->predicate, arena),
-                                .state = state_of(wire->write_only)};
-    return wire->n_columns > 0;
+                                .state = state_of(wire->write_only),
+                                .method = (enum sql_index_method)wire->method,
+                                .nulls_not_distinct = wire->nulls_not_distinct,
+                                .options = copy_texts(wire->options, wire->n_options, arena),
+                                .option_count = (uint32_t)wire->n_options};
+    return wire->n_columns > 0 && wire->method < SQL_INDEX_METHODS;
 }
 
 /* All but the primary key, which sql_bind_indexes puts before them. */
@@ -465,12 +483,15 @@ static bool copy_table(const TableDescriptor *wire, struct arena *arena, struct 
     table->kind = (enum ast_relation_kind)wire->kind;
     table->query = text_or_null(wire->query, arena);
     table->renames = wire->renames;
+    table->unpopulated = wire->unpopulated;
     table->needs_keys = wire->needs_keys;
     table->comment = text_or_null(wire->comment, arena);
     table->uses = arena_dup(arena, wire->uses, wire->n_uses * sizeof *wire->uses);
     table->use_count = (uint32_t)wire->n_uses;
     table->storage_id = wire->storage_id;
     table->hash_shards = (uint8_t)wire->hash_shards;
+    table->spread_shards = (uint8_t)wire->spread_shards;
+    table->spread_from = wire->spread_from;
     table->replicas = (uint8_t)wire->replicas;
     table->unlogged = wire->unlogged;
     table->leader_region = text_or_null(wire->leader_region, arena);

@@ -105,6 +105,16 @@ static enum status collect_text(struct enum_collector *collector, const char *te
     return collect_casts(collector, expr);
 }
 
+enum status sql_text_names_enum(struct sql_catalog_view *view, struct arena *arena,
+                                const struct sql_table *table, const char *text, enum sql_type type,
+                                bool *names, struct sql_error *error) {
+    struct enum_collector collector = {
+        .view = view, .arena = arena, .table = table, .error = error};
+    TRY(collect_text(&collector, text));
+    *names = sql_enum_search(collector.enums, collector.count, (struct sql_enum_key){.type = type});
+    return STATUS_OK;
+}
+
 static enum status collect_signature(struct enum_collector *collector,
                                      const RoutineDescriptor *routine) {
     for (size_t i = 0; i <= routine->n_args; i++) {

@@ -618,7 +618,7 @@ enum status sql_catalog_refresh(struct sql_catalog_cache *cache, struct txn *txn
     struct sql_catalog_pins pins = {0};
     enum status status = STATUS_OK;
     for (struct sql_catalog_entry *entry = cache->ids; entry; entry = entry->by_id.next)
-        if (entry->table.kind == AST_TABLE) pin(&pins, entry);
+        if (sql_has_rows(&entry->table)) pin(&pins, entry);
     for (size_t i = 0; i < pins.count && status == STATUS_OK; i++) {
         struct sql_catalog_entry *entry = pins.entries[i];
         struct buf value = BUF_INIT;

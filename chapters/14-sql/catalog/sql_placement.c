@@ -9,6 +9,7 @@
 #include "sql_context.h"
 
 enum { KEY_PLACEMENT = 6 };
+enum { SHARDS_ARE_SPREAD = 0x80 }; /* a flag in the number of shards; feature level 3 */
 #define READ_LIMIT_NS (5 * NS_PER_S)
 
 static void put_key(struct buf *out, uint64_t table_id) {
@@ -23,7 +24,8 @@ enum status sql_placement_write(struct txn *txn, const struct sql_table *table,
     struct error lower;
     put_key(&key, table->id);
     put_varint(&value, sql_table_storage(table));
-    put_u8(&value, table->hash_shards);
+    put_u8(&value, table->spread_shards > 0 ? (uint8_t)(table->spread_shards | SHARDS_ARE_SPREAD)
+                                            : table->hash_shards);
     put_u8(&value, table->replicas);
     if (table->leader_region) put_bytes(&value, slice_of_string(table->leader_region));
     enum status status = sql_placement_is_special(table)
@@ -32,6 +34,14 @@ enum status sql_placement_write(struct txn *txn, const struct sql_table *table,
     buf_deinit(&key);
     buf_deinit(&value);
     return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
+}
+
+enum status sql_placement_forget_spread(struct txn *txn, struct sql_table *table,
+                                        struct sql_error *error) {
+    if (table->spread_shards == 0) return STATUS_OK;
+    table->spread_shards = 0;
+    table->spread_from = 0;
+    return sql_placement_write(txn, table, error);
 }
 
 /* ---- rules ----------------------------------------------------------------------------------- */
@@ -46,28 +56,47 @@ static struct slice border_at(struct arena *arena, uint64_t storage, uint32_t in
     return border;
 }
 
-/* One rule for what lies before the shards, which without shards is everything, and one for each
- * shard. */
+static struct slice shard_border(struct arena *arena, uint64_t storage, bool spread,
+                                 uint32_t shard) {
+    if (!spread) return border_at(arena, storage, ROW_FIRST_SHARD_ID + shard);
+    uint8_t *key = arena_alloc(arena, ROW_KEY_PREFIX_BYTES + 1);
+    memcpy(key, border_at(arena, storage, SQL_PRIMARY_INDEX_ID).data, ROW_KEY_PREFIX_BYTES);
+    key[ROW_KEY_PREFIX_BYTES] = (uint8_t)(ROW_FIRST_SHARD_MARKER + shard);
+    return slice_of(key, ROW_KEY_PREFIX_BYTES + 1);
+}
+
+/* Ends the rule at `end`, keeps it if it asks for anything, and begins the next one there. */
+static void end_rule(struct span_rule *rule, struct slice end, struct arena *arena,
+                     struct span_rules *rules) {
+    rule->end = end;
+    if (rule->factor != 0 || rule->family != 0 || rule->leader_region[0] != '\0') {
+        ARENA_GROW(arena, rules->items, rules->count);
+        rules->items[rules->count++] = *rule;
+    }
+    rule->start = end;
+}
+
+/* One rule for each shard, and one for what lies before them and behind them. */
 static enum status add_rules(struct slice row, struct arena *arena, struct span_rules *rules,
                              struct error *error) {
     struct reader reader = reader_of(row);
     uint64_t storage = get_varint(&reader);
     uint32_t shards = get_u8(&reader);
+    bool spread = shards & SHARDS_ARE_SPREAD;
     struct span_rule rule = {.start = border_at(arena, storage, 0), .factor = get_u8(&reader)};
     struct slice region = reader_done(&reader) ? SLICE_EMPTY : get_bytes(&reader);
     if (!reader_done(&reader) || region.len >= sizeof(rule.leader_region))
         return error_set(error, STATUS_CORRUPT, "a table's placement is malformed");
     if (region.len > 0) memcpy(rule.leader_region, region.data, region.len);
-    for (uint32_t i = 0; i <= shards; i++) {
-        rule.end = i < shards ? border_at(arena, storage, ROW_FIRST_SHARD_ID + i)
-                              : border_at(arena, storage + 1, 0);
-        if (rule.factor != 0 || rule.family != 0 || region.len > 0) {
-            ARENA_GROW(arena, rules->items, rules->count);
-            rules->items[rules->count++] = rule;
-        }
-        rule.start = rule.end;
+    for (uint32_t i = 0; i < shards % SHARDS_ARE_SPREAD; i++) {
+        end_rule(&rule, shard_border(arena, storage, spread, i), arena, rules);
         rule.family = storage;
     }
+    if (spread) {
+        end_rule(&rule, border_at(arena, storage, SQL_PRIMARY_INDEX_ID + 1), arena, rules);
+        rule.family = 0;
+    }
+    end_rule(&rule, border_at(arena, storage + 1, 0), arena, rules);
     return STATUS_OK;
 }
 

@@ -16,13 +16,17 @@ struct sql_server;
 enum { SQL_PLACEMENT_RANGES_MAX = 4096 };
 
 static inline bool sql_placement_is_special(const struct sql_table *table) {
-    return table->hash_shards > 0 || table->replicas > 0 || table->leader_region != NULL;
+    return sql_table_shards(table) > 0 || table->replicas > 0 || table->leader_region != NULL;
 }
 
 /* Writes the table's row, or deletes it if the table is not special. Never suspends. */
 enum status sql_placement_write(struct txn *txn, const struct sql_table *table,
                                 struct sql_error *error) MUST_CHECK;
-/* After that, if the table may ask for more ranges than it did. 54000: all ask for too many. */
+/* For a table that is about to get new storage: its rows will begin unsharded again. */
+enum status sql_placement_forget_spread(struct txn *txn, struct sql_table *table,
+                                        struct sql_error *error) MUST_CHECK;
+/* After sql_placement_write, if the table may ask for more ranges than it did. 54000: all ask for
+ * too many. */
 enum status sql_placement_check(struct txn *txn, const struct sql_table *table,
                                 struct sql_error *error) MUST_CHECK;
 

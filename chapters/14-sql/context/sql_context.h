@@ -21,6 +21,12 @@ struct sql_running {
     txn_savepoint_id since; /* it sees the transaction's writes up to here */
 };
 
+/* A materialized view whose query is running, on the stack of the statement that fills it. */
+struct sql_refreshing {
+    const struct sql_refreshing *outer;
+    uint64_t emptied_id; /* the view, if it has new storage and so lacks its old rows; else 0 */
+};
+
 struct sql_context {
     struct sql_server *server;
     const struct sql_upcalls *upcalls; /* the server's */
@@ -70,6 +76,8 @@ struct sql_context {
     /* The functions and triggers that it runs. */
     const struct sql_running *running; /* the innermost; may be NULL */
     unsigned borrowed_roles;           /* calls of sql_inner_become under way */
+    /* The innermost refresh that has called them; may be NULL. */
+    const struct sql_refreshing *refreshing;
     /* Takes notices in place of the sink; may be NULL. */
     void (*hold_notice)(struct sql_context *context, enum sql_notice_severity severity,
                         const struct sql_error *notice);

@@ -109,6 +109,18 @@ const struct sql_trigger_ops *sql_plugins_triggers(const struct sql_server *serv
     return NULL;
 }
 
+enum status sql_plugins_inverted(const struct sql_server *server,
+                                 const struct sql_inverted_ops **out, struct sql_error *error) {
+    const struct sql_plugin *plugin;
+    for (size_t i = 0; (plugin = plugin_at(server, i)); i++) {
+        *out = plugin->inverted;
+        if (*out) return STATUS_OK;
+    }
+    (void)sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                        "access method \"gin\" is not supported");
+    return STATUS_UNSUPPORTED;
+}
+
 void sql_plugins_list_rows(const struct sql_server *server, struct system_rows *rows) {
     const struct sql_plugin *plugin;
     for (size_t i = 0; (plugin = plugin_at(server, i)); i++)

@@ -44,7 +44,8 @@ struct sql_plugin {
     void (*repeat_statement)(struct sql_context *context);
     void (*end_statement)(struct sql_context *context);
 
-    const struct sql_trigger_ops *triggers; /* sql_dml_internal.h */
+    const struct sql_trigger_ops *triggers;  /* sql_dml_internal.h */
+    const struct sql_inverted_ops *inverted; /* sql_inverted.h */
 
     /* These two may suspend. The first adds rows to a system table that can have rows
      * (sql_system_internal.h). The second is asked before sql_system_answer, and passes a question
@@ -78,6 +79,10 @@ void sql_plugins_end_transaction(struct sql_context *context, bool succeeded);
 void sql_plugins_repeat_statement(struct sql_context *context);
 void sql_plugins_end_statement(struct sql_context *context);
 const struct sql_trigger_ops *sql_plugins_triggers(const struct sql_server *server);
+/* 0A000 if the node has no plug-in for inverted indexes. */
+enum status sql_plugins_inverted(const struct sql_server *server,
+                                 const struct sql_inverted_ops **out,
+                                 struct sql_error *error) MUST_CHECK;
 void sql_plugins_list_rows(const struct sql_server *server, struct system_rows *rows);
 enum status sql_plugins_answer(struct sql_context *context, enum sql_question question,
                                const struct sql_datum *args, uint32_t arg_count,

@@ -15,11 +15,25 @@ enum { ROWID_COUNTER_BITS = 4, ROWID_NODE_BITS = 12, HLC_LOGICAL_BITS = 16 };
 static_assert(NODE_ID_MAX < 1 << ROWID_NODE_BITS, "two nodes could make the same key");
 #define ROWID_EPOCH_SECONDS UINT64_C(1577836800)
 
-int64_t sql_rowid_next(struct sql_server *server) {
+static uint64_t rowid_time(struct sql_server *server, uint64_t ago_ns) {
     hlc_timestamp now = cluster_time_timestamp(server->options.tickets, server->options.env);
-    uint64_t epoch = hlc_from_wall(ROWID_EPOCH_SECONDS * NS_PER_S);
+    uint64_t epoch = hlc_from_wall(ROWID_EPOCH_SECONDS * NS_PER_S + ago_ns);
     uint64_t ticks = now > epoch ? (now - epoch) >> HLC_LOGICAL_BITS : 0;
-    uint64_t time = ticks << ROWID_COUNTER_BITS;
+    return ticks << ROWID_COUNTER_BITS;
+}
+
+int64_t sql_rowid_before(struct sql_server *server, uint64_t ago_ns) {
+    return (int64_t)(rowid_time(server, ago_ns) << ROWID_NODE_BITS & INT64_MAX);
+}
+
+uint64_t sql_rowid_run(int64_t rowid) {
+    enum { RUN_TICK_BITS = 12 };
+    uint64_t within_run = (UINT64_C(1) << (RUN_TICK_BITS + ROWID_COUNTER_BITS)) - 1;
+    return (uint64_t)rowid & ~(within_run << ROWID_NODE_BITS);
+}
+
+int64_t sql_rowid_next(struct sql_server *server) {
+    uint64_t time = rowid_time(server, 0);
     if (time <= server->last_rowid_time) time = server->last_rowid_time + 1;
     server->last_rowid_time = time;
     uint64_t node = server->options.node_id & ((UINT64_C(1) << ROWID_NODE_BITS) - 1);

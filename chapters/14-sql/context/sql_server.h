@@ -40,13 +40,15 @@ struct sql_server {
     bool leftovers;                /* there may be such tables of sessions that have ended */
     struct sql_sweep *sweep;       /* NULL: this node sweeps nothing */
     struct sql_analyzer *analyzer; /* NULL: it analyzes only when told to */
+    struct sql_spreader *spreader; /* NULL: it has never been needed */
     struct sql_changes *changes;   /* the analyzer's counts; NULL without one */
     struct co *rules_reader;       /* sql_placement.c; NULL: none is at work */
     struct span_rules_call *rules_call;
     struct sql_retention *retention;
     struct sql_sequence_waiter *sequence_queue;
-    struct sql_counters *counters; /* sql_counters.h */
-    int64_t started_us;            /* as a timestamptz */
+    struct sql_offload_turn *offload_queue; /* the first one has the worker thread */
+    struct sql_counters *counters;          /* sql_counters.h */
+    int64_t started_us;                     /* as a timestamptz */
     struct counter *statements, *errors, *retries, *descriptors_read;
     struct histogram *latency_ns;
     void *plugin_states[SQL_PLUGINS_MAX];
@@ -54,6 +56,11 @@ struct sql_server {
 
 /* A value for the hidden key: unique in the cluster, increasing on this node. */
 int64_t sql_rowid_next(struct sql_server *server);
+/* The smallest that a node could have made so long ago. */
+int64_t sql_rowid_before(struct sql_server *server, uint64_t ago_ns);
+/* A number that is the same for all that one node makes within a period of 62 ms. It decides
+ * where rows are stored (sql_shards.h), so it must never change. */
+uint64_t sql_rowid_run(int64_t rowid);
 /* Fills server->converters[encoding] unless that has been done. Errors as for sql_converter_new. */
 enum status sql_server_open_converter(struct sql_server *server, int encoding,
                                       struct sql_error *error) MUST_CHECK;

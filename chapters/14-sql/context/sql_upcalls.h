@@ -13,6 +13,7 @@
 struct sql_context;
 struct sql_prepared;
 struct sql_server;
+struct sql_setting_undo;
 
 struct sql_transaction_upcalls {
     struct txn *(*begin)(struct sql_context *context); /* call sql_transaction instead */
@@ -34,6 +35,9 @@ struct sql_settings_upcalls {
     /* sql_settings_export, sql_settings_import */
     void (*export)(const struct sql_context *context, struct buf *out);
     void (*import)(struct sql_context *context, struct slice exported);
+    /* sql_settings_go_back, and the mark that it takes */
+    const struct sql_setting_undo *(*mark)(const struct sql_context *context);
+    void (*go_back)(struct sql_context *context, const struct sql_setting_undo *mark);
 };
 
 struct sql_query_upcalls {

@@ -93,7 +93,7 @@ static bool is_as_loaded(struct sql_context *context, const struct sql_table *ta
 static enum status analyze_table(struct sql_context *context, const struct sql_table *table,
                                  struct arena *arena, struct sql_error *error) {
     struct sql_table changed = *table;
-    if (table->kind != AST_TABLE) return STATUS_OK;
+    if (!sql_has_rows(table)) return STATUS_OK;
     sql_changes_note_analysis(context, table);
     if (!is_as_loaded(context, table, arena))
         TRY(sql_analyze_rows(context->server->options.txns, &context->request, &changed, arena,
@@ -115,7 +115,7 @@ static enum status analyze_owned(struct sql_context *context, const struct sql_t
     if (sql_roles_include(roles, sql_acl_owner(&table->acl)) ||
         sql_roles_include(roles, SQL_ROLE_DATABASE_OWNER))
         return analyze_table(context, table, arena, error);
-    if (table->kind == AST_TABLE)
+    if (sql_has_rows(table))
         sql_notice(context, SQL_WARNING, "01000",
                    arena_printf(arena,
                                 "skipping \"%s\" --- only table or database owner can analyze it",
@@ -142,7 +142,7 @@ static enum status analyze_all(struct sql_context *context, struct arena *arena,
     TRY(sql_catalog_read_all(&context->catalog, arena, &tables, error));
     for (size_t i = 0; i < tables.count; i++) {
         const struct sql_table *table; /* with its statistics */
-        if (tables.items[i]->kind != AST_TABLE) continue;
+        if (!sql_has_rows(tables.items[i])) continue;
         TRY(sql_catalog_view_read_id(&context->catalog, tables.items[i]->id, &table, error));
         TRY(analyze_owned(context, table, arena, error));
     }

@@ -120,7 +120,9 @@ static enum status save_and_check(struct alter *alter, const struct sql_table *c
     struct sql_table first = *changed;
     first.index_count = before->index_count;
     first.next_index_id = before->next_index_id;
-    first.storage_id = before->storage_id;
+    first.storage_id = before->storage_id; /* a rewrite may have changed these three */
+    first.spread_shards = before->spread_shards;
+    first.spread_from = before->spread_from;
     TRY(alter_save(alter, &first));
     TRY(check_rows(alter, before));
     if (changed->foreign_key_count > before->foreign_key_count)
@@ -245,7 +247,8 @@ enum status alter_act(struct alter *alter, const struct ast_alter_action *action
         [AST_ALTER_CONSTRAINT] = alter_constraint_timing,
         [AST_SET_STATISTICS] = alter_set_statistics,
         [AST_SET_COLUMN_OPTIONS] = alter_column_options,
-        [AST_RESET_COLUMN_OPTIONS] = alter_column_options,
+        [AST_SET_IDENTITY] = alter_set_identity,
+        [AST_DROP_IDENTITY] = alter_drop_identity,
     };
     alter->action = action;
     return forget_position(alter, actions[action->kind](alter));
@@ -257,7 +260,6 @@ static enum ast_table_lock lock_of(const struct ast_alter_action *action) {
     case AST_VALIDATE_CONSTRAINT:
     case AST_SET_STATISTICS:
     case AST_SET_COLUMN_OPTIONS:
-    case AST_RESET_COLUMN_OPTIONS:
         return AST_LOCK_SHARE_UPDATE_EXCLUSIVE;
     case AST_SET_OPTIONS:
         return action->options.hash_shards != 0 ? AST_LOCK_ACCESS_EXCLUSIVE
@@ -278,6 +280,21 @@ static enum ast_table_lock strongest_lock(const struct ast_alter_table *statemen
     return mode;
 }
 
+/* Its query decides its columns, and it has no constraints. */
+static enum status check_materialized(struct ddl *ddl, const struct sql_table *view) {
+    const struct ast_alter_table *statement = ddl->statement->alter_table;
+    for (size_t i = 0; i < statement->action_count; i++) {
+        enum ast_alter_kind kind = statement->actions[i].kind;
+        if (kind == AST_RENAME_TABLE || kind == AST_RENAME_COLUMN || kind == AST_SET_OPTIONS ||
+            kind == AST_SET_STATISTICS || kind == AST_SET_COLUMN_OPTIONS)
+            continue;
+        return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE,
+                             "this ALTER action cannot be performed on materialized view \"%s\"",
+                             view->name);
+    }
+    return STATUS_OK;
+}
+
 enum status ddl_alter_table(struct ddl *ddl) {
     const struct ast_alter_table *statement = ddl->statement->alter_table;
     struct alter alter = {.ddl = ddl};
@@ -295,16 +312,21 @@ enum status ddl_alter_table(struct ddl *ddl) {
                              statement->relation.name);
     }
     TRY(status);
-    if (named.index_id != 0 && renames && any_kind) return alter_rename_index(&alter, named);
+    if (named.index_id != 0 && (statement->kind == AST_INDEX || (renames && any_kind)))
+        return alter_index(&alter, named);
     TRY(ddl_find(ddl, &statement->relation, &alter.table));
     const struct sql_table *before = alter.table;
     enum ast_alter_kind first = statement->actions[0].kind;
     bool logs_sequence = before->kind == AST_SEQUENCE && statement->action_count == 1 &&
                          (first == AST_SET_LOGGED || first == AST_SET_UNLOGGED);
+    bool materialized = before->kind == AST_MATERIALIZED_VIEW;
+    if (materialized) TRY(check_materialized(ddl, before));
     if (before->kind != statement->kind && !logs_sequence &&
+        !(materialized && statement->kind == AST_TABLE) &&
         !(renames && any_kind && sql_is_relation(before))) {
-        return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a %s",
-                             before->name, sql_relation_kind_name(statement->kind));
+        return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not %s %s",
+                             before->name, statement->kind == AST_INDEX ? "an" : "a",
+                             sql_relation_kind_name(statement->kind));
     }
     TRY(ddl_lock(ddl, before, strongest_lock(statement)));
     TRY(sql_alter_refuse_busy(before, ddl->error));

@@ -72,9 +72,13 @@ enum status alter_set_type(struct alter *alter) MUST_CHECK;
 enum status alter_end_types(struct alter *alter, const struct sql_table *before) MUST_CHECK;
 enum status alter_set_logging(struct alter *alter) MUST_CHECK;
 enum status alter_rename_table(struct alter *alter) MUST_CHECK;
-enum status alter_rename_index(struct alter *alter, struct sql_catalog_name index) MUST_CHECK;
+/* ALTER INDEX: RENAME, SET or RESET. */
+enum status alter_index(struct alter *alter, struct sql_catalog_name index) MUST_CHECK;
+enum status alter_index_options(struct alter *alter, uint32_t place) MUST_CHECK;
 enum status alter_rename_constraint(struct alter *alter) MUST_CHECK;
 enum status alter_column_options(struct alter *alter) MUST_CHECK; /* SET and RESET */
+enum status alter_set_identity(struct alter *alter) MUST_CHECK;
+enum status alter_drop_identity(struct alter *alter) MUST_CHECK;
 enum status alter_set_statistics(struct alter *alter) MUST_CHECK;
 enum status alter_validate_constraint(struct alter *alter) MUST_CHECK;
 enum status alter_constraint_timing(struct alter *alter) MUST_CHECK;

@@ -102,7 +102,7 @@ static enum status drop_referring_keys(struct alter *alter, const struct referen
 /* ---- indexes --------------------------------------------------------------------------------- */
 
 static bool index_uses(const struct sql_index *index, uint32_t place) {
-    bool uses = sql_expr_uses_column(index->bound_predicate, place);
+    bool uses = sql_expr_uses_column(sql_index_predicate(index), place);
     for (uint32_t i = 0; i < index->column_count; i++) {
         const struct sql_index_column *column = &index->columns[i];
         uses |= column->expression == NULL ? column->column == place

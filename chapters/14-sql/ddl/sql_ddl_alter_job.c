@@ -180,7 +180,7 @@ static enum status find_parents(void *arg, const struct sql_batch *rows, struct 
     struct sql_datum *row = ARENA_ARRAY(slice->arena, struct sql_datum, rows->column_count);
     struct sql_references *references;
     slice->context->deferral.mode = CONSTRAINTS_IMMEDIATE;
-    TRY(sql_references_new(slice->context, slice->table, &references, error));
+    TRY(sql_references_new(slice->context, slice->table, NULL, &references, error));
     for (uint32_t i = 0; i < rows->row_count; i++) {
         for (uint32_t c = 0; c < rows->column_count; c++)
             row[c] = sql_column_get(&rows->columns[c], i);

@@ -48,7 +48,7 @@ static enum status rename_index(struct alter *alter, uint32_t place) {
     return alter_save(alter, &changed);
 }
 
-enum status alter_rename_index(struct alter *alter, struct sql_catalog_name index) {
+enum status alter_index(struct alter *alter, struct sql_catalog_name index) {
     struct ddl *ddl = alter->ddl;
     uint32_t place = 0;
     alter->action = &ddl->statement->alter_table->actions[0];
@@ -56,6 +56,7 @@ enum status alter_rename_index(struct alter *alter, struct sql_catalog_name inde
     TRY(sql_alter_refuse_busy(alter->table, ddl->error));
     while (alter->table->indexes[place].id != index.index_id)
         place++;
+    if (alter->action->kind == AST_SET_INDEX_OPTIONS) return alter_index_options(alter, place);
     return rename_index(alter, place);
 }
 

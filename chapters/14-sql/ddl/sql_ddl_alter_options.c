@@ -1,11 +1,13 @@
-/* sql_ddl_alter_options.c - ALTER COLUMN: SET STATISTICS, SET (n_distinct = ...) and RESET.
+/* sql_ddl_alter_options.c - ALTER COLUMN: SET STATISTICS, SET (n_distinct = ...) and RESET; and
+ * ALTER INDEX: SET and RESET.
  *
- * They tune PostgreSQL's planner. Cairn checks them and keeps them for dumps, and nothing else
- * reads them. */
+ * They tune PostgreSQL's planner and pages. Cairn checks them and keeps them for dumps, and nothing
+ * else reads them. */
 #include <math.h>
 #include <stdlib.h>
 
 #include "sql_ddl_alter.h"
+#include "sql_index_method.h"
 
 enum { STATISTICS_TARGET_MAX = 10000, OPTION_VALUE_MAX = 64 };
 
@@ -50,26 +52,16 @@ enum status alter_set_statistics(struct alter *alter) {
     return save_options(alter, column, options);
 }
 
-/* Is the item, "name=value", among the first `count` options that the action names? */
-static bool is_named(const struct ast_alter_action *action, size_t count, const char *item) {
-    for (size_t i = 0; i < count; i++) {
-        size_t length = strlen(action->option_names.items[i]);
-        if (strncmp(item, action->option_names.items[i], length) == 0 && item[length] == '=')
-            return true;
-    }
-    return false;
-}
-
 static enum status make_item(struct alter *alter, size_t number, const char **out) {
     struct sql_error *error = alter->ddl->error;
-    const char *name = alter->action->option_names.items[number];
-    const char *value = alter->action->option_values[number];
+    const struct ast_parameters *written = &alter->action->parameters;
+    const char *name = written->names[number], *value = written->values[number];
     const char *invalid = SQLSTATE_INVALID_PARAMETER_VALUE;
     char *end;
     *out = arena_printf(alter->ddl->arena, "%s=%s", name, value);
     if (strcmp(name, "n_distinct") != 0 && strcmp(name, "n_distinct_inherited") != 0)
         return sql_error_set(error, invalid, "unrecognized parameter \"%s\"", name);
-    if (is_named(alter->action, number, *out))
+    if (ast_parameters_name(written, number, *out))
         return sql_error_set(error, invalid, "parameter \"%s\" specified more than once", name);
     double distinct = strtod(value, &end);
     if (end == value || *end != '\0' || !isfinite(distinct) || end - value > OPTION_VALUE_MAX) {
@@ -83,17 +75,30 @@ static enum status make_item(struct alter *alter, size_t number, const char **ou
 enum status alter_column_options(struct alter *alter) {
     const struct ast_alter_action *action = alter->action;
     const struct sql_table_column *column;
-    size_t count = action->option_names.count;
+    size_t count = action->parameters.count;
     TRY(find_column(alter, &column));
     struct sql_column_options options = column->options;
     const char **items = ARENA_ARRAY(alter->ddl->arena, const char *, options.count + count);
     options.items = items;
     options.count = 0;
     for (uint32_t i = 0; i < column->options.count; i++) {
-        if (!is_named(action, count, column->options.items[i]))
+        if (!ast_parameters_name(&action->parameters, count, column->options.items[i]))
             items[options.count++] = column->options.items[i];
     }
-    for (size_t i = 0; i < count && action->kind == AST_SET_COLUMN_OPTIONS; i++)
+    for (size_t i = 0; i < count && !action->parameters.reset; i++)
         TRY(make_item(alter, i, &items[options.count++]));
     return save_options(alter, column, options);
+}
+
+/* The primary key has no descriptor, so its parameters are only checked. */
+enum status alter_index_options(struct alter *alter, uint32_t place) {
+    struct ddl *ddl = alter->ddl;
+    struct sql_table changed = *alter->table;
+    struct sql_index *indexes =
+        arena_dup(ddl->arena, changed.indexes, changed.index_count * sizeof(*indexes));
+    TRY(ddl_require_level_3(ddl, "a storage parameter of an index"));
+    TRY(ddl_lock(ddl, alter->table, AST_LOCK_SHARE_UPDATE_EXCLUSIVE));
+    TRY(sql_index_set_options(ddl->arena, &alter->action->parameters, &indexes[place], ddl->error));
+    changed.indexes = indexes;
+    return alter_save(alter, &changed);
 }

@@ -31,6 +31,7 @@ static enum pass pass_of(const struct ast_alter_action *action) {
     case AST_DROP_COLUMN:
     case AST_DROP_CONSTRAINT:
     case AST_DROP_NOT_NULL:
+    case AST_DROP_IDENTITY:
         return PASS_DROP;
     case AST_CHANGE_DEFAULT:
         return action->column.default_value == NULL ? PASS_DROP : PASS_DEFAULT;

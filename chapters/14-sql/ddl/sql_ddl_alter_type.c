@@ -7,6 +7,7 @@
 #include "sql_catalog_routine.h"
 #include "sql_catalog_store.h"
 #include "sql_ddl_alter.h"
+#include "sql_index_method.h"
 #include "sql_planner.h"
 #include "sql_sequences.h"
 #include "sql_tree.h"
@@ -168,11 +169,13 @@ static enum status restore_index(struct alter *alter, const struct sql_table *be
     struct ddl *ddl = alter->ddl;
     struct sql_index_column *columns =
         arena_dup(ddl->arena, index->columns, index->column_count * sizeof(*columns));
-    for (uint32_t c = 0; c < index->column_count; c++)
+    for (uint32_t c = 0; c < index->column_count; c++) {
+        columns[c] = sql_index_declared(&columns[c]);
         columns[c].expression =
             retyped_text(alter, before, columns[c].expression, columns[c].bound);
+    }
     index->columns = columns;
-    index->predicate = retyped_text(alter, before, index->predicate, index->bound_predicate);
+    index->predicate = retyped_text(alter, before, index->predicate, sql_index_predicate(index));
     return sql_bind_retyped_index(ddl_build(ddl), alter->table, index, ddl->error);
 }
 

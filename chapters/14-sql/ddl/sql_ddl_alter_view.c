@@ -222,8 +222,8 @@ static enum status refuse(struct alter *alter, const struct sql_table *view) {
     if (kind == AST_SET_TYPE) {
         (void)sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                             "cannot alter type of a column used by a view or rule");
-        sql_error_detail(ddl->error, "rule _RETURN on view %s depends on column \"%s\"", view->name,
-                         name);
+        sql_error_detail(ddl->error, "rule _RETURN on %s %s depends on column \"%s\"",
+                         sql_relation_kind_name(view->kind), view->name, name);
         return STATUS_INVALID;
     }
     if (kind != AST_DROP_COLUMN && kind != AST_DROP_CONSTRAINT) {
@@ -235,7 +235,9 @@ static enum status refuse(struct alter *alter, const struct sql_table *view) {
         kind == AST_DROP_COLUMN
             ? arena_printf(ddl->arena, "column %s of table %s", name, alter->table->name)
             : arena_printf(ddl->arena, "constraint %s on table %s", name, alter->table->name);
-    return alter_refuse_drop(alter, what, arena_printf(ddl->arena, "view %s", view->name), what);
+    return alter_refuse_drop(
+        alter, what,
+        arena_printf(ddl->arena, "%s %s", sql_relation_kind_name(view->kind), view->name), what);
 }
 
 /* Stores an edited query if the view needs one, and if that helps. */

@@ -1,4 +1,5 @@
-/* sql_ddl_as.c - tables and views made from queries: CREATE VIEW, CREATE TABLE ... AS. */
+/* sql_ddl_as.c - tables and views made from queries: CREATE [MATERIALIZED] VIEW, CREATE TABLE
+ * AS. */
 #include <stdio.h>
 
 #include "codec.h"
@@ -45,7 +46,7 @@ static enum status name_columns(struct ddl *ddl, const struct ast_create_as *cre
     }
     for (uint32_t i = 0; i < count; i++) {
         if (i < create->columns.count) columns[i].name = create->columns.items[i];
-        if (create->kind == AST_TABLE) TRY(sql_check_column_name(columns[i].name, ddl->error));
+        if (sql_has_rows(table)) TRY(sql_check_column_name(columns[i].name, ddl->error));
         for (uint32_t j = 0; j < i; j++) {
             if (strcmp(columns[i].name, columns[j].name) != 0) continue;
             return sql_error_set(ddl->error, SQLSTATE_DUPLICATE_COLUMN,
@@ -140,8 +141,8 @@ static enum status describe_query(struct ddl *ddl, const struct ast_create_as *c
     struct ast_script script;
     bool is_new = ddl->statement && ddl->statement->kind == AST_CREATE_AS &&
                   create == ddl->statement->create_as;
-    struct sql_expansions expansions = {.renamed = renamed,
-                                        .is_stored = is_new && create->kind == AST_VIEW};
+    bool keeps_query = create->kind != AST_TABLE;
+    struct sql_expansions expansions = {.renamed = renamed, .is_stored = is_new && keeps_query};
     struct sql_table_column *columns;
     struct sql_catalog_pins *outer = ddl->catalog->pins;
     struct sql_prepared *prepared = sql_prepared_new(ddl->context, ddl->arena->budget, "");
@@ -159,7 +160,7 @@ static enum status describe_query(struct ddl *ddl, const struct ast_create_as *c
     if (status == STATUS_OK && prepared->bound->write_count > 0) {
         status = sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                                "%s must not contain data-modifying statements in WITH",
-                               create->kind == AST_VIEW ? "views" : "CREATE TABLE AS");
+                               keeps_query ? "views" : "CREATE TABLE AS");
     }
     if (status == STATUS_OK) {
         struct sql_catalog_tables found = sql_catalog_pinned(&prepared->pins, ddl->arena);
@@ -169,9 +170,9 @@ static enum status describe_query(struct ddl *ddl, const struct ast_create_as *c
     } else if (ddl->error->position > 0) {
         ddl->error->position += create->query_position - 1;
     }
-    if (status == STATUS_OK && create->kind == AST_VIEW)
+    if (status == STATUS_OK && keeps_query)
         status = write_out(ddl, create->query, &expansions, &table->query);
-    table->needs_keys = create->kind == AST_VIEW && expansions.needs_keys;
+    table->needs_keys = keeps_query && expansions.needs_keys;
     if (status == STATUS_OK && names) *names = take_names(ddl, prepared, create->columns.count);
     ddl->catalog->pins = outer;
     sql_prepared_release(prepared);
@@ -183,7 +184,7 @@ static enum status describe_query(struct ddl *ddl, const struct ast_create_as *c
 /* The columns that a view has it keeps: others may have been told of them. */
 static enum status check_replaced(struct ddl *ddl, const struct sql_table *old,
                                   const struct sql_table *new_view, bool same_query) {
-    if (old->kind != AST_VIEW) {
+    if (old->kind != AST_VIEW && !same_query) {
         return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a view",
                              old->name);
     }
@@ -240,7 +241,8 @@ static enum status create_view(struct ddl *ddl, const struct ast_create_as *crea
                                  "must be owner of %s %s", sql_relation_kind_name(old->kind),
                                  old->name);
         TRY(sql_lock_table(ddl->context, old, AST_LOCK_ACCESS_EXCLUSIVE, ddl->error));
-        TRY(check_replaced(ddl, old, view, old->query && strcmp(old->query, view->query) == 0));
+        TRY(check_replaced(ddl, old, view,
+                           old->kind == AST_VIEW && strcmp(old->query, view->query) == 0));
         struct sql_table_column *columns = (struct sql_table_column *)(uintptr_t)view->columns;
         for (uint32_t i = 0; i < old->column_count; i++)
             columns[i].comment = old->columns[i].comment;
@@ -281,7 +283,7 @@ static struct ast_create_as definition_of(struct ddl *ddl, const struct sql_tabl
 enum status ddl_rename_in_view(struct ddl *ddl, const struct sql_enum *renamed,
                                struct sql_table *view) {
     struct ast_create_as again = definition_of(ddl, view);
-    struct sql_table now = {0};
+    struct sql_table now = {.kind = AST_VIEW};
     again.kind = AST_VIEW;
     TRY(describe_query(ddl, &again, renamed, &now, NULL));
     view->query = now.query;
@@ -291,9 +293,35 @@ enum status ddl_rename_in_view(struct ddl *ddl, const struct sql_enum *renamed,
 enum status ddl_check_view(struct ddl *ddl, const struct sql_table *view,
                            struct ddl_view_names *names) {
     struct ast_create_as again = definition_of(ddl, view);
-    struct sql_table now = {0};
+    struct sql_table now = {.kind = AST_VIEW};
     TRY(describe_query(ddl, &again, NULL, &now, names));
     return check_replaced(ddl, view, &now, true);
+}
+
+static enum status create_materialized(struct ddl *ddl, const struct ast_create_as *create,
+                                       struct sql_table *view) {
+    const char *temporary = ddl->context->path.temporary;
+    bool lasts = strcmp(view->schema, temporary) != 0;
+    uint64_t rows;
+    TRY(ddl_require_level_3(ddl, "a materialized view"));
+    for (uint32_t i = 0; i < view->use_count; i++) {
+        const struct sql_table *used;
+        TRY(sql_catalog_view_read_id(ddl->catalog, view->uses[i], &used, ddl->error));
+        lasts &= strcmp(used->schema, temporary) != 0;
+    }
+    if (!lasts)
+        return sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                             "materialized views must not use temporary tables or views");
+    view->renames = create->columns.count > 0;
+    view->unpopulated = create->no_data;
+    TRY(ddl_check_view(ddl, view, NULL));
+    TRY(ddl_take_options(ddl, view, create->options));
+    TRY(ddl_create_object(ddl, view));
+    TRY(sql_placement_check(ddl->catalog->txn, view, ddl->error));
+    if (create->no_data) return STATUS_OK;
+    TRY(ddl_populate(ddl, view, &rows));
+    snprintf(ddl->tag, SQL_TAG_MAX, "SELECT %llu", (unsigned long long)rows);
+    return STATUS_OK;
 }
 
 /* ---- tables ---------------------------------------------------------------------------------- */
@@ -332,12 +360,13 @@ enum status ddl_create_as(struct ddl *ddl) {
         .kind = create->kind, .name = create->relation.name, .indexes = &primary, .index_count = 1};
     bool is_free = true;
     TRY(ddl_choose_schema(ddl, &create->relation, create->temporary, &table.schema));
-    if (create->kind == AST_TABLE)
+    if (create->kind != AST_VIEW)
         TRY(ddl_check_free(ddl, table.schema, table.name, create->if_not_exists, &is_free));
     if (!is_free) return STATUS_OK;
     /* A table's query is bound twice, and must not find a cached descriptor only once. */
-    if (create->kind == AST_TABLE) ddl->catalog->changed = true;
+    if (create->kind != AST_VIEW) ddl->catalog->changed = true;
     TRY(describe_query(ddl, create, NULL, &table, NULL));
+    if (create->kind == AST_MATERIALIZED_VIEW) return create_materialized(ddl, create, &table);
     if (create->kind == AST_VIEW) {
         TRY(settle_schema(ddl, create, &table));
         TRY(ddl_check_view(ddl, &table, NULL)); /* names that `*` stands for may not be clear */

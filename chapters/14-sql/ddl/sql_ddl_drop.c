@@ -10,6 +10,7 @@
 #include "sql_catalog_enum.h"
 #include "sql_catalog_routine.h"
 #include "sql_ddl_global.h"
+#include "sql_expr.h"
 #include "sql_system.h"
 
 struct drop {
@@ -28,10 +29,13 @@ struct drop {
 /* table: what the name stands for; NULL: an index. */
 static enum status refuse_kind(struct drop *drop, const char *name, const struct sql_table *table,
                                enum ast_relation_kind wanted) {
-    static const char *const uses[] = {
-        "DROP TABLE to remove a table", "DROP SEQUENCE to remove a sequence",
-        "DROP VIEW to remove a view", [AST_TYPE] = "DROP TYPE to remove a type",
-        [AST_FUNCTION] = "DROP FUNCTION to remove a function"};
+    static const char *const uses[] = {"DROP TABLE to remove a table",
+                                       "DROP SEQUENCE to remove a sequence",
+                                       "DROP VIEW to remove a view",
+                                       [AST_TYPE] = "DROP TYPE to remove a type",
+                                       [AST_FUNCTION] = "DROP FUNCTION to remove a function",
+                                       [AST_MATERIALIZED_VIEW] =
+                                           "DROP MATERIALIZED VIEW to remove a materialized view"};
     (void)sql_error_set(drop->ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a %s", name,
                         sql_relation_kind_name(wanted));
     sql_error_hint(drop->ddl->error, "Use %s.",
@@ -220,18 +224,66 @@ static enum status drop_callers(struct drop *drop, size_t place, const struct sq
                          function->name, changed.name);
 }
 
-static void list_typed_columns(struct drop *drop, const struct sql_table *table,
-                               const struct sql_table *type) {
-    struct arena *arena = drop->ddl->arena;
-    size_t before = drop->line_count;
-    for (uint32_t c = table->column_count; c > 0; c--) {
-        const struct sql_table_column *column = &table->columns[c - 1];
-        if (!sql_column_needs_enum(column, type->enums->type)) continue;
-        add_line(drop, arena_printf(arena, "column %s of table %s", column->name, table->name),
-                 type);
+static bool checks_typed_column(const struct sql_table *table, const struct sql_table_check *check,
+                                enum sql_type type) {
+    for (uint32_t c = 0; c < table->column_count; c++) {
+        if (sql_column_needs_enum(&table->columns[c], type) &&
+            sql_expr_uses_column(check->bound, c))
+            return true;
     }
+    return false;
+}
+
+static enum status drop_typed_checks(struct drop *drop, struct sql_table *table,
+                                     const struct sql_table *type) {
+    struct ddl *ddl = drop->ddl;
+    struct sql_table_check *kept =
+        ARENA_ARRAY(ddl->arena, struct sql_table_check, table->check_count);
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < table->check_count; i++) {
+        const struct sql_table_check *check = &table->checks[i];
+        bool names;
+        TRY(sql_text_names_enum(ddl->catalog, ddl->arena, table, check->text, type->enums->type,
+                                &names, ddl->error));
+        if (!names || checks_typed_column(table, check, type->enums->type))
+            kept[count++] = *check;
+        else
+            add_line(
+                drop,
+                arena_printf(ddl->arena, "constraint %s on table %s", check->name, table->name),
+                type);
+    }
+    table->checks = kept;
+    table->check_count = count;
+    return STATUS_OK;
+}
+
+/* Lists the columns of a type, which drop_type drops. Other columns lose the defaults and checks
+ * that name it here. */
+static enum status drop_typed(struct drop *drop, size_t place, const struct sql_table *type) {
+    struct ddl *ddl = drop->ddl;
+    struct sql_table changed = *drop->all.items[place];
+    struct sql_table_column *columns =
+        arena_dup(ddl->arena, changed.columns, changed.column_count * sizeof *columns);
+    size_t before = drop->line_count;
+    changed.columns = columns;
+    for (uint32_t c = changed.column_count; c-- > 0;) {
+        bool goes = sql_column_needs_enum(&columns[c], type->enums->type), names;
+        TRY(sql_text_names_enum(ddl->catalog, ddl->arena, &changed, columns[c].default_text,
+                                type->enums->type, &names, ddl->error));
+        if (!goes && (!names || columns[c].generation != AST_DEFAULTED)) continue;
+        add_line(drop,
+                 arena_printf(ddl->arena, "%scolumn %s of table %s",
+                              goes ? "" : "default value for ", columns[c].name, changed.name),
+                 type);
+        if (goes) continue;
+        columns[c].default_text = NULL;
+        columns[c].sequence_id = 0;
+    }
+    TRY(drop_typed_checks(drop, &changed, type));
     if (drop->line_count == before)
-        add_line(drop, arena_printf(arena, "an expression of table %s", table->name), type);
+        add_line(drop, arena_printf(ddl->arena, "an expression of table %s", changed.name), type);
+    return drop->cascade ? change(drop, place, &changed) : STATUS_OK;
 }
 
 /* A type goes last, because storing a table that uses it reads its descriptor. */
@@ -260,8 +312,7 @@ static enum status follow(struct drop *drop, size_t place) {
             drop->doomed[i] = true;
             TRY(follow(drop, i));
         } else if (typed) {
-            TRY(ddl_watch(drop->ddl, other->id));
-            list_typed_columns(drop, other, gone);
+            TRY(drop_typed(drop, i, gone));
         } else if (sql_table_routine(other, gone->id)) {
             TRY(drop_callers(drop, i, gone));
         } else if (gone->kind == AST_SEQUENCE && has_default_from(other, gone->id)) {
@@ -407,7 +458,10 @@ static enum status doom_views(struct drop *drop, struct sql_catalog_ids views) {
         for (size_t i = 0; i < drop->all.count; i++) {
             const struct sql_table *view = drop->all.items[i];
             if (view->id != views.items[v] || drop->doomed[i]) continue;
-            add_line(drop, arena_printf(drop->ddl->arena, "view %s", view->name), view);
+            add_line(drop,
+                     arena_printf(drop->ddl->arena, "%s %s", sql_relation_kind_name(view->kind),
+                                  view->name),
+                     view);
             drop->doomed[i] = true;
             TRY(follow(drop, i));
         }

@@ -141,11 +141,10 @@ static enum status find_dependents(struct ddl *ddl, const struct sql_enum *type,
         struct sql_table table = *out->items[i];
         bool changes =
             table.kind != AST_TYPE && sql_table_has_enum(&table, sql_table_id(type->type));
-        if (renames && table.kind == AST_VIEW) {
+        if (renames && changes && table.kind != AST_VIEW) TRY(rename_in_table(ddl, type, &table));
+        if (renames && table.query != NULL) {
             TRY(ddl_rename_in_view(ddl, type, &table));
             changes |= strcmp(table.query, out->items[i]->query) != 0;
-        } else if (renames && changes) {
-            TRY(rename_in_table(ddl, type, &table));
         }
         if (!changes) continue;
         TRY(ddl_watch(ddl, table.id));
@@ -231,7 +230,7 @@ enum status ddl_alter_type(struct ddl *ddl) {
     TRY(store_type(ddl, old, &type));
     for (size_t i = 0; i < dependents.count; i++) {
         const struct sql_table *table = dependents.items[i];
-        bool rewrites = alter->action == AST_ENUM_RENAME_VALUE && table->kind == AST_TABLE;
+        bool rewrites = alter->action == AST_ENUM_RENAME_VALUE && sql_has_rows(table);
         TRY(rewrites ? relabel_rows(ddl, &type, table)
                      : sql_catalog_change_table(ddl->catalog, table, ddl->error));
     }

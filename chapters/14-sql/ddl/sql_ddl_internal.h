@@ -18,8 +18,9 @@ struct ddl {
     struct sql_error *error;
 };
 
-/* 0A000 below feature level 2. */
+/* 0A000 below that feature level. */
 enum status ddl_require_level_2(struct ddl *ddl, const char *feature) MUST_CHECK;
+enum status ddl_require_level_3(struct ddl *ddl, const char *feature) MUST_CHECK;
 /* sql_lock_for_change */
 enum status ddl_lock(struct ddl *ddl, const struct sql_table *table,
                      enum ast_table_lock mode) MUST_CHECK;
@@ -102,6 +103,8 @@ enum status ddl_check_view(struct ddl *ddl, const struct sql_table *view,
 /* Stores `view` in place of `old`. Views that read it keep their meaning. */
 enum status ddl_replace_view(struct ddl *ddl, const struct sql_table *old,
                              const struct sql_table *view) MUST_CHECK;
+/* Runs the query of a materialized view into its empty storage. */
+enum status ddl_populate(struct ddl *ddl, const struct sql_table *view, uint64_t *rows) MUST_CHECK;
 /* Rewrites the query of a view for an enum type's new name and labels. */
 enum status ddl_rename_in_view(struct ddl *ddl, const struct sql_enum *renamed,
                                struct sql_table *view) MUST_CHECK;

@@ -5,6 +5,7 @@
 #include "sql_access.h"
 #include "sql_binder.h"
 #include "sql_ddl_alter.h"
+#include "sql_index_method.h"
 #include "sql_parser.h"
 #include "sql_sequences.h"
 #include "sql_system.h"
@@ -29,6 +30,18 @@ static struct ast_names included_names(struct arena *arena, const struct sql_tab
     for (uint32_t i = 0; i < index->included_count; i++)
         add_name(arena, &names, source->columns[index->included[i]].name);
     return names;
+}
+
+static struct ast_parameters parameters_of(struct arena *arena, const struct sql_index *index) {
+    struct ast_parameters list = {.names = ARENA_ARRAY(arena, const char *, index->option_count),
+                                  .values = ARENA_ARRAY(arena, const char *, index->option_count)};
+    for (; list.count < index->option_count; list.count++) {
+        const char *item = index->options[list.count];
+        size_t length = strcspn(item, "=");
+        list.names[list.count] = arena_string(arena, slice_of(item, length));
+        list.values[list.count] = item + length + 1;
+    }
+    return list;
 }
 
 /* ---- columns --------------------------------------------------------------------------------- */
@@ -110,7 +123,9 @@ static void copy_keys(struct arena *arena, const struct sql_table *source,
         const struct sql_index *index = &source->indexes[i];
         if (!index->constraint || index->state != SQL_PUBLIC) continue;
         struct ast_constraint key = {.kind = i == 0 ? AST_PRIMARY_KEY : AST_UNIQUE,
-                                     .included = included_names(arena, source, index)};
+                                     .included = included_names(arena, source, index),
+                                     .nulls_not_distinct = index->nulls_not_distinct,
+                                     .parameters = parameters_of(arena, index)};
         for (uint32_t c = 0; c < index->column_count; c++)
             add_name(arena, &key.columns, source->columns[index->columns[c].column].name);
         add_constraint(arena, create, key);
@@ -179,16 +194,22 @@ enum status ddl_like_expand(struct ddl *ddl, const struct sql_table ***sources) 
 
 static enum status index_tree(struct ddl *ddl, const struct sql_table *source,
                               const struct sql_index *index, struct ast_create_index *create) {
+    create->method = sql_index_methods[index->method].name;
     create->unique = index->unique;
+    create->nulls_not_distinct = index->nulls_not_distinct;
+    create->parameters = parameters_of(ddl->arena, index);
     create->included = included_names(ddl->arena, source, index);
     create->columns = ARENA_ARRAY(ddl->arena, struct ast_index_column, index->column_count);
     create->column_count = index->column_count;
     for (uint32_t c = 0; c < index->column_count; c++) {
-        const struct sql_index_column *from = &index->columns[c];
+        const struct sql_index_column declared = sql_index_declared(&index->columns[c]);
+        const struct sql_index_column *from = &declared;
         struct ast_index_column *to = &create->columns[c];
         to->collate.collation = from->collation;
         to->order.descending = from->descending;
-        to->order.nulls = from->nulls_first ? AST_NULLS_FIRST : AST_NULLS_LAST;
+        to->operator_class = from->operator_class;
+        if (from->nulls_first != from->descending)
+            to->order.nulls = from->nulls_first ? AST_NULLS_FIRST : AST_NULLS_LAST;
         if (from->expression)
             TRY(parse_stored(ddl, from->expression, &to->order.value, &to->text));
         else
@@ -202,7 +223,7 @@ static enum status index_tree(struct ddl *ddl, const struct sql_table *source,
 static enum status copy_index(struct ddl *ddl, const struct sql_table *source,
                               const struct sql_index *index, struct ast_relation name) {
     struct sql_catalog catalog = {.context = ddl->context, .find_table = sql_system_find_table};
-    struct ast_create_index create = {.relation = name, .method = "btree"};
+    struct ast_create_index create = {.relation = name};
     struct ast_statement statement = {.kind = AST_CREATE_INDEX, .create_index = &create};
     struct bound_statement *bound;
     struct sql_table changed;

@@ -124,7 +124,7 @@ static enum status rebuild_relation(struct ddl *ddl, const struct ast_reindex *r
     }
     TRY(status);
     TRY(sql_catalog_view_read_id(ddl->catalog, found.table_id, &table, ddl->error));
-    if (table->kind != AST_TABLE || reindex->is_index != (found.index_id != 0)) {
+    if (!sql_has_rows(table) || reindex->is_index != (found.index_id != 0)) {
         return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not %s", name->name,
                              reindex->is_index ? "an index" : "a table or materialized view");
     }
@@ -160,7 +160,7 @@ static enum status rebuild_all(struct ddl *ddl, const char *schema) {
     TRY(ddl_search_all(ddl, &all));
     for (size_t i = 0; i < all.count; i++) {
         const struct sql_table *table = all.items[i];
-        if (table->kind != AST_TABLE || table->index_count == 1) continue;
+        if (!sql_has_rows(table) || table->index_count == 1) continue;
         if (schema ? strcmp(table->schema, schema) != 0 : ddl_is_temporary(table)) continue;
         sql_statement_go_on(ddl->context);
         sql_transaction(ddl->context);

@@ -9,6 +9,7 @@
 #include "sql_ddl_alter.h"
 #include "sql_entry_sort.h"
 #include "sql_inner.h"
+#include "sql_placement.h"
 #include "sql_retention.h"
 #include "sql_tree.h"
 #include "sql_walk.h"
@@ -33,6 +34,15 @@ enum status alter_say_of_old(struct sql_error *error, enum status status) {
     return status;
 }
 
+/* For the copy: a table that can be read and written, whose rules hold or are checked later. */
+static void make_bare(struct sql_table *table) {
+    table->check_count = table->foreign_key_count = table->referrer_count = 0;
+    table->trigger_count = table->use_count = 0;
+    table->kind = AST_TABLE;
+    table->query = NULL;
+    table->unpopulated = false;
+}
+
 /* The rows as they are, by nothing but their key. */
 static enum status set_aside(struct alter *alter, struct sql_table *old) {
     struct ddl *ddl = alter->ddl;
@@ -44,7 +54,7 @@ static enum status set_aside(struct alter *alter, struct sql_table *old) {
     old->id = 0;
     old->indexes = rows;
     old->index_count = 1;
-    old->check_count = old->foreign_key_count = old->referrer_count = old->trigger_count = 0;
+    make_bare(old);
     return sql_catalog_create_table(ddl->catalog, old, ddl->error);
 }
 
@@ -111,15 +121,16 @@ static enum status rewrite(struct alter *alter, const struct sql_table *after,
         arena_dup(ddl->arena, after->columns, after->column_count * sizeof *columns);
     TRY(set_aside(alter, &old));
     TRY(sql_catalog_new_id(ddl->catalog, &changed.storage_id, ddl->error));
+    TRY(sql_placement_forget_spread(ddl->catalog->txn, &changed, ddl->error));
     for (uint32_t i = 0; i < after->column_count; i++) {
         /* Generated values are kept, unless they may spell an enum label that is renamed. */
         bool computed = columns[i].generation == AST_STORED && values && !values[i] &&
                         ddl->statement->kind != AST_ALTER_TABLE;
         if (!computed && has_column(&old, columns[i].id)) columns[i].generation = AST_DEFAULTED;
     }
-    struct sql_table bare = changed; /* the rules hold, or are checked later */
+    struct sql_table bare = changed;
     bare.columns = columns;
-    bare.check_count = bare.foreign_key_count = bare.referrer_count = bare.trigger_count = 0;
+    make_bare(&bare);
     TRY(alter_save(alter, &bare));
     TRY(copy_rows(alter, &old, values, sorts));
     TRY(sql_catalog_drop_table(ddl->catalog, &old, ddl->error));

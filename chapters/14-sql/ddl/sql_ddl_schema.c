@@ -67,6 +67,9 @@ static enum status choose_schema(struct ddl *ddl, const struct ast_relation *rel
 enum status ddl_choose_schema(struct ddl *ddl, const struct ast_relation *relation, bool temporary,
                               const char **out) {
     TRY(choose_schema(ddl, relation, temporary, out));
+    if (ddl->context->refreshing && sql_path_temporary_node(*out) != 0)
+        return sql_error_set(ddl->error, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                             "cannot create temporary table within security-restricted operation");
     TRY(sql_access_check_schema(ddl->context, sql_roles_current(ddl->context), *out,
                                 SQL_PRIVILEGE_CREATE, ddl->error));
     return ddl_keep_role(ddl, ddl->context->identity.role);

@@ -3,6 +3,7 @@
 #include "sql_binder.h"
 #include "sql_catalog_store.h"
 #include "sql_ddl_internal.h"
+#include "sql_placement.h"
 #include "sql_sequences.h"
 
 struct truncation {
@@ -86,7 +87,9 @@ enum status ddl_truncate(struct ddl *ddl) {
         TRY(ddl_lock(ddl, table, AST_LOCK_ACCESS_EXCLUSIVE));
         TRY(ddl->context->upcalls->query.refuse_use(ddl->context, table, "TRUNCATE", ddl->arena,
                                                     ddl->error));
-        TRY(sql_catalog_new_storage(ddl->catalog, table, ddl->error));
+        struct sql_table emptied = *table;
+        TRY(sql_placement_forget_spread(ddl->catalog->txn, &emptied, ddl->error));
+        TRY(sql_catalog_new_storage(ddl->catalog, &emptied, ddl->error));
     }
     return statement->restart ? restart_sequences(&truncation) : STATUS_OK;
 }

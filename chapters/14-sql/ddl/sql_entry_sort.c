@@ -4,17 +4,24 @@
 
 #include <string.h>
 
+#include "sql_inverted.h"
+
 enum { STEPS_A_ROW = 200 };
+/* The entries of one term differ only at the end of their keys, so most comparisons read the keys.
+ * Runs that fit the CPU's cache repay their spilling. */
+enum { INVERTED_RUN_BYTES = 8 << 20 };
 
 void sql_entry_sort_init(struct sql_entry_sort *sort, const struct sql_context *context,
                          const struct sql_table *table, struct budget *memory) {
     struct sql_spill_space *spill = context->server->spill;
-    *sort = (struct sql_entry_sort){0};
+    *sort = (struct sql_entry_sort){.server = context->server};
     arena_init_from(&sort->arena, memory);
     sql_entry_maker_init(&sort->maker, &sort->arena, table);
     sort->row = ARENA_ARRAY(&sort->arena, struct sql_datum, table->column_count);
-    sort->sorter =
-        sql_pair_sorter_new(memory, spill->dir != NULL ? spill : NULL, context->work_bytes);
+    uint64_t work_bytes = context->work_bytes;
+    if (work_bytes == 0 && spill->dir != NULL && sql_table_has_inverted(table))
+        work_bytes = INVERTED_RUN_BYTES;
+    sort->sorter = sql_pair_sorter_new(memory, spill->dir != NULL ? spill : NULL, work_bytes);
 }
 
 void sql_entry_sort_deinit(struct sql_entry_sort *sort) {
@@ -25,13 +32,30 @@ void sql_entry_sort_deinit(struct sql_entry_sort *sort) {
     arena_deinit(&sort->arena);
 }
 
+static enum status add_inverted(struct sql_entry_sort *sort, const struct sql_index *index,
+                                struct sql_error *error) {
+    const struct sql_inverted_ops *inverted;
+    struct sql_entry_list list;
+    struct arena *scratch = &sort->maker.scratch;
+    arena_reset(scratch);
+    TRY(sql_plugins_inverted(sort->server, &inverted, error));
+    TRY(inverted->entries(scratch, sort->maker.table, index, sort->row, &list, error));
+    for (uint32_t i = 0; i < list.count && pace_step(arena_pace(scratch), STEPS_A_ROW); i++) {
+        struct sql_pair pair = {slice_from(list.keys[i], sizeof(uint64_t)), list.value};
+        TRY(sql_pair_sorter_add(sort->sorter, pair, error));
+    }
+    return STATUS_OK;
+}
+
 enum status sql_entry_sort_add(struct sql_entry_sort *sort, uint32_t index,
                                const struct sql_batch *rows, struct sql_error *error) {
     const struct sql_entry *entry = &sort->entry;
+    const struct sql_index *built = &sort->maker.table->indexes[index];
     struct pace *pace = arena_pace(&sort->arena);
     for (uint32_t i = 0; i < rows->row_count; i++) {
         for (uint32_t c = 0; c < rows->column_count; c++)
             sort->row[c] = sql_column_get(&rows->columns[c], i);
+        if (built->method == SQL_GIN) TRY(add_inverted(sort, built, error));
         TRY(sql_entry_make(&sort->maker, index, sort->row, &sort->entry, error));
         if (!pace_step(pace, STEPS_A_ROW + entry->key.len + entry->value.len)) break;
         if (!entry->present) continue;

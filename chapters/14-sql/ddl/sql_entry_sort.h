@@ -12,6 +12,7 @@
 
 /* Embedded in its owner. */
 struct sql_entry_sort {
+    const struct sql_server *server;
     struct arena arena;
     struct sql_entry_maker maker;
     struct sql_entry entry;

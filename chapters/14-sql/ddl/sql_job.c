@@ -13,6 +13,7 @@
 #include "sql_catalog_store.h"
 #include "sql_changes.h"
 #include "sql_database.h"
+#include "sql_inverted.h"
 #include "sql_row_writer.h"
 #include "sql_sorted_build.h"
 
@@ -32,6 +33,13 @@ static const struct sql_job_kind *find_kind(const char *name) {
         if (strcmp(kinds[i]->name, name) == 0) return kinds[i];
     }
     return NULL;
+}
+
+bool sql_job_builds(const struct sql_job_slice *slice, const struct sql_job_kind *kind,
+                    const struct sql_index *index) {
+    if (kind == &sql_job_create_index) return index->id == slice->object_id;
+    if (kind == &sql_job_reindex) return index->replaces != 0;
+    return sql_index_is_new_unique(index);
 }
 
 /* ---- rows of the catalog --------------------------------------------------------------------- */
@@ -177,13 +185,29 @@ struct visitor {
     struct sql_job_slice *slice;
     struct sql_bulk_sample *sample;
     uint64_t position;
+    const struct sql_job_kind *kind;
 };
+
+/* sql_backfill skips inverted indexes. */
+static enum status backfill_inverted(const struct visitor *visitor, const struct sql_batch *rows,
+                                     struct sql_error *error) {
+    const struct sql_job_slice *slice = visitor->slice;
+    for (uint32_t i = 1; i < slice->table->index_count; i++) {
+        const struct sql_index *index = &slice->table->indexes[i];
+        const struct sql_inverted_ops *inverted;
+        if (index->method != SQL_GIN || !sql_job_builds(slice, visitor->kind, index)) continue;
+        TRY(sql_plugins_inverted(slice->context->server, &inverted, error));
+        TRY(inverted->backfill(slice->context, slice->table, index, rows, error));
+    }
+    return STATUS_OK;
+}
 
 static enum status sample_and_visit(void *arg, const struct sql_batch *rows,
                                     struct sql_error *error) {
     struct visitor *visitor = arg;
     sql_bulk_sample_add(visitor->sample, visitor->slice->table, rows, visitor->position);
     visitor->position += rows->row_count;
+    TRY(backfill_inverted(visitor, rows, error));
     return visitor->visit(visitor->slice, rows, error);
 }
 
@@ -204,8 +228,8 @@ static enum status walk_on(struct worker *worker, struct sql_job_slice *slice, J
     const struct sql_job_kind *kind = find_kind(job->kind);
     if (kind == &sql_job_create_index && !begun && worker->sample == NULL)
         worker->sample = sql_bulk_sample_new(worker->server, slice->table);
-    struct visitor visitor = {kind->pass(slice->table, job->pass), slice, worker->sample,
-                              walk.rows};
+    struct visitor visitor = {kind->pass(slice->table, job->pass), slice, worker->sample, walk.rows,
+                              kind};
     sql_bulk_use_batches(worker->server, context->txn);
     enum status status = sql_walk_bound(&walk, context->txn, error);
     if (status == STATUS_OK && sql_sorted_build_applies(&worker->sorted, slice, kind, job))

@@ -44,6 +44,10 @@ struct sql_job_kind {
 /* Each in the file of what it builds. */
 extern const struct sql_job_kind sql_job_create_index, sql_job_alter_table, sql_job_reindex;
 
+/* Is this one of the indexes that the job fills? */
+bool sql_job_builds(const struct sql_job_slice *slice, const struct sql_job_kind *kind,
+                    const struct sql_index *index);
+
 /* Commits the session's transaction together with a new job, and does the job. CANCELLED, INVALID:
  * the change was taken back. UNKNOWN_OUTCOME: other nodes will go on with it. */
 enum status sql_job_run(struct sql_context *context, const struct sql_job_kind *kind,

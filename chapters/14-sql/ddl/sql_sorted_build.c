@@ -47,13 +47,6 @@ static const struct sql_sorted_build_sizes *sizes_of(const struct sql_context *c
 
 /* ---- which jobs ------------------------------------------------------------------------------ */
 
-static bool is_built(const struct sql_job_slice *slice, const struct sql_job_kind *kind,
-                     const struct sql_index *index) {
-    if (kind == &sql_job_create_index) return index->id == slice->object_id;
-    if (kind == &sql_job_reindex) return index->replaces != 0;
-    return sql_index_is_new_unique(index);
-}
-
 /* Whether an ALTER TABLE job also has to fill or check the rows. */
 static bool changes_rows(const struct sql_table *table) {
     for (uint32_t c = 0; c < table->column_count; c++)
@@ -67,13 +60,18 @@ static bool changes_rows(const struct sql_table *table) {
 bool sql_sorted_build_applies(const struct sql_sorted_build *build,
                               const struct sql_job_slice *slice, const struct sql_job_kind *kind,
                               const JobDescriptor *job) {
-    uint64_t least_rows = sizes_of(slice->context)->unsorted_rows;
-    if (job->pass != 0 || job->rows < least_rows) return false;
-    if (build->max_rows != 0 && build->max_rows < least_rows) return false;
+    enum { TERMS_A_ROW = 32 }; /* a guess */
+    if (job->pass != 0) return false;
     if (!feature_enabled(slice->context->server->options.features, FEATURE_LEVEL_2)) return false;
     if (kind == &sql_job_alter_table && changes_rows(slice->table)) return false;
-    for (uint32_t i = 1; i < slice->table->index_count; i++)
-        if (is_built(slice, kind, &slice->table->indexes[i])) return true;
+    for (uint32_t i = 1; i < slice->table->index_count; i++) {
+        const struct sql_index *index = &slice->table->indexes[i];
+        uint64_t least_rows = sizes_of(slice->context)->unsorted_rows;
+        if (index->method == SQL_GIN) least_rows = (least_rows + TERMS_A_ROW - 1) / TERMS_A_ROW;
+        if (sql_job_builds(slice, kind, index) && job->rows >= least_rows &&
+            (build->max_rows == 0 || build->max_rows >= least_rows))
+            return true;
+    }
     return false;
 }
 
@@ -263,7 +261,7 @@ enum status sql_sorted_build_run(struct sql_sorted_build *build, struct sql_job_
                       .sample = sample,
                       .first_row = walk->rows};
     for (uint32_t i = 1; i < run.table->index_count; i++)
-        if (is_built(slice, kind, &run.table->indexes[i])) run.indexes[run.index_count++] = i;
+        if (sql_job_builds(slice, kind, &run.table->indexes[i])) run.indexes[run.index_count++] = i;
     struct budget memory;
     sql_statement_budget(context, &context->memory, &memory);
     sql_retention_keep(context->server, context->txn);

@@ -14,6 +14,7 @@
 #include "mem.h"
 #include "sql_acl.h"
 #include "sql_inner.h"
+#include "sql_inverted.h"
 #include "sql_moves.h"
 #include "sql_references.h"
 #include "txn_locks.h"
@@ -63,6 +64,7 @@ void dml_count(struct dml *dml, uint32_t at) {
 
 enum status dml_note(struct dml *dml, const struct sql_datum *old_row,
                      const struct sql_datum *new_row, struct sql_error *error) {
+    if (dml->inverted) TRY(dml->inverted->write(&dml->writer, old_row, new_row, error));
     sql_references_note(dml->references, old_row, new_row);
     return dml->triggers ? dml->triggers->after(dml, old_row, new_row, error) : STATUS_OK;
 }
@@ -78,6 +80,17 @@ void dml_take_inserted(struct dml *dml, uint32_t at) {
     }
 }
 
+/* A few rows with many terms write as much as a whole batch of others, so a load cannot wait for
+ * the end of the batch. *stepped: the session's written bytes after the last step. */
+static enum status step_early(struct dml *dml, uint64_t *stepped, struct sql_error *error) {
+    enum { STEP_BYTES = 4 << 20 };
+    if (dml->context->written_bytes < *stepped + STEP_BYTES) return STATUS_OK;
+    TRY(sql_row_writer_flush(&dml->writer, error));
+    TRY(sql_load_step(&dml->load, error));
+    *stepped = dml->context->written_bytes;
+    return STATUS_OK;
+}
+
 static enum status insert_batch(struct dml *dml, struct sql_eval_context *context,
                                 const struct sql_batch *batch, struct sql_error *error) {
     sql_row_rules_take(&dml->inserted, batch, NULL);
@@ -88,6 +101,7 @@ static enum status insert_batch(struct dml *dml, struct sql_eval_context *contex
     TRY(sql_row_rules_check(&dml->inserted, context, error));
     TRY(sql_batch_check_width(&dml->inserted.rows, &dml->context->memory, error));
     if (dml->plan->conflict != NULL) return dml_insert_or(dml, context, batch, error);
+    uint64_t stepped = dml->context->written_bytes;
     for (uint32_t i = 0; i < sql_batch_rows(batch); i++) {
         uint32_t at = sql_selected(batch->selection, i);
         dml_take_inserted(dml, at);
@@ -96,6 +110,7 @@ static enum status insert_batch(struct dml *dml, struct sql_eval_context *contex
             (void)dml_mark_written(dml, sql_row_writer_key(&dml->writer, dml->row));
         TRY(dml_note(dml, NULL, dml->row, error));
         dml_count(dml, at);
+        if (dml->inverted) TRY(step_early(dml, &stepped, error));
     }
     TRY(sql_row_writer_flush(&dml->writer, error));
     sql_load_sample(&dml->load, &dml->inserted.rows);
@@ -281,8 +296,11 @@ enum status dml_write(struct dml_statement *statement, const struct sql_plan *pl
             return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                                  "this node cannot run triggers");
     }
+    if (sql_table_has_inverted(plan->write.table))
+        TRY(sql_plugins_inverted(context->server, &dml.inverted, error));
     prepare(&dml, statement, plan);
-    enum status status = sql_references_new(context, plan->write.table, &dml.references, error);
+    enum status status =
+        sql_references_new(context, plan->write.table, plan, &dml.references, error);
     if (status == STATUS_OK) status = write_rows(&dml, plan, error);
     status = sql_load_end(&dml.load, status, error);
     *rows = dml.count;

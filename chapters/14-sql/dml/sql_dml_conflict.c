@@ -209,6 +209,7 @@ static enum status update(struct dml *dml, const struct conflicts *conflicts, st
     struct sql_entry *entry = &dml->writer.after;
     (void)dml_mark_written(dml, key);
     TRY(dml_replace(dml, &conflicts->both, conflicts->places, at, error));
+    sql_returning_set_xmax(&dml->returning, at, true);
     (void)dml_mark_written(dml, sql_row_writer_key(&dml->writer, dml->row));
     for (uint32_t a = 0; a < plan->index_count; a++) {
         if (plan->indexes[a] == 0) continue;

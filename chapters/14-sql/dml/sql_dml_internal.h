@@ -45,8 +45,9 @@ struct dml {
     struct sql_references *references;      /* NULL: no foreign key is concerned */
     const struct sql_trigger_ops *triggers; /* NULL: the table has none */
     void *trigger_state;
-    txn_savepoint_id read_at; /* the old rows are as the transaction had them then */
-    uint64_t count;           /* rows written */
+    const struct sql_inverted_ops *inverted; /* NULL: the table has no such index */
+    txn_savepoint_id read_at;                /* the old rows are as the transaction had them then */
+    uint64_t count;                          /* rows written */
 };
 
 /* Row triggers, which a plug-in runs (sql_plugin.h). Called only for tables that have some. */
@@ -77,7 +78,7 @@ bool dml_mark_written(struct dml *dml, struct slice key);
 bool dml_was_written(struct dml *dml, struct slice key);
 /* Row `at` of the input was written, as dml->row. */
 void dml_count(struct dml *dml, uint32_t at);
-/* Tells foreign keys and AFTER triggers of a row, as sql_references_note. */
+/* Tells inverted indexes, foreign keys and AFTER triggers of a row, as sql_references_note. */
 enum status dml_note(struct dml *dml, const struct sql_datum *old_row,
                      const struct sql_datum *new_row, struct sql_error *error) MUST_CHECK;
 /* Row `at` of those to be inserted, with a hidden key of its own if it has one: to dml->row. */

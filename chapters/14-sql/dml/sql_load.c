@@ -8,6 +8,7 @@
 #include "sql_catalog_store.h"
 #include "sql_changes.h"
 #include "sql_copy.h"
+#include "sql_inverted.h"
 #include "sql_retention.h"
 #include "sql_shards.h"
 #include "txn_buffer.h"
@@ -241,7 +242,8 @@ static enum status may_relocate(const struct sql_load *load, bool *allowed,
     return was_empty(load, before, TXN_KEEP, allowed, error);
 }
 
-/* Changes the descriptor as TRUNCATE does, and directs the writer to the new storage. */
+/* Changes the descriptor as TRUNCATE does, and directs the writer to the new storage. A spread
+ * table keeps its shards, because the keys that were made so far name them. */
 static enum status assign_storage(struct sql_load *load, struct sql_error *error) {
     struct sql_row_writer *writer = load->writer;
     struct sql_catalog_view *catalog = &writer->context->catalog;
@@ -373,6 +375,10 @@ void sql_load_begin(struct sql_load *load, struct sql_row_writer *writer) {
 
 void sql_load_begin_index(struct sql_load *load, struct sql_row_writer *writer, uint32_t index_id) {
     begin_load(load, writer, SQL_LOAD_INDEX, index_id);
+    for (uint32_t i = 1; i < writer->table->index_count; i++) {
+        const struct sql_index *index = &writer->table->indexes[i];
+        if (index->id == index_id && index->method == SQL_GIN) load->unfilled = index;
+    }
 }
 
 void sql_load_sample(struct sql_load *load, const struct sql_batch *rows) {
@@ -397,6 +403,7 @@ enum status sql_load_put_entry(struct sql_load *load, struct slice key, struct s
     struct sql_context *context = writer->context;
     struct error lower;
     size_t before_bytes = txn_buffer_bytes(writer->txn);
+    load->unfilled = NULL;
     enum status status = unique ? txn_put_absent(writer->txn, key, value, 0, &lower)
                                 : txn_put(writer->txn, key, value, &lower);
     if (status == STATUS_EXISTS)
@@ -435,9 +442,17 @@ enum status sql_load_step(struct sql_load *load, struct sql_error *error) {
     return load->state == SQL_LOAD_IN_PORTIONS ? commit_full_portion(load, error) : STATUS_OK;
 }
 
+/* A build that could not sort has used the row writer, which skips inverted indexes. */
+static enum status fill_inverted(struct sql_load *load, struct sql_error *error) {
+    const struct sql_inverted_ops *inverted;
+    TRY(sql_plugins_inverted(load->writer->context->server, &inverted, error));
+    return inverted->load(load, load->unfilled, error);
+}
+
 enum status sql_load_end(struct sql_load *load, enum status status, struct sql_error *error) {
     struct sql_context *context = load->writer->context;
     struct error lower;
+    if (load->unfilled && status == STATUS_OK) status = fill_inverted(load, error);
     if (load->state == SQL_LOAD_IN_PORTIONS && status == STATUS_OK) status = take_over(load, error);
     if (status != STATUS_OK) status = await_after_failure(load, status, error);
     if (load->rows >= SQL_BULK_ROWS_MIN && status == STATUS_OK) status = finish_bulk(load, error);

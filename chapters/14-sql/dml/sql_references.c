@@ -11,6 +11,7 @@
 #include "sql_keys.h"
 #include "sql_lexer.h"
 #include "sql_row_store.h"
+#include "sql_write_scope.h"
 #include "txn_locks.h"
 #include "txn_predicate.h"
 
@@ -120,10 +121,12 @@ static enum status add_children(struct sql_context *context, struct sql_referenc
 }
 
 static enum status add_parents(struct sql_context *context, struct sql_references *references,
-                               const struct sql_table *table, struct sql_error *error) {
+                               const struct sql_table *table, const struct sql_plan *plan,
+                               struct sql_error *error) {
     for (uint32_t k = 0; k < table->foreign_key_count; k++) {
         const struct sql_foreign_key *key = &table->foreign_keys[k];
         const struct sql_table *parent = table;
+        if (!sql_write_may_need_parent(plan, key)) continue;
         if (key->parent_id != table->id) TRY(find_other(context, key->parent_id, &parent, error));
         add_reference(context, references, key, table, parent, false);
     }
@@ -131,7 +134,8 @@ static enum status add_parents(struct sql_context *context, struct sql_reference
 }
 
 enum status sql_references_new(struct sql_context *context, const struct sql_table *table,
-                               struct sql_references **out, struct sql_error *error) {
+                               const struct sql_plan *plan, struct sql_references **out,
+                               struct sql_error *error) {
     struct sql_catalog_pins *outer = context->catalog.pins;
     *out = NULL;
     if (table->foreign_key_count + table->referrer_count == 0) return STATUS_OK;
@@ -144,8 +148,13 @@ enum status sql_references_new(struct sql_context *context, const struct sql_tab
     /* The rows that will be noted have the columns of `table`. */
     if (status == STATUS_OK && !context->catalog.changed && pinned->version != table->version)
         status = sql_error_from_status(error, STATUS_CONFLICT);
-    if (status == STATUS_OK) status = add_parents(context, references, pinned, error);
-    if (status == STATUS_OK) status = add_children(context, references, pinned, error);
+    if (status == STATUS_OK && pinned->version != table->version) plan = NULL;
+    /* Stricter levels verify each descriptor only once, and repeat only their first statement if
+     * one is out of date. So it is better to find that out early. */
+    if (txn_isolation_level(context->txn) != TXN_READ_COMMITTED) plan = NULL;
+    if (status == STATUS_OK) status = add_parents(context, references, pinned, plan, error);
+    if (status == STATUS_OK && sql_write_may_affect_children(plan))
+        status = add_children(context, references, pinned, error);
     context->catalog.pins = outer;
     if (status == STATUS_OK) {
         *out = references;
@@ -165,7 +174,7 @@ static enum status lock_other(struct sql_context *context, const struct referenc
 enum status sql_references_prepare(struct sql_context *context, const struct sql_table *table,
                                    struct sql_error *error) {
     struct sql_references *references;
-    TRY(sql_references_new(context, table, &references, error));
+    TRY(sql_references_new(context, table, NULL, &references, error));
     if (references == NULL) return STATUS_OK;
     enum status status = STATUS_OK;
     for (size_t i = 0; i < references->count && status == STATUS_OK; i++) {

@@ -16,12 +16,14 @@
 #include "sql_context.h"
 #include "sql_error.h"
 
+struct sql_plan;
 struct sql_references;
 
 /* Of one statement that writes the table. NULL, which is fine below: no foreign key is
- * concerned. */
+ * concerned. `plan` is the statement's write, or NULL if it may do anything. */
 enum status sql_references_new(struct sql_context *context, const struct sql_table *table,
-                               struct sql_references **out, struct sql_error *error) MUST_CHECK;
+                               const struct sql_plan *plan, struct sql_references **out,
+                               struct sql_error *error) MUST_CHECK;
 /* For a statement that cannot be repeated once it has begun to write the table: reads the
  * descriptors that sql_references_new will need, and locks the parents. May suspend. */
 enum status sql_references_prepare(struct sql_context *context, const struct sql_table *table,

@@ -19,16 +19,18 @@ void sql_returning_begin(struct sql_returning *returning, struct arena *scratch,
                          const struct sql_batch *input) {
     const struct sql_table *table = returning->plan->write.table;
     uint32_t own = table->column_count;
+    bool inserts = returning->plan->kind == SQL_PLAN_INSERT;
     if (returning->rows == NULL) return;
     struct sql_batch *written = &returning->written;
     *written = (struct sql_batch){.row_count = input->row_count,
-                                  .column_count = own + input->column_count};
+                                  .column_count = own + (inserts ? 1 : input->column_count)};
     written->columns = ARENA_ARRAY(scratch, struct sql_column, written->column_count);
     for (uint32_t c = 0; c < own; c++)
         sql_column_init(&written->columns[c], scratch, table->columns[c].type.type,
                         input->row_count);
-    for (uint32_t c = 0; c < input->column_count; c++)
+    for (uint32_t c = 0; c < input->column_count && !inserts; c++)
         written->columns[own + c] = input->columns[c];
+    if (inserts) sql_column_init(&written->columns[own], scratch, SQL_XID, input->row_count);
     returning->selected = ARENA_ARRAY(scratch, uint16_t, input->row_count);
 }
 
@@ -37,6 +39,14 @@ void sql_returning_add(struct sql_returning *returning, const struct sql_datum *
     for (uint32_t c = 0; c < returning->plan->write.table->column_count; c++)
         sql_column_set(&returning->written.columns[c], at, &row[c]);
     returning->selected[returning->written.selection.count++] = (uint16_t)at;
+    sql_returning_set_xmax(returning, at, false);
+}
+
+void sql_returning_set_xmax(struct sql_returning *returning, uint32_t at, bool updated) {
+    struct sql_datum xmax = sql_datum_int(SQL_XID, updated);
+    if (returning->rows == NULL || returning->plan->kind != SQL_PLAN_INSERT) return;
+    sql_column_set(&returning->written.columns[returning->plan->write.table->column_count], at,
+                   &xmax);
 }
 
 enum status sql_returning_end(struct sql_returning *returning, struct sql_eval_context *context,

@@ -24,6 +24,8 @@ void sql_returning_begin(struct sql_returning *returning, struct arena *scratch,
 /* Row `at` of the input was written as `row`: one value for each column of the table, borrowed.
  * Rows come in the input's order. */
 void sql_returning_add(struct sql_returning *returning, const struct sql_datum *row, uint32_t at);
+/* After that, for an INSERT: whether ON CONFLICT has updated the row. */
+void sql_returning_set_xmax(struct sql_returning *returning, uint32_t at, bool updated);
 /* Computes what the batch returns. */
 enum status sql_returning_end(struct sql_returning *returning, struct sql_eval_context *context,
                               struct sql_error *error) MUST_CHECK;

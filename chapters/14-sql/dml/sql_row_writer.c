@@ -288,7 +288,7 @@ static void print_key(const struct sql_clock *clock, const struct sql_table *tab
             sql_datum_apply_typmod(&arena, column->type.typmod, true, &value, &error) == STATUS_OK)
             sql_datum_print(&value, clock, values);
         else
-            buf_append_string(values, "...");
+            buf_append_string(values, value.is_null && !reader.failed ? "null" : "...");
     }
     arena_deinit(&arena);
 }

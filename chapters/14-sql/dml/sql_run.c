@@ -57,7 +57,8 @@ static bool prefers_late_lock(const struct sql_source *source, const struct sql_
     /* A locking scan meets rows that are inserted meanwhile, which could restart it again. */
     if (isolation == TXN_READ_COMMITTED && context->retried) return true;
     if (!txn_has_lock_modes(source->txn)) return false;
-    if (input->kind == SQL_PLAN_SCAN && !input->scan.filter) return false;
+    if (input->kind == SQL_PLAN_SCAN && !input->scan.filter && !input->scan.bounds.search)
+        return false;
     if (isolation == TXN_READ_COMMITTED) return true;
     if (context->retried || (input->kind == SQL_PLAN_SCAN && input->scan.points)) return false;
     return isolation == TXN_SNAPSHOT || sql_is_alone(context, true);
@@ -165,10 +166,42 @@ enum status sql_run_lock_tables(struct sql_context *context, const struct sql_pr
     return STATUS_OK;
 }
 
+static enum status check_populated(const struct bound_statement *bound, struct sql_error *error) {
+    for (uint32_t i = 0; i < bound->access_count; i++) {
+        if (!bound->accesses[i].table->unpopulated) continue;
+        (void)sql_error_set(error, "55000", "materialized view \"%s\" has not been populated",
+                            bound->accesses[i].table->name);
+        sql_error_hint(error, "Use the REFRESH MATERIALIZED VIEW command.");
+        return STATUS_INVALID;
+    }
+    return STATUS_OK;
+}
+
+/* In PostgreSQL, the query of a plain refresh sees the view's old rows. Here they are gone. */
+static enum status check_not_emptied(const struct sql_refreshing *refreshing,
+                                     const struct bound_statement *bound, struct sql_error *error) {
+    for (; refreshing; refreshing = refreshing->outer) {
+        for (uint32_t i = 0; i < bound->access_count; i++) {
+            const struct sql_table *table = bound->accesses[i].table;
+            if (table->kind != AST_MATERIALIZED_VIEW || table->id != refreshing->emptied_id)
+                continue;
+            (void)sql_error_set(
+                error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                "reading materialized view \"%s\" in its own refresh is not supported",
+                table->name);
+            sql_error_hint(error, "Use REFRESH MATERIALIZED VIEW CONCURRENTLY.");
+            return STATUS_INVALID;
+        }
+    }
+    return STATUS_OK;
+}
+
 enum status sql_run_start(struct sql_context *context, const struct sql_execution_request *request,
                           struct sql_run **out, struct sql_error *error) {
     *out = NULL;
     TRY(sql_run_lock_tables(context, request->prepared, error));
+    TRY(check_populated(request->prepared->bound, error));
+    TRY(check_not_emptied(context->refreshing, request->prepared->bound, error));
     struct sql_run *run = sql_run_kept(request->memory, NULL, 0);
     run->source = (struct sql_source){
         .context = context, .txn = sql_transaction(context), .memory = request->memory};

@@ -11,6 +11,7 @@
 #include "sql_binder.h"
 #include "sql_catalog_store.h"
 #include "sql_copy.h"
+#include "sql_inverted.h"
 #include "sql_shards.h"
 #include "sql_system.h"
 #include "txn_marker.h"
@@ -34,6 +35,11 @@ struct source_cursor {
     size_t row_count, row_at;
 
     struct sql_system_cursor system; /* the table is computed */
+
+    /* an inverted index */
+    const struct sql_inverted_ops *inverted;
+    struct sql_search *search;  /* NULL: none is open */
+    struct sql_plan_scan whole; /* takes the place of `scan` if the index cannot help */
 
     struct arena arena;          /* the keys of the points or ranges that are being read */
     struct slice *keys, *values; /* the page that is given */
@@ -259,7 +265,7 @@ static enum status get_points(struct source_cursor *cursor, uint32_t count,
 
 /* Keys that are read together are locked range by range, which with shards is not their order. */
 static bool locks_one_by_one(const struct sql_plan_scan *scan) {
-    return scan->for_write && scan->ordered && scan->table->hash_shards > 0;
+    return scan->for_write && scan->ordered && sql_table_shards(scan->table) > 0;
 }
 
 static enum status next_points(struct source_cursor *cursor, uint32_t max_rows,
@@ -336,9 +342,8 @@ static void begin_ranges(struct source_cursor *cursor) {
                             .savepoint = &cursor->opened,
                             .program = cursor->program};
     set_gaps(&cursor->arena, ranges, count, &scan);
-    unsigned shards = sql_index_shards(cursor->scan->table, cursor->scan->index);
-    if (shards > 0)
-        sql_shard_scan_open(&cursor->shards, cursor->source->txn, shards, &scan);
+    if (sql_index_shards(cursor->scan->table, cursor->scan->index) > 0)
+        sql_shard_scan_open(&cursor->shards, cursor->source->txn, cursor->scan->table, &scan);
     else
         cursor->range = txn_scan_open(cursor->source->txn, &scan);
 }
@@ -375,6 +380,37 @@ static enum status next_rows(struct source_cursor *cursor, uint32_t max_rows,
     }
     *page = (struct sql_row_page){cursor->keys, cursor->values, count};
     return STATUS_OK;
+}
+
+/* ---- inverted indexes ------------------------------------------------------------------------ */
+
+static enum status open_search(struct source_cursor *cursor, struct sql_error *error) {
+    static const struct sql_span everything = {0};
+    const struct sql_source *source = cursor->source;
+    struct sql_search_request request = {.context = source->context,
+                                         .txn = source->txn,
+                                         .memory = source->memory,
+                                         .scan = cursor->scan,
+                                         .operands = cursor->spans[0].prefix,
+                                         .flags = scan_flags(cursor),
+                                         .savepoint = &cursor->opened};
+    TRY(sql_plugins_inverted(source->context->server, &cursor->inverted, error));
+    TRY(cursor->inverted->search_open(&request, &cursor->search, error));
+    if (cursor->search != NULL) return STATUS_OK;
+    cursor->whole = *cursor->scan;
+    cursor->whole.index = &cursor->scan->table->indexes[0];
+    cursor->scan = &cursor->whole;
+    cursor->spans = &everything;
+    return STATUS_OK;
+}
+
+static enum status next_entries(struct source_cursor *cursor, uint32_t max_rows,
+                                struct sql_row_page *page, struct sql_error *error) {
+    if (cursor->scan->points) return next_points(cursor, max_rows, page, error);
+    if (cursor->search == NULL) return next_rows(cursor, max_rows, page, error);
+    *page = (struct sql_row_page){cursor->keys, cursor->values, 0};
+    return cursor->inverted->search_next(cursor->search, max_rows, cursor->keys, cursor->values,
+                                         &page->count, error);
 }
 
 /* ---- locks ----------------------------------------------------------------------------------- */
@@ -465,6 +501,7 @@ static enum status scan_open(void *context, const struct sql_plan_scan *scan,
     arena_init_from(&cursor->arena, cursor->source->memory);
     arena_init_from(&cursor->rows_arena, cursor->source->memory);
     *out = cursor;
+    if (scan->bounds.search_count > 0) return open_search(cursor, error);
     if (!sql_system_is(scan->table)) return STATUS_OK;
     return sql_system_open(cursor->source->context, scan, spans, span_count, &cursor->arena,
                            &cursor->system, error);
@@ -481,8 +518,7 @@ static enum status scan_next(void *context, uint32_t max_rows, struct sql_row_pa
     uint32_t entries = 0;
     do { /* the rows of all entries of a page may be gone */
         *page = (struct sql_row_page){NULL, NULL, 0};
-        status = cursor->scan->points ? next_points(cursor, max_rows, page, error)
-                                      : next_rows(cursor, max_rows, page, error);
+        status = next_entries(cursor, max_rows, page, error);
         entries = page->count;
         if (status == STATUS_OK && entries > 0 && !reads_rows(cursor->scan))
             status = resolve(cursor, page, error);
@@ -498,7 +534,8 @@ static enum status scan_next(void *context, uint32_t max_rows, struct sql_row_pa
 static bool has_written(struct source_cursor *cursor) {
     for (size_t i = 0; i < cursor->span_count; i++) {
         pace_give_way(&cursor->source->context->pace, STEPS_A_SPAN);
-        if (cursor->scan->table->hash_shards > 0) /* anywhere: it is not worth a look at each */
+        /* anywhere: it is not worth a look at each */
+        if (sql_table_shards(cursor->scan->table) > 0)
             sql_index_span(cursor->scan->table, cursor->scan->index->id, &cursor->start,
                            &cursor->end);
         else
@@ -513,6 +550,7 @@ static bool has_written(struct source_cursor *cursor) {
 static void scan_close(void *context) {
     struct source_cursor *cursor = context;
     end_range(cursor);
+    if (cursor->search != NULL) cursor->inverted->search_close(cursor->search);
     arena_deinit(&cursor->rows_arena);
     sql_system_close(&cursor->system);
     arena_deinit(&cursor->arena);

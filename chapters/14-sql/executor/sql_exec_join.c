@@ -245,6 +245,8 @@ static enum status build(struct sql_node *node, struct sql_error *error) {
         if (state->divisible && !state->lookup) TRY(sql_partitions_check(&state->parts, error));
         if (state->parts.split) return spill_all(node, error);
     }
+    /* SQL promises no order, but tools join small catalogs and expect that of a nested loop. */
+    if (state->index.count <= SQL_BATCH_ROWS) sql_row_index_reverse(&state->index);
     state->phase = state->store.row_count == 0 && !state->keeps_left ? JOIN_DONE : JOIN_PULL;
     if (state->lookup) TRY(look_up(node, error));
     if (state->keeps_right)

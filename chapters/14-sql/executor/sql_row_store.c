@@ -114,6 +114,13 @@ void sql_row_index_add(struct sql_row_index *index, uint32_t number, uint64_t ha
     link_row(index, number);
 }
 
+void sql_row_index_reverse(struct sql_row_index *index) {
+    if (index->count < 2) return;
+    memset(index->heads, 0xFF, index->head_count * sizeof *index->heads);
+    for (uint32_t number = index->count; number > 0; number--)
+        link_row(index, number - 1);
+}
+
 static uint32_t same_hash(const struct sql_row_index *index, uint32_t number, uint64_t hash) {
     while (number != SQL_ROW_NONE && index->hashes[number] != hash)
         number = index->next[number];

@@ -50,6 +50,8 @@ struct sql_row_index {
 
 void sql_row_index_init(struct sql_row_index *index, struct arena *arena);
 void sql_row_index_add(struct sql_row_index *index, uint32_t number, uint64_t hash);
+/* Rows of one hash are found newest first. This turns that order round, until the next add. */
+void sql_row_index_reverse(struct sql_row_index *index);
 /* The first row of this hash, then the next: SQL_ROW_NONE when there is none. Other hashes may
  * share a chain: these are skipped. */
 uint32_t sql_row_index_first(const struct sql_row_index *index, uint64_t hash);

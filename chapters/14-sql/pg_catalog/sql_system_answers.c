@@ -5,6 +5,7 @@
 #include "range_measure.h"
 #include "sql_array.h"
 #include "sql_catalog_store.h"
+#include "sql_index_method.h"
 #include "sql_lexer.h"
 #include "sql_path.h"
 #include "sql_planner.h"
@@ -15,15 +16,16 @@
 
 /* whole: in CREATE INDEX, where an expression stands in parentheses of its own. */
 static void put_index_column(struct buf *out, const struct sql_table *table,
-                             const struct sql_index_column *column, bool whole) {
-    const struct sql_expr *bound = column->bound;
+                             const struct sql_index_column *stored, bool whole) {
+    struct sql_index_column column = sql_index_declared(stored);
+    const struct sql_expr *bound = column.bound;
     bool enclosed =
         /* a[1], ARRAY[a] */
         whole && bound != NULL &&
         (bound->kind != SQL_EXPR_CALL || bound->call.is_operator ||
          strchr("[A", bound->call.function->name[0]));
     if (enclosed) buf_append_byte(out, '(');
-    sql_explain_index_column(table, column, !whole, out);
+    sql_explain_index_column(table, &column, !whole, out);
     if (enclosed) buf_append_byte(out, ')');
 }
 
@@ -50,22 +52,43 @@ static void put_included(struct buf *out, const struct sql_table *table,
     if (index->included_count > 0) buf_append_byte(out, ')');
 }
 
+/* The class of an extension belongs to the schema public. */
+static void put_operator_class(struct buf *out, const struct sql_system *system, const char *name) {
+    if (name == NULL) return;
+    bool hidden = strcmp(name, "gin_trgm_ops") == 0 && !system_is_visible(system, "public", name);
+    buf_printf(out, " %s%s", hidden ? "public." : "", name);
+}
+
+static void put_options(struct buf *out, const struct sql_index *index) {
+    for (uint32_t i = 0; i < index->option_count; i++) {
+        const char *item = index->options[i], *value = strchr(item, '=') + 1;
+        const char *quote = strcmp(value, "off") == 0 ? "" : "'"; /* checked: it has no quote */
+        buf_printf(out, "%s%.*s%s%s%s", i == 0 ? " WITH (" : ", ", (int)(value - item), item, quote,
+                   value, quote);
+    }
+    if (index->option_count > 0) buf_append_byte(out, ')');
+}
+
 /* qualified: also the schema of a table that is found without. */
-static void put_index(struct buf *out, const struct sql_table *table, const struct sql_index *index,
-                      bool pretty, bool qualified) {
+static void put_index(struct buf *out, const struct sql_system *system,
+                      const struct sql_table *table, const struct sql_index *index, bool pretty,
+                      bool qualified) {
     buf_printf(out, "CREATE %sINDEX ", index->unique ? "UNIQUE " : "");
     sql_put_identifier(out, index->name);
     buf_append_string(out, " ON ");
     sql_put_qualified(out, qualified ? table->schema : NULL, table->name);
-    buf_append_string(out, " USING btree (");
+    buf_printf(out, " USING %s (", sql_index_methods[index->method].name);
     for (uint32_t i = 0; i < index->column_count; i++) {
         if (i > 0) buf_append_string(out, ", ");
         put_index_column(out, table, &index->columns[i], !pretty);
         put_collation(out, &index->columns[i]);
+        put_operator_class(out, system, index->columns[i].operator_class);
         put_order(out, &index->columns[i]);
     }
     buf_append_byte(out, ')');
     put_included(out, table, index);
+    if (index->nulls_not_distinct) buf_append_string(out, " NULLS NOT DISTINCT");
+    put_options(out, index);
     if (index->predicate == NULL) return;
     buf_append_string(out, " WHERE ");
     sql_print_expr(index->bound_predicate, pretty, out);
@@ -121,8 +144,8 @@ static bool answer_index(const struct question *question, struct buf *out) {
     bool pretty = is_pretty(question);
     if (column == 0) {
         struct sql_index shown = *index;
-        shown.bound_predicate = system_unqualify(question->system, index->bound_predicate);
-        put_index(out, table, &shown, pretty,
+        shown.bound_predicate = system_unqualify(question->system, sql_index_predicate(index));
+        put_index(out, question->system, table, &shown, pretty,
                   !pretty || !system_is_visible(question->system, table->schema, table->name));
     } else if (column <= index->column_count) {
         put_index_column(out, table, &index->columns[column - 1], !pretty);
@@ -172,7 +195,7 @@ static bool put_foreign_key(struct buf *out, const struct sql_system *system,
 
 static bool answer_view(const struct question *question, struct buf *out) {
     const struct system_relation *relation = question->relation;
-    if (relation == NULL || relation->table->query == NULL) return false;
+    if (relation == NULL || relation->index != NULL || relation->table->query == NULL) return false;
     const struct sql_table *view = relation->table;
     buf_printf(out, view->renames ? " SELECT * FROM (%s) renamed " : " %s", view->query);
     for (uint32_t i = 0; view->renames && !view->columns[i].hidden; i++) {
@@ -205,7 +228,9 @@ static bool answer_constraint(const struct question *question, struct buf *out) 
         return true;
     }
     const struct sql_index *index = constraint->index;
-    buf_append_string(out, constraint->type[0] == 'p' ? "PRIMARY KEY (" : "UNIQUE (");
+    buf_append_string(out, constraint->type[0] == 'p'  ? "PRIMARY KEY ("
+                           : index->nulls_not_distinct ? "UNIQUE NULLS NOT DISTINCT ("
+                                                       : "UNIQUE (");
     for (uint32_t i = 0; i < index->column_count; i++) {
         if (i > 0) buf_append_string(out, ", ");
         put_index_column(out, constraint->table, &index->columns[i], false);

@@ -2,17 +2,22 @@
  *
  * Schema tools read these to learn that there are no policies or rules. */
 #include "mem.h"
+#include "sql_index_method.h"
 #include "sql_system_internal.h"
 
-/* Below 16384, so pg_dump treats them as part of the server. */
-enum { FIRST_EXTENSION_OID = 13500 };
+/* pg_dump treats an extension below 16384 as part of the server. One whose operator classes an
+ * index uses gets a higher OID and the schema public, so that the dump creates it for
+ * PostgreSQL. */
+enum { FIRST_EXTENSION_OID = 13500, FIRST_DUMPED_OID = 16384 };
 
 static const struct {
     const char *name, *version, *comment;
 } extensions[] = {
-    {"plpgsql", "1.0", "accepted for compatibility; stored functions are not supported"},
-    {"pgcrypto", "1.3", "gen_random_uuid()"},
+    {"plpgsql", "1.0", "the PL/pgSQL language for functions and triggers"},
+    {"pgcrypto", "1.3", "crypt(), digest(), gen_random_uuid() and gen_salt()"},
     {"uuid-ossp", "1.1", "uuid_generate_v4()"},
+    {"pg_trgm", "1.6", "similarity of texts by their trigrams"},
+    {"btree_gin", "1.3", "ordinary columns in GIN indexes"},
 };
 
 bool sql_system_has_extension(const char *name) {
@@ -22,10 +27,25 @@ bool sql_system_has_extension(const char *name) {
     return false;
 }
 
+static bool is_used_by_index(const struct sql_system *system, const char *extension) {
+    for (size_t r = 0; r < system->relation_count; r++) {
+        const struct sql_index *index = system->relations[r].index;
+        for (uint32_t i = 0; index && index->method == SQL_GIN && i < index->column_count; i++) {
+            enum sql_gin_class class = sql_gin_class_of(&index->columns[i]);
+            if (class == SQL_GIN_TRIGRAM && strcmp(extension, "pg_trgm") == 0) return true;
+            if (class == SQL_GIN_SCALAR && strcmp(extension, "btree_gin") == 0) return true;
+        }
+    }
+    return false;
+}
+
 static void list_extensions(struct system_rows *rows) {
-    for (uint32_t i = 0; i < ARRAY_LEN(extensions); i++)
-        ROW(rows, number(FIRST_EXTENSION_OID + i), text(extensions[i].name),
+    for (uint32_t i = 0; i < ARRAY_LEN(extensions); i++) {
+        bool dumped = is_used_by_index(rows->system, extensions[i].name);
+        ROW(rows, number((dumped ? FIRST_DUMPED_OID : FIRST_EXTENSION_OID) + i),
+            text(extensions[i].name), number(dumped ? OID_PUBLIC : OID_PG_CATALOG),
             text(extensions[i].version));
+    }
 }
 
 static void list_available(struct system_rows *rows) {
@@ -36,7 +56,7 @@ static void list_available(struct system_rows *rows) {
 
 static const struct system_table tables[] = {
     {3079, "pg_extension",
-     "oid oid, extname name, extowner oid=10, extnamespace=11, extrelocatable bool=f, extversion "
+     "oid oid, extname name, extowner oid=10, extnamespace, extrelocatable bool=f, extversion "
      "text, extconfig _oid=NULL, extcondition _text=NULL",
      list_extensions},
     {12081, "pg_available_extensions",

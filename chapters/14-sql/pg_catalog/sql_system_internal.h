@@ -19,8 +19,7 @@ enum {
     OID_TRIGGER = 2279, /* a type that psql asks about */
     OID_PUBLIC = 2200,
     OID_INFORMATION_SCHEMA = 13000,
-    OID_HEAP = 2,
-    OID_BTREE = 403
+    OID_HEAP = 2
 };
 
 struct system_rows;
@@ -157,7 +156,6 @@ const char *system_schema_name(const struct sql_system *system, uint32_t oid); /
 bool system_type_by_value(const struct sql_type_info *type);
 const char *system_type_alignment(const struct sql_type_info *type);
 const char *system_type_storage(const struct sql_type_info *type);
-uint32_t system_operator_class(enum sql_type type); /* 0: none */
 
 /* 0, NULL: there is none. */
 uint32_t system_function_oid(const char *name);

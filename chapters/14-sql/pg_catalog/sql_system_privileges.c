@@ -155,7 +155,8 @@ static void list_table_privileges(struct system_rows *rows) {
     for (size_t i = 0; i < system->relation_count && rows->status == STATUS_OK; i++) {
         const struct sql_table *table = system->relations[i].table;
         struct sql_acl acl = table->acl;
-        if (system->relations[i].index || sql_system_is(table) || table->kind == AST_SEQUENCE)
+        if (system->relations[i].index || sql_system_is(table) || table->kind == AST_SEQUENCE ||
+            table->kind == AST_MATERIALIZED_VIEW)
             continue;
         sql_acl_make_explicit(&acl, AST_ON_TABLE, &system->arena);
         for (uint32_t g = 0; g < acl.grant_count; g++)

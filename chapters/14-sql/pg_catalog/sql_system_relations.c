@@ -3,7 +3,7 @@
 #include "mem.h"
 #include "sql_binder.h"
 #include "sql_catalog_store.h"
-#include "sql_placement.h"
+#include "sql_index_method.h"
 #include "sql_planner.h"
 #include "sql_system_globals.h"
 
@@ -28,13 +28,21 @@ static uint32_t public_checks(const struct sql_table *table) {
     return count;
 }
 
+/* Their values are numbers and words, which need no quotes. */
+static const char *option_list(struct arena *arena, const char *const *items, uint32_t count) {
+    const char *list = "";
+    for (uint32_t i = 0; i < count; i++)
+        list = arena_printf(arena, "%s,%s", list, items[i]);
+    return count == 0 ? NULL : arena_printf(arena, "{%s}", list + 1);
+}
+
 static const char *table_options(struct arena *arena, const struct sql_table *table) {
     const char *list = "";
     if (table->hash_shards) list = arena_printf(arena, ",hash_shards=%u", table->hash_shards);
     if (table->replicas) list = arena_printf(arena, "%s,replicas=%u", list, table->replicas);
     if (table->leader_region)
         list = arena_printf(arena, "%s,leader_region=%s", list, table->leader_region);
-    return arena_printf(arena, "{%s}", list + (list[0] == ','));
+    return list[0] == ',' ? arena_printf(arena, "{%s}", list + 1) : NULL;
 }
 
 /* Rows of statistics are newer than the descriptors. The transaction may have written some. */
@@ -71,13 +79,15 @@ static void list_classes(struct system_rows *rows) {
     FOR_EACH_RELATION(rows, relation) {
         const struct sql_table *table = relation->table;
         const struct sql_index *index = relation->index;
-        bool has_rows = table->kind == AST_TABLE && !table->query && !sql_system_is(table);
+        bool materialized = table->kind == AST_MATERIALIZED_VIEW;
+        bool is_view = table->query != NULL && !materialized;
+        bool has_rows = sql_has_rows(table) && !is_view && !sql_system_is(table);
         ROW(rows, number(relation->oid), text(relation->name),
             number(system_schema_oid(rows->system, table->schema)),
             number(sql_acl_owner(&table->acl)),
-            number(index != NULL                                      ? OID_BTREE
-                   : table->kind == AST_TABLE && table->query == NULL ? OID_HEAP
-                                                                      : 0),
+            number(index != NULL                     ? sql_index_methods[index->method].oid
+                   : sql_has_rows(table) && !is_view ? OID_HEAP
+                                                     : 0),
             number(has_rows ? (int64_t)sql_table_storage(table) : 0),
             estimated_rows(relation, &analyzed),
             truth(index == NULL && !sql_system_is(table) &&
@@ -85,27 +95,21 @@ static void list_classes(struct system_rows *rows) {
             text(strncmp(table->schema, "pg_temp", 7) == 0 ? "t"
                  : table->unlogged                         ? "u"
                                                            : "p"),
-            text(index != NULL          ? "i"
-                 : table->query != NULL ? "v"
-                                        : kinds[table->kind]),
+            text(index != NULL  ? "i"
+                 : materialized ? "m"
+                 : is_view      ? "v"
+                                : kinds[table->kind]),
             number(index == NULL ? visible_columns(table) : index->column_count),
-            number(index == NULL ? public_checks(table) : 0), truth(table->query != NULL),
+            number(index == NULL ? public_checks(table) : 0),
+            truth(index == NULL && table->query != NULL),
             /* psql looks for foreign keys only where this is true */
             truth(index == NULL && table->kind == AST_TABLE && !sql_system_is(table)),
+            truth(index != NULL || !table->unpopulated),
             index ? text(NULL)
                   : system_acl_text(rows->system->context, &table->acl, &rows->system->arena),
-            text(!index && sql_placement_is_special(table)
-                     ? table_options(&rows->system->arena, table)
-                     : NULL));
+            text(index ? option_list(&rows->system->arena, index->options, index->option_count)
+                       : table_options(&rows->system->arena, table)));
     }
-}
-
-/* Their values are numbers, which need no quotes. */
-static const char *column_options(struct arena *arena, struct sql_column_options options) {
-    const char *list = "";
-    for (uint32_t i = 0; i < options.count; i++)
-        list = arena_printf(arena, "%s,%s", list, options.items[i]);
-    return options.count == 0 ? NULL : arena_printf(arena, "{%s}", list + 1);
 }
 
 /* column: of the table; NULL: an expression of an index. */
@@ -128,7 +132,7 @@ static void add_attribute(struct system_rows *rows, uint32_t relation, uint32_t 
                                                  : "d"),
         text(generation == AST_STORED ? "s" : ""), truth(false),
         number(sql_collation_of(type.type, collation)),
-        text(column_options(&rows->system->arena, options)));
+        text(option_list(&rows->system->arena, options.items, options.count)));
 }
 
 /* pg_dump wants the places without a gap. */
@@ -161,9 +165,11 @@ static void list_index_attributes(struct system_rows *rows,
     const struct sql_table *table = relation->table;
     const struct sql_index *index = relation->index;
     uint32_t place = 0;
-    for (uint32_t i = 0; i < index->column_count; i++)
-        add_attribute(rows, relation->oid, ++place, index_column_name(table, &index->columns[i]),
-                      index->columns[i].type, index_collation(table, &index->columns[i]), NULL);
+    for (uint32_t i = 0; i < index->column_count; i++) {
+        struct sql_index_column column = sql_index_declared(&index->columns[i]);
+        add_attribute(rows, relation->oid, ++place, index_column_name(table, &column), column.type,
+                      index_collation(table, &column), NULL);
+    }
     for (uint32_t i = 0; i < index->included_count; i++) {
         const struct sql_table_column *column = &table->columns[index->included[i]];
         add_attribute(rows, relation->oid, ++place, column->name, column->type, column->collation,
@@ -251,11 +257,20 @@ static uint32_t column_number(const struct sql_table *table,
 static const char *expressions(struct arena *arena, const struct sql_index *index) {
     const char *joined = NULL;
     for (uint32_t i = 0; i < index->column_count; i++) {
-        const char *one = sql_expr_text(arena, index->columns[i].bound);
+        const char *one = sql_expr_text(arena, sql_index_declared(&index->columns[i]).bound);
         if (one == NULL) continue;
         joined = joined == NULL ? one : arena_printf(arena, "%s, %s", joined, one);
     }
     return joined;
+}
+
+static uint32_t operator_class(struct arena *arena, const struct sql_index *index,
+                               const struct sql_index_column *column) {
+    struct sql_operator_class found;
+    struct sql_error ignored = {0};
+    enum status status = sql_operator_class_find(arena, index->method, column->type.type,
+                                                 column->operator_class, &found, &ignored);
+    return status == STATUS_OK ? found.oid : 0;
 }
 
 static void add_index(struct system_rows *rows, const struct system_relation *relation) {
@@ -267,21 +282,22 @@ static void add_index(struct system_rows *rows, const struct system_relation *re
     const char *classes = "";
     const char *orders = "";
     for (uint32_t i = 0; i < index->column_count; i++) {
-        const struct sql_index_column *column = &index->columns[i];
+        const struct sql_index_column declared = sql_index_declared(&index->columns[i]);
+        const struct sql_index_column *column = &declared;
         uint32_t order = (uint32_t)column->descending + 2 * (uint32_t)column->nulls_first;
         keys = join(arena, keys, ' ', column_number(table, column));
         collations = join(arena, collations, ' ', index_collation(table, column));
-        classes = join(arena, classes, ' ', system_operator_class(column->type.type));
+        classes = join(arena, classes, ' ', operator_class(arena, index, column));
         orders = join(arena, orders, ' ', order);
     }
     for (uint32_t i = 0; i < index->included_count; i++)
         keys = join(arena, keys, ' ', table->columns[index->included[i]].id);
     ROW(rows, number(relation->oid), number(sql_table_oid(table->id)),
         number(index->column_count + index->included_count), number(index->column_count),
-        truth(index->unique), truth(index->id == SQL_PRIMARY_INDEX_ID),
-        truth(index->state == SQL_PUBLIC), truth(true), text(keys), text(collations), text(classes),
-        text(orders), text(expressions(arena, index)),
-        text(sql_expr_text(arena, system_unqualify(rows->system, index->bound_predicate))));
+        truth(index->unique), truth(index->nulls_not_distinct),
+        truth(index->id == SQL_PRIMARY_INDEX_ID), truth(index->state == SQL_PUBLIC), truth(true),
+        text(keys), text(collations), text(classes), text(orders), text(expressions(arena, index)),
+        text(sql_expr_text(arena, system_unqualify(rows->system, sql_index_predicate(index)))));
 }
 
 static void list_indexes(struct system_rows *rows) {
@@ -382,7 +398,7 @@ static const struct system_table tables[] = {
      "relallvisible int4=0, reltoastrelid oid=0, relhasindex bool, relisshared=f, "
      "relpersistence char, relkind, relnatts int2, relchecks, relhasrules bool, "
      "relhastriggers, relhassubclass=f, relrowsecurity=f, relforcerowsecurity=f, "
-     "relispopulated=t, relreplident char=d, relispartition bool=f, relrewrite oid=0, "
+     "relispopulated, relreplident char=d, relispartition bool=f, relrewrite oid=0, "
      "relfrozenxid xid=0, relminmxid=0, relacl _aclitem, reloptions _text, "
      "relpartbound pg_node_tree=NULL",
      list_classes},
@@ -397,7 +413,7 @@ static const struct system_table tables[] = {
     {2604, "pg_attrdef", "oid oid, adrelid, adnum int2, adbin pg_node_tree", list_defaults},
     {2610, "pg_index",
      "indexrelid oid, indrelid, indnatts int2, indnkeyatts, indisunique bool, "
-     "indnullsnotdistinct=f, indisprimary, indisexclusion=f, indimmediate=t, indisclustered=f, "
+     "indnullsnotdistinct, indisprimary, indisexclusion=f, indimmediate=t, indisclustered=f, "
      "indisvalid, indcheckxmin=f, indisready, indislive=t, indisreplident=f, indkey int2vector, "
      "indcollation oidvector, indclass, indoption int2vector, indexprs pg_node_tree, "
      "indpred",
@@ -409,10 +425,6 @@ static const struct system_table tables[] = {
      "connoinherit bool, conkey _int2, confkey, conpfeqop _oid=NULL, conppeqop=NULL, "
      "conffeqop=NULL, confdelsetcols _int2=NULL, conexclop _oid=NULL, conbin pg_node_tree",
      list_constraints},
-    {12038, "pg_matviews",
-     "schemaname name, matviewname, matviewowner, tablespace, hasindexes bool, ispopulated, "
-     "definition text",
-     NULL},
 };
 
 const struct system_schema system_relations = {"pg_catalog", tables, ARRAY_LEN(tables)};

@@ -58,11 +58,13 @@ static void add_dependency(struct system_rows *rows, uint32_t class, uint32_t oi
 }
 
 /* A dump makes keys last. It leaves a view's query until then if the view has a rule that depends
- * on one. The rule has the OID of its view. */
+ * on one. It also orders the refreshes of materialized views by their rules. The rule has the OID
+ * of its view. */
 static void list_rules(struct system_rows *rows) {
     for (size_t i = 0; i < rows->system->relation_count; i++) {
         const struct system_relation *view = &rows->system->relations[i];
-        if (view->table->needs_keys) ROW(rows, number(view->oid), number(view->oid));
+        if (view->index == NULL && view->table->use_count > 0)
+            ROW(rows, number(view->oid), number(view->oid));
     }
 }
 
@@ -77,8 +79,10 @@ static void add_needed_keys(struct system_rows *rows, const struct sql_table *vi
 
 static void add_dependencies(struct system_rows *rows, const struct sql_table *table) {
     uint32_t oid = sql_table_oid(table->id);
-    for (uint32_t i = 0; i < table->use_count; i++)
+    for (uint32_t i = 0; i < table->use_count; i++) {
         add_dependency(rows, OID_PG_CLASS, oid, table->uses[i], 0, "n");
+        add_dependency(rows, OID_PG_REWRITE, oid, table->uses[i], 0, "n");
+    }
     if (table->needs_keys) add_needed_keys(rows, table);
     for (uint32_t i = 0; i < table->column_count && table->columns[i].state == SQL_PUBLIC; i++) {
         const struct sql_table_column *column = &table->columns[i];

@@ -1,11 +1,13 @@
 /* sql_system_server.c - schemas, comments and settings; and tables of what we have none of,
  * which clients read all the same. */
 #include "mem.h"
+#include "sql_index_method.h"
 #include "sql_system_internal.h"
 
 static void list_access_methods(struct system_rows *rows) {
     ROW(rows, number(OID_HEAP), text("heap"), text("t"));
-    ROW(rows, number(OID_BTREE), text("btree"), text("i"));
+    for (size_t i = 0; i < SQL_INDEX_METHODS; i++)
+        ROW(rows, number(sql_index_methods[i].oid), text(sql_index_methods[i].name), text("i"));
 }
 
 static void list_collations(struct system_rows *rows) {
@@ -158,7 +160,9 @@ static const struct system_table tables[] = {
      "tgdeferrable bool=f, tginitdeferred=f, tgnargs int2, tgattr int2vector, tgargs bytea, "
      "tgqual pg_node_tree, tgoldtable name=NULL, tgnewtable=NULL",
      system_list_nothing},
-    {3602, "pg_ts_config", "oid oid, cfgname name, cfgnamespace oid, cfgowner, cfgparser", NULL},
+    {3602, "pg_ts_config",
+     "oid oid, cfgname name, cfgnamespace oid=11, cfgowner=10, cfgparser=3722",
+     system_list_nothing},
     {3600, "pg_ts_dict",
      "oid oid, dictname name, dictnamespace oid, dictowner, dicttemplate, "
      "dictinitoption text",

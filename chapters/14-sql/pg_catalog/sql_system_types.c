@@ -2,6 +2,7 @@
  * know. */
 #include "sql_binder.h"
 #include "sql_globals.h"
+#include "sql_index_method.h"
 #include "sql_parser.h"
 #include "sql_registry.h"
 #include "sql_system_globals.h"
@@ -85,34 +86,18 @@ enum status system_parse_type(struct sql_context *context, struct arena *arena, 
 
 /* ---- operator classes: how an index orders a type -------------------------------------------- */
 
-uint32_t system_operator_class(enum sql_type type) {
-    if (sql_type_is_array(type)) type = SQL_ANYARRAY;
-    if (sql_type_is_enum(type)) type = SQL_ANYENUM;
-    if (type == SQL_CIDR) type = SQL_INET;
-    return sql_type_info(type == SQL_VARCHAR ? SQL_TEXT : type)->operator_class;
-}
-
-/* "int4_ops"; "array_ops" for anyarray. */
-static const char *class_name(struct system_rows *rows, enum sql_type type) {
-    const char *name = sql_type_info(type)->name + (sql_type_is_pseudo(type) ? strlen("any") : 0);
-    return arena_printf(&rows->system->arena, "%s_ops", name);
-}
-
 static void list_operator_classes(struct system_rows *rows) {
-    for (enum sql_type type = SQL_UNKNOWN; type <= SQL_ANYCOMPATIBLEARRAY; type++) {
-        uint32_t oid = sql_type_info(type)->operator_class;
-        if (oid != 0)
-            ROW(rows, number(oid), text(class_name(rows, type)), number(oid),
-                number(sql_type_oid(type)));
-    }
+    struct sql_operator_class one;
+    for (uint32_t cursor = 0; sql_operator_class_next(&rows->system->arena, &cursor, &one);)
+        ROW(rows, number(one.oid), number(sql_index_methods[one.method].oid), text(one.name),
+            number(one.oid), number(sql_type_oid(one.type)), truth(one.is_default));
 }
 
 /* Each class is a family of its own. */
 static void list_operator_families(struct system_rows *rows) {
-    for (enum sql_type type = SQL_UNKNOWN; type <= SQL_ANYCOMPATIBLEARRAY; type++) {
-        uint32_t oid = sql_type_info(type)->operator_class;
-        if (oid != 0) ROW(rows, number(oid), text(class_name(rows, type)));
-    }
+    struct sql_operator_class one;
+    for (uint32_t cursor = 0; sql_operator_class_next(&rows->system->arena, &cursor, &one);)
+        ROW(rows, number(one.oid), number(sql_index_methods[one.method].oid), text(one.name));
 }
 
 /* ---- functions and operators ----------------------------------------------------------------- */
@@ -264,10 +249,10 @@ static const struct system_table tables[] = {
     {2605, "pg_cast", "oid oid, castsource, casttarget, castfunc=0, castcontext char, castmethod",
      list_casts},
     {2616, "pg_opclass",
-     "oid oid, opcmethod=403, opcname name, opcnamespace oid=11, opcowner=10, opcfamily, "
-     "opcintype, opcdefault bool=t, opckeytype oid=0",
+     "oid oid, opcmethod, opcname name, opcnamespace oid=11, opcowner=10, opcfamily, "
+     "opcintype, opcdefault bool, opckeytype oid=0",
      list_operator_classes},
-    {2753, "pg_opfamily", "oid oid, opfmethod=403, opfname name, opfnamespace oid=11, opfowner=10",
+    {2753, "pg_opfamily", "oid oid, opfmethod, opfname name, opfnamespace oid=11, opfowner=10",
      list_operator_families},
 };
 

@@ -58,7 +58,7 @@ static const struct system_table for_people[] = {
      "t AS last_analyze, t AS last_autoanalyze, i AS vacuum_count, i AS autovacuum_count, "
      "i AS analyze_count, i AS autoanalyze_count"
      RELATIONS ", (VALUES (NULL::int8, NULL::timestamptz)) unknown (i, t) "
-     "WHERE c.relkind = 'r' AND c.oid >= 16384", NULL},
+     "WHERE c.relkind IN ('r', 'm') AND c.oid >= 16384", NULL},
     {12170, "pg_statio_all_tables",
      "SELECT c.oid AS relid, n.nspname AS schemaname, c.relname, i AS heap_blks_read, "
      "i AS heap_blks_hit, i AS idx_blks_read, i AS idx_blks_hit, i AS toast_blks_read, "
@@ -76,6 +76,12 @@ static const struct system_table for_people[] = {
      "SELECT n.nspname AS schemaname, c.relname AS viewname, "
      "pg_get_userbyid(c.relowner) AS viewowner, pg_get_viewdef(c.oid) AS definition"
      RELATIONS "WHERE c.relkind = 'v'", NULL},
+    {12038, "pg_matviews",
+     "SELECT n.nspname AS schemaname, c.relname AS matviewname, "
+     "pg_get_userbyid(c.relowner) AS matviewowner, NULL::name AS tablespace, "
+     "c.relhasindex AS hasindexes, c.relispopulated AS ispopulated, "
+     "pg_get_viewdef(c.oid) AS definition"
+     RELATIONS "WHERE c.relkind = 'm'", NULL},
     {12014, "pg_user",
      "SELECT rolname AS usename, oid AS usesysid, rolcreatedb AS usecreatedb, "
      "rolsuper AS usesuper, rolreplication AS userepl, rolbypassrls AS usebypassrls, "
@@ -119,7 +125,8 @@ static const struct system_table standard[] = {
      "CASE WHEN t.typelem <> 0 AND t.typlen = -1 THEN 'ARRAY' "
      "WHEN t.typtype = 'e' THEN 'USER-DEFINED' ELSE format_type(t.oid, NULL) "
      "END::varchar AS data_type, "
-     "CASE WHEN t.typname IN ('varchar', 'bpchar') AND a.atttypmod > 0 THEN a.atttypmod - 4 END"
+     "CASE WHEN t.typname IN ('varchar', 'bpchar') AND a.atttypmod > 0 THEN a.atttypmod - 4"
+     " WHEN t.typname IN ('bit', 'varbit') AND a.atttypmod > 0 THEN a.atttypmod END"
      " AS character_maximum_length, "
      "CASE WHEN t.typname IN ('varchar', 'bpchar') AND a.atttypmod > 0"
      " THEN 4 * (a.atttypmod - 4)"
@@ -187,7 +194,8 @@ static const struct system_table standard[] = {
      "CASE WHEN k.condeferrable THEN 'YES' ELSE 'NO' END::varchar(3) AS is_deferrable, "
      "CASE WHEN k.condeferred THEN 'YES' ELSE 'NO' END::varchar(3) AS initially_deferred, "
      "'YES'::varchar(3) AS enforced, "
-     "CASE k.contype WHEN 'u' THEN 'YES' END::varchar(3) AS nulls_distinct"
+     "CASE k.contype WHEN 'u' THEN (SELECT CASE WHEN indnullsnotdistinct THEN 'NO' ELSE 'YES' END "
+     "FROM pg_index WHERE indexrelid = k.conindid) END::varchar(3) AS nulls_distinct"
      CONSTRAINTS "WHERE " HOLDS(BEYOND_SELECT), NULL},
     {13006, "key_column_usage",
      "SELECT " OF_CONSTRAINT ", " OF_TABLE ", a.attname AS column_name, "

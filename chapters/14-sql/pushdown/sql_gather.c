@@ -31,7 +31,8 @@ static bool all_travel(struct sql_expr *const *exprs, uint32_t count) {
 
 static bool scan_travels(const struct sql_plan_scan *scan) {
     bool rows = scan->index == &scan->table->indexes[0] && scan->table->id < SQL_SYSTEM_TABLES;
-    if (scan->ordered && scan->table->hash_shards > 0) return false; /* results cannot be merged */
+    /* results cannot be merged */
+    if (scan->ordered && sql_table_shards(scan->table) > 0) return false;
     return rows && !scan->points && !scan->for_write && scan->recheck == NULL &&
            scan->lookup == NULL && scan->limit == NULL &&
            (scan->filter == NULL || travels(scan->filter));
@@ -62,6 +63,14 @@ static bool saves_rows(const struct sql_plan *plan) {
            bounds->low == NULL && bounds->high == NULL;
 }
 
+/* Results come shard by shard, but a table that got its shards by itself must keep the order of
+ * insertion. `plan` travels. */
+static bool loses_order(const struct sql_plan *plan) {
+    while (plan->kind != SQL_PLAN_SCAN)
+        plan = plan->left;
+    return plan->scan.table->spread_shards > 0;
+}
+
 static struct sql_plan *gather(struct arena *arena, struct sql_plan *plan) {
     struct sql_plan *above = ARENA_NEW(arena, struct sql_plan);
     above->kind = SQL_PLAN_GATHER;
@@ -87,7 +96,8 @@ static void gather_columns(struct arena *arena, struct sql_plan *join) {
         struct sql_plan *input = *inputs[i];
         if (input->kind == SQL_PLAN_SCAN && input->rows > LARGE_SCAN_ROWS &&
             input->scan.bounds.equal_count == 0 &&
-            input->column_count < input->scan.table->column_count && plan_travels(input))
+            input->column_count < input->scan.table->column_count && plan_travels(input) &&
+            !loses_order(input))
             *inputs[i] = gather(arena, input);
     }
 }
@@ -187,7 +197,7 @@ static struct sql_plan *descend(struct arena *arena, struct sql_plan *plan) {
     if (plan->kind == SQL_PLAN_SHARED) descend_shared(arena, plan->shared.query);
     /* A select list may make more of a row than it was. */
     if (plan->kind != SQL_PLAN_PROJECT && plan_travels(plan))
-        return saves_rows(plan) ? gather(arena, plan) : plan;
+        return saves_rows(plan) && !loses_order(plan) ? gather(arena, plan) : plan;
     if (plan->kind == SQL_PLAN_AGGREGATE && plan->aggregate.presorted.count == 0 &&
         plan_travels(plan->left) && can_split(&plan->aggregate))
         return gather_groups(arena, plan);

@@ -1,8 +1,14 @@
 /* sql_check.c - see the header. */
 #include "sql_check.h"
 
+#include <stdlib.h>
+
+#include "co.h"
 #include "sql_entry.h"
+#include "sql_inverted.h"
 #include "sql_shards.h"
+
+enum { ROW_RESERVE_BYTES = 16 << 20 }; /* for the terms of the next row */
 
 struct comparison {
     struct txn *txn;
@@ -14,7 +20,9 @@ struct comparison {
     struct sql_batch batch; /* of one row */
     struct sql_datum *row;
     struct sql_entry_maker maker;
-    struct sql_entry entry; /* the result of expect_entry */
+    struct sql_entry entry;
+    struct slice entry_key;
+    struct sql_entry_list expected; /* the result of expect_entries */
 };
 
 static void prepare_decoding(struct comparison *check) {
@@ -32,16 +40,36 @@ static void prepare_decoding(struct comparison *check) {
     check->row = ARENA_ARRAY(check->arena, struct sql_datum, table->column_count);
 }
 
-/* Computes the entry that a stored row must have. */
-static enum status expect_entry(struct comparison *check, struct slice key, struct slice value,
-                                struct sql_error *error) {
+/* Computes the entries that a stored row must have. */
+static enum status expect_entries(struct comparison *check, struct slice key, struct slice value,
+                                  struct sql_error *error) {
     struct error lower;
     if (row_decode(&check->decoder, key, value, &check->batch, 0, check->arena, &lower) !=
         STATUS_OK)
         return sql_error_from(error, &lower);
     for (uint32_t c = 0; c < check->table->column_count; c++)
         check->row[c] = sql_column_get(&check->batch.columns[c], 0);
-    return sql_entry_make(&check->maker, check->index, check->row, &check->entry, error);
+    const struct sql_index *index = &check->table->indexes[check->index];
+    if (index->method == SQL_GIN) {
+        if (co_yield() != STATUS_OK) return sql_error_from_status(error, STATUS_CANCELLED);
+        arena_reset(&check->maker.scratch);
+        return check->page->inverted->entries(&check->maker.scratch, check->table, index,
+                                              check->row, &check->expected, error);
+    }
+    TRY(sql_entry_make(&check->maker, check->index, check->row, &check->entry, error));
+    check->entry_key = buf_slice(&check->entry.key);
+    check->expected = (struct sql_entry_list){&check->entry_key, check->entry.present,
+                                              buf_slice(&check->entry.value)};
+    return STATUS_OK;
+}
+
+static int compare_keys(const void *a, const void *b) {
+    return slice_compare(*(const struct slice *)a, *(const struct slice *)b);
+}
+
+static bool is_expected(const struct comparison *check, struct slice key) {
+    return check->expected.count > 0 &&
+           bsearch(&key, check->expected.keys, check->expected.count, sizeof(key), compare_keys);
 }
 
 static void count_mismatch(struct comparison *check, struct slice key) {
@@ -56,15 +84,18 @@ struct lookups {
     size_t count;
 };
 
-static struct lookups lookups_new(struct arena *arena, size_t capacity) {
-    return (struct lookups){.keys = ARENA_ARRAY(arena, struct slice, capacity),
-                            .origins = ARENA_ARRAY(arena, struct slice, capacity),
-                            .found = ARENA_ARRAY(arena, struct txn_value, capacity)};
+static void add_lookup(struct comparison *check, struct lookups *lookups, struct slice key,
+                       struct slice origin) {
+    ARENA_GROW(check->arena, lookups->keys, lookups->count);
+    ARENA_GROW(check->arena, lookups->origins, lookups->count);
+    lookups->keys[lookups->count] = key;
+    lookups->origins[lookups->count++] = origin;
 }
 
 static enum status look_up(struct comparison *check, struct lookups *lookups,
                            struct sql_error *error) {
     struct error lower;
+    lookups->found = ARENA_ARRAY(check->arena, struct txn_value, lookups->count + 1);
     enum status status = txn_get_many(check->txn, lookups->keys, lookups->count, TXN_LOOSE,
                                       check->arena, lookups->found, &lower);
     return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
@@ -72,19 +103,27 @@ static enum status look_up(struct comparison *check, struct lookups *lookups,
 
 static enum status compare_rows(struct comparison *check, const struct txn_row *rows, size_t count,
                                 struct sql_error *error) {
-    struct lookups entries = lookups_new(check->arena, count);
-    struct slice *expected = ARENA_ARRAY(check->arena, struct slice, count);
+    struct lookups entries = {0};
+    struct slice *expected = NULL;
     for (size_t i = 0; i < count; i++) {
-        TRY(expect_entry(check, rows[i].key, rows[i].value, error));
-        if (!check->entry.present) continue;
-        expected[entries.count] = arena_dup_slice(check->arena, buf_slice(&check->entry.value));
-        entries.keys[entries.count] = arena_dup_slice(check->arena, buf_slice(&check->entry.key));
-        entries.origins[entries.count++] = rows[i].key;
+        TRY(expect_entries(check, rows[i].key, rows[i].value, error));
+        struct slice value = arena_dup_slice(check->arena, check->expected.value);
+        for (uint32_t e = 0; e < check->expected.count; e++) {
+            ARENA_GROW(check->arena, expected, entries.count);
+            expected[entries.count] = value;
+            add_lookup(check, &entries, arena_dup_slice(check->arena, check->expected.keys[e]),
+                       rows[i].key);
+        }
+        if (i > 0 && sql_budget_check(check->arena->budget, ROW_RESERVE_BYTES, error) != STATUS_OK)
+            return STATUS_TOO_LARGE;
     }
     TRY(look_up(check, &entries, error));
-    for (size_t i = 0; i < entries.count; i++)
-        if (!entries.found[i].found || !slice_equal(entries.found[i].value, expected[i]))
-            count_mismatch(check, entries.origins[i]);
+    struct slice counted = SLICE_EMPTY; /* each row counts once */
+    for (size_t i = 0; i < entries.count; i++) {
+        if (entries.found[i].found && slice_equal(entries.found[i].value, expected[i])) continue;
+        if (!slice_equal(counted, entries.origins[i])) count_mismatch(check, entries.origins[i]);
+        counted = entries.origins[i];
+    }
     return STATUS_OK;
 }
 
@@ -104,18 +143,20 @@ static bool row_key_of(struct comparison *check, const struct txn_row *entry, st
 /* Keys only: the other pass compares the values. */
 static enum status compare_entries(struct comparison *check, const struct txn_row *entries,
                                    size_t count, struct sql_error *error) {
-    struct lookups rows = lookups_new(check->arena, count);
+    struct lookups rows = {0};
     for (size_t i = 0; i < count; i++) {
-        if (row_key_of(check, &entries[i], &rows.keys[rows.count]))
-            rows.origins[rows.count++] = entries[i].key;
+        struct slice row_key;
+        if (row_key_of(check, &entries[i], &row_key))
+            add_lookup(check, &rows, row_key, entries[i].key);
         else
             count_mismatch(check, entries[i].key);
     }
     TRY(look_up(check, &rows, error));
     for (size_t i = 0; i < rows.count; i++) {
-        if (rows.found[i].found) TRY(expect_entry(check, rows.keys[i], rows.found[i].value, error));
-        if (!rows.found[i].found || !check->entry.present ||
-            !slice_equal(buf_slice(&check->entry.key), rows.origins[i]))
+        bool known = i > 0 && slice_equal(rows.keys[i], rows.keys[i - 1]);
+        if (rows.found[i].found && !known)
+            TRY(expect_entries(check, rows.keys[i], rows.found[i].value, error));
+        if (!rows.found[i].found || !is_expected(check, rows.origins[i]))
             count_mismatch(check, rows.origins[i]);
     }
     return STATUS_OK;

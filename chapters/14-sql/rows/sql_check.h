@@ -1,6 +1,6 @@
 /* sql_check.h - compares a secondary index with its table, a page at a time.
  *
- * There are two passes. One scans the table and looks up the entry that each row must have. The
+ * There are two passes. One scans the table and looks up the entries that each row must have. The
  * other scans the index and looks up the row of each entry. Rows and entries change in the same
  * transaction, so they agree in every snapshot: each page may use a new one, and none takes locks.
  *
@@ -15,9 +15,10 @@ enum { SQL_CHECK_PAGE_MAX = 1024 };
 
 struct sql_check_page {
     uint32_t index_id;
-    bool scans_index;   /* false: it scans the table */
-    struct slice start; /* `next` of the previous page; empty for the first */
-    uint32_t limit;     /* of keys: 1 to SQL_CHECK_PAGE_MAX */
+    bool scans_index;                        /* false: it scans the table */
+    struct slice start;                      /* `next` of the previous page; empty for the first */
+    uint32_t limit;                          /* of keys: 1 to SQL_CHECK_PAGE_MAX */
+    const struct sql_inverted_ops *inverted; /* needed if the table has such an index */
 
     /* The result, zero-filled by the caller; the keys lie in the arena. */
     uint64_t scanned;

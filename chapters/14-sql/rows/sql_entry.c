@@ -173,6 +173,7 @@ enum status sql_entry_make(struct sql_entry_maker *maker, uint32_t index,
     }
     row_key_prefix(&out->key, sql_table_storage(table), table->indexes[index].id);
     TRY(put_columns(maker, index, row, out, error));
+    if (table->indexes[index].nulls_not_distinct) out->unique = table->indexes[index].unique;
     if (index == 0) sql_shard_key(table, &out->key);
     if (index > 0) put_row_key(table, row, out);
     if (index > 0 && out->key.len > TXN_MAX_KEY_BYTES) {

@@ -3,9 +3,11 @@
 
 #include "hash_ring.h"
 #include "mem.h"
+#include "sql_server.h"
 
 enum {
     INDEX_ID_AT = sizeof(uint64_t),
+    MARKER_AT = ROW_KEY_PREFIX_BYTES,
     MERGED_PAGE_ROWS = 256 /* at most, for every shard holds a page */
 };
 
@@ -24,8 +26,24 @@ static void move_to_shard(uint8_t *key, unsigned shard) {
     store_u32be(key + INDEX_ID_AT, ROW_FIRST_SHARD_ID + shard + beyond);
 }
 
+int64_t sql_rowid_of_key(struct slice key) {
+    struct reader reader = reader_of(key);
+    (void)get_raw(&reader, MARKER_AT + 1);
+    return get_ordered_i64(&reader);
+}
+
+static void spread_key(const struct sql_table *table, struct buf *key) {
+    int64_t rowid = sql_rowid_of_key(buf_slice(key));
+    uint8_t run[sizeof(rowid)];
+    if (rowid < table->spread_from) return;
+    store_u64be(run, sql_rowid_run(rowid));
+    unsigned shard = hash_ring_shard(slice_of(run, sizeof(run)), table->spread_shards);
+    key->data[MARKER_AT] = (uint8_t)(ROW_FIRST_SHARD_MARKER + shard);
+}
+
 void sql_shard_key(const struct sql_table *table, struct buf *key) {
     struct slice columns = slice_from(buf_slice(key), ROW_KEY_PREFIX_BYTES);
+    if (table->spread_shards > 0) spread_key(table, key);
     if (table->hash_shards > 0)
         move_to_shard(key->data, hash_ring_shard(columns, table->hash_shards));
 }
@@ -42,7 +60,25 @@ void sql_index_span(const struct sql_table *table, uint32_t index_id, struct buf
 
 /* ---- scans ----------------------------------------------------------------------------------- */
 
-static struct slice key_in_shard(struct arena *arena, struct slice key, unsigned shard) {
+/* The bound of a scan, for the cursor `number` of a spread table. The first cursor's rows have the
+ * usual marker, which a bound within the column has too. */
+static struct slice bound_in_spread(struct arena *arena, struct slice key, unsigned number) {
+    enum { USUAL = 1 };
+    size_t len = key.len > MARKER_AT ? key.len : MARKER_AT + 1;
+    uint8_t *copy = arena_zalloc(arena, len);
+    memcpy(copy, key.data, key.len);
+    bool before = load_u32be(copy + INDEX_ID_AT) == SQL_PRIMARY_INDEX_ID && copy[MARKER_AT] < USUAL;
+    bool inside =
+        load_u32be(copy + INDEX_ID_AT) == SQL_PRIMARY_INDEX_ID && copy[MARKER_AT] == USUAL;
+    unsigned marker = number == 0 ? USUAL : ROW_FIRST_SHARD_MARKER + number - 1;
+    store_u32be(copy + INDEX_ID_AT, SQL_PRIMARY_INDEX_ID);
+    copy[MARKER_AT] = (uint8_t)(before || inside ? marker : marker + 1);
+    return slice_of(copy, inside ? len : MARKER_AT + 1);
+}
+
+static struct slice key_in_shard(const struct sql_shard_scan *scan, struct arena *arena,
+                                 struct slice key, unsigned shard) {
+    if (scan->spread) return bound_in_spread(arena, key, shard);
     uint8_t *copy = arena_dup(arena, key.data, key.len);
     move_to_shard(copy, shard);
     return slice_of(copy, key.len);
@@ -53,23 +89,26 @@ static struct txn_cursor *open_shards(const struct sql_shard_scan *scan, unsigne
     struct txn_scan piece = scan->scan;
     struct arena arena;
     arena_init(&arena, 0);
-    piece.start = key_in_shard(&arena, piece.start, first);
-    piece.end = key_in_shard(&arena, piece.end, last);
+    piece.start = key_in_shard(scan, &arena, piece.start, first);
+    piece.end = key_in_shard(scan, &arena, piece.end, last);
     struct slice *gaps = ARENA_ARRAY(&arena, struct slice, 2 * piece.gap_count + 1);
     for (size_t i = 0; i < 2 * piece.gap_count; i++)
-        gaps[i] = key_in_shard(&arena, piece.gaps[i], first);
+        gaps[i] = key_in_shard(scan, &arena, piece.gaps[i], first);
     piece.gaps = gaps;
     struct txn_cursor *cursor = txn_scan_open(scan->txn, &piece);
     arena_deinit(&arena);
     return cursor;
 }
 
-void sql_shard_scan_open(struct sql_shard_scan *scan, struct txn *txn, unsigned shard_count,
-                         const struct txn_scan *unsharded) {
+void sql_shard_scan_open(struct sql_shard_scan *scan, struct txn *txn,
+                         const struct sql_table *table, const struct txn_scan *unsharded) {
+    bool spread = table->spread_shards > 0;
+    unsigned shard_count = sql_table_shards(table) + spread;
     *scan = (struct sql_shard_scan){.txn = txn,
                                     .scan = *unsharded,
                                     .shards = mem_zalloc(shard_count * sizeof(*scan->shards)),
-                                    .shard_count = shard_count};
+                                    .shard_count = shard_count,
+                                    .spread = spread};
     if (unsharded->program.len == 0) {
         scan->merged = mem_alloc(MERGED_PAGE_ROWS * sizeof(*scan->merged));
         if (scan->scan.page_rows > MERGED_PAGE_ROWS) scan->scan.page_rows = MERGED_PAGE_ROWS;
@@ -97,7 +136,7 @@ static struct shard_cursor *leading_shard(const struct sql_shard_scan *scan) {
     struct slice best_key = SLICE_EMPTY;
     for (unsigned i = 0; i < scan->shard_count; i++) {
         if (scan->shards[i].count == 0) continue;
-        struct slice key = slice_from(scan->shards[i].rows->key, ROW_KEY_PREFIX_BYTES);
+        struct slice key = slice_from(scan->shards[i].rows->key, MARKER_AT + (size_t)scan->spread);
         if (best && (slice_compare(key, best_key) < 0) == scan->scan.reverse) continue;
         best = &scan->shards[i];
         best_key = key;

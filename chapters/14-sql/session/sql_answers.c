@@ -4,6 +4,7 @@
 #include "sql_advisory.h"
 #include "sql_catalog_enum.h"
 #include "sql_history.h"
+#include "sql_offload.h"
 #include "sql_settings.h"
 #include "sql_system.h"
 #include "sql_system_globals.h"
@@ -70,7 +71,13 @@ static enum status find_routine(void *arg, const char *schema, const char *key,
     return status == STATUS_OK && (*out)->kind != AST_FUNCTION ? STATUS_NOT_FOUND : status;
 }
 
+static enum status offload(void *arg, void (*run)(void *data), void *data, size_t size_bytes,
+                           struct sql_error *error) {
+    return sql_offload(&((struct sql_session *)arg)->context, run, data, size_bytes, error);
+}
+
 struct sql_objects sql_session_objects(struct sql_session *session) {
-    return (struct sql_objects){session, answer, find_enum,
-                                session->context.server->options.features, find_routine};
+    return (struct sql_objects){session,      answer,
+                                find_enum,    session->context.server->options.features,
+                                find_routine, offload};
 }

@@ -6,6 +6,7 @@
 #include "sql_globals.h"
 #include "sql_system.h"
 #include "sql_table_locks.h"
+#include "sql_transaction.h"
 #include "sql_utility.h"
 #include "txn_history.h"
 #include "txn_locks.h"
@@ -146,10 +147,8 @@ static enum status move_snapshot(struct sql_session *session, enum ast_table_loc
 
 static enum status check_allowed(const struct sql_command *command) {
     struct sql_context *context = &command->session->context;
-    const struct sql_execution_request *request = command->request;
-    bool in_script = request->prepared->simple && !sql_is_alone(context, request->last);
     struct error lower;
-    if (context->state == TRANSACTION_IDLE && !in_script)
+    if (!sql_command_is_in_block(command))
         return sql_error_set(command->error, SQLSTATE_NO_ACTIVE_TRANSACTION,
                              "LOCK TABLE can only be used in transaction blocks");
     if (command->statement->tables->mode <= AST_LOCK_ROW_EXCLUSIVE) return STATUS_OK;

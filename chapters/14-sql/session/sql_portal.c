@@ -61,13 +61,13 @@ enum status sql_portals_refuse_use(const struct sql_session *session, const stru
             continue;
         struct sql_catalog_tables read = sql_catalog_pinned(&portal->prepared->pins, arena);
         for (size_t i = 0; i < read.count; i++) {
-            if (read.items[i]->id != table->id || table->kind != AST_TABLE) continue;
+            if (read.items[i]->id != table->id || !sql_has_rows(table)) continue;
             return refuse_active(table, command, error);
         }
     }
     for (const struct sql_running *at = session->context.running; at; at = at->outer) {
         for (uint32_t i = 0; i < at->bound->access_count; i++) {
-            if (at->bound->accesses[i].table->id == table->id && table->kind == AST_TABLE)
+            if (at->bound->accesses[i].table->id == table->id && sql_has_rows(table))
                 return refuse_active(table, command, error);
         }
     }

@@ -15,12 +15,14 @@
 #include "sql_parser.h"
 #include "sql_path.h"
 #include "sql_placement.h"
+#include "sql_plan_cache.h"
 #include "sql_portal.h"
 #include "sql_retention.h"
 #include "sql_roles.h"
 #include "sql_sequences.h"
 #include "sql_settings.h"
 #include "sql_spill.h"
+#include "sql_spreader.h"
 #include "sql_statement.h"
 #include "sql_sweep.h"
 #include "sql_system.h"
@@ -64,6 +66,7 @@ struct sql_server *sql_server_new(const struct sql_server_options *options) {
                         "Descriptors read for queries on the system catalogs.");
     server->latency_ns = metrics_duration(options->metrics, "cairn_sql_statement_seconds",
                                           "Duration of a SQL statement.");
+    (void)sql_plan_cache_hits(server);
     server->leftovers = true; /* of a crash */
     sql_retention_start(server);
     sql_sweep_start(server);
@@ -75,6 +78,7 @@ struct sql_server *sql_server_new(const struct sql_server_options *options) {
 
 void sql_server_free(struct sql_server *server) {
     if (server == NULL) return;
+    sql_spreader_stop(server);
     sql_plugins_stop(server);
     sql_placement_stop(server);
     sql_globals_stop_prefetch(server);
@@ -166,6 +170,7 @@ void sql_session_free(struct sql_session *session) {
     sql_portals_close(session, SQL_PORTALS_ALL);
     sql_advisory_end(session, SQL_ADVISORY_SESSION);
     sql_prepared_close_all(session);
+    sql_plan_cache_free(session);
     sql_plugins_end_session(context);
     sql_sequences_forget(context);
     sql_path_deinit(context);
@@ -266,18 +271,36 @@ static enum status parse(struct sql_session *session, struct slice text, struct 
     return status;
 }
 
+static enum status run_cached(struct sql_session *session,
+                              const struct sql_execution_request *request,
+                              struct sql_error *error) {
+    char tag[SQL_TAG_MAX] = "";
+    bool suspended;
+    enum status status = sql_statement_run(session, request, &suspended, tag, error);
+    sql_plan_cache_finish(session);
+    return status == STATUS_OK ? give_tag(session, tag, error) : status;
+}
+
+static enum status run_script(struct sql_session *session, struct slice text, struct arena *arena,
+                              struct sql_error *error) {
+    struct ast_script script;
+    TRY(parse(session, text, arena, &script, error));
+    if (script.count == 0) return give_tag(session, "", error);
+    for (size_t i = 0; i < script.count; i++)
+        TRY(run_statement(session, script.statements[i], i + 1 == script.count, error));
+    return STATUS_OK;
+}
+
 enum status sql_session_run(struct sql_session *session, struct slice text,
                             struct sql_error *error) {
     struct budget memory;
     struct arena arena;
-    struct ast_script script;
     sql_statement_budget(&session->context, &session->context.memory, &memory);
     arena_init_from(&arena, &memory);
-    enum status status = parse(session, text, &arena, &script, error);
-    if (status == STATUS_OK && script.count == 0) status = give_tag(session, "", error);
-    for (size_t i = 0; i < script.count && status == STATUS_OK; i++) {
-        status = run_statement(session, script.statements[i], i + 1 == script.count, error);
-    }
+    struct sql_execution_request request = {.memory = &memory, .describe = true, .last = true};
+    enum status status = sql_plan_cache_find(session, text, &arena, &request)
+                             ? run_cached(session, &request, error)
+                             : run_script(session, text, &arena, error);
     /* A block that ended in the middle of the script may have left an implicit transaction
      * behind. */
     if (status == STATUS_OK && session->context.state == TRANSACTION_IDLE)

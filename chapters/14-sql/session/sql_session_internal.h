@@ -39,6 +39,7 @@ struct sql_session {
     struct sql_activity activity;
 
     struct sql_prepared_entry *prepared; /* an array */
+    struct sql_plan_cache *plans;        /* NULL until the first simple query */
     struct sql_portal *portals;
     unsigned prepared_count, portal_count;
 

@@ -193,3 +193,24 @@ enum status sql_setting_encoding(struct sql_setting_input *input, struct sql_err
     input->value = sql_encoding_name(encoding);
     return sql_server_open_converter(input->session->context.server, encoding, error);
 }
+
+enum status sql_setting_configuration(struct sql_setting_input *input, struct sql_error *error) {
+    struct sql_datum name;
+    if (sql_datum_parse(NULL, NULL, SQL_TYPED(SQL_REGCONFIG), slice_of_string(input->value), &name,
+                        error) != STATUS_OK)
+        return refuse_value(input, error);
+    snprintf(input->spelled, sizeof input->spelled, "pg_catalog.%.*s", (int)name.text.len,
+             (const char *)name.text.data);
+    input->value = input->spelled;
+    return STATUS_OK;
+}
+
+enum status sql_setting_fraction(struct sql_setting_input *input, struct sql_error *error) {
+    char *end;
+    double fraction = strtod(input->value, &end);
+    if (end == input->value || *end != '\0' || !(fraction >= 0 && fraction <= 1))
+        return refuse_value(input, error);
+    snprintf(input->spelled, sizeof input->spelled, "%g", fraction);
+    input->value = input->spelled;
+    return STATUS_OK;
+}

@@ -56,6 +56,7 @@ static const struct setting settings[] = {
     {"DateStyle", "ISO, MDY", .reported = true, .type = sql_setting_date_style},
     {"default_table_access_method", "heap", .only_initial = true},
     {"default_tablespace", "", .only_initial = true},
+    {"default_text_search_config", "pg_catalog.english", .type = sql_setting_configuration},
     {"default_toast_compression", "pglz", .type = NULL},
     {"default_transaction_deferrable", "off", .type = sql_setting_boolean},
     {"default_transaction_isolation", "serializable", .type = NULL},
@@ -86,6 +87,7 @@ static const struct setting settings[] = {
     {"max_parallel_workers_per_gather", "0", .type = sql_setting_workers},
     {"max_prepared_transactions", "0", .fixed = true},
     {"password_encryption", "scram-sha-256", .only_initial = true},
+    {"pg_trgm.similarity_threshold", "0.3", .type = sql_setting_fraction},
     {"quote_all_identifiers", "off", .type = sql_setting_boolean},
     {"role", "none", .type = check_role},
     {"row_security", "on", .type = NULL},
@@ -116,7 +118,7 @@ _Static_assert(ARRAY_LEN(settings) <= SQL_SETTINGS_MAX, "room for every setting"
 
 /* Those that programs know from PostgreSQL and we have not: "unrecognized" would mislead. */
 static const char left_out[] =
-    " default_statistics_target default_text_search_config deadlock_timeout effective_cache_size "
+    " default_statistics_target deadlock_timeout effective_cache_size "
     "enable_bitmapscan enable_hashjoin enable_indexscan enable_mergejoin enable_nestloop "
     "enable_seqscan log_statement plan_cache_mode random_page_cost "
     "shared_buffers ";
@@ -444,6 +446,23 @@ void sql_settings_go_back(struct sql_session *session, const struct sql_setting_
         restore(session, session->setting_undo);
         pop_undo(session);
     }
+}
+
+enum status sql_settings_leave_function(struct sql_session *session,
+                                        const struct sql_setting_undo *mark, const char *name,
+                                        const char *outer, struct sql_error *error) {
+    struct sql_setting_undo *oldest = NULL;
+    bool stays = false;
+    for (struct sql_setting_undo *at = session->setting_undo; at != mark; at = at->next) {
+        if (strcasecmp(at->name, name) != 0) continue;
+        stays |= !at->local;
+        oldest = at;
+    }
+    if (oldest) { /* it remembers the clause's value, which must not come back */
+        free_text(session, oldest->value);
+        oldest->value = keep_text(session, outer);
+    }
+    return stays ? STATUS_OK : sql_session_set(session, name, outer, error);
 }
 
 void sql_settings_end_transaction(struct sql_session *session, bool committed) {

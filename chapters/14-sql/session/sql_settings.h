@@ -33,6 +33,11 @@ enum status sql_settings_reset(struct sql_session *session, const char *name,
 void sql_settings_remember(struct sql_session *session, const char *name, bool local);
 /* To a savepoint, which remembers what session->setting_undo was. */
 void sql_settings_go_back(struct sql_session *session, const struct sql_setting_undo *mark);
+/* A function returns whose SET clause had replaced the value `outer`, when session->setting_undo
+ * was `mark`. Puts that value back, unless the function has run a plain SET of the same name. */
+enum status sql_settings_leave_function(struct sql_session *session,
+                                        const struct sql_setting_undo *mark, const char *name,
+                                        const char *outer, struct sql_error *error) MUST_CHECK;
 /* The transaction has ended. */
 void sql_settings_end_transaction(struct sql_session *session, bool committed);
 void sql_settings_deinit(struct sql_session *session);

@@ -23,6 +23,7 @@
 #include "sql_load.h"
 #include "sql_modes.h"
 #include "sql_path.h"
+#include "sql_plan_cache.h"
 #include "sql_portal.h"
 #include "sql_references.h"
 #include "sql_run.h"
@@ -339,7 +340,7 @@ static enum status begin_attempt(struct sql_session *session, struct sql_prepare
     if (context->txn != NULL) txn_read_at(context->txn, 0);
     sql_system_forget(context);
     TRY(sql_access_find_user_schema(context, error));
-    TRY(sql_prepared_bind(session, prepared, error));
+    TRY(sql_plan_cache_bind(session, prepared, error));
     bool writes_in_with = writes(prepared) && prepared->bound->write_count > 0;
     TRY(sql_modes_check(session, what_runs(prepared), writes_in_with,
                         writes_only_temporary(prepared), error));

@@ -8,12 +8,20 @@
 
 /* ---- names that depend on the statement ------------------------------------------------------ */
 
-static const char *const drop_tags[] = {
-    [AST_TABLE] = "DROP TABLE",   [AST_SEQUENCE] = "DROP SEQUENCE", [AST_VIEW] = "DROP VIEW",
-    [AST_SCHEMA] = "DROP SCHEMA", [AST_INDEX] = "DROP INDEX",       [AST_TYPE] = "DROP TYPE"};
-static const char *const alter_tags[] = {
-    [AST_TABLE] = "ALTER TABLE",   [AST_SEQUENCE] = "ALTER SEQUENCE", [AST_VIEW] = "ALTER VIEW",
-    [AST_SCHEMA] = "ALTER SCHEMA", [AST_INDEX] = "ALTER INDEX",       [AST_TYPE] = "ALTER TYPE"};
+static const char *const drop_tags[] = {[AST_TABLE] = "DROP TABLE",
+                                        [AST_SEQUENCE] = "DROP SEQUENCE",
+                                        [AST_VIEW] = "DROP VIEW",
+                                        [AST_SCHEMA] = "DROP SCHEMA",
+                                        [AST_INDEX] = "DROP INDEX",
+                                        [AST_TYPE] = "DROP TYPE",
+                                        [AST_MATERIALIZED_VIEW] = "DROP MATERIALIZED VIEW"};
+static const char *const alter_tags[] = {[AST_TABLE] = "ALTER TABLE",
+                                         [AST_SEQUENCE] = "ALTER SEQUENCE",
+                                         [AST_VIEW] = "ALTER VIEW",
+                                         [AST_SCHEMA] = "ALTER SCHEMA",
+                                         [AST_INDEX] = "ALTER INDEX",
+                                         [AST_TYPE] = "ALTER TYPE",
+                                         [AST_MATERIALIZED_VIEW] = "ALTER MATERIALIZED VIEW"};
 
 static const char *drop_tag(const struct ast_statement *s) { return drop_tags[s->drop->kind]; }
 static const char *alter_tag(const struct ast_statement *s) {
@@ -27,6 +35,7 @@ static const char *global_tag(const struct ast_statement *s) { return s->global-
 static const char *tables_tag(const struct ast_statement *s) { return s->tables->command; }
 
 static const char *view_tag(const struct ast_statement *s) {
+    if (s->create_as->kind == AST_MATERIALIZED_VIEW) return "CREATE MATERIALIZED VIEW";
     return s->create_as->kind == AST_VIEW ? "CREATE VIEW" : NULL;
 }
 
@@ -75,6 +84,7 @@ static const struct sql_statement_kind kinds[] = {
     [AST_ALTER_TABLE] = {NULL, SQL_DDL, sql_rule_alter_table, .ddl = ddl_alter_table,
                          .tag_of = alter_tag},
     [AST_TRUNCATE] = {"TRUNCATE TABLE", SQL_DDL, sql_rule_anyone, .ddl = ddl_truncate},
+    [AST_REFRESH] = {"REFRESH MATERIALIZED VIEW", SQL_DDL, sql_rule_refresh, .ddl = ddl_refresh},
     [AST_DROP] = {NULL, SQL_DDL, sql_rule_drop, .ddl = ddl_drop, .tag_of = drop_tag},
     [AST_CREATE_INDEX] = {"CREATE INDEX", SQL_DDL | SQL_REBINDS, sql_rule_create_index,
                           sql_command_create_index, .describe = sql_describe_index},

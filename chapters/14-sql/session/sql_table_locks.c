@@ -31,6 +31,9 @@ struct sql_table_request {
     const struct sql_table *table;
     struct sql_table_lock lock;
     bool nowait, claimed, waited;
+    /* Set by a caller that will check the descriptor if a lock was announced since the node's last
+     * finding. The new finding is then left here, and counts only after that check. */
+    struct sql_catalog_unlocked *finding;
     unsigned passes;            /* the modes of claims that wait for this session (invariant 2) */
     hlc_timestamp passes_since; /* the oldest checked_at of its locks on the table */
     int64_t since_us;
@@ -69,7 +72,9 @@ static enum status try_local(struct sql_session *session, struct sql_table_reque
         TRY(sql_advisory_read_claims(session, request->table->id, &claims, error));
         found.at = claims.at;
     }
-    if (known && (claims.own | claims.others) == 0) *known = found;
+    bool announced = known && known->at != 0 && known->epoch != found.epoch;
+    if (known && (claims.own | claims.others) == 0)
+        *(announced && request->finding ? request->finding : known) = found;
     unsigned conflicts = claims.others & sql_lock_conflicts(request->lock.mode);
     if (conflicts & ~request->passes) return STATUS_WOULD_BLOCK;
     request->lock.checked_at = conflicts ? request->passes_since : found.at;
@@ -213,7 +218,7 @@ static enum status acquire(struct sql_session *session, struct sql_table_request
                            struct sql_error *error) {
     struct sql_context *context = &session->context;
     const struct sql_table *table = request->table;
-    if (sql_system_is(table) || (table->kind != AST_TABLE && table->kind != AST_VIEW) ||
+    if (sql_system_is(table) || (!sql_has_rows(table) && table->kind != AST_VIEW) ||
         txn_is_historical(context->txn) || compare_with_held(&session->table_locks, request))
         return STATUS_OK;
     if (is_private(context, table)) {
@@ -275,22 +280,31 @@ static enum status catch_up_with_table(struct sql_context *context, const struct
 
 enum status sql_table_locks_take(struct sql_context *context, const struct sql_table *table,
                                  enum ast_table_lock mode, struct sql_error *error) {
-    struct sql_table_request request = {.table = table, .lock = {table->id, mode}};
+    struct sql_table_request request = {.table = table,
+                                        .lock = {.table_id = table->id, .mode = mode}};
     bool may_move = txn_isolation_level(sql_transaction(context)) == TXN_READ_COMMITTED ||
                     context->statements_done == 0;
+    struct sql_catalog_unlocked finding = {0};
+    request.finding = may_move ? &finding : NULL;
     TRY(acquire(sql_session_of(context), &request, error));
-    if (!request.waited || !may_move) return STATUS_OK;
-    TRY(context->catalog.changed ? catch_up_with_table(context, table, error)
-                                 : sql_table_locks_catch_up(context, error));
+    if (!may_move || (!request.waited && finding.at == 0)) return STATUS_OK;
+    if (request.waited)
+        TRY(context->catalog.changed ? catch_up_with_table(context, table, error)
+                                     : sql_table_locks_catch_up(context, error));
     /* The holder may have altered the table. Now the statement can still be repeated. */
-    return sql_statement_check(context, error);
+    TRY(sql_statement_check(context, error));
+    struct sql_catalog_unlocked *known = sql_catalog_view_unlocked(&context->catalog, table);
+    if (known && finding.at != 0) *known = finding;
+    return STATUS_OK;
 }
 
 enum status sql_table_locks_request(struct sql_session *session, const struct sql_table *table,
                                     enum ast_table_lock mode, bool nowait, bool *excluded,
                                     struct sql_error *error) {
     struct sql_table_request request = {
-        .table = table, .lock = {table->id, mode, mode > AST_LOCK_ROW_EXCLUSIVE}, .nowait = nowait};
+        .table = table,
+        .lock = {.table_id = table->id, .mode = mode, .replicated = mode > AST_LOCK_ROW_EXCLUSIVE},
+        .nowait = nowait};
     enum status status = acquire_or_withdraw(session, &request, error);
     *excluded |= request.waited || request.claimed;
     return status;
@@ -330,7 +344,7 @@ enum status sql_table_locks_exclude_writers(struct sql_context *context,
                                             const struct sql_table *table, enum ast_table_lock mode,
                                             struct sql_error *error) {
     struct sql_session *session = sql_session_of(context);
-    if (table->kind != AST_TABLE || sql_system_is(table) || is_private(context, table))
+    if (!sql_has_rows(table) || sql_system_is(table) || is_private(context, table))
         return sql_table_locks_take(context, table, mode, error);
     struct sql_table_lock wanted = {
         .table_id = table->id,

@@ -14,7 +14,7 @@ static bool is_named(const struct sql_token *token, const char *name) {
 
 static bool is_constant(const struct sql_token *token) {
     return token->kind == TOKEN_STRING || token->kind == TOKEN_INTEGER ||
-           token->kind == TOKEN_NUMERIC;
+           token->kind == TOKEN_NUMERIC || token->kind == TOKEN_BITS;
 }
 
 char *sql_trace_sanitize(struct arena *arena, struct slice text) {

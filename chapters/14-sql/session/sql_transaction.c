@@ -141,6 +141,13 @@ enum status sql_transaction_commit(struct sql_session *session, const struct sql
 
 /* ---- commands -------------------------------------------------------------------------------- */
 
+bool sql_command_is_in_block(const struct sql_command *command) {
+    const struct sql_context *context = &command->session->context;
+    const struct sql_execution_request *request = command->request;
+    return context->state != TRANSACTION_IDLE ||
+           (request->prepared->simple && !sql_is_alone(context, request->last));
+}
+
 enum status sql_command_begin(struct sql_command *command) {
     struct sql_session *session = command->session;
     const struct ast_transaction *begin = command->statement->transaction;

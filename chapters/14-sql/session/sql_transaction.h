@@ -19,6 +19,8 @@ void sql_transaction_replace(struct sql_session *session, hlc_timestamp as_of);
 /* A statement failed: the implicit transaction is gone, an open block is failed. */
 void sql_transaction_fail(struct sql_session *session);
 
+/* After BEGIN, or among several statements of one simple query. */
+bool sql_command_is_in_block(const struct sql_command *command);
 /* BEGIN; COMMIT and ROLLBACK; SET TRANSACTION; SET SESSION CHARACTERISTICS. */
 sql_run_command sql_command_begin, sql_command_end, sql_command_set_transaction,
     sql_command_set_defaults;

@@ -45,6 +45,14 @@ static void import(struct sql_context *context, struct slice exported) {
     sql_settings_import(sql_session_of(context), exported);
 }
 
+static const struct sql_setting_undo *mark(const struct sql_context *context) {
+    return const_session_of(context)->setting_undo;
+}
+
+static void go_back(struct sql_context *context, const struct sql_setting_undo *to) {
+    sql_settings_go_back(sql_session_of(context), to);
+}
+
 static enum status bind_query(struct sql_context *context, struct sql_prepared *prepared,
                               struct sql_error *error) {
     return sql_prepared_bind(sql_session_of(context), prepared, error);
@@ -75,7 +83,7 @@ static enum status close_context(struct sql_context *context, enum status status
 
 const struct sql_upcalls sql_session_upcalls = {
     .transaction = {begin, commit, rollback, latest_savepoint},
-    .settings = {show, set, sql_settings_name, sql_settings_title, export, import},
+    .settings = {show, set, sql_settings_name, sql_settings_title, export, import, mark, go_back},
     .query = {bind_query, refuse_use},
     .activity = {sql_activity_list, sql_activity_signal, sleep_for},
     .node = {open_context, close_context, sql_sweep_wake},

@@ -206,7 +206,7 @@ static void end_role_with(struct sql_session *session, const struct ast_variable
 enum status sql_command_set(struct sql_command *command) {
     struct sql_session *session = command->session;
     const struct ast_variable *variable = command->statement->variable;
-    if (variable->local && session->context.state == TRANSACTION_IDLE) {
+    if (variable->local && !sql_command_is_in_block(command)) {
         sql_notice(&session->context, SQL_WARNING, SQLSTATE_NO_ACTIVE_TRANSACTION,
                    "SET LOCAL can only be used in transaction blocks");
         return STATUS_OK;
@@ -317,7 +317,11 @@ enum status sql_command_tables(struct sql_command *command) {
 /* ---- others ---------------------------------------------------------------------------------- */
 
 enum status sql_command_create_index(struct sql_command *command) {
-    return sql_create_index(&command->session->context, command->request, command->error);
+    struct sql_context *context = &command->session->context;
+    const struct sql_inverted_ops *unused;
+    if (command->request->prepared->bound->create_index->index.method == SQL_GIN)
+        TRY(sql_plugins_inverted(context->server, &unused, command->error));
+    return sql_create_index(context, command->request, command->error);
 }
 
 enum status sql_command_drop_index(struct sql_command *command) {

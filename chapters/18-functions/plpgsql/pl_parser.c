@@ -323,6 +323,19 @@ static enum status parse_sql(struct pl_parser *pl, struct slice body) {
     return pl->sql.status;
 }
 
+static struct sql_enum *enums_of(struct arena *arena, const RoutineDescriptor *routine) {
+    struct sql_enum *enums = ARENA_ARRAY(arena, struct sql_enum, routine->n_enums + 1);
+    for (size_t i = 0; i < routine->n_enums; i++) {
+        const RoutineEnum *type = routine->enums[i];
+        struct slice *values = ARENA_ARRAY(arena, struct slice, type->n_values + 1);
+        for (size_t v = 0; v < type->n_values; v++)
+            values[v] = slice_of(type->values[v].data, type->values[v].len);
+        enums[i] = (struct sql_enum){(enum sql_type)type->oid, type->schema, type->name, values,
+                                     (uint32_t)type->n_values};
+    }
+    return enums;
+}
+
 enum status pl_parse(struct arena *arena, struct sql_grammar grammar,
                      const RoutineDescriptor *routine, struct pl_program *out,
                      struct sql_error *error) {
@@ -330,6 +343,7 @@ enum status pl_parse(struct arena *arena, struct sql_grammar grammar,
     struct pl_parser pl = {
         .sql = {.arena = arena, .error = error}, .grammar = grammar, .program = out, .line = 1};
     *out = (struct pl_program){.routine = routine, .self_contained = true};
+    out->enums = enums_of(arena, routine);
     out->result = routine->result_oid == SQL_VOID_OID      ? PL_VOID
                   : routine->result_oid == SQL_TRIGGER_OID ? PL_TRIGGER_ROW
                   : routine->id == 0                       ? PL_TRIGGER_CONDITION

@@ -127,7 +127,8 @@ struct pl_program {
     enum sql_name_conflict conflict;
     const struct pl_statement *block;
     uint32_t slot_count, query_count;
-    bool self_contained; /* as in RoutineDescriptor */
+    struct sql_enum *enums; /* routine->enums */
+    bool self_contained;    /* as in RoutineDescriptor */
 };
 
 /* Parses routine->body; the program borrows `routine`. One with ID 0 is a DO block if it returns

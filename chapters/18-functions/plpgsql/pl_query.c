@@ -126,9 +126,12 @@ void pl_free_plans(struct pl_function *function) {
 /* Without `objects`, binding fails for whatever needs the catalog. */
 static enum status bind_directly(struct pl_plan *plan) {
     struct pl_frame *frame = plan->frame;
+    const struct pl_program *program = &frame->function->program;
     struct sql_build build = {.arena = &plan->arena,
                               .clock = frame->eval.clock,
                               .unicode = frame->eval.unicode,
+                              .enums = program->enums,
+                              .enum_count = (uint32_t)program->routine->n_enums,
                               .variables = &plan->variables};
     struct sql_expr *expr;
     TRY(sql_bind_expression(&build, plan->query->expr, &expr, frame->error));

@@ -56,8 +56,12 @@ enum status pl_find_field(struct pl_frame *frame, const struct pl_variable *reco
 /* ---- conversion ------------------------------------------------------------------------------ */
 
 static struct sql_build build_of(struct pl_frame *frame) {
-    return (struct sql_build){
-        .arena = &frame->scratch, .clock = frame->eval.clock, .objects = frame->eval.objects};
+    const struct pl_program *program = &frame->function->program;
+    return (struct sql_build){.arena = &frame->scratch,
+                              .enums = program->enums,
+                              .enum_count = (uint32_t)program->routine->n_enums,
+                              .clock = frame->eval.clock,
+                              .objects = frame->eval.objects};
 }
 
 static enum status convert_by_text(struct pl_frame *frame, struct sql_typed type,

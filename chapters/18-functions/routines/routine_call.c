@@ -10,6 +10,7 @@
 #include "sql_inner.h"
 #include "sql_run.h"
 #include "sql_session_internal.h"
+#include "sql_settings.h"
 
 enum {
     CACHE_ENTRIES_MAX = 256,
@@ -168,11 +169,12 @@ static enum status run_with_settings(struct pl_frame *frame, size_t i) {
     *value++ = '\0';
     const char *shown = sql_session_show(session, name);
     char *old = mem_strdup(shown ? shown : "");
+    const struct sql_setting_undo *mark = session->setting_undo;
     enum status status = sql_session_set(session, name, value, frame->error);
     if (status == STATUS_OK) {
         status = run_with_settings(frame, i + 1);
-        enum status restored =
-            sql_session_set(session, name, old, status == STATUS_OK ? frame->error : NULL);
+        enum status restored = sql_settings_leave_function(
+            session, mark, name, old, status == STATUS_OK ? frame->error : NULL);
         if (status == STATUS_OK) status = restored;
     }
     mem_free(old);

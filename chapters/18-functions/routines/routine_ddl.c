@@ -202,13 +202,6 @@ static enum status change_setting(struct ddl *ddl, const struct ast_variable *se
     return STATUS_OK;
 }
 
-static bool uses_enum(const RoutineDescriptor *routine) {
-    bool uses = routine->result_oid > SQL_USER_TYPES;
-    for (size_t i = 0; i < routine->n_args; i++)
-        uses |= routine->args[i]->type_oid > SQL_USER_TYPES;
-    return uses;
-}
-
 /* Applies the statement's options, and parses the body. The routine must have its ID. */
 static enum status complete(struct ddl *ddl, RoutineDescriptor *routine) {
     const struct ast_function *tree = tree_of(ddl);
@@ -226,7 +219,7 @@ static enum status complete(struct ddl *ddl, RoutineDescriptor *routine) {
         return sql_error_set(ddl->error, INVALID_DEFINITION,
                              "return type mismatch in function: it has no statement");
     routine->self_contained =
-        program.self_contained && !uses_enum(routine) && routine->n_settings == 0;
+        program.self_contained && routine->result_oid < SQL_USER_TYPES && routine->n_settings == 0;
     return STATUS_OK;
 }
 
@@ -284,7 +277,7 @@ static enum status check_indexes(struct ddl *ddl, const struct sql_table *table,
         return STATUS_OK;
     for (const struct sql_index *index = table->indexes;
          index < table->indexes + table->index_count; index++) {
-        bool used = calls(index->bound_predicate, old);
+        bool used = calls(sql_index_predicate(index), old);
         for (uint32_t c = 0; c < index->column_count; c++)
             used |= calls(index->columns[c].bound, old);
         if (!used) continue;
@@ -489,12 +482,11 @@ static enum status run_block(struct sql_command *command) {
     return sql_statement_check(context, command->error);
 }
 
-const struct sql_statement_kind routine_do = {"DO", SQL_REPLANS, sql_rule_anyone, .run = run_block},
-                                routine_create = {"CREATE FUNCTION", SQL_DDL, sql_rule_anyone,
-                                                  .ddl = create_function},
-                                routine_alter = {"ALTER FUNCTION", SQL_DDL, sql_rule_anyone,
-                                                 .ddl = alter_function},
-                                routine_drop = {"DROP FUNCTION", SQL_DDL, sql_rule_anyone,
-                                                .ddl = drop_functions},
-                                routine_comment = {"COMMENT", SQL_DDL, sql_rule_anyone,
-                                                   .ddl = comment_on_function};
+const struct sql_statement_kind
+    routine_do = {"DO", SQL_REPLANS, sql_rule_anyone, .run = run_block},
+    routine_create = {"CREATE FUNCTION", SQL_DDL, sql_rule_anyone, .ddl = create_function},
+    routine_alter = {"ALTER FUNCTION", SQL_DDL, sql_rule_anyone, .ddl = alter_function},
+    routine_drop = {"DROP FUNCTION", SQL_DDL, sql_rule_anyone, .ddl = drop_functions},
+    routine_alter_any = {"ALTER ROUTINE", SQL_DDL, sql_rule_anyone, .ddl = alter_function},
+    routine_drop_any = {"DROP ROUTINE", SQL_DDL, sql_rule_anyone, .ddl = drop_functions},
+    routine_comment = {"COMMENT", SQL_DDL, sql_rule_anyone, .ddl = comment_on_function};

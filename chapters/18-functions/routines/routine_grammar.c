@@ -353,8 +353,10 @@ static const struct form {
     void (*trigger)(struct parser *parser, struct ast_trigger *trigger);
 } forms[] = {
     {KW_CREATE, " function ", &routine_create, create_function, NULL},
-    {KW_ALTER, " function routine ", &routine_alter, alter_function, NULL},
-    {KW_DROP, " function routine ", &routine_drop, drop_function, NULL},
+    {KW_ALTER, " function ", &routine_alter, alter_function, NULL},
+    {KW_ALTER, " routine ", &routine_alter_any, alter_function, NULL},
+    {KW_DROP, " function ", &routine_drop, drop_function, NULL},
+    {KW_DROP, " routine ", &routine_drop_any, drop_function, NULL},
     {KW_COMMENT, " function routine ", &routine_comment, comment_on_function, NULL},
     {KW_CREATE, " trigger ", &trigger_create, NULL, create_trigger},
     {KW_ALTER, " trigger ", &trigger_rename, NULL, rename_trigger},

@@ -62,7 +62,8 @@ struct ast_trigger {
 bool routine_parse_statement(struct parser *parser, struct ast_statement *statement);
 
 extern const struct sql_statement_kind routine_do, routine_create, routine_alter, routine_drop,
-    routine_comment, trigger_create, trigger_rename, trigger_drop, trigger_comment, trigger_switch;
+    routine_alter_any, routine_drop_any, routine_comment, trigger_create, trigger_rename,
+    trigger_drop, trigger_comment, trigger_switch;
 
 /* For the files that run them. Protobuf messages have no const texts. */
 static inline char *routine_text(struct ddl *ddl, const char *text) {

@@ -71,6 +71,14 @@ struct new_trigger {
     TriggerDescriptor *trigger;
 };
 
+/* Generated columns are computed after the BEFORE triggers. */
+static enum status check_new_column(const struct new_trigger *made, uint32_t place) {
+    if (!made->trigger->before || made->table->columns[place].generation != AST_STORED)
+        return STATUS_OK;
+    return sql_error_set(made->ddl->error, INVALID_DEFINITION,
+                         "BEFORE trigger's WHEN condition cannot reference NEW generated columns");
+}
+
 static enum status id_by_name(void *arg, bool is_new, const char *name, const char **out) {
     struct new_trigger *made = arg;
     struct ddl *ddl = made->ddl;
@@ -86,19 +94,24 @@ static enum status id_by_name(void *arg, bool is_new, const char *name, const ch
         return sql_error_set(ddl->error, INVALID_DEFINITION,
                              "%s trigger's WHEN condition cannot reference %s values",
                              is_new ? "DELETE" : "INSERT", is_new ? "NEW" : "OLD");
-    if (is_new && trigger->before && made->table->columns[place].generation == AST_STORED)
-        return sql_error_set(
-            ddl->error, INVALID_DEFINITION,
-            "BEFORE trigger's WHEN condition cannot reference NEW generated columns");
+    if (is_new) TRY(check_new_column(made, (uint32_t)place));
     ARENA_GROW(ddl->arena, trigger->condition_of, trigger->n_condition_of);
     trigger->condition_of[trigger->n_condition_of++] = made->table->columns[place].id;
     *out = arena_printf(ddl->arena, "%u", made->table->columns[place].id);
     return STATUS_OK;
 }
 
+static bool is_whole_new(const struct ast_expr *expr) {
+    if (expr->kind == AST_STAR) return expr->table && strcmp(expr->table, "new") == 0;
+    return expr->kind == AST_COLUMN && !expr->table && strcmp(expr->name, "new") == 0;
+}
+
 /* A condition runs no statement, so that it never affects how rows are batched. */
-static enum status check_simple(struct ddl *ddl, const struct ast_expr *expr) {
+static enum status check_simple(const struct new_trigger *made, const struct ast_expr *expr) {
+    struct ddl *ddl = made->ddl;
     if (!expr) return STATUS_OK;
+    for (uint32_t place = 0; is_whole_new(expr) && place < made->table->column_count; place++)
+        TRY(check_new_column(made, place));
     if (expr->kind >= AST_SUBQUERY && expr->kind <= AST_ALL)
         return sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "cannot use subquery in trigger WHEN condition");
@@ -109,16 +122,16 @@ static enum status check_simple(struct ddl *ddl, const struct ast_expr *expr) {
                              expr->name);
     for (size_t i = 0; i < expr->args.count; i++)
         if (i == 0 || expr->args.items[i] != expr->args.items[i - 1])
-            TRY(check_simple(ddl, expr->args.items[i]));
+            TRY(check_simple(made, expr->args.items[i]));
     if (expr->kind != AST_CASE) return STATUS_OK;
-    TRY(check_simple(ddl, expr->operand));
-    return check_simple(ddl, expr->else_result);
+    TRY(check_simple(made, expr->operand));
+    return check_simple(made, expr->else_result);
 }
 
 static enum status bind_condition(struct new_trigger *made) {
     struct ddl *ddl = made->ddl;
     const char *text;
-    TRY(check_simple(ddl, tree_of(ddl)->condition));
+    TRY(check_simple(made, tree_of(ddl)->condition));
     TRY(replace_columns(ddl->arena, tree_of(ddl)->condition_text, id_by_name, made, &text,
                         ddl->error));
     made->trigger->condition = routine_text(ddl, text);

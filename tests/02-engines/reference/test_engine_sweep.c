@@ -1,7 +1,7 @@
 /* test_engine_sweep.c - a long recorded workload, cut by a power failure at every write, sync,
  * rename and removal that it causes; then the store is opened, compared with a model, written to
- * and opened again. By default a sample of the cuts; CAIRN_CUTS=all makes every one (minutes:
- * `make soak`) and says how many there were. */
+ * and opened again. By default it samples the cuts of a shorter workload. CAIRN_CUTS=n makes about
+ * n cuts in the long one, and CAIRN_CUTS=all every cut, which takes minutes. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -18,9 +18,11 @@ struct sweep {
     uint64_t batches;
 };
 
-static bool every_cut(void) {
+/* 0 if CAIRN_CUTS is not set. */
+static uint64_t requested_cuts(void) {
     const char *cuts = getenv("CAIRN_CUTS");
-    return cuts && strcmp(cuts, "all") == 0;
+    if (!cuts) return 0;
+    return strcmp(cuts, "all") == 0 ? UINT64_MAX : strtoull(cuts, NULL, 10);
 }
 
 /* ---- the workload: batch i follows from i alone ---------------------------------------------- */
@@ -225,15 +227,17 @@ static uint64_t operations_of(const struct sweep *sweep, const char *dir) {
 }
 
 static void sweep_engine(const char *kind, bool own_log, enum crash_loss loss) {
-    TEST_LIMIT(every_cut() ? 3600000 : 60000);
+    bool is_long = requested_cuts() > 0;
+    TEST_LIMIT(is_long ? 3600000 : 60000);
     const char *dir = harness_memory_tmpdir();
-    struct sweep sweep = {kind, own_log, loss, every_cut() ? 1600 : 200};
+    struct sweep sweep = {kind, own_log, loss, is_long ? 1600 : 200};
     uint64_t operations = operations_of(&sweep, dir), cuts = 0;
-    uint64_t stride = every_cut() ? 1 : operations / SAMPLED_CUTS;
+    uint64_t wanted = is_long ? requested_cuts() : SAMPLED_CUTS;
+    uint64_t stride = wanted < operations ? operations / wanted : 1;
     assert_in_range(operations, SAMPLED_CUTS, UINT32_MAX - 1);
-    for (uint64_t at = every_cut() ? 0 : operations % stride; cut_at(&sweep, dir, at); at += stride)
+    for (uint64_t at = operations % stride; cut_at(&sweep, dir, at); at += stride)
         cuts++;
-    assert_in_range(cuts, every_cut() ? 1000 : SAMPLED_CUTS / 2, UINT32_MAX);
+    assert_in_range(cuts, wanted / 2 < 1000 ? wanted / 2 : 1000, UINT32_MAX);
     printf("%llu cuts, each recovered as promised\n", (unsigned long long)cuts);
 }
 

@@ -12,24 +12,24 @@
 #include "prng.h"
 
 enum { ROWS = 20000, ROW_BYTES = 1000, DELETED = 15000, SMALL_BYTES = 64 * 1024 };
+#define PLENTY_BYTES (UINT64_C(1) << 40)
 
-/* For tables: there is room for what is small, as for what deletes. */
+/* Refuses the info log and large tables. There is room for small ones, such as deletions. */
 static atomic_bool is_full;
-static atomic_uint refusals;
-static _Atomic uint64_t free_bytes = UINT64_C(1) << 40;
+static _Atomic uint64_t free_bytes = PLENTY_BYTES;
 
-static bool is_table(int fd) {
+static bool has_suffix(int fd, const char suffix[static 4]) {
     char link[64], path[512];
     snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
     ssize_t len = readlink(link, path, sizeof(path));
-    return len > 4 && memcmp(path + len - 4, ".sst", 4) == 0;
+    return len > 4 && memcmp(path + len - 4, suffix, 4) == 0;
 }
 
 ssize_t write(int fd, const void *bytes, size_t len) {
-    if (!atomic_load(&is_full) || len < SMALL_BYTES || !is_table(fd))
-        return syscall(SYS_write, fd, bytes, len);
+    bool is_refused = atomic_load(&is_full) &&
+                      (has_suffix(fd, "/LOG") || (len >= SMALL_BYTES && has_suffix(fd, ".sst")));
+    if (!is_refused) return syscall(SYS_write, fd, bytes, len);
     atomic_store(&free_bytes, SMALL_BYTES);
-    atomic_fetch_add(&refusals, 1);
     errno = ENOSPC;
     return -1;
 }
@@ -58,7 +58,8 @@ static void put_rows(struct fixture *f) {
 static enum status flush_status;
 
 static void flushed(void *arg, enum status status, const struct error *error) {
-    if (status != STATUS_NO_SPACE || atomic_load(&refusals) == 0) assert_ok(status, error);
+    if (status != STATUS_NO_SPACE || atomic_load(&free_bytes) == PLENTY_BYTES)
+        assert_ok(status, error);
     flush_status = status;
     env_stop(arg);
 }
@@ -80,11 +81,11 @@ static uint64_t size_of(struct fixture *f) {
 }
 
 /* In ranges, each of which slows a scan until it is compacted. */
-static void delete_rows(struct fixture *f) {
-    for (unsigned i = 0; i < DELETED; i += 100) {
+static void delete_rows(struct fixture *f, unsigned rows_per_range) {
+    for (unsigned i = 0; i < DELETED; i += rows_per_range) {
         char start[16], end[16];
         snprintf(start, sizeof(start), "%06u", i);
-        snprintf(end, sizeof(end), "%06u", i + 100);
+        snprintf(end, sizeof(end), "%06u", i + rows_per_range);
         write_batch_delete_range(&f->batch, text(start), text(end));
     }
     commit(f);
@@ -104,11 +105,37 @@ TEST("8", 0, rocksdb_compacts_again_when_a_full_disk_has_room) {
     write_and_flush(&f);
     assert_true(size_of(&f) > half);
     atomic_store(&is_full, true);
-    delete_rows(&f);
+    /* Forces a rewrite, even if the deleted ranges end exactly where a table does. */
+    write_batch_delete(&f.batch, text("017550"));
+    delete_rows(&f, 100);
     while (flush_status != STATUS_NO_SPACE)
         write_and_flush(&f);
     atomic_store(&free_bytes, half);
     atomic_store(&is_full, false);
+    while (size_of(&f) > half)
+        write_and_flush(&f);
+    teardown(&f);
+}
+
+/* The planned rounds find no space. Then there is plenty for a moment, and finally only enough for
+ * the surviving rows. */
+TEST("8", 0, rocksdb_remembers_how_little_a_postponed_compaction_will_write) {
+    TEST_LIMIT(60 * 1000);
+    const uint64_t half = ROWS * ROW_BYTES / 2;
+    struct fixture f;
+    setup(&f, "rocksdb");
+    f.options.write_buffer_bytes = 1024 * 1024;
+    reopen(&f);
+    put_rows(&f);
+    engine_compact(f.engine, text("0"), text("9"));
+    delete_rows(&f, 1000); /* too few and too small to be compacted for their number or size */
+    atomic_store(&free_bytes, SMALL_BYTES);
+    while (engine_wants_flush(f.engine))
+        write_and_flush(&f);
+    atomic_store(&free_bytes, PLENTY_BYTES);
+    write_and_flush(&f);
+    assert_true(size_of(&f) > half);
+    atomic_store(&free_bytes, half);
     while (size_of(&f) > half)
         write_and_flush(&f);
     teardown(&f);

@@ -47,16 +47,20 @@ static void load_ascending(struct fixture *f, unsigned flushes) {
     }
 }
 
+static const char *next_field(const char *at) {
+    at += strcspn(at, " ");
+    return at + strspn(at, " ");
+}
+
 /* Bytes written by flushes and compactions for each byte flushed: the column W-Amp. */
 static double write_amplification(struct fixture *f) {
-    enum { FIELDS_BEFORE = 11 };
     char *stats = rocksdb_property_value(rocksdb_of(f->engine)->db, "rocksdb.cfstats");
+    const char *header = strstr(stats, "Level "), *column = strstr(stats, "W-Amp");
     const char *at = strstr(stats, "Sum ");
-    assert_true(at != NULL);
-    for (int i = 0; i < FIELDS_BEFORE; i++) {
-        at += strcspn(at, " ");
-        at += strspn(at, " ");
-    }
+    assert_true(header != NULL && column != NULL && at != NULL);
+    at = next_field(at); /* the column Size has two fields: a number and its unit */
+    for (; header < column; header = next_field(header))
+        at = next_field(at);
     double amplification = strtod(at, NULL);
     rocksdb_free(stats);
     return amplification;

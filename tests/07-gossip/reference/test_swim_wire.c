@@ -14,7 +14,7 @@ static const struct node_entry samples[] = {
                 .version = "0.1",
                 .started_wall_ns = 3,
                 .capacity_bytes = 4,
-                .load = {5, 6, 7, 8, 9}},
+                .load = {5, 6, 7, 8, 9, false}},
      .incarnation = 10,
      .edition = 11},
     {.record = {.id = 1, .address = "b:1"}, .health = NODE_SUSPECT, .incarnation = 1},
@@ -73,6 +73,7 @@ TEST("5", 1, a_full_directory_with_the_longest_names_fits_and_one_more_does_not)
     struct node_entry *news = mem_alloc((NODE_DIRECTORY_MAX + 1) * sizeof(*news));
     memset(news, 0xff, sizeof(*news));
     news->health = NODE_DEAD;
+    news->record.load.saturated = true;
     struct node_record *record = &news->record;
     char *texts[] = {record->address, record->version, record->locality.region,
                      record->locality.zone, record->locality.host};

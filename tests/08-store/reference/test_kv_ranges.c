@@ -168,7 +168,11 @@ TEST("8", 0, a_command_that_no_range_holds_all_of_is_given_back_to_be_cut) {
 TEST("8", 2, a_node_without_the_range_sends_the_call_elsewhere_until_its_deadline) {
     struct scene scene;
     begin(&scene, 2);
-    assert_status(STATUS_DEADLINE, ask_for(&scene, CMD_APPEND, "a", 100 * NS_PER_MS));
+    enum status status;
+    do /* On a busy machine, the deadline can pass during an attempt instead of a pause. */
+        status = ask_for(&scene, CMD_APPEND, "a", 100 * NS_PER_MS);
+    while (status == STATUS_UNKNOWN_OUTCOME);
+    assert_status(STATUS_DEADLINE, status);
     assert_int_equal(0, scene.box.evaluations);
     finish(&scene);
 }

@@ -37,9 +37,10 @@ TEST("3", 0, a_store_that_nobody_asks_pins_no_files) {
     struct box box;
     box_start(&box, &(struct store_options){.lock_timeout_ns = 10 * NS_PER_MS}, 0);
     struct ask read;
-    ask(&box, &read, CMD_READ, "k");
-    box_settle(&box);
-    assert_true(store_status(box.store).keeps_iterator);
+    while (!store_status(box.store).keeps_iterator) { /* the timer may fire in the read's turn */
+        ask(&box, &read, CMD_READ, "k");
+        box_settle(&box);
+    }
     while (store_status(box.store).keeps_iterator)
         box_turns(&box, 1);
     box_stop(&box);

@@ -2,6 +2,7 @@
 #include "harness.h"
 #include "mem.h"
 #include "placement_model.h"
+#include "ranges.h"
 
 static void add_ranges(struct model *model, size_t count, const char *nodes) {
     for (size_t i = 0; i < count; i++)
@@ -258,15 +259,32 @@ TEST("4", 0, the_busiest_leaders_stay_with_the_clock_until_its_node_has_too_much
     model_settle(model, 100);
     struct allocator_range *busy = &model->ranges[30];
     for (int i = 0; i < 5; i++)
-        busy[i].commands_per_s = 2000;
+        busy[i].commands_per_s = 200;
     model_settle(model, 10);
-    assert_int_equal(10000, model_share_of(model, 1).load);
+    assert_int_equal(1000, model_share_of(model, 1).load);
     assert_in_range(model_imbalance(model).leaders, 0, 20);
     for (int i = 0; i < 5; i++)
-        busy[i].commands_per_s = 30000;
+        busy[i].commands_per_s = 3000;
     model_settle(model, 10);
     for (uint64_t node = 1; node <= 5; node++)
-        assert_int_equal(30000, model_share_of(model, node).load);
+        assert_int_equal(3000, model_share_of(model, node).load);
     assert_in_range(model_imbalance(model).leaders, 0, 20);
+    mem_free(model);
+}
+
+TEST("4", 0, a_node_that_is_busy_with_timestamps_gives_its_ranges_away_until_that_ends) {
+    struct model *model = model_new(1, 9);
+    model_add_system(model, "12345");
+    add_ranges(model, 45, "123");
+    model_settle(model, 400);
+    for (size_t i = 0; i < model->range_count; i++)
+        model->ranges[i].commands_per_s = model->ranges[i].id < RANGE_ID_NEXT ? 0 : 500;
+    model->ranges[1].commands_per_s = 3500;
+    assert_int_equal(RANGE_ID_CLOCK, model->ranges[1].id);
+    model_settle(model, 30);
+    assert_in_range(model_share_of(model, model->ranges[1].leader).load, 0, 500); /* of 2,500 */
+    model->ranges[1].commands_per_s = 0;
+    model_settle(model, 30);
+    assert_in_range(model_imbalance(model).leaders, 0, 25);
     mem_free(model);
 }

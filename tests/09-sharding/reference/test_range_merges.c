@@ -283,6 +283,31 @@ struct watched_node {
     uint64_t id;
 };
 
+static bool has_absorbed(void *arg) {
+    const struct watched_node *node = arg;
+    return ranges_find(ranges_of(node->world, node->id), LEFT)->descriptor->end.len == 0;
+}
+
+static bool erases_a_range(void *arg) {
+    const struct watched_node *node = arg;
+    return ranges_of(node->world, node->id)->erasing != NULL;
+}
+
+TEST("4", 0, the_right_range_is_erased_only_after_the_merge_is_flushed) {
+    struct world *world = open_with_two_ranges(11);
+    struct watched_node node = {world, a_follower(world)};
+    begin_merge(world, LEFT, RIGHT);
+    assert_true(sim_run_until(world->sim, has_absorbed, &node, 5 * NS_PER_S));
+    struct replica *left = ranges_find(ranges_of(world, node.id), LEFT)->replica;
+    uint64_t merge_index = replica_raft_status(left).applied;
+    assert_true(sim_run_until(world->sim, erases_a_range, &node, 5 * NS_PER_S));
+    assert_true(replica_has_flushed(left, merge_index));
+    crash(world, node.id);
+    recover(world);
+    expect_one_range(world, 11);
+    world_close(world);
+}
+
 static bool lacks_descriptor(void *arg) {
     const struct watched_node *node = arg;
     struct range_descriptor descriptor;

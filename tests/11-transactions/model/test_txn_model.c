@@ -55,7 +55,7 @@ static const struct model_options worlds[] = {
 };
 /* More of everything, for `make soak`. */
 static const struct model_options large_worlds[] = {
-    {.programs = {TXN(AB, AB), TXN(AB, AB), TXN(AB, 0)}, .elections = 1},
+    {.programs = {INSERT_CHILD, DELETE_PARENT, TXN(0, A)}},
     {.programs = {TXN(AB, AB), TXN(AB, AB), TXN(AB, 0)}, .repeats = true},
     {.programs = {TXN(A, B), TXN(B, A), TXN(AB, 0)}, .repeats = true},
     {.programs = {TXN(0, AB), TXN(AB, 0), POINT_READ(A)}, .elections = 2, .repeats = true},
@@ -65,8 +65,8 @@ static const struct model_options large_worlds[] = {
     {.programs = {IN_PIECES(0, AB), IN_PIECES(AB, AB), TXN(AB, 0)}, .joined = true, .elections = 1},
     {.programs = {TXN(0, AB), TXN(AB, AB)}, .elections = 1, .floors = 3, .repeats = true},
     {.programs = {LOCKING(A, B), TXN(AB, AB), TXN(0, B)}, .elections = 1},
-    {.programs = {INSERT_CHILD, DELETE_PARENT, TXN(0, A)}},
     {.programs = {INSERT_CHILD, SEARCH_AND_DELETE, TXN(0, B)}, .elections = 1},
+    {.programs = {TXN(AB, AB), TXN(AB, AB), TXN(AB, 0)}, .elections = 1},
 };
 
 static void expect_no_wrong_story(const struct model_options *worlds_of, size_t count) {
@@ -88,7 +88,9 @@ static void expect_no_wrong_story(const struct model_options *worlds_of, size_t 
 TEST("1", 0, whatever_happens_in_a_small_world_is_strictly_serializable) {
     TEST_LIMIT(60000);
     expect_no_wrong_story(worlds, ARRAY_LEN(worlds));
-    if (getenv("CAIRN_LARGE")) expect_no_wrong_story(large_worlds, ARRAY_LEN(large_worlds));
+    const char *large = getenv("CAIRN_LARGE"); /* how many of the large worlds */
+    size_t count = large ? strtoul(large, NULL, 10) : 0, all = ARRAY_LEN(large_worlds);
+    expect_no_wrong_story(large_worlds, count < all ? count : all);
 }
 
 /* ---- without one of them -------------------------------------------------------------------- */

@@ -4,6 +4,7 @@
 
 #include <assert.h>
 
+#include "mem.h"
 #include "sql_encoding.h"
 
 bool fuzz_datetime(uint8_t choice, struct slice text) {
@@ -27,9 +28,8 @@ bool fuzz_datetime(uint8_t choice, struct slice text) {
     return valid;
 }
 
-bool fuzz_network(uint8_t choice, struct slice text) {
-    static const enum sql_type types[] = {SQL_INET, SQL_CIDR, SQL_LSN};
-    struct sql_typed type = SQL_TYPED(types[choice % 3]);
+bool fuzz_round_trip(enum sql_type chosen, struct slice text) {
+    struct sql_typed type = SQL_TYPED(chosen);
     struct arena arena = {0};
     struct buf printed = BUF_INIT, sent = BUF_INIT;
     struct sql_datum first, second;
@@ -49,6 +49,11 @@ bool fuzz_network(uint8_t choice, struct slice text) {
     buf_deinit(&sent);
     arena_deinit(&arena);
     return valid;
+}
+
+bool fuzz_network(uint8_t choice, struct slice text) {
+    static const enum sql_type types[] = {SQL_INET, SQL_CIDR, SQL_LSN, SQL_TID};
+    return fuzz_round_trip(types[choice % ARRAY_LEN(types)], text);
 }
 
 static bool decode_bytewise(struct sql_converter *converter, struct slice text, struct buf *out) {
@@ -90,6 +95,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     if (size == 0) return 0;
     (void)fuzz_datetime(data[0], slice_of(data + 1, size - 1));
     (void)fuzz_network(data[0], slice_of(data + 1, size - 1));
+    (void)fuzz_round_trip(data[0] % 2 ? SQL_JSONPATH : SQL_VARBIT, slice_of(data + 1, size - 1));
     (void)fuzz_encoding(data[0], slice_of(data + 1, size - 1));
     return 0;
 }

@@ -2,13 +2,15 @@
 #ifndef CAIRN_FUZZ_TEXT_H
 #define CAIRN_FUZZ_TEXT_H
 
-#include "slice.h"
+#include "sql_type.h"
 
 /* Both abort on a violation, and return whether the text was accepted. */
 
 /* `choice` selects the type, the date order and the interval style. */
 bool fuzz_datetime(uint8_t choice, struct slice text);
 bool fuzz_network(uint8_t choice, struct slice text);
+/* The text may also be a binary value. */
+bool fuzz_round_trip(enum sql_type chosen, struct slice text);
 /* `choice` selects the encoding. */
 bool fuzz_encoding(uint8_t choice, struct slice text);
 

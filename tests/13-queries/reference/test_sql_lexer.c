@@ -8,9 +8,8 @@
 /* The tokens of a text as one line: "KEYWORD:select INTEGER:1", or the error. */
 static const char *lex(const char *text) {
     static char out[4096];
-    static const char *const kinds[] = {"END",     "NAME",   "KEYWORD", "INTEGER",
-                                        "NUMERIC", "STRING", "PARAM",   "OPERATOR",
-                                        "SELF",    "CAST",   "OTHER"};
+    static const char *const kinds[] = {"END",  "NAME",  "KEYWORD",  "INTEGER", "NUMERIC", "STRING",
+                                        "BITS", "PARAM", "OPERATOR", "SELF",    "CAST",    "OTHER"};
     struct arena arena;
     arena_init(&arena, 0);
     struct sql_lexer lexer;
@@ -77,6 +76,7 @@ TEST("1", 0, a_doubled_quote_is_one_and_a_backslash_is_itself) {
 
 TEST("1", 0, strings_on_consecutive_lines_are_one) {
     assert_string_equal("STRING:ab", lex("'a' \n 'b'"));
+    assert_string_equal("BITS:B'10' BITS:x'f'", lex("B'10' x'f'"));
     assert_string_equal("STRING:a STRING:b", lex("'a' 'b'"));
     assert_string_equal("STRING:ab", lex("'a' -- comment\n'b'"));
 }

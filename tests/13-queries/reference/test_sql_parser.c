@@ -292,19 +292,16 @@ TEST("2", 2, what_postgresql_has_and_cairn_has_not_is_refused_by_name) {
     } cases[] = {
         {"create index on t (b collate \"de\")",
          "0A000@30 a collation other than \"C\" is not supported"},
-        {"create index on t (b trgm_ops)", "0A000@22 this operator class is not supported"},
-        {"create index on t (b) with (fillfactor = 70)",
-         "0A000@23 WITH (storage parameters) is not supported"},
-        {"create table t (a int unique nulls not distinct)",
-         "0A000@30 NULLS [NOT] DISTINCT is not supported"},
+        {"create index on t (b bloom_ops (n = 1))",
+         "0A000@32 a parameter of an operator class is not supported"},
         {"create table t (a int, exclude (a with =))",
          "0A000@24 EXCLUDE constraints are not supported"},
-        {"select 1 into t", "0A000@10 SELECT INTO is not supported"},
+        {"explain select 1 into t",
+         "0A000@18 SELECT INTO within another statement is not supported"},
         {"alter domain d add b int", "0A000@1 ALTER DOMAIN is not supported"},
         {"merge into t using s on true", "0A000@1 MERGE is not supported"},
         {"prepare transaction 'x'", "0A000@9 two-phase commit is not supported"},
         {"create table t (a int) inherits (s)", "0A000@24 INHERITS is not supported"},
-        {"select x'ff'", "0A000@8 bit string constants are not supported"},
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         assert_string_equal(cases[i].expected, parse(cases[i].text));
@@ -467,8 +464,8 @@ static void random_text(struct prng *prng, struct buf *out) {
         "insert into t ( a , b ) values ( 1 , 'x' ) , ( default , $1 ) returning a",
         "create table t ( a int primary key , b varchar (3) not null default 'x' )",
         "create unlogged table t ( a int , like b including all excluding indexes , like a )",
-        "create temp table t ( like a including defaults , primary key ( b ) ) on commit delete "
-        "rows",
+        ("create temp table t ( like a including defaults , primary key ( b ) ) on commit delete "
+         "rows"),
         "create temp table t ( a ) on commit drop as select 1",
         "lock table only a , b in share row exclusive mode nowait",
         "alter table t set unlogged , set logged",
@@ -476,6 +473,11 @@ static void random_text(struct prng *prng, struct buf *out) {
         "update t set a = case when b then 1 else a end where a between 1 and 2 or b in ( 1 , 2 )",
         "select * from a join b using ( x ) cross join ( select 1 as y ) as c limit 1 offset 2",
         "alter table t add check ( a > 1 ) not valid , validate constraint c",
+        "create unique index on t using hash ( a s . ops ) nulls not distinct with ( b = 1 , c )",
+        "alter table t alter a set generated always set cache 2 restart , alter b drop identity",
+        "with w as ( select 1 ) select a into temp table t from w union select 2",
+        "create materialized view m ( a ) as select 1 with no data",
+        "refresh materialized view concurrently m with data",
         "alter table t add primary key using index i , alter constraint c initially deferred",
         "alter table t alter a set ( n_distinct = - 1 ) , alter b set statistics 1",
         "reindex ( verbose , concurrently true ) table t",

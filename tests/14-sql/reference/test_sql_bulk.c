@@ -2,13 +2,16 @@
  *
  * Most tests give the session little memory, so that a few megabytes are too many to buffer. */
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "co.h"
 #include "harness.h"
 #include "mem.h"
+#include "row_codec.h"
 #include "session_fixture.h"
 #include "sql_analyzer.h"
 #include "sql_session_internal.h"
+#include "sql_spreader.h"
 
 enum { ROW_BYTES = 2000, LARGE = 7000, SESSION_BYTES = 16 << 20 };
 #define TABLE "CREATE TABLE t (id int PRIMARY KEY, v int UNIQUE, w text)"
@@ -166,6 +169,28 @@ SQL_TEST("1", 0, a_new_sequence_keeps_its_value_when_the_table_is_relocated) {
     set_up(client, "BEGIN; CREATE TABLE t (id int, v int, w text, n serial UNIQUE); SAVEPOINT s");
     succeed(client, "COPY t (id, v, w) FROM STDIN; COMMIT; INSERT INTO t VALUES (7001)");
     assert_count(LARGE + 1, client, "t WHERE n = id");
+}
+
+/* Does what the load splitter would, if the inserts into t overloaded a range. */
+static void spread(struct client *client) {
+    const char *answer = run(client, "SELECT ('t'::regclass::int - 16384) / 256 AS id");
+    struct sql_datum rowid = sql_datum_int(SQL_INT8, 0);
+    struct buf key = BUF_INIT;
+    row_key_prefix(&key, strtoull(answer + strlen("id\n"), NULL, 10), SQL_PRIMARY_INDEX_ID);
+    row_key_put(&key, &rowid);
+    sql_spreader_note_hot_key(client->session->context.server, buf_slice(&key), 4);
+    buf_deinit(&key);
+    while (!strstr(run(client, "EXPLAIN TABLE t"), "Hash Shards")) /* the test's limit ends it */
+        assert_status(STATUS_OK, co_sleep(client->fixture->env, NS_PER_MS));
+}
+
+SQL_TEST("1", 0, the_rows_of_a_spread_table_are_found_after_it_is_relocated) {
+    set_up(client, "CREATE TABLE t (id int, v int UNIQUE, w text)");
+    succeed(client, "INSERT INTO t SELECT generate_series(1, 2000)");
+    spread(client);
+    succeed(client, "DELETE FROM t");
+    assert_answer(COPIED, client, COPY);
+    assert_count(2, client, "t WHERE v IN (1, 7000) AND id = v");
 }
 
 SQL_TEST("1", 0, a_concurrent_insert_fails_a_large_copy_but_not_a_small_one) {

@@ -310,7 +310,7 @@ static void write_on(void *arg) {
         writer->refused += strncmp(answer, "ERROR:  23505", 13) == 0;
         if (strncmp(answer, "ERROR", 5) == 0 && strncmp(answer, "ERROR:  23505", 13) != 0)
             fail_msg("%s: %s", text, answer);
-        assert_status(STATUS_OK, co_sleep(writer->client.fixture->env, NS_PER_MS / 4));
+        assert_status(STATUS_OK, co_yield());
     }
     writer->stopped = true;
 }

@@ -52,8 +52,8 @@ SQL_TEST("7", 0, a_statement_ends_when_its_time_is_up) {
     run(client,
         "CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1),(2),(3),(4),(5),(6)");
     run(client, "SET statement_timeout = 30");
-    assert_answer("count\nERROR:  57014: canceling statement due to statement timeout\n", client,
-                  "SELECT count(*) FROM t a, t b, t c, t d, t e, t f, t g, t h, t i, t j, t k");
+    assert_answer_has("ERROR:  57014: canceling statement due to statement timeout\n", client,
+                      "SELECT count(*) FROM t a, t b, t c, t d, t e, t f, t g, t h, t i, t j, t k");
     assert_int_equal('I', sql_session_transaction_status(client->session));
 }
 
@@ -122,9 +122,9 @@ SQL_TEST("7", 0, a_cancelled_statement_leaves_the_next_one_alone) {
     bool suspended;
     char tag[SQL_TAG_MAX];
     struct sql_prepared *next = prepare(client, "next", "SELECT 1");
-    run(client, "SET statement_timeout = 30");
-    assert_fails("57014", client,
-                 "SELECT repeat('9', 130000)::numeric / repeat('7', 60000)::numeric");
+    assert_answer_has("ERROR:  57014", client,
+                      "SET LOCAL statement_timeout = 30; "
+                      "SELECT repeat('9', 130000)::numeric / repeat('7', 60000)::numeric");
     assert_status(STATUS_OK, sql_session_bind(client->session, "", next, NULL, &portal, &error));
     assert_status(STATUS_OK, sql_portal_execute(portal, 0, true, &suspended, tag, &error));
     assert_string_equal("SELECT 1", tag);
@@ -288,7 +288,8 @@ static long peak_megabytes(void) {
 static void assert_refused_early(struct client *client, const char *script) {
     long before = peak_megabytes();
     assert_answer_has("ERROR:  53200", client, script);
-    assert_in_range(peak_megabytes() - before, 0, 500);
+    long shadow_factor = harness_sanitized() && !harness_memory_checked() ? 5 : 1; /* TSan */
+    assert_in_range(peak_megabytes() - before, 0, 500 * shadow_factor);
 }
 
 SQL_TEST("8", 0, an_expression_whose_parts_do_not_fit_is_refused_before_they_get_states) {

@@ -39,14 +39,19 @@ static uint64_t commits(const struct client *client) {
     return metrics_counter(metrics, "cairn_txn_commits_total", "")->value;
 }
 
-/* Even callers draw from `a`, odd ones from `b`. Returns how many reached the maximum. */
+/* Even callers draw from `a`, odd ones from `b`. Returns how many reached the maximum. Both
+ * sequences are held until the callers wait, so the groups do not depend on the machine's speed. */
 static unsigned insert_concurrently(struct client *client) {
     static struct caller callers[CALLERS];
     unsigned refused = 0;
+    run(client, "BEGIN; ALTER SEQUENCE a RESTART; ALTER SEQUENCE b RESTART");
     for (size_t i = 0; i < CALLERS; i++)
         begin_call(client, &callers[i],
                    i % 2 ? "INSERT INTO t SELECT n, lastval() FROM (SELECT nextval('b') n) s"
                          : "INSERT INTO t SELECT n, lastval() FROM (SELECT nextval('a') n) s");
+    for (int turn = 0; turn < 1000; turn++)
+        assert_status(STATUS_OK, co_yield());
+    assert_answer("ROLLBACK\n", client, "ROLLBACK");
     for (size_t i = 0; i < CALLERS; i++)
         refused += end_call(&callers[i], "2200H");
     return refused;

@@ -620,6 +620,13 @@ SQL_TEST("5", 0, parameters_keep_their_types_when_a_column_gets_another) {
     assert_fails("42883", client, "EXECUTE get (7)");
 }
 
+SQL_TEST("5", 0, a_parameter_may_be_used_before_its_type_is_inferred) {
+    run(client, "CREATE TABLE t (a int); INSERT INTO t VALUES (1), (2)");
+    run(client, "PREPARE get AS SELECT concat($1, '/', a) FROM t WHERE $1 IS NULL OR a = $1");
+    assert_answer("concat\n/1\n/2\nSELECT 2\n", client, "EXECUTE get (NULL)");
+    assert_answer("concat\n2/2\nSELECT 1\n", client, "EXECUTE get (2)");
+}
+
 SQL_TEST("5", 0, execute_runs_only_queries_and_writes) {
     static const char *const texts[] = {"", "EXECUTE s", "DEALLOCATE ALL"};
     for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
@@ -698,7 +705,6 @@ SQL_TEST("6", 0, explain_shows_which_part_of_the_key_is_read) {
 SQL_TEST("6", 0, functions_of_postgres_that_are_left_out_are_refused_by_name) {
     assert_fails("0A000", client, "SELECT to_tsvector('a')");
     assert_fails("0A000", client, "SELECT tstzrange(now(), now())");
-    assert_fails("0A000", client, "SELECT '{}'::jsonb @? '$.a'");
     assert_fails("42883", client, "SELECT nosuch()");
 }
 
@@ -720,8 +726,8 @@ SQL_TEST("6", 0, grammar_of_postgres_that_is_left_out_is_no_syntax_error) {
 
 SQL_TEST("6", 0, system_columns_are_refused_by_name) {
     run(client, "CREATE TABLE t (a int)");
-    assert_fails("0A000", client, "INSERT INTO t VALUES (1) RETURNING xmax = 0");
-    assert_fails("0A000", client, "SELECT t.ctid FROM t");
+    assert_fails("0A000", client, "INSERT INTO t VALUES (1) RETURNING xmin");
+    assert_fails("0A000", client, "SELECT t.xmax FROM t");
 }
 
 SQL_TEST("8", 0, a_constraint_can_be_asked_for_where_there_is_none) {

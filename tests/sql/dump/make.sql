@@ -77,6 +77,8 @@ CREATE VIEW bosses AS SELECT q.name, count(*) FROM quarry q JOIN quarry under ON
 CREATE TABLE notes (id int PRIMARY KEY, body json);
 INSERT INTO notes VALUES (1, '{"a":  1}');
 ALTER TABLE notes ADD author text COLLATE "C", ADD origin inet DEFAULT '10.0.0.1/8' CHECK (origin << '0/0'), ADD nets cidr[] DEFAULT '{10/8,::/0}';
+ALTER TABLE notes ADD flags bit(4) DEFAULT B'0101' CHECK (flags & X'8' = 0::bit(4)), ADD tail bit varying(9)[] DEFAULT '{1,""}',
+    ADD path jsonpath DEFAULT '$.a ? (@ > 0)' CHECK ('{"a": 1}' @? path);
 CREATE INDEX ON notes (author COLLATE "POSIX" DESC, origin);
 CREATE VIEW noted (id, body, whole) AS SELECT id, body, row_to_json(n) FROM notes n GROUP BY id;
 CREATE VIEW all_noted AS SELECT whole FROM noted;
@@ -88,6 +90,10 @@ CREATE UNLOGGED TABLE scratch (id serial PRIMARY KEY, turn int GENERATED ALWAYS 
 ALTER SEQUENCE scratch_turn_seq SET LOGGED;
 INSERT INTO scratch (holder) VALUES ('first');
 
+ALTER TABLE scratch ADD wanted tsquery DEFAULT 'first:* | a\ b', ADD language regconfig DEFAULT 'simple';
+ALTER TABLE scratch ADD words tsvector GENERATED ALWAYS AS (setweight(to_tsvector('english', holder || 's'), 'A')) STORED;
+CREATE INDEX by_words ON scratch (to_tsvector(language, holder));
+
 COMMENT ON SCHEMA "Far away" IS 'over the hills';
 COMMENT ON TABLE quarry IS 'where it''s from';
 COMMENT ON COLUMN "Far away"."Stone".grams IS 'when dry';
@@ -98,3 +104,18 @@ ALTER TABLE notes ADD CONSTRAINT late_check CHECK (id > 1) NOT VALID;
 ALTER TABLE copied ADD CONSTRAINT late_key FOREIGN KEY (count) REFERENCES notes NOT VALID;
 ALTER TABLE notes ALTER id SET (n_distinct = -0.5), ALTER id SET STATISTICS 50;
 ALTER TABLE notes RENAME body TO content;
+
+CREATE TABLE tagged (tag text, day date, UNIQUE NULLS NOT DISTINCT (tag, day) WITH (fillfactor = 60));
+INSERT INTO tagged VALUES ('a', NULL), (NULL, NULL);
+CREATE INDEX ON tagged USING hash (tag) WITH (fillfactor = 70);
+CREATE INDEX ON tagged USING brin (day date_minmax_multi_ops) WITH (autosummarize = off);
+CREATE INDEX tag_prefix ON tagged (tag text_pattern_ops);
+-- The names sort against the order in which the views must be refreshed.
+CREATE MATERIALIZED VIEW tags_z (label) AS SELECT tag FROM tagged;
+CREATE UNIQUE INDEX ON tags_z (label);
+CREATE VIEW tags_y AS SELECT label FROM tags_z;
+CREATE MATERIALIZED VIEW tags_x AS SELECT count(*) FROM tags_y;
+CREATE MATERIALIZED VIEW tags_later AS SELECT q.id, q.boss FROM quarry q GROUP BY q.id WITH NO DATA;
+CREATE EXTENSION IF NOT EXISTS pg_trgm;
+CREATE EXTENSION IF NOT EXISTS btree_gin;
+CREATE INDEX tag_words ON tagged USING gin (day, tag gin_trgm_ops, to_tsvector('english', tag)) WHERE tag <> '';

@@ -25,7 +25,8 @@ enum {
 /* Embedded in its owner, as long as the server. */
 struct range_service {
     struct ranges *ranges;
-    struct kv *kv; /* ends before the server */
+    struct kv *kv;                     /* ends before the server */
+    const struct cluster_clock *clock; /* for its load; may be NULL */
     /* Sentences for an operator about this node, in `arena`; returns their number. May be NULL. */
     size_t (*warnings)(void *arg, struct arena *arena, char ***out);
     void *arg;

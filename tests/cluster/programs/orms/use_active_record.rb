@@ -29,7 +29,7 @@ end
 case ARGV[0]
 when "create"
   ActiveRecord::Schema.define do
-    %w[plpgsql pgcrypto uuid-ossp].each { |name| enable_extension name }
+    %w[plpgsql pgcrypto uuid-ossp pg_trgm btree_gin].each { |name| enable_extension name }
     create_table :users, force: :cascade do |t|
       t.string :email, null: false, comment: "login"
       t.jsonb :profile, default: {}

@@ -1,0 +1,61 @@
+/* sql_json_path.h - a subset of the SQL/JSON path language: PostgreSQL 15, section 9.16.2.
+ *
+ *   path       [lax | strict] (value | predicate)
+ *   predicate  value comparison value | exists (value) | ! (predicate) | predicate && predicate
+ *              | predicate || predicate
+ *   value      literal | ($ | @ | $name) accessor...
+ *   accessor   .name | .* | [integer] | [last] | [*] | ? (predicate)
+ *
+ * A value of type jsonpath is stored as its canonical text, and parsed again for each use. */
+#ifndef CAIRN_SQL_JSON_PATH_H
+#define CAIRN_SQL_JSON_PATH_H
+
+#include "sql_json.h"
+
+/* Bounds the nodes of a path and their nesting, and so the recursion of all who walk one. */
+enum { JSON_PATH_NODES_MAX = 128 };
+
+enum json_path_kind {
+    /* A value begins with one of these. */
+    JSON_PATH_ROOT,
+    JSON_PATH_CURRENT,
+    JSON_PATH_VARIABLE, /* name */
+    JSON_PATH_LITERAL,  /* literal */
+    /* Accessors follow it through `next`. */
+    JSON_PATH_MEMBER, /* name */
+    JSON_PATH_ALL_MEMBERS,
+    JSON_PATH_ELEMENT, /* index */
+    JSON_PATH_LAST_ELEMENT,
+    JSON_PATH_ALL_ELEMENTS,
+    JSON_PATH_FILTER, /* left */
+    /* Predicates: first those of one operand, then the binary ones by descending precedence. */
+    JSON_PATH_EXISTS,     /* left */
+    JSON_PATH_NOT,        /* left */
+    JSON_PATH_COMPARISON, /* left, right; name: == != < <= > >= */
+    JSON_PATH_AND,        /* left, right, name */
+    JSON_PATH_OR          /* the same */
+};
+
+struct json_path_node {
+    enum json_path_kind kind;
+    struct slice name;
+    int32_t index;
+    struct json *literal;
+    struct json_path_node *left, *right, *next;
+};
+
+struct json_path {
+    bool strict;
+    struct json_path_node *top;
+};
+
+static inline bool json_path_is_predicate(const struct json_path_node *node) {
+    return node->kind >= JSON_PATH_EXISTS;
+}
+
+/* The tree lives in `arena` and borrows `text`, which is valid UTF-8. 42601 for a syntax error,
+ * 0A000 for a construct outside the subset, 54001 beyond JSON_PATH_NODES_MAX. */
+enum status json_path_parse(struct arena *arena, struct slice text, struct json_path *out,
+                            struct sql_error *error) MUST_CHECK;
+
+#endif

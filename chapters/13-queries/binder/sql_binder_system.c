@@ -1,0 +1,40 @@
+/* sql_binder_system.c - the system columns ctid and xmax, as far as they have a meaning here.
+ *
+ * ctid is computed from a row's table and key. xmax exists only in the RETURNING list of an INSERT,
+ * where it tells an updated row from an inserted one. */
+#include "feature_level.h"
+#include "sql_binder_internal.h"
+
+enum status bind_ctid(struct binder *binder, uint32_t number, int position, struct sql_expr **out) {
+    const struct block *block = binder->block;
+    const struct bound_relation *relation = &block->select->relations[number];
+    const struct sql_table *table = relation->table;
+    if (block->no_queries || !sql_has_rows(table) || table->id >= SQL_SYSTEM_TABLES ||
+        (block->inserts && number > 0)) /* "excluded" is not stored */
+        return sql_error_set_at(binder->error, position, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                "system column \"ctid\" is not supported here");
+    TRY(sql_build_require_level(binder->build, FEATURE_LEVEL_3, "ctid", position, binder->error));
+    struct sql_expr **args = ARENA_ARRAY(binder->arena, struct sql_expr *, table->key_count + 1);
+    args[0] = sql_build_const(binder->build, sql_datum_int(SQL_INT8, (int64_t)table->id), position);
+    for (uint32_t k = 0; k < table->key_count; k++) {
+        struct scope_column key = {.relation = number, .index = table->key[k]};
+        args[k + 1] = scope_column_expr(binder, &key, position);
+    }
+    return sql_build_function(binder->build, SLICE_LITERAL("pg_row_ctid"), args,
+                              table->key_count + 1, (struct sql_call_options){0}, position, out,
+                              binder->error);
+}
+
+/* It follows the table's columns (sql_plan_write.returning). */
+enum status bind_xmax(struct binder *binder, const struct ast_expr *name, struct sql_expr **out) {
+    const struct block *block = binder->block;
+    if (strcmp(name->name, "xmax") != 0 || !block->inserts || block->clause == NULL ||
+        strcmp(block->clause, "RETURNING") != 0)
+        return STATUS_NOT_FOUND;
+    const struct bound_relation *relation = &block->select->relations[0];
+    if (name->table != NULL && strcmp(name->table, relation->name) != 0) return STATUS_NOT_FOUND;
+    bind_require(binder, relation->table, SQL_PRIVILEGE_SELECT);
+    *out = sql_build_column(binder->build, 0, relation->column_count, SQL_TYPED(SQL_XID), "xmax",
+                            name->position);
+    return STATUS_OK;
+}

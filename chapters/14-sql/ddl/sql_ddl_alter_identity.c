@@ -1,0 +1,59 @@
+/* sql_ddl_alter_identity.c - ALTER COLUMN: SET GENERATED, RESTART and the other options of an
+ * identity column's sequence, and DROP IDENTITY. */
+#include "sql_ddl_alter.h"
+#include "sql_sequences.h"
+
+/* *out is NULL if IF EXISTS skips the column. */
+static enum status find_identity(struct alter *alter, const struct sql_table_column **out) {
+    const char *name = alter->action->name;
+    *out = alter_find_column(alter, name);
+    if (*out == NULL)
+        return sql_error_set(alter->ddl->error, SQLSTATE_UNDEFINED_COLUMN,
+                             "column \"%s\" of relation \"%s\" does not exist", name,
+                             alter->table->name);
+    if ((*out)->generation >= AST_IDENTITY) return STATUS_OK;
+    *out = NULL;
+    const char *message = arena_printf(alter->ddl->arena,
+                                       "column \"%s\" of relation \"%s\" is not an identity column",
+                                       name, alter->table->name);
+    if (!alter->action->if_exists) return sql_error_set(alter->ddl->error, "55000", "%s", message);
+    ddl_notice(alter->ddl, "00000", "%s, skipping", message);
+    return STATUS_OK;
+}
+
+static enum status save_generation(struct alter *alter, const struct sql_table_column *column,
+                                   enum ast_generation generation) {
+    struct sql_table changed = *alter->table;
+    struct sql_table_column *columns =
+        arena_dup(alter->ddl->arena, changed.columns, changed.column_count * sizeof(*columns));
+    struct sql_table_column *copy = &columns[column - changed.columns];
+    copy->generation = generation;
+    if (generation == AST_DEFAULTED) {
+        copy->default_text = NULL;
+        copy->sequence_id = 0;
+    }
+    changed.columns = columns;
+    return alter_save(alter, &changed);
+}
+
+enum status alter_set_identity(struct alter *alter) {
+    const struct ast_column_def *wanted = &alter->action->column;
+    const struct sql_table_column *column;
+    TRY(find_identity(alter, &column));
+    if (column == NULL) return STATUS_OK;
+    if (wanted->identity != NULL)
+        TRY(sql_sequence_alter(alter->ddl->context, column->sequence_id, wanted->identity,
+                               alter->ddl->error));
+    if (wanted->generation == AST_DEFAULTED) return STATUS_OK;
+    return save_generation(alter, column, wanted->generation);
+}
+
+enum status alter_drop_identity(struct alter *alter) {
+    const struct sql_table_column *column;
+    TRY(find_identity(alter, &column));
+    if (column == NULL) return STATUS_OK;
+    uint64_t sequence_id = column->sequence_id;
+    TRY(save_generation(alter, column, AST_DEFAULTED));
+    return ddl_drop_ids(alter->ddl, (struct sql_catalog_ids){.items = &sequence_id, .count = 1},
+                        false);
+}

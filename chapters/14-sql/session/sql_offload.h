@@ -1,0 +1,16 @@
+/* sql_offload.h - runs a long computation of a statement on a worker thread.
+ *
+ * A node runs one at a time, in order of arrival, so that the lane's other thread stays free for
+ * logins and long reads. */
+#ifndef CAIRN_SQL_OFFLOAD_H
+#define CAIRN_SQL_OFFLOAD_H
+
+#include "sql_context.h"
+
+/* Calls `run` with a copy of the `size_bytes` at `data`, and copies them back. Suspends the
+ * coroutine. A cancelled statement leaves the queue at once, but waits for a call that has begun.
+ * OK or 57014. */
+enum status sql_offload(struct sql_context *context, void (*run)(void *data), void *data,
+                        size_t size_bytes, struct sql_error *error) MUST_CHECK;
+
+#endif

@@ -1,0 +1,33 @@
+-- ORDER BY USING, t.* of an outer query, sets in a row of VALUES, and pg_column_size.
+CREATE TABLE club (id int PRIMARY KEY, title varchar(10), code char(3));
+CREATE INDEX ON club (title text_pattern_ops);
+INSERT INTO club VALUES (1, 'chess', 'c'), (2, 'Rowing', 'r'), (3, NULL, NULL), (4, 'été', 'c !');
+SELECT title FROM club WHERE title ~>~ 'S' ORDER BY 1 USING ~<~;
+SELECT title, title ~<=~ 'chess', title ~>=~ 'chess', code ~<~ 'c  ', code ~>~ 'c' FROM club ORDER BY title USING ~>~ NULLS LAST, id USING <;
+SELECT array_agg(id ORDER BY code USING >), max(n) FROM (SELECT *, id * rank() OVER (ORDER BY id USING >) n FROM club) c;
+SELECT 1 UNION SELECT 2 ORDER BY 1 USING >;
+SELECT id FROM club ORDER BY id USING <=;
+SELECT id FROM club ORDER BY id USING ~<~;
+SELECT id FROM club ORDER BY id USING DESC;
+SELECT 1 ~<~ 2;
+SELECT row_to_json((SELECT r FROM (SELECT 'open' AS state, club.*) r)) FROM club ORDER BY id;
+SELECT json_build_object('next', (SELECT n FROM club n WHERE n.id = c.id + 1), 'id', (SELECT id FROM club WHERE id = c.id)) FROM club c ORDER BY id;
+SELECT l.* FROM club c, LATERAL (SELECT c.*, (SELECT count(*) FROM (SELECT c.*) i WHERE i.code > 'c')) l ORDER BY 1;
+SELECT (SELECT count(*) FROM (SELECT c.* FROM generate_series(1, 2) c) i) FROM club c WHERE id = 1;
+SELECT * FROM club c, (SELECT c.*) s;
+SELECT (SELECT nothing.*) FROM club;
+SELECT (SELECT 1 FROM (SELECT c.*) s) FROM club c GROUP BY code;
+CREATE VIEW listed AS SELECT l.title FROM club c, LATERAL (SELECT c.*) l ORDER BY 1 USING ~<~;
+ALTER TABLE club ADD fee int;
+SELECT * FROM listed;
+CREATE TABLE signup (id serial PRIMARY KEY, person int, club bigint, note text DEFAULT 'new');
+INSERT INTO signup (person, club, note) VALUES ((SELECT max(id) FROM club), unnest(ARRAY[1, 2, 3]) * 2, DEFAULT) RETURNING *;
+INSERT INTO signup (person, club) VALUES (generate_series(1, 3), unnest('{7}'::int[])) RETURNING *;
+INSERT INTO signup (person) VALUES (unnest('{}'::int[])) RETURNING *;
+INSERT INTO signup (id, person) VALUES (unnest('{1,20}'::int[]), 9) ON CONFLICT (id) DO UPDATE SET person = excluded.person RETURNING *;
+INSERT INTO signup (person) VALUES (1), (unnest('{1}'::int[]));
+INSERT INTO signup (person) VALUES (max(1));
+SELECT pg_column_size(1), pg_column_size(1::int2), pg_column_size(now()), pg_column_size(true), pg_column_size('größe'::text),
+    pg_column_size(12345.6), pg_column_size('\x0102'::bytea), pg_column_size('[1]'::json), pg_column_size(NULL::int);
+DROP VIEW listed;
+DROP TABLE club, signup;
