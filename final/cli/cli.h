@@ -105,6 +105,8 @@ int cli_status(const struct cli_options *options);
  * UNAVAILABLE, and why: not yet. */
 enum status cli_ask_health(struct env *env, const char *host, uint16_t port, uint64_t *node_id,
                            struct error *error) MUST_CHECK;
+/* Whether every group has a leader, and all its voters count towards "N more may fail". */
+bool cli_groups_are_healthy(const struct cli_options *options, struct env *env);
 int cli_cluster_wait(const struct cli_options *options);
 int cli_cluster_level(const struct cli_options *options);
 int cli_cluster_upgrade(const struct cli_options *options);

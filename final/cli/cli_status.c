@@ -277,6 +277,34 @@ enum status cli_ask_health(struct env *env, const char *host, uint16_t port, uin
     return status;
 }
 
+static bool all_voters_count(const struct census *census) {
+    const struct census_range *group;
+    for (size_t i = 0; (group = census_group_at(census, i)) != NULL; i++)
+        if (!group->led || census_group_margin(census, group, 0).weak_voter != 0) return false;
+    return !census_misses_groups(census);
+}
+
+bool cli_groups_are_healthy(const struct cli_options *options, struct env *env) {
+    struct error error;
+    struct rpc_context rpc;
+    struct cli_nodes cluster = {0};
+    struct seen seen = {.env = env, .cluster = &cluster};
+    bool healthy = false;
+    struct metrics *metrics = metrics_new();
+    rpc_context_init(&rpc, env, metrics);
+    arena_init(&seen.arena, 0);
+    if (cli_find_nodes(&rpc, options, &seen.arena, &cluster, &error) == STATUS_OK) {
+        ask_members(&rpc, &cluster, &seen);
+        struct range_census *census = take_census(&seen);
+        healthy = all_voters_count(seen.census);
+        range_census_free(census);
+        cli_asks_deinit(seen.asks, cluster.count);
+    }
+    arena_deinit(&seen.arena);
+    metrics_free(metrics);
+    return healthy;
+}
+
 int cli_status(const struct cli_options *options) {
     struct log log;
     struct error error = {.message = ""};

@@ -10,7 +10,7 @@ import time
 
 from cairntest import pgwire, processes
 from cairntest.ports import free_ports
-from cairntest.check import equal, fails, say, test, within
+from cairntest.check import equal, fails, say, slow, test, within
 from cairntest.processes import CAIRN, ROOT, Cluster, SLOW, run_program, until
 
 INCREMENTS, CLIENTS = 50, 16
@@ -91,6 +91,20 @@ def the_command_line_starts_stops_and_describes_a_cluster():
     equal(0, code, "a second start in the same directory: " + text)
     code, text = cairn("cluster", "stop")
     equal(0, code, text)
+
+
+@slow
+def every_range_has_had_an_election_when_a_new_cluster_has_started():
+    """A node is ready without range 16, whose election is the last in about one start of six."""
+    for _ in range(15):
+        cluster = Cluster()
+        flags = [f"--dir={cluster.directory}", f"--port={cluster.port}"]
+        code, text = run_program([CAIRN, "cluster", "start", *flags])
+        status = run_program([CAIRN, "status", *flags])[1]
+        equal(0, run_program([CAIRN, "cluster", "stop", *flags])[0])
+        equal(0, code, text)
+        commit_indexes = [int(row.split("|")[4]) for row in status.splitlines() if " of 3 |" in row]
+        assert len(commit_indexes) == 3 and 0 not in commit_indexes, status
 
 
 @test

@@ -17,6 +17,8 @@
 #include "env_uv.h"
 
 enum { FIRST_PORT = 9001, NODES = 3 };
+#define GROUPS_WAIT_NS (5 * NS_PER_S)
+#define GROUPS_POLL_NS (50 * NS_PER_MS)
 
 /* ---- what the directory remembers ------------------------------------------------------------ */
 
@@ -190,6 +192,14 @@ static bool is_founded(const struct cli_options *options, const struct shape *sh
     return false;
 }
 
+/* A node is ready once the system range and the clock have leaders; other groups may still be
+ * electing theirs. A lasting fault does not fail the start: `cairn status` reports it. */
+static void await_groups(const struct cli_options *options, struct env *env) {
+    uint64_t deadline_ns = env_deadline_ns(env, GROUPS_WAIT_NS);
+    while (!cli_groups_are_healthy(options, env) && env_now_ns(env) < deadline_ns)
+        cli_pause(env, GROUPS_POLL_NS);
+}
+
 static bool start_all(const struct cli_options *given, struct env *env) {
     pid_t started[CLI_NODES_MAX + 1] = {0};
     struct cli_options all = *given; /* with the gateways of a new cluster */
@@ -220,6 +230,7 @@ static bool start_all(const struct cli_options *given, struct env *env) {
         }
     }
     if (!cli_await_serving(options, env, 1, options->nodes, started)) return false;
+    await_groups(options, env);
     if (options->certs != NULL) cli_cert_print_psql(options);
     if (!shape.founded && !cli_regions_configure(options)) return false;
     shape.founded = true;

@@ -213,7 +213,7 @@ bool cli_process_is_removed(const struct cli_options *options, unsigned node) {
     return strstr(last, "fatal") && strstr(last, "was removed from the cluster");
 }
 
-/* Whether it answers a query now, and knows who leads. If so, its id is noted. */
+/* Whether it answers a query now, and is ready. If so, its id is noted. */
 static bool serves(const struct cli_options *options, struct env *env, unsigned node,
                    struct error *error) {
     struct sql_client *client;
