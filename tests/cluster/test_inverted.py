@@ -15,6 +15,7 @@ def plan(sql, query, *parameters):
 def check(cluster):
     code, text = cluster.cairn("check", deadline_s=600)
     assert code == 0, text
+    return text
 
 
 def psql(cluster, script, database="cairn"):
@@ -56,6 +57,16 @@ def terms_are_limited_in_number_but_not_in_length():
         sql.run("CREATE TABLE wide AS SELECT array_agg(g) AS tags FROM generate_series(1, 65537) g")
         fails("54000", lambda: sql.query("CREATE INDEX ON wide USING gin (tags)"))
         equal("0", sql.query("SELECT count(*) FROM pg_indexes WHERE tablename = 'wide'").value)
+
+
+@test
+def rows_with_the_most_terms_can_be_checked():
+    """Their entries alternate. Computing a row's terms for each entry would take 8 billion steps."""
+    with Cluster(nodes=1) as cluster, cluster[1].connect(timeout_s=120) as sql:
+        sql.run(TABLE + "; CREATE INDEX ON t USING gin (tags)")
+        sql.query("INSERT INTO t (id, tags) SELECT g, ARRAY(SELECT generate_series(1, 65536)) "
+                  "FROM generate_series(1, 2) g")
+        within(check(cluster), "131074 rows and entries")
 
 
 @test

@@ -197,6 +197,15 @@ TEST("1", 0, missing_and_dangling_entries_of_an_inverted_index_are_counted) {
     check_now(&checker, &cluster);
     assert_finding(&checker, "rows with a missing or wrong entry: 1, the first at /101/1/7");
     assert_finding(&checker, "entries without a matching row: 4, the first at /101/2");
+
+    /* A stale entry is found even if the row lacks as many entries as it has too many. */
+    run_sql(&cluster, "REINDEX TABLE t");
+    run_sql(&cluster, "UPDATE t SET tags = '{0, 8, 900}' WHERE id = 8");
+    sim_run(cluster.sim, NS_PER_S);
+    for (uint64_t node = 1; node <= NODES; node++)
+        tamper(&cluster, node, "/101/1/8", REMOVE_VERSION);
+    check_now(&checker, &cluster);
+    assert_finding(&checker, "entries without a matching row: 1,");
     sim_cluster_stop(&cluster);
 }
 

@@ -53,12 +53,14 @@ static enum status check_page(struct sql_check_service *service, struct sql_cata
                               struct arena *arena, struct sql_error *error) {
     const Cairn__IndexCheckRequest *request = (Cairn__IndexCheckRequest *)rpc_unpack(
         &cairn__index_check_request__descriptor, buf_slice(&service->payload), arena);
-    if (!request || request->limit == 0 || request->limit > SQL_CHECK_PAGE_MAX)
+    if (!request || request->limit == 0 || request->limit > SQL_CHECK_PAGE_MAX ||
+        (request->skipped.len != 0 && request->skipped.len != SQL_CHECK_BUCKETS))
         return sql_error_from_status(error, STATUS_INVALID);
     struct sql_check_page page = {.index_id = request->index_id,
                                   .scans_index = request->scans_index,
                                   .start = rpc_slice(request->start),
-                                  .limit = request->limit};
+                                  .limit = request->limit,
+                                  .skipped = rpc_slice(request->skipped)};
     const struct sql_table *table;
     TRY(sql_catalog_view_read_id(catalog, request->table_id, &table, error));
     if (sql_table_has_inverted(table))
@@ -69,6 +71,8 @@ static enum status check_page(struct sql_check_service *service, struct sql_cata
     reply.mismatches = page.mismatches;
     reply.first_mismatch = rpc_bytes(page.first_mismatch);
     reply.next = rpc_bytes(page.next);
+    reply.sums = page.sums;
+    reply.n_sums = page.sums != NULL ? SQL_CHECK_BUCKETS : 0;
     rpc_reply_message(service->call, &reply.base);
     return STATUS_OK;
 }

@@ -77,6 +77,12 @@ static void count_mismatch(struct comparison *check, struct slice key) {
         check->page->first_mismatch = arena_dup_slice(check->arena, key);
 }
 
+static size_t bucket_of(struct slice row_key) { return checksum64(row_key, 0) % SQL_CHECK_BUCKETS; }
+
+static void add_to_sum(struct sql_check_page *page, struct slice row_key, struct slice entry_key) {
+    if (page->sums != NULL) page->sums[bucket_of(row_key)] += checksum64(entry_key, 0);
+}
+
 /* Keys to look up, each on behalf of a key that was scanned. */
 struct lookups {
     struct slice *keys, *origins;
@@ -111,6 +117,7 @@ static enum status compare_rows(struct comparison *check, const struct txn_row *
         for (uint32_t e = 0; e < check->expected.count; e++) {
             ARENA_GROW(check->arena, expected, entries.count);
             expected[entries.count] = value;
+            add_to_sum(check->page, rows[i].key, check->expected.keys[e]);
             add_lookup(check, &entries, arena_dup_slice(check->arena, check->expected.keys[e]),
                        rows[i].key);
         }
@@ -145,8 +152,11 @@ static enum status compare_entries(struct comparison *check, const struct txn_ro
                                    size_t count, struct sql_error *error) {
     struct lookups rows = {0};
     for (size_t i = 0; i < count; i++) {
-        struct slice row_key;
-        if (row_key_of(check, &entries[i], &row_key))
+        struct slice row_key = SLICE_EMPTY, skipped = check->page->skipped;
+        bool well_formed = row_key_of(check, &entries[i], &row_key);
+        add_to_sum(check->page, row_key, entries[i].key);
+        if (skipped.len > 0 && skipped.data[bucket_of(row_key)]) continue;
+        if (well_formed)
             add_lookup(check, &rows, row_key, entries[i].key);
         else
             count_mismatch(check, entries[i].key);
@@ -214,6 +224,8 @@ enum status sql_check_page(struct txn *txn, const struct sql_table *table,
         if (table->indexes[i].id == page->index_id && table->indexes[i].state == SQL_PUBLIC)
             check.index = i;
     if (check.index == 0) return sql_error_from_status(error, STATUS_NOT_FOUND);
+    if (table->indexes[check.index].method == SQL_GIN)
+        page->sums = ARENA_ARRAY(arena, uint64_t, SQL_CHECK_BUCKETS);
     prepare_decoding(&check);
     sql_entry_maker_init(&check.maker, arena, table);
     struct txn_cursor *cursor = open_scan(&check);

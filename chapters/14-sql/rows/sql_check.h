@@ -4,6 +4,10 @@
  * other scans the index and looks up the row of each entry. Rows and entries change in the same
  * transaction, so they agree in every snapshot: each page may use a new one, and none takes locks.
  *
+ * For an inverted index, the second pass would compute all terms of a row for each of its entries.
+ * So rows are hashed into buckets, and both passes add up the checksums of each bucket's entries.
+ * Only buckets whose sums differ, through damage or a concurrent write, need the lookups.
+ *
  * Runs on a coroutine and may suspend it. */
 #ifndef CAIRN_SQL_CHECK_H
 #define CAIRN_SQL_CHECK_H
@@ -11,7 +15,7 @@
 #include "sql_catalog.h"
 #include "txn.h"
 
-enum { SQL_CHECK_PAGE_MAX = 1024 };
+enum { SQL_CHECK_PAGE_MAX = 1024, SQL_CHECK_BUCKETS = 4096 };
 
 struct sql_check_page {
     uint32_t index_id;
@@ -19,6 +23,8 @@ struct sql_check_page {
     struct slice start;                      /* `next` of the previous page; empty for the first */
     uint32_t limit;                          /* of keys: 1 to SQL_CHECK_PAGE_MAX */
     const struct sql_inverted_ops *inverted; /* needed if the table has such an index */
+    /* Empty, or a byte per bucket. Nonzero: the rows of its entries are not looked up. */
+    struct slice skipped;
 
     /* The result, zero-filled by the caller; the keys lie in the arena. */
     uint64_t scanned;
@@ -26,6 +32,7 @@ struct sql_check_page {
     uint64_t mismatches;
     struct slice first_mismatch; /* the key of that row or entry */
     struct slice next;           /* empty: the pass is complete */
+    uint64_t *sums;              /* per bucket; NULL unless the index is inverted */
 };
 
 /* `table` was read through `txn`. If it has got new storage since the previous page, the pass

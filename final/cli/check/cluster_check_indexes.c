@@ -2,6 +2,7 @@
 #include <inttypes.h>
 
 #include "cluster_check_internal.h"
+#include "mem.h"
 #include "sql_check.h"
 #include "sql_check_service.h"
 
@@ -29,7 +30,15 @@ static enum status ask_gateway(struct index_walk *walk, struct check_call *call,
     }
 }
 
+/* The buckets of an inverted index (sql_check.h). */
+struct buckets {
+    size_t count;                            /* 0 for other indexes */
+    uint64_t differences[SQL_CHECK_BUCKETS]; /* the table's sums minus the index's */
+    uint8_t skipped[SQL_CHECK_BUCKETS];
+};
+
 struct pass {
+    struct buckets *buckets;
     Cairn__IndexCheckRequest request;
     struct buf next;
     uint64_t mismatches;
@@ -53,6 +62,12 @@ static enum status check_next_page(struct index_walk *walk, struct pass *pass, s
     if (pass->mismatches == 0 && reply->mismatches > 0)
         pass->first_mismatch = check_key_text(rpc_slice(reply->first_mismatch), &walk->arena);
     pass->mismatches += reply->mismatches;
+    if (reply->n_sums == SQL_CHECK_BUCKETS) {
+        pass->buckets->count = SQL_CHECK_BUCKETS;
+        for (size_t b = 0; b < SQL_CHECK_BUCKETS; b++)
+            pass->buckets->differences[b] +=
+                pass->request.scans_index ? -reply->sums[b] : reply->sums[b];
+    }
     /* large rows may be rare */
     if (pass->request.limit < SQL_CHECK_PAGE_MAX) pass->request.limit++;
     buf_clear(&pass->next);
@@ -69,12 +84,13 @@ static const char *describe(const Cairn__CheckedIndex *index, struct arena *aren
 }
 
 static enum status run_pass(struct index_walk *walk, const Cairn__CheckedIndex *index,
-                            bool scans_index, struct error *error) {
-    struct pass pass = {.request = CAIRN__INDEX_CHECK_REQUEST__INIT};
+                            bool scans_index, struct buckets *buckets, struct error *error) {
+    struct pass pass = {.buckets = buckets, .request = CAIRN__INDEX_CHECK_REQUEST__INIT};
     pass.request.table_id = index->table_id;
     pass.request.index_id = index->index_id;
     pass.request.scans_index = scans_index;
     pass.request.limit = SQL_CHECK_PAGE_MAX;
+    pass.request.skipped = rpc_bytes(slice_of(buckets->skipped, buckets->count));
     enum status status;
     do {
         struct arena arena;
@@ -92,10 +108,24 @@ static enum status run_pass(struct index_walk *walk, const Cairn__CheckedIndex *
     return status;
 }
 
+static enum status run_passes(struct index_walk *walk, const Cairn__CheckedIndex *index,
+                              struct buckets *buckets, struct error *error) {
+    TRY(run_pass(walk, index, false, buckets, error));
+    memset(buckets->skipped, true, buckets->count);
+    TRY(run_pass(walk, index, true, buckets, error));
+    bool all_agree = true;
+    for (size_t b = 0; b < buckets->count; b++) {
+        buckets->skipped[b] = buckets->differences[b] == 0;
+        all_agree = all_agree && buckets->skipped[b];
+    }
+    return all_agree ? STATUS_OK : run_pass(walk, index, true, buckets, error);
+}
+
 static void check_index(struct index_walk *walk, const Cairn__CheckedIndex *index) {
     struct error error;
-    enum status status = run_pass(walk, index, false, &error);
-    if (status == STATUS_OK) status = run_pass(walk, index, true, &error);
+    struct buckets *buckets = MEM_NEW(struct buckets);
+    enum status status = run_passes(walk, index, buckets, &error);
+    mem_free(buckets);
     if (status == STATUS_OK)
         walk->check->totals.indexes++;
     else if (status != STATUS_NOT_FOUND) /* else it was dropped meanwhile */
