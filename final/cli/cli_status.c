@@ -297,6 +297,10 @@ bool cli_groups_are_healthy(const struct cli_options *options, struct env *env) 
         ask_members(&rpc, &cluster, &seen);
         struct range_census *census = take_census(&seen);
         healthy = all_voters_count(seen.census);
+        /* A quiesced leader does not know that a restarted node has yet to open its replica. */
+        seen.groups = cli_groups_gather(seen.status, cluster.count, &seen.arena);
+        for (size_t i = 0; i < seen.groups.count; i++)
+            healthy = healthy && seen.groups.items[i].voters_up == seen.groups.items[i].voters;
         range_census_free(census);
         cli_asks_deinit(seen.asks, cluster.count);
     }
