@@ -59,3 +59,11 @@ DROP FUNCTION among, rank_of;
 DROP TYPE job_phase;
 -- The integers in an array constructor are cast with the length too.
 SELECT ARRAY[5, -2, NULL]::bit(4)[], ARRAY[[5::bigint], [6]]::bit(36)[], ARRAY[5]::bit[], ARRAY[B'101', '1', 6]::bit(2)[];
+-- The same modifier is a maximum for one type and an exact length for the other.
+CREATE TABLE short (v varbit(3), a varbit(3)[]);
+INSERT INTO short VALUES ('1', '{101,1}');
+ALTER TABLE short ALTER v TYPE bit(3);
+ALTER TABLE short ALTER a TYPE bit(3)[];
+ALTER TABLE short ALTER v TYPE bit(3) USING v::bit(3);
+SELECT * FROM short;
+DROP TABLE short;

@@ -18,9 +18,10 @@ static bool only_relabels(struct sql_typed from, struct sql_typed to) {
     bool wider = to.typmod == -1 || to.typmod == from.typmod ||
                  (to.type == SQL_VARCHAR && from.typmod != -1 && to.typmod > from.typmod);
     if (from.type == to.type) return wider;
+    enum sql_type scalar = sql_type_is_array(to.type) ? sql_type_element(to.type) : to.type;
     /* Values are padded, and keys lose their blanks. */
-    if ((sql_type_is_array(to.type) ? sql_type_element(to.type) : to.type) == SQL_BPCHAR)
-        return false;
+    if (scalar == SQL_BPCHAR) return false;
+    if (scalar == SQL_BIT) return false; /* its modifier is an exact length, not a maximum */
     return wider && cast != NULL && cast->function == NULL &&
            sql_type_storage(from.type) == sql_type_storage(to.type);
 }
