@@ -110,6 +110,15 @@ enum status bind_row_operator(struct binder *binder, const char *op, struct sql_
     return compare_rows(binder, &pair, op, out);
 }
 
+/* Does `value = item` imply that the value is IN the list, whose items get a common type? */
+static bool implies_list(const struct sql_expr *value, struct sql_expr **items, uint32_t count) {
+    for (uint32_t i = 0; i < count; i++) {
+        enum sql_type type = items[i]->type;
+        if (type != value->type && (type == SQL_FLOAT4 || type == SQL_BPCHAR)) return false;
+    }
+    return true;
+}
+
 static enum status bind_in(struct binder *binder, const struct ast_expr *expr,
                            struct sql_expr **out) {
     const struct ast_expr *value = expr->args.items[0];
@@ -129,8 +138,12 @@ static enum status bind_in(struct binder *binder, const struct ast_expr *expr,
             lists[j * rows + i] = pair.right[j];
     }
     for (uint32_t j = 0; j < width; j++) {
-        TRY(sql_build_in(binder->build, pair.left[j], lists + (size_t)j * rows, rows, false,
-                         expr->position, &parts[j], binder->error));
+        struct sql_expr **list = lists + (size_t)j * rows;
+        if (implies_list(pair.left[j], list, rows))
+            TRY(sql_build_in(binder->build, pair.left[j], list, rows, false, expr->position,
+                             &parts[j], binder->error));
+        else
+            parts[j] = sql_build_const(binder->build, sql_datum_bool(true), expr->position);
     }
     parts[width] = equal[0];
     if (rows > 1) {

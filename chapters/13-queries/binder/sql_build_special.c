@@ -84,6 +84,41 @@ static enum status in_as_comparisons(struct sql_build *build, struct sql_expr *v
     return sql_build_or(build, parts, count, position, out, error);
 }
 
+/* Can a common type change the result, by rounding or by the meaning of trailing blanks? */
+static bool mixes_inexact_types(const enum sql_type *types, uint32_t count, enum sql_type common) {
+    bool mixed = false, inexact = false;
+    for (uint32_t i = 0; i < count; i++) {
+        mixed |= types[i] != common && types[i] != SQL_UNKNOWN;
+        inexact |= types[i] == SQL_FLOAT4 || types[i] == SQL_FLOAT8 || types[i] == SQL_BPCHAR;
+    }
+    return mixed && inexact;
+}
+
+/* As in PostgreSQL, only the constants form a list, and other items are compared one by one.
+ * False: all are constants, or a literal fits only the type of another item. */
+static bool split_in(struct sql_build *build, const struct sql_expr *in, struct sql_expr **out) {
+    struct sql_expr **constants = ARENA_ARRAY(build->arena, struct sql_expr *, in->arg_count);
+    struct sql_expr **others = ARENA_ARRAY(build->arena, struct sql_expr *, in->arg_count);
+    struct sql_expr *value = in->args[0], *parts[2];
+    struct sql_error ignored;
+    uint32_t constant_count = 0, other_count = 0;
+    for (uint32_t i = 1; i < in->arg_count; i++) {
+        if (sql_expr_is_runtime_constant(in->args[i]))
+            constants[constant_count++] = in->args[i];
+        else
+            others[other_count++] = in->args[i];
+    }
+    if (other_count == 0 || in_as_comparisons(build, value, others, other_count, in->negated,
+                                              in->position, out, &ignored) != STATUS_OK)
+        return false;
+    if (constant_count == 0) return true;
+    parts[1] = *out;
+    return sql_build_in(build, value, constants, constant_count, in->negated, in->position,
+                        &parts[0], &ignored) == STATUS_OK &&
+           (in->negated ? sql_build_and : sql_build_or)(build, parts, 2, in->position, out,
+                                                        &ignored) == STATUS_OK;
+}
+
 enum status sql_build_in(struct sql_build *build, struct sql_expr *value, struct sql_expr **items,
                          uint32_t count, bool negated, int position, struct sql_expr **out,
                          struct sql_error *error) {
@@ -100,8 +135,15 @@ enum status sql_build_in(struct sql_build *build, struct sql_expr *value, struct
         sql_resolve_common_type(types, count + 1, "IN", &common, NULL, &ignored) != STATUS_OK) {
         return in_as_comparisons(build, value, items, count, negated, position, out, error);
     }
+    if (mixes_inexact_types(types, count + 1, common) && split_in(build, expr, out))
+        return STATUS_OK;
+    /* An exact number is compared with a real in double precision. */
+    bool widens = common == SQL_FLOAT4 && types[0] != SQL_FLOAT4 && types[0] != SQL_UNKNOWN;
     for (uint32_t i = 0; i <= count; i++) {
-        TRY(sql_build_implicit(build, expr->args[i], common, &expr->args[i], error));
+        if (i > 0 || !widens)
+            TRY(sql_build_implicit(build, expr->args[i], common, &expr->args[i], error));
+        if (widens)
+            TRY(sql_build_implicit(build, expr->args[i], SQL_FLOAT8, &expr->args[i], error));
     }
     *out = expr;
     return STATUS_OK;
