@@ -38,7 +38,7 @@
         .scalar = (function), .not_strict = true                                                   \
     }
 
-/* A row that needs feature level 1, 2 or 3. `types`: of the arguments, in parentheses. Designated
+/* A row that needs feature level 1 to 4. `types`: of the arguments, in parentheses. Designated
  * initializers follow. */
 #define LEVEL_1_ROW(spelled, to, types, ...)                                                       \
     { .name = (spelled), .result = (to), .level = 1, ROW_ARGS types, __VA_ARGS__ }
@@ -46,6 +46,8 @@
     { .name = (spelled), .result = (to), .level = 2, ROW_ARGS types, __VA_ARGS__ }
 #define LEVEL_3_ROW(spelled, to, types, ...)                                                       \
     { .name = (spelled), .result = (to), .level = 3, ROW_ARGS types, __VA_ARGS__ }
+#define LEVEL_4_ROW(spelled, to, types, ...)                                                       \
+    { .name = (spelled), .result = (to), .level = 4, ROW_ARGS types, __VA_ARGS__ }
 #define TEMPLATE_ROW(spelled, to, function, stability, type, needs)                                \
     {                                                                                              \
         .name = (spelled), .result = (to), ROW_ARGS(type, SQL_TEXT), .volatility = (stability),    \
