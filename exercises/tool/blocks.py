@@ -16,6 +16,7 @@ import descriptions
 import excerpts
 import metric_list
 import reading_list
+import scenario
 from chapter import BUILD, MAKE, Chapter, Trouble, named, read, steps_in_words
 from overlay import build, plain_environment
 from pages import lessons_of
@@ -88,6 +89,10 @@ def table(head, rows):
             *("| " + " | ".join(cell(text) for text in row) + " |" for row in rows)]
 
 
+def fold(summary, lines):
+    return [f'<details markdown="1"><summary>{summary}</summary>', "", *lines, "", "</details>"]
+
+
 # ---- the blocks ------------------------------------------------------------------------------------
 
 def block_time(page, _):
@@ -149,7 +154,14 @@ def block_tests(page, _):
             lines += ["- " + descriptions.of_test(page.chapter, name) for name in names]
     if not lines:
         raise Trouble(f"no TEST of tests/{page.chapter} belongs to step {page.lesson}")
-    return lines
+    return fold("What the tests check", lines)
+
+
+def block_scenario(page, _):
+    scripts = scenario.SCRIPT.findall(page.text)
+    if len(scripts) != 1:
+        raise Trouble("the page must have one comment `<!-- live`, above this block")
+    return fold("The scenario as text; it plays on the website (<code>make site</code>)", scenario.as_list(scripts[0]))
 
 
 def block_lessons(page, _):
@@ -225,7 +237,7 @@ def block_metrics(_, __):
 
 BLOCKS = {"time": block_time, "holes": block_holes, "tests": block_tests, "lessons": block_lessons,
           "route": block_route, "reading": block_reading, "flags": block_flags, "targets": block_targets,
-          "metrics": block_metrics}
+          "metrics": block_metrics, "scenario": block_scenario}
 
 
 def edits(page):

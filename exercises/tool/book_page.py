@@ -8,11 +8,14 @@ import html
 import os
 import re
 
+import scenario
+
 FENCE = re.compile(r"^( *)(`{3,}|~{3,}) *([\w+-]*)(.*)$")
 EXCERPT = re.compile(r"\s*<!-- code: ([^: ]+):.*-->\s*$")
 ITEM = re.compile(r"^( *)([-*+]|\d+[.)])( +)(?=\S)")
 PROMPT = re.compile(r"^(\$ |\w+(?:[=>-]?)> |\(gdb\) |node \d> )(.*)$")
 LINK = re.compile(r"(!?)\[((?:[^\[\]]|\[[^\]]*\])*)\]\(([^()\s]+)(\s+\"[^\"]*\")?\)")
+SCENARIO = re.compile(scenario.SCRIPT.pattern + r"<!-- table: scenario -->.*?<!-- end -->", re.M | re.S)
 DARK = re.compile(r"@media \(prefers-color-scheme:dark\)\{(.*)\}</style>", re.S)
 
 
@@ -203,6 +206,7 @@ class Page:
         return restore(re.sub(r"(?<=[\0*])'(?=\w)", "\u2019", LINK.sub(link, hidden)), self.code)
 
     def convert(self, text):
+        text = SCENARIO.sub(r"```live\n\1\n```", text)
         return "\n".join(piece if is_fence else self.linked(piece) for is_fence, piece in normalized(text)) + "\n"
 
 

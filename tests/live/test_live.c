@@ -421,7 +421,7 @@ TEST("1", 0, every_lesson_shows_what_it_says) {
     assert_int_equal(0, glob("chapters/*/*.md", 0, NULL, &pages));
     assert_int_equal(0, glob("final/*.md", GLOB_APPEND, NULL, &pages));
     for (size_t i = 0; i < pages.gl_pathc; i++)
-        count += play_page(pages.gl_pathv[i], "```live", "```");
+        count += play_page(pages.gl_pathv[i], "<!-- live", "-->");
     assert_true(count > 1);
     globfree(&pages);
 }
