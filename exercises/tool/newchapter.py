@@ -301,6 +301,12 @@ $ echo 5 | build/{chapter}/node
 
 1. What does the node answer to a number beyond its limit?
 
+<details markdown="1"><summary>Answers</summary>
+
+1. It refuses the number, and its state does not change.
+
+</details>
+
 ## The contract
 
 <!-- code: {name}.h:{function} -->

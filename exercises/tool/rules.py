@@ -35,6 +35,7 @@ def check(page):
     check_fences(page)
     check_overview(page)
     check_programs_are_built(page)
+    check_predictions(page)
     if page.lesson:
         check_sections(page)
         check_size(page)
@@ -213,6 +214,13 @@ def check_contents(page, names):
         lines = section_lines(page, title)
         if title in names and not any(re.match(pattern, line) for _, line in lines):
             page.complain(lines[0][0] if lines else 1, f"`## {title}` has not {what}", mend=False)
+
+
+def check_predictions(page):
+    lines = section_lines(page, "Predict before you run")
+    asked, fold, answered = "\n".join(line for _, line in lines).partition("<summary>Answers</summary>")
+    if lines and (not fold or re.findall(r"^\d+\. ", asked, re.M) != re.findall(r"^\d+\. ", answered, re.M)):
+        page.complain(lines[0][0], "every prediction needs an answer with its number, in a fold `Answers`", mend=False)
 
 
 def check_tasks(page):
