@@ -45,6 +45,11 @@ SCALAR(temporary_schema) {
                           error);
 }
 
+SCALAR(reset_statements) {
+    out->text = SLICE_LITERAL(""); /* void */
+    return sql_object_ask(context->objects, SQL_ASK_TO_RESET, NULL, 0, context->arena, out, error);
+}
+
 SCALAR(notify) {
     out->text = SLICE_LITERAL(""); /* void */
     return sql_object_ask(context->objects, SQL_ASK_TO_NOTIFY, args, arg_count, context->arena, out,
@@ -92,6 +97,11 @@ static const struct sql_function functions[] = {
      .volatility = SQL_STABLE,
      .rows = listening_channels,
      .level = 3},
+    {.name = "pg_stat_statements_reset",
+     .result = SQL_TEXT,
+     .volatility = SQL_VOLATILE,
+     .scalar = reset_statements,
+     .level = 4},
 };
 
 const struct sql_function_table sql_functions_session = {functions, ARRAY_LEN(functions)};

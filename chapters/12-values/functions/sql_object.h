@@ -57,6 +57,7 @@ enum sql_question {
     SQL_ASK_CHANNEL,      /* a number, from 1: that channel among those it listens on */
     SQL_ASK_TO_CANCEL,    /* a pid: whether there is such a session */
     SQL_ASK_TO_TERMINATE, /* the same [, milliseconds to wait for its end] */
+    SQL_ASK_TO_RESET,     /* nothing: empties pg_stat_statements */
     /* The OID of a relation: an estimate of its bytes, old versions of rows included. */
     SQL_ASK_OWN_SIZE,
     SQL_ASK_INDEXES_SIZE,

@@ -13,6 +13,7 @@ struct sql_activity_registry {
     uint64_t pids_issued;
     struct peers *peers;    /* NULL: there are no other nodes */
     uint64_t unanswered_ns; /* when the last announcement began that some node did not answer */
+    struct sql_statement_stats *statements;
 };
 
 enum { SQL_LOCK_EPOCHS = 1024 };

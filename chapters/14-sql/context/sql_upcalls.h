@@ -49,13 +49,15 @@ struct sql_query_upcalls {
                               const char *command, struct arena *arena, struct sql_error *error);
 };
 
-/* sql_activity_list, sql_activity_signal, sql_activity_sleep */
+/* sql_activity_list, sql_activity_signal, sql_activity_sleep, sql_activity_statements */
 struct sql_activity_upcalls {
     enum status (*list)(struct sql_context *context, bool locks, bool warns, struct arena *arena,
                         Cairn__SessionList *out, struct sql_error *error);
     enum status (*signal)(struct sql_context *context, uint32_t pid, Cairn__SessionSignal signal,
                           bool *found, struct sql_error *error);
     enum status (*sleep)(struct sql_context *context, double seconds, struct sql_error *error);
+    enum status (*statements)(struct sql_context *context, bool clears, struct arena *arena,
+                              Cairn__SessionList *out, struct sql_error *error);
 };
 
 struct sql_lock_upcalls {

@@ -16,6 +16,7 @@ struct sql_prepared {
     const struct ast_statement *statement; /* NULL: the text holds none */
     const uint32_t *type_oids;             /* as declared, or first inferred */
     uint32_t type_count;
+    uint64_t query_id;    /* sql_normalize_hash; 0 before the first execution */
     bool simple;          /* of a simple query: it can have no parameters */
     bool sees_write_only; /* as of sql_build */
 

@@ -1,4 +1,4 @@
-/* sql_system_activity.c - pg_stat_activity, pg_stat_ssl, and signals to sessions. */
+/* sql_system_activity.c - pg_stat_activity, pg_stat_ssl, pg_stat_statements, and signals. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -52,6 +52,28 @@ static void list_activity(struct system_rows *rows) {
     }
 }
 
+static struct sql_datum milliseconds(uint64_t ns) {
+    return (struct sql_datum){.type = SQL_FLOAT8, .float8 = (double)ns / (double)NS_PER_MS};
+}
+
+static void list_statements(struct system_rows *rows) {
+    struct sql_context *context = rows->system->context;
+    Cairn__SessionList list;
+    rows->status = context->upcalls->activity.statements(context, false, &rows->system->arena,
+                                                         &list, rows->error);
+    for (size_t i = 0; i < list.n_statements && rows->status == STATUS_OK; i++) {
+        const Cairn__StatementStats *row = list.statements[i];
+        bool visible = sql_access_may_observe(context, row->role);
+        if (row->calls == 0) continue; /* the rest of a portal whose entry was dropped */
+        ROW(rows, number(row->role), number(sql_database_oid(row->database_id)),
+            number_or_null(visible ? (int64_t)row->query_id : 0),
+            text(visible ? row->query : "<insufficient privilege>"), number((int64_t)row->calls),
+            milliseconds(row->total_ns), milliseconds(row->min_ns), milliseconds(row->max_ns),
+            milliseconds(row->total_ns / row->calls), number((int64_t)row->rows),
+            number((int64_t)row->retries), number((int64_t)row->failures));
+    }
+}
+
 static const struct system_table tables[] = {
     {12222, "pg_stat_activity",
      "datid oid, datname name, pid int4, leader_pid=NULL, usesysid oid, usename name, "
@@ -64,6 +86,11 @@ static const struct system_table tables[] = {
      "pid int4, ssl bool, version text, cipher=NULL, bits int4=NULL, client_dn text, "
      "client_serial numeric=NULL, issuer_dn text=NULL",
      list_tls},
+    {12251, "pg_stat_statements",
+     "userid oid, dbid, toplevel bool=t, queryid int8, query text, total_plan_time float8=0, "
+     "calls int8, total_exec_time float8, min_exec_time, max_exec_time, mean_exec_time, "
+     "rows int8, blk_read_time float8=0, blk_write_time=0, retries int8, failures",
+     list_statements},
 };
 
 const struct system_schema system_activity = {"pg_catalog", tables, ARRAY_LEN(tables)};

@@ -18,6 +18,7 @@ static const struct {
     {"uuid-ossp", "1.1", "uuid_generate_v4()"},
     {"pg_trgm", "1.6", "similarity of texts by their trigrams"},
     {"btree_gin", "1.3", "ordinary columns in GIN indexes"},
+    {"pg_stat_statements", "1.10", "calls, time and rows of each statement"},
 };
 
 bool sql_system_has_extension(const char *name) {

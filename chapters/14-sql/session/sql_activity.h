@@ -35,6 +35,7 @@ struct sql_activity {
     char peer[SQL_ACTIVITY_PEER_BYTES];
     bool tls;
     char certificate_name[SQL_ACTIVITY_PEER_BYTES];
+    Cairn__StatementStats cost; /* of the running statement */
     size_t query_len;
     uint8_t query[SQL_ACTIVITY_QUERY_BYTES]; /* the running or last statement, truncated */
 };

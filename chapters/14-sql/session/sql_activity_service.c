@@ -7,6 +7,7 @@
 #include "mem.h"
 #include "peers.h"
 #include "rpc_client.h"
+#include "sql_statement_stats.h"
 #include "sql_table_locks.h"
 
 enum { REQUEST_BYTES_MAX = 256 };
@@ -29,6 +30,15 @@ static const void *unpack_request(struct rpc_call *call, const ProtobufCMessageD
     return request;
 }
 
+static void list_local(struct sql_server *server, const Cairn__SessionListRequest *request,
+                       struct arena *arena, Cairn__SessionList *list) {
+    if (request->clears_statements) sql_statement_stats_clear(&server->registry.statements);
+    if (request->statements)
+        sql_statement_stats_list(&server->registry.statements, arena, list);
+    else
+        sql_activity_list_local(server, request->locks, arena, list);
+}
+
 static void on_list(void *server, struct rpc_call *call, struct slice payload) {
     struct arena arena;
     arena_init(&arena, 0);
@@ -39,7 +49,7 @@ static void on_list(void *server, struct rpc_call *call, struct slice payload) {
         if (request->table_id != 0)
             sql_table_locks_announce(server, request->table_id, &arena, &list);
         else
-            sql_activity_list_local(server, request->locks, &arena, &list);
+            list_local(server, request, &arena, &list);
         if (request->table_id != 0 ||
             !rpc_shed_reply(call, cairn__session_list__get_packed_size(&list)))
             rpc_reply_message(call, &list.base);
@@ -138,34 +148,59 @@ static enum status gather(struct sql_context *context, const Cairn__SessionListR
         *all_answered &= reply != NULL;
         if (!reply && warns)
             sql_notice(context, SQL_WARNING, "01000",
-                       arena_printf(arena,
-                                    "node %" PRIu64 " did not answer; its sessions are not listed",
-                                    calls[i].node_id));
+                       arena_printf(arena, "node %" PRIu64 " did not answer; its %s are not %s",
+                                    calls[i].node_id,
+                                    message->statements ? "statements" : "sessions",
+                                    message->clears_statements ? "reset" : "listed"));
         for (size_t s = 0; reply && s < reply->n_sessions; s++) {
             ARENA_GROW(arena, out->sessions, out->n_sessions);
             out->sessions[out->n_sessions++] = reply->sessions[s];
+        }
+        for (size_t s = 0; reply && s < reply->n_statements; s++) {
+            ARENA_GROW(arena, out->statements, out->n_statements);
+            out->statements[out->n_statements++] = reply->statements[s];
         }
     }
     return STATUS_OK;
 }
 
-enum status sql_activity_list(struct sql_context *context, bool locks, bool warns,
-                              struct arena *arena, Cairn__SessionList *out,
-                              struct sql_error *error) {
-    const struct sql_server *server = context->server;
-    Cairn__SessionListRequest message = CAIRN__SESSION_LIST_REQUEST__INIT;
+static enum status list_cluster(struct sql_context *context,
+                                const Cairn__SessionListRequest *message, bool warns,
+                                struct arena *arena, Cairn__SessionList *out,
+                                struct sql_error *error) {
+    struct sql_server *server = context->server;
     struct error lower;
     bool all_answered;
     cairn__session_list__init(out);
-    sql_activity_list_local(server, locks, arena, out);
+    list_local(server, message, arena, out);
     if (!server->registry.peers || peers_count(server->registry.peers) == 0) return STATUS_OK;
-    if (feature_require(server->options.features, FEATURE_LEVEL_1,
-                        "listing the sessions of other nodes", &lower) != STATUS_OK) {
+    if (feature_require(server->options.features,
+                        message->statements ? FEATURE_LEVEL_4 : FEATURE_LEVEL_1,
+                        message->statements ? "including the statements of other nodes"
+                                            : "listing the sessions of other nodes",
+                        &lower) != STATUS_OK) {
         if (warns) sql_notice(context, SQL_WARNING, "01000", lower.message);
         return STATUS_OK;
     }
+    return gather(context, message, warns, arena, out, &all_answered, error);
+}
+
+enum status sql_activity_list(struct sql_context *context, bool locks, bool warns,
+                              struct arena *arena, Cairn__SessionList *out,
+                              struct sql_error *error) {
+    Cairn__SessionListRequest message = CAIRN__SESSION_LIST_REQUEST__INIT;
     message.locks = locks;
-    return gather(context, &message, warns, arena, out, &all_answered, error);
+    return list_cluster(context, &message, warns, arena, out, error);
+}
+
+enum status sql_activity_statements(struct sql_context *context, bool clears, struct arena *arena,
+                                    Cairn__SessionList *out, struct sql_error *error) {
+    Cairn__SessionListRequest message = CAIRN__SESSION_LIST_REQUEST__INIT;
+    message.statements = true;
+    message.clears_statements = clears;
+    TRY(list_cluster(context, &message, true, arena, out, error));
+    sql_statement_stats_merge(out);
+    return STATUS_OK;
 }
 
 enum status sql_activity_announce(struct sql_context *context, uint64_t table_id,

@@ -23,6 +23,10 @@ void sql_activity_serve(struct sql_server *server, struct rpc_server *rpc, struc
 enum status sql_activity_list(struct sql_context *context, bool locks, bool warns,
                               struct arena *arena, Cairn__SessionList *out,
                               struct sql_error *error) MUST_CHECK;
+/* The same for the statistics of statements, which each node first clears if `clears`. Other nodes
+ * are asked from feature level 4. */
+enum status sql_activity_statements(struct sql_context *context, bool clears, struct arena *arena,
+                                    Cairn__SessionList *out, struct sql_error *error) MUST_CHECK;
 /* Announces a table lock to every node (sql_table_locks.h). Lists only the pids and the locks of
  * the sessions that hold one on the table. */
 enum status sql_activity_announce(struct sql_context *context, uint64_t table_id,

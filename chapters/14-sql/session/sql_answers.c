@@ -1,6 +1,8 @@
 /* sql_answers.c - what SQL functions ask of the session (sql_object.h): settings, the snapshot,
  * advisory locks and sleep. Questions about the catalog go on to pg_catalog/. */
 #include "feature_level.h"
+#include "sql_access.h"
+#include "sql_activity_service.h"
 #include "sql_advisory.h"
 #include "sql_catalog_enum.h"
 #include "sql_history.h"
@@ -39,6 +41,15 @@ static enum status set_setting(struct sql_session *session, const struct sql_dat
     return show_setting(session, args, 1, arena, out, error);
 }
 
+static enum status reset_statements(struct sql_context *context, struct arena *arena,
+                                    struct sql_error *error) {
+    Cairn__SessionList empty;
+    if (!sql_role_has(context, SQL_SUPERUSER))
+        return sql_error_set(error, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                             "permission denied for function pg_stat_statements_reset");
+    return sql_activity_statements(context, true, arena, &empty, error);
+}
+
 static enum status answer(void *arg, enum sql_question asked, const struct sql_datum *args,
                           uint32_t arg_count, struct arena *arena, struct sql_datum *out,
                           struct sql_error *error) {
@@ -49,6 +60,7 @@ static enum status answer(void *arg, enum sql_question asked, const struct sql_d
         return sql_history_snapshot(&session->context, arena, out, error);
     if (asked == SQL_ASK_TO_LOCK) return sql_advisory_ask(session, args, arg_count, out, error);
     if (asked == SQL_ASK_TO_SLEEP) return sql_activity_sleep(session, args[0].float8, error);
+    if (asked == SQL_ASK_TO_RESET) return reset_statements(&session->context, arena, error);
     return sql_system_answer(&session->context, asked, args, arg_count, arena, out, error);
 }
 

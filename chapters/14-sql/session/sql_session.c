@@ -24,6 +24,7 @@
 #include "sql_spill.h"
 #include "sql_spreader.h"
 #include "sql_statement.h"
+#include "sql_statement_stats.h"
 #include "sql_sweep.h"
 #include "sql_system.h"
 #include "sql_trace.h"
@@ -93,6 +94,7 @@ void sql_server_free(struct sql_server *server) {
     sql_zones_free(server->zones);
     sql_system_shapes_free(server->system);
     sql_counters_free(server);
+    sql_statement_stats_clear(&server->registry.statements);
     budget_deinit(&server->memory);
     sql_spill_space_deinit(server->spill);
     mem_free(server->spill);

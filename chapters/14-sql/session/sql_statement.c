@@ -6,6 +6,7 @@
  * COMMITTED a later statement is repeated alone if it was planned with outdated descriptors, and
  * any statement if it may have missed a row. */
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "co.h"
 #include "retry.h"
@@ -21,11 +22,13 @@
 #include "sql_history.h"
 #include "sql_load.h"
 #include "sql_modes.h"
+#include "sql_normalize.h"
 #include "sql_path.h"
 #include "sql_plan_cache.h"
 #include "sql_portal.h"
 #include "sql_references.h"
 #include "sql_run.h"
+#include "sql_statement_stats.h"
 #include "sql_system.h"
 #include "sql_trace.h"
 #include "sql_transaction.h"
@@ -554,6 +557,30 @@ static enum status execute(struct sql_session *session, const struct sql_executi
     return status;
 }
 
+/* A portal may run in several parts, of which the first is the call. */
+static void begin_cost(struct sql_session *session, const struct sql_execution_request *request) {
+    Cairn__StatementStats *cost = &session->activity.cost;
+    struct sql_prepared *prepared = request->prepared;
+    if (prepared->query_id == 0) prepared->query_id = sql_normalize_hash(prepared->statement->text);
+    cairn__statement_stats__init(cost);
+    cost->query_id = prepared->query_id;
+    cost->database_id = session->context.catalog.database_id;
+    cost->role = session->context.identity.role;
+    cost->calls = !is_resumed(request) && !(request->only_starts && may_write(prepared));
+}
+
+/* `tag` may end with the number of rows. */
+static void record_cost(struct sql_session *session, uint64_t duration_ns, bool failed,
+                        const char *tag) {
+    struct sql_activity *activity = &session->activity;
+    const char *rows = failed ? NULL : strrchr(tag, ' ');
+    activity->cost.rows = rows ? strtoull(rows, NULL, 10) : 0;
+    activity->cost.failures = failed;
+    activity->cost.total_ns = activity->cost.min_ns = activity->cost.max_ns = duration_ns;
+    sql_statement_stats_add(&session->context.server->registry.statements, &activity->cost,
+                            slice_of(activity->query, activity->query_len));
+}
+
 enum status sql_statement_run(struct sql_session *session,
                               const struct sql_execution_request *request, bool *suspended,
                               char *tag, struct sql_error *error) {
@@ -563,13 +590,19 @@ enum status sql_statement_run(struct sql_session *session,
     sql_activity_begin_statement(session, request->prepared->statement->text);
     struct trace_span *trace = sql_trace_begin(session, request->prepared->statement->text);
     struct sql_modes modes = *sql_modes_current(&session->context); /* COMMIT ends them */
+    /* Each part of a write's RETURNING repeats its tag. */
+    bool counts_rows =
+        !request->only_starts && !(is_resumed(request) && may_write(request->prepared));
+    begin_cost(session, request);
     enum status status = execute(session, request, suspended, tag, error);
     status = sql_copy_finish(&session->context, status, tag, error);
     status = sql_statement_end(session, status, error);
-    sql_activity_end_statement(session, env_now_ns(server->options.env) - start_ns);
+    uint64_t duration_ns = env_now_ns(server->options.env) - start_ns;
+    sql_activity_end_statement(session, duration_ns);
+    record_cost(session, duration_ns, status != STATUS_OK, counts_rows ? tag : "");
     sql_trace_end(session, trace, status, error);
     counter_add(server->statements, 1);
-    histogram_record(server->latency_ns, env_now_ns(server->options.env) - start_ns);
+    histogram_record(server->latency_ns, duration_ns);
     if (status == STATUS_OK) return STATUS_OK;
     counter_add(server->errors, 1);
     if (strcmp(error->sqlstate, SQLSTATE_DEADLOCK_DETECTED) == 0)

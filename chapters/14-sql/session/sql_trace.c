@@ -5,43 +5,9 @@
 #include <stdio.h>
 
 #include "sql_lexer.h"
+#include "sql_normalize.h"
 #include "sql_statement.h"
 #include "sql_transaction.h"
-
-static bool is_named(const struct sql_token *token, const char *name) {
-    return token->name != NULL && strcmp(token->name, name) == 0;
-}
-
-static bool is_constant(const struct sql_token *token) {
-    return token->kind == TOKEN_STRING || token->kind == TOKEN_INTEGER ||
-           token->kind == TOKEN_NUMERIC || token->kind == TOKEN_BITS;
-}
-
-char *sql_trace_sanitize(struct arena *arena, struct slice text) {
-    struct sql_lexer lexer;
-    struct sql_token token;
-    struct sql_error ignored;
-    struct buf out = BUF_INIT;
-    bool may_configure = false, configures = false;
-    sql_lexer_init(&lexer, arena, slice_of_string(sql_activity_redact(arena, text)));
-    /* A truncated string or comment is a lexical error, so none of it is copied. */
-    for (size_t end = 0;
-         sql_lexer_next(&lexer, &token, &ignored) == STATUS_OK && token.kind != TOKEN_END;
-         end = lexer.at) {
-        if (end == 0) may_configure = is_named(&token, "set") || is_named(&token, "alter");
-        if (end > 0 && token.source.data != lexer.text.data + end) buf_append_byte(&out, ' ');
-        buf_append_slice(&out, is_constant(&token) ? SLICE_LITERAL("?") : token.source);
-        /* The value of a setting may be a bare word. */
-        if (may_configure && is_named(&token, "set")) configures = true;
-        if (configures && (is_named(&token, "=") || is_named(&token, "to"))) {
-            buf_append_string(&out, " ?");
-            break;
-        }
-    }
-    char *sanitized = arena_string(arena, buf_slice(&out));
-    buf_deinit(&out);
-    return sanitized;
-}
 
 static void name_by_first_word(struct trace_span *root, const char *query) {
     query += strspn(query, "( ");
@@ -57,7 +23,7 @@ static void describe_statement(const struct sql_session *session, struct trace_s
     struct sql_error ignored;
     struct slice database = slice_of_string(session->context.database);
     arena_init(&arena, 0);
-    const char *query = sql_trace_sanitize(&arena, text);
+    const char *query = sql_normalize(&arena, text, false);
     name_by_first_word(root, query);
     trace_set_text(root, "db.system.name", "cairn");
     trace_set_text(root, "db.query.text", query);

@@ -11,8 +11,4 @@ struct trace_span *sql_trace_begin(struct sql_session *session, struct slice tex
 void sql_trace_end(struct sql_session *session, struct trace_span *root, enum status status,
                    const struct sql_error *error);
 
-/* The statement, or a prefix of it, without comments, and with ? in place of strings, numbers and
- * the values of settings. Valid UTF-8, in `arena`. */
-char *sql_trace_sanitize(struct arena *arena, struct slice text);
-
 #endif

@@ -52,6 +52,7 @@ enum status sql_undo_attempt(struct sql_session *session, const struct sql_savep
     struct sql_context *context = &session->context;
     assert(!context->cannot_repeat && context->borrowed_roles == 0 && !context->running);
     context->retried = true;
+    session->activity.cost.retries++;
     sql_undo_session(session, mark);
     sql_plugins_repeat_statement(context);
     sql_settings_repeat_statement(session);

@@ -4,7 +4,7 @@
 #include "otlp_exporter.h"
 #include "property.h"
 #include "sql_lexer.h"
-#include "sql_trace.h"
+#include "sql_normalize.h"
 
 #define ACCEPTED "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"
 
@@ -212,13 +212,13 @@ TEST("4", 0, no_prefix_of_a_statement_reveals_a_constant) {
     arena_init(&arena, 0);
     for (size_t i = 0; i < ARRAY_LEN(statements); i++) {
         for (size_t len = 0; len <= strlen(statements[i]); len++) {
-            const char *text = sql_trace_sanitize(&arena, slice_of(statements[i], len));
+            const char *text = sql_normalize(&arena, slice_of(statements[i], len), false);
             if (strpbrk(text, "Z7") != NULL) fail_msg("a constant is left in: %s", text);
             assert_status(STATUS_OK, sql_text_check(slice_of_string(text), &error));
         }
     }
     assert_string_equal(
         "UPDATE t SET a=? WHERE b = $1",
-        sql_trace_sanitize(&arena, SLICE_LITERAL("UPDATE t\n SET a=5 WHERE b = $1")));
+        sql_normalize(&arena, SLICE_LITERAL("UPDATE t\n SET a=5 WHERE b = $1"), false));
     arena_deinit(&arena);
 }
