@@ -1,6 +1,8 @@
 /* sql_expr.c - bound expressions as trees: comparing, copying, folding constants. */
 #include "sql_expr.h"
 
+#include "row_codec.h"
+#include "sql_array.h"
 #include "time_zone.h"
 
 const struct sql_expr *sql_expr_strip_relabel(const struct sql_expr *expr) {
@@ -204,6 +206,30 @@ static bool same_node(const struct sql_expr *a, const struct sql_expr *b) {
     }
 }
 
+/* The catalogs show x IN (1, 2) as x = ANY (ARRAY[1, 2]), and an index that is restored from that
+ * form must match the same statements. */
+static bool same_members(const struct sql_expr *list, const struct sql_expr *any) {
+    const struct sql_expr *value = any->args[0], *members = any->args[1];
+    struct sql_array array;
+    if (members->kind != SQL_EXPR_CONST || members->constant.is_null ||
+        (value->type == SQL_BPCHAR) != (list->args[0]->type == SQL_BPCHAR))
+        return false;
+    struct reader reader = sql_array_read(&members->constant, &array);
+    enum sql_type type = list->args[0]->type;
+    bool same = array.count == list->arg_count - 1 &&
+                (type == array.element || (type == SQL_VARCHAR && array.element == SQL_TEXT));
+    struct arena arena;
+    arena_init(&arena, 0);
+    for (uint32_t i = 1; same && i < list->arg_count; i++) {
+        struct sql_datum member = row_element_get(&reader, array.element, &arena);
+        same = list->args[i]->kind == SQL_EXPR_CONST &&
+               sql_datum_identical(&list->args[i]->constant, &member);
+    }
+    arena_deinit(&arena);
+    return same &&
+           sql_expr_equal(sql_expr_strip_relabel(list->args[0]), sql_expr_strip_relabel(value));
+}
+
 bool sql_expr_equal(const struct sql_expr *a, const struct sql_expr *b) {
     return sql_expr_equal_at(NULL, a, b);
 }
@@ -212,7 +238,10 @@ bool sql_expr_equal_at(struct pace *pace, const struct sql_expr *a, const struct
     enum { STEPS_A_NODE = 10 };
     pace_give_way(pace, STEPS_A_NODE);
     if (a->kind != b->kind || a->type != b->type || a->typmod != b->typmod) return false;
-    if (a->negated != b->negated || a->arg_count != b->arg_count || !same_node(a, b)) return false;
+    if (a->negated != b->negated) return false;
+    if (a->kind == SQL_EXPR_IN && !a->quantified.test != !b->quantified.test)
+        return b->quantified.test ? same_members(a, b) : same_members(b, a);
+    if (a->arg_count != b->arg_count || !same_node(a, b)) return false;
     for (uint32_t i = 0; i < a->arg_count; i++) {
         if (!sql_expr_equal_at(pace, a->args[i], b->args[i])) return false;
     }

@@ -292,6 +292,10 @@ enum status sql_bind_rules(struct arena *arena, struct sql_table *table,
 enum status sql_bind_table_expr(struct arena *arena, const struct sql_table *table,
                                 const char *text, const char *clause, struct sql_expr **out,
                                 struct sql_error *error) MUST_CHECK;
+/* The same without folding constants. `build` gets the table's types and functions. */
+enum status sql_bind_table_text(struct sql_build *build, const struct sql_table *table,
+                                const char *text, const char *clause, struct sql_expr **out,
+                                struct sql_error *error) MUST_CHECK;
 /* A column's default, converted to its type. */
 enum status sql_bind_default(struct sql_build *build, const struct sql_table_column *column,
                              struct sql_expr **out, struct sql_error *error) MUST_CHECK;

@@ -20,18 +20,19 @@ static bool keeps_columns(const struct sql_expr *written, const struct sql_expr 
     return written->kind != SQL_EXPR_COLUMN || sql_expr_uses_column(folded, written->column.index);
 }
 
-enum status sql_bind_table_expr(struct arena *arena, const struct sql_table *table,
+enum status sql_bind_table_text(struct sql_build *build, const struct sql_table *table,
                                 const char *text, const char *clause, struct sql_expr **out,
                                 struct sql_error *error) {
-    struct sql_build build = {.arena = arena, .params_fixed = true, .sees_write_only = true};
-    build.enums = table->enums;
-    build.enum_count = table->enum_count;
-    build.routines = table->routines;
-    build.routine_count = table->routine_count;
-    build.unicode = table->unicode;
+    struct arena *arena = build->arena;
+    build->params_fixed = build->sees_write_only = true;
+    build->enums = table->enums;
+    build->enum_count = table->enum_count;
+    build->routines = table->routines;
+    build->routine_count = table->routine_count;
+    build->unicode = table->unicode;
     struct bound_select select = {0};
     struct block block = {.select = &select};
-    struct binder binder = {.build = &build,
+    struct binder binder = {.build = build,
                             .arena = arena,
                             .error = error,
                             .block = &block,
@@ -39,7 +40,14 @@ enum status sql_bind_table_expr(struct arena *arena, const struct sql_table *tab
     struct ast_expr *parsed = NULL;
     TRY(sql_parse_expression(arena, slice_of_string(text), &parsed, error));
     TRY(scope_of_relation(&binder, bound_table_relation(&binder, table, NULL), NULL, &block.scope));
-    TRY(bind_expr_in(&binder, parsed, clause, out));
+    return bind_expr_in(&binder, parsed, clause, out);
+}
+
+enum status sql_bind_table_expr(struct arena *arena, const struct sql_table *table,
+                                const char *text, const char *clause, struct sql_expr **out,
+                                struct sql_error *error) {
+    struct sql_build build = {.arena = arena};
+    TRY(sql_bind_table_text(&build, table, text, clause, out, error));
     struct sql_expr *folded = sql_expr_fold(arena, sql_expr_copy(arena, *out));
     if (keeps_columns(*out, folded)) *out = folded;
     return STATUS_OK;

@@ -70,7 +70,7 @@ enum status sql_build_quantified(struct sql_build *build, struct slice op, struc
         if (type == SQL_TSVECTOR && slice_equal(op, SLICE_LITERAL("@@"))) type = SQL_TSQUERY;
         TRY(sql_build_implicit(build, array, SQL_ARRAY(type), &array, error));
     }
-    array = sql_expr_fold(build->arena, array);
+    if (!build->as_written) array = sql_expr_fold(build->arena, array);
     if (!sql_type_is_array(array->type))
         return sql_error_set_at(error, position, SQLSTATE_WRONG_OBJECT_TYPE,
                                 "op ANY/ALL (array) requires array on right side");

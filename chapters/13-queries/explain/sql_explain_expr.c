@@ -1,11 +1,74 @@
 /* sql_explain_expr.c - bound expressions as SQL text, in the manner of PostgreSQL's ruleutils.c. */
+#include <ctype.h>
 #include <strings.h>
 
 #include "mem.h"
+#include "sql_datetime.h"
 #include "sql_explain_internal.h"
 #include "sql_lexer.h"
 #include "sql_planner.h"
-#include "sql_text.h"
+
+/* A plan omits the casts that were not written and keep the value's storage. A definition shows
+ * those that chose an operator or function, so that it keeps its meaning if a column changes its
+ * type. Among numbers and among dates, PostgreSQL's operators need no cast. */
+static bool is_cast_shown(const struct sql_expr *expr, const struct explain_scope *scope) {
+    if (expr->cast.context == SQL_CAST_EXPLICIT || expr->cast.cast == NULL ||
+        sql_type_storage(expr->type) != sql_type_storage(expr->args[0]->type))
+        return true;
+    return scope->style != EXPLAIN_PLAN && expr->cast.context == SQL_CAST_IMPLICIT &&
+           (sql_type_is_string(expr->type) || expr->type == SQL_INET || expr->type == SQL_OID ||
+            expr->args[0]->kind == SQL_EXPR_CONST);
+}
+
+static bool is_operator(const struct sql_expr *expr) {
+    return expr->kind == SQL_EXPR_CALL && expr->call.is_operator;
+}
+
+static bool is_logic(const struct sql_expr *expr) {
+    return expr->kind == SQL_EXPR_AND || expr->kind == SQL_EXPR_OR || expr->kind == SQL_EXPR_NOT;
+}
+
+/* These stand in parentheses, of which the pretty style omits some. */
+static bool is_compound(const struct sql_expr *expr) {
+    return is_operator(expr) || (expr->kind >= SQL_EXPR_AND && expr->kind <= SQL_EXPR_DISTINCT) ||
+           expr->kind == SQL_EXPR_IN || expr->kind == SQL_EXPR_QUANTIFIED;
+}
+
+/* 1 for a sum, 2 for a product, otherwise 0. */
+static int arithmetic_precedence(const struct sql_expr *expr) {
+    if (!is_operator(expr) || expr->arg_count != 2 || expr->call.function->name[1]) return 0;
+    char name = expr->call.function->name[0];
+    return strchr("+-", name) ? 1 : strchr("*/%", name) ? 2 : 0;
+}
+
+static bool needs_parentheses(const struct sql_expr *parent, const struct sql_expr *child,
+                              bool is_left) {
+    if (child->kind == SQL_EXPR_CAST) /* from or to text, it counts as its argument */
+        return (sql_type_is_string(child->type) || sql_type_is_string(child->args[0]->type)) &&
+               is_compound(child->args[0]);
+    if (!is_compound(child)) return false;
+    if (is_logic(child))
+        return parent->kind != SQL_EXPR_OR &&
+               (parent->kind != SQL_EXPR_AND || child->kind == SQL_EXPR_OR);
+    if (is_logic(parent)) return child->kind == SQL_EXPR_IN || child->kind == SQL_EXPR_QUANTIFIED;
+    int outer = arithmetic_precedence(parent), inner = arithmetic_precedence(child);
+    return outer == 0 || inner < outer || (inner == outer && !is_left);
+}
+
+/* PostgreSQL compares a name with a text without a cast. */
+static void print_operand(const struct sql_expr *parent, uint32_t i,
+                          const struct explain_scope *scope, struct buf *out) {
+    const struct sql_expr *child = parent->args[i];
+    while (child->kind == SQL_EXPR_CAST &&
+           (!is_cast_shown(child, scope) ||
+            (is_operator(parent) && child->cast.context == SQL_CAST_IMPLICIT &&
+             child->args[0]->type == SQL_NAME)))
+        child = child->args[0];
+    bool enclosed = scope->style == EXPLAIN_PRETTY && needs_parentheses(parent, child, i == 0);
+    if (enclosed) buf_append_byte(out, '(');
+    explain_expr(child, scope, out);
+    if (enclosed) buf_append_byte(out, ')');
+}
 
 static void print_list(const struct sql_expr *expr, uint32_t from, const char *separator,
                        const struct explain_scope *scope, struct buf *out) {
@@ -40,12 +103,15 @@ static void print_type_of(const struct sql_expr *expr, struct buf *out) {
     if (sql_type_is_array(expr->type)) buf_append_string(out, "[]");
 }
 
-/* Booleans speak for themselves, and so do numbers without a sign; all else says its type. */
-static void print_constant(const struct sql_expr *expr, struct buf *out) {
+/* Booleans speak for themselves, and so do numbers without a sign; all else says its type. A
+ * definition is parsed again, so its whole numerics must not look like integers. */
+static void print_constant(const struct sql_expr *expr, enum explain_style style, struct buf *out) {
     const struct sql_datum *value = &expr->constant;
     struct buf text = BUF_INIT;
     if (!value->is_null) sql_datum_print(value, NULL, &text);
-    bool number = expr->type == SQL_INT4 || expr->type == SQL_NUMERIC;
+    bool number = expr->type == SQL_INT4 ||
+                  (expr->type == SQL_NUMERIC &&
+                   (style == EXPLAIN_PLAN || (text.len > 0 && memchr(text.data, '.', text.len))));
     bool plain = expr->type == SQL_BOOL ||
                  (number && text.len > 0 && text.data[0] <= '9' && text.data[0] >= '0');
     if (value->is_null) {
@@ -59,7 +125,7 @@ static void print_constant(const struct sql_expr *expr, struct buf *out) {
         print_quoted(buf_slice(&text), out);
     }
     buf_deinit(&text);
-    if (plain) return;
+    if (plain || expr->type == SQL_UNKNOWN) return;
     buf_append_string(out, "::");
     print_type_of(expr, out);
 }
@@ -97,14 +163,39 @@ static void print_function(const struct sql_expr *expr, const struct explain_sco
     /* The first argument of enum_range and its relatives comes from the binder. */
     print_list(expr, strncmp(name, "enum_", 5) == 0, ", ", scope, out);
     buf_append_byte(out, array ? ']' : ')');
+    if (!array || expr->arg_count > 0) return;
+    buf_append_string(out, "::");
+    print_type_of(expr, out);
 }
 
-/* PostgreSQL compares a name with a text without a cast. */
-static void print_operand(const struct sql_expr *expr, const struct explain_scope *scope,
-                          struct buf *out) {
-    bool is_name = expr->kind == SQL_EXPR_CAST && expr->cast.context == SQL_CAST_IMPLICIT &&
-                   expr->args[0]->type == SQL_NAME;
-    explain_expr(is_name ? expr->args[0] : expr, scope, out);
+static bool is_word(struct slice text) {
+    for (size_t i = 0; i < text.len; i++)
+        if (!isalpha(text.data[i])) return false;
+    return text.len > 0;
+}
+
+/* EXTRACT and AT TIME ZONE, which the parser turns into calls. False: it is neither. */
+static bool print_date_syntax(const struct sql_expr *expr, const struct explain_scope *scope,
+                              struct buf *out) {
+    const char *name = expr->call.function->name;
+    if (scope->style == EXPLAIN_PLAN || expr->arg_count != 2) return false;
+    const struct sql_expr *first = expr->args[0];
+    if (strcmp(name, "timezone") == 0 && expr->args[1]->position < first->position) {
+        buf_append_byte(out, '(');
+        print_operand(expr, 1, scope, out);
+        buf_append_string(out, " AT TIME ZONE ");
+        print_operand(expr, 0, scope, out);
+    } else if (strcmp(name, "extract") == 0 && first->kind == SQL_EXPR_CONST &&
+               !first->constant.is_null && is_word(first->constant.text)) {
+        buf_append_string(out, "EXTRACT(");
+        buf_append_slice(out, first->constant.text);
+        buf_append_string(out, " FROM ");
+        explain_expr(expr->args[1], scope, out);
+    } else {
+        return false;
+    }
+    buf_append_byte(out, ')');
+    return true;
 }
 
 static void print_call(const struct sql_expr *expr, const struct explain_scope *scope,
@@ -124,41 +215,36 @@ static void print_call(const struct sql_expr *expr, const struct explain_scope *
         return;
     }
     if (!expr->call.is_operator) {
-        print_function(expr, scope, out);
+        if (!print_date_syntax(expr, scope, out)) print_function(expr, scope, out);
         return;
     }
-    buf_append_byte(out, '(');
     if (expr->arg_count == 2) {
-        print_operand(expr->args[0], scope, out);
+        print_operand(expr, 0, scope, out);
         buf_append_byte(out, ' ');
     }
     buf_append_string(out, name);
     buf_append_byte(out, ' ');
-    print_operand(expr->args[expr->arg_count - 1], scope, out);
-    buf_append_byte(out, ')');
+    print_operand(expr, expr->arg_count - 1, scope, out);
 }
 
-/* A plan omits the casts that were not written and keep the value's storage. A definition shows
- * those that chose an operator or function, so that it keeps its meaning if a column changes its
- * type. Among numbers and among dates, PostgreSQL's operators need no cast. */
-static bool is_cast_shown(const struct sql_expr *expr, const struct explain_scope *scope) {
-    if (expr->cast.context == SQL_CAST_EXPLICIT || expr->cast.cast == NULL ||
-        sql_type_storage(expr->type) != sql_type_storage(expr->args[0]->type))
-        return true;
-    return scope->style != EXPLAIN_PLAN && expr->cast.context == SQL_CAST_IMPLICIT &&
-           (sql_type_is_string(expr->type) || expr->type == SQL_INET || expr->type == SQL_OID);
-}
-
-/* (x)::type */
+/* (x)::type, or CURRENT_TIMESTAMP(3) */
 static void print_cast(const struct sql_expr *expr, const struct explain_scope *scope,
                        struct buf *out) {
-    bool bare = scope->style == EXPLAIN_PRETTY && expr->args[0]->kind == SQL_EXPR_COLUMN;
+    bool bare = scope->style == EXPLAIN_PRETTY;
+    const struct sql_expr *arg = expr->args[0];
+    if (!expr->cast.cast && arg->kind == SQL_EXPR_CALL && !arg->call.function->schema &&
+        sql_is_among(slice_of_string(arg->call.function->name),
+                     " current_timestamp localtimestamp localtime ")) {
+        explain_expr(arg, scope, out);
+        buf_printf(out, "(%d)", expr->typmod);
+        return;
+    }
     if (!is_cast_shown(expr, scope)) {
         explain_expr(expr->args[0], scope, out);
         return;
     }
     if (!bare) buf_append_byte(out, '(');
-    explain_expr(expr->args[0], scope, out);
+    print_operand(expr, 0, scope, out);
     buf_append_string(out, bare ? "::" : ")::");
     print_type_of(expr, out);
 }
@@ -213,25 +299,22 @@ static const char *const words[] = {
 
 static void print_test(const struct sql_expr *expr, const struct explain_scope *scope,
                        struct buf *out) {
-    buf_append_byte(out, '(');
-    explain_expr(expr->args[0], scope, out);
+    print_operand(expr, 0, scope, out);
     buf_printf(out, " IS %s%s", expr->negated ? "NOT " : "", words[expr->kind]);
     if (expr->kind == SQL_EXPR_DISTINCT) {
         buf_append_byte(out, ' ');
-        explain_expr(expr->args[1], scope, out);
+        print_operand(expr, 1, scope, out);
     }
-    buf_append_byte(out, ')');
 }
 
 /* (x op ANY (array)); of IN the list may be one too. */
 static void print_quantified(const struct sql_expr *expr, const struct explain_scope *scope,
                              struct buf *out) {
-    buf_append_byte(out, '(');
-    explain_expr(expr->args[0], scope, out);
+    print_operand(expr, 0, scope, out);
     buf_printf(out, " %s %s (", expr->quantified.test->call.function->name,
                expr->negated ? "ALL" : "ANY");
     explain_expr(expr->args[1], scope, out);
-    buf_append_string(out, "))");
+    buf_append_byte(out, ')');
 }
 
 static void print_in(const struct sql_expr *expr, const struct explain_scope *scope,
@@ -240,11 +323,10 @@ static void print_in(const struct sql_expr *expr, const struct explain_scope *sc
         print_quantified(expr, scope, out);
         return;
     }
-    buf_append_byte(out, '(');
-    explain_expr(expr->args[0], scope, out);
+    print_operand(expr, 0, scope, out);
     buf_append_string(out, expr->negated ? " NOT IN (" : " IN (");
     print_list(expr, 1, ", ", scope, out);
-    buf_append_string(out, "))");
+    buf_append_byte(out, ')');
 }
 
 static void print_named(const struct sql_expr *expr, const struct explain_scope *scope,
@@ -258,9 +340,14 @@ static void print_named(const struct sql_expr *expr, const struct explain_scope 
 
 static void print_infix(const struct sql_expr *expr, const struct explain_scope *scope,
                         struct buf *out) {
-    buf_append_byte(out, '(');
-    print_list(expr, 0, words[expr->kind], scope, out);
-    buf_append_byte(out, ')');
+    if (scope->style != EXPLAIN_PLAN && expr->args[0]->kind == expr->kind)
+        print_infix(expr->args[0], scope, out);
+    else
+        print_operand(expr, 0, scope, out);
+    for (uint32_t i = 1; i < expr->arg_count; i++) {
+        buf_append_string(out, words[expr->kind]);
+        print_operand(expr, i, scope, out);
+    }
 }
 
 static void print_scoped_column(const struct sql_expr *expr, const struct explain_scope *scope,
@@ -289,9 +376,11 @@ static void print_subquery(const struct sql_expr *expr, const struct explain_sco
 }
 
 void explain_expr(const struct sql_expr *expr, const struct explain_scope *scope, struct buf *out) {
+    bool enclosed = scope->style != EXPLAIN_PRETTY && is_compound(expr);
+    if (enclosed) buf_append_byte(out, '(');
     switch (expr->kind) {
     case SQL_EXPR_CONST:
-        print_constant(expr, out);
+        print_constant(expr, scope->style, out);
         break;
     case SQL_EXPR_COLUMN:
         print_scoped_column(expr, scope, out);
@@ -310,9 +399,8 @@ void explain_expr(const struct sql_expr *expr, const struct explain_scope *scope
         print_infix(expr, scope, out);
         break;
     case SQL_EXPR_NOT:
-        buf_append_string(out, "(NOT ");
-        explain_expr(expr->args[0], scope, out);
-        buf_append_byte(out, ')');
+        buf_append_string(out, "NOT ");
+        print_operand(expr, 0, scope, out);
         break;
     case SQL_EXPR_IS_NULL:
     case SQL_EXPR_IS_TRUE:
@@ -345,6 +433,7 @@ void explain_expr(const struct sql_expr *expr, const struct explain_scope *scope
     case SQL_EXPR_WINDOW:
         break; /* the plan has columns for them */
     }
+    if (enclosed) buf_append_byte(out, ')');
 }
 
 void explain_column(const struct sql_plan *plan, uint32_t index, bool qualify, struct buf *out) {
@@ -372,16 +461,7 @@ void explain_column(const struct sql_plan *plan, uint32_t index, bool qualify, s
 
 void sql_print_expr(const struct sql_expr *expr, bool pretty, struct buf *out) {
     struct explain_scope scope = {.style = pretty ? EXPLAIN_PRETTY : EXPLAIN_DEFINITION};
-    bool joined = pretty && expr->kind == SQL_EXPR_AND;
-    for (uint32_t i = 0; joined && i < expr->arg_count; i++) {
-        if (i > 0) buf_append_string(out, " AND ");
-        sql_print_expr(expr->args[i], true, out);
-    }
-    if (joined) return;
-    struct buf text = BUF_INIT;
-    explain_expr(expr, &scope, &text);
-    buf_append_slice(out, pretty ? sql_text_unwrap(buf_slice(&text)) : buf_slice(&text));
-    buf_deinit(&text);
+    explain_expr(expr, &scope, out);
 }
 
 const char *sql_expr_text(struct arena *arena, const struct sql_expr *expr) {
@@ -398,7 +478,14 @@ void sql_explain_index_column(const struct sql_table *table, const struct sql_in
     struct explain_scope scope = {.style = pretty ? EXPLAIN_PRETTY : EXPLAIN_DEFINITION};
     if (column->bound == NULL) {
         sql_put_identifier(out, table->columns[column->column].name);
-    } else {
-        explain_expr(column->bound, &scope, out);
+        return;
     }
+    const struct sql_expr *key = column->bound;
+    /* Only what looks like a call stands alone, and not a[1] or ARRAY[a]. */
+    bool enclosed = key->kind == SQL_EXPR_CALL
+                        ? is_operator(key) || strchr("[A", key->call.function->name[0])
+                        : key->kind < SQL_EXPR_COALESCE || key->kind > SQL_EXPR_LEAST;
+    if (enclosed) buf_append_byte(out, '(');
+    explain_expr(key, &scope, out);
+    if (enclosed) buf_append_byte(out, ')');
 }

@@ -138,21 +138,6 @@ enum status alter_set_type(struct alter *alter) {
     return alter_save(alter, bound->table);
 }
 
-/* A copy in which numeric constants are cast, because a whole number would be read as an
- * integer. */
-static struct sql_expr *cast_numerics(struct arena *arena, const struct sql_expr *expr) {
-    struct sql_expr *copy = arena_dup(arena, expr, sizeof(*expr));
-    copy->args = ARENA_ARRAY(arena, struct sql_expr *, expr->arg_count);
-    for (uint32_t i = 0; i < expr->arg_count; i++)
-        copy->args[i] = cast_numerics(arena, expr->args[i]);
-    if (expr->kind != SQL_EXPR_CONST || expr->type != SQL_NUMERIC) return copy;
-    struct sql_expr cast = {
-        .kind = SQL_EXPR_CAST, .type = SQL_NUMERIC, .typmod = -1, .arg_count = 1};
-    cast.args = ARENA_ARRAY(arena, struct sql_expr *, 1);
-    cast.args[0] = copy;
-    return arena_dup(arena, &cast, sizeof(cast));
-}
-
 /* The literals of an expression took their types from the old columns. Printing the bound form
  * spells those out, so that `n > '5'` does not silently become a comparison of texts. */
 static const char *retyped_text(const struct alter *alter, const struct sql_table *before,
@@ -160,7 +145,7 @@ static const char *retyped_text(const struct alter *alter, const struct sql_tabl
     for (uint32_t c = 0; c < before->column_count; c++) {
         if (before->columns[c].type.type != alter->table->columns[c].type.type &&
             sql_expr_uses_column(bound, c))
-            return sql_expr_text(alter->ddl->arena, cast_numerics(alter->ddl->arena, bound));
+            return sql_expr_text(alter->ddl->arena, bound);
     }
     return text;
 }

@@ -14,19 +14,10 @@
 
 /* ---- indexes --------------------------------------------------------------------------------- */
 
-/* whole: in CREATE INDEX, where an expression stands in parentheses of its own. */
 static void put_index_column(struct buf *out, const struct sql_table *table,
-                             const struct sql_index_column *stored, bool whole) {
+                             const struct sql_index_column *stored, bool pretty) {
     struct sql_index_column column = sql_index_declared(stored);
-    const struct sql_expr *bound = column.bound;
-    bool enclosed =
-        /* a[1], ARRAY[a] */
-        whole && bound != NULL &&
-        (bound->kind != SQL_EXPR_CALL || bound->call.is_operator ||
-         strchr("[A", bound->call.function->name[0]));
-    if (enclosed) buf_append_byte(out, '(');
-    sql_explain_index_column(table, &column, !whole, out);
-    if (enclosed) buf_append_byte(out, ')');
+    sql_explain_index_column(table, &column, pretty, out);
 }
 
 static void put_collation(struct buf *out, const struct sql_index_column *column) {
@@ -80,7 +71,7 @@ static void put_index(struct buf *out, const struct sql_system *system,
     buf_printf(out, " USING %s (", sql_index_methods[index->method].name);
     for (uint32_t i = 0; i < index->column_count; i++) {
         if (i > 0) buf_append_string(out, ", ");
-        put_index_column(out, table, &index->columns[i], !pretty);
+        put_index_column(out, table, &index->columns[i], pretty);
         put_collation(out, &index->columns[i]);
         put_operator_class(out, system, index->columns[i].operator_class);
         put_order(out, &index->columns[i]);
@@ -144,11 +135,12 @@ static bool answer_index(const struct question *question, struct buf *out) {
     bool pretty = is_pretty(question);
     if (column == 0) {
         struct sql_index shown = *index;
-        shown.bound_predicate = system_unqualify(question->system, sql_index_predicate(index));
+        shown.bound_predicate =
+            system_condition(question->system, table, index->predicate, sql_index_predicate(index));
         put_index(out, question->system, table, &shown, pretty,
                   !pretty || !system_is_visible(question->system, table->schema, table->name));
     } else if (column <= index->column_count) {
-        put_index_column(out, table, &index->columns[column - 1], !pretty);
+        put_index_column(out, table, &index->columns[column - 1], pretty);
     } else if (column <= index->column_count + index->included_count) {
         sql_put_identifier(out,
                            table->columns[index->included[column - index->column_count - 1]].name);
@@ -222,7 +214,8 @@ static bool answer_constraint(const struct question *question, struct buf *out) 
     if (constraint->key != NULL) return put_foreign_key(out, question->system, constraint);
     if (constraint->check != NULL) {
         buf_append_string(out, "CHECK (");
-        sql_print_expr(system_unqualify(question->system, constraint->check->bound),
+        sql_print_expr(system_condition(question->system, constraint->table,
+                                        constraint->check->text, constraint->check->bound),
                        is_pretty(question), out);
         buf_append_string(out, constraint->check->not_valid ? ") NOT VALID" : ")");
         return true;
@@ -233,7 +226,7 @@ static bool answer_constraint(const struct question *question, struct buf *out) 
                                                        : "UNIQUE (");
     for (uint32_t i = 0; i < index->column_count; i++) {
         if (i > 0) buf_append_string(out, ", ");
-        put_index_column(out, constraint->table, &index->columns[i], false);
+        put_index_column(out, constraint->table, &index->columns[i], true);
     }
     buf_append_byte(out, ')');
     put_included(out, constraint->table, index);

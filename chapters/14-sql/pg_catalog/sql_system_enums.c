@@ -47,29 +47,6 @@ const char *system_type_name(struct sql_system *system, uint32_t oid) {
     return sql_type_is_enum(type) ? name : arena_printf(&system->arena, "%s[]", name);
 }
 
-static void unqualify_call(struct sql_system *system, struct sql_expr *call) {
-    struct sql_function *copy = arena_dup(&system->arena, call->call.function, sizeof(*copy));
-    if (system_is_visible(system, copy->schema, "")) copy->schema = "";
-    call->call.function = copy;
-}
-
-static bool unqualify_node(void *arg, struct sql_expr *node) {
-    struct sql_system *system = arg;
-    if (node->kind == SQL_EXPR_CALL && node->call.function->schema) unqualify_call(system, node);
-    if (!node->enumeration || !system_is_enum_visible(system, node->enumeration)) return true;
-    struct sql_enum *copy = arena_dup(&system->arena, node->enumeration, sizeof(*copy));
-    copy->schema = NULL;
-    node->enumeration = copy;
-    return true;
-}
-
-const struct sql_expr *system_unqualify(struct sql_system *system, const struct sql_expr *expr) {
-    if (!expr) return expr;
-    struct sql_expr *copy = sql_expr_copy(&system->arena, expr);
-    (void)sql_expr_walk(copy, unqualify_node, system);
-    return copy;
-}
-
 /* Values do not refer to these OIDs, so the labels of each type are simply numbered. */
 static void list_labels(struct system_rows *rows) {
     for (size_t t = 0; t < rows->system->type_count; t++) {

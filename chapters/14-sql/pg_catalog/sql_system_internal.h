@@ -193,8 +193,14 @@ const struct sql_table *system_find_type(const struct sql_system *system, uint32
 bool system_is_enum_visible(const struct sql_system *system, const struct sql_enum *type);
 /* Of any type, as format_type prints it. NULL if there is none. */
 const char *system_type_name(struct sql_system *system, uint32_t oid);
-/* A copy of the expression, or NULL, that prints visible types without their schemas. */
-const struct sql_expr *system_unqualify(struct sql_system *system, const struct sql_expr *expr);
+
+/* A table's stored expression, bound for printing; a bare literal gets `type`. NULL if `text` is
+ * NULL or can be bound only in a statement. */
+struct sql_expr *system_definition(struct sql_system *system, const struct sql_table *table,
+                                   const char *text, struct sql_typed type);
+/* The same for a CHECK or an index predicate, with `bound` in place of NULL. */
+const struct sql_expr *system_condition(struct sql_system *system, const struct sql_table *table,
+                                        const char *text, const struct sql_expr *bound);
 
 /* ---- making rows ----------------------------------------------------------------------------- */
 

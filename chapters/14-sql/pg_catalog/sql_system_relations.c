@@ -214,19 +214,11 @@ static bool name_object(void *arg, struct sql_expr *expr) {
 /* As written if it means something to a statement only. */
 static const char *default_text(struct system_rows *rows, const struct sql_table *table,
                                 const struct sql_table_column *column) {
-    struct sql_system *system = rows->system;
-    struct arena *arena = &system->arena;
-    struct sql_build build = {.arena = arena, .params_fixed = true};
-    build.enums = table->enums;
-    build.enum_count = table->enum_count;
-    struct sql_error ignored;
-    struct sql_expr *value = NULL;
-    enum status status = sql_bind_table_expr(arena, table, column->default_text,
-                                             "DEFAULT expressions", &value, &ignored);
-    if (status == STATUS_OK) status = sql_type_default(&build, column, &value, &ignored);
-    if (status != STATUS_OK) return column->default_text;
+    struct sql_expr *value =
+        system_definition(rows->system, table, column->default_text, column->type);
+    if (value == NULL) return column->default_text;
     (void)sql_expr_walk(value, name_object, rows);
-    return sql_expr_text(arena, system_unqualify(system, value));
+    return sql_expr_text(&rows->system->arena, value);
 }
 
 static void list_defaults(struct system_rows *rows) {
@@ -297,7 +289,8 @@ static void add_index(struct system_rows *rows, const struct system_relation *re
         truth(index->unique), truth(index->nulls_not_distinct),
         truth(index->id == SQL_PRIMARY_INDEX_ID), truth(index->state == SQL_PUBLIC), truth(true),
         text(keys), text(collations), text(classes), text(orders), text(expressions(arena, index)),
-        text(sql_expr_text(arena, system_unqualify(rows->system, sql_index_predicate(index)))));
+        text(sql_expr_text(arena, system_condition(rows->system, table, index->predicate,
+                                                   sql_index_predicate(index)))));
 }
 
 static void list_indexes(struct system_rows *rows) {
@@ -384,7 +377,8 @@ static void list_constraints(struct system_rows *rows) {
             number(0), text(" "), text(" "), text(" "), truth(index != NULL),
             text(arena_printf(arena, "{%s}", columns)), text(NULL),
             text(index != NULL ? NULL
-                               : sql_expr_text(arena, system_unqualify(rows->system,
+                               : sql_expr_text(arena, system_condition(rows->system, table,
+                                                                       constraint->check->text,
                                                                        constraint->check->bound))));
     }
 }

@@ -1,0 +1,69 @@
+/* sql_system_definitions.c - stored expressions in the form in which PostgreSQL shows them.
+ *
+ * Schema tools compare that form with what they wrote. A descriptor's own bound expressions do not
+ * serve, because their constants are folded. */
+#include "sql_binder.h"
+#include "sql_system_internal.h"
+
+static bool unqualify(void *arg, struct sql_expr *node) {
+    struct sql_system *system = arg;
+    if (node->kind == SQL_EXPR_CALL && node->call.function->schema) {
+        struct sql_function *copy = arena_dup(&system->arena, node->call.function, sizeof(*copy));
+        if (system_is_visible(system, copy->schema, "")) copy->schema = "";
+        node->call.function = copy;
+    }
+    if (node->enumeration && system_is_enum_visible(system, node->enumeration)) {
+        struct sql_enum *copy = arena_dup(&system->arena, node->enumeration, sizeof(*copy));
+        copy->schema = NULL;
+        node->enumeration = copy;
+    }
+    return true;
+}
+
+/* x IN (1, 2) becomes x = ANY (ARRAY[1, 2]). A varchar is compared as text. */
+static enum status build_any(struct sql_build *build, const struct sql_expr *in,
+                             struct sql_expr **out, struct sql_error *error) {
+    struct sql_expr *value = in->args[0], *array;
+    TRY(sql_build_array(build, in->args + 1, in->arg_count - 1, value->type, 0, &array, error));
+    if (value->type == SQL_VARCHAR) {
+        TRY(sql_build_cast(build, value, SQL_TYPED(SQL_TEXT), 0, &value, error));
+        TRY(sql_build_cast(build, array, SQL_TYPED(SQL_ARRAY(SQL_TEXT)), 0, &array, error));
+    }
+    return sql_build_quantified(build, slice_of_string(in->negated ? "<>" : "="), value, array,
+                                in->negated, 0, out, error);
+}
+
+static bool replace_list(void *build, struct sql_expr *node) {
+    struct sql_expr *any;
+    struct sql_error ignored;
+    if (node->kind != SQL_EXPR_IN || node->quantified.test ||
+        sql_type_is_array(node->args[0]->type))
+        return true;
+    for (uint32_t i = 1; i < node->arg_count; i++) {
+        if (!sql_expr_is_fixed(node->args[i])) return true;
+    }
+    if (build_any(build, node, &any, &ignored) == STATUS_OK) *node = *any;
+    return true;
+}
+
+struct sql_expr *system_definition(struct sql_system *system, const struct sql_table *table,
+                                   const char *text, struct sql_typed type) {
+    struct sql_build build = {.arena = &system->arena, .as_written = true};
+    struct sql_table_column target = {.name = "", .type = type};
+    struct sql_expr *expr;
+    struct sql_error ignored;
+    if (text == NULL ||
+        sql_bind_table_text(&build, table, text, "definitions", &expr, &ignored) != STATUS_OK ||
+        sql_type_default(&build, &target, &expr, &ignored) != STATUS_OK)
+        return NULL;
+    expr = sql_expr_copy(&system->arena, expr); /* BETWEEN shares a node */
+    (void)sql_expr_walk(expr, replace_list, &build);
+    (void)sql_expr_walk(expr, unqualify, system);
+    return expr;
+}
+
+const struct sql_expr *system_condition(struct sql_system *system, const struct sql_table *table,
+                                        const char *text, const struct sql_expr *bound) {
+    const struct sql_expr *shown = system_definition(system, table, text, SQL_TYPED(SQL_BOOL));
+    return shown ? shown : bound;
+}
