@@ -13,7 +13,8 @@ from test_clients import HERE
 from test_programs import install
 
 NPM_HOME = f"{ROOT}/build/orms"
-NPM_PACKAGES = ["pg@8.13.1", "sequelize@6.37.5", "typeorm@0.3.20", "drizzle-orm@0.38.3", "drizzle-kit@0.30.1"]
+NPM_PACKAGES = ["pg@8.13.1", "sequelize@6.37.5", "typeorm@0.3.20", "drizzle-orm@0.38.3", "drizzle-kit@0.30.1",
+                "@mikro-orm/core@6.4.2", "@mikro-orm/postgresql@6.4.2"]
 
 
 def client(port, *command, cwd=None):
@@ -43,7 +44,7 @@ def life_cycle(command, ports, restart):
 
 def compare_life_cycles(*command):
     """Each phase uses another node, and all nodes are killed before the last."""
-    if command[0] == "node" and not os.path.isdir(f"{NPM_HOME}/node_modules/drizzle-kit"):
+    if command[0] == "node" and not os.path.isdir(f"{NPM_HOME}/node_modules/@mikro-orm"):
         client(0, "npm", "install", "--prefix", NPM_HOME, "--no-audit", "--no-fund", *NPM_PACKAGES)
     with Postgres() as postgres:
         expected = life_cycle(command, [postgres.port] * 3, lambda: None)
@@ -62,6 +63,10 @@ def typeorm_gets_what_postgresql_answers():
 
 def drizzle_gets_what_postgresql_answers():
     compare_life_cycles("node", "use_drizzle.js")
+
+
+def mikro_orm_finds_the_schema_that_it_wrote():
+    compare_life_cycles("node", "use_mikro_orm.js")
 
 
 def active_record_gets_what_postgresql_answers():
@@ -118,6 +123,7 @@ if os.environ.get("CLUSTER_PROGRAMS") == "1":
     test(sequelize_gets_what_postgresql_answers)
     test(typeorm_gets_what_postgresql_answers)
     test(drizzle_gets_what_postgresql_answers)
+    test(mikro_orm_finds_the_schema_that_it_wrote)
     test(active_record_gets_what_postgresql_answers)
     test(an_asyncpg_pool_gets_what_postgresql_answers)
     test(django_runs_its_tests_in_a_database_of_their_own)
