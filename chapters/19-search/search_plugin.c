@@ -2,7 +2,7 @@
 #include "search_plugin.h"
 
 #include "gin.h"
-#include "sql_system_internal.h"
+#include "sql_plugin_api.h"
 #include "sql_tsvector.h"
 
 static void list_rows(struct system_rows *rows) {

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks what the compiler does not: `make lint`. Any finding ends it with status 1.
 
-    lint.py [CHECK...]       all checks, or those named: format names layers folders extras banned words chapters headings
+    lint.py [CHECK...]       all checks, or those named: format names layers folders plugins extras banned words chapters headings
                              headers sizes interfaces
                              and, on the files that are not exempt (linters.py): tidy flake8 mypy
     LINT_TIDY=0              leaves out clang-tidy, which is slow
@@ -33,6 +33,10 @@ LONG_FILES = {"log_store.c": 735, "sql_binder_expr.c": 723, "sql_ast.h": 856, "s
 FOLDER_ORDER = {
     "chapters/14-sql": "demo session+locks background ddl builds dml pg_catalog executor pushdown rows access catalog context".split(),
 }
+# These chapters reach those folders only through PLUGIN_API.
+PLUGINS = ("chapters/18-functions", "chapters/19-search")
+PLUGIN_HOSTS = [f"chapters/14-sql/{name}" for name in "session locks background ddl builds pg_catalog".split()]
+PLUGIN_API = "sql_plugin_api.h"
 # For each chapter, the most calls that its other sources may make into its extras/. Never raise one.
 EXTRAS_CALLS_MAX = {"04-raft": 40, "05-persistence": 22, "07-gossip": 20, "08-store": 36, "09-sharding": 54, "10-mvcc": 49,
                     "11-transactions": 67}
@@ -168,6 +172,23 @@ def check_folders():
                 match = re.match(r'\s*#\s*include\s*"([^"]+)"', line)
                 if match and match.group(1) in home and rank[home[match.group(1)]] < rank[folder]:
                     error(path, number, f'"{match.group(1)}" is in {home[match.group(1)]}, a folder above this one')
+
+
+def check_plugins() -> None:
+    """A plug-in uses PLUGIN_API, and includes no internal header of another layer, even indirectly."""
+    include = re.compile(r'(?m)^[ \t]*#\s*include\s*"([^"]+)"')
+    headers = {os.path.basename(path): path for path in SOURCES if path.startswith(("lib/", "chapters/"))}
+    includes = {name: include.findall(read(path)) for name, path in headers.items() if name.endswith(".h")}
+    for path in (path for path in LOOKED_AT if path.startswith(PLUGINS)):
+        foreign = {name for name in includes if not headers[name].startswith(layout.layer_of(path))}
+        for number, line in enumerate(read(path).splitlines(), 1):
+            reached = [name for name in include.findall(line) if name in foreign]
+            if reached and reached[0] != PLUGIN_API and os.path.dirname(headers[reached[0]]) in PLUGIN_HOSTS:
+                error(path, number, f'"{reached[0]}": a plug-in includes "{PLUGIN_API}" instead')
+            for name in reached:  # the list grows
+                if name.endswith(("_internal.h", "_impl.h")):
+                    error(path, number, f"includes {name}, which is private to its module")
+                reached += [inner for inner in includes[name] if inner in foreign and inner not in reached]
 
 
 def check_extras():
@@ -430,7 +451,8 @@ def check_mypy():
 
 
 CHECKS = {
-    "names": check_names, "layers": check_layers, "folders": check_folders, "extras": check_extras, "banned": check_banned,
+    "names": check_names, "layers": check_layers, "folders": check_folders, "plugins": check_plugins,
+    "extras": check_extras, "banned": check_banned,
     "words": check_words, "chapters": check_chapters, "headings": check_headings, "headers": check_headers, "sizes": check_sizes,
     "interfaces": check_interfaces, "format": check_format, "tidy": check_tidy, "flake8": check_flake8, "mypy": check_mypy,
 }

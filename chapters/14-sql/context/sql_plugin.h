@@ -1,7 +1,8 @@
 /* sql_plugin.h - how a later chapter adds statements, and follows sessions and transactions.
  *
  * A node lists its plug-ins in sql_server_options. Every member of a plug-in is optional. Unless a
- * comment says otherwise, they are called on the session's coroutine and must not suspend. */
+ * comment says otherwise, they are called on the session's coroutine and must not suspend.
+ * sql_plugin_api.h is the other direction: what a plug-in may call. */
 #ifndef CAIRN_SQL_PLUGIN_H
 #define CAIRN_SQL_PLUGIN_H
 
@@ -44,11 +45,11 @@ struct sql_plugin {
     void (*repeat_statement)(struct sql_context *context);
     void (*end_statement)(struct sql_context *context);
 
-    const struct sql_trigger_ops *triggers;  /* sql_dml_internal.h */
+    const struct sql_trigger_ops *triggers;  /* sql_triggers.h */
     const struct sql_inverted_ops *inverted; /* sql_inverted.h */
 
     /* These two may suspend. The first adds rows to a system table that can have rows
-     * (sql_system_internal.h). The second is asked before sql_system_answer, and passes a question
+     * (sql_system_rows.h). The second is asked before sql_system_answer, and passes a question
      * on with NOT_FOUND. */
     void (*list_rows)(struct system_rows *rows);
     enum status (*answer)(struct sql_context *context, enum sql_question question,

@@ -8,12 +8,7 @@
 
 /* After sql_globals_begin_change. */
 enum status ddl_grant_roles(struct ddl *ddl, const struct ast_grant *grant) MUST_CHECK;
-/* `table` NULL: the schema public. */
-enum status ddl_change_owner(struct ddl *ddl, const struct sql_table *table,
-                             const char *name) MUST_CHECK;
 
-/* Stores a new table, view, sequence or schema, with its owner's default privileges. */
-enum status ddl_create_object(struct ddl *ddl, struct sql_table *table) MUST_CHECK;
 /* Removes what the database's descriptor says about a dropped schema. NULL: public. */
 enum status ddl_forget_schema_grants(struct ddl *ddl, const struct sql_table *schema) MUST_CHECK;
 /* Drops the roles' permanent objects. 2BP01 if others depend on them, unless `cascade`. */
@@ -31,8 +26,6 @@ static inline bool ddl_same_lifetime(const struct sql_table *a, const struct sql
 
 /* 0A000 below the feature level that introduced these statements. */
 enum status ddl_require_globals(struct ddl *ddl) MUST_CHECK;
-/* 42501 with this message. */
-#define ddl_deny(ddl, ...) sql_error_set((ddl)->error, SQLSTATE_INSUFFICIENT_PRIVILEGE, __VA_ARGS__)
 /* Makes the transaction conflict with a DROP ROLE of a role that it stores a reference to. */
 enum status ddl_keep_role(struct ddl *ddl, uint32_t role) MUST_CHECK;
 /* Finds a role to which the session may give an object, and keeps it. 42704, 42501. */

@@ -1,62 +1,8 @@
-/* sql_ddl_internal.h - what the files sql_ddl*.c share, also with plug-ins. */
+/* sql_ddl_internal.h - what the files sql_ddl*.c share. */
 #ifndef CAIRN_SQL_DDL_INTERNAL_H
 #define CAIRN_SQL_DDL_INTERNAL_H
 
-#include "sql_catalog_store.h"
-#include "sql_ddl.h"
-#include "sql_expansion.h"
-
-/* One statement. */
-struct ddl {
-    struct sql_context *context;
-    const struct sql_prepared *prepared;
-    const struct ast_statement *statement;
-    bool alone;                       /* it is a transaction by itself */
-    struct sql_catalog_view *catalog; /* `pins` hold what was found until the end */
-    struct arena *arena;
-    char *tag; /* where it says how many rows there are */
-    struct sql_error *error;
-};
-
-/* 0A000 below that feature level. */
-enum status ddl_require_level_2(struct ddl *ddl, const char *feature) MUST_CHECK;
-enum status ddl_require_level_3(struct ddl *ddl, const char *feature) MUST_CHECK;
-/* sql_lock_for_change */
-enum status ddl_lock(struct ddl *ddl, const struct sql_table *table,
-                     enum ast_table_lock mode) MUST_CHECK;
-/* For binding what the statement says. */
-struct sql_build *ddl_build(struct ddl *ddl);
-
-/* ---- finding --------------------------------------------------------------------------------- */
-
-/* From the catalog itself. NOT_FOUND leaves the error alone. */
-enum status ddl_find(struct ddl *ddl, const struct ast_relation *relation,
-                     const struct sql_table **out) MUST_CHECK;
-/* The same; 42P01 if there is none. */
-enum status ddl_find_existing(struct ddl *ddl, const struct ast_relation *relation,
-                              const struct sql_table **out) MUST_CHECK;
-/* Where something new of this name belongs. 3F000. */
-enum status ddl_choose_schema(struct ddl *ddl, const struct ast_relation *relation, bool temporary,
-                              const char **out) MUST_CHECK;
-/* Every table, sequence and view of a schema, or with NULL of the database, in the arena. The
- * commit fails if another transaction adds, changes or drops any. */
-enum status ddl_find_all(struct ddl *ddl, const char *schema,
-                         struct sql_catalog_tables *out) MUST_CHECK;
-/* The same for the database, to search it for what depends on some objects. The caller passes those
- * objects and what it finds to ddl_watch, before it takes a lock or looks up a name: either may
- * move the snapshot. Changes to the rest then cause no conflict. */
-enum status ddl_search_all(struct ddl *ddl, struct sql_catalog_tables *out) MUST_CHECK;
-static inline enum status ddl_watch(struct ddl *ddl, uint64_t id) {
-    return sql_catalog_watch(ddl->catalog, id, ddl->error);
-}
-/* Whether a new name may be taken. False without an error: it exists, and IF NOT EXISTS was said,
- * and the client has been told. 42P07. */
-enum status ddl_check_free(struct ddl *ddl, const char *schema, const char *name,
-                           bool if_not_exists, bool *is_free) MUST_CHECK;
-void ddl_notice(struct ddl *ddl, const char *sqlstate, const char *format, ...) PRINTF_LIKE(3, 4);
-/* relation "t" does not exist, skipping */
-void ddl_notice_skip(struct ddl *ddl, const char *sqlstate, const char *what, const char *name,
-                     const char *why);
+#include "sql_ddl_object.h"
 
 /* The sequences of new serial and identity columns. Sets the defaults in bound->table, which name
  * them by their ids, so that both may be called something else later. */
@@ -111,12 +57,8 @@ enum status ddl_rename_in_view(struct ddl *ddl, const struct sql_enum *renamed,
 /* DROP TYPE ... CASCADE: drops the columns of this type from a table. */
 enum status ddl_drop_enum_columns(struct ddl *ddl, uint64_t table_id,
                                   const struct sql_table *type) MUST_CHECK;
-/* DROP, for objects that the caller has found. 2BP01 unless `cascade`. */
-enum status ddl_drop_ids(struct ddl *ddl, struct sql_catalog_ids ids, bool cascade) MUST_CHECK;
 /* Drops tables of the session's temporary schema as CASCADE would, but without notices. */
 enum status ddl_drop_quietly(struct ddl *ddl, struct sql_catalog_ids ids) MUST_CHECK;
-/* The descriptor of an object that has no rows. */
-struct sql_table ddl_rowless(enum ast_relation_kind kind, const char *schema, const char *name);
 
 enum status ddl_take_options(struct ddl *ddl, struct sql_table *table,
                              struct ast_table_options options) MUST_CHECK;
@@ -133,8 +75,5 @@ enum status ddl_like_expand(struct ddl *ddl, const struct sql_table ***sources) 
 enum status ddl_like_finish(struct ddl *ddl, const struct sql_table *const *sources,
                             const struct sql_table *table) MUST_CHECK;
 
-/* The text as it is stored: with what the binder has noted about it written out. */
-enum status ddl_write_out(struct ddl *ddl, const char *query, struct sql_expansions *expansions,
-                          const char **out) MUST_CHECK;
 
 #endif

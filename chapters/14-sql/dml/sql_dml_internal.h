@@ -5,7 +5,7 @@
 #include "sql_dml.h"
 #include "sql_load.h"
 #include "sql_returning.h"
-#include "sql_routine.h"
+#include "sql_triggers.h"
 #include "sql_row_rules.h"
 #include "sql_row_store.h"
 #include "sql_row_writer.h"
@@ -45,25 +45,11 @@ struct dml {
     struct sql_datum *old;                  /* the one that is updated, as it was */
     struct sql_references *references;      /* NULL: no foreign key is concerned */
     const struct sql_trigger_ops *triggers; /* NULL: the table has none */
-    void *trigger_state;
+    struct sql_trigger_write trigger_write;
     const struct sql_inverted_ops *inverted; /* NULL: the table has no such index */
     txn_savepoint_id read_at;                /* the old rows are as the transaction had them then */
     uint64_t writes_begun;                   /* the statement's */
     uint64_t count;                          /* rows written */
-};
-
-/* Row triggers, which a plug-in runs (sql_plugin.h). Called only for tables that have some. */
-struct sql_trigger_ops {
-    /* Runs the BEFORE triggers for the selected `rows`, and unselects those that are to be skipped.
-     * For INSERT and UPDATE these are the new rows, whose columns it may replace. Column c of the
-     * old rows is old->columns[places[c]]. */
-    enum status (*before)(struct dml *dml, enum sql_row_event event, const struct sql_batch *old,
-                          const uint32_t *places, struct sql_batch *rows, struct sql_error *error);
-    /* As sql_references_note. */
-    enum status (*after)(struct dml *dml, const struct sql_datum *old_row,
-                         const struct sql_datum *new_row, struct sql_error *error);
-    /* The write has ended, well or not: queues the AFTER triggers, and frees trigger_state. */
-    void (*end)(struct dml *dml);
 };
 
 void dml_keys_init(struct dml_keys *keys, struct arena *arena);

@@ -7,11 +7,6 @@
 
 extern const struct system_schema system_globals, system_privileges;
 
-/* Brings the session's snapshot of databases and roles up to date, once for each statement. */
-enum status system_read_globals(struct sql_context *context, struct sql_error *error) MUST_CHECK;
-/* An array literal such as {anna=arw/anna,=r/anna}; NULL if the default privileges apply. */
-struct sql_datum system_acl_text(const struct sql_context *context, const struct sql_acl *acl,
-                                 struct arena *arena);
 
 /* By name or by OID; *out is NULL for an unknown OID. */
 enum status system_find_database(struct sql_context *context, const struct sql_datum *named,

@@ -1,11 +1,9 @@
-/* sql_system_internal.h - what the files of the system's tables share, also with plug-ins. */
+/* sql_system_internal.h - what the files of the system's tables share. */
 #ifndef CAIRN_SQL_SYSTEM_INTERNAL_H
 #define CAIRN_SQL_SYSTEM_INTERNAL_H
 
 #include "row_codec.h"
-#include "sql_catalog_store.h"
-#include "sql_context.h"
-#include "sql_system.h"
+#include "sql_system_rows.h"
 
 /* OIDs that PostgreSQL gives to these. */
 enum {
@@ -21,8 +19,6 @@ enum {
     OID_INFORMATION_SCHEMA = 13000,
     OID_HEAP = 2
 };
-
-struct system_rows;
 
 /* A table of the system. */
 struct system_table {
@@ -58,14 +54,6 @@ enum status system_signal_backend(struct sql_context *context, enum sql_question
                                   const struct sql_datum *args, uint32_t arg_count, bool *done,
                                   struct sql_error *error) MUST_CHECK;
 
-/* A table or an index. */
-struct system_relation {
-    uint32_t oid;
-    const char *name;
-    const struct sql_table *table;
-    const struct sql_index *index; /* NULL: the table itself */
-};
-
 /* PRIMARY KEY, UNIQUE, CHECK, FOREIGN KEY: the member of its kind is not NULL. */
 struct system_constraint {
     uint32_t oid;
@@ -77,55 +65,10 @@ struct system_constraint {
     const struct sql_foreign_key *key;
 };
 
-/* Which descriptors something needs. */
-enum system_scope {
-    SYSTEM_NOTHING,
-    SYSTEM_SCHEMAS,
-    SYSTEM_BY_OID,
-    SYSTEM_BY_NAME,   /* of a relation or a type, in any schema */
-    SYSTEM_BY_PARENT, /* the tables with a foreign key to this OID */
-    SYSTEM_ALL
-};
-
 struct system_lookup {
     enum system_scope scope;
     const struct sql_datum *values;
     size_t count;
-};
-
-struct sql_system {
-    unsigned references;
-    struct sql_system *older; /* of the same statement */
-    enum system_scope scope;
-    struct sql_catalog_ids subjects; /* unless SYSTEM_ALL: those that it describes completely */
-    bool has_built_in;               /* the system's own tables are among the relations */
-    struct sql_context *context;     /* while its statement runs */
-    struct arena arena;
-    const struct system_relation *relations; /* by OID */
-    const struct system_relation *by_name;   /* the same, by name and schema */
-    size_t relation_count;
-    const struct system_constraint *constraints; /* by OID */
-    size_t constraint_count;
-    struct system_rows *made;         /* the tables that were read */
-    const struct sql_table **schemas; /* but for those that every database has */
-    size_t schema_count;
-    const struct sql_table **types; /* by OID */
-    size_t type_count;
-    const struct sql_table **functions; /* stored ones, by OID */
-    size_t function_count;
-};
-
-/* All rows of one table, on their way to the executor's format. */
-struct system_rows {
-    struct system_rows *next;
-    struct sql_system *system;
-    const struct sql_table *table;
-    const struct sql_datum *constants; /* by column; type UNKNOWN: given for each row */
-    struct slice *keys, *values;
-    struct sql_row_page page;
-    struct system_entry **entries; /* for each index; NULL while there is no row */
-    enum status status;            /* of reading more than descriptors; with `error` */
-    struct sql_error *error;
 };
 
 /* The value of `loose` in the catalog view while a system table or function reads it. As in
@@ -135,21 +78,15 @@ bool system_reads_loosely(const struct sql_context *context);
 /* What the running statement sees of these objects, and perhaps of others. May suspend. */
 enum status system_for(struct sql_context *context, const struct system_lookup *lookup,
                        struct sql_system **out, struct sql_error *error) MUST_CHECK;
-/* The same for one OID. */
-enum status system_about(struct sql_context *context, uint32_t oid, struct sql_system **out,
-                         struct sql_error *error) MUST_CHECK;
 /* The system's own tables; NULL after the last. */
 const struct sql_table *system_table_at(struct sql_context *context, size_t i);
 bool system_is_empty(const struct sql_table *table); /* it never has rows */
-/* NULL if there is none. */
-const struct system_relation *system_find_relation(const struct sql_system *system, uint32_t oid);
 bool system_has_relation(const struct sql_system *system, const char *schema, const char *name);
 const struct system_constraint *system_find_constraint(const struct sql_system *system,
                                                        uint32_t oid);
 /* Numbers above 255 are given again; more than that many indexes at once no table has. */
 uint32_t system_default_oid(uint32_t table_oid, uint32_t column_id); /* in pg_attrdef */
 uint32_t system_index_oid(uint64_t table_id, uint32_t index_id);
-uint32_t system_schema_oid(const struct sql_system *system, const char *schema);
 const char *system_schema_name(const struct sql_system *system, uint32_t oid); /* or NULL */
 
 /* Of a type; as pg_type and pg_attribute have them. */
@@ -157,15 +94,12 @@ bool system_type_by_value(const struct sql_type_info *type);
 const char *system_type_alignment(const struct sql_type_info *type);
 const char *system_type_storage(const struct sql_type_info *type);
 
-/* 0, NULL: there is none. */
-uint32_t system_function_oid(const char *name);
+/* NULL: there is none. */
 const struct sql_function *system_function(uint32_t oid);
 const char *system_function_name(uint32_t oid);
 
 /* ---- names ----------------------------------------------------------------------------------- */
 
-/* Is this relation the first of its name along the search path? */
-bool system_is_visible(const struct sql_system *system, const char *schema, const char *name);
 /* What 'text'::regclass and its kin mean. */
 enum status system_find_oid(struct sql_context *context, struct arena *arena, enum sql_type type,
                             struct slice text, uint32_t *out, struct sql_error *error) MUST_CHECK;
@@ -187,12 +121,8 @@ enum status system_parse_signature(struct arena *arena, struct slice text, uint3
 
 /* ---- enum types ------------------------------------------------------------------------------ */
 
-/* By the OID of the type or of its array type. NULL if there is none. */
-const struct sql_table *system_find_type(const struct sql_system *system, uint32_t oid);
 /* Does its name find it without a schema? */
 bool system_is_enum_visible(const struct sql_system *system, const struct sql_enum *type);
-/* Of any type, as format_type prints it. NULL if there is none. */
-const char *system_type_name(struct sql_system *system, uint32_t oid);
 
 /* A table's stored expression, bound for printing; a bare literal gets `type`. NULL if `text` is
  * NULL or can be bound only in a statement. */
@@ -204,19 +134,6 @@ const struct sql_expr *system_condition(struct sql_system *system, const struct 
 
 /* ---- making rows ----------------------------------------------------------------------------- */
 
-static inline struct sql_datum number(int64_t value) { return sql_datum_int(SQL_INT8, value); }
-static inline struct sql_datum truth(bool value) { return sql_datum_bool(value); }
-/* NULL: NULL. */
-static inline struct sql_datum text(const char *value) {
-    return value == NULL ? sql_datum_null(SQL_TEXT)
-                         : sql_datum_text(SQL_TEXT, slice_of_string(value));
-}
-
-/* Adds a row: values for the columns that have no constant, in their order. */
-#define ROW(rows, ...)                                                                             \
-    system_add_row((rows), (const struct sql_datum[]){__VA_ARGS__},                                \
-                   sizeof((const struct sql_datum[]){__VA_ARGS__}) / sizeof(struct sql_datum))
-void system_add_row(struct system_rows *rows, const struct sql_datum *values, size_t count);
 void system_list_schemas(struct system_rows *rows);
 void system_list_nothing(struct system_rows *rows); /* for a table that only plug-ins fill */
 /* The table's rows, made when it is read for the first time. May suspend. */

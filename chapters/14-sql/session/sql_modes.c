@@ -10,6 +10,7 @@
 #include "sql_settings.h"
 #include "sql_statement_table.h"
 #include "txn_history.h"
+#include "sql_session_internal.h"
 
 /* As settings spell them. What nobody chose is strict. */
 static const char *const levels[] = {[AST_ISOLATION_DEFAULT] = "serializable",
@@ -32,6 +33,8 @@ static enum txn_isolation isolation_of(const struct sql_modes *modes) {
         return TXN_SERIALIZABLE;
     }
 }
+
+void sql_modes_note_query(struct sql_session *session) { session->queried = true; }
 
 void sql_modes_reset(struct sql_session *session) {
     session->context.modes = session->context.default_modes;

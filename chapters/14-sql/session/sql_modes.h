@@ -7,7 +7,8 @@
 #define CAIRN_SQL_MODES_H
 
 #include "sql_ast.h"
-#include "sql_session_internal.h"
+#include "sql_context.h"
+#include "sql_session.h"
 
 /* ---- of the transaction ---------------------------------------------------------------------- */
 
@@ -23,6 +24,8 @@ void sql_modes_apply(const struct sql_session *session);
 enum status sql_modes_check(struct sql_session *session, const struct ast_statement *statement,
                             bool writes_in_with, bool only_temporary,
                             struct sql_error *error) MUST_CHECK;
+/* Counts as a query: the isolation level and the snapshot can no longer be replaced. */
+void sql_modes_note_query(struct sql_session *session);
 /* A transaction with these modes has failed. If that is a serialization failure, and the
  * transaction was serializable by default, the hint says how to change the default. */
 void sql_modes_advise(const struct sql_context *context, struct sql_modes modes,

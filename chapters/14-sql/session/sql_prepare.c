@@ -21,6 +21,7 @@
 #include "sql_statement.h"
 #include "sql_system.h"
 #include "sql_transaction.h"
+#include "sql_session_internal.h"
 
 /* ---- binding --------------------------------------------------------------------------------- */
 

@@ -36,6 +36,15 @@ struct sql_spill_space *sql_server_spill(struct sql_server *server);
 
 /* ---- sessions -------------------------------------------------------------------------------- */
 
+/* A session begins with its context (sql_context.h). */
+struct sql_context;
+static inline struct sql_session *sql_session_of(struct sql_context *context) {
+    return (struct sql_session *)context;
+}
+static inline struct sql_context *sql_session_context(struct sql_session *session) {
+    return (struct sql_context *)session;
+}
+
 /* user, database: shown by current_user and current_database(); copied. */
 struct sql_session *sql_session_new(struct sql_server *server, const char *user,
                                     const char *database, const struct sql_sink_ops *sink,

@@ -50,9 +50,7 @@ struct sql_session {
     bool running, user_cancel, disconnected;
 };
 
-static inline struct sql_session *sql_session_of(struct sql_context *context) {
-    return CONTAINER_OF(context, struct sql_session, context);
-}
+_Static_assert(offsetof(struct sql_session, context) == 0, "sql_session_of is a cast");
 
 extern const struct sql_upcalls sql_session_upcalls;
 /* Answers the functions that ask about the session or the catalog (sql_object.h). */

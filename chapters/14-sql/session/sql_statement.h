@@ -3,6 +3,7 @@
 #define CAIRN_SQL_STATEMENT_H
 
 #include "sql_prepare.h"
+#include "sql_session_internal.h"
 
 /* Every statement stands between these; the end translates a cancel into its error. */
 void sql_statement_begin(struct sql_session *session);

@@ -7,7 +7,7 @@
 
 #include "sql_access.h"
 #include "sql_ddl.h"
-#include "sql_session_internal.h"
+#include "sql_session.h"
 
 /* One execution of a statement. */
 struct sql_command {

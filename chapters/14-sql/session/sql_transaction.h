@@ -3,6 +3,7 @@
 #define CAIRN_SQL_TRANSACTION_H
 
 #include "sql_statement_table.h"
+#include "sql_session_internal.h"
 
 /* Begins the session's transaction; it has none. Most callers want sql_transaction. */
 struct txn *sql_transaction_begin(struct sql_session *session);

@@ -5,10 +5,9 @@
 #include "notify_relay.h"
 #include "notify_store.h"
 #include "rpc_server.h"
-#include "sql_parser_internal.h"
-#include "sql_statement_table.h"
-#include "sql_utility.h"
+#include "sql_plugin_api.h"
 #include "txn_history.h"
+#include "mem.h"
 
 enum { PAYLOAD_BYTES_MAX = 7999 /* as in PostgreSQL */, CHANNELS_MAX = 4000 };
 
@@ -41,7 +40,7 @@ static enum status record(struct sql_context *context, enum outbox_action action
     }
     (void)sql_transaction(context);
     /* AS OF SYSTEM TIME replaces a transaction without queries, which would empty the outbox. */
-    sql_session_of(context)->queried = true;
+    sql_modes_note_query(sql_session_of(context));
     if (outbox_add(&state->outbox, action, channel, payload) != STATUS_OK)
         return sql_error_set(error, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                              "the notifications of a transaction exceed %d MiB",
@@ -78,21 +77,21 @@ struct notify_tree {
 
 static enum status run_notify(struct sql_command *command) {
     const struct notify_tree *tree = command->statement->plugin.tree;
-    return notify(&command->session->context, slice_of_string(tree->channel), tree->payload,
+    return notify(sql_session_context(command->session), slice_of_string(tree->channel), tree->payload,
                   command->arena, command->error);
 }
 
 static enum status run_listen(struct sql_command *command) {
     const struct notify_tree *tree = command->statement->plugin.tree;
-    struct sql_context *context = &command->session->context;
-    if (context->sink->notification == NULL) return sql_command_unsupported(command);
+    struct sql_context *context = sql_session_context(command->session);
+    if (context->sink->notification == NULL) return sql_error_set(command->error, SQLSTATE_FEATURE_NOT_SUPPORTED, "this statement is not supported");
     TRY(require_level(context, "LISTEN", command->error));
     return record(context, OUTBOX_LISTEN, tree->channel, "", command->error);
 }
 
 static enum status run_unlisten(struct sql_command *command) {
     const struct notify_tree *tree = command->statement->plugin.tree;
-    return record(&command->session->context, OUTBOX_UNLISTEN, tree->channel, "", command->error);
+    return record(sql_session_context(command->session), OUTBOX_UNLISTEN, tree->channel, "", command->error);
 }
 
 static enum status discard(struct sql_context *context, struct sql_error *error) {

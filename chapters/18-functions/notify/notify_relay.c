@@ -8,7 +8,7 @@
 #include "notify_store.h"
 #include "peers.h"
 #include "rpc_client.h"
-#include "sql_session_internal.h"
+#include "sql_plugin_api.h"
 
 #define POLL_NS NS_PER_S           /* without a wake-up */
 #define PAUSE_NS (2 * NS_PER_MS)   /* at least, so that a burst of commits shares a read */

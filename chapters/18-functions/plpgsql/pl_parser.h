@@ -1,10 +1,10 @@
 /* pl_parser.h - what the files of the PL/pgSQL parser share. It reads SQL's tokens, and its
- * failures are sticky in the same way (sql_parser_internal.h). */
+ * failures are sticky in the same way (sql_grammar.h). */
 #ifndef CAIRN_PL_PARSER_H
 #define CAIRN_PL_PARSER_H
 
 #include "pl_program.h"
-#include "sql_parser_internal.h"
+#include "sql_plugin_api.h"
 
 struct pl_parser {
     struct parser sql;

@@ -4,8 +4,7 @@
  * else is a nested statement. A plan is kept while the variables that it uses keep their types. */
 #include "mem.h"
 #include "pl_frame.h"
-#include "sql_prepare.h"
-#include "sql_system.h"
+#include "sql_plugin_api.h"
 
 enum { WHOLE_VARIABLE = -1, PRESENCE = -2 };
 

@@ -2,7 +2,7 @@
 #include "codec.h"
 #include "pl_frame.h"
 #include "sql_catalog_store.h"
-#include "sql_system.h"
+#include "sql_plugin_api.h"
 
 /* ---- shapes ---------------------------------------------------------------------------------- */
 

@@ -2,7 +2,7 @@
 #include "routine_attempt.h"
 
 #include "mem.h"
-#include "sql_savepoint.h"
+#include "sql_plugin_api.h"
 
 /* ---- exception handlers ---------------------------------------------------------------------- */
 

@@ -13,8 +13,7 @@
 #include "sql_catalog_store.h"
 #include "sql_inner.h"
 #include "sql_run.h"
-#include "sql_session_internal.h"
-#include "sql_settings.h"
+#include "sql_plugin_api.h"
 #include "trigger.h"
 #include "txn_history.h"
 
@@ -183,7 +182,7 @@ static enum status run_with_settings(struct pl_frame *frame, size_t i) {
     *value++ = '\0';
     const char *shown = sql_session_show(session, name);
     char *old = mem_strdup(shown ? shown : "");
-    const struct sql_setting_undo *mark = session->setting_undo;
+    const struct sql_setting_undo *mark = frame->context->upcalls->settings.mark(frame->context);
     enum status status = sql_session_set(session, name, value, frame->error);
     if (status == STATUS_OK) {
         status = run_with_settings(frame, i + 1);
@@ -329,7 +328,7 @@ static enum status call_entry(struct sql_context *context, struct routine_entry 
 /* NULL without a session, and on a node without this plug-in. */
 static struct sql_context *context_of(const struct sql_objects *objects) {
     struct sql_context *context =
-        objects ? &((struct sql_session *)objects->context)->context : NULL;
+        objects ? sql_session_context(objects->context) : NULL;
     return context && sql_plugin_node_state(context->server, &routines_plugin) ? context : NULL;
 }
 

@@ -5,8 +5,7 @@
 #include "mem.h"
 #include "routine_call.h"
 #include "sql_acl.h"
-#include "sql_parser_internal.h"
-#include "sql_system_globals.h"
+#include "sql_plugin_api.h"
 #include "trigger.h"
 
 enum { OID_PG_PROC = 1255, OID_PG_TRIGGER = 2620, OID_SQL = 14, OID_PLPGSQL = 13599 };

@@ -7,8 +7,8 @@
 #include "routine_statements.h"
 #include "sql_catalog_routine.h"
 #include "sql_datetime.h"
-#include "sql_ddl_global.h"
-#include "sql_settings.h"
+#include "sql_plugin_api.h"
+#include "sql_path.h"
 
 #define INVALID_DEFINITION "42P13"
 #define REFUSE(ddl, ...) sql_error_set((ddl)->error, SQLSTATE_FEATURE_NOT_SUPPORTED, __VA_ARGS__)
@@ -482,7 +482,7 @@ static enum status comment_on_function(struct ddl *ddl) {
 /* It stores nothing, so it needs no feature level. */
 static enum status run_block(struct sql_command *command) {
     const struct ast_function *block = command->statement->plugin.tree;
-    struct sql_context *context = &command->session->context;
+    struct sql_context *context = sql_session_context(command->session);
     if (block->language) TRY(check_language(block->language, false, command->error));
     TRY(routine_run_block(context, block->body, command->arena, command->error));
     return sql_statement_check(context, command->error);

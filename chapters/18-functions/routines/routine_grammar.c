@@ -3,7 +3,7 @@
 #include "mem.h"
 #include "routine_statements.h"
 #include "sql_datetime.h"
-#include "sql_parser_internal.h"
+#include "sql_plugin_api.h"
 
 #define APPEND(parser, array, count, ...)                                                          \
     ((array) = parser_grow((parser), (array), (count), sizeof(*(array))),                          \

@@ -3,9 +3,8 @@
 #ifndef CAIRN_ROUTINE_STATEMENTS_H
 #define CAIRN_ROUTINE_STATEMENTS_H
 
-#include "sql_ddl_internal.h"
+#include "sql_plugin_api.h"
 #include "sql_routine.h"
-#include "sql_statement_table.h"
 
 /* An argument or a result. */
 struct ast_argument {

@@ -8,7 +8,7 @@
 #include "sql_catalog_routine.h"
 #include "sql_datetime.h"
 #include "sql_lexer.h"
-#include "sql_system.h"
+#include "sql_plugin_api.h"
 #include "trigger.h"
 
 #define INVALID_DEFINITION "42P17"

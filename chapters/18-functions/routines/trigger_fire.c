@@ -8,7 +8,7 @@
 #include "mem.h"
 #include "routine_call.h"
 #include "sql_array.h"
-#include "sql_dml_internal.h"
+#include "sql_plugin_api.h"
 #include "sql_expect.h"
 #include "sql_references.h"
 #include "trigger.h"
@@ -218,10 +218,10 @@ static bool sets_a_column(const struct sql_plan_write *plan, const TriggerDescri
     return trigger->n_update_of == 0;
 }
 
-static enum status arm(struct dml *dml, struct firing **out, struct sql_error *error) {
+static enum status arm(struct sql_trigger_write *dml, struct firing **out, struct sql_error *error) {
     const struct sql_table *table = dml->plan->table;
-    if ((*out = dml->trigger_state)) return STATUS_OK;
-    struct firing *firing = *out = dml->trigger_state =
+    if ((*out = dml->state)) return STATUS_OK;
+    struct firing *firing = *out = dml->state =
         new_firing(dml->context, table, dml->request->memory);
     for (uint32_t i = 0; i < table->trigger_count; i++) {
         const TriggerDescriptor *trigger = table->triggers[i];
@@ -271,16 +271,16 @@ static void read_new_row(const struct firing *firing, const struct sql_batch *ro
 }
 
 /* False: the statement has written this row already, and will leave it alone. */
-static bool read_old_row(struct dml *dml, const struct sql_batch *old, const uint32_t *places,
+static bool read_old_row(struct sql_trigger_write *dml, const struct sql_batch *old, const uint32_t *places,
                          uint32_t at, struct sql_datum *row) {
     for (uint32_t c = 0; c < dml->plan->table->column_count; c++)
         row[c] = sql_column_get(&old->columns[places[c]], at);
-    return !dml->meets_written || !dml_was_written(dml, sql_row_writer_key(&dml->writer, row));
+    return !sql_trigger_row_is_written(dml, row);
 }
 
-static enum status before(struct dml *dml, enum sql_row_event event, const struct sql_batch *old,
+static enum status before(struct sql_trigger_write *dml, enum sql_row_event event, const struct sql_batch *old,
                           const uint32_t *places, struct sql_batch *rows, struct sql_error *error) {
-    struct arena *scratch = &dml->scratch;
+    struct arena *scratch = dml->scratch;
     struct firing *firing;
     TRY(arm(dml, &firing, error));
     if (!(firing->before_events & event)) return STATUS_OK;
@@ -323,7 +323,7 @@ static const struct sql_datum *copy_row(struct firing *firing, const struct sql_
 }
 
 /* A condition is tested now, so a row that fails it costs no memory. */
-static enum status after(struct dml *dml, const struct sql_datum *old_row,
+static enum status after(struct sql_trigger_write *dml, const struct sql_datum *old_row,
                          const struct sql_datum *new_row, struct sql_error *error) {
     struct row_event event = {NULL, old_row, new_row};
     struct firing *firing;
@@ -353,8 +353,8 @@ static enum status fire_queued(void *arg, struct sql_error *error) {
     return STATUS_OK;
 }
 
-static void end(struct dml *dml) {
-    struct firing *firing = dml->trigger_state;
+static void end(struct sql_trigger_write *dml) {
+    struct firing *firing = dml->state;
     if (firing && firing->queued > 0)
         sql_references_add_work(dml->context,
                                 (struct sql_queued_work){fire_queued, free_firing, firing});

@@ -1,0 +1,35 @@
+/* sql_triggers.h - how INSERT, UPDATE and DELETE call the plug-in that runs row triggers. */
+#ifndef CAIRN_SQL_TRIGGERS_H
+#define CAIRN_SQL_TRIGGERS_H
+
+#include "sql_dml.h"
+#include "sql_routine.h"
+
+/* One statement's write to one table. */
+struct sql_trigger_write {
+    struct sql_context *context;
+    const struct sql_execution_request *request;
+    const struct sql_plan_write *plan;
+    struct arena *scratch; /* reset after each batch */
+    uint64_t writes_begun; /* the context's count when the statement began to write */
+    void *state;           /* the plug-in's; NULL at first */
+};
+
+/* Has the statement already written this old row, so that it will skip it? */
+bool sql_trigger_row_is_written(struct sql_trigger_write *write, const struct sql_datum *row);
+
+/* Called only for tables that have triggers. `before` and `after` may suspend. */
+struct sql_trigger_ops {
+    /* Runs the BEFORE triggers for the selected `rows`, and unselects those that are to be skipped.
+     * For INSERT and UPDATE these are the new rows, whose columns it may replace. Column c of the
+     * old rows is old->columns[places[c]]. */
+    enum status (*before)(struct sql_trigger_write *write, enum sql_row_event event, const struct sql_batch *old,
+                          const uint32_t *places, struct sql_batch *rows, struct sql_error *error);
+    /* As sql_references_note. */
+    enum status (*after)(struct sql_trigger_write *write, const struct sql_datum *old_row,
+                         const struct sql_datum *new_row, struct sql_error *error);
+    /* The write has ended, well or not: queues the AFTER triggers, and frees write->state. */
+    void (*end)(struct sql_trigger_write *write);
+};
+
+#endif
