@@ -6,6 +6,7 @@
 #include "sql_catalog_store.h"
 #include "sql_holds.h"
 #include "sql_roles.h"
+#include "sql_task.h"
 
 enum { PURGE_BATCH_TABLES = 64, ATTEMPTS_MAX = 10 };
 #define TRANSACTION_LIMIT_NS (10 * NS_PER_S)
@@ -165,19 +166,10 @@ static enum status purge_batch(struct sql_server *server, struct sql_catalog_vie
 static enum status purge_database(struct sql_server *server, uint64_t id, struct sql_error *error) {
     unsigned conflicts = 0;
     for (bool done = false; !done;) {
-        struct request request =
-            request_init(env_deadline_ns(server->options.env, TRANSACTION_LIMIT_NS));
-        struct txn *txn = txn_begin(server->options.txns, &request);
-        struct sql_catalog_view view;
-        struct arena arena;
-        arena_init(&arena, 0);
-        sql_catalog_view_init(&view, server->catalog);
-        sql_catalog_view_begin(&view, txn);
-        view.database_id = id;
-        enum status status = purge_batch(server, &view, &arena, &done, error);
-        sql_catalog_view_end(&view);
-        txn_free(txn);
-        arena_deinit(&arena);
+        struct sql_task task;
+        sql_task_begin(&task, server, TRANSACTION_LIMIT_NS, PRIORITY_NORMAL);
+        task.catalog.database_id = id;
+        enum status status = sql_task_end(&task, purge_batch(server, &task.catalog, &task.arena, &done, error));
         if (status != STATUS_CONFLICT || ++conflicts == ATTEMPTS_MAX) TRY(status);
     }
     return STATUS_OK;

@@ -6,6 +6,7 @@
 #include "sql_catalog_store.h"
 #include "sql_check.h"
 #include "sql_context.h"
+#include "sql_task.h"
 
 enum { CALL_MEMORY_BYTES = 256 * 1024 * 1024, REQUEST_BYTES_MAX = 2 * TXN_MAX_KEY_BYTES };
 #define CALL_LIMIT_NS (20 * NS_PER_S)
@@ -86,26 +87,15 @@ static void refuse(struct rpc_call *call, enum status status, const char *reason
 static void run_call(void *arg) {
     struct sql_check_service *service = arg;
     struct sql_server *sql = service->sql;
-    struct request request = request_init(env_deadline_ns(sql->options.env, CALL_LIMIT_NS));
-    request.priority = PRIORITY_LOW;
-    struct txn *txn = txn_begin(sql->options.txns, &request);
-    struct sql_catalog_pins pins = {0};
-    struct sql_catalog_view catalog;
+    struct sql_task task;
     struct sql_error error = {0};
     struct budget memory;
     struct arena arena;
     budget_init(&memory, "index check", CALL_MEMORY_BYTES, &sql->memory);
     arena_init_from(&arena, &memory);
-    sql_catalog_view_init(&catalog, sql->catalog);
-    sql_catalog_view_begin(&catalog, txn);
-    catalog.pins = &pins;
-
-    enum status status = service->handler(service, &catalog, &arena, &error);
+    sql_task_begin(&task, sql, CALL_LIMIT_NS, PRIORITY_LOW);
+    enum status status = sql_task_end(&task, service->handler(service, &task.catalog, &arena, &error));
     if (status != STATUS_OK) refuse(service->call, status, error.message);
-
-    sql_catalog_view_end(&catalog);
-    sql_catalog_pins_release(&pins);
-    txn_free(txn);
     arena_deinit(&arena);
     budget_deinit(&memory);
     service->co = NULL;

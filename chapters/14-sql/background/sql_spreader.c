@@ -11,6 +11,7 @@
 #include "sql_placement.h"
 #include "sql_shards.h"
 #include "txn_locks.h"
+#include "txn_rows.h"
 
 /* Shorter than the delay of deadlock detection, so that no client becomes a victim. */
 #define LOCK_TIMEOUT_NS (500 * NS_PER_MS)
@@ -30,20 +31,12 @@ static enum status read_from_end(struct txn *txn, const struct sql_table *table,
                                  unsigned flags, int64_t *rowid, struct sql_error *error) {
     struct buf start = BUF_INIT, end = BUF_INIT;
     struct error lower;
-    const struct txn_row *rows;
-    size_t count;
     sql_index_span(table, SQL_PRIMARY_INDEX_ID, &start, &end);
-    struct txn_cursor *cursor = txn_scan_open(txn, &(struct txn_scan){.start = buf_slice(&start),
-                                                                      .end = buf_slice(&end),
-                                                                      .reverse = true,
-                                                                      .limit = n,
-                                                                      .flags = flags});
-    enum status status;
-    while ((status = txn_scan_next(cursor, &rows, &count, &lower)) == STATUS_OK && count > 0) {
-        *rowid = sql_rowid_of_key(rows[count - 1].key);
-        n -= count;
-    }
-    txn_scan_close(cursor);
+    struct txn_scan scan = {buf_slice(&start), buf_slice(&end), .reverse = true, .limit = n, .flags = flags};
+    struct txn_rows rows = txn_rows_open(txn, scan);
+    for (; txn_rows_next(&rows, &lower); n--)
+        *rowid = sql_rowid_of_key(rows.row->key);
+    enum status status = txn_rows_close(&rows);
     buf_deinit(&start);
     buf_deinit(&end);
     if (status != STATUS_OK) return sql_error_from(error, &lower);

@@ -11,6 +11,7 @@
 #include "txn_buffer.h"
 #include "txn_bulk.h"
 #include "txn_history.h"
+#include "txn_rows.h"
 
 enum { REREAD_ROWS = 256, STEPS_AN_ENTRY = 400 };
 
@@ -121,21 +122,15 @@ static enum status find_changed(struct merge *merge, struct sql_context *context
 
 static enum status find_present(struct merge *merge, struct sql_error *error) {
     struct txn_scan scan = {.start = merge->start, .end = merge->end, .flags = TXN_LOOSE};
-    struct txn_cursor *cursor = txn_scan_open(merge->txn, &scan);
-    const struct txn_row *rows;
+    struct txn_rows rows = txn_rows_open(merge->txn, scan);
     struct error lower;
-    size_t count, at = 0;
-    enum status status;
-    while ((status = txn_scan_next(cursor, &rows, &count, &lower)) == STATUS_OK && count > 0) {
-        for (size_t i = 0; i < count; i++) {
-            if (!seek_entry(merge->batch, rows[i].key, &at)) continue;
-            bool own = slice_equal(row_key_of(rows[i].key, rows[i].value),
-                                   row_key_of(rows[i].key, merge->batch->entries[at].value));
-            merge->states[at] = own ? KEY_SETTLED : KEY_TAKEN;
-        }
+    for (size_t at = 0; txn_rows_next(&rows, &lower);) {
+        if (!seek_entry(merge->batch, rows.row->key, &at)) continue;
+        bool own = slice_equal(row_key_of(rows.row->key, rows.row->value),
+                               row_key_of(rows.row->key, merge->batch->entries[at].value));
+        merge->states[at] = own ? KEY_SETTLED : KEY_TAKEN;
     }
-    txn_scan_close(cursor);
-    return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
+    return txn_rows_close(&rows) == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
 }
 
 /* ---- writing --------------------------------------------------------------------------------- */

@@ -4,20 +4,20 @@
 #include <string.h>
 
 #include "cluster_time.h"
-#include "codec.h"
 #include "feature_level.h"
 #include "mem.h"
 #include "retry.h"
 #include "rpc.h"
 #include "sql_bulk.h"
-#include "sql_catalog_store.h"
 #include "sql_changes.h"
 #include "sql_database.h"
 #include "sql_inverted.h"
 #include "sql_row_writer.h"
 #include "sql_sorted_build.h"
+#include "txn_rows.h"
+#include "sql_task.h"
 
-enum { KEY_JOB = 10, FIRST_ROWS = 256, ROWS_MAX = 1024, ATTEMPTS_MAX = 30, KEPT_MAX = 20 };
+enum { FIRST_ROWS = 256, ROWS_MAX = 1024, ATTEMPTS_MAX = 30, KEPT_MAX = 20 };
 enum { STORED_SETTINGS_BYTES_MAX = 64 * 1024 };
 #define LEASE_NS (5 * NS_PER_S)
 #define RENEWAL_INTERVAL_NS (1 * NS_PER_S)
@@ -44,11 +44,6 @@ bool sql_job_builds(const struct sql_job_slice *slice, const struct sql_job_kind
 
 /* ---- rows of the catalog --------------------------------------------------------------------- */
 
-static void put_job_key(struct buf *out, uint64_t id) {
-    put_ordered_u64(out, SQL_CATALOG_TABLE_ID);
-    put_ordered_u64(out, KEY_JOB);
-    put_ordered_u64(out, id);
-}
 
 static uint64_t now_ms(const struct sql_server *server) {
     hlc_timestamp now = cluster_time_timestamp(server->options.tickets, server->options.env);
@@ -58,14 +53,11 @@ static uint64_t now_ms(const struct sql_server *server) {
 /* With another breath for whoever works on it. */
 static enum status write_job(struct sql_server *server, struct txn *txn, JobDescriptor *job,
                              struct error *error) {
-    struct buf key = BUF_INIT;
     struct buf value = BUF_INIT;
     job->node_id = server->options.node_id;
     job->lease_until_ms = now_ms(server) + LEASE_NS / NS_PER_MS;
-    put_job_key(&key, job->id);
     job_descriptor__pack(job, buf_extend(&value, job_descriptor__get_packed_size(job)));
-    enum status status = txn_put(txn, buf_slice(&key), buf_slice(&value), error);
-    buf_deinit(&key);
+    enum status status = txn_put(txn, SQL_CATALOG_KEY(KEY_JOB, job->id), buf_slice(&value), error);
     buf_deinit(&value);
     return status;
 }
@@ -80,44 +72,25 @@ static JobDescriptor *unpack(struct slice value, struct arena *arena) {
 
 static enum status read_job(struct txn *txn, uint64_t id, struct arena *arena, JobDescriptor **out,
                             struct error *error) {
-    struct buf key = BUF_INIT;
     struct buf value = BUF_INIT;
-    put_job_key(&key, id);
-    enum status status = txn_get(txn, buf_slice(&key), TXN_KEEP, &value, error);
+    enum status status = txn_get(txn, SQL_CATALOG_KEY(KEY_JOB, id), TXN_KEEP, &value, error);
     if (status == STATUS_OK) *out = unpack(buf_slice(&value), arena);
     if (status == STATUS_OK && *out == NULL)
         status = error_set(error, STATUS_CORRUPT, "a job's descriptor is damaged");
-    buf_deinit(&key);
     buf_deinit(&value);
     return status;
 }
 
 enum status sql_job_list(struct txn *txn, struct arena *arena, JobDescriptor ***jobs, size_t *count,
                          struct error *error) {
-    struct buf start = BUF_INIT;
-    struct buf end = BUF_INIT;
-    put_job_key(&start, 0);
-    put_job_key(&end, UINT64_MAX);
-    struct txn_scan scan = {.start = buf_slice(&start), .end = buf_slice(&end)};
-    struct txn_cursor *cursor = txn_scan_open(txn, &scan);
-    const struct txn_row *rows;
-    size_t page = 0;
-    enum status status;
-    *jobs = NULL;
-    *count = 0;
-    do {
-        status = txn_scan_next(cursor, &rows, &page, error);
-        for (size_t i = 0; status == STATUS_OK && i < page; i++) {
-            JobDescriptor *job = unpack(rows[i].value, arena);
-            if (job == NULL) continue;
-            ARENA_GROW(arena, *jobs, *count);
-            (*jobs)[(*count)++] = job;
-        }
-    } while (status == STATUS_OK && page > 0);
-    txn_scan_close(cursor);
-    buf_deinit(&start);
-    buf_deinit(&end);
-    return status;
+    struct txn_rows rows = txn_rows_open(txn, (struct txn_scan){SQL_CATALOG_SPAN(KEY_JOB)});
+    for (*jobs = NULL, *count = 0; txn_rows_next(&rows, error);) {
+        JobDescriptor *job = unpack(rows.row->value, arena);
+        if (job == NULL) continue;
+        ARENA_GROW(arena, *jobs, *count);
+        (*jobs)[(*count)++] = job;
+    }
+    return txn_rows_close(&rows);
 }
 
 /* ---- one transaction ------------------------------------------------------------------------- */
@@ -152,22 +125,19 @@ static enum status renew_lease(void *arg, uint64_t run_entries) {
     struct worker *worker = arg;
     struct sql_server *server = worker->server;
     if (env_now_ns(server->options.env) < worker->renewal_due_ns) return STATUS_OK;
-    struct request request = request_init(env_deadline_ns(server->options.env, LEASE_NS));
-    struct txn *txn = txn_begin(server->options.txns, &request);
+    struct sql_task task;
     struct error ignored;
-    struct arena arena;
     JobDescriptor *job = NULL;
-    arena_init(&arena, 0);
-    enum status status = read_job(txn, worker->id, &arena, &job, &ignored);
+    sql_task_begin(&task, server, LEASE_NS, PRIORITY_NORMAL);
+    enum status status = read_job(task.txn, worker->id, &task.arena, &job, &ignored);
     bool lost = status == STATUS_NOT_FOUND ||
                 (status == STATUS_OK && (job->finished || must_give_way(worker, job)));
     if (status == STATUS_OK && !lost) {
         job->run_entries = run_entries;
-        status = write_job(server, txn, job, &ignored);
-        if (status == STATUS_OK) status = txn_commit(txn, &ignored);
+        status = write_job(server, task.txn, job, &ignored);
+        if (status == STATUS_OK) status = txn_commit(task.txn, &ignored);
     }
-    arena_deinit(&arena);
-    txn_free(txn);
+    status = sql_task_end(&task, status);
     worker->renewal_due_ns = env_deadline_ns(server->options.env, RENEWAL_INTERVAL_NS);
     return lost ? STATUS_BUSY : status == STATUS_CANCELLED ? status : STATUS_OK;
 }
@@ -439,28 +409,17 @@ static enum status look(struct sql_server *server, struct txn *txn, struct arena
         if (!jobs[i]->finished && !is_leased(server, jobs[i]) && *id == 0) *id = jobs[i]->id;
         if (!jobs[i]->finished) none = STATUS_BUSY;
         if (!jobs[i]->finished || i + KEPT_MAX >= count) continue;
-        struct buf key = BUF_INIT;
-        put_job_key(&key, jobs[i]->id);
-        enum status status = txn_delete(txn, buf_slice(&key), error);
-        buf_deinit(&key);
-        TRY(status);
+        TRY(txn_delete(txn, SQL_CATALOG_KEY(KEY_JOB, jobs[i]->id), error));
     }
     TRY(txn_commit(txn, error));
     return *id != 0 ? STATUS_OK : none;
 }
 
 enum status sql_job_adopt(struct sql_server *server) {
-    struct request request = request_init(env_deadline_ns(server->options.env, SLICE_LIMIT_NS));
     struct sql_error why = {0};
-    struct error error;
-    struct arena arena;
+    struct sql_task task;
     uint64_t id = 0;
-    request.priority = PRIORITY_LOW;
-    arena_init_from(&arena, &server->memory);
-    struct txn *txn = txn_begin(server->options.txns, &request);
-    enum status status = look(server, txn, &arena, &id, &error);
-    txn_free(txn);
-    arena_deinit(&arena);
-    TRY(status);
+    sql_task_begin(&task, server, SLICE_LIMIT_NS, PRIORITY_LOW);
+    TRY(sql_task_end(&task, look(server, task.txn, &task.arena, &id, NULL)));
     return run_to_end(server, id, NULL, SLICE_EMPTY, &why);
 }

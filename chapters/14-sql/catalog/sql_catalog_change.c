@@ -8,48 +8,27 @@
 #include "txn_locks.h"
 #include "txn_marker.h"
 
-static enum status read_number(struct txn *txn, uint64_t kind, unsigned flags, uint64_t absent,
-                               uint64_t *out, struct sql_error *error) {
-    struct buf key = BUF_INIT;
+static enum status increment_last_id(struct txn *txn, uint64_t *id, struct sql_error *error) {
     struct buf value = BUF_INIT;
     struct error lower;
-    catalog_put_key(&key, kind);
-    enum status status = txn_get(txn, buf_slice(&key), flags, &value, &lower);
-    *out = absent;
-    if (status == STATUS_OK) {
-        struct reader reader = reader_of(buf_slice(&value));
-        *out = get_u64le(&reader);
-    } else if (status == STATUS_NOT_FOUND) {
-        status = STATUS_OK;
-    } else {
-        sql_error_from(error, &lower);
-    }
-    buf_deinit(&key);
+    enum status status = txn_get(txn, SQL_CATALOG_LAST_ID_KEY, TXN_FOR_UPDATE, &value, &lower);
+    struct reader reader = reader_of(buf_slice(&value));
+    *id = (status == STATUS_OK ? get_u64le(&reader) : SQL_RESERVED_ID_MAX) + 1;
+    buf_clear(&value);
+    put_u64le(&value, *id);
+    if (status == STATUS_OK || status == STATUS_NOT_FOUND)
+        status = txn_put(txn, SQL_CATALOG_LAST_ID_KEY, buf_slice(&value), &lower);
     buf_deinit(&value);
-    return status;
+    return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
 }
 
-static enum status write_number(struct txn *txn, uint64_t kind, uint64_t value,
-                                struct sql_error *error) {
-    struct buf key = BUF_INIT;
-    struct buf bytes = BUF_INIT;
-    struct error lower;
-    catalog_put_key(&key, kind);
-    put_u64le(&bytes, value);
-    enum status status = txn_put(txn, buf_slice(&key), buf_slice(&bytes), &lower);
-    if (status != STATUS_OK) sql_error_from(error, &lower);
-    buf_deinit(&key);
-    buf_deinit(&bytes);
-    return status;
-}
-
-static enum status write_row(struct sql_catalog_view *view, const struct buf *key,
+static enum status write_row(struct sql_catalog_view *view, struct slice key,
                              const struct buf *value, struct sql_error *error) {
     struct error lower;
     view->changed = true;
     enum status status = value != NULL
-                             ? txn_put(view->txn, buf_slice(key), buf_slice(value), &lower)
-                             : txn_delete(view->txn, buf_slice(key), &lower);
+                             ? txn_put(view->txn, key, buf_slice(value), &lower)
+                             : txn_delete(view->txn, key, &lower);
     return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
 }
 
@@ -64,7 +43,7 @@ enum status sql_catalog_write_name(struct sql_catalog_view *view, const char *sc
         put_varint(&value, what->table_id);
         put_varint(&value, what->index_id);
     }
-    enum status status = write_row(view, &key, what != NULL ? &value : NULL, error);
+    enum status status = write_row(view, buf_slice(&key), what != NULL ? &value : NULL, error);
     buf_deinit(&key);
     buf_deinit(&value);
     return status;
@@ -73,22 +52,16 @@ enum status sql_catalog_write_name(struct sql_catalog_view *view, const char *sc
 /* table NULL: deletes the row. */
 static enum status write_by_id(struct sql_catalog_view *view, uint64_t kind, uint64_t id,
                                const struct sql_table *table, struct sql_error *error) {
-    struct buf key = BUF_INIT;
     struct buf value = BUF_INIT;
-    catalog_put_id_key(&key, kind, id);
     if (table) sql_table_encode(table, &value);
-    enum status status = write_row(view, &key, table ? &value : NULL, error);
-    buf_deinit(&key);
+    enum status status = write_row(view, SQL_CATALOG_KEY(kind, id), table ? &value : NULL, error);
     buf_deinit(&value);
     return status;
 }
 
 static enum status mark_needed(struct txn *txn, uint64_t id, struct sql_error *error) {
-    struct buf prefix = BUF_INIT;
     struct error lower;
-    catalog_put_id_key(&prefix, KEY_DEPENDENTS, id);
-    enum status status = txn_put_marker(txn, buf_slice(&prefix), &lower);
-    buf_deinit(&prefix);
+    enum status status = txn_put_marker(txn, SQL_CATALOG_KEY(KEY_DEPENDENTS, id), &lower);
     return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
 }
 
@@ -112,13 +85,8 @@ static enum status mark_dependencies(struct txn *txn, const struct sql_table *ta
 }
 
 static enum status watch_id(struct txn *txn, uint64_t kind, uint64_t id, struct sql_error *error) {
-    struct buf start = BUF_INIT, end = BUF_INIT;
     struct error lower;
-    catalog_put_id_key(&start, kind, id);
-    catalog_put_id_key(&end, kind, id + 1);
-    enum status status = txn_watch_span(txn, buf_slice(&start), buf_slice(&end), &lower);
-    buf_deinit(&start);
-    buf_deinit(&end);
+    enum status status = txn_watch_span(txn, SQL_CATALOG_KEY(kind, id), SQL_CATALOG_KEY(kind, id + 1), &lower);
     return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
 }
 
@@ -148,8 +116,7 @@ enum status sql_catalog_new_id(struct sql_catalog_view *view, uint64_t *id,
     uint8_t prefix[TABLE_PREFIX_BYTES];
     struct txn *txn = txn_begin_beside(view->txn);
     view->changed = true;
-    enum status status = read_number(txn, KEY_LAST_ID, TXN_FOR_UPDATE, FIRST_TABLE_ID, id, error);
-    if (status == STATUS_OK) status = write_number(txn, KEY_LAST_ID, ++*id, error);
+    enum status status = increment_last_id(txn, id, error);
     if (status == STATUS_OK) status = sql_catalog_commit_beside(txn, error);
     txn_free(txn);
     if (status == STATUS_OK)

@@ -1,13 +1,10 @@
 /* sql_catalog_dropped.c - notes of what nobody needs any more, and of what nobody may need. */
 #include "codec.h"
 #include "sql_catalog_store.h"
-
-enum { KEY_DROPPED = 3 };
+#include "txn_rows.h"
 
 static void put_key(struct buf *out, struct sql_catalog_name what) {
-    put_ordered_u64(out, SQL_CATALOG_TABLE_ID);
-    put_ordered_u64(out, KEY_DROPPED);
-    put_ordered_u64(out, what.table_id);
+    buf_append_slice(out, SQL_CATALOG_KEY(KEY_DROPPED, what.table_id));
     put_u32be(out, what.index_id);
 }
 
@@ -92,29 +89,15 @@ enum status sql_catalog_get_dropped(struct txn *txn, struct sql_catalog_name wha
 enum status sql_catalog_first_dropped(struct txn *txn, sql_catalog_is_free *is_free, void *arg,
                                       struct arena *arena, struct sql_catalog_dropped *out,
                                       struct error *error) {
-    struct buf start = BUF_INIT;
-    struct buf end = BUF_INIT;
-    put_key(&start, (struct sql_catalog_name){0});
-    put_key(&end, (struct sql_catalog_name){UINT64_MAX, UINT32_MAX});
-    struct txn_scan scan = {.start = buf_slice(&start), .end = buf_slice(&end), .flags = TXN_LOOSE};
-    struct txn_cursor *cursor = txn_scan_open(txn, &scan);
-    const struct txn_row *rows = NULL;
-    size_t count = 0, next = 0;
-    enum status status = STATUS_OK, at_end = STATUS_NOT_FOUND;
-    do {
-        if (next == count) {
-            status = txn_scan_next(cursor, &rows, &count, error);
-            next = 0;
-        }
-        if (status == STATUS_OK && count == 0) status = at_end;
-        at_end = STATUS_BUSY;
-        if (status == STATUS_OK) status = decode(&rows[next++], out, error);
-    } while (status == STATUS_OK && !is_free(arg, out));
-    if (status == STATUS_OK) status = sql_catalog_get_dropped(txn, out->what, arena, out, error);
-    txn_scan_close(cursor);
-    buf_deinit(&start);
-    buf_deinit(&end);
-    return status;
+    struct txn_rows rows = txn_rows_open(txn, (struct txn_scan){SQL_CATALOG_SPAN(KEY_DROPPED), .flags = TXN_LOOSE});
+    enum status found = STATUS_NOT_FOUND;
+    while (found != STATUS_OK && txn_rows_next(&rows, error)) {
+        rows.status = decode(rows.row, out, error);
+        found = rows.status == STATUS_OK && is_free(arg, out) ? STATUS_OK : STATUS_BUSY;
+    }
+    TRY(txn_rows_close(&rows));
+    TRY(found);
+    return sql_catalog_get_dropped(txn, out->what, arena, out, error);
 }
 
 enum status sql_catalog_forget_dropped(struct txn *txn, struct sql_catalog_name what,

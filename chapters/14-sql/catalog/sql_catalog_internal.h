@@ -5,24 +5,13 @@
 
 #include "sql_catalog_store.h"
 
-enum {
-    KEY_LAST_ID = 1,
-    KEY_NAME = 2,
-    KEY_TABLE = 4,
-    KEY_STATISTICS = 5,
-    KEY_DEPENDENTS = 7,
-    KEY_SCOPED_NAME = 20,
-    FIRST_TABLE_ID = SQL_RESERVED_ID_MAX
-};
 /* What the keys of all its rows begin with. */
 enum { TABLE_PREFIX_BYTES = 8 };
 
 /* Each appends a key, or a prefix of keys. */
-void catalog_put_key(struct buf *out, uint64_t kind);
 void catalog_put_names_prefix(struct buf *out, uint64_t database_id);
 void catalog_put_name_key(struct buf *out, uint64_t database_id, const char *schema,
                           const char *name);
-void catalog_put_id_key(struct buf *out, uint64_t kind, uint64_t id);
 /* The result borrows `out`. */
 struct slice catalog_table_prefix(const struct sql_table *table, uint8_t out[TABLE_PREFIX_BYTES]);
 struct sql_catalog_name catalog_decode_name(struct slice value);

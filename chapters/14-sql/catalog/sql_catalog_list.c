@@ -44,12 +44,7 @@ static enum status scan_prefix(struct sql_catalog_view *view, uint64_t kind, str
 
 static enum status for_each_page(struct sql_catalog_view *view, uint64_t kind, take_page *take,
                                  struct arena *arena, void *out, struct sql_error *error) {
-    struct buf prefix = BUF_INIT;
-    catalog_put_key(&prefix, kind);
-    enum status status =
-        scan_prefix(view, kind, buf_slice(&prefix), prefix.len, 0, take, arena, out, error);
-    buf_deinit(&prefix);
-    return status;
+    return scan_prefix(view, kind, SQL_CATALOG_PREFIX(kind), SQL_CATALOG_PREFIX_BYTES, 0, take, arena, out, error);
 }
 
 /* Schema and name are the key. */
@@ -128,13 +123,8 @@ static int compare_keys(const void *a, const void *b) {
 static const struct slice *sorted_keys(uint64_t kind, struct sql_catalog_ids ids,
                                        struct arena *arena) {
     struct slice *keys = ARENA_ARRAY(arena, struct slice, ids.count + 1);
-    struct buf key = BUF_INIT;
-    for (size_t i = 0; i < ids.count; i++) {
-        buf_clear(&key);
-        catalog_put_id_key(&key, kind, ids.items[i]);
-        keys[i] = arena_dup_slice(arena, buf_slice(&key));
-    }
-    buf_deinit(&key);
+    for (size_t i = 0; i < ids.count; i++)
+        keys[i] = arena_dup_slice(arena, SQL_CATALOG_KEY(kind, ids.items[i]));
     qsort(keys, ids.count, sizeof(*keys), compare_keys);
     return keys;
 }

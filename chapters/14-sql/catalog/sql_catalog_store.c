@@ -26,13 +26,9 @@ struct sql_catalog_cache {
 
 /* ---- keys ------------------------------------------------------------------------------------ */
 
-void catalog_put_key(struct buf *out, uint64_t kind) {
-    put_ordered_u64(out, SQL_CATALOG_TABLE_ID);
-    put_ordered_u64(out, kind);
-}
 
 void catalog_put_names_prefix(struct buf *out, uint64_t database_id) {
-    catalog_put_key(out, database_id == 0 ? KEY_NAME : KEY_SCOPED_NAME);
+    buf_append_slice(out, SQL_CATALOG_PREFIX(database_id == 0 ? KEY_NAME : KEY_SCOPED_NAME));
     if (database_id != 0) put_ordered_u64(out, database_id);
 }
 
@@ -43,13 +39,9 @@ void catalog_put_name_key(struct buf *out, uint64_t database_id, const char *sch
     put_ordered_bytes(out, slice_of_string(name));
 }
 
-void catalog_put_id_key(struct buf *out, uint64_t kind, uint64_t id) {
-    catalog_put_key(out, kind);
-    put_ordered_u64(out, id);
-}
 
 void sql_catalog_descriptor_key(struct buf *out, uint64_t id) {
-    catalog_put_id_key(out, KEY_TABLE, id);
+    buf_append_slice(out, SQL_CATALOG_KEY(KEY_TABLE, id));
 }
 
 struct slice catalog_table_prefix(const struct sql_table *table, uint8_t out[TABLE_PREFIX_BYTES]) {
@@ -293,11 +285,11 @@ bool sql_catalog_view_reuse(struct sql_catalog_view *view, const struct sql_cata
 }
 
 /* A row of the catalog. NOT_FOUND leaves `error` alone. */
-static enum status read_row(struct sql_catalog_view *view, const struct buf *key, bool peek,
+static enum status read_row(struct sql_catalog_view *view, struct slice key, bool peek,
                             struct buf *value, struct sql_error *error) {
     struct error lower;
-    enum status status = peek ? txn_peek(view->txn, buf_slice(key), value, &lower)
-                              : txn_get(view->txn, buf_slice(key), TXN_KEEP, value, &lower);
+    enum status status = peek ? txn_peek(view->txn, key, value, &lower)
+                              : txn_get(view->txn, key, TXN_KEEP, value, &lower);
     if (status != STATUS_OK && status != STATUS_NOT_FOUND) sql_error_from(error, &lower);
     return status;
 }
@@ -314,7 +306,7 @@ static enum status read_name(struct sql_catalog_view *view, const char *schema, 
     struct buf key = BUF_INIT;
     struct buf value = BUF_INIT;
     catalog_put_name_key(&key, view->database_id, schema, name);
-    enum status status = read_row(view, &key, peek, &value, error);
+    enum status status = read_row(view, buf_slice(&key), peek, &value, error);
     if (status == STATUS_OK) *out = catalog_decode_name(buf_slice(&value));
     buf_deinit(&key);
     buf_deinit(&value);
@@ -323,11 +315,7 @@ static enum status read_name(struct sql_catalog_view *view, const char *schema, 
 
 static enum status read_by_id(struct txn *txn, uint64_t kind, uint64_t id, bool peek,
                               struct buf *value, struct sql_error *error) {
-    struct buf key = BUF_INIT;
-    catalog_put_id_key(&key, kind, id);
-    enum status status = read_row(&(struct sql_catalog_view){.txn = txn}, &key, peek, value, error);
-    buf_deinit(&key);
-    return status;
+    return read_row(&(struct sql_catalog_view){.txn = txn}, SQL_CATALOG_KEY(kind, id), peek, value, error);
 }
 
 /* Leaves `value` empty if there are none. */

@@ -4,19 +4,7 @@
  * that DDL statements are serializable with each other. In the key space of transactions (user keys
  * of mvcc.h):
  *
- *   table 0 | 1                  the last table id given out
- *   table 0 | 2 | schema | name  the id of the table of this name, or of its index of this name
- *   table 0 | 20 | d | schema | name   the same in database d, unless that is 0
- *   table 0 | 21..24             databases and roles (sql_globals.h)
- *   table 0 | 3 | N | i          rows that nobody needs (i 0), or entries: to be deleted
- *   table 0 | 4 | id             the descriptor of a table (sql_catalog.proto)
- *   table 0 | 10 | id            a job, under way or finished (sql_job.h)
- *   table 0 | 11 | class | key   an advisory lock or a table lock (sql_advisory.h)
- *   table 0 | 30 | name          a GC hold (sql_holds.h)
- *   table 0 | 31 | 0             the record of a restore (backup_service.c)
- *   table 0 | 5 | id             a copy of the descriptor with newer statistics (sql_analyzer.h)
- *   table 0 | 7 | id | n         a marker: something that depends on this object was stored
- *   table 0 | 6 | id             how the table is to be placed (sql_placement.h)
+ *   table 0 | kind | ...         the catalog (sql_catalog_keys.h)
  *   table N | 1 | key ...        the rows of table N (row_codec.h), unless it has shards
  *   table N | i | ...            their entries in index i
  *
@@ -39,13 +27,7 @@
 #include "sql_catalog.h"
 #include "sql_state.h"
 #include "txn.h"
-
-enum { SQL_CATALOG_TABLE_ID = 0 };
-/* The first key that is not the catalog's: table 1. */
-#define SQL_CATALOG_END SLICE_LITERAL("\0\0\0\0\0\0\0\1")
-/* Its value is the last table ID given out, u64le; without it, SQL_RESERVED_ID_MAX. */
-#define SQL_CATALOG_LAST_ID_KEY SLICE_LITERAL("\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\1")
-enum { SQL_RESERVED_ID_MAX = 100 };
+#include "sql_catalog_keys.h"
 
 struct sql_catalog_cache; /* one per node */
 

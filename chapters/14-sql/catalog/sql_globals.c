@@ -7,23 +7,16 @@
 #include "rpc.h"
 #include "sql_catalog_store.h"
 #include "txn_locks.h"
+#include "txn_rows.h"
 
-enum { KEY_DATABASE = 21, KEY_ROLE = 22, KEY_VERSION = 23, KEY_DROPPED_NAME = 24 };
-enum { KEY_BYTES = 24, DESCRIPTOR_MAX_BYTES = 64 * 1024 };
+enum { DESCRIPTOR_MAX_BYTES = 64 * 1024 };
 
 /* ---- rows ------------------------------------------------------------------------------------ */
 
-static struct slice make_key(uint8_t out[KEY_BYTES], uint64_t kind, uint64_t id) {
-    store_u64be(out, SQL_CATALOG_TABLE_ID);
-    store_u64be(out + 8, kind);
-    store_u64be(out + 16, id);
-    return slice_of(out, KEY_BYTES);
-}
 
 static struct buf dropped_name_key(const char *name) {
     struct buf key = BUF_INIT;
-    put_ordered_u64(&key, SQL_CATALOG_TABLE_ID);
-    put_ordered_u64(&key, KEY_DROPPED_NAME);
+    buf_append_slice(&key, SQL_CATALOG_PREFIX(KEY_DROPPED_NAME));
     put_ordered_bytes(&key, slice_of_string(name));
     return key;
 }
@@ -64,7 +57,6 @@ static enum status put_row(struct txn *txn, struct slice key, struct slice value
 
 static enum status put_descriptor(struct txn *txn, uint64_t kind, uint64_t id,
                                   const ProtobufCMessage *message, struct sql_error *error) {
-    uint8_t key[KEY_BYTES];
     struct buf value = BUF_INIT;
     size_t size_bytes = message ? protobuf_c_message_get_packed_size(message) : 0;
     if (size_bytes > DESCRIPTOR_MAX_BYTES) {
@@ -74,7 +66,7 @@ static enum status put_descriptor(struct txn *txn, uint64_t kind, uint64_t id,
             DESCRIPTOR_MAX_BYTES);
     }
     if (message) protobuf_c_message_pack(message, buf_extend(&value, size_bytes));
-    enum status status = put_row(txn, make_key(key, kind, id), buf_slice(&value), error);
+    enum status status = put_row(txn, SQL_CATALOG_KEY(kind, id), buf_slice(&value), error);
     buf_deinit(&value);
     return status;
 }
@@ -113,10 +105,9 @@ enum status sql_globals_was_dropped(struct txn *txn, const char *name, bool *dro
 }
 
 enum status sql_globals_keep_database(struct txn *txn, uint64_t id, struct sql_error *error) {
-    uint8_t key[KEY_BYTES];
     struct buf value = BUF_INIT;
     if (id == 0) return STATUS_OK;
-    enum status status = get_row(txn, make_key(key, KEY_DATABASE, id), TXN_KEEP, &value, error);
+    enum status status = get_row(txn, SQL_CATALOG_KEY(KEY_DATABASE, id), TXN_KEEP, &value, error);
     if (status == STATUS_OK) {
         struct arena arena = {0};
         const DatabaseDescriptor *database = (const DatabaseDescriptor *)rpc_unpack(
@@ -132,9 +123,8 @@ enum status sql_globals_keep_database(struct txn *txn, uint64_t id, struct sql_e
 }
 
 enum status sql_globals_keep_role(struct txn *txn, uint32_t oid, struct sql_error *error) {
-    uint8_t key[KEY_BYTES];
     bool found = oid < SQL_ROLE_FIRST_CREATED;
-    if (!found) TRY(has_row(txn, make_key(key, KEY_ROLE, oid), TXN_KEEP, &found, error));
+    if (!found) TRY(has_row(txn, SQL_CATALOG_KEY(KEY_ROLE, oid), TXN_KEEP, &found, error));
     return found ? STATUS_OK : STATUS_NOT_FOUND;
 }
 
@@ -209,23 +199,15 @@ static enum status add_row(struct sql_globals *globals, const struct txn_row *ro
 /* Adds the rows to `globals`. If that is NULL, makes the commit depend on them instead. */
 static enum status scan_rows(struct txn *txn, struct sql_globals *globals,
                              struct sql_error *error) {
-    uint8_t start[KEY_BYTES], end[KEY_BYTES];
-    struct txn_scan scan = {.start = make_key(start, KEY_DATABASE, 0),
-                            .end = make_key(end, KEY_VERSION, 0),
+    struct txn_scan scan = {.start = SQL_CATALOG_KEY(KEY_DATABASE, 0),
+                            .end = SQL_CATALOG_KEY(KEY_VERSION, 0),
                             .flags = globals ? TXN_LOOSE : TXN_KEEP};
-    struct txn_cursor *cursor = txn_scan_open(txn, &scan);
-    size_t count = 0;
-    enum status status;
-    do {
-        const struct txn_row *rows;
-        struct error lower;
-        status = txn_scan_next(cursor, &rows, &count, &lower);
-        if (status != STATUS_OK) sql_error_from(error, &lower);
-        for (size_t i = 0; globals && status == STATUS_OK && i < count; i++)
-            status = add_row(globals, &rows[i], error);
-    } while (status == STATUS_OK && count > 0);
-    txn_scan_close(cursor);
-    return status;
+    struct txn_rows rows = txn_rows_open(txn, scan);
+    struct error lower;
+    enum status status = STATUS_OK;
+    while (status == STATUS_OK && txn_rows_next(&rows, &lower))
+        if (globals) status = add_row(globals, rows.row, error);
+    return txn_rows_close(&rows) == STATUS_OK ? status : sql_error_from(error, &lower);
 }
 
 static enum status add_stored(struct txn *txn, struct sql_globals *globals,
@@ -248,9 +230,8 @@ static void hold(struct sql_globals **held, struct sql_globals *globals) {
 
 static enum status read_version(struct txn *txn, unsigned flags, uint64_t *version,
                                 struct sql_error *error) {
-    uint8_t key[KEY_BYTES];
     struct buf value = BUF_INIT;
-    enum status status = get_row(txn, make_key(key, KEY_VERSION, 0), flags, &value, error);
+    enum status status = get_row(txn, SQL_CATALOG_KEY(KEY_VERSION, 0), flags, &value, error);
     *version = value.len == sizeof *version ? load_u64be(value.data) : 0;
     if (status == STATUS_OK && value.len > 0 && *version == 0) status = damaged(error);
     buf_deinit(&value);
@@ -308,10 +289,10 @@ void sql_globals_expire(struct sql_server *server) {
 
 static enum status replace_version(struct sql_server *server, struct txn *txn,
                                    struct sql_error *error) {
-    uint8_t key[KEY_BYTES], version[sizeof(uint64_t)];
+    uint8_t version[sizeof(uint64_t)];
     struct error lower;
     store_u64be(version, (uint64_t)sql_rowid_next(server));
-    enum status status = txn_put_locked(txn, make_key(key, KEY_VERSION, 0),
+    enum status status = txn_put_locked(txn, SQL_CATALOG_KEY(KEY_VERSION, 0),
                                         slice_of(version, sizeof version), &lower);
     return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
 }
@@ -329,8 +310,7 @@ static enum status follow_others(struct sql_context *context, uint64_t max_age_n
 }
 
 static bool has_replaced_version(const struct txn *txn) {
-    uint8_t key[KEY_BYTES];
-    return txn_has_written_since(txn, make_key(key, KEY_VERSION, 0), 0);
+    return txn_has_written_since(txn, SQL_CATALOG_KEY(KEY_VERSION, 0), 0);
 }
 
 enum status sql_globals_refresh(struct sql_context *context, uint64_t max_age_ns,
@@ -396,8 +376,7 @@ enum status sql_globals_begin_change(struct sql_context *context, struct sql_err
 enum status sql_globals_before_commit(struct sql_context *context, struct sql_error *error) {
     if (!context->identity.defers_globals_lock || !has_replaced_version(context->txn))
         return STATUS_OK;
-    uint8_t bytes[KEY_BYTES];
-    struct slice key = make_key(bytes, KEY_VERSION, 0);
+    struct slice key = SQL_CATALOG_KEY(KEY_VERSION, 0);
     struct arena arena = {0};
     struct txn_value ignored;
     struct error lower;

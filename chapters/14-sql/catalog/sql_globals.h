@@ -1,12 +1,8 @@
 /* sql_globals.h - databases and roles: the catalog objects that belong to no database.
  *
- *   table 0 | 21 | id     a DatabaseDescriptor
- *   table 0 | 22 | oid    a RoleDescriptor
- *   table 0 | 23 | 0      the version: a unique number, replaced by every change
- *   table 0 | 24 | name   a database of this name was dropped
- *
  * They are few and change rarely, so each node caches an immutable snapshot of all of them and
- * validates it by reading the version. Writers lock the version, so they run one at a time.
+ * validates it by reading the version, a unique number that every change replaces.
+ * Writers lock the version, so they run one at a time.
  * But a role that may not administer others must not hold up those who do. It takes the lock only
  * for its commit, which fails if a database or role has changed meanwhile.
  *

@@ -2,9 +2,10 @@
 #include "sql_holds.h"
 
 #include "codec.h"
+#include "txn_rows.h"
 
 static void put_key(struct buf *key, const char *name) {
-    buf_append_slice(key, SQL_HOLDS_START);
+    buf_append_slice(key, SQL_CATALOG_PREFIX(KEY_HOLD));
     buf_append_string(key, name);
 }
 
@@ -18,7 +19,7 @@ void sql_hold_encode(const struct sql_hold *hold, struct buf *key, struct buf *v
 static enum status decode(struct slice key, struct slice value, struct arena *arena,
                           struct sql_hold *out, struct error *error) {
     struct reader reader = reader_of(value);
-    out->name = arena_string(arena, slice_from(key, SQL_HOLDS_START.len));
+    out->name = arena_string(arena, slice_from(key, SQL_CATALOG_PREFIX_BYTES));
     out->timestamp = get_u64le(&reader);
     out->expiry = get_u64le(&reader);
     out->details = arena_dup_slice(arena, get_raw(&reader, reader.len));
@@ -56,22 +57,12 @@ enum status sql_hold_get(struct txn *txn, const char *name, struct arena *arena,
 
 enum status sql_holds_list(struct txn *txn, struct arena *arena, struct sql_hold **holds,
                            size_t *count, struct error *error) {
-    struct txn_scan scan = {.start = SQL_HOLDS_START, .end = SQL_HOLDS_END, .flags = TXN_LOOSE};
-    struct txn_cursor *cursor = txn_scan_open(txn, &scan);
-    const struct txn_row *rows = NULL;
-    size_t row_count = 0;
-    enum status status = STATUS_OK;
-    *holds = NULL;
-    *count = 0;
-    do {
-        status = txn_scan_next(cursor, &rows, &row_count, error);
-        for (size_t i = 0; status == STATUS_OK && i < row_count; i++) {
-            ARENA_GROW(arena, *holds, *count);
-            status = decode(rows[i].key, rows[i].value, arena, &(*holds)[(*count)++], error);
-        }
-    } while (status == STATUS_OK && row_count > 0);
-    txn_scan_close(cursor);
-    return status;
+    struct txn_rows rows = txn_rows_open(txn, (struct txn_scan){SQL_CATALOG_SPAN(KEY_HOLD), .flags = TXN_LOOSE});
+    for (*holds = NULL, *count = 0; txn_rows_next(&rows, error);) {
+        ARENA_GROW(arena, *holds, *count);
+        rows.status = decode(rows.row->key, rows.row->value, arena, &(*holds)[(*count)++], error);
+    }
+    return txn_rows_close(&rows);
 }
 
 enum status sql_holds_oldest(struct txn *txn, hlc_timestamp *out, struct error *error) {

@@ -1,6 +1,6 @@
 /* sql_holds.h - GC holds: catalog rows that keep old versions beyond the retention period.
  *
- *   table 0 | 30 | name  ->  timestamp (u64le) | expiry (u64le) | the owner's details
+ *   table 0 | KEY_HOLD | name  ->  timestamp (u64le) | expiry (u64le) | the owner's details
  *
  * While a hold has not expired, no range raises its GC threshold above the hold's timestamp. Holds
  * are cluster-wide because a range-local one would not survive a merge. Two limits apply:
@@ -19,9 +19,7 @@
 #include <inttypes.h>
 
 #include "txn.h"
-
-#define SQL_HOLDS_START SLICE_LITERAL("\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\x1e")
-#define SQL_HOLDS_END SLICE_LITERAL("\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\x1f")
+#include "sql_catalog_keys.h"
 
 /* The names of the holds of a database's feeds begin with this; it takes the database's id. */
 #define SQL_FEED_HOLD_PREFIX "feed/%" PRIu64 "/"

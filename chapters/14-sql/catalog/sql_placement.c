@@ -5,33 +5,26 @@
 
 #include "co.h"
 #include "row_codec.h"
-#include "sql_catalog_store.h"
-#include "sql_context.h"
+#include "txn_rows.h"
+#include "sql_task.h"
 
-enum { KEY_PLACEMENT = 6 };
 enum { SHARDS_ARE_SPREAD = 0x80 }; /* a flag in the number of shards; feature level 3 */
 #define READ_LIMIT_NS (5 * NS_PER_S)
 
-static void put_key(struct buf *out, uint64_t table_id) {
-    put_ordered_u64(out, SQL_CATALOG_TABLE_ID);
-    put_ordered_u64(out, KEY_PLACEMENT);
-    put_ordered_u64(out, table_id);
-}
 
 enum status sql_placement_write(struct txn *txn, const struct sql_table *table,
                                 struct sql_error *error) {
-    struct buf key = BUF_INIT, value = BUF_INIT;
+    struct slice key = SQL_CATALOG_KEY(KEY_PLACEMENT, table->id);
+    struct buf value = BUF_INIT;
     struct error lower;
-    put_key(&key, table->id);
     put_varint(&value, sql_table_storage(table));
     put_u8(&value, table->spread_shards > 0 ? (uint8_t)(table->spread_shards | SHARDS_ARE_SPREAD)
                                             : table->hash_shards);
     put_u8(&value, table->replicas);
     if (table->leader_region) put_bytes(&value, slice_of_string(table->leader_region));
     enum status status = sql_placement_is_special(table)
-                             ? txn_put(txn, buf_slice(&key), buf_slice(&value), &lower)
-                             : txn_delete(txn, buf_slice(&key), &lower);
-    buf_deinit(&key);
+                             ? txn_put(txn, key, buf_slice(&value), &lower)
+                             : txn_delete(txn, key, &lower);
     buf_deinit(&value);
     return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
 }
@@ -107,25 +100,12 @@ static int by_start(const void *a, const void *b) {
 
 static enum status read_rules(struct txn *txn, struct arena *arena, struct span_rules *rules,
                               struct error *error) {
-    struct buf start = BUF_INIT, end = BUF_INIT;
-    put_key(&start, 0);
-    put_key(&end, UINT64_MAX);
-    struct txn_cursor *cursor =
-        txn_scan_open(txn, &(struct txn_scan){.start = buf_slice(&start), .end = buf_slice(&end)});
-    const struct txn_row *rows;
-    size_t count;
-    enum status status;
-    do {
-        status = txn_scan_next(cursor, &rows, &count, error);
-        for (size_t i = 0; i < count && status == STATUS_OK; i++)
-            status = add_rules(rows[i].value, arena, rules, error);
-    } while (status == STATUS_OK && count > 0);
-    txn_scan_close(cursor);
-    buf_deinit(&start);
-    buf_deinit(&end);
+    struct txn_rows rows = txn_rows_open(txn, (struct txn_scan){SQL_CATALOG_SPAN(KEY_PLACEMENT)});
+    while (txn_rows_next(&rows, error))
+        rows.status = add_rules(rows.row->value, arena, rules, error);
     /* The rows are in the order of ids, which TRUNCATE leaves as they are. */
     if (rules->count > 0) qsort(rules->items, rules->count, sizeof(*rules->items), by_start);
-    return status;
+    return txn_rows_close(&rows);
 }
 
 enum status sql_placement_check(struct txn *txn, const struct sql_table *table,
@@ -146,16 +126,13 @@ enum status sql_placement_check(struct txn *txn, const struct sql_table *table,
 
 static void run_reader(void *arg) {
     struct sql_server *server = arg;
-    struct request request = request_init(env_deadline_ns(server->options.env, READ_LIMIT_NS));
-    struct txn *txn = txn_begin(server->options.txns, &request);
     struct span_rules rules = {0};
-    struct arena arena;
-    arena_init(&arena, 0);
-    enum status status = read_rules(txn, &arena, &rules, NULL);
-    txn_free(txn);
+    struct sql_task task;
+    sql_task_begin(&task, server, READ_LIMIT_NS, PRIORITY_NORMAL);
+    enum status status = read_rules(task.txn, &task.arena, &rules, NULL);
     server->rules_reader = NULL;
     server->rules_call->done(server->rules_call, status, &rules);
-    arena_deinit(&arena);
+    (void)sql_task_end(&task, status);
 }
 
 void sql_placement_read(struct sql_server *server, struct span_rules_call *call) {

@@ -9,6 +9,7 @@
 #include "sql_catalog_store.h"
 #include "sql_holds.h"
 #include "txn_bulk.h"
+#include "txn_rows.h"
 
 enum { SLICE_ROWS = 1000, PAUSE_FACTOR = 9, ABANDONED_MS = 24 * 3600 * 1000 };
 enum { NEVER_USED = 1 }; /* an unused_since below all tickets */
@@ -91,20 +92,12 @@ static enum status delete_keys(struct step *step, struct error *error) {
     struct txn_scan scan = {.start = last->len > 0 ? *last : buf_slice(&step->start),
                             .end = buf_slice(&step->end),
                             .limit = SLICE_ROWS};
-    struct txn_cursor *cursor = txn_scan_open(step->txn, &scan);
-    const struct txn_row *rows;
-    size_t count;
-    enum status status;
-    do {
-        count = 0;
-        status = txn_scan_next(cursor, &rows, &count, error);
-        for (size_t i = 0; i < count && status == STATUS_OK; i++)
-            status = txn_delete(step->txn, rows[i].key, error);
-        if (count > 0) *last = arena_dup_slice(&step->arena, rows[count - 1].key);
-        step->deleted += count;
-    } while (status == STATUS_OK && count > 0);
-    txn_scan_close(cursor);
-    return status;
+    struct txn_rows rows = txn_rows_open(step->txn, scan);
+    for (; txn_rows_next(&rows, error); step->deleted++) {
+        rows.status = txn_delete(step->txn, rows.row->key, error);
+        if (rows.left == 1) *last = arena_dup_slice(&step->arena, rows.row->key);
+    }
+    return txn_rows_close(&rows);
 }
 
 /* The note of a load is always rewritten: if the load is still running, it then cannot commit. */

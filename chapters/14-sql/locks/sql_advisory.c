@@ -14,7 +14,7 @@
 #include "sql_statement.h"
 #include "sql_transaction.h"
 
-enum { KEY_ADVISORY = 11, BATCH_LOCKS = 256 };
+enum { BATCH_LOCKS = 256 };
 #define RENEW_NS (SQL_ADVISORY_LEASE_NS / 3)
 #define PAUSE_MIN_NS (10 * NS_PER_MS)
 #define PAUSE_MAX_NS (250 * NS_PER_MS)
@@ -57,10 +57,8 @@ static bool is_claim(const struct advisory_lock *lock) {
 }
 
 struct slice sql_advisory_key(uint8_t out[SQL_ADVISORY_KEY_BYTES], uint64_t class, uint64_t key) {
-    store_u64be(out, SQL_CATALOG_TABLE_ID);
-    store_u64be(out + 8, KEY_ADVISORY);
-    store_u64be(out + 16, class);
-    store_u64be(out + 24, key);
+    (void)sql_catalog_key(out, KEY_ADVISORY, class);
+    store_u64be(out + SQL_CATALOG_KEY_BYTES, key);
     return slice_of(out, SQL_ADVISORY_KEY_BYTES);
 }
 

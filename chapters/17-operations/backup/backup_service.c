@@ -16,7 +16,7 @@
 #include "txn_bulk.h"
 #include "txn_history.h"
 
-enum { CALLS_MAX = 16, METHOD_COUNT = 6, CATALOG_KEY_BYTES = 24 };
+enum { CALLS_MAX = 16, METHOD_COUNT = 6 };
 
 struct call;
 typedef enum status (*call_handler)(struct call *call, struct error *error);
@@ -52,17 +52,12 @@ struct restore_record {
     bool finished;
 };
 
-static struct slice catalog_key(struct call *call, enum catalog_kind kind) {
-    uint8_t *key = arena_zalloc(&call->arena, CATALOG_KEY_BYTES);
-    store_u64be(key + sizeof(uint64_t), kind);
-    return slice_of(key, CATALOG_KEY_BYTES);
-}
 
 static enum status read_record(struct call *call, unsigned flags, struct restore_record *out,
                                struct error *error) {
     *out = (struct restore_record){0};
     enum status status =
-        txn_get(call->txn, catalog_key(call, CATALOG_RESTORE), flags, &call->scratch, error);
+        txn_get(call->txn, SQL_CATALOG_KEY(KEY_RESTORE, 0), flags, &call->scratch, error);
     if (status != STATUS_OK) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     struct reader input = reader_of(buf_slice(&call->scratch));
     out->id = get_u64le(&input);
@@ -78,7 +73,7 @@ static enum status write_record(struct call *call, struct restore_record record,
     put_u64le(&call->scratch, record.id);
     put_u64le(&call->scratch, record.timestamp);
     put_u8(&call->scratch, record.finished);
-    return txn_put(call->txn, catalog_key(call, CATALOG_RESTORE), buf_slice(&call->scratch), error);
+    return txn_put(call->txn, SQL_CATALOG_KEY(KEY_RESTORE, 0), buf_slice(&call->scratch), error);
 }
 
 /* ---- backup ---------------------------------------------------------------------------------- */
@@ -178,7 +173,7 @@ static enum status begin_restore(struct call *call, struct error *error) {
                          "--at=%s, or use a new cluster",
                          mvcc_timestamp_format(record.timestamp).text);
     /* A cluster's first DDL statement writes these keys, so a concurrent one conflicts. */
-    struct slice version_key = catalog_key(call, CATALOG_GLOBALS_VERSION);
+    struct slice version_key = SQL_CATALOG_KEY(KEY_VERSION, 0);
     TRY(require_absent(call, version_key, error));
     TRY(require_absent(call, SQL_CATALOG_LAST_ID_KEY, error));
     uint8_t version[sizeof(uint64_t)];
@@ -225,7 +220,7 @@ static enum status finish_restore(struct call *call, struct error *error) {
     TRY(read_own_record(call, 0, &record, error));
     if (record.finished) return STATUS_OK;
     record.finished = true;
-    TRY(txn_delete(call->txn, catalog_key(call, CATALOG_GLOBALS_VERSION), error));
+    TRY(txn_delete(call->txn, SQL_CATALOG_KEY(KEY_VERSION, 0), error));
     TRY(put_versions(call, error));
     return write_record(call, record, error);
 }

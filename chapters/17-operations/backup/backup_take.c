@@ -53,8 +53,8 @@ static enum status hold(struct backup *backup, hlc_timestamp timestamp, uint32_t
  * lacks this version, and also rows that the chain contains. */
 static bool records_backup(const struct backup_version *version, hlc_timestamp timestamp) {
     struct slice value = version->value;
-    return slice_has_prefix(version->key, SQL_HOLDS_START) &&
-           slice_has_prefix(slice_from(version->key, SQL_HOLDS_START.len),
+    return slice_has_prefix(version->key, SQL_CATALOG_PREFIX(KEY_HOLD)) &&
+           slice_has_prefix(slice_from(version->key, SQL_CATALOG_PREFIX_BYTES),
                             SLICE_LITERAL(BACKUP_HOLD_PREFIX)) &&
            value.len >= sizeof timestamp &&
            load_u64le(value.data + value.len - sizeof timestamp) == timestamp;

@@ -11,6 +11,7 @@
 #include "sql_catalog_codec.h"
 #include "sql_catalog_store.h"
 #include "sql_path.h"
+#include "mem.h"
 
 /* A storage id with an index id, or a table id with DESCRIPTOR. */
 enum { DESCRIPTOR = 0 };
@@ -108,30 +109,25 @@ static enum status release_job(struct restore_filter *filter, struct buf *value,
     return STATUS_OK;
 }
 
-/* `key` is positioned after the kind. */
-static enum restore_phase catalog_phase(const struct restore_filter *filter, uint64_t kind,
-                                        struct reader *key) {
-    switch (kind) {
-    case CATALOG_NAME:
-    case CATALOG_SCOPED_NAME:
-        if (kind == CATALOG_SCOPED_NAME) (void)get_ordered_u64(key); /* the database */
-        return is_temporary_name(key) ? RESTORE_NEVER : RESTORE_CATALOG;
-    case CATALOG_DESCRIPTOR:
-    case CATALOG_STATISTICS:
-    case CATALOG_PLACEMENT:
-        return contains(filter->live, get_ordered_u64(key), DESCRIPTOR) ? RESTORE_CATALOG
-                                                                        : RESTORE_NEVER;
-    case CATALOG_JOB:
-    case CATALOG_GLOBALS_VERSION:
-        return RESTORE_FINISH;
-    case CATALOG_DROPPED:
-    case CATALOG_ADVISORY_LOCK:
-    case CATALOG_HOLD:
-    case CATALOG_RESTORE:
-        return RESTORE_NEVER;
-    default:
-        return RESTORE_CATALOG;
+/* Does the key belong to a temporary or dropped object? `key` is positioned after the kind. */
+static bool is_omitted(const struct restore_filter *filter, uint64_t kind, struct reader *key) {
+    if (kind == KEY_SCOPED_NAME) (void)get_ordered_u64(key); /* the database */
+    if (kind == KEY_NAME || kind == KEY_SCOPED_NAME) return is_temporary_name(key);
+    return (kind == KEY_TABLE || kind == KEY_STATISTICS || kind == KEY_PLACEMENT) &&
+           !contains(filter->live, get_ordered_u64(key), DESCRIPTOR);
+}
+
+static enum status find_phase(uint64_t kind, enum restore_phase *out, struct error *error) {
+#define KIND(name, number, phase) {name, phase},
+    static const struct {
+        enum sql_key_kind kind;
+        enum restore_phase phase;
+    } kinds[] = {SQL_KEY_KINDS(KIND)};
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
+        *out = kinds[i].phase;
+        if (kinds[i].kind == kind) return STATUS_OK;
     }
+    return error_set(error, STATUS_CORRUPT, "the backup has a catalog key of an unknown kind");
 }
 
 enum status restore_filter_classify(struct restore_filter *filter, struct slice key,
@@ -149,10 +145,9 @@ enum status restore_filter_classify(struct restore_filter *filter, struct slice 
     }
     uint64_t kind = get_ordered_u64(&fields);
     arena_reset(&filter->scratch);
-    if (kind == CATALOG_DESCRIPTOR) TRY(add_table(filter, value, error));
-    if (kind == CATALOG_JOB) TRY(release_job(filter, value, error));
-    *out = catalog_phase(filter, kind, &fields);
-    return STATUS_OK;
+    if (kind == KEY_TABLE) TRY(add_table(filter, value, error));
+    if (kind == KEY_JOB) TRY(release_job(filter, value, error));
+    return is_omitted(filter, kind, &fields) ? STATUS_OK : find_phase(kind, out, error);
 }
 
 void restore_filter_deinit(struct restore_filter *filter) {

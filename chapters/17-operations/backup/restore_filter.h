@@ -9,29 +9,7 @@
 
 #include "arena.h"
 #include "buf.h"
-
-/* The stored kinds of catalog keys (sql_catalog_store.h) that are not simply copied. */
-enum catalog_kind {
-    CATALOG_NAME = 2,
-    CATALOG_DROPPED = 3,
-    CATALOG_DESCRIPTOR = 4,
-    CATALOG_STATISTICS = 5,
-    CATALOG_PLACEMENT = 6,
-    CATALOG_JOB = 10,
-    CATALOG_ADVISORY_LOCK = 11,
-    CATALOG_SCOPED_NAME = 20,
-    CATALOG_GLOBALS_VERSION = 23,
-    CATALOG_HOLD = 30,
-    CATALOG_RESTORE = 31
-};
-
-/* In the order of writing. Nothing refers to a row before it exists. */
-enum restore_phase {
-    RESTORE_DATA,
-    RESTORE_CATALOG,
-    RESTORE_FINISH, /* what starts jobs and admits sessions */
-    RESTORE_NEVER
-};
+#include "sql_catalog_keys.h"
 
 /* Zero-filled is empty. Its memory is proportional to the number of tables and indexes. */
 struct restore_filter {
