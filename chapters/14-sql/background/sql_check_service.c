@@ -64,8 +64,7 @@ static enum status check_page(struct sql_check_service *service, struct sql_cata
                                   .skipped = rpc_slice(request->skipped)};
     const struct sql_table *table;
     TRY(sql_catalog_view_read_id(catalog, request->table_id, &table, error));
-    if (sql_table_has_inverted(table))
-        TRY(sql_plugins_inverted(service->sql, &page.inverted, error));
+    page.server = service->sql;
     TRY(sql_check_page(catalog->txn, table, &page, arena, error));
     Cairn__IndexCheckReply reply = CAIRN__INDEX_CHECK_REPLY__INIT;
     reply.scanned = page.scanned;

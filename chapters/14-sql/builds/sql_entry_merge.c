@@ -12,6 +12,7 @@
 #include "txn_bulk.h"
 #include "txn_history.h"
 #include "txn_rows.h"
+#include "sql_row_entries.h"
 
 enum { REREAD_ROWS = 256, STEPS_AN_ENTRY = 400 };
 
@@ -30,13 +31,7 @@ struct merge {
     struct slice start, end; /* the span of the batch */
     enum key_state *states;  /* by entry */
     bool guards_keys;        /* the commit validates single keys, and not the span */
-
-    /* For rows that are read again. */
-    struct row_decoder decoder;
-    struct sql_batch decoded; /* one row */
-    struct sql_datum *row;
-    struct sql_entry_maker maker;
-    struct sql_entry entry;
+    struct sql_row_entries reread;
 };
 
 enum status sql_entry_duplicate_error(const struct sql_table *table, struct sql_pair entry,
@@ -144,36 +139,16 @@ static enum status put(struct merge *merge, struct slice key, struct slice value
     return pace_step(pace, STEPS_AN_ENTRY) ? STATUS_OK : sql_pace_check(pace, error);
 }
 
-static void prepare_decoding(struct merge *merge) {
-    const struct sql_table *table = merge->batch->table;
-    struct arena *arena = &merge->arena;
-    uint32_t *columns = ARENA_ARRAY(arena, uint32_t, table->column_count);
-    enum sql_type *types = ARENA_ARRAY(arena, enum sql_type, table->column_count);
-    for (uint32_t c = 0; c < table->column_count; c++) {
-        columns[c] = c;
-        types[c] = table->columns[c].type.type;
-    }
-    sql_entry_decoder_init(&merge->decoder, arena, table, &table->indexes[0], columns,
-                           table->column_count);
-    sql_batch_init(&merge->decoded, arena, types, table->column_count, 1);
-    merge->row = ARENA_ARRAY(arena, struct sql_datum, table->column_count);
-    sql_entry_maker_init(&merge->maker, arena, table);
-}
 
 /* Decides about entry `at` by what its row is now. If the row has another key in the index, its
  * writer has made that entry. */
 static enum status settle(struct merge *merge, size_t at, struct slice row_key,
                           struct slice row_value, struct sql_error *error) {
     const struct sql_entry_batch *batch = merge->batch;
-    struct error lower;
-    if (row_decode(&merge->decoder, row_key, row_value, &merge->decoded, 0, &merge->page, &lower) !=
-        STATUS_OK)
-        return sql_error_from(error, &lower);
-    for (uint32_t c = 0; c < batch->table->column_count; c++)
-        merge->row[c] = sql_column_get(&merge->decoded.columns[c], 0);
-    TRY(sql_entry_make(&merge->maker, batch->index, merge->row, &merge->entry, error));
-    struct sql_pair entry = {buf_slice(&merge->entry.key), buf_slice(&merge->entry.value)};
-    if (!merge->entry.present || !slice_equal(entry.key, batch->entries[at].key)) return STATUS_OK;
+    const struct sql_entry_list *now = &merge->reread.list; /* of a unique index: at most one */
+    TRY(sql_row_entries_decode(&merge->reread, batch->index, (struct txn_row){row_key, row_value}, &merge->page, error));
+    if (now->count == 0 || !slice_equal(now->keys[0], batch->entries[at].key)) return STATUS_OK;
+    struct sql_pair entry = {now->keys[0], now->value};
     if (merge->states[at] == KEY_TAKEN)
         return sql_entry_duplicate_error(batch->table, entry, error);
     return put(merge, entry.key, entry.value, error);
@@ -244,10 +219,9 @@ enum status sql_entry_merge_prepare(struct sql_context *context,
     merge.start = batch->entries[0].key;
     merge.end = mvcc_resume_key(&merge.arena, false, batch->entries[batch->count - 1].key);
     merge.states = ARENA_ARRAY(&merge.arena, enum key_state, batch->count);
-    prepare_decoding(&merge);
+    sql_row_entries_init(&merge.reread, &merge.arena, context->server, batch->table);
     enum status status = merge_batch(&merge, context, error);
-    sql_entry_deinit(&merge.entry);
-    sql_entry_maker_deinit(&merge.maker);
+    sql_row_entries_deinit(&merge.reread);
     arena_deinit(&merge.page);
     arena_deinit(&merge.arena);
     if (status == STATUS_OK)

@@ -4,9 +4,8 @@
 
 #include <string.h>
 
-#include "sql_inverted.h"
 
-enum { STEPS_A_ROW = 200 };
+enum { STEPS_PER_ENTRY = 100 };
 /* The entries of one term differ only at the end of their keys, so most comparisons read the keys.
  * Runs that fit the CPU's cache repay their spilling. */
 enum { INVERTED_RUN_BYTES = 8 << 20 };
@@ -14,10 +13,9 @@ enum { INVERTED_RUN_BYTES = 8 << 20 };
 void sql_entry_sort_init(struct sql_entry_sort *sort, const struct sql_context *context,
                          const struct sql_table *table, struct budget *memory) {
     struct sql_spill_space *spill = context->server->spill;
-    *sort = (struct sql_entry_sort){.server = context->server};
+    *sort = (struct sql_entry_sort){0};
     arena_init_from(&sort->arena, memory);
-    sql_entry_maker_init(&sort->maker, &sort->arena, table);
-    sort->row = ARENA_ARRAY(&sort->arena, struct sql_datum, table->column_count);
+    sql_row_entries_init(&sort->entries, &sort->arena, context->server, table);
     uint64_t work_bytes = context->work_bytes;
     if (work_bytes == 0 && spill->dir != NULL && sql_table_has_inverted(table))
         work_bytes = INVERTED_RUN_BYTES;
@@ -27,41 +25,22 @@ void sql_entry_sort_init(struct sql_entry_sort *sort, const struct sql_context *
 void sql_entry_sort_deinit(struct sql_entry_sort *sort) {
     sql_pair_sorter_free(sort->sorter);
     buf_deinit(&sort->key);
-    sql_entry_deinit(&sort->entry);
-    sql_entry_maker_deinit(&sort->maker);
+    sql_row_entries_deinit(&sort->entries);
     arena_deinit(&sort->arena);
 }
 
-static enum status add_inverted(struct sql_entry_sort *sort, const struct sql_index *index,
-                                struct sql_error *error) {
-    const struct sql_inverted_ops *inverted;
-    struct sql_entry_list list;
-    struct arena *scratch = &sort->maker.scratch;
-    arena_reset(scratch);
-    TRY(sql_plugins_inverted(sort->server, &inverted, error));
-    TRY(inverted->entries(scratch, sort->maker.table, index, sort->row, &list, error));
-    for (uint32_t i = 0; i < list.count && pace_step(arena_pace(scratch), STEPS_A_ROW); i++) {
-        struct sql_pair pair = {slice_from(list.keys[i], sizeof(uint64_t)), list.value};
-        TRY(sql_pair_sorter_add(sort->sorter, pair, error));
-    }
-    return STATUS_OK;
-}
 
 enum status sql_entry_sort_add(struct sql_entry_sort *sort, uint32_t index,
                                const struct sql_batch *rows, struct sql_error *error) {
-    const struct sql_entry *entry = &sort->entry;
-    const struct sql_index *built = &sort->maker.table->indexes[index];
+    const struct sql_entry_list *list = &sort->entries.list;
     struct pace *pace = arena_pace(&sort->arena);
-    for (uint32_t i = 0; i < rows->row_count; i++) {
-        for (uint32_t c = 0; c < rows->column_count; c++)
-            sort->row[c] = sql_column_get(&rows->columns[c], i);
-        if (built->method == SQL_GIN) TRY(add_inverted(sort, built, error));
-        TRY(sql_entry_make(&sort->maker, index, sort->row, &sort->entry, error));
-        if (!pace_step(pace, STEPS_A_ROW + entry->key.len + entry->value.len)) break;
-        if (!entry->present) continue;
-        struct sql_pair pair = {slice_from(buf_slice(&entry->key), sizeof(uint64_t)),
-                                buf_slice(&entry->value)};
-        TRY(sql_pair_sorter_add(sort->sorter, pair, error));
+    for (uint32_t r = 0; r < rows->row_count; r++) {
+        TRY(sql_row_entries_make(&sort->entries, index, rows, r, error));
+        for (uint32_t i = 0; i < list->count; i++) {
+            struct sql_pair pair = {slice_from(list->keys[i], sizeof(uint64_t)), list->value};
+            if (!pace_step(pace, STEPS_PER_ENTRY + pair.key.len + pair.value.len)) break;
+            TRY(sql_pair_sorter_add(sort->sorter, pair, error));
+        }
     }
     return sql_pace_check(pace, error);
 }

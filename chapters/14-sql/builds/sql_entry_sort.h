@@ -6,17 +6,13 @@
 #ifndef CAIRN_SQL_ENTRY_SORT_H
 #define CAIRN_SQL_ENTRY_SORT_H
 
-#include "sql_context.h"
-#include "sql_entry.h"
+#include "sql_row_entries.h"
 #include "sql_pair_sorter.h"
 
 /* Embedded in its owner. */
 struct sql_entry_sort {
-    const struct sql_server *server;
     struct arena arena;
-    struct sql_entry_maker maker;
-    struct sql_entry entry;
-    struct sql_datum *row;
+    struct sql_row_entries entries;
     struct sql_pair_sorter *sorter;
     struct buf key;
     struct sql_pair current;

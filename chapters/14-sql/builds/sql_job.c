@@ -11,14 +11,15 @@
 #include "sql_bulk.h"
 #include "sql_changes.h"
 #include "sql_database.h"
-#include "sql_inverted.h"
+#include "sql_row_entries.h"
 #include "sql_row_writer.h"
 #include "sql_sorted_build.h"
 #include "txn_rows.h"
 #include "sql_task.h"
+#include "txn_buffer.h"
 
 enum { FIRST_ROWS = 256, ROWS_MAX = 1024, ATTEMPTS_MAX = 30, KEPT_MAX = 20 };
-enum { STORED_SETTINGS_BYTES_MAX = 64 * 1024 };
+enum { STORED_SETTINGS_BYTES_MAX = 64 * 1024, SLICE_BYTES_MAX = 16 << 20 };
 #define LEASE_NS (5 * NS_PER_S)
 #define RENEWAL_INTERVAL_NS (1 * NS_PER_S)
 #define SLICE_LIMIT_NS (10 * NS_PER_S)
@@ -158,18 +159,31 @@ struct visitor {
     const struct sql_job_kind *kind;
 };
 
-/* sql_backfill skips inverted indexes. */
-static enum status backfill_inverted(const struct visitor *visitor, const struct sql_batch *rows,
-                                     struct sql_error *error) {
-    const struct sql_job_slice *slice = visitor->slice;
-    for (uint32_t i = 1; i < slice->table->index_count; i++) {
-        const struct sql_index *index = &slice->table->indexes[i];
-        const struct sql_inverted_ops *inverted;
-        if (index->method != SQL_GIN || !sql_job_builds(slice, visitor->kind, index)) continue;
-        TRY(sql_plugins_inverted(slice->context->server, &inverted, error));
-        TRY(inverted->backfill(slice->context, slice->table, index, rows, error));
+/* For an index that is not unique. TOO_LARGE: try fewer rows. */
+static enum status put_entries(struct sql_context *context, struct sql_row_entries *entries, uint32_t index, const struct sql_batch *rows, struct sql_error *error) {
+    for (uint32_t r = 0; r < rows->row_count; r++) {
+        if (r > 0 && txn_buffer_bytes(context->txn) > SLICE_BYTES_MAX)
+            return sql_error_from_status(error, STATUS_TOO_LARGE);
+        TRY(sql_row_entries_make(entries, index, rows, r, error));
+        for (uint32_t i = 0; i < entries->list.count; i++)
+            TRY(sql_entry_write(context, context->txn, entries->list.keys[i], &entries->list.value, error));
     }
     return STATUS_OK;
+}
+
+/* sql_backfill is an exercise, and its released versions make at most one entry for a row. */
+static enum status backfill_inverted(const struct visitor *visitor, const struct sql_batch *rows, struct sql_error *error) {
+    const struct sql_job_slice *slice = visitor->slice;
+    enum status status = STATUS_OK;
+    for (uint32_t i = 1; i < slice->table->index_count && status == STATUS_OK; i++) {
+        const struct sql_index *index = &slice->table->indexes[i];
+        if (index->method != SQL_GIN || !sql_job_builds(slice, visitor->kind, index)) continue;
+        struct sql_row_entries entries;
+        sql_row_entries_init(&entries, slice->arena, slice->context->server, slice->table);
+        status = put_entries(slice->context, &entries, i, rows, error);
+        sql_row_entries_deinit(&entries);
+    }
+    return status;
 }
 
 static enum status sample_and_visit(void *arg, const struct sql_batch *rows,

@@ -5,6 +5,7 @@
 #include "sql_entry_sort.h"
 #include "sql_retention.h"
 #include "sql_walk.h"
+#include "sql_row_rules.h"
 
 struct sorted_load {
     struct sql_load *load;
@@ -63,4 +64,47 @@ enum status sql_sorted_load(struct sql_load *load, uint32_t index, struct budget
     *error = (struct sql_error){0};
     sql_load_forget_sample(load);
     return STATUS_OK;
+}
+
+struct unsorted_load {
+    struct sql_load load;
+    uint32_t index;
+    struct sql_row_entries entries;
+};
+
+static enum status write_rows(void *arg, const struct sql_batch *rows, struct sql_error *error) {
+    struct unsorted_load *build = arg;
+    struct sql_row_entries *entries = &build->entries;
+    sql_statement_go_on(build->load.writer->context);
+    sql_load_sample(&build->load, rows);
+    for (uint32_t r = 0; r < rows->row_count; r++) {
+        entries->maker.table = build->load.writer->table; /* a step may have relocated it */
+        TRY(sql_row_entries_make(entries, build->index, rows, r, error));
+        for (uint32_t i = 0; i < entries->list.count; i++)
+            TRY(sql_load_put_entry(&build->load, entries->list.keys[i], entries->list.value, entries->unique, error));
+        TRY(sql_load_step(&build->load, error));
+    }
+    return STATUS_OK;
+}
+
+enum status sql_index_fill(struct sql_context *context, const struct sql_table *table,
+                           struct budget *memory, struct sql_error *error) {
+    struct sql_walk walk = {.table = table};
+    struct unsorted_load build = {.index = table->index_count - 1};
+    struct sql_row_writer writer;
+    struct arena arena;
+    bool sorted;
+    arena_init_from(&arena, memory);
+    sql_row_entries_init(&build.entries, &arena, context->server, table);
+    sql_row_writer_init(&writer, &arena, context, table, true);
+    sql_load_begin_index(&build.load, &writer, table->indexes[build.index].id);
+    enum status status = sql_sorted_load(&build.load, build.index, memory, &sorted, error);
+    if (status == STATUS_OK && !sorted)
+        status = sql_walk_rows(&walk, context->txn, TXN_KEEP, 0, memory, write_rows, &build, error);
+    status = sql_load_end(&build.load, status, error);
+    sql_row_writer_deinit(&writer);
+    sql_row_entries_deinit(&build.entries);
+    arena_deinit(&arena);
+    sql_walk_deinit(&walk);
+    return alter_say_of_old(error, status);
 }

@@ -13,8 +13,6 @@
 #include "sql_inner.h"
 #include "sql_job.h"
 #include "sql_lexer.h"
-#include "sql_load.h"
-#include "sql_sorted_load.h"
 
 static enum status check_concurrently(const struct sql_context *context, bool concurrently,
                                       bool last, const char *command, struct sql_error *error) {
@@ -38,47 +36,6 @@ static enum status fill(void *arg, const struct sql_batch *rows, struct sql_erro
     uint32_t index;
     TRY(find_built(slice, &index));
     return sql_backfill(slice->context, slice->table, index, rows, error);
-}
-
-/* An index build within the session's transaction. */
-struct index_load {
-    struct sql_row_writer writer;
-    struct sql_load load;
-    uint32_t index;
-    struct sql_datum *row;
-};
-
-static enum status load_entries(void *arg, const struct sql_batch *rows, struct sql_error *error) {
-    struct index_load *build = arg;
-    for (uint32_t i = 0; i < rows->row_count; i++) {
-        for (uint32_t c = 0; c < rows->column_count; c++)
-            build->row[c] = sql_column_get(&rows->columns[c], i);
-        TRY(sql_row_writer_insert_entry(&build->writer, build->index, build->row, error));
-    }
-    sql_statement_go_on(build->writer.context); /* a partial index may write nothing for long */
-    sql_load_sample(&build->load, rows);
-    return sql_load_step(&build->load, error);
-}
-
-enum status sql_index_fill(struct sql_context *context, const struct sql_table *table,
-                           struct budget *memory, struct sql_error *error) {
-    struct sql_walk walk = {.table = table};
-    struct index_load build = {.index = table->index_count - 1};
-    struct arena arena;
-    arena_init_from(&arena, memory);
-    build.row = ARENA_ARRAY(&arena, struct sql_datum, table->column_count);
-    sql_row_writer_init(&build.writer, &arena, context, table, true);
-    sql_load_begin_index(&build.load, &build.writer, table->indexes[build.index].id);
-    bool sorted;
-    enum status status = sql_sorted_load(&build.load, build.index, memory, &sorted, error);
-    if (status == STATUS_OK && !sorted)
-        status =
-            sql_walk_rows(&walk, context->txn, TXN_KEEP, 0, memory, load_entries, &build, error);
-    status = sql_load_end(&build.load, status, error);
-    sql_row_writer_deinit(&build.writer);
-    arena_deinit(&arena);
-    sql_walk_deinit(&walk);
-    return alter_say_of_old(error, status);
 }
 
 /* The statement was bound to what the table is no more: it is to be repeated. */

@@ -8,7 +8,6 @@
 #include "sql_catalog_store.h"
 #include "sql_changes.h"
 #include "sql_copy.h"
-#include "sql_inverted.h"
 #include "sql_retention.h"
 #include "sql_shards.h"
 #include "txn_buffer.h"
@@ -379,10 +378,6 @@ void sql_load_begin(struct sql_load *load, struct sql_row_writer *writer, bool i
 
 void sql_load_begin_index(struct sql_load *load, struct sql_row_writer *writer, uint32_t index_id) {
     begin_load(load, writer, SQL_LOAD_INDEX, index_id, false);
-    for (uint32_t i = 1; i < writer->table->index_count; i++) {
-        const struct sql_index *index = &writer->table->indexes[i];
-        if (index->id == index_id && index->method == SQL_GIN) load->unfilled = index;
-    }
 }
 
 void sql_load_sample(struct sql_load *load, const struct sql_batch *rows) {
@@ -407,7 +402,6 @@ enum status sql_load_put_entry(struct sql_load *load, struct slice key, struct s
     struct sql_context *context = writer->context;
     struct error lower;
     size_t before_bytes = txn_buffer_bytes(writer->txn);
-    load->unfilled = NULL;
     enum status status = unique ? txn_put_absent(writer->txn, key, value, 0, &lower)
                                 : txn_put(writer->txn, key, value, &lower);
     if (status == STATUS_EXISTS)
@@ -446,17 +440,10 @@ enum status sql_load_step(struct sql_load *load, struct sql_error *error) {
     return load->state == SQL_LOAD_IN_PORTIONS ? commit_full_portion(load, error) : STATUS_OK;
 }
 
-/* A build that could not sort has used the row writer, which skips inverted indexes. */
-static enum status fill_inverted(struct sql_load *load, struct sql_error *error) {
-    const struct sql_inverted_ops *inverted;
-    TRY(sql_plugins_inverted(load->writer->context->server, &inverted, error));
-    return inverted->load(load, load->unfilled, error);
-}
 
 enum status sql_load_end(struct sql_load *load, enum status status, struct sql_error *error) {
     struct sql_context *context = load->writer->context;
     struct error lower;
-    if (load->unfilled && status == STATUS_OK) status = fill_inverted(load, error);
     if (load->state == SQL_LOAD_IN_PORTIONS && status == STATUS_OK) status = take_over(load, error);
     if (status != STATUS_OK) status = await_after_failure(load, status, error);
     if (load->rows >= SQL_BULK_ROWS_MIN && status == STATUS_OK) status = finish_bulk(load, error);

@@ -53,9 +53,6 @@ struct sql_load {
     uint64_t refresh_due_ns;
     bool noted; /* an earlier load has marked the storage for sweeping */
 
-    /* The inverted index that is being built, until it gets an entry; else NULL. */
-    const struct sql_index *unfilled;
-
     uint64_t rows;
     struct sql_bulk_sample *sample; /* may be NULL */
     bool analyzed;                  /* after the end: the table has statistics on all of its rows */

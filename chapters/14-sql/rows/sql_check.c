@@ -4,8 +4,7 @@
 #include <stdlib.h>
 
 #include "co.h"
-#include "sql_entry.h"
-#include "sql_inverted.h"
+#include "sql_row_entries.h"
 #include "sql_shards.h"
 
 enum { ROW_RESERVE_BYTES = 16 << 20 }; /* for the terms of the next row */
@@ -16,51 +15,16 @@ struct comparison {
     uint32_t index; /* into table->indexes */
     struct sql_check_page *page;
     struct arena *arena;
-    struct row_decoder decoder;
-    struct sql_batch batch; /* of one row */
-    struct sql_datum *row;
-    struct sql_entry_maker maker;
-    struct sql_entry entry;
-    struct slice entry_key;
-    struct sql_entry_list expected; /* the result of expect_entries */
+    struct sql_row_entries expected;
 };
 
-static void prepare_decoding(struct comparison *check) {
-    const struct sql_table *table = check->table;
-    uint32_t *columns = ARENA_ARRAY(check->arena, uint32_t, table->column_count);
-    enum sql_type *types = ARENA_ARRAY(check->arena, enum sql_type, table->column_count);
-    for (uint32_t c = 0; c < table->column_count; c++) {
-        columns[c] = c;
-        types[c] = table->columns[c].type.type;
-    }
-    sql_entry_decoder_init(&check->decoder, check->arena, table, &table->indexes[0], columns,
-                           table->column_count);
-    sql_batch_init(&check->batch, check->arena, types, table->column_count, 1);
-    sql_batch_set_rows(&check->batch, 1);
-    check->row = ARENA_ARRAY(check->arena, struct sql_datum, table->column_count);
-}
 
 /* Computes the entries that a stored row must have. */
 static enum status expect_entries(struct comparison *check, struct slice key, struct slice value,
                                   struct sql_error *error) {
-    struct error lower;
-    if (row_decode(&check->decoder, key, value, &check->batch, 0, check->arena, &lower) !=
-        STATUS_OK)
-        return sql_error_from(error, &lower);
-    for (uint32_t c = 0; c < check->table->column_count; c++)
-        check->row[c] = sql_column_get(&check->batch.columns[c], 0);
-    const struct sql_index *index = &check->table->indexes[check->index];
-    if (index->method == SQL_GIN) {
-        if (co_yield() != STATUS_OK) return sql_error_from_status(error, STATUS_CANCELLED);
-        arena_reset(&check->maker.scratch);
-        return check->page->inverted->entries(&check->maker.scratch, check->table, index,
-                                              check->row, &check->expected, error);
-    }
-    TRY(sql_entry_make(&check->maker, check->index, check->row, &check->entry, error));
-    check->entry_key = buf_slice(&check->entry.key);
-    check->expected = (struct sql_entry_list){&check->entry_key, check->entry.present,
-                                              buf_slice(&check->entry.value)};
-    return STATUS_OK;
+    if (check->page->sums != NULL && co_yield() != STATUS_OK) /* a document can take long */
+        return sql_error_from_status(error, STATUS_CANCELLED);
+    return sql_row_entries_decode(&check->expected, check->index, (struct txn_row){key, value}, check->arena, error);
 }
 
 static int compare_keys(const void *a, const void *b) {
@@ -68,8 +32,8 @@ static int compare_keys(const void *a, const void *b) {
 }
 
 static bool is_expected(const struct comparison *check, struct slice key) {
-    return check->expected.count > 0 &&
-           bsearch(&key, check->expected.keys, check->expected.count, sizeof(key), compare_keys);
+    return check->expected.list.count > 0 &&
+           bsearch(&key, check->expected.list.keys, check->expected.list.count, sizeof(key), compare_keys);
 }
 
 static void count_mismatch(struct comparison *check, struct slice key) {
@@ -113,12 +77,12 @@ static enum status compare_rows(struct comparison *check, const struct txn_row *
     struct slice *expected = NULL;
     for (size_t i = 0; i < count; i++) {
         TRY(expect_entries(check, rows[i].key, rows[i].value, error));
-        struct slice value = arena_dup_slice(check->arena, check->expected.value);
-        for (uint32_t e = 0; e < check->expected.count; e++) {
+        struct slice value = arena_dup_slice(check->arena, check->expected.list.value);
+        for (uint32_t e = 0; e < check->expected.list.count; e++) {
             ARENA_GROW(check->arena, expected, entries.count);
             expected[entries.count] = value;
-            add_to_sum(check->page, rows[i].key, check->expected.keys[e]);
-            add_lookup(check, &entries, arena_dup_slice(check->arena, check->expected.keys[e]),
+            add_to_sum(check->page, rows[i].key, check->expected.list.keys[e]);
+            add_lookup(check, &entries, arena_dup_slice(check->arena, check->expected.list.keys[e]),
                        rows[i].key);
         }
         if (i > 0 && sql_budget_check(check->arena->budget, ROW_RESERVE_BYTES, error) != STATUS_OK)
@@ -226,12 +190,10 @@ enum status sql_check_page(struct txn *txn, const struct sql_table *table,
     if (check.index == 0) return sql_error_from_status(error, STATUS_NOT_FOUND);
     if (table->indexes[check.index].method == SQL_GIN)
         page->sums = ARENA_ARRAY(arena, uint64_t, SQL_CHECK_BUCKETS);
-    prepare_decoding(&check);
-    sql_entry_maker_init(&check.maker, arena, table);
+    sql_row_entries_init(&check.expected, arena, page->server, table);
     struct txn_cursor *cursor = open_scan(&check);
     enum status status = compare_page(&check, cursor, error);
     txn_scan_close(cursor);
-    sql_entry_maker_deinit(&check.maker);
-    sql_entry_deinit(&check.entry);
+    sql_row_entries_deinit(&check.expected);
     return status;
 }

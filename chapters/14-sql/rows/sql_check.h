@@ -22,7 +22,7 @@ struct sql_check_page {
     bool scans_index;                        /* false: it scans the table */
     struct slice start;                      /* `next` of the previous page; empty for the first */
     uint32_t limit;                          /* of keys: 1 to SQL_CHECK_PAGE_MAX */
-    const struct sql_inverted_ops *inverted; /* needed if the table has such an index */
+    const struct sql_server *server;
     /* Empty, or a byte per bucket. Nonzero: the rows of its entries are not looked up. */
     struct slice skipped;
 

@@ -1,8 +1,12 @@
 /* sql_inverted.h - what the SQL layer needs from inverted indexes, which 19-search implements.
  *
  * Such an index is one of table->indexes, but a row has many entries in it. sql_entry_make makes
- * none of them (sql_catalog.h), so whoever writes, builds, checks or reads one calls these
- * functions. Each entry ends with its row's key, as in any index that is not unique (row_codec.h).
+ * none of them (sql_catalog.h). Builds and checks get them from sql_row_entries.h.
+ * Each entry ends with its row's key, as in any index that is not unique (row_codec.h).
+ *
+ * The index has a predicate that is never true. That must stay: released exercise files, with
+ * consider_index, sql_row_writer_delete and sql_backfill, skip the index only because of it.
+ *
  * All but search_close may suspend. */
 #ifndef CAIRN_SQL_INVERTED_H
 #define CAIRN_SQL_INVERTED_H
@@ -11,7 +15,6 @@
 #include "txn.h"
 
 struct sql_context;
-struct sql_load;
 struct sql_row_writer;
 struct sql_search;
 
@@ -42,13 +45,6 @@ struct sql_inverted_ops {
      * insert has no `old_row`, and a delete no `new_row`. */
     enum status (*write)(struct sql_row_writer *writer, const struct sql_datum *old_row,
                          const struct sql_datum *new_row, struct sql_error *error);
-    /* As sql_backfill. TOO_LARGE: try fewer rows. */
-    enum status (*backfill)(struct sql_context *context, const struct sql_table *table,
-                            const struct sql_index *index, const struct sql_batch *rows,
-                            struct sql_error *error);
-    /* Writes the entries of all rows of the load's table, unsorted. */
-    enum status (*load)(struct sql_load *load, const struct sql_index *index,
-                        struct sql_error *error);
 
     /* *out is NULL after a failure, or if the index cannot narrow the search: read all rows. */
     enum status (*search_open)(const struct sql_search_request *request, struct sql_search **out,
