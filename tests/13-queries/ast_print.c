@@ -614,7 +614,8 @@ static void print_session_statement(const struct ast_statement *statement, struc
         buf_append_string(out, "SHOW TABLES");
         break;
     case AST_SHOW_JOBS:
-        buf_append_string(out, "SHOW JOBS");
+    case AST_CANCEL_JOB:
+        buf_append_string(out, statement->kind == AST_SHOW_JOBS ? "SHOW JOBS" : "CANCEL JOB");
         break;
     case AST_SHOW_COLUMNS:
         buf_append_string(out, "SHOW COLUMNS FROM ");

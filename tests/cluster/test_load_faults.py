@@ -65,7 +65,7 @@ def build_and_kill(pool, builder, observer, victim, name, statement):
 
     def has_sorted():
         row = job()
-        return row and int(row[2]) > 20_000
+        return row and int(row[2]) > ROWS // 2 + 10_000  # reading counts half
     session = pool.submit(query, builder, statement)
     until("the sorted part of the build", has_sorted, TIMEOUT_S)
     say(f"node {victim.number} is killed; the job on node {builder.number} is {job()}")

@@ -779,6 +779,7 @@ enum ast_statement_kind {
     AST_SHOW,
     AST_SHOW_TABLES,  /* Cairn's own: what our prompt's \dt asks for */
     AST_SHOW_JOBS,    /* Cairn's own: changes of tables that take long */
+    AST_CANCEL_JOB,   /* Cairn's own */
     AST_SHOW_COLUMNS, /* Cairn's own: SHOW COLUMNS FROM t, for \d t */
     AST_SET_CONSTRAINTS,
     AST_DISCARD,
@@ -839,6 +840,7 @@ struct ast_statement {
             const struct sql_statement_kind *row;
             const void *tree;
         } plugin;
+        uint64_t job_id;
         bool deferred;    /* SET CONSTRAINTS ALL DEFERRED, else IMMEDIATE */
         bool discard_all; /* else PLANS, SEQUENCES or TEMP, of which there is nothing to discard */
     };

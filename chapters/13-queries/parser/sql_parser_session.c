@@ -301,6 +301,16 @@ static void set_statement(struct parser *parser, struct ast_statement *statement
     set_variable(parser, variable);
 }
 
+static bool cancel_job(struct parser *parser, struct ast_statement *statement) {
+    if (!parser_accept_word(parser, "cancel")) return false;
+    if (!parser_accept_word(parser, "job") || parser_peek(parser, 0)->kind != TOKEN_INTEGER)
+        parser_syntax_error(parser);
+    statement->kind = AST_CANCEL_JOB;
+    statement->job_id = (uint64_t)parser_peek(parser, 0)->integer;
+    parser_advance(parser);
+    return true;
+}
+
 /* SHOW TABLES, SHOW JOBS, SHOW COLUMNS FROM t: words that are no keywords of PostgreSQL's. */
 static bool show_catalog(struct parser *parser, struct ast_statement *statement) {
     if (parser_at_word(parser, "tables") || parser_at_word(parser, "jobs")) {
@@ -493,7 +503,7 @@ static bool session_statement(struct parser *parser, struct ast_statement *state
         explain_statement(parser, statement);
         return true;
     default:
-        return false;
+        return cancel_job(parser, statement);
     }
 }
 

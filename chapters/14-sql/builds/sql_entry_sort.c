@@ -36,6 +36,7 @@ enum status sql_entry_sort_add(struct sql_entry_sort *sort, uint32_t index,
     struct pace *pace = arena_pace(&sort->arena);
     for (uint32_t r = 0; r < rows->row_count; r++) {
         TRY(sql_row_entries_make(&sort->entries, index, rows, r, error));
+        sort->count += list->count;
         for (uint32_t i = 0; i < list->count; i++) {
             struct sql_pair pair = {slice_from(list->keys[i], sizeof(uint64_t)), list->value};
             if (!pace_step(pace, STEPS_PER_ENTRY + pair.key.len + pair.value.len)) break;

@@ -14,6 +14,7 @@ struct sql_entry_sort {
     struct arena arena;
     struct sql_row_entries entries;
     struct sql_pair_sorter *sorter;
+    uint64_t count; /* entries added */
     struct buf key;
     struct sql_pair current;
 };

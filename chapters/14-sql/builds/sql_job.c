@@ -1,6 +1,7 @@
 /* sql_job.c - jobs: slices, leases, and what becomes of a job that cannot be done. */
 #include "sql_job.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "cluster_time.h"
@@ -17,12 +18,15 @@
 #include "txn_rows.h"
 #include "sql_task.h"
 #include "txn_buffer.h"
+#include "sql_access.h"
 
 enum { FIRST_ROWS = 256, ROWS_MAX = 1024, ATTEMPTS_MAX = 30, KEPT_MAX = 20 };
 enum { STORED_SETTINGS_BYTES_MAX = 64 * 1024, SLICE_BYTES_MAX = 16 << 20 };
 #define LEASE_NS (5 * NS_PER_S)
 #define RENEWAL_INTERVAL_NS (1 * NS_PER_S)
 #define SLICE_LIMIT_NS (10 * NS_PER_S)
+#define LOCK_TIMEOUT_NS (3 * NS_PER_S)
+#define LOCK_TIMEOUT_MAX_NS (48 * NS_PER_S)
 #define PAUSE_MIN_NS (1 * NS_PER_MS)
 #define PAUSE_MAX_NS (500 * NS_PER_MS)
 
@@ -71,10 +75,10 @@ static JobDescriptor *unpack(struct slice value, struct arena *arena) {
     return (JobDescriptor *)rpc_unpack(&job_descriptor__descriptor, value, arena);
 }
 
-static enum status read_job(struct txn *txn, uint64_t id, struct arena *arena, JobDescriptor **out,
+static enum status read_job(struct txn *txn, uint64_t id, unsigned flags, struct arena *arena, JobDescriptor **out,
                             struct error *error) {
     struct buf value = BUF_INIT;
-    enum status status = txn_get(txn, SQL_CATALOG_KEY(KEY_JOB, id), TXN_KEEP, &value, error);
+    enum status status = txn_get(txn, SQL_CATALOG_KEY(KEY_JOB, id), TXN_KEEP | flags, &value, error);
     if (status == STATUS_OK) *out = unpack(buf_slice(&value), arena);
     if (status == STATUS_OK && *out == NULL)
         status = error_set(error, STATUS_CORRUPT, "a job's descriptor is damaged");
@@ -106,6 +110,7 @@ struct worker {
     struct cancel_token *cancel; /* NULL: never */
     struct slice settings;       /* of the client, even if the job does not store them */
     uint64_t max_rows;
+    uint64_t lock_timeout_ns; /* of the last step */
     enum outcome outcome;
     struct sql_error why; /* it is to be taken back, or was; no SQLSTATE: it goes well */
     /* A step's descriptors. Of no budget: a job that lacks memory is read to be taken back. */
@@ -114,6 +119,8 @@ struct worker {
     struct sql_sorted_build sorted;
     uint64_t renewal_due_ns; /* of the lease, during a sorted run */
 };
+
+static bool is_undoing(const struct worker *worker) { return worker->why.sqlstate[0] != '\0'; }
 
 static bool must_give_way(const struct worker *worker, const JobDescriptor *job) {
     bool elsewhere = job->node_id != worker->server->options.node_id;
@@ -130,7 +137,7 @@ static enum status renew_lease(void *arg, uint64_t run_entries) {
     struct error ignored;
     JobDescriptor *job = NULL;
     sql_task_begin(&task, server, LEASE_NS, PRIORITY_NORMAL);
-    enum status status = read_job(task.txn, worker->id, &task.arena, &job, &ignored);
+    enum status status = read_job(task.txn, worker->id, TXN_FOR_UPDATE, &task.arena, &job, &ignored);
     bool lost = status == STATUS_NOT_FOUND ||
                 (status == STATUS_OK && (job->finished || must_give_way(worker, job)));
     if (status == STATUS_OK && !lost) {
@@ -143,11 +150,11 @@ static enum status renew_lease(void *arg, uint64_t run_entries) {
     return lost ? STATUS_BUSY : status == STATUS_CANCELLED ? status : STATUS_OK;
 }
 
-static enum status load(struct worker *worker, struct sql_job_slice *slice, JobDescriptor **job,
+static enum status load(struct worker *worker, struct sql_job_slice *slice, unsigned flags, JobDescriptor **job,
                         struct sql_error *error) {
     struct error lower = {.status = STATUS_NOT_FOUND};
     enum status status =
-        read_job(sql_transaction(slice->context), worker->id, &worker->read, job, &lower);
+        read_job(sql_transaction(slice->context), worker->id, flags, &worker->read, job, &lower);
     return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
 }
 
@@ -246,7 +253,7 @@ static enum status work(struct worker *worker, struct sql_job_slice *slice, JobD
     TRY(walk_on(worker, slice, job, error));
     if (txn_has_writes(context->txn)) return STATUS_OK;
     context->upcalls->transaction.rollback(context);
-    TRY(load(worker, slice, &stored, error));
+    TRY(load(worker, slice, 0, &stored, error));
     bool overtaken = stored->finished || stored->pass != before.pass || stored->rows != before.rows;
     return overtaken ? sql_error_from_status(error, STATUS_CONFLICT) : STATUS_OK;
 }
@@ -254,7 +261,7 @@ static enum status work(struct worker *worker, struct sql_job_slice *slice, JobD
 static enum status advance(struct worker *worker, struct sql_job_slice *slice, JobDescriptor *job,
                            struct sql_error *error) {
     const struct sql_job_kind *kind = find_kind(job->kind);
-    bool failed = worker->why.sqlstate[0] != '\0';
+    bool failed = is_undoing(worker);
     slice->object_id = job->object_id;
     TRY(sql_catalog_view_read_id(&slice->context->catalog, job->table_id, &slice->table, error));
     slice->context->catalog.database_id = slice->table->database_id;
@@ -278,7 +285,7 @@ static enum status step(struct worker *worker, struct sql_job_slice *slice,
     struct sql_context *context = slice->context;
     struct error lower = {.status = STATUS_OK};
     JobDescriptor *job = NULL;
-    TRY(load(worker, slice, &job, error));
+    TRY(load(worker, slice, is_undoing(worker) ? TXN_FOR_UPDATE : 0, &job, error));
     job->run_entries = 0;
     if (must_give_way(worker, job)) {
         worker->outcome = JOB_LOST;
@@ -287,6 +294,8 @@ static enum status step(struct worker *worker, struct sql_job_slice *slice,
             sql_statement_confirm(context, advance(worker, slice, job, error), error);
         if (status != STATUS_NOT_FOUND) TRY(status);
         job->finished |= status == STATUS_NOT_FOUND; /* dropped meanwhile */
+        JobDescriptor *locked; /* so that slices cannot starve CANCEL JOB */
+        TRY(load(worker, slice, TXN_FOR_UPDATE, &locked, error));
         status = write_job(worker->server, context->txn, job, &lower);
         if (status == STATUS_OK) status = txn_commit(context->txn, &lower);
         if (status != STATUS_OK) return sql_error_from(error, &lower);
@@ -375,7 +384,7 @@ static enum status run_to_end(struct sql_server *server, uint64_t id, struct can
                             .adopted = cancel == NULL,
                             .cancel = cancel,
                             .settings = settings,
-                            .max_rows = FIRST_ROWS};
+                            .max_rows = FIRST_ROWS, .lock_timeout_ns = LOCK_TIMEOUT_NS};
     worker.sorted = (struct sql_sorted_build){.renew = renew_lease, .arg = &worker};
     enum status status = run_steps(&worker, error);
     sql_bulk_sample_free(worker.sample);
@@ -407,6 +416,26 @@ enum status sql_job_run(struct sql_context *context, const struct sql_job_kind *
         status = run_to_end(context->server, job.id, &context->cancel, buf_slice(&settings), error);
     buf_deinit(&settings);
     return status;
+}
+
+enum status sql_job_cancel(struct sql_context *context, uint64_t id, struct sql_error *error) {
+    struct worker worker = {.server = context->server, .id = id, .lock_timeout_ns = LOCK_TIMEOUT_NS};
+    struct sql_task task;
+    struct error lower;
+    JobDescriptor *job = NULL;
+    sql_task_begin(&task, context->server, SLICE_LIMIT_NS, PRIORITY_NORMAL);
+    enum status status = read_job(task.txn, id, 0, &task.arena, &job, &lower);
+    uint32_t role = job != NULL && job->role != 0 ? job->role : SQL_ROLE_ADMINISTRATOR;
+    if (sql_task_end(&task, status) == STATUS_NOT_FOUND)
+        return sql_error_set(error, SQLSTATE_UNDEFINED_OBJECT, "job %" PRIu64 " does not exist", id);
+    if (status != STATUS_OK) return sql_error_from(error, &lower);
+    TRY(sql_access_check_signal(context, role, error));
+    context->cannot_repeat = true;
+    (void)sql_error_set(error, SQLSTATE_QUERY_CANCELED, "canceling job due to user request");
+    TRY(take_back(&worker, STATUS_OK, error));
+    sql_error_clear(error);
+    if (worker.outcome != JOB_DONE) return STATUS_OK;
+    return sql_error_set(error, "55000", "job %" PRIu64 " has already completed", id);
 }
 
 /* ---- jobs that somebody has left ------------------------------------------------------------- */

@@ -18,9 +18,9 @@
 /* What one worker keeps between the runs of its job. It sets `renew` and `arg`, and zeroes the
  * rest. */
 struct sql_sorted_build {
-    /* Called about once per millisecond of work, to keep the job's lease. `entries`: what the run
-     * has written, per index. May suspend. Any failure ends the run. */
-    enum status (*renew)(void *arg, uint64_t entries);
+    /* Called about once per millisecond of work, to keep the job's lease. `rows`: the run's
+     * progress, where reading and writing count half each. May suspend. Any failure ends the run. */
+    enum status (*renew)(void *arg, uint64_t rows);
     void *arg;
     uint64_t max_rows; /* of a run, after one has failed; 0: no limit */
 };

@@ -136,6 +136,7 @@ static const struct sql_statement_kind kinds[] = {
                          COLUMNS("schema", "name")},
     [AST_SHOW_JOBS] = {"SHOW", 0, sql_rule_anyone, sql_command_show_jobs,
                        COLUMNS("job", "what", "rows", "state", "node", "error")},
+    [AST_CANCEL_JOB] = {"CANCEL JOB", SQL_NO_SNAPSHOT, sql_rule_anyone, sql_command_cancel_job},
     [AST_SHOW_COLUMNS] = {"SHOW", 0, sql_rule_anyone, sql_command_show_columns,
                           COLUMNS("column", "type", "nullable", "default", "primary_key")},
     [AST_SET_CONSTRAINTS] = {"SET CONSTRAINTS", 0, sql_rule_anyone,

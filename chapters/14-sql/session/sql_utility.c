@@ -316,6 +316,10 @@ enum status sql_command_tables(struct sql_command *command) {
 
 /* ---- others ---------------------------------------------------------------------------------- */
 
+enum status sql_command_cancel_job(struct sql_command *command) {
+    return sql_job_cancel(&command->session->context, command->statement->job_id, command->error);
+}
+
 enum status sql_command_create_index(struct sql_command *command) {
     struct sql_context *context = &command->session->context;
     const struct sql_inverted_ops *unused;
