@@ -243,9 +243,6 @@ static enum status work(struct worker *worker, struct sql_job_slice *slice, JobD
     struct sql_context *context = slice->context;
     const JobDescriptor before = *job;
     JobDescriptor *stored = NULL;
-    mem_free(context->user);
-    context->request.principal = context->user = mem_strdup(job->user);
-    txn_set_request(context->txn, &context->request);
     TRY(sql_database_enter_job(context, job->role, error));
     context->upcalls->settings.import(context, worker->adopted ? rpc_slice(job->settings)
                                                                : worker->settings);
@@ -258,6 +255,22 @@ static enum status work(struct worker *worker, struct sql_job_slice *slice, JobD
     return overtaken ? sql_error_from_status(error, STATUS_CONFLICT) : STATUS_OK;
 }
 
+/* The last step changes descriptors, so it waits for other schema changes. With a new foreign key,
+ * it also waits for the writers of the tables that it changes, as the statement did. */
+static enum status lock_tables(struct sql_job_slice *slice, bool undoes, struct sql_error *error) {
+    const struct sql_table *table = slice->table, *parent;
+    if (!sql_table_has_new_reference(table) || !feature_enabled(slice->context->server->options.features, FEATURE_LEVEL_2))
+        return sql_lock_table(slice->context, table, AST_LOCK_SHARE_UPDATE_EXCLUSIVE, error);
+    TRY(sql_lock_for_change(slice->context, table, AST_LOCK_EXCLUSIVE, false, error));
+    for (uint32_t i = 0; undoes && i < table->foreign_key_count; i++) {
+        const struct sql_foreign_key *key = &table->foreign_keys[i];
+        if (key->state != SQL_WRITE_ONLY) continue;
+        TRY(sql_catalog_view_read_id(&slice->context->catalog, key->parent_id, &parent, error));
+        TRY(sql_lock_for_change(slice->context, parent, AST_LOCK_EXCLUSIVE, false, error));
+    }
+    return STATUS_OK;
+}
+
 static enum status advance(struct worker *worker, struct sql_job_slice *slice, JobDescriptor *job,
                            struct sql_error *error) {
     const struct sql_job_kind *kind = find_kind(job->kind);
@@ -268,6 +281,14 @@ static enum status advance(struct worker *worker, struct sql_job_slice *slice, J
     slice->context->catalog.unicode = slice->table->unicode;
     if (!failed && kind->pass(slice->table, job->pass) != NULL)
         return work(worker, slice, job, error);
+    slice->context->lock_timeout_ns = worker->lock_timeout_ns;
+    enum status status = lock_tables(slice, failed, error);
+    /* After a timeout, the step only renews the lease. An undo must end, so it goes on unlocked. */
+    if (status == STATUS_INVALID && !failed && strcmp(error->sqlstate, "55P03") == 0) {
+        if (worker->lock_timeout_ns < LOCK_TIMEOUT_MAX_NS) worker->lock_timeout_ns *= 2;
+        return STATUS_OK;
+    }
+    if (status != STATUS_INVALID || !failed) TRY(status);
     job->finished = true;
     job->settings.len = 0;
     if (!failed && sql_bulk_sample_save(worker->sample, slice->context, slice->table))
@@ -287,6 +308,10 @@ static enum status step(struct worker *worker, struct sql_job_slice *slice,
     JobDescriptor *job = NULL;
     TRY(load(worker, slice, is_undoing(worker) ? TXN_FOR_UPDATE : 0, &job, error));
     job->run_entries = 0;
+    mem_free(context->user);
+    context->request.principal = context->user = mem_strdup(job->user);
+    txn_set_request(context->txn, &context->request);
+    context->upcalls->lock.job(context, job->table_id);
     if (must_give_way(worker, job)) {
         worker->outcome = JOB_LOST;
     } else if (!job->finished) {

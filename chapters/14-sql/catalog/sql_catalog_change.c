@@ -147,9 +147,13 @@ enum status sql_catalog_create_table(struct sql_catalog_view *view, struct sql_t
 
 enum status sql_catalog_change_table(struct sql_catalog_view *view, const struct sql_table *table,
                                      struct sql_error *error) {
+    catalog_raise_fence(view, table);
+    return sql_catalog_amend_table(view, table, error);
+}
+
+enum status sql_catalog_amend_table(struct sql_catalog_view *view, const struct sql_table *table, struct sql_error *error) {
     struct sql_table changed = *table;
     changed.version++;
-    catalog_raise_fence(view, table);
     return write_table(view, &changed, error);
 }
 
@@ -214,4 +218,14 @@ enum status sql_alter_refuse_busy(const struct sql_table *table, struct sql_erro
                         table->name);
     sql_error_hint(error, "Try again when SHOW JOBS says that the change has ended.");
     return STATUS_CONFLICT;
+}
+
+uint64_t sql_catalog_busy_table(const struct sql_catalog_view *view, const struct sql_error *error) {
+    for (size_t i = view->used.count; i-- > 0;) {
+        const struct sql_table *table = sql_catalog_pinned_at(&view->used, i);
+        struct sql_error refusal;
+        if (sql_alter_refuse_busy(table, &refusal) != STATUS_OK && strcmp(refusal.message, error->message) == 0)
+            return table->id;
+    }
+    return 0;
 }

@@ -178,7 +178,7 @@ static struct sql_catalog_entry *cache_find_id(const struct sql_catalog_cache *c
     return entry;
 }
 
-/* After cache_forget. */
+/* After sql_catalog_forget. */
 static void cache_add(struct sql_catalog_cache *cache, struct sql_catalog_entry *entry) {
     const struct sql_table *table = &entry->table;
     struct slice key = arena_dup_slice(
@@ -191,7 +191,7 @@ static void cache_add(struct sql_catalog_cache *cache, struct sql_catalog_entry 
 
 /* Under the name of a table that was dropped may be another one by now, and a table may have
  * another name. */
-static void cache_forget(struct sql_catalog_cache *cache, const struct sql_table *table) {
+void sql_catalog_forget(struct sql_catalog_cache *cache, const struct sql_table *table) {
     cache_remove(cache, cache_find_id(cache, table->id));
     cache_remove(cache, cache_find(cache, table->database_id, table->schema, table->name));
 }
@@ -202,7 +202,7 @@ void catalog_forget_older(struct sql_catalog_cache *cache, const struct sql_tabl
         cache_find(cache, now->database_id, now->schema, now->name);
     if (cached && (cached->table.id < now->id ||
                    (cached->table.id == now->id && cached->table.version < now->version)))
-        cache_forget(cache, now);
+        sql_catalog_forget(cache, now);
 }
 
 /* ---- views ----------------------------------------------------------------------------------- */
@@ -223,7 +223,7 @@ void catalog_evict_used(const struct sql_catalog_view *view) {
     if (moment == 0) moment = txn_read_timestamp(view->txn);
     if (moment > view->cache->changed_at) view->cache->changed_at = moment;
     for (size_t i = 0; i < view->used.count; i++)
-        cache_forget(view->cache, &view->used.entries[i]->table);
+        sql_catalog_forget(view->cache, &view->used.entries[i]->table);
 }
 
 bool sql_catalog_view_resume(struct sql_catalog_view *view) {
@@ -344,7 +344,7 @@ static void make_room(struct sql_catalog_cache *cache, struct sql_catalog_entry 
     bool stays_valid = cached != NULL && cached->table.id == entry->table.id &&
                        cached->table.version == entry->table.version;
     if (stays_valid) cached->references++;
-    cache_forget(cache, &entry->table);
+    sql_catalog_forget(cache, &entry->table);
     if (!stays_valid) return;
     cached->state = ENTRY_SUPERSEDED;
     entry_release(cached);
@@ -594,7 +594,7 @@ static enum status supersede(struct sql_catalog_cache *cache, struct sql_catalog
     entry->until = old->until;
     entry->confirmed_ns = old->confirmed_ns;
     entry->maybe_stale = old->maybe_stale;
-    cache_forget(cache, &entry->table);
+    sql_catalog_forget(cache, &entry->table);
     old->state = ENTRY_SUPERSEDED;
     cache_add(cache, entry);
     entry_release(entry);

@@ -34,6 +34,8 @@ struct sql_catalog_cache; /* one per node */
 /* Ranges forget fences after `retention_ns` (0: the default), and then refuse every descriptor that
  * was last confirmed before. So the cache reads an idle table's descriptor again before that. */
 struct sql_catalog_cache *sql_catalog_cache_new(struct env *env, uint64_t retention_ns);
+/* Evicts a descriptor that is known to be out of date. */
+void sql_catalog_forget(struct sql_catalog_cache *cache, const struct sql_table *table);
 /* Every view must be released. */
 void sql_catalog_cache_free(struct sql_catalog_cache *cache);
 
@@ -153,6 +155,9 @@ enum status sql_catalog_create_table(struct sql_catalog_view *view, struct sql_t
  * the old one plans anew. `table` was read with sql_catalog_view_read, then copied and changed. */
 enum status sql_catalog_change_table(struct sql_catalog_view *view, const struct sql_table *table,
                                      struct sql_error *error) MUST_CHECK;
+/* The same without raising the fence. Only for a change after which the old descriptor is still
+ * correct for reads and writes, because other nodes may use it indefinitely. */
+enum status sql_catalog_amend_table(struct sql_catalog_view *view, const struct sql_table *table, struct sql_error *error) MUST_CHECK;
 /* Lets the commit fail if the object's descriptor is written after the read timestamp, or that of
  * anything that depends on it: a view, a default, an owned sequence or a column of its type. So a
  * statement need not validate a listing of the catalog. Nodes of release 0.4 write no markers, so
@@ -293,7 +298,10 @@ const char *sql_relation_kind_name(enum ast_relation_kind kind);
 /* Is an ALTER TABLE job adding this UNIQUE constraint, or a foreign key of this table? */
 bool sql_index_is_new_unique(const struct sql_index *index);
 bool sql_table_has_new_reference(const struct sql_table *table);
-/* CONFLICT (40001) while a job of ALTER TABLE or REINDEX is under way on this table. */
+/* The ID of the table for which sql_alter_refuse_busy has set this error; 0 for other errors. */
+uint64_t sql_catalog_busy_table(const struct sql_catalog_view *view, const struct sql_error *error);
+/* CONFLICT (40001) while a job of ALTER TABLE or REINDEX is under way on this table. The session
+ * then waits for the job and repeats the statement, if it can. */
 enum status sql_alter_refuse_busy(const struct sql_table *table,
                                   struct sql_error *error) MUST_CHECK;
 

@@ -118,14 +118,14 @@ static inline enum status sql_lock_table(struct sql_context *context, const stru
 }
 
 /* The same for a schema change, with the mode that PostgreSQL takes. Unless the statement is
- * `alone` in its transaction, a mode from SHARE up keeps writers out, and moves the snapshot past
- * their commits. */
+ * `alone` in its transaction, it keeps other schema changes out. A mode from SHARE up also keeps
+ * writers out, and moves the snapshot past their commits. */
 static inline enum status sql_lock_for_change(struct sql_context *context,
                                               const struct sql_table *table,
                                               enum ast_table_lock mode, bool alone,
                                               struct sql_error *error) {
-    if (alone || mode < AST_LOCK_SHARE) return sql_lock_table(context, table, mode, error);
-    return context->upcalls->lock.exclude_writers(context, table, mode, error);
+    if (alone) return sql_lock_table(context, table, mode, error);
+    return context->upcalls->lock.for_change(context, table, mode, error);
 }
 
 /* Is the statement a transaction by itself? `last`: no other follows before the commit. */

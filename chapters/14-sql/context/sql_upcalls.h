@@ -64,8 +64,9 @@ struct sql_lock_upcalls {
     /* call sql_lock_table or sql_lock_for_change instead */
     enum status (*table)(struct sql_context *context, const struct sql_table *table,
                          enum ast_table_lock mode, struct sql_error *error);
-    enum status (*exclude_writers)(struct sql_context *context, const struct sql_table *table,
+    enum status (*for_change)(struct sql_context *context, const struct sql_table *table,
                                    enum ast_table_lock mode, struct sql_error *error);
+    void (*job)(struct sql_context *context, uint64_t table_id); /* sql_table_locks_enter_job */
 };
 
 struct sql_node_upcalls {

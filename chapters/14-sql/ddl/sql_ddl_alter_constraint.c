@@ -14,6 +14,14 @@ static enum status refuse_constraint(struct alter *alter, const char *wanted) {
                          exists ? wanted : "does not exist");
 }
 
+/* Writers obey a constraint whether or not it is valid, so VALIDATE need not disturb them. */
+static enum status save(struct alter *alter, const struct sql_table *changed) {
+    struct ddl *ddl = alter->ddl;
+    if (alter->action->kind != AST_VALIDATE_CONSTRAINT) return alter_save(alter, changed);
+    TRY(sql_catalog_amend_table(ddl->catalog, changed, ddl->error));
+    return sql_catalog_view_read_id(ddl->catalog, changed->id, &alter->table, ddl->error);
+}
+
 static enum status save_foreign_key(struct alter *alter, int number,
                                     const struct sql_foreign_key *key) {
     struct sql_table changed = *alter->table;
@@ -21,7 +29,7 @@ static enum status save_foreign_key(struct alter *alter, int number,
                                              changed.foreign_key_count * sizeof(*keys));
     keys[number] = *key;
     changed.foreign_keys = keys;
-    return alter_save(alter, &changed);
+    return save(alter, &changed);
 }
 
 /* ---- VALIDATE CONSTRAINT --------------------------------------------------------------------- */
@@ -65,7 +73,7 @@ static enum status validate_check(struct alter *alter, int number,
     TRY(status);
     checks[number].not_valid = false;
     changed.checks = checks;
-    return alter_save(alter, &changed);
+    return save(alter, &changed);
 }
 
 static enum status validate_foreign_key(struct alter *alter, int number,

@@ -31,6 +31,8 @@ struct sql_table_request {
     const struct sql_table *table;
     struct sql_table_lock lock;
     bool nowait, claimed, waited;
+    bool spares_writers; /* do not break the locks of a node that does not answer */
+    uint64_t job_table_id; /* not 0: it waits for the job on this table, and `table` is NULL */
     /* Set by a caller that will check the descriptor if a lock was announced since the node's last
      * finding. The new finding is then left here, and counts only after that check. */
     struct sql_catalog_unlocked *finding;
@@ -159,19 +161,38 @@ static enum status try_replicated(struct sql_session *session, struct sql_table_
     if (!request->claimed) return STATUS_WOULD_BLOCK;
     TRY(announce(session, request, &all_answered, error));
     add(&session->table_locks, request->lock); /* already now, so that later claims see it */
-    enum status status = all_answered ? STATUS_OK : finish_without_answer(session, request, error);
+    enum status status = all_answered || request->spares_writers ? STATUS_OK : finish_without_answer(session, request, error);
     if (status != STATUS_OK) session->table_locks.count--;
     return status;
 }
 
 /* ---- waiting --------------------------------------------------------------------------------- */
 
+static enum status try_job(struct sql_session *session, uint64_t table_id, struct sql_error *error) {
+    struct txn *txn = txn_begin(session->context.server->options.txns, &session->context.request);
+    struct sql_table table = {0};
+    struct arena arena = {0};
+    enum status status = sql_catalog_read_uncached(txn, table_id, &arena, &table, error);
+    if (status == STATUS_OK) status = sql_alter_refuse_busy(&table, error);
+    Cairn__SessionLocks own = CAIRN__SESSION_LOCKS__INIT;
+    sql_table_locks_describe(session, table_id, &arena, &own);
+    bool has_key = sql_table_has_new_reference(&table); /* these modes are those of the last step */
+    if (status == STATUS_CONFLICT && !sql_locks_hold_against(&own, table_id, has_key ? AST_LOCK_EXCLUSIVE : AST_LOCK_SHARE_UPDATE_EXCLUSIVE, has_key)) {
+        sql_error_clear(error);
+        status = STATUS_WOULD_BLOCK;
+    }
+    txn_free(txn);
+    arena_deinit(&arena);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
 static enum status attempt(struct sql_session *session, struct sql_table_request *request,
                            struct sql_error *error) {
+    if (request->job_table_id != 0) return try_job(session, request->job_table_id, error);
     return (request->lock.replicated ? try_replicated : try_local)(session, request, error);
 }
 
-static enum status wait_for(struct sql_session *session, struct sql_table_request *request,
+static enum status retry_until_granted(struct sql_session *session, struct sql_table_request *request,
                             struct sql_error *error) {
     struct sql_context *context = &session->context;
     struct env *env = context->server->options.env;
@@ -185,12 +206,21 @@ static enum status wait_for(struct sql_session *session, struct sql_table_reques
         }
         uint64_t pause_ns =
             backoff_pause_ns(&context->server->prng, PAUSE_MIN_NS, PAUSE_MAX_NS, attempts);
-        if (co_sleep(env, pause_ns) != STATUS_OK || context->cancel.cancelled)
+        if (co_sleep(env, pause_ns) != STATUS_OK || (context->request.cancel && context->request.cancel->cancelled))
             return sql_error_from_status(error, STATUS_CANCELLED);
         sql_statement_go_on(context);
         enum status status = attempt(session, request, error);
         if (status != STATUS_WOULD_BLOCK) return status;
     }
+}
+
+static enum status wait_for(struct sql_session *session, struct sql_table_request *request, struct sql_error *error) {
+    request->waited = true;
+    request->since_us = session->context.clock.now_us(session);
+    session->table_locks.wanted = request;
+    enum status status = retry_until_granted(session, request, error);
+    session->table_locks.wanted = NULL;
+    return status;
 }
 
 /* Sets `passes` and `passes_since`. True if the session has the lock already. */
@@ -232,12 +262,7 @@ static enum status acquire(struct sql_session *session, struct sql_table_request
     if (request->nowait)
         return sql_error_set(error, "55P03", "could not obtain lock on relation \"%s\"",
                              table->name);
-    request->waited = true;
-    request->since_us = context->clock.now_us(session);
-    session->table_locks.wanted = request;
-    status = wait_for(session, request, error);
-    session->table_locks.wanted = NULL;
-    return status;
+    return wait_for(session, request, error);
 }
 
 static enum status acquire_or_withdraw(struct sql_session *session,
@@ -270,6 +295,7 @@ static enum status catch_up_with_table(struct sql_context *context, const struct
     if (status != STATUS_NOT_FOUND) TRY(status);
     if (status == STATUS_NOT_FOUND || stored.version > table->version) {
         sql_session_of(context)->table_locks.outdated = true;
+        sql_catalog_forget(context->server->catalog, table);
         (void)sql_error_set(error, SQLSTATE_SERIALIZATION_FAILURE, "table \"%s\" has changed",
                             table->name);
         return STATUS_CONFLICT;
@@ -340,7 +366,7 @@ static enum status watch_rows(struct txn *txn, const struct sql_table *table,
 
 /* SHARE ROW EXCLUSIVE would keep writers out too. But it admits SELECT FOR UPDATE, and the UPDATE
  * that follows would deadlock with that of a migration. */
-enum status sql_table_locks_exclude_writers(struct sql_context *context,
+enum status sql_table_locks_for_change(struct sql_context *context,
                                             const struct sql_table *table, enum ast_table_lock mode,
                                             struct sql_error *error) {
     struct sql_session *session = sql_session_of(context);
@@ -348,19 +374,40 @@ enum status sql_table_locks_exclude_writers(struct sql_context *context,
         return sql_table_locks_take(context, table, mode, error);
     struct sql_table_lock wanted = {
         .table_id = table->id,
-        .mode = mode > AST_LOCK_EXCLUSIVE ? AST_LOCK_EXCLUSIVE : mode,
+        .mode = mode > AST_LOCK_EXCLUSIVE ? AST_LOCK_EXCLUSIVE : mode == AST_LOCK_SHARE ? AST_LOCK_SHARE_ROW_EXCLUSIVE : mode,
         .replicated = feature_enabled(context->server->options.features, FEATURE_LEVEL_2) &&
                       sql_advisory_has_room_for_claim(context->server)};
-    if (!find_covering(&session->table_locks, &wanted)) {
-        struct sql_table_request request = {.table = table, .lock = wanted};
-        TRY(acquire_or_withdraw(session, &request, error));
+    if (mode == AST_LOCK_SHARE && !find_covering(&session->table_locks, &wanted)) {
+        struct sql_table_claims claims; /* an index build must not wait for LOCK IN SHARE MODE */
+        TRY(sql_advisory_read_claims(session, table->id, &claims, error));
+        if (claims.others & 1U << AST_LOCK_SHARE) wanted.mode = AST_LOCK_SHARE;
     }
+    struct sql_table_request request = {.table = table, .lock = wanted, .spares_writers = mode < AST_LOCK_SHARE};
+    if (!find_covering(&session->table_locks, &wanted)) TRY(acquire_or_withdraw(session, &request, error));
+    if (request.spares_writers && (request.waited || txn_isolation_level(context->txn) == TXN_READ_COMMITTED))
+        return catch_up_with_table(context, table, error);
+    if (request.spares_writers) return STATUS_OK;
     struct sql_table_lock *held = find_covering(&session->table_locks, &wanted);
     if (held->watched) return STATUS_OK;
     TRY(catch_up_with_table(context, table, error));
     TRY(watch_rows(context->txn, table, error));
     held->watched = true;
     return STATUS_OK;
+}
+
+/* Its ID is no table's, but pg_locks shows it as the table's OID. */
+static struct sql_table_lock job_lock(uint64_t table_id) {
+    return (struct sql_table_lock){.table_id = UINT64_C(1) << 63 | sql_table_oid(table_id), .mode = AST_LOCK_SHARE_UPDATE_EXCLUSIVE, .replicated = true};
+}
+
+void sql_table_locks_enter_job(struct sql_context *context, uint64_t table_id) {
+    add(&sql_session_of(context)->table_locks, job_lock(table_id));
+}
+
+enum status sql_table_locks_await_job(struct sql_session *session, uint64_t table_id, struct sql_error *error) {
+    struct sql_table_request request = {.lock = job_lock(table_id), .job_table_id = table_id};
+    sql_error_clear(error);
+    return wait_for(session, &request, error);
 }
 
 /* ---- the commit ------------------------------------------------------------------------------ */

@@ -35,8 +35,11 @@
 #include "sql_undo.h"
 #include "txn_history.h"
 #include "txn_locks.h"
+#include "sql_table_locks.h"
 
 enum { ATTEMPTS_MAX = 30, REPLANS_MAX = 8, RESTARTS_MAX = 30 };
+/* Attempts that only found another schema change ahead of them are counted separately. */
+enum { QUEUED_ATTEMPTS_MAX = 1000 };
 #define PAUSE_MIN_NS (1 * NS_PER_MS)
 #define PAUSE_MAX_NS (64 * NS_PER_MS)
 
@@ -479,6 +482,7 @@ static enum status attempt_and_restart(struct sql_session *session,
                                        char *tag, struct sql_error *error) {
     struct sql_context *context = &session->context;
     context->cannot_repeat = is_resumed(request);
+    session->table_locks.outdated = false;
     for (unsigned restarts = 0;; restarts++) {
         enum status status = attempt(session, request, suspended, tag, error);
         bool again = context->must_restart && restarts < RESTARTS_MAX &&
@@ -504,14 +508,17 @@ static enum status attempt_and_replan(struct sql_session *session,
                                       char *tag, struct sql_error *error) {
     struct sql_context *context = &session->context;
     const struct sql_savepoint start = sql_undo_mark(session);
-    for (unsigned replans = 0;; replans++) {
-        session->table_locks.outdated = false;
+    for (unsigned replans = 0, queued = 0;;) {
         enum status status = attempt_and_restart(session, request, &start, suspended, tag, error);
         if (status != STATUS_CONFLICT || replans == REPLANS_MAX || context->cannot_repeat ||
-            context->frame.copy ||
-            !(session->table_locks.outdated || sql_catalog_view_resume(&context->catalog)))
+            context->frame.copy)
             return status;
+        uint64_t busy_id = sql_catalog_busy_table(&context->catalog, error);
+        bool behind = busy_id != 0 || session->table_locks.outdated;
+        if (!behind && !sql_catalog_view_resume(&context->catalog)) return status;
+        if (!behind || ++queued > QUEUED_ATTEMPTS_MAX) replans++;
         TRY(undo_attempt(session, request, &start, SQL_UNDO_STATEMENT, error));
+        if (busy_id != 0) TRY(sql_table_locks_await_job(session, busy_id, error));
     }
 }
 
@@ -535,7 +542,7 @@ static enum status execute(struct sql_session *session, const struct sql_executi
     bool first = (context->txn == NULL || context->statements_done == 0) && !resumed;
     context->retried = false;
     sql_undo_begin_statement(session);
-    for (unsigned attempts = 0; attempts < ATTEMPTS_MAX; attempts++) {
+    for (unsigned attempts = 0, queued = 0; attempts < ATTEMPTS_MAX;) {
         if (!first && !resumed && may_replan(session, request->prepared->statement)) {
             status = attempt_and_replan(session, request, suspended, tag, error);
             break;
@@ -544,10 +551,16 @@ static enum status execute(struct sql_session *session, const struct sql_executi
         status = attempt_and_restart(session, request, &start, suspended, tag, error);
         if (status != STATUS_CONFLICT || !first || context->gave_out) break;
         if (context->cannot_repeat || sql_copy_has_received(context)) break;
+        uint64_t busy_id = sql_catalog_busy_table(&context->catalog, error);
+        bool behind = busy_id != 0 || session->table_locks.outdated;
         TRY(undo_attempt(session, request, &start, SQL_UNDO_TRANSACTION, error));
+        if (behind && ++queued <= QUEUED_ATTEMPTS_MAX) {
+            if (busy_id != 0) TRY(sql_table_locks_await_job(session, busy_id, error));
+            continue;
+        }
         struct env *env = context->server->options.env;
         uint64_t pause_ns =
-            backoff_pause_ns(&context->server->prng, PAUSE_MIN_NS, PAUSE_MAX_NS, attempts);
+            backoff_pause_ns(&context->server->prng, PAUSE_MIN_NS, PAUSE_MAX_NS, attempts++);
         if (co_sleep(env, pause_ns) != STATUS_OK || context->cancel.cancelled) {
             return sql_error_from_status(error, STATUS_CANCELLED);
         }

@@ -87,5 +87,5 @@ const struct sql_upcalls sql_session_upcalls = {
     .query = {bind_query, refuse_use},
     .activity = {sql_activity_list, sql_activity_signal, sleep_for, sql_activity_statements},
     .node = {open_context, close_context, sql_sweep_wake},
-    .lock = {sql_table_locks_take, sql_table_locks_exclude_writers},
+    .lock = {sql_table_locks_take, sql_table_locks_for_change, sql_table_locks_enter_job},
 };

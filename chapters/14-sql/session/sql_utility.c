@@ -323,7 +323,11 @@ enum status sql_command_cancel_job(struct sql_command *command) {
 enum status sql_command_create_index(struct sql_command *command) {
     struct sql_context *context = &command->session->context;
     const struct sql_inverted_ops *unused;
-    if (command->request->prepared->bound->create_index->index.method == SQL_GIN)
+    const struct bound_create_index *create = command->request->prepared->bound->create_index;
+    /* The binding may come from the cache. Taking the lock repeats the statement if it is stale. */
+    if (!create->concurrently && !sql_is_alone(context, command->request->last))
+        TRY(sql_lock_for_change(context, create->table, AST_LOCK_SHARE, false, command->error));
+    if (create->index.method == SQL_GIN)
         TRY(sql_plugins_inverted(context->server, &unused, command->error));
     return sql_create_index(context, command->request, command->error);
 }
