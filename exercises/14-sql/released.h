@@ -7,9 +7,9 @@
  * ones. The grader includes this file first. */
 #include "sql_catalog_store.h"
 #include "sql_portal.h"
+#include "sql_sorted_load.h"
 #include "sql_transaction.h"
 #include "sql_utility.h"
-#include "sql_sorted_load.h"
 
 #define sql_session sql_context
 #define session context

@@ -169,7 +169,8 @@ static enum status purge_database(struct sql_server *server, uint64_t id, struct
         struct sql_task task;
         sql_task_begin(&task, server, TRANSACTION_LIMIT_NS, PRIORITY_NORMAL);
         task.catalog.database_id = id;
-        enum status status = sql_task_end(&task, purge_batch(server, &task.catalog, &task.arena, &done, error));
+        enum status status =
+            sql_task_end(&task, purge_batch(server, &task.catalog, &task.arena, &done, error));
         if (status != STATUS_CONFLICT || ++conflicts == ATTEMPTS_MAX) TRY(status);
     }
     return STATUS_OK;

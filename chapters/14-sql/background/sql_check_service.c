@@ -93,7 +93,8 @@ static void run_call(void *arg) {
     budget_init(&memory, "index check", CALL_MEMORY_BYTES, &sql->memory);
     arena_init_from(&arena, &memory);
     sql_task_begin(&task, sql, CALL_LIMIT_NS, PRIORITY_LOW);
-    enum status status = sql_task_end(&task, service->handler(service, &task.catalog, &arena, &error));
+    enum status status =
+        sql_task_end(&task, service->handler(service, &task.catalog, &arena, &error));
     if (status != STATUS_OK) refuse(service->call, status, error.message);
     arena_deinit(&arena);
     budget_deinit(&memory);

@@ -32,7 +32,8 @@ static enum status read_from_end(struct txn *txn, const struct sql_table *table,
     struct buf start = BUF_INIT, end = BUF_INIT;
     struct error lower;
     sql_index_span(table, SQL_PRIMARY_INDEX_ID, &start, &end);
-    struct txn_scan scan = {buf_slice(&start), buf_slice(&end), .reverse = true, .limit = n, .flags = flags};
+    struct txn_scan scan = {buf_slice(&start), buf_slice(&end), .reverse = true, .limit = n,
+                            .flags = flags};
     struct txn_rows rows = txn_rows_open(txn, scan);
     for (; txn_rows_next(&rows, &lower); n--)
         *rowid = sql_rowid_of_key(rows.row->key);

@@ -5,6 +5,7 @@
 #include "mvcc_commands.h"
 #include "rpc.h"
 #include "sql_catalog_store.h"
+#include "sql_row_entries.h"
 #include "sql_row_rules.h"
 #include "sql_row_writer.h"
 #include "sql_shards.h"
@@ -12,7 +13,6 @@
 #include "txn_bulk.h"
 #include "txn_history.h"
 #include "txn_rows.h"
-#include "sql_row_entries.h"
 
 enum { REREAD_ROWS = 256, STEPS_AN_ENTRY = 400 };
 
@@ -139,14 +139,14 @@ static enum status put(struct merge *merge, struct slice key, struct slice value
     return pace_step(pace, STEPS_AN_ENTRY) ? STATUS_OK : sql_pace_check(pace, error);
 }
 
-
 /* Decides about entry `at` by what its row is now. If the row has another key in the index, its
  * writer has made that entry. */
 static enum status settle(struct merge *merge, size_t at, struct slice row_key,
                           struct slice row_value, struct sql_error *error) {
     const struct sql_entry_batch *batch = merge->batch;
     const struct sql_entry_list *now = &merge->reread.list; /* of a unique index: at most one */
-    TRY(sql_row_entries_decode(&merge->reread, batch->index, (struct txn_row){row_key, row_value}, &merge->page, error));
+    TRY(sql_row_entries_decode(&merge->reread, batch->index, (struct txn_row){row_key, row_value},
+                               &merge->page, error));
     if (now->count == 0 || !slice_equal(now->keys[0], batch->entries[at].key)) return STATUS_OK;
     struct sql_pair entry = {now->keys[0], now->value};
     if (merge->states[at] == KEY_TAKEN)

@@ -4,7 +4,6 @@
 
 #include <string.h>
 
-
 enum { STEPS_PER_ENTRY = 100 };
 /* The entries of one term differ only at the end of their keys, so most comparisons read the keys.
  * Runs that fit the CPU's cache repay their spilling. */
@@ -28,7 +27,6 @@ void sql_entry_sort_deinit(struct sql_entry_sort *sort) {
     sql_row_entries_deinit(&sort->entries);
     arena_deinit(&sort->arena);
 }
-
 
 enum status sql_entry_sort_add(struct sql_entry_sort *sort, uint32_t index,
                                const struct sql_batch *rows, struct sql_error *error) {

@@ -6,8 +6,8 @@
 #ifndef CAIRN_SQL_ENTRY_SORT_H
 #define CAIRN_SQL_ENTRY_SORT_H
 
-#include "sql_row_entries.h"
 #include "sql_pair_sorter.h"
+#include "sql_row_entries.h"
 
 /* Embedded in its owner. */
 struct sql_entry_sort {

@@ -9,16 +9,16 @@
 #include "mem.h"
 #include "retry.h"
 #include "rpc.h"
+#include "sql_access.h"
 #include "sql_bulk.h"
 #include "sql_changes.h"
 #include "sql_database.h"
 #include "sql_row_entries.h"
 #include "sql_row_writer.h"
 #include "sql_sorted_build.h"
-#include "txn_rows.h"
 #include "sql_task.h"
 #include "txn_buffer.h"
-#include "sql_access.h"
+#include "txn_rows.h"
 
 enum { FIRST_ROWS = 256, ROWS_MAX = 1024, ATTEMPTS_MAX = 30, KEPT_MAX = 20 };
 enum { STORED_SETTINGS_BYTES_MAX = 64 * 1024, SLICE_BYTES_MAX = 16 << 20 };
@@ -49,7 +49,6 @@ bool sql_job_builds(const struct sql_job_slice *slice, const struct sql_job_kind
 
 /* ---- rows of the catalog --------------------------------------------------------------------- */
 
-
 static uint64_t now_ms(const struct sql_server *server) {
     hlc_timestamp now = cluster_time_timestamp(server->options.tickets, server->options.env);
     return hlc_to_wall_ns(now) / NS_PER_MS;
@@ -75,10 +74,11 @@ static JobDescriptor *unpack(struct slice value, struct arena *arena) {
     return (JobDescriptor *)rpc_unpack(&job_descriptor__descriptor, value, arena);
 }
 
-static enum status read_job(struct txn *txn, uint64_t id, unsigned flags, struct arena *arena, JobDescriptor **out,
-                            struct error *error) {
+static enum status read_job(struct txn *txn, uint64_t id, unsigned flags, struct arena *arena,
+                            JobDescriptor **out, struct error *error) {
     struct buf value = BUF_INIT;
-    enum status status = txn_get(txn, SQL_CATALOG_KEY(KEY_JOB, id), TXN_KEEP | flags, &value, error);
+    enum status status =
+        txn_get(txn, SQL_CATALOG_KEY(KEY_JOB, id), TXN_KEEP | flags, &value, error);
     if (status == STATUS_OK) *out = unpack(buf_slice(&value), arena);
     if (status == STATUS_OK && *out == NULL)
         status = error_set(error, STATUS_CORRUPT, "a job's descriptor is damaged");
@@ -137,7 +137,8 @@ static enum status renew_lease(void *arg, uint64_t run_entries) {
     struct error ignored;
     JobDescriptor *job = NULL;
     sql_task_begin(&task, server, LEASE_NS, PRIORITY_NORMAL);
-    enum status status = read_job(task.txn, worker->id, TXN_FOR_UPDATE, &task.arena, &job, &ignored);
+    enum status status =
+        read_job(task.txn, worker->id, TXN_FOR_UPDATE, &task.arena, &job, &ignored);
     bool lost = status == STATUS_NOT_FOUND ||
                 (status == STATUS_OK && (job->finished || must_give_way(worker, job)));
     if (status == STATUS_OK && !lost) {
@@ -150,8 +151,8 @@ static enum status renew_lease(void *arg, uint64_t run_entries) {
     return lost ? STATUS_BUSY : status == STATUS_CANCELLED ? status : STATUS_OK;
 }
 
-static enum status load(struct worker *worker, struct sql_job_slice *slice, unsigned flags, JobDescriptor **job,
-                        struct sql_error *error) {
+static enum status load(struct worker *worker, struct sql_job_slice *slice, unsigned flags,
+                        JobDescriptor **job, struct sql_error *error) {
     struct error lower = {.status = STATUS_NOT_FOUND};
     enum status status =
         read_job(sql_transaction(slice->context), worker->id, flags, &worker->read, job, &lower);
@@ -167,19 +168,23 @@ struct visitor {
 };
 
 /* For an index that is not unique. TOO_LARGE: try fewer rows. */
-static enum status put_entries(struct sql_context *context, struct sql_row_entries *entries, uint32_t index, const struct sql_batch *rows, struct sql_error *error) {
+static enum status put_entries(struct sql_context *context, struct sql_row_entries *entries,
+                               uint32_t index, const struct sql_batch *rows,
+                               struct sql_error *error) {
     for (uint32_t r = 0; r < rows->row_count; r++) {
         if (r > 0 && txn_buffer_bytes(context->txn) > SLICE_BYTES_MAX)
             return sql_error_from_status(error, STATUS_TOO_LARGE);
         TRY(sql_row_entries_make(entries, index, rows, r, error));
         for (uint32_t i = 0; i < entries->list.count; i++)
-            TRY(sql_entry_write(context, context->txn, entries->list.keys[i], &entries->list.value, error));
+            TRY(sql_entry_write(context, context->txn, entries->list.keys[i], &entries->list.value,
+                                error));
     }
     return STATUS_OK;
 }
 
 /* sql_backfill is an exercise, and its released versions make at most one entry for a row. */
-static enum status backfill_inverted(const struct visitor *visitor, const struct sql_batch *rows, struct sql_error *error) {
+static enum status backfill_inverted(const struct visitor *visitor, const struct sql_batch *rows,
+                                     struct sql_error *error) {
     const struct sql_job_slice *slice = visitor->slice;
     enum status status = STATUS_OK;
     for (uint32_t i = 1; i < slice->table->index_count && status == STATUS_OK; i++) {
@@ -259,7 +264,8 @@ static enum status work(struct worker *worker, struct sql_job_slice *slice, JobD
  * it also waits for the writers of the tables that it changes, as the statement did. */
 static enum status lock_tables(struct sql_job_slice *slice, bool undoes, struct sql_error *error) {
     const struct sql_table *table = slice->table, *parent;
-    if (!sql_table_has_new_reference(table) || !feature_enabled(slice->context->server->options.features, FEATURE_LEVEL_2))
+    if (!sql_table_has_new_reference(table) ||
+        !feature_enabled(slice->context->server->options.features, FEATURE_LEVEL_2))
         return sql_lock_table(slice->context, table, AST_LOCK_SHARE_UPDATE_EXCLUSIVE, error);
     TRY(sql_lock_for_change(slice->context, table, AST_LOCK_EXCLUSIVE, false, error));
     for (uint32_t i = 0; undoes && i < table->foreign_key_count; i++) {
@@ -319,7 +325,7 @@ static enum status step(struct worker *worker, struct sql_job_slice *slice,
             sql_statement_confirm(context, advance(worker, slice, job, error), error);
         if (status != STATUS_NOT_FOUND) TRY(status);
         job->finished |= status == STATUS_NOT_FOUND; /* dropped meanwhile */
-        JobDescriptor *locked; /* so that slices cannot starve CANCEL JOB */
+        JobDescriptor *locked;                       /* so that slices cannot starve CANCEL JOB */
         TRY(load(worker, slice, TXN_FOR_UPDATE, &locked, error));
         status = write_job(worker->server, context->txn, job, &lower);
         if (status == STATUS_OK) status = txn_commit(context->txn, &lower);
@@ -409,7 +415,8 @@ static enum status run_to_end(struct sql_server *server, uint64_t id, struct can
                             .adopted = cancel == NULL,
                             .cancel = cancel,
                             .settings = settings,
-                            .max_rows = FIRST_ROWS, .lock_timeout_ns = LOCK_TIMEOUT_NS};
+                            .max_rows = FIRST_ROWS,
+                            .lock_timeout_ns = LOCK_TIMEOUT_NS};
     worker.sorted = (struct sql_sorted_build){.renew = renew_lease, .arg = &worker};
     enum status status = run_steps(&worker, error);
     sql_bulk_sample_free(worker.sample);
@@ -444,7 +451,8 @@ enum status sql_job_run(struct sql_context *context, const struct sql_job_kind *
 }
 
 enum status sql_job_cancel(struct sql_context *context, uint64_t id, struct sql_error *error) {
-    struct worker worker = {.server = context->server, .id = id, .lock_timeout_ns = LOCK_TIMEOUT_NS};
+    struct worker worker = {
+        .server = context->server, .id = id, .lock_timeout_ns = LOCK_TIMEOUT_NS};
     struct sql_task task;
     struct error lower;
     JobDescriptor *job = NULL;
@@ -452,7 +460,8 @@ enum status sql_job_cancel(struct sql_context *context, uint64_t id, struct sql_
     enum status status = read_job(task.txn, id, 0, &task.arena, &job, &lower);
     uint32_t role = job != NULL && job->role != 0 ? job->role : SQL_ROLE_ADMINISTRATOR;
     if (sql_task_end(&task, status) == STATUS_NOT_FOUND)
-        return sql_error_set(error, SQLSTATE_UNDEFINED_OBJECT, "job %" PRIu64 " does not exist", id);
+        return sql_error_set(error, SQLSTATE_UNDEFINED_OBJECT, "job %" PRIu64 " does not exist",
+                             id);
     if (status != STATUS_OK) return sql_error_from(error, &lower);
     TRY(sql_access_check_signal(context, role, error));
     context->cannot_repeat = true;

@@ -55,7 +55,8 @@ enum status sql_job_run(struct sql_context *context, const struct sql_job_kind *
                         struct sql_error *error) MUST_CHECK;
 /* Undoes a job, whichever node runs it, independently of the session's transaction. Its worker
  * stops after the current slice. 42704, 42501, 55000: it has completed. UNKNOWN_OUTCOME. */
-enum status sql_job_cancel(struct sql_context *context, uint64_t id, struct sql_error *error) MUST_CHECK;
+enum status sql_job_cancel(struct sql_context *context, uint64_t id,
+                           struct sql_error *error) MUST_CHECK;
 /* Takes over one of which nothing was heard, and runs it. NOT_FOUND: all are finished. BUSY:
  * those that are not are in good hands. Also forgets old ones. */
 enum status sql_job_adopt(struct sql_server *server) MUST_CHECK;

@@ -236,8 +236,10 @@ static enum status write_entries(struct run *run, struct sql_error *error) {
 static enum status give_way_and_renew(void *arg) {
     struct run *run = arg;
     TRY(run->statement_pace.ask(run->statement_pace.arg));
-    double written = run->sort.count > 0 ? (double)run->entries_written / (double)run->sort.count : 0;
-    return run->build->renew(run->build->arg, (uint64_t)((double)run->rows_read * (1 + written) / 2));
+    double written =
+        run->sort.count > 0 ? (double)run->entries_written / (double)run->sort.count : 0;
+    return run->build->renew(run->build->arg,
+                             (uint64_t)((double)run->rows_read * (1 + written) / 2));
 }
 
 static enum status read_and_write(struct run *run, struct sql_walk *walk, struct sql_error *error) {

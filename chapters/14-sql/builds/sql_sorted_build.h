@@ -19,7 +19,8 @@
  * rest. */
 struct sql_sorted_build {
     /* Called about once per millisecond of work, to keep the job's lease. `rows`: the run's
-     * progress, where reading and writing count half each. May suspend. Any failure ends the run. */
+     * progress, where reading and writing count half each. May suspend. Any failure ends the
+     * run. */
     enum status (*renew)(void *arg, uint64_t rows);
     void *arg;
     uint64_t max_rows; /* of a run, after one has failed; 0: no limit */

@@ -4,8 +4,8 @@
 #include "feature_level.h"
 #include "sql_entry_sort.h"
 #include "sql_retention.h"
-#include "sql_walk.h"
 #include "sql_row_rules.h"
+#include "sql_walk.h"
 
 struct sorted_load {
     struct sql_load *load;
@@ -81,7 +81,8 @@ static enum status write_rows(void *arg, const struct sql_batch *rows, struct sq
         entries->maker.table = build->load.writer->table; /* a step may have relocated it */
         TRY(sql_row_entries_make(entries, build->index, rows, r, error));
         for (uint32_t i = 0; i < entries->list.count; i++)
-            TRY(sql_load_put_entry(&build->load, entries->list.keys[i], entries->list.value, entries->unique, error));
+            TRY(sql_load_put_entry(&build->load, entries->list.keys[i], entries->list.value,
+                                   entries->unique, error));
         TRY(sql_load_step(&build->load, error));
     }
     return STATUS_OK;

@@ -26,9 +26,8 @@ static enum status write_row(struct sql_catalog_view *view, struct slice key,
                              const struct buf *value, struct sql_error *error) {
     struct error lower;
     view->changed = true;
-    enum status status = value != NULL
-                             ? txn_put(view->txn, key, buf_slice(value), &lower)
-                             : txn_delete(view->txn, key, &lower);
+    enum status status = value != NULL ? txn_put(view->txn, key, buf_slice(value), &lower)
+                                       : txn_delete(view->txn, key, &lower);
     return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
 }
 
@@ -86,7 +85,8 @@ static enum status mark_dependencies(struct txn *txn, const struct sql_table *ta
 
 static enum status watch_id(struct txn *txn, uint64_t kind, uint64_t id, struct sql_error *error) {
     struct error lower;
-    enum status status = txn_watch_span(txn, SQL_CATALOG_KEY(kind, id), SQL_CATALOG_KEY(kind, id + 1), &lower);
+    enum status status =
+        txn_watch_span(txn, SQL_CATALOG_KEY(kind, id), SQL_CATALOG_KEY(kind, id + 1), &lower);
     return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
 }
 
@@ -151,7 +151,8 @@ enum status sql_catalog_change_table(struct sql_catalog_view *view, const struct
     return sql_catalog_amend_table(view, table, error);
 }
 
-enum status sql_catalog_amend_table(struct sql_catalog_view *view, const struct sql_table *table, struct sql_error *error) {
+enum status sql_catalog_amend_table(struct sql_catalog_view *view, const struct sql_table *table,
+                                    struct sql_error *error) {
     struct sql_table changed = *table;
     changed.version++;
     return write_table(view, &changed, error);
@@ -220,11 +221,13 @@ enum status sql_alter_refuse_busy(const struct sql_table *table, struct sql_erro
     return STATUS_CONFLICT;
 }
 
-uint64_t sql_catalog_busy_table(const struct sql_catalog_view *view, const struct sql_error *error) {
+uint64_t sql_catalog_busy_table(const struct sql_catalog_view *view,
+                                const struct sql_error *error) {
     for (size_t i = view->used.count; i-- > 0;) {
         const struct sql_table *table = sql_catalog_pinned_at(&view->used, i);
         struct sql_error refusal;
-        if (sql_alter_refuse_busy(table, &refusal) != STATUS_OK && strcmp(refusal.message, error->message) == 0)
+        if (sql_alter_refuse_busy(table, &refusal) != STATUS_OK &&
+            strcmp(refusal.message, error->message) == 0)
             return table->id;
     }
     return 0;

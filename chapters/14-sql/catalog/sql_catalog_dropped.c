@@ -89,7 +89,8 @@ enum status sql_catalog_get_dropped(struct txn *txn, struct sql_catalog_name wha
 enum status sql_catalog_first_dropped(struct txn *txn, sql_catalog_is_free *is_free, void *arg,
                                       struct arena *arena, struct sql_catalog_dropped *out,
                                       struct error *error) {
-    struct txn_rows rows = txn_rows_open(txn, (struct txn_scan){SQL_CATALOG_SPAN(KEY_DROPPED), .flags = TXN_LOOSE});
+    struct txn_rows rows =
+        txn_rows_open(txn, (struct txn_scan){SQL_CATALOG_SPAN(KEY_DROPPED), .flags = TXN_LOOSE});
     enum status found = STATUS_NOT_FOUND;
     while (found != STATUS_OK && txn_rows_next(&rows, error)) {
         rows.status = decode(rows.row, out, error);

@@ -13,23 +13,23 @@ enum restore_phase {
 };
 
 /* The numbers are stored. A comment gives the rest of the key, and the value or its header. */
-#define SQL_KEY_KINDS(X) \
-    X(KEY_LAST_ID, 1, RESTORE_CATALOG) /* the last table ID given out */ \
-    X(KEY_NAME, 2, RESTORE_CATALOG) /* schema | name: the ID of a table or index */ \
-    X(KEY_DROPPED, 3, RESTORE_NEVER) /* storage | index: keys to be deleted */ \
-    X(KEY_TABLE, 4, RESTORE_CATALOG) /* id: a descriptor (sql_catalog.proto) */ \
-    X(KEY_STATISTICS, 5, RESTORE_CATALOG) /* id: its copy with newer statistics */ \
-    X(KEY_PLACEMENT, 6, RESTORE_CATALOG) /* id: sql_placement.h */ \
-    X(KEY_DEPENDENTS, 7, RESTORE_CATALOG) /* id | n: a marker for a new dependent object */ \
-    X(KEY_JOB, 10, RESTORE_FINISH) /* id: sql_job.h */ \
-    X(KEY_ADVISORY, 11, RESTORE_NEVER) /* class | key: an advisory or table lock */ \
-    X(KEY_SCOPED_NAME, 20, RESTORE_CATALOG) /* database | schema | name: unless database 0 */ \
-    X(KEY_DATABASE, 21, RESTORE_CATALOG) /* id: a DatabaseDescriptor */ \
-    X(KEY_ROLE, 22, RESTORE_CATALOG) /* oid: a RoleDescriptor */ \
-    X(KEY_VERSION, 23, RESTORE_FINISH) /* 0: the version of all databases and roles */ \
-    X(KEY_DROPPED_NAME, 24, RESTORE_CATALOG) /* name: this database was dropped */ \
-    X(KEY_HOLD, 30, RESTORE_NEVER) /* name: sql_holds.h */ \
-    X(KEY_RESTORE, 31, RESTORE_NEVER) /* 0: the record of a restore */
+#define SQL_KEY_KINDS(X)                                                                           \
+    X(KEY_LAST_ID, 1, RESTORE_CATALOG)       /* the last table ID given out */                     \
+    X(KEY_NAME, 2, RESTORE_CATALOG)          /* schema | name: the ID of a table or index */       \
+    X(KEY_DROPPED, 3, RESTORE_NEVER)         /* storage | index: keys to be deleted */             \
+    X(KEY_TABLE, 4, RESTORE_CATALOG)         /* id: a descriptor (sql_catalog.proto) */            \
+    X(KEY_STATISTICS, 5, RESTORE_CATALOG)    /* id: its copy with newer statistics */              \
+    X(KEY_PLACEMENT, 6, RESTORE_CATALOG)     /* id: sql_placement.h */                             \
+    X(KEY_DEPENDENTS, 7, RESTORE_CATALOG)    /* id | n: a marker for a new dependent object */     \
+    X(KEY_JOB, 10, RESTORE_FINISH)           /* id: sql_job.h */                                   \
+    X(KEY_ADVISORY, 11, RESTORE_NEVER)       /* class | key: an advisory or table lock */          \
+    X(KEY_SCOPED_NAME, 20, RESTORE_CATALOG)  /* database | schema | name: unless database 0 */     \
+    X(KEY_DATABASE, 21, RESTORE_CATALOG)     /* id: a DatabaseDescriptor */                        \
+    X(KEY_ROLE, 22, RESTORE_CATALOG)         /* oid: a RoleDescriptor */                           \
+    X(KEY_VERSION, 23, RESTORE_FINISH)       /* 0: the version of all databases and roles */       \
+    X(KEY_DROPPED_NAME, 24, RESTORE_CATALOG) /* name: this database was dropped */                 \
+    X(KEY_HOLD, 30, RESTORE_NEVER)           /* name: sql_holds.h */                               \
+    X(KEY_RESTORE, 31, RESTORE_NEVER)        /* 0: the record of a restore */
 
 #define SQL_KEY_KIND(name, number, phase) name = (number),
 enum sql_key_kind { SQL_KEY_KINDS(SQL_KEY_KIND) };
@@ -44,7 +44,8 @@ enum { SQL_RESERVED_ID_MAX = 100 };
 
 enum { SQL_CATALOG_PREFIX_BYTES = 16, SQL_CATALOG_KEY_BYTES = 24 };
 
-static inline struct slice sql_catalog_key(uint8_t out[SQL_CATALOG_KEY_BYTES], uint64_t kind, uint64_t id) {
+static inline struct slice sql_catalog_key(uint8_t out[SQL_CATALOG_KEY_BYTES], uint64_t kind,
+                                           uint64_t id) {
     store_u64be(out, SQL_CATALOG_TABLE_ID);
     store_u64be(out + sizeof(uint64_t), kind);
     store_u64be(out + SQL_CATALOG_PREFIX_BYTES, id);
@@ -55,6 +56,7 @@ static inline struct slice sql_catalog_key(uint8_t out[SQL_CATALOG_KEY_BYTES], u
 #define SQL_CATALOG_KEY(kind, id) sql_catalog_key((uint8_t[SQL_CATALOG_KEY_BYTES]){0}, kind, id)
 #define SQL_CATALOG_PREFIX(kind) slice_of(SQL_CATALOG_KEY(kind, 0).data, SQL_CATALOG_PREFIX_BYTES)
 /* Initializes the span of a struct txn_scan to all keys of a kind. */
-#define SQL_CATALOG_SPAN(kind) .start = SQL_CATALOG_PREFIX(kind), .end = SQL_CATALOG_PREFIX((kind) + 1)
+#define SQL_CATALOG_SPAN(kind)                                                                     \
+    .start = SQL_CATALOG_PREFIX(kind), .end = SQL_CATALOG_PREFIX((kind) + 1)
 
 #endif

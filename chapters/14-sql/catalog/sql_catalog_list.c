@@ -44,7 +44,8 @@ static enum status scan_prefix(struct sql_catalog_view *view, uint64_t kind, str
 
 static enum status for_each_page(struct sql_catalog_view *view, uint64_t kind, take_page *take,
                                  struct arena *arena, void *out, struct sql_error *error) {
-    return scan_prefix(view, kind, SQL_CATALOG_PREFIX(kind), SQL_CATALOG_PREFIX_BYTES, 0, take, arena, out, error);
+    return scan_prefix(view, kind, SQL_CATALOG_PREFIX(kind), SQL_CATALOG_PREFIX_BYTES, 0, take,
+                       arena, out, error);
 }
 
 /* Schema and name are the key. */

@@ -26,7 +26,6 @@ struct sql_catalog_cache {
 
 /* ---- keys ------------------------------------------------------------------------------------ */
 
-
 void catalog_put_names_prefix(struct buf *out, uint64_t database_id) {
     buf_append_slice(out, SQL_CATALOG_PREFIX(database_id == 0 ? KEY_NAME : KEY_SCOPED_NAME));
     if (database_id != 0) put_ordered_u64(out, database_id);
@@ -38,7 +37,6 @@ void catalog_put_name_key(struct buf *out, uint64_t database_id, const char *sch
     put_ordered_bytes(out, slice_of_string(schema));
     put_ordered_bytes(out, slice_of_string(name));
 }
-
 
 void sql_catalog_descriptor_key(struct buf *out, uint64_t id) {
     buf_append_slice(out, SQL_CATALOG_KEY(KEY_TABLE, id));
@@ -315,7 +313,8 @@ static enum status read_name(struct sql_catalog_view *view, const char *schema, 
 
 static enum status read_by_id(struct txn *txn, uint64_t kind, uint64_t id, bool peek,
                               struct buf *value, struct sql_error *error) {
-    return read_row(&(struct sql_catalog_view){.txn = txn}, SQL_CATALOG_KEY(kind, id), peek, value, error);
+    return read_row(&(struct sql_catalog_view){.txn = txn}, SQL_CATALOG_KEY(kind, id), peek, value,
+                    error);
 }
 
 /* Leaves `value` empty if there are none. */

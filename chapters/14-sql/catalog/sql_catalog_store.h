@@ -25,9 +25,9 @@
 #define CAIRN_SQL_CATALOG_STORE_H
 
 #include "sql_catalog.h"
+#include "sql_catalog_keys.h"
 #include "sql_state.h"
 #include "txn.h"
-#include "sql_catalog_keys.h"
 
 struct sql_catalog_cache; /* one per node */
 
@@ -157,7 +157,8 @@ enum status sql_catalog_change_table(struct sql_catalog_view *view, const struct
                                      struct sql_error *error) MUST_CHECK;
 /* The same without raising the fence. Only for a change after which the old descriptor is still
  * correct for reads and writes, because other nodes may use it indefinitely. */
-enum status sql_catalog_amend_table(struct sql_catalog_view *view, const struct sql_table *table, struct sql_error *error) MUST_CHECK;
+enum status sql_catalog_amend_table(struct sql_catalog_view *view, const struct sql_table *table,
+                                    struct sql_error *error) MUST_CHECK;
 /* Lets the commit fail if the object's descriptor is written after the read timestamp, or that of
  * anything that depends on it: a view, a default, an owned sequence or a column of its type. So a
  * statement need not validate a listing of the catalog. Nodes of release 0.4 write no markers, so

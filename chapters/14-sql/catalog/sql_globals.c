@@ -13,7 +13,6 @@ enum { DESCRIPTOR_MAX_BYTES = 64 * 1024 };
 
 /* ---- rows ------------------------------------------------------------------------------------ */
 
-
 static struct buf dropped_name_key(const char *name) {
     struct buf key = BUF_INIT;
     buf_append_slice(&key, SQL_CATALOG_PREFIX(KEY_DROPPED_NAME));

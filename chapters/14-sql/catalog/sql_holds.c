@@ -57,7 +57,8 @@ enum status sql_hold_get(struct txn *txn, const char *name, struct arena *arena,
 
 enum status sql_holds_list(struct txn *txn, struct arena *arena, struct sql_hold **holds,
                            size_t *count, struct error *error) {
-    struct txn_rows rows = txn_rows_open(txn, (struct txn_scan){SQL_CATALOG_SPAN(KEY_HOLD), .flags = TXN_LOOSE});
+    struct txn_rows rows =
+        txn_rows_open(txn, (struct txn_scan){SQL_CATALOG_SPAN(KEY_HOLD), .flags = TXN_LOOSE});
     for (*holds = NULL, *count = 0; txn_rows_next(&rows, error);) {
         ARENA_GROW(arena, *holds, *count);
         rows.status = decode(rows.row->key, rows.row->value, arena, &(*holds)[(*count)++], error);

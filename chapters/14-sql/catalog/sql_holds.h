@@ -18,8 +18,8 @@
 
 #include <inttypes.h>
 
-#include "txn.h"
 #include "sql_catalog_keys.h"
+#include "txn.h"
 
 /* The names of the holds of a database's feeds begin with this; it takes the database's id. */
 #define SQL_FEED_HOLD_PREFIX "feed/%" PRIu64 "/"

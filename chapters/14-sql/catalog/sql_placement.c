@@ -5,12 +5,11 @@
 
 #include "co.h"
 #include "row_codec.h"
-#include "txn_rows.h"
 #include "sql_task.h"
+#include "txn_rows.h"
 
 enum { SHARDS_ARE_SPREAD = 0x80 }; /* a flag in the number of shards; feature level 3 */
 #define READ_LIMIT_NS (5 * NS_PER_S)
-
 
 enum status sql_placement_write(struct txn *txn, const struct sql_table *table,
                                 struct sql_error *error) {

@@ -1,8 +1,8 @@
 /* sql_task.c - see sql_task.h. */
 #include "sql_task.h"
 
-
-void sql_task_begin(struct sql_task *task, const struct sql_server *server, uint64_t timeout_ns, enum request_priority priority) {
+void sql_task_begin(struct sql_task *task, const struct sql_server *server, uint64_t timeout_ns,
+                    enum request_priority priority) {
     struct request request = request_init(env_deadline_ns(server->options.env, timeout_ns));
     request.priority = priority;
     *task = (struct sql_task){.txn = txn_begin(server->options.txns, &request)};

@@ -13,7 +13,8 @@ struct sql_task {
 };
 
 /* The task must not move until it ends. Neither function suspends. */
-void sql_task_begin(struct sql_task *task, const struct sql_server *server, uint64_t timeout_ns, enum request_priority priority);
+void sql_task_begin(struct sql_task *task, const struct sql_server *server, uint64_t timeout_ns,
+                    enum request_priority priority);
 /* Rolls back unless the caller has committed, frees the members, and returns `status`. */
 enum status sql_task_end(struct sql_task *task, enum status status);
 

@@ -65,7 +65,7 @@ struct sql_lock_upcalls {
     enum status (*table)(struct sql_context *context, const struct sql_table *table,
                          enum ast_table_lock mode, struct sql_error *error);
     enum status (*for_change)(struct sql_context *context, const struct sql_table *table,
-                                   enum ast_table_lock mode, struct sql_error *error);
+                              enum ast_table_lock mode, struct sql_error *error);
     void (*job)(struct sql_context *context, uint64_t table_id); /* sql_table_locks_enter_job */
 };
 

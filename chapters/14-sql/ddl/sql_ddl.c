@@ -92,7 +92,8 @@ static bool has_foreign_key(const struct ast_create_table *table) {
 
 static bool adds_foreign_key(const struct ast_statement *statement) {
     if (statement->kind == AST_CREATE_TABLE) return has_foreign_key(statement->create_table);
-    for (size_t i = 0; statement->kind == AST_ALTER_TABLE && i < statement->alter_table->action_count; i++)
+    for (size_t i = 0;
+         statement->kind == AST_ALTER_TABLE && i < statement->alter_table->action_count; i++)
         if (has_foreign_key(statement->alter_table->actions[i].add)) return true;
     return false;
 }
@@ -101,7 +102,8 @@ enum status ddl_lock(struct ddl *ddl, const struct sql_table *table, enum ast_ta
     if (ddl->statement == NULL) return STATUS_OK; /* a job, or the removal of temporary objects */
     /* A new foreign key waits for all whom its fences would fail. They include the writers of the
      * parent's other children, which hold ROW SHARE. */
-    if (mode >= AST_LOCK_SHARE_ROW_EXCLUSIVE && adds_foreign_key(ddl->statement) && feature_enabled(ddl->context->server->options.features, FEATURE_LEVEL_2))
+    if (mode >= AST_LOCK_SHARE_ROW_EXCLUSIVE && adds_foreign_key(ddl->statement) &&
+        feature_enabled(ddl->context->server->options.features, FEATURE_LEVEL_2))
         return sql_lock_for_change(ddl->context, table, AST_LOCK_EXCLUSIVE, false, ddl->error);
     /* A rewrite that has lost a conflict would lose it again while the table is busy. */
     bool admits_writers = ddl->alone && !ddl->context->retried;

@@ -75,5 +75,4 @@ enum status ddl_like_expand(struct ddl *ddl, const struct sql_table ***sources) 
 enum status ddl_like_finish(struct ddl *ddl, const struct sql_table *const *sources,
                             const struct sql_table *table) MUST_CHECK;
 
-
 #endif

@@ -1,5 +1,6 @@
 /* sql_ddl_object.h - finds, locks, stores and drops catalog objects of any kind, for a DDL
- * statement that is built in or comes from a plug-in. Functions that return a status may suspend. */
+ * statement that is built in or comes from a plug-in. Functions that return a status may
+ * suspend. */
 #ifndef CAIRN_SQL_DDL_OBJECT_H
 #define CAIRN_SQL_DDL_OBJECT_H
 

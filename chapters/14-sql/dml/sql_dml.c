@@ -103,7 +103,8 @@ enum status dml_note(struct dml *dml, const struct sql_datum *old_row,
                      const struct sql_datum *new_row, struct sql_error *error) {
     if (dml->inverted) TRY(dml->inverted->write(&dml->writer, old_row, new_row, error));
     sql_references_note(dml->references, old_row, new_row);
-    return dml->triggers ? dml->triggers->after(&dml->trigger_write, old_row, new_row, error) : STATUS_OK;
+    return dml->triggers ? dml->triggers->after(&dml->trigger_write, old_row, new_row, error)
+                         : STATUS_OK;
 }
 
 /* ---- INSERT ---------------------------------------------------------------------------------- */
@@ -132,7 +133,8 @@ static enum status insert_batch(struct dml *dml, struct sql_eval_context *contex
                                 const struct sql_batch *batch, struct sql_error *error) {
     sql_row_rules_take(&dml->inserted, batch, NULL);
     if (dml->triggers)
-        TRY(dml->triggers->before(&dml->trigger_write, SQL_ON_INSERT, NULL, NULL, &dml->inserted.rows, error));
+        TRY(dml->triggers->before(&dml->trigger_write, SQL_ON_INSERT, NULL, NULL,
+                                  &dml->inserted.rows, error));
     batch = &dml->inserted.rows;
     if (sql_batch_rows(batch) == 0) return STATUS_OK;
     TRY(sql_row_rules_check(&dml->inserted, context, error));
@@ -199,7 +201,8 @@ enum status dml_assign(struct dml *dml, struct sql_eval_context *context,
         dml->changed.rows.columns[column] = *result;
     }
     if (dml->triggers)
-        TRY(dml->triggers->before(&dml->trigger_write, SQL_ON_UPDATE, batch, places, &dml->changed.rows, error));
+        TRY(dml->triggers->before(&dml->trigger_write, SQL_ON_UPDATE, batch, places,
+                                  &dml->changed.rows, error));
     if (sql_batch_rows(&dml->changed.rows) == 0) return STATUS_OK;
     TRY(sql_row_rules_check(&dml->changed, context, error));
     return sql_batch_check_width(&dml->changed.rows, &dml->context->memory, error);
@@ -234,7 +237,8 @@ static enum status delete_batch(struct dml *dml, struct sql_eval_context *contex
     struct sql_batch rows = *batch;
     (void)context;
     if (dml->triggers)
-        TRY(dml->triggers->before(&dml->trigger_write, SQL_ON_DELETE, batch, dml->plan->row, &rows, error));
+        TRY(dml->triggers->before(&dml->trigger_write, SQL_ON_DELETE, batch, dml->plan->row, &rows,
+                                  error));
     for (uint32_t i = 0; i < sql_batch_rows(&rows); i++) {
         uint32_t at = sql_selected(rows.selection, i);
         if (!load_row(dml, batch, dml->plan->row, at, dml->row)) continue;
@@ -317,7 +321,11 @@ enum status dml_write(struct dml_statement *statement, const struct sql_plan *pl
                       .plan = &plan->write,
                       .run = statement->run};
     if (plan->write.table->trigger_count > 0) {
-        dml.trigger_write = (struct sql_trigger_write){.context = context, .request = dml.request, .plan = dml.plan, .scratch = &dml.scratch, .writes_begun = statement->writes_begun};
+        dml.trigger_write = (struct sql_trigger_write){.context = context,
+                                                       .request = dml.request,
+                                                       .plan = dml.plan,
+                                                       .scratch = &dml.scratch,
+                                                       .writes_begun = statement->writes_begun};
         dml.triggers = sql_plugins_triggers(context->server);
         if (!dml.triggers)
             return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,

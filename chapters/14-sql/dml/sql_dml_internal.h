@@ -5,10 +5,10 @@
 #include "sql_dml.h"
 #include "sql_load.h"
 #include "sql_returning.h"
-#include "sql_triggers.h"
 #include "sql_row_rules.h"
 #include "sql_row_store.h"
 #include "sql_row_writer.h"
+#include "sql_triggers.h"
 
 /* Keys of rows, each once. */
 struct dml_keys {

@@ -440,7 +440,6 @@ enum status sql_load_step(struct sql_load *load, struct sql_error *error) {
     return load->state == SQL_LOAD_IN_PORTIONS ? commit_full_portion(load, error) : STATUS_OK;
 }
 
-
 enum status sql_load_end(struct sql_load *load, enum status status, struct sql_error *error) {
     struct sql_context *context = load->writer->context;
     struct error lower;

@@ -23,8 +23,9 @@ struct sql_trigger_ops {
     /* Runs the BEFORE triggers for the selected `rows`, and unselects those that are to be skipped.
      * For INSERT and UPDATE these are the new rows, whose columns it may replace. Column c of the
      * old rows is old->columns[places[c]]. */
-    enum status (*before)(struct sql_trigger_write *write, enum sql_row_event event, const struct sql_batch *old,
-                          const uint32_t *places, struct sql_batch *rows, struct sql_error *error);
+    enum status (*before)(struct sql_trigger_write *write, enum sql_row_event event,
+                          const struct sql_batch *old, const uint32_t *places,
+                          struct sql_batch *rows, struct sql_error *error);
     /* As sql_references_note. */
     enum status (*after)(struct sql_trigger_write *write, const struct sql_datum *old_row,
                          const struct sql_datum *new_row, struct sql_error *error);

@@ -31,7 +31,7 @@ struct sql_table_request {
     const struct sql_table *table;
     struct sql_table_lock lock;
     bool nowait, claimed, waited;
-    bool spares_writers; /* do not break the locks of a node that does not answer */
+    bool spares_writers;   /* do not break the locks of a node that does not answer */
     uint64_t job_table_id; /* not 0: it waits for the job on this table, and `table` is NULL */
     /* Set by a caller that will check the descriptor if a lock was announced since the node's last
      * finding. The new finding is then left here, and counts only after that check. */
@@ -161,14 +161,17 @@ static enum status try_replicated(struct sql_session *session, struct sql_table_
     if (!request->claimed) return STATUS_WOULD_BLOCK;
     TRY(announce(session, request, &all_answered, error));
     add(&session->table_locks, request->lock); /* already now, so that later claims see it */
-    enum status status = all_answered || request->spares_writers ? STATUS_OK : finish_without_answer(session, request, error);
+    enum status status = all_answered || request->spares_writers
+                             ? STATUS_OK
+                             : finish_without_answer(session, request, error);
     if (status != STATUS_OK) session->table_locks.count--;
     return status;
 }
 
 /* ---- waiting --------------------------------------------------------------------------------- */
 
-static enum status try_job(struct sql_session *session, uint64_t table_id, struct sql_error *error) {
+static enum status try_job(struct sql_session *session, uint64_t table_id,
+                           struct sql_error *error) {
     struct txn *txn = txn_begin(session->context.server->options.txns, &session->context.request);
     struct sql_table table = {0};
     struct arena arena = {0};
@@ -177,7 +180,10 @@ static enum status try_job(struct sql_session *session, uint64_t table_id, struc
     Cairn__SessionLocks own = CAIRN__SESSION_LOCKS__INIT;
     sql_table_locks_describe(session, table_id, &arena, &own);
     bool has_key = sql_table_has_new_reference(&table); /* these modes are those of the last step */
-    if (status == STATUS_CONFLICT && !sql_locks_hold_against(&own, table_id, has_key ? AST_LOCK_EXCLUSIVE : AST_LOCK_SHARE_UPDATE_EXCLUSIVE, has_key)) {
+    if (status == STATUS_CONFLICT &&
+        !sql_locks_hold_against(&own, table_id,
+                                has_key ? AST_LOCK_EXCLUSIVE : AST_LOCK_SHARE_UPDATE_EXCLUSIVE,
+                                has_key)) {
         sql_error_clear(error);
         status = STATUS_WOULD_BLOCK;
     }
@@ -192,8 +198,8 @@ static enum status attempt(struct sql_session *session, struct sql_table_request
     return (request->lock.replicated ? try_replicated : try_local)(session, request, error);
 }
 
-static enum status retry_until_granted(struct sql_session *session, struct sql_table_request *request,
-                            struct sql_error *error) {
+static enum status retry_until_granted(struct sql_session *session,
+                                       struct sql_table_request *request, struct sql_error *error) {
     struct sql_context *context = &session->context;
     struct env *env = context->server->options.env;
     uint64_t start_ns = env_now_ns(env), search_ns = start_ns + SQL_DEADLOCK_SEARCH_NS;
@@ -206,7 +212,8 @@ static enum status retry_until_granted(struct sql_session *session, struct sql_t
         }
         uint64_t pause_ns =
             backoff_pause_ns(&context->server->prng, PAUSE_MIN_NS, PAUSE_MAX_NS, attempts);
-        if (co_sleep(env, pause_ns) != STATUS_OK || (context->request.cancel && context->request.cancel->cancelled))
+        if (co_sleep(env, pause_ns) != STATUS_OK ||
+            (context->request.cancel && context->request.cancel->cancelled))
             return sql_error_from_status(error, STATUS_CANCELLED);
         sql_statement_go_on(context);
         enum status status = attempt(session, request, error);
@@ -214,7 +221,8 @@ static enum status retry_until_granted(struct sql_session *session, struct sql_t
     }
 }
 
-static enum status wait_for(struct sql_session *session, struct sql_table_request *request, struct sql_error *error) {
+static enum status wait_for(struct sql_session *session, struct sql_table_request *request,
+                            struct sql_error *error) {
     request->waited = true;
     request->since_us = session->context.clock.now_us(session);
     session->table_locks.wanted = request;
@@ -366,15 +374,16 @@ static enum status watch_rows(struct txn *txn, const struct sql_table *table,
 
 /* SHARE ROW EXCLUSIVE would keep writers out too. But it admits SELECT FOR UPDATE, and the UPDATE
  * that follows would deadlock with that of a migration. */
-enum status sql_table_locks_for_change(struct sql_context *context,
-                                            const struct sql_table *table, enum ast_table_lock mode,
-                                            struct sql_error *error) {
+enum status sql_table_locks_for_change(struct sql_context *context, const struct sql_table *table,
+                                       enum ast_table_lock mode, struct sql_error *error) {
     struct sql_session *session = sql_session_of(context);
     if (!sql_has_rows(table) || sql_system_is(table) || is_private(context, table))
         return sql_table_locks_take(context, table, mode, error);
     struct sql_table_lock wanted = {
         .table_id = table->id,
-        .mode = mode > AST_LOCK_EXCLUSIVE ? AST_LOCK_EXCLUSIVE : mode == AST_LOCK_SHARE ? AST_LOCK_SHARE_ROW_EXCLUSIVE : mode,
+        .mode = mode > AST_LOCK_EXCLUSIVE ? AST_LOCK_EXCLUSIVE
+                : mode == AST_LOCK_SHARE  ? AST_LOCK_SHARE_ROW_EXCLUSIVE
+                                          : mode,
         .replicated = feature_enabled(context->server->options.features, FEATURE_LEVEL_2) &&
                       sql_advisory_has_room_for_claim(context->server)};
     if (mode == AST_LOCK_SHARE && !find_covering(&session->table_locks, &wanted)) {
@@ -382,9 +391,12 @@ enum status sql_table_locks_for_change(struct sql_context *context,
         TRY(sql_advisory_read_claims(session, table->id, &claims, error));
         if (claims.others & 1U << AST_LOCK_SHARE) wanted.mode = AST_LOCK_SHARE;
     }
-    struct sql_table_request request = {.table = table, .lock = wanted, .spares_writers = mode < AST_LOCK_SHARE};
-    if (!find_covering(&session->table_locks, &wanted)) TRY(acquire_or_withdraw(session, &request, error));
-    if (request.spares_writers && (request.waited || txn_isolation_level(context->txn) == TXN_READ_COMMITTED))
+    struct sql_table_request request = {
+        .table = table, .lock = wanted, .spares_writers = mode < AST_LOCK_SHARE};
+    if (!find_covering(&session->table_locks, &wanted))
+        TRY(acquire_or_withdraw(session, &request, error));
+    if (request.spares_writers &&
+        (request.waited || txn_isolation_level(context->txn) == TXN_READ_COMMITTED))
         return catch_up_with_table(context, table, error);
     if (request.spares_writers) return STATUS_OK;
     struct sql_table_lock *held = find_covering(&session->table_locks, &wanted);
@@ -397,14 +409,17 @@ enum status sql_table_locks_for_change(struct sql_context *context,
 
 /* Its ID is no table's, but pg_locks shows it as the table's OID. */
 static struct sql_table_lock job_lock(uint64_t table_id) {
-    return (struct sql_table_lock){.table_id = UINT64_C(1) << 63 | sql_table_oid(table_id), .mode = AST_LOCK_SHARE_UPDATE_EXCLUSIVE, .replicated = true};
+    return (struct sql_table_lock){.table_id = UINT64_C(1) << 63 | sql_table_oid(table_id),
+                                   .mode = AST_LOCK_SHARE_UPDATE_EXCLUSIVE,
+                                   .replicated = true};
 }
 
 void sql_table_locks_enter_job(struct sql_context *context, uint64_t table_id) {
     add(&sql_session_of(context)->table_locks, job_lock(table_id));
 }
 
-enum status sql_table_locks_await_job(struct sql_session *session, uint64_t table_id, struct sql_error *error) {
+enum status sql_table_locks_await_job(struct sql_session *session, uint64_t table_id,
+                                      struct sql_error *error) {
     struct sql_table_request request = {.lock = job_lock(table_id), .job_table_id = table_id};
     sql_error_clear(error);
     return wait_for(session, &request, error);

@@ -34,16 +34,18 @@ enum status sql_table_locks_take(struct sql_context *context, const struct sql_t
                                  enum ast_table_lock mode, struct sql_error *error) MUST_CHECK;
 /* For sql_lock_for_change. Readers never wait: ACCESS EXCLUSIVE becomes EXCLUSIVE. Two changes of
  * one descriptor cannot both commit, so SHARE becomes SHARE ROW EXCLUSIVE.
- * Below feature level 2, and beyond the node's limit on claims, the lock is local and only invariant 4 holds. */
-enum status sql_table_locks_for_change(struct sql_context *context,
-                                            const struct sql_table *table, enum ast_table_lock mode,
-                                            struct sql_error *error) MUST_CHECK;
+ * Below feature level 2, and beyond the node's limit on claims, the lock is local and only
+ * invariant 4 holds. */
+enum status sql_table_locks_for_change(struct sql_context *context, const struct sql_table *table,
+                                       enum ast_table_lock mode,
+                                       struct sql_error *error) MUST_CHECK;
 /* A job holds no lock between its steps, so others wait for it by polling the descriptor. Each step
  * only registers as a holder, for deadlock detection and pg_blocking_pids. */
 void sql_table_locks_enter_job(struct sql_context *context, uint64_t table_id);
 /* Waits until sql_alter_refuse_busy accepts the table. 55P03, 40P01, CANCELLED. CONFLICT: the job
  * cannot end before this transaction. */
-enum status sql_table_locks_await_job(struct sql_session *session, uint64_t table_id, struct sql_error *error) MUST_CHECK;
+enum status sql_table_locks_await_job(struct sql_session *session, uint64_t table_id,
+                                      struct sql_error *error) MUST_CHECK;
 /* For LOCK TABLE. Sets *excluded, unless no other transaction can have ended because of the request
  * or ahead of it: then what the caller has read of the catalog may be out of date. 55P03, 40P01,
  * 40001, 53200, CANCELLED. */

@@ -7,7 +7,6 @@
 
 extern const struct system_schema system_globals, system_privileges;
 
-
 /* By name or by OID; *out is NULL for an unknown OID. */
 enum status system_find_database(struct sql_context *context, const struct sql_datum *named,
                                  struct arena *arena, const DatabaseDescriptor **out,

@@ -1,4 +1,5 @@
-/* sql_system_rows.h - lists the rows of a system table from a statement's snapshot of the catalog. */
+/* sql_system_rows.h - lists the rows of a system table from a statement's snapshot of the
+ * catalog. */
 #ifndef CAIRN_SQL_SYSTEM_ROWS_H
 #define CAIRN_SQL_SYSTEM_ROWS_H
 

@@ -18,13 +18,13 @@ struct comparison {
     struct sql_row_entries expected;
 };
 
-
 /* Computes the entries that a stored row must have. */
 static enum status expect_entries(struct comparison *check, struct slice key, struct slice value,
                                   struct sql_error *error) {
     if (check->page->sums != NULL && co_yield() != STATUS_OK) /* a document can take long */
         return sql_error_from_status(error, STATUS_CANCELLED);
-    return sql_row_entries_decode(&check->expected, check->index, (struct txn_row){key, value}, check->arena, error);
+    return sql_row_entries_decode(&check->expected, check->index, (struct txn_row){key, value},
+                                  check->arena, error);
 }
 
 static int compare_keys(const void *a, const void *b) {
@@ -33,7 +33,8 @@ static int compare_keys(const void *a, const void *b) {
 
 static bool is_expected(const struct comparison *check, struct slice key) {
     return check->expected.list.count > 0 &&
-           bsearch(&key, check->expected.list.keys, check->expected.list.count, sizeof(key), compare_keys);
+           bsearch(&key, check->expected.list.keys, check->expected.list.count, sizeof(key),
+                   compare_keys);
 }
 
 static void count_mismatch(struct comparison *check, struct slice key) {

@@ -19,9 +19,9 @@ enum { SQL_CHECK_PAGE_MAX = 1024, SQL_CHECK_BUCKETS = 4096 };
 
 struct sql_check_page {
     uint32_t index_id;
-    bool scans_index;                        /* false: it scans the table */
-    struct slice start;                      /* `next` of the previous page; empty for the first */
-    uint32_t limit;                          /* of keys: 1 to SQL_CHECK_PAGE_MAX */
+    bool scans_index;   /* false: it scans the table */
+    struct slice start; /* `next` of the previous page; empty for the first */
+    uint32_t limit;     /* of keys: 1 to SQL_CHECK_PAGE_MAX */
     const struct sql_server *server;
     /* Empty, or a byte per bucket. Nonzero: the rows of its entries are not looked up. */
     struct slice skipped;

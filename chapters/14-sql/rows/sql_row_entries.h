@@ -23,16 +23,21 @@ struct sql_row_entries {
 };
 
 /* `arena` outlives `entries`. */
-void sql_row_entries_init(struct sql_row_entries *entries, struct arena *arena, const struct sql_server *server, const struct sql_table *table);
+void sql_row_entries_init(struct sql_row_entries *entries, struct arena *arena,
+                          const struct sql_server *server, const struct sql_table *table);
 void sql_row_entries_deinit(struct sql_row_entries *entries);
 /* For row `at` of a page (sql_walk.h), in table->indexes[index]. 54000, CANCELLED; also fails as
  * the index's expressions do. */
-enum status sql_row_entries_make(struct sql_row_entries *entries, uint32_t index, const struct sql_batch *rows, uint32_t at, struct sql_error *error) MUST_CHECK;
+enum status sql_row_entries_make(struct sql_row_entries *entries, uint32_t index,
+                                 const struct sql_batch *rows, uint32_t at,
+                                 struct sql_error *error) MUST_CHECK;
 /* The same for a stored row, which is decoded into `arena`. CORRUPT. */
-enum status sql_row_entries_decode(struct sql_row_entries *entries, uint32_t index, struct txn_row row, struct arena *arena, struct sql_error *error) MUST_CHECK;
+enum status sql_row_entries_decode(struct sql_row_entries *entries, uint32_t index,
+                                   struct txn_row row, struct arena *arena,
+                                   struct sql_error *error) MUST_CHECK;
 
 /* Puts an entry without any check, or deletes it if `value` is NULL. Charges the session. */
 enum status sql_entry_write(struct sql_context *context, struct txn *txn, struct slice key,
-                             const struct slice *value, struct sql_error *error) MUST_CHECK;
+                            const struct slice *value, struct sql_error *error) MUST_CHECK;
 
 #endif

@@ -5,10 +5,10 @@
 #include "sql_catalog_codec.h"
 #include "sql_database.h"
 #include "sql_roles.h"
+#include "sql_session_internal.h"
 #include "sql_settings.h"
 #include "sql_statement_table.h"
 #include "sql_text.h"
-#include "sql_session_internal.h"
 
 #define CONNECT_LIMIT_NS (1 * NS_PER_S)
 #define AUTHENTICATED_LIMIT_NS (10 * NS_PER_S)

@@ -7,10 +7,10 @@
 #include "mem.h"
 #include "sql_lexer.h"
 #include "sql_retention.h"
+#include "sql_session_internal.h"
 #include "sql_settings.h"
 #include "sql_statement_table.h"
 #include "txn_history.h"
-#include "sql_session_internal.h"
 
 /* As settings spell them. What nobody chose is strict. */
 static const char *const levels[] = {[AST_ISOLATION_DEFAULT] = "serializable",

@@ -18,10 +18,10 @@
 #include "sql_history.h"
 #include "sql_parser.h"
 #include "sql_portal.h"
+#include "sql_session_internal.h"
 #include "sql_statement.h"
 #include "sql_system.h"
 #include "sql_transaction.h"
-#include "sql_session_internal.h"
 
 /* ---- binding --------------------------------------------------------------------------------- */
 

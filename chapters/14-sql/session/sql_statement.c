@@ -30,12 +30,12 @@
 #include "sql_run.h"
 #include "sql_statement_stats.h"
 #include "sql_system.h"
+#include "sql_table_locks.h"
 #include "sql_trace.h"
 #include "sql_transaction.h"
 #include "sql_undo.h"
 #include "txn_history.h"
 #include "txn_locks.h"
-#include "sql_table_locks.h"
 
 enum { ATTEMPTS_MAX = 30, REPLANS_MAX = 8, RESTARTS_MAX = 30 };
 /* Attempts that only found another schema change ahead of them are counted separately. */

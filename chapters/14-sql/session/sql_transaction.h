@@ -2,8 +2,8 @@
 #ifndef CAIRN_SQL_TRANSACTION_H
 #define CAIRN_SQL_TRANSACTION_H
 
-#include "sql_statement_table.h"
 #include "sql_session_internal.h"
+#include "sql_statement_table.h"
 
 /* Begins the session's transaction; it has none. Most callers want sql_transaction. */
 struct txn *sql_transaction_begin(struct sql_session *session);

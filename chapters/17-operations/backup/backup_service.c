@@ -52,7 +52,6 @@ struct restore_record {
     bool finished;
 };
 
-
 static enum status read_record(struct call *call, unsigned flags, struct restore_record *out,
                                struct error *error) {
     *out = (struct restore_record){0};

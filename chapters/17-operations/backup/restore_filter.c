@@ -5,13 +5,13 @@
 
 #include "backup_format.h"
 #include "codec.h"
+#include "mem.h"
 #include "row_codec.h"
 #include "rpc.h"
 #include "sql_catalog.pb-c.h"
 #include "sql_catalog_codec.h"
 #include "sql_catalog_store.h"
 #include "sql_path.h"
-#include "mem.h"
 
 /* A storage id with an index id, or a table id with DESCRIPTOR. */
 enum { DESCRIPTOR = 0 };

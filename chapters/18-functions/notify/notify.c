@@ -77,21 +77,24 @@ struct notify_tree {
 
 static enum status run_notify(struct sql_command *command) {
     const struct notify_tree *tree = command->statement->plugin.tree;
-    return notify(sql_session_context(command->session), slice_of_string(tree->channel), tree->payload,
-                  command->arena, command->error);
+    return notify(sql_session_context(command->session), slice_of_string(tree->channel),
+                  tree->payload, command->arena, command->error);
 }
 
 static enum status run_listen(struct sql_command *command) {
     const struct notify_tree *tree = command->statement->plugin.tree;
     struct sql_context *context = sql_session_context(command->session);
-    if (context->sink->notification == NULL) return sql_error_set(command->error, SQLSTATE_FEATURE_NOT_SUPPORTED, "this statement is not supported");
+    if (context->sink->notification == NULL)
+        return sql_error_set(command->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                             "this statement is not supported");
     TRY(require_level(context, "LISTEN", command->error));
     return record(context, OUTBOX_LISTEN, tree->channel, "", command->error);
 }
 
 static enum status run_unlisten(struct sql_command *command) {
     const struct notify_tree *tree = command->statement->plugin.tree;
-    return record(sql_session_context(command->session), OUTBOX_UNLISTEN, tree->channel, "", command->error);
+    return record(sql_session_context(command->session), OUTBOX_UNLISTEN, tree->channel, "",
+                  command->error);
 }
 
 static enum status discard(struct sql_context *context, struct sql_error *error) {

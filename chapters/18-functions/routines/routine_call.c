@@ -12,8 +12,8 @@
 #include "sql_acl.h"
 #include "sql_catalog_store.h"
 #include "sql_inner.h"
-#include "sql_run.h"
 #include "sql_plugin_api.h"
+#include "sql_run.h"
 #include "trigger.h"
 #include "txn_history.h"
 
@@ -327,8 +327,7 @@ static enum status call_entry(struct sql_context *context, struct routine_entry 
 
 /* NULL without a session, and on a node without this plug-in. */
 static struct sql_context *context_of(const struct sql_objects *objects) {
-    struct sql_context *context =
-        objects ? sql_session_context(objects->context) : NULL;
+    struct sql_context *context = objects ? sql_session_context(objects->context) : NULL;
     return context && sql_plugin_node_state(context->server, &routines_plugin) ? context : NULL;
 }
 

@@ -9,8 +9,8 @@
 #include "sql_dml.h"
 #include "sql_inner.h"
 #include "sql_load.h"
-#include "sql_plugin_api.h"
 #include "sql_path.h"
+#include "sql_plugin_api.h"
 #include "sql_run.h"
 #include "txn_locks.h"
 

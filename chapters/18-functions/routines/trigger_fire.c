@@ -8,8 +8,8 @@
 #include "mem.h"
 #include "routine_call.h"
 #include "sql_array.h"
-#include "sql_plugin_api.h"
 #include "sql_expect.h"
+#include "sql_plugin_api.h"
 #include "sql_references.h"
 #include "trigger.h"
 
@@ -218,7 +218,8 @@ static bool sets_a_column(const struct sql_plan_write *plan, const TriggerDescri
     return trigger->n_update_of == 0;
 }
 
-static enum status arm(struct sql_trigger_write *dml, struct firing **out, struct sql_error *error) {
+static enum status arm(struct sql_trigger_write *dml, struct firing **out,
+                       struct sql_error *error) {
     const struct sql_table *table = dml->plan->table;
     if ((*out = dml->state)) return STATUS_OK;
     struct firing *firing = *out = dml->state =
@@ -271,15 +272,16 @@ static void read_new_row(const struct firing *firing, const struct sql_batch *ro
 }
 
 /* False: the statement has written this row already, and will leave it alone. */
-static bool read_old_row(struct sql_trigger_write *dml, const struct sql_batch *old, const uint32_t *places,
-                         uint32_t at, struct sql_datum *row) {
+static bool read_old_row(struct sql_trigger_write *dml, const struct sql_batch *old,
+                         const uint32_t *places, uint32_t at, struct sql_datum *row) {
     for (uint32_t c = 0; c < dml->plan->table->column_count; c++)
         row[c] = sql_column_get(&old->columns[places[c]], at);
     return !sql_trigger_row_is_written(dml, row);
 }
 
-static enum status before(struct sql_trigger_write *dml, enum sql_row_event event, const struct sql_batch *old,
-                          const uint32_t *places, struct sql_batch *rows, struct sql_error *error) {
+static enum status before(struct sql_trigger_write *dml, enum sql_row_event event,
+                          const struct sql_batch *old, const uint32_t *places,
+                          struct sql_batch *rows, struct sql_error *error) {
     struct arena *scratch = dml->scratch;
     struct firing *firing;
     TRY(arm(dml, &firing, error));

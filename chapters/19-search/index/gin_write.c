@@ -7,9 +7,8 @@
 #include "gin_search.h"
 #include "gin_terms.h"
 #include "mem.h"
-#include "sql_row_writer.h"
 #include "sql_row_entries.h"
-
+#include "sql_row_writer.h"
 
 struct change {
     struct sql_row_writer *writer;
@@ -70,9 +69,9 @@ static enum status write_index(struct change *change, const struct sql_index *in
     for (uint32_t i = 0; i < removed.count; i++)
         TRY(sql_entry_write(writer->context, writer->txn, removed.items[i], NULL, error));
     for (uint32_t i = 0; i < added.count; i++)
-        TRY(change->moves
-                ? put_at_flush(writer, added.items[i], after.value, error)
-                : sql_entry_write(writer->context, writer->txn, added.items[i], &after.value, error));
+        TRY(change->moves ? put_at_flush(writer, added.items[i], after.value, error)
+                          : sql_entry_write(writer->context, writer->txn, added.items[i],
+                                            &after.value, error));
     return STATUS_OK;
 }
 
