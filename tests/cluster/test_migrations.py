@@ -41,6 +41,19 @@ def migrations_behave_as_in_postgresql_through_any_node():
             "a: commit -> COMMIT",
             "b -> INSERT 0 1",
             "b: select m from t -> blue blue"])
+        play(sessions, "unlike in PostgreSQL, index builds take turns", [
+            "a: begin isolation level LEVEL; create unique index one on t (v)",
+            "b: begin; insert into log values (1)",
+            "b: create index two on t (v); commit -> waits",
+            "s: begin; create index three on t (v); commit -> waits",
+            "c: create index four on t (v) -> waits",
+            "a: commit -> COMMIT", "b -> COMMIT", "s -> COMMIT", "c -> CREATE INDEX",
+            "a: select indexname from pg_indexes where tablename = 't' order by 1 -> four one t_pkey three two"])
+        play(sessions, "unlike in PostgreSQL, a new foreign key waits for those who have locked a parent", [
+            "c: create table child (id int references t)",
+            "b: begin; insert into child values (1)",
+            "a: begin; alter table log add foreign key (n) references t; commit -> waits",
+            "b: commit -> COMMIT", "a -> COMMIT"])
         play(sessions, "the lock moves an older snapshot", [
             "a: begin isolation level LEVEL; select from log",
             "b: insert into t values (2, 20)",
@@ -49,6 +62,31 @@ def migrations_behave_as_in_postgresql_through_any_node():
             "a: begin isolation level LEVEL; create table new as select * from t",
             "b: insert into t values (2, 20)",
             "a: drop table t -> 40001"], LEVELS[1:])
+
+
+def job_that_waits(action):
+    """Session a runs a job on log, which stops until c releases its advisory lock."""
+    return ["c: insert into log values (1); select pg_advisory_lock(1)",
+            f"a: alter table log {action}, add check (case n when 1 then pg_advisory_xact_lock(1) is not null end) -> job"]
+
+
+@test
+def statements_and_jobs_wait_for_each_other():
+    release, key = "c: select pg_advisory_unlock(1)", "add foreign key (n) references t on delete cascade"
+    with Cluster() as cluster:
+        sessions = Sessions(cluster.nodes)
+        play(sessions, "changes wait for a job", job_that_waits("add x int") + [
+            "b: set lock_timeout = 20", "b: alter table log add y int -> 55P03", "b: reset lock_timeout",
+            "b: begin; update t set v = 11", "b: alter table log add y int; commit -> waits",
+            "s: create index on log (n) -> waits",
+            release, "a -> ALTER TABLE", "b -> COMMIT", "s -> CREATE INDEX"])
+        play(sessions, "a cascade waits for its new key", job_that_waits(key) + [
+            "b: begin; select from t", "b: delete from t; commit -> waits",
+            release, "a -> ALTER TABLE", "b -> COMMIT", "b: select count(*) from log -> 0"])
+        play(sessions, "the end of a new key's job waits for writers", job_that_waits(key) + [
+            "b: begin; insert into log values (null)", release, "a -> job", "b: commit -> COMMIT", "a -> ALTER TABLE"])
+        play(sessions, "a deadlock with a job", job_that_waits("add x int") + [
+            "c: alter table log add y int -> 40P01", release, "a -> ALTER TABLE"])
 
 
 @test

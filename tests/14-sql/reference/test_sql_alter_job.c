@@ -3,6 +3,7 @@
  * Each ALTER also adds a check that waits for an advisory lock at row 3000. So the job stands still
  * half way for as long as the test wants. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "harness.h"
@@ -150,6 +151,37 @@ SQL_TEST("8", 0, a_key_that_is_cancelled_has_deleted_no_rows) {
     end_alter(client, "57014");
     assert_answer("DELETE 8\n", client, "DELETE FROM p");
     assert_true_that(client, "SELECT count(*) = 5000 FROM t");
+}
+
+static const char *cancel_first_job(struct client *client) {
+    static char text[64];
+    snprintf(text, sizeof(text), "CANCEL JOB %llu", strtoull(strchr(run(client, "SHOW JOBS"), '\n'), NULL, 10));
+    return text;
+}
+
+SQL_TEST("8", 0, cancel_job_undoes_a_job_without_the_help_of_its_worker) {
+    fill_thousands(client);
+    run(client, "CREATE ROLE other");
+    begin_alter(client, "ADD n serial UNIQUE");
+    const char *cancel = cancel_first_job(client);
+    run(client, "SET ROLE other");
+    assert_fails("42501", client, cancel);
+    run(client, "RESET ROLE");
+    assert_answer("CANCEL JOB\n", client, cancel);
+    assert_answer("ALTER TABLE\n", client, "ALTER TABLE t ADD n int");
+    end_alter(client, "57014");
+    assert_true_that(client, "SELECT count(n) = 0 FROM t");
+    assert_answer("CANCEL JOB\n", client, cancel);
+}
+
+SQL_TEST("8", 0, cancel_job_refuses_a_job_that_is_complete_or_unknown) {
+    fill_thousands(client);
+    assert_answer("CREATE INDEX\n", client, "CREATE INDEX by_v ON t (v)");
+    assert_fails("55000", client, cancel_first_job(client));
+    assert_fails("42704", client, "CANCEL JOB 1");
+    assert_fails("42601", client, "CANCEL JOB");
+    assert_fails("42601", client, "CANCEL 1");
+    assert_answer("DROP INDEX\n", client, "DROP INDEX by_v");
 }
 
 SQL_TEST("8", 0, the_table_may_be_truncated_meanwhile_but_not_altered) {

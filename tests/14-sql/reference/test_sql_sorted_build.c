@@ -192,6 +192,28 @@ SQL_TEST("6", 0, a_sorted_build_reports_duplicates) {
     }
 }
 
+static void build_with_duplicate(void *client) {
+    query_fails(client, "CREATE UNIQUE INDEX by_v ON t (v)", "is duplicated");
+    client_close(client);
+}
+
+/* The smallest key is a duplicate, so the run writes no entry. 256 rows precede the run. */
+SQL_TEST("6", 0, a_job_reports_progress_before_its_sort_ends) {
+    static struct client builder;
+    const struct sql_server *server = client->session->context.server;
+    bool moved = false;
+    create_table(client);
+    query_succeeds(client, "UPDATE t SET v = -1 WHERE id IN (2000, 3000)");
+    client_open(&builder, client->fixture);
+    fixture_spawn(client->fixture, build_with_duplicate, &builder);
+    while (server->sessions > 1) {
+        const char *jobs = run(client, "SHOW JOBS");
+        moved |= strstr(jobs, "|running") && !strstr(jobs, "|0|") && !strstr(jobs, "|256|");
+        assert_status(STATUS_OK, co_yield());
+    }
+    assert_true(moved);
+}
+
 SQL_TEST("6", 0, a_build_succeeds_with_little_memory_and_with_no_temporary_space) {
     struct sql_server *server = client->session->context.server;
     create_table(client);
