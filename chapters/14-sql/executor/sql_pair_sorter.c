@@ -4,13 +4,10 @@
 #include "mem.h"
 #include "sql_sorter.h"
 
-/* An integer beside each key decides most comparisons without a cache miss for the key itself, like
- * PostgreSQL's abbreviated keys. */
-enum { ABBREVIATION, KEY, VALUE, COLUMN_COUNT };
-enum { PIVOT_BYTES = 120 };
+enum { KEY, VALUE, COLUMN_COUNT };
 
-static const enum sql_type column_types[COLUMN_COUNT] = {SQL_INT8, SQL_BYTEA, SQL_BYTEA};
-static const struct sql_sort_key sort_keys[] = {{.column = ABBREVIATION}, {.column = KEY}};
+static const enum sql_type column_types[COLUMN_COUNT] = {SQL_BYTEA, SQL_BYTEA};
+static const struct sql_sort_key sort_keys[] = {{.column = KEY}};
 
 struct sql_pair_sorter {
     struct pace pace; /* of its own, because a lack of memory can stop a pace for good */
@@ -22,8 +19,6 @@ struct sql_pair_sorter {
     struct sql_batch *output; /* NULL: none is at hand */
     uint32_t next_row;        /* of `output` */
     struct sql_pair current;
-    bool has_pivot;
-    uint8_t pivot[PIVOT_BYTES]; /* the first key, cut or padded with zeros */
 };
 
 static enum status ask_outer_pace(void *arg) {
@@ -58,29 +53,8 @@ void sql_pair_sorter_free(struct sql_pair_sorter *sorter) {
     mem_free(sorter);
 }
 
-static uint8_t byte_at(struct slice key, size_t at) { return at < key.len ? key.data[at] : 0; }
-
-/* The keys of an index often share their first bytes, so those make a poor abbreviation. Instead,
- * the top byte says where the key first differs from the pivot: the earlier it does, the further
- * below or above the pivot it sorts. The other seven bytes are the key's from there on. A smaller
- * key never has a larger abbreviation. */
-static int64_t abbreviate(const uint8_t *pivot, struct slice key) {
-    size_t shared = 0;
-    while (shared < PIVOT_BYTES && byte_at(key, shared) == pivot[shared])
-        shared++;
-    int64_t word = PIVOT_BYTES - (int64_t)shared;
-    if (word > 0 && byte_at(key, shared) < pivot[shared]) word = -word;
-    for (size_t i = 0; i < sizeof word - 1; i++)
-        word = word * 256 + byte_at(key, shared + i);
-    return word;
-}
-
 enum status sql_pair_sorter_add(struct sql_pair_sorter *sorter, struct sql_pair pair,
                                 struct sql_error *error) {
-    for (size_t i = 0; !sorter->has_pivot && i < PIVOT_BYTES; i++)
-        sorter->pivot[i] = byte_at(pair.key, i);
-    sorter->has_pivot = true;
-    sorter->input.columns[ABBREVIATION].integers[0] = abbreviate(sorter->pivot, pair.key);
     sorter->input.columns[KEY].texts[0] = pair.key;
     sorter->input.columns[VALUE].texts[0] = pair.value;
     return sql_sorter_add(sorter->rows, &sorter->input, UINT64_MAX, error);

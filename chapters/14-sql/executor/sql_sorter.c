@@ -7,6 +7,7 @@
 #include "sql_sorter.h"
 
 #include "mem.h"
+#include "sql_abbreviation.h"
 
 /* A run that is being merged, at its next row. */
 struct head {
@@ -100,39 +101,76 @@ static int compare_kept(const struct sql_sorter *sorter, uint32_t a, uint32_t b)
     return compare_with_kept(sorter, sql_row_store_chunk(&sorter->store, a), a % SQL_BATCH_ROWS, b);
 }
 
+/* The abbreviation of the first key decides most comparisons without a cache miss for the row. */
+struct sort_entry {
+    int64_t abbreviation;
+    uint32_t number;
+};
+
+static int64_t abbreviate(const struct sql_sorter *sorter, uint32_t number, struct slice *pivot) {
+    if (sorter->key_count == 0) return 0;
+    const struct sql_sort_key *key = &sorter->keys[0];
+    const struct sql_column *column = sql_row_store_column(&sorter->store, number, key->column);
+    uint32_t row = number % SQL_BATCH_ROWS;
+    if (sql_column_is_null(column, row)) return key->nulls_first ? INT64_MIN : INT64_MAX;
+    int64_t abbreviation = sql_abbreviate(column, row, pivot);
+    return key->descending ? ~abbreviation : abbreviation;
+}
+
+static int compare_entries(const struct sql_sorter *sorter, struct sort_entry a,
+                           struct sort_entry b) {
+    if (a.abbreviation == b.abbreviation) return compare_kept(sorter, a.number, b.number);
+    return a.abbreviation < b.abbreviation ? -1 : 1;
+}
+
 enum { PAUSE_ROWS = 256 };
 
 /* Merges from[low, middle) and from[middle, high) into `to`; equal rows keep their order. */
-static enum status merge(struct sql_sorter *sorter, const uint32_t *from, uint32_t *to,
-                         uint32_t low, uint32_t middle, uint32_t high, struct sql_error *error) {
+static enum status merge(struct sql_sorter *sorter, const struct sort_entry *from,
+                         struct sort_entry *to, uint32_t low, uint32_t middle, uint32_t high,
+                         struct sql_error *error) {
     uint32_t a = low;
     uint32_t b = middle;
     for (uint32_t i = low; i < high; i++) {
-        bool left = a < middle && (b == high || compare_kept(sorter, from[a], from[b]) <= 0);
+        bool left = a < middle && (b == high || compare_entries(sorter, from[a], from[b]) <= 0);
         to[i] = left ? from[a++] : from[b++];
         if ((i + 1 - low) % PAUSE_ROWS == 0) TRY(sql_exec_pause(sorter->node, PAUSE_ROWS, error));
     }
     return sql_exec_pause(sorter->node, (high - low) % PAUSE_ROWS, error);
 }
 
-static enum status sort_rows(struct sql_sorter *sorter, struct sql_error *error) {
+static enum status merge_sort(struct sql_sorter *sorter, struct arena *scratch,
+                              struct sql_error *error) {
     uint32_t count = sorter->store.row_count;
-    uint32_t *from = ARENA_ARRAY(&sorter->memory, uint32_t, (size_t)count + 1);
-    uint32_t *to = ARENA_ARRAY(&sorter->memory, uint32_t, (size_t)count + 1);
-    for (uint32_t i = 0; i < count; i++)
-        from[i] = i;
+    struct sort_entry *from = arena_alloc(scratch, (2 * (size_t)count + 1) * sizeof(*from));
+    struct sort_entry *to = from + count;
+    struct slice pivot = SLICE_EMPTY;
+    for (uint32_t i = 0; i < count; i++) {
+        from[i] = (struct sort_entry){abbreviate(sorter, i, &pivot), i};
+        TRY(sql_exec_pause(sorter->node, 1, error));
+    }
     for (uint64_t width = 1; width < count; width *= 2) {
         for (uint64_t low = 0; low < count; low += 2 * width) {
             uint64_t middle = low + width < count ? low + width : count;
             uint64_t high = middle + width < count ? middle + width : count;
             TRY(merge(sorter, from, to, (uint32_t)low, (uint32_t)middle, (uint32_t)high, error));
         }
-        uint32_t *swap = from;
+        struct sort_entry *swap = from;
         from = to;
         to = swap;
     }
-    sorter->order = from;
+    sorter->order = ARENA_ARRAY(&sorter->memory, uint32_t, (size_t)count + 1);
+    for (uint32_t i = 0; i < count; i++)
+        sorter->order[i] = from[i].number;
     return STATUS_OK;
+}
+
+static enum status sort_rows(struct sql_sorter *sorter, struct sql_error *error) {
+    struct arena scratch;
+    arena_init_from(&scratch, sorter->memory.budget);
+    enum status status = merge_sort(sorter, &scratch, error);
+    arena_deinit(&scratch);
+    return status;
 }
 
 /* ---- keeping --------------------------------------------------------------------------------- */
@@ -187,9 +225,19 @@ static enum status write_run(struct sql_sorter *sorter, struct sql_error *error)
     return sql_tape_finish(run, error);
 }
 
+/* Sorting needs two entries for each row, which can be more than narrow rows take themselves. */
+static bool is_full(const struct sql_sorter *sorter) {
+    const struct sql_exec *exec = sorter->node->exec;
+    uint64_t rows = sorter->store.row_count;
+    if (sql_exec_is_full(sorter->node, &sorter->memory)) return true;
+    return exec->spill.space && rows > SQL_BATCH_ROWS &&
+           budget_exceeded(exec->memory,
+                           sorter->memory.used_bytes + 2 * rows * sizeof(struct sort_entry));
+}
+
 /* Drops rows that are not wanted, or writes a run, if it is time to. */
 static enum status relieve(struct sql_sorter *sorter, uint64_t wanted, struct sql_error *error) {
-    bool full = sql_exec_is_full(sorter->node, &sorter->memory);
+    bool full = is_full(sorter);
     if (wanted < UINT32_MAX && sorter->store.row_count > 2 * wanted + (full ? 0 : SQL_BATCH_ROWS)) {
         TRY(cut_to(sorter, wanted, error));
     } else if (full) {
