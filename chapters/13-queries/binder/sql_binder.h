@@ -136,6 +136,7 @@ struct bound_select {
     bool fickle;        /* calls functions that have another result each time */
     bool correlated;    /* has an OUTER, perhaps one that the enclosing block has too */
     bool tests_any; /* made of x op ANY (query): its output is the test, its relation the query */
+    bool tests_exists; /* it is the query of an EXISTS */
     struct bound_relation *relations;
     uint32_t relation_count;
     struct bound_from from;
@@ -143,6 +144,7 @@ struct bound_select {
     bool windowed; /* outputs have functions OVER (...) */
     struct sql_expr **groups;
     uint32_t group_count;
+    const struct sql_grouping_sets *sets; /* of `groups`; NULL: a plain GROUP BY */
     struct sql_expr *having;
     struct sql_expr ***rows; /* VALUES: rows[i][output]; then there are no relations */
     size_t row_count;
@@ -158,6 +160,15 @@ struct bound_select {
     struct bound_lock *locks;        /* FOR UPDATE: each relation once */
     uint32_t lock_count;
 };
+
+/* grouping() is bound as a call of this aggregate, which the planner replaces. */
+extern const struct sql_aggregate bound_grouping;
+
+static inline bool bound_is_grouping(const struct sql_expr *expr) {
+    return expr->kind == SQL_EXPR_AGGREGATE && expr->aggregate.aggregate == &bound_grouping;
+}
+/* Is groups[key] in every grouping set? */
+bool bound_always_groups_by(const struct bound_select *select, uint32_t key);
 
 /* ---- statements ----------------------------------------------------------------------------- */
 

@@ -259,63 +259,6 @@ static bool is_aggregate(const struct ast_expr *expr) {
     return sql_aggregate_exists(slice_of_string(expr->name));
 }
 
-/* Makes it an aggregate of `block`. */
-static enum status check_aggregate(struct binder *binder, struct block *block,
-                                   const struct sql_expr *aggregate) {
-    /* An aggregate in FILTER gets here if it belongs to the same outer query. */
-    const struct sql_expr *filter = aggregate->aggregate.filter;
-    const struct sql_expr *nested = filter ? bound_find(filter, SQL_EXPR_AGGREGATE) : NULL;
-    for (uint32_t i = 0; i < aggregate->arg_count && nested == NULL; i++)
-        nested = bound_find(aggregate->args[i], SQL_EXPR_AGGREGATE);
-    if (nested != NULL) {
-        return sql_error_set_at(binder->error, nested->position, SQLSTATE_GROUPING_ERROR,
-                                "aggregate function calls cannot be nested");
-    }
-    for (uint32_t i = 0; i < aggregate->arg_count; i++) {
-        const struct sql_expr *inner = bound_find(aggregate->args[i], SQL_EXPR_WINDOW);
-        if (inner == NULL) continue;
-        return sql_error_set_at(binder->error, inner->position, SQLSTATE_GROUPING_ERROR,
-                                "aggregate function calls cannot contain window function calls");
-    }
-    if (block->clause != NULL) {
-        return sql_error_set_at(binder->error, aggregate->position, SQLSTATE_GROUPING_ERROR,
-                                "aggregate functions are not allowed in %s", block->clause);
-    }
-    block->has_aggregates = true;
-    return bind_refuse_rows(binder, aggregate,
-                            "aggregate function calls cannot contain set-returning function calls");
-}
-
-/* Undoes bind_outer: the expression as the block around `select` sees it. */
-static struct sql_expr *as_outside(void *arg, struct sql_expr *node) {
-    const struct bound_select *select = arg;
-    for (uint32_t i = 0; node->kind == SQL_EXPR_OUTER && i < select->outer_count; i++)
-        if (select->outer[i].slot == node->outer) return select->outer[i].value;
-    return NULL;
-}
-
-/* An aggregate belongs to the innermost query whose columns it mentions. Queries within that one
- * receive its result as an outer value, in place of those that it added, from `first_slot` on. */
-static enum status place_aggregate(struct binder *binder, struct block *block, uint32_t first_slot,
-                                   struct sql_expr **out) {
-    struct bound_select *select = block->select;
-    if (bound_find(*out, SQL_EXPR_COLUMN) || !bound_find(*out, SQL_EXPR_OUTER) || !block->around)
-        return check_aggregate(binder, block, *out);
-    if ((*out)->aggregate.aggregate->within_group)
-        return sql_error_set_at(binder->error, (*out)->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                                "ordered-set aggregates of an outer query are not supported");
-    *out = sql_expr_rewrite(*out, as_outside, select);
-    if (block->in_from && bound_find(*out, SQL_EXPR_COLUMN))
-        return sql_error_set_at(
-            binder->error, (*out)->position, SQLSTATE_GROUPING_ERROR,
-            "aggregate functions are not allowed in FROM clause of their own query level");
-    while (select->outer_count > 0 && select->outer[select->outer_count - 1].slot >= first_slot)
-        select->outer_count--;
-    TRY(place_aggregate(binder, block->around, first_slot, out));
-    *out = bind_outer(binder, block, *out);
-    return bind_check_count(binder, ++binder->gather_count, "aggregates and window functions");
-}
-
 static enum status bind_filter(struct binder *binder, const struct ast_expr *expr,
                                struct sql_expr **out) {
     struct sql_expr *filter = NULL;
@@ -387,7 +330,7 @@ static enum status bind_call(struct binder *binder, const struct ast_expr *expr,
     if (is_aggregate(expr) && (*out)->kind == SQL_EXPR_AGGREGATE) {
         TRY(check_within(binder, expr, *out));
         if (expr->ordered) TRY(bind_fold_order(binder, expr, *out));
-        return place_aggregate(binder, binder->block, first_slot, out);
+        return bind_place_aggregate(binder, binder->block, first_slot, out);
     }
     if (expr->ordered) {
         return sql_error_set_at(binder->error, expr->position, SQLSTATE_WRONG_OBJECT_TYPE,
@@ -557,6 +500,7 @@ static enum status bind_node(struct binder *binder, const struct ast_expr *expr,
     if (expr->kind == AST_CASE) return bind_case(binder, expr, out);
     if (expr->kind == AST_CAST) return bind_cast(binder, expr, out);
     if (expr->kind == AST_CALL) return bind_call(binder, expr, out);
+    if (expr->kind == AST_GROUPING) return bind_grouping_call(binder, expr, out);
     if (expr->kind == AST_ARRAY) return bind_array(binder, expr, SQL_TYPED(SQL_UNKNOWN), out);
     if (expr->kind == AST_SUBSCRIPT) return bind_subscript(binder, expr, out);
     if (is_subquery(expr)) return bind_subquery(binder, expr, out);
@@ -693,6 +637,9 @@ static int figure_name(const struct ast_expr *expr, const char **name) {
         return 2;
     case AST_LEAST:
         *name = "least";
+        return 2;
+    case AST_GROUPING:
+        *name = "grouping";
         return 2;
     case AST_EXISTS:
         *name = "exists";

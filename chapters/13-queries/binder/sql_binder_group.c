@@ -200,7 +200,64 @@ enum status bind_distinct(struct binder *binder, const struct ast_select *select
     return STATUS_OK;
 }
 
-/* ---- ORDER BY in aggregates ------------------------------------------------------------------ */
+/* ---- aggregates ------------------------------------------------------------------------------ */
+
+static enum status misplaced_aggregate(struct binder *binder, const struct sql_expr *aggregate,
+                                       const char *clause) {
+    const char *what = bound_is_grouping(aggregate) ? "grouping operations" : "aggregate functions";
+    return sql_error_set_at(binder->error, aggregate->position, SQLSTATE_GROUPING_ERROR,
+                            "%s are not allowed in %s", what, clause);
+}
+
+/* Makes it an aggregate of `block`. */
+static enum status check_aggregate(struct binder *binder, struct block *block,
+                                   const struct sql_expr *aggregate) {
+    /* An aggregate in FILTER gets here if it belongs to the same outer query. */
+    const struct sql_expr *filter = aggregate->aggregate.filter;
+    const struct sql_expr *nested = filter ? bound_find(filter, SQL_EXPR_AGGREGATE) : NULL;
+    for (uint32_t i = 0; i < aggregate->arg_count && nested == NULL; i++)
+        nested = bound_find(aggregate->args[i], SQL_EXPR_AGGREGATE);
+    if (nested != NULL) {
+        return sql_error_set_at(binder->error, nested->position, SQLSTATE_GROUPING_ERROR,
+                                "aggregate function calls cannot be nested");
+    }
+    for (uint32_t i = 0; i < aggregate->arg_count; i++) {
+        const struct sql_expr *inner = bound_find(aggregate->args[i], SQL_EXPR_WINDOW);
+        if (inner == NULL) continue;
+        return sql_error_set_at(binder->error, inner->position, SQLSTATE_GROUPING_ERROR,
+                                "aggregate function calls cannot contain window function calls");
+    }
+    if (block->clause != NULL) return misplaced_aggregate(binder, aggregate, block->clause);
+    block->has_aggregates = true;
+    return bind_refuse_rows(binder, aggregate,
+                            "aggregate function calls cannot contain set-returning function calls");
+}
+
+/* Undoes bind_outer: the expression as the block around `select` sees it. */
+static struct sql_expr *as_outside(void *arg, struct sql_expr *node) {
+    const struct bound_select *select = arg;
+    for (uint32_t i = 0; node->kind == SQL_EXPR_OUTER && i < select->outer_count; i++)
+        if (select->outer[i].slot == node->outer) return select->outer[i].value;
+    return NULL;
+}
+
+enum status bind_place_aggregate(struct binder *binder, struct block *block, uint32_t first_slot,
+                                 struct sql_expr **out) {
+    struct bound_select *select = block->select;
+    if (bound_find(*out, SQL_EXPR_COLUMN) || !bound_find(*out, SQL_EXPR_OUTER) || !block->around)
+        return check_aggregate(binder, block, *out);
+    if ((*out)->aggregate.aggregate->within_group)
+        return sql_error_set_at(binder->error, (*out)->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                "ordered-set aggregates of an outer query are not supported");
+    *out = sql_expr_rewrite(*out, as_outside, select);
+    if (block->in_from && bound_find(*out, SQL_EXPR_COLUMN))
+        return misplaced_aggregate(binder, *out, "FROM clause of their own query level");
+    while (select->outer_count > 0 && select->outer[select->outer_count - 1].slot >= first_slot)
+        select->outer_count--;
+    TRY(bind_place_aggregate(binder, block->around, first_slot, out));
+    *out = bind_outer(binder, block, *out);
+    return bind_check_count(binder, ++binder->gather_count, "aggregates and window functions");
+}
 
 enum status bind_fold_order(struct binder *binder, const struct ast_expr *call,
                             struct sql_expr *aggregate) {
@@ -235,50 +292,57 @@ enum status bind_fold_order(struct binder *binder, const struct ast_expr *call,
 
 /* ---- GROUP BY ------------------------------------------------------------------------------- */
 
-enum status bind_groups(struct binder *binder, const struct ast_select *select) {
+enum status bind_group_key(struct binder *binder, const struct ast_expr *item, uint32_t *key) {
     struct block *block = binder->block;
     struct bound_select *bound = block->select;
-    for (size_t i = 0; i < select->group_by.count; i++) {
-        const struct ast_expr *item = select->group_by.items[i];
-        int output = -1;
-        struct sql_expr *expr = NULL;
-        const char *outer = block->clause;
-        block->clause = "GROUP BY";
-        enum status status = resolve_item(binder, item, "GROUP BY", true, &output, &expr);
-        block->clause = outer;
-        if (status != STATUS_OK) return status;
-        if (output >= 0) {
-            struct bound_output *found = &bound->outputs[output];
-            TRY(sql_build_output(binder->build, found->expr, &found->expr, binder->error));
-            expr = found->expr;
-        } else {
-            TRY(sql_build_output(binder->build, expr, &expr, binder->error));
-        }
-        const struct sql_expr *aggregate = bound_find(expr, SQL_EXPR_AGGREGATE);
-        if (aggregate != NULL) {
-            return sql_error_set_at(binder->error, aggregate->position, SQLSTATE_GROUPING_ERROR,
-                                    "aggregate functions are not allowed in GROUP BY");
-        }
-        const struct sql_expr *window = bound_find(expr, SQL_EXPR_WINDOW);
-        if (window) {
-            return sql_error_set_at(binder->error, window->position, "42P20",
-                                    "window functions are not allowed in GROUP BY");
-        }
-        TRY(bind_check_comparable(binder, expr, false));
-        bool repeated = false;
-        for (uint32_t j = 0; j < bound->group_count; j++) {
-            if (is_same(binder, bound->groups[j], expr)) repeated = true;
-        }
-        if (!repeated) BIND_APPEND(binder, bound->groups, bound->group_count, expr);
+    int output = -1;
+    struct sql_expr *expr = NULL;
+    const char *outer = block->clause;
+    block->clause = "GROUP BY";
+    enum status status = resolve_item(binder, item, "GROUP BY", true, &output, &expr);
+    block->clause = outer;
+    if (status != STATUS_OK) return status;
+    if (output >= 0) {
+        struct bound_output *found = &bound->outputs[output];
+        TRY(sql_build_output(binder->build, found->expr, &found->expr, binder->error));
+        expr = found->expr;
+        found->column.type.type = expr->type;
+    } else {
+        TRY(sql_build_output(binder->build, expr, &expr, binder->error));
     }
-    bound->grouped = select->group_by.count > 0 || select->having != NULL || block->has_aggregates;
+    const struct sql_expr *aggregate = bound_find(expr, SQL_EXPR_AGGREGATE);
+    if (aggregate != NULL) return misplaced_aggregate(binder, aggregate, "GROUP BY");
+    const struct sql_expr *window = bound_find(expr, SQL_EXPR_WINDOW);
+    if (window) {
+        return sql_error_set_at(binder->error, window->position, "42P20",
+                                "window functions are not allowed in GROUP BY");
+    }
+    TRY(bind_check_comparable(binder, expr, false));
+    /* Two outputs with equal expressions can be in different grouping sets. */
+    bool by_output = bound->sets && output >= 0;
+    for (*key = 0; *key < bound->group_count; (*key)++) {
+        const struct sql_expr *group = bound->groups[*key];
+        if (is_same(binder, group, expr) && (!by_output || group == expr)) return STATUS_OK;
+    }
+    BIND_APPEND(binder, bound->groups, bound->group_count, expr);
+    return STATUS_OK;
+}
+
+enum status bind_groups(struct binder *binder, const struct ast_select *select) {
+    const struct ast_exprs *items = &select->group_by;
+    uint32_t key;
+    binder->block->select->grouped = items->count > 0 || select->having != NULL;
+    for (size_t i = 0; i < items->count; i++)
+        if (bind_is_grouping_set(items->items[i])) return bind_grouping_sets(binder, select);
+    for (size_t i = 0; i < items->count; i++)
+        TRY(bind_group_key(binder, items->items[i], &key));
     return STATUS_OK;
 }
 
 /* An expression that is a group takes its subqueries, so that the planner finds them equal. */
-static bool match_group(const struct binder *binder, struct sql_expr *expr) {
+static bool match_group(const struct binder *binder, struct sql_expr *expr, uint32_t group_count) {
     const struct bound_select *select = binder->block->select;
-    for (uint32_t i = 0; i < select->group_count; i++) {
+    for (uint32_t i = 0; i < group_count; i++) {
         if (!is_same(binder, select->groups[i], expr)) continue;
         if (!sql_expr_equal(select->groups[i], expr))
             *expr = *sql_expr_copy(binder->arena, select->groups[i]);
@@ -298,7 +362,8 @@ static bool follows_from_key(const struct bound_select *select, const struct sql
             const struct sql_expr *group = select->groups[j];
             if (group->kind == SQL_EXPR_COLUMN &&
                 group->column.relation == column->column.relation &&
-                group->column.index == relation->table->key[i]) {
+                group->column.index == relation->table->key[i] &&
+                bound_always_groups_by(select, j)) {
                 grouped = true;
             }
         }
@@ -307,11 +372,26 @@ static bool follows_from_key(const struct bound_select *select, const struct sql
     return true;
 }
 
+/* Without grouping sets no key is ever omitted, so the call becomes 0. */
+static enum status check_grouping_call(struct binder *binder, struct sql_expr *call) {
+    for (uint32_t i = 0; i < call->arg_count; i++) {
+        if (match_group(binder, call->args[i], binder->block->named_group_count)) continue;
+        return sql_error_set_at(
+            binder->error, bound_start(call->args[i]), SQLSTATE_GROUPING_ERROR,
+            "arguments to GROUPING must be grouping expressions of the associated query level");
+    }
+    if (!binder->block->select->sets)
+        *call = *sql_build_const(binder->build, sql_datum_int(SQL_INT4, 0), call->position);
+    return STATUS_OK;
+}
+
 static enum status check_grouped(struct binder *binder, struct sql_expr *expr, bool in_subquery) {
     struct bound_select *select = binder->block->select;
     struct pace *pace = arena_pace(binder->arena);
     if (!pace_step(pace, 1)) return sql_pace_check(pace, binder->error);
-    if (expr->kind == SQL_EXPR_AGGREGATE || match_group(binder, expr)) return STATUS_OK;
+    if (bound_is_grouping(expr)) return check_grouping_call(binder, expr);
+    if (expr->kind == SQL_EXPR_AGGREGATE || match_group(binder, expr, select->group_count))
+        return STATUS_OK;
     if (expr->kind == SQL_EXPR_COLUMN) {
         if (follows_from_key(select, expr)) {
             if (binder->build->expansions) binder->build->expansions->needs_keys = true;
@@ -339,6 +419,7 @@ enum status bind_check_groups(struct binder *binder) {
     struct bound_select *select = binder->block->select;
     select->grouped = select->grouped || binder->block->has_aggregates;
     if (!select->grouped) return STATUS_OK;
+    binder->block->named_group_count = select->group_count;
     for (uint32_t i = 0; i < select->relation_count && binder->block->has_aggregates; i++) {
         if (!select->relations[i].last_rows) continue;
         return sql_error_set(

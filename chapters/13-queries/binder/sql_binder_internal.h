@@ -37,6 +37,7 @@ struct block {
     const char *no_rows;    /* what functions that return rows are forbidden in, besides `clause` */
     bool may_fan_out;       /* they are allowed in `clause`, the only row of an INSERT */
     bool has_aggregates;
+    uint32_t named_group_count; /* the groups after these follow from a primary key */
     bool inserts;               /* it holds ON CONFLICT and RETURNING of an INSERT */
     bool nullable;              /* the side of an outer join that may be NULLs is being bound */
     struct ast_window *windows; /* of the clause WINDOW */
@@ -261,6 +262,18 @@ enum status bind_star(struct binder *binder, const struct ast_expr *star) MUST_C
 enum status bind_order(struct binder *binder, const struct ast_select *select) MUST_CHECK;
 enum status bind_groups(struct binder *binder, const struct ast_select *select) MUST_CHECK;
 enum status bind_distinct(struct binder *binder, const struct ast_select *select) MUST_CHECK;
+/* An expression of GROUP BY. *key: its index in the block's groups. */
+enum status bind_group_key(struct binder *binder, const struct ast_expr *item,
+                           uint32_t *key) MUST_CHECK;
+/* sql_binder_grouping_sets.c */
+bool bind_is_grouping_set(const struct ast_expr *item);
+enum status bind_grouping_sets(struct binder *binder, const struct ast_select *select) MUST_CHECK;
+enum status bind_grouping_call(struct binder *binder, const struct ast_expr *call,
+                               struct sql_expr **out) MUST_CHECK;
+/* An aggregate belongs to the innermost query whose columns it mentions. Queries within that one
+ * receive its result as an outer value, in place of those that it added, from `first_slot` on. */
+enum status bind_place_aggregate(struct binder *binder, struct block *block, uint32_t first_slot,
+                                 struct sql_expr **out) MUST_CHECK;
 /* 42883 if values of the key's type cannot be ordered, or told apart. */
 enum status bind_check_comparable(struct binder *binder, const struct sql_expr *key,
                                   bool ordered) MUST_CHECK;

@@ -91,6 +91,15 @@ static bool same_from(const struct match *match, const struct bound_from *a,
     return same;
 }
 
+static bool same_grouping_sets(const struct sql_grouping_sets *a,
+                               const struct sql_grouping_sets *b) {
+    if (!a || !b) return a == b;
+    bool same = a->count == b->count && a->key_count == b->key_count;
+    for (uint32_t i = 0; same && i < a->count; i++)
+        same = memcmp(a->members[i], b->members[i], a->key_count * sizeof(bool)) == 0;
+    return same;
+}
+
 /* All that can be compared without looking at an expression. */
 static bool same_outline(const struct bound_select *a, const struct bound_select *b) {
     bool same = a->outer_count == b->outer_count && a->relation_count == b->relation_count &&
@@ -99,6 +108,7 @@ static bool same_outline(const struct bound_select *a, const struct bound_select
                 a->order_count == b->order_count && a->lock_count == b->lock_count &&
                 a->grouped == b->grouped && a->ties == b->ties && a->distinct == b->distinct &&
                 a->distinct_on_count == b->distinct_on_count &&
+                same_grouping_sets(a->sets, b->sets) &&
                 same_numbers(a->distinct_on, b->distinct_on, a->distinct_on_count);
     for (uint32_t i = 0; same && i < a->order_count; i++)
         same = a->order[i].column == b->order[i].column &&

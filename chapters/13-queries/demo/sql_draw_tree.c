@@ -64,6 +64,10 @@ static const char *const expr_names[] = {
     [AST_SUBQUERY] = "value of",
     [AST_EXISTS] = "exists",
     [AST_COLLECT] = "array of",
+    [AST_GROUPING] = "grouping",
+    [AST_ROLLUP] = "rollup",
+    [AST_CUBE] = "cube",
+    [AST_GROUPING_SETS] = "grouping sets",
 };
 
 static void print_name(const struct ast_expr *expr, struct buf *out) {

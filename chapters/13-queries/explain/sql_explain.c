@@ -102,6 +102,8 @@ static const char *const node_names[] = {
     [SQL_PLAN_INSERT] = "Insert",
     [SQL_PLAN_UPDATE] = "Update",
     [SQL_PLAN_DELETE] = "Delete",
+    [SQL_PLAN_EXPAND] = "Expand",
+    [SQL_PLAN_ALTERNATIVE] = "Alternatives",
 };
 
 static void print_node_name(const struct sql_plan *plan, struct buf *out) {
@@ -130,6 +132,9 @@ static void print_node_name(const struct sql_plan *plan, struct buf *out) {
     case SQL_PLAN_INTERSECT:
     case SQL_PLAN_EXCEPT:
         buf_printf(out, "%s%s", name, plan->all ? " All" : "");
+        return;
+    case SQL_PLAN_EXPAND:
+        buf_printf(out, "%s to %u Grouping Sets", name, plan->expand.sets->count);
         return;
     case SQL_PLAN_VALUES:
         if (plan->values.row_count == 0) name = "Result";

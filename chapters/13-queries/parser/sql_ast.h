@@ -62,7 +62,12 @@ enum ast_expr_kind {
     AST_COLLECT,    /* ARRAY(query) */
     AST_ANY,        /* args[0] op ANY (query); IN is = ANY; negated: NOT IN */
     AST_ALL,        /* args[0] op ALL (query) */
-    AST_CALL        /* name (schema), args, star, distinct, filter, over */
+    AST_CALL,       /* name (schema), args, star, distinct, filter, over */
+    AST_GROUPING,   /* grouping(args) */
+    /* Only in GROUP BY, with args. There, an AST_ROW is a set of keys, and may be empty. */
+    AST_ROLLUP,
+    AST_CUBE,
+    AST_GROUPING_SETS
 };
 
 /* A type as written, except that the grammar's own words are resolved to catalog names: INTEGER

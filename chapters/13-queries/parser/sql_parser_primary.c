@@ -186,7 +186,7 @@ struct ast_expr *parser_call(struct parser *parser, const char *schema, const ch
     return node;
 }
 
-/* COALESCE, GREATEST, LEAST, NULLIF. */
+/* COALESCE, GREATEST, LEAST, NULLIF, GROUPING. */
 static struct ast_expr *conditional(struct parser *parser, enum ast_expr_kind kind) {
     struct ast_expr *node = parser_node(parser, kind, parser_position(parser));
     parser_advance(parser);
@@ -310,6 +310,8 @@ static struct ast_expr *special_call(struct parser *parser, enum sql_keyword key
         return conditional(parser, AST_GREATEST);
     case KW_LEAST:
         return conditional(parser, AST_LEAST);
+    case KW_GROUPING:
+        return conditional(parser, AST_GROUPING);
     case KW_NULLIF:
         return conditional(parser, AST_NULLIF);
     case KW_CAST:
@@ -350,17 +352,11 @@ static struct ast_expr *special_call(struct parser *parser, enum sql_keyword key
 /* Expressions that PostgreSQL has and we have not. */
 static void refuse_special(struct parser *parser) {
     static const struct parser_refusal refused[] = {
-        {KW_GROUPING, "GROUPING is"},
-        {KW_NORMALIZE, "NORMALIZE is"},
-        {KW_CURRENT_TIME, "CURRENT_TIME is"},
-        {KW_XMLCONCAT, "XML is"},
-        {KW_XMLELEMENT, "XML is"},
-        {KW_XMLEXISTS, "XML is"},
-        {KW_XMLFOREST, "XML is"},
-        {KW_XMLPARSE, "XML is"},
-        {KW_XMLPI, "XML is"},
-        {KW_XMLROOT, "XML is"},
-        {KW_XMLSERIALIZE, "XML is"},
+        {KW_NORMALIZE, "NORMALIZE is"}, {KW_CURRENT_TIME, "CURRENT_TIME is"},
+        {KW_XMLCONCAT, "XML is"},       {KW_XMLELEMENT, "XML is"},
+        {KW_XMLEXISTS, "XML is"},       {KW_XMLFOREST, "XML is"},
+        {KW_XMLPARSE, "XML is"},        {KW_XMLPI, "XML is"},
+        {KW_XMLROOT, "XML is"},         {KW_XMLSERIALIZE, "XML is"},
     };
     parser_refuse_any(parser, refused, ARRAY_LEN(refused));
 }

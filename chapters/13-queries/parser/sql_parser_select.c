@@ -311,16 +311,37 @@ void parser_from(struct parser *parser, struct ast_from ***items, size_t *count)
 
 /* ---- the clauses --------------------------------------------------------------------------- */
 
+static struct ast_expr *group_item(struct parser *parser) {
+    int position = parser_position(parser);
+    bool list_follows = parser_peek(parser, 1)->self == '(';
+    enum ast_expr_kind kind = AST_ROW;
+    if (list_follows && parser_accept(parser, KW_ROLLUP)) {
+        kind = AST_ROLLUP;
+    } else if (list_follows && parser_accept(parser, KW_CUBE)) {
+        kind = AST_CUBE;
+    } else if (parser_at_ahead(parser, 1, KW_SETS) && parser_accept(parser, KW_GROUPING)) {
+        parser_advance(parser);
+        kind = AST_GROUPING_SETS;
+    } else if (!parser_at_self(parser, '(') || parser_peek(parser, 1)->self != ')') {
+        return parser_expr(parser);
+    }
+    struct ast_expr *node = parser_node(parser, kind, position);
+    parser_enter(parser);
+    parser_expect_self(parser, '(');
+    for (bool more = kind != AST_ROW; more; more = parser_accept_self(parser, ','))
+        parser_add_arg(parser, node,
+                       kind == AST_GROUPING_SETS ? group_item(parser) : parser_expr(parser));
+    parser_expect_self(parser, ')');
+    parser_leave(parser);
+    return node;
+}
+
 static void group_clause(struct parser *parser, struct ast_select *select) {
     parser_expect(parser, KW_BY);
-    parser_refuse_if(parser, KW_ROLLUP, "ROLLUP is");
-    parser_refuse_if(parser, KW_CUBE, "CUBE is");
     parser_refuse_if(parser, KW_DISTINCT, "GROUP BY DISTINCT is");
-    bool empty = parser_at_self(parser, '(') && parser_peek(parser, 1)->self == ')';
-    if (empty || parser_at(parser, KW_GROUPING)) {
-        parser_refuse(parser, parser_position(parser), "GROUPING SETS is");
-    }
-    select->group_by = parser_expr_list(parser);
+    do {
+        parser_append(parser, &select->group_by, group_item(parser));
+    } while (parser_accept_self(parser, ','));
 }
 
 /* Is there a target list? It may be left out: SELECT FROM t. */

@@ -50,7 +50,9 @@ enum sql_plan_kind {
     SQL_PLAN_GATHER,      /* the rows that `left` has at each range of its one table */
     SQL_PLAN_INSERT,      /* writes the rows of `left` */
     SQL_PLAN_UPDATE,      /* `left` has the rows of a SCAN, perhaps filtered and joined */
-    SQL_PLAN_DELETE       /* the same */
+    SQL_PLAN_DELETE,      /* the same */
+    SQL_PLAN_EXPAND,      /* the rows of `left`, once for each grouping set */
+    SQL_PLAN_ALTERNATIVE  /* the rows of `left`, or the same from a SHARED node below `right` */
 };
 
 static inline bool sql_plan_writes(enum sql_plan_kind kind) {
@@ -181,6 +183,25 @@ struct sql_plan_aggregate {
     struct sql_expr **aggregates; /* SQL_EXPR_AGGREGATE: args and filter are over the input */
     uint32_t aggregate_count;
     struct sql_presorted presorted;
+};
+
+struct sql_grouping_sets {
+    bool **members; /* by set and key */
+    uint32_t count;
+    uint32_t key_count; /* those that GROUP BY names; any further key is in every set */
+};
+
+static inline bool sql_grouping_set_has(const struct sql_grouping_sets *sets, uint32_t set,
+                                        uint32_t key) {
+    return key >= sets->key_count || sets->members[set][key];
+}
+
+/* The input begins with the keys. Output: the input with NULL for the keys that the set omits, the
+ * set's number, then the calls. An empty input yields a row of NULLs for each empty set. */
+struct sql_plan_expand {
+    const struct sql_grouping_sets *sets;
+    struct sql_expr **calls; /* of grouping(); their args are key columns */
+    uint32_t call_count;
 };
 
 /* Output: the input, then a column for each call. They agree in how the rows are partitioned and
@@ -362,6 +383,7 @@ struct sql_plan {
         struct sql_expr *filter;
         struct sql_plan_project project;
         struct sql_plan_aggregate aggregate;
+        struct sql_plan_expand expand;
         struct sql_plan_window window;
         struct sql_plan_distinct distinct;
         struct sql_plan_sort sort;

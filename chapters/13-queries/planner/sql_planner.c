@@ -183,12 +183,11 @@ static struct sql_expr *above_groups(struct planner *planner, const struct sql_e
                                      const struct sql_plan *plan) {
     const struct bound_select *select = planner->select;
     if (!planner_step(planner, 1)) return sql_expr_copy(planner->arena, expr);
-    for (uint32_t i = 0; i < select->group_count; i++) {
-        if (planner_same(planner, select->groups[i], expr)) return planner_column(planner, plan, i);
-    }
+    int key = planner_group_key(select, arena_pace(planner->arena), expr);
+    if (key >= 0) return planner_column(planner, plan, (uint32_t)key);
     for (uint32_t i = 0; i < aggregates->count && expr->kind == SQL_EXPR_AGGREGATE; i++) {
         if (!is_same_aggregate(planner, aggregates->items[i], expr)) continue;
-        return planner_column(planner, plan, select->group_count + i);
+        return planner_column(planner, plan, plan->aggregate.group_count + i);
     }
     (void)EXPECTED(expr->kind != SQL_EXPR_COLUMN && expr->kind != SQL_EXPR_AGGREGATE);
     struct sql_expr *copy = arena_dup(planner->arena, expr, sizeof(*expr));
@@ -228,6 +227,7 @@ static struct sql_plan *aggregate_node(struct planner *planner, const struct pla
     }
     plan->columns = columns;
     plan->column_count = count;
+    if (select->sets) planner_expand_sets(planner, plan, aggregates->items);
     planner_estimate(plan);
     return plan;
 }
@@ -440,6 +440,7 @@ enum status planner_select(struct arena *arena, const struct bound_select *selec
     struct bound_select *folded = ARENA_NEW(arena, struct bound_select);
     fold_limits(arena, select, folded);
     TRY(planner_merge(arena, folded, error));
+    struct bound_select *alternative = planner_prepare_alternative(arena, folded);
     TRY(planner_init(planner, arena, folded, error));
     (void)planner_step(planner, BLOCK_NODES);
     if (select->rows != NULL) {
@@ -453,6 +454,7 @@ enum status planner_select(struct arena *arena, const struct bound_select *selec
     if (!input.plan) TRY(planner_joins(planner, &folded->from, &input));
     TRY(planner_check(arena, error));
     planner_choose_page(planner, &input);
+    TRY(planner_add_alternative(arena, alternative, &input, error));
     struct sql_plan *plan = input.plan;
     struct sql_expr **outputs = plan_groups(planner, &input, &plan);
     TRY(planner_check(arena, error));

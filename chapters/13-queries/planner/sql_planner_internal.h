@@ -162,6 +162,28 @@ enum status planner_set(struct planner *planner, const struct bound_set *set,
 struct sql_plan *planner_append(struct planner *planner, struct sql_plan *left,
                                 struct sql_plan *right);
 
+/* ---- grouping sets (sql_planner_grouping_sets.c) --------------------------------------------- */
+
+/* The index of the group that an expression above the grouping stands for, or -1. */
+int planner_group_key(const struct bound_select *select, struct pace *pace,
+                      const struct sql_expr *expr);
+/* Makes an AGGREGATE compute the block's grouping sets. Its `groups` need room for one more key.
+ * `bound`: its aggregates, as the binder made them. */
+void planner_expand_sets(struct planner *planner, struct sql_plan *plan,
+                         struct sql_expr *const *bound);
+/* Appends a column to a PROJECT that started empty, and returns a reference to the column. */
+struct sql_expr *planner_add_output(struct planner *planner, struct sql_plan *project,
+                                    struct sql_expr *expr);
+
+/* ---- correlated joins (sql_planner_alternative.c) -------------------------------------------- */
+
+/* Before the block is planned: a copy for its second plan, or NULL if it cannot have one. May drop
+ * the outputs of an EXISTS. */
+struct bound_select *planner_prepare_alternative(struct arena *arena, struct bound_select *select);
+/* Adds that plan to `input`, the block's join, if it could pay off. */
+enum status planner_add_alternative(struct arena *arena, struct bound_select *copy,
+                                    struct planned *input, struct sql_error *error) MUST_CHECK;
+
 /* ---- expressions (sql_planner_expr.c) -------------------------------------------------------- */
 
 relation_set planner_relations(const struct sql_expr *expr);

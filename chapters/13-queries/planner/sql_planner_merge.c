@@ -148,6 +148,7 @@ enum status planner_merge(struct arena *arena, struct bound_select *select,
     /* Asked again and again for all rows of one query, a block had better keep these. */
     bool keeps = select->correlated && count == 1 && select->from.conjunct_count == 0;
     if (keeps || count > MERGED_RELATIONS_MAX || !may_change(select)) return STATUS_OK;
+    if (select->sets) return STATUS_OK; /* different keys could become equal expressions */
     TRY(sql_stack_check(error));
     for (uint32_t i = 0; i < count; i++) {
         const struct bound_select *own = planner_own_query(&select->relations[i]);

@@ -23,7 +23,7 @@ static bool can_drive(const struct bound_select *select, const struct planned *i
     bool groups = select->grouped || select->distinct;
     uint32_t key_count = planner_page_key_count(select);
     if (!select->limit || select->windowed || (groups && key_count == 0)) return false;
-    if (select->distinct_on_count > select->order_count) return false;
+    if (select->sets || select->distinct_on_count > select->order_count) return false;
     for (uint32_t i = 0; i < select->output_count; i++)
         if (planner_has_rows(select->outputs[i].expr)) return false;
     for (uint32_t i = 0; i < key_count; i++) {

@@ -54,7 +54,8 @@ static bool is_known_early(void *arg, struct sql_expr *node) {
     if (node->kind != SQL_EXPR_COLUMN) return true;
     if (node->column.index >= query->visible_count) return false; /* bound_relation.marked */
     struct sql_expr *value = query->outputs[node->column.index].expr;
-    if (query->grouped && !is_among(value, query->groups, query->group_count)) return false;
+    int key = planner_group_key(query, NULL, value);
+    if (query->grouped && (key < 0 || !bound_always_groups_by(query, (uint32_t)key))) return false;
     if (query->distinct_on_count > 0 && !is_in_distinct_on(query, node->column.index)) return false;
     for (uint32_t i = 0; query->windowed && i < query->output_count; i++)
         if (!sql_expr_walk(query->outputs[i].expr, partitions_by, value)) return false;

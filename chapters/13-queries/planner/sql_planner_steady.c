@@ -43,7 +43,7 @@ void planner_keep(struct planner *planner, struct planned *input) {
     if (planner->select->tests_any) add_tested_keys(planner, input);
     for (uint32_t i = 0; i < planner->conjunct_count; i++) {
         const struct conjunct *conjunct = &planner->conjuncts[i];
-        if (!conjunct->used && conjunct->relations == input->relations)
+        if (!conjunct->used && (conjunct->relations & ~input->relations) == 0)
             add_key(planner, conjunct->expr, input, &input->plan->shared.keys);
     }
 }

@@ -23,6 +23,10 @@ static const struct sql_node_ops *ops_of(enum sql_plan_kind kind) {
         return &sql_exec_project;
     case SQL_PLAN_AGGREGATE:
         return &sql_exec_aggregate;
+    case SQL_PLAN_EXPAND:
+        return &sql_exec_expand;
+    case SQL_PLAN_ALTERNATIVE:
+        return &sql_exec_alternative;
     case SQL_PLAN_WINDOW:
         return &sql_exec_window;
     case SQL_PLAN_GATHER:

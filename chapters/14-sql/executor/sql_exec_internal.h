@@ -81,7 +81,7 @@ enum status sql_exec_next_of(struct sql_node *node, struct sql_batch **out,
 /* From the beginning, inputs first. NULL is fine. */
 void sql_exec_rescan_node(struct sql_node *node);
 
-extern const struct sql_node_ops sql_exec_gather;
+extern const struct sql_node_ops sql_exec_gather, sql_exec_expand, sql_exec_alternative;
 
 /* sql_exec_subquery.c */
 enum status sql_exec_ask(struct sql_subqueries *subqueries, const struct sql_expr *expr,

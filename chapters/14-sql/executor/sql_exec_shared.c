@@ -19,7 +19,8 @@ struct sql_shared_state {
     struct sql_row_index index; /* unless doubles count */
     const struct sql_column **columns;
     enum sql_type *types;
-    uint32_t last_first, last_end; /* the rows found last */
+    uint32_t last_first, last_end;   /* the rows found last */
+    const struct sql_error *failure; /* of the source, for whoever reads on; or NULL */
 };
 
 struct reader_state {
@@ -43,6 +44,7 @@ static void start_over(const struct sql_plan *plan, struct sql_shared_state *sha
     sql_row_store_init(&shared->store, &shared->memory, shared->types, plan->column_count);
     sql_row_index_init(&shared->index, &shared->memory);
     shared->source = shared->first;
+    shared->failure = NULL;
     shared->last_first = shared->last_end = 0;
 }
 
@@ -114,7 +116,15 @@ enum status sql_exec_share(struct sql_exec *exec, const struct sql_shared *query
 static enum status add_rows(struct sql_node *node, struct sql_error *error) {
     struct sql_shared_state *shared = ((struct reader_state *)node->state)->shared;
     struct sql_batch *input;
-    TRY(sql_exec_next_of(shared->source, &input, error));
+    if (shared->failure) {
+        *error = *shared->failure;
+        return STATUS_INVALID;
+    }
+    enum status status = sql_exec_next_of(shared->source, &input, error);
+    if (status != STATUS_OK) {
+        shared->failure = arena_dup(&shared->memory, error, sizeof(*error));
+        return status;
+    }
     if (input == NULL) {
         go_on(shared);
         return sql_exec_pause(node, 1, error);
@@ -244,3 +254,76 @@ void sql_exec_end_shared(struct sql_exec *exec) {
 }
 
 const struct sql_node_ops sql_exec_shared = {reader_init, reader_next, reader_rescan, NULL};
+
+/* ---- alternatives ---------------------------------------------------------------------------- */
+
+/* The left input runs until it has cost as much as filling the right one's hash table would. So
+ * the total is at most twice that of the better choice (the ski rental problem). */
+struct alternative_state {
+    struct sql_node *reader; /* of the hash table; NULL once filling it has been tried */
+    struct sql_node *input;
+    double spent; /* the estimated cost of the runs so far */
+    bool running;
+};
+
+static enum status alternative_init(struct sql_node *node, struct sql_error *error) {
+    (void)error;
+    struct alternative_state *state = ARENA_NEW(&node->exec->arena, struct alternative_state);
+    *state = (struct alternative_state){.reader = node->right, .input = node->left};
+    while (state->reader->plan->kind != SQL_PLAN_SHARED)
+        state->reader = state->reader->left;
+    node->state = state;
+    return STATUS_OK;
+}
+
+/* Stops early if the rows do not fit in memory. */
+static enum status fill_hash_table(struct sql_node *reader, struct sql_error *error) {
+    struct reader_state *state = reader->state;
+    while (state->shared->source) {
+        TRY(add_rows(reader, error));
+        while (state->index.count < state->shared->store.row_count)
+            TRY(link_chunk(reader, error));
+        if (sql_exec_is_full(reader, &state->shared->memory) ||
+            sql_exec_is_full(reader, &reader->memory))
+            break;
+    }
+    return STATUS_OK;
+}
+
+/* A data exception (class 22) may come from a row that no outer row would have reached. */
+static enum status try_to_switch(struct sql_node *node, struct sql_error *error) {
+    struct alternative_state *state = node->state;
+    struct sql_node *reader = state->reader;
+    struct sql_shared_state *shared = ((struct reader_state *)reader->state)->shared;
+    enum status status = fill_hash_table(reader, error);
+    state->reader = NULL;
+    if (status == STATUS_OK && !shared->source) {
+        state->input = node->right;
+        return STATUS_OK;
+    }
+    if (status != STATUS_OK && strncmp(error->sqlstate, "22", 2) != 0) return status;
+    sql_error_clear(error);
+    sql_exec_rescan_node(shared->first);
+    start_over(shared->plan->first, shared);
+    arena_reset(&reader->memory);
+    return STATUS_OK;
+}
+
+static enum status alternative_next(struct sql_node *node, struct sql_batch **out,
+                                    struct sql_error *error) {
+    struct alternative_state *state = node->state;
+    if (!state->running && state->reader) {
+        if (state->spent > state->reader->plan->shared.query->first->cost)
+            TRY(try_to_switch(node, error));
+        state->spent += node->plan->left->cost;
+    }
+    state->running = true;
+    return sql_exec_pull(node, state->input, out, error);
+}
+
+static void alternative_rescan(struct sql_node *node) {
+    ((struct alternative_state *)node->state)->running = false;
+}
+
+const struct sql_node_ops sql_exec_alternative = {alternative_init, alternative_next,
+                                                  alternative_rescan, NULL};

@@ -160,11 +160,16 @@ SQL_TEST("3", 0, who_planned_with_the_old_columns_plans_anew) {
 
 SQL_TEST("4", 0, what_postgresql_would_do_and_we_cannot_is_refused_by_name) {
     static const char *const statements[] = {
-        "INSERT INTO v VALUES (1)",           "REINDEX SYSTEM cairn",
-        "ALTER TABLE t CLUSTER ON i",         "ALTER SEQUENCE s SET SCHEMA r",
-        "SET intervalstyle = sql_standard",   "SELECT * FROM json_populate_record(1, '{}')",
-        "SELECT a FROM t GROUP BY ()",        "SELECT a FROM t GROUP BY a, ROLLUP (b)",
-        "CREATE TYPE pair AS (a int, b int)", "CREATE TABLE k (o oid CHECK (o <> 'int'::regtype))",
+        "INSERT INTO v VALUES (1)",
+        "REINDEX SYSTEM cairn",
+        "ALTER TABLE t CLUSTER ON i",
+        "ALTER SEQUENCE s SET SCHEMA r",
+        "SET intervalstyle = sql_standard",
+        "SELECT * FROM json_populate_record(1, '{}')",
+        "SELECT a FROM t GROUP BY DISTINCT a",
+        "SELECT a FROM t TABLESAMPLE system (1)",
+        "CREATE TYPE pair AS (a int, b int)",
+        "CREATE TABLE k (o oid CHECK (o <> 'int'::regtype))",
     };
     (void)run(client, "CREATE TABLE t (a int, b int); CREATE VIEW v AS SELECT * FROM t");
     for (size_t i = 0; i < sizeof(statements) / sizeof(statements[0]); i++)

@@ -158,6 +158,7 @@ class Query:
             (1, lambda: "({0} AND {1} OR {2} AND {0})".format(f"{self.column()} = {self.column()}", self.test(), self.test())),
             (self.nesting(6), lambda: f"{maybe_not}EXISTS ({self.inner().subquery(1)})"),
             (self.nesting(1), lambda: f"{self.column()} {self.pick('= ANY', '<> ALL')} (ARRAY({self.inner().subquery(1)}))"),
+            (self.nesting(6), self.correlated_join),
             (self.nesting(2), lambda: f"{self.pair()} {maybe_not}IN ({self.inner().subquery(2)})"),
             (self.nesting(7), lambda: f"{self.number()} {self.quantifier()} ({self.inner().subquery(1)})"))
 
@@ -301,6 +302,40 @@ class Query:
         having = f" HAVING {self.pick(self.aggregate(), *keys)} {self.comparison()} 1" if self.chance(0.3) else ""
         return f"SELECT {', '.join(outputs)} FROM {source}{group}{having}"
 
+    def grouping_item(self, keys):
+        def some(make):
+            return ", ".join(make() for _ in range(self.pick(1, 2, 2, 3)))
+
+        def unit():
+            return self.pick(*keys, f"({self.pick(*keys)}, {self.pick(*keys)})")
+
+        return self.make((3, unit), (1, lambda: "()"), (3, lambda: f"{self.pick('ROLLUP', 'CUBE')} ({some(unit)})"),
+                         (2, lambda: f"GROUPING SETS ({some(lambda: self.grouping_item(keys))})"))
+
+    def grouping_sets(self, width):
+        """The keys come from tables: PostgreSQL 15 can confuse equal or constant outputs of a merged subquery."""
+        source = self.base_table(self.pick(*TABLES))
+        if self.chance(0.3):
+            source += " LEFT JOIN {} ON {}".format(*self.link(self.pick(*TABLES)))
+        keys = [self.own_column() + self.pick(" ", " ", "%2") for _ in range(3)]
+        items = ", ".join(self.grouping_item(keys) for _ in range(self.pick(1, 1, 2)))
+        keys = [key for key in keys if key in items]
+        known = keys + [f"grouping({key}, {self.pick(*keys)})" for key in keys[:2]]
+        tested, *outputs = [self.pick(self.aggregate(), self.aggregate(), *known) for _ in range(width + 1)]
+        having = self.pick("", "", f" HAVING {tested} {self.pick('IS NULL', self.comparison() + ' 1')}")
+        limit = self.pick("", "", self.by_all(width) + " LIMIT 4")
+        return f"(SELECT {', '.join(outputs)} FROM {source}{self.where()} GROUP BY {items}{having}{limit})"
+
+    def correlated_join(self):
+        """A condition on a join that cannot become a semi-join."""
+        inner = self.inner()
+        source = inner.base_table(self.pick(*TABLES))
+        source += " {} {} ON {}".format(self.pick("JOIN", "JOIN", "LEFT JOIN"), *inner.link(self.pick(*TABLES)))
+        source += f" WHERE {inner.own_column()} = {self.column()}{self.pick('', ' AND ' + inner.narrow_test())}"
+        return self.pick(f"({self.column()} = 1 OR {self.pick('', 'NOT ')}EXISTS (SELECT * FROM {source}))",
+                         f"({self.column()} = 1 OR EXISTS (SELECT FROM {source} {self.pick('LIMIT', 'OFFSET')} 1))",
+                         f"(SELECT {inner.aggregate()} FROM {source}) {self.comparison()} {self.constant()}")
+
     def narrow(self, width):
         """Of one table: its rows, the first of them, or their extremes."""
         source = self.base_table(self.pick(*TABLES))
@@ -350,6 +385,7 @@ class Query:
             (10, lambda: f"({self.first_rows(width)})"),
             (10, lambda: self.page(width)),
             (14, lambda: self.grouped(width)),
+            (10, lambda: self.grouping_sets(width)),
             (12, lambda: self.narrow(width)),
             (5, lambda: self.windowed(width)),
             (3, lambda: self.joined_using(width)),
