@@ -54,6 +54,10 @@ def migrations_behave_as_in_postgresql_through_any_node():
             "b: begin; insert into child values (1)",
             "a: begin; alter table log add foreign key (n) references t; commit -> waits",
             "b: commit -> COMMIT", "a -> COMMIT"])
+        play(sessions, "unlike in PostgreSQL, a new foreign key avoids a deadlock with a writer of both tables", [
+            "b: begin; insert into t values (2, 20)",
+            "a: alter table log add foreign key (n) references t -> waits",
+            "b: insert into log values (2); commit -> COMMIT", "a -> ALTER TABLE"])
         play(sessions, "the lock moves an older snapshot", [
             "a: begin isolation level LEVEL; select from log",
             "b: insert into t values (2, 20)",

@@ -380,6 +380,8 @@ static enum status take_back(struct worker *worker, enum status status, struct s
         if (attempts == ATTEMPTS_MAX || pause_after(worker, attempts) != STATUS_OK)
             return leave_to_others(error);
     }
+    /* If CANCEL JOB came first, this failure may be only its consequence. */
+    if (strcmp(worker->why.sqlstate, error->sqlstate) != 0) *error = worker->why;
     return worker->outcome == JOB_DONE ? STATUS_OK : status;
 }
 

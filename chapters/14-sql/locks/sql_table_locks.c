@@ -16,6 +16,7 @@
 #include "txn_history.h"
 #include "txn_locks.h"
 
+#define REORDER_NS (SQL_DEADLOCK_SEARCH_NS / 5)
 #define PAUSE_MIN_NS (2 * NS_PER_MS)
 #define PAUSE_MAX_NS (100 * NS_PER_MS)
 
@@ -31,6 +32,7 @@ struct sql_table_request {
     const struct sql_table *table;
     struct sql_table_lock lock;
     bool nowait, claimed, waited;
+    bool may_reorder;      /* the wait ends with WOULD_BLOCK after REORDER_NS */
     bool spares_writers;   /* do not break the locks of a node that does not answer */
     uint64_t job_table_id; /* not 0: it waits for the job on this table, and `table` is NULL */
     /* Set by a caller that will check the descriptor if a lock was announced since the node's last
@@ -206,6 +208,8 @@ static enum status retry_until_granted(struct sql_session *session,
     for (unsigned attempts = 0;; attempts++) {
         if (context->lock_timeout_ns > 0 && env_now_ns(env) - start_ns >= context->lock_timeout_ns)
             return sql_error_set(error, "55P03", "canceling statement due to lock timeout");
+        if (request->may_reorder && env_now_ns(env) - start_ns >= REORDER_NS)
+            return STATUS_WOULD_BLOCK;
         if (env_now_ns(env) >= search_ns) {
             TRY(sql_locks_check_deadlock(session, error));
             search_ns = env_deadline_ns(env, SQL_DEADLOCK_SEARCH_NS);
@@ -372,6 +376,29 @@ static enum status watch_rows(struct txn *txn, const struct sql_table *table,
     return status == STATUS_OK ? status : sql_error_from(error, &lower);
 }
 
+/* A new foreign key locks two tables, which writers use in either order. If a second lock is not
+ * granted soon, the statement is repeated and takes that one first, before a deadlock is found. */
+static enum status acquire_in_any_order(struct sql_session *session,
+                                        struct sql_table_request *request,
+                                        struct sql_error *error) {
+    struct sql_table_locks *locks = &session->table_locks;
+    if (locks->first_id != 0) {
+        struct sql_table other = *request->table; /* only its ID matters */
+        struct sql_table_request first = {.table = &other, .lock = request->lock};
+        other.id = first.lock.table_id = locks->first_id;
+        locks->first_id = 0;
+        TRY(acquire_or_withdraw(session, &first, error));
+    }
+    for (size_t i = locks->count_before; locks->reorders_left > 0 && i < locks->count; i++)
+        request->may_reorder |= locks->items[i].replicated && !session->context.cannot_repeat;
+    enum status status = acquire_or_withdraw(session, request, error);
+    if (status != STATUS_WOULD_BLOCK) return status;
+    locks->reorders_left--;
+    locks->first_id = request->lock.table_id;
+    locks->outdated = true;
+    return sql_error_from_status(error, STATUS_CONFLICT);
+}
+
 /* SHARE ROW EXCLUSIVE would keep writers out too. But it admits SELECT FOR UPDATE, and the UPDATE
  * that follows would deadlock with that of a migration. */
 enum status sql_table_locks_for_change(struct sql_context *context, const struct sql_table *table,
@@ -394,11 +421,13 @@ enum status sql_table_locks_for_change(struct sql_context *context, const struct
     struct sql_table_request request = {
         .table = table, .lock = wanted, .spares_writers = mode < AST_LOCK_SHARE};
     if (!find_covering(&session->table_locks, &wanted))
-        TRY(acquire_or_withdraw(session, &request, error));
-    if (request.spares_writers &&
-        (request.waited || txn_isolation_level(context->txn) == TXN_READ_COMMITTED))
-        return catch_up_with_table(context, table, error);
-    if (request.spares_writers) return STATUS_OK;
+        TRY(mode == AST_LOCK_EXCLUSIVE ? acquire_in_any_order(session, &request, error)
+                                       : acquire_or_withdraw(session, &request, error));
+    if (request.spares_writers) {
+        bool keeps_snapshot =
+            txn_isolation_level(context->txn) == TXN_SNAPSHOT && context->statements_done > 0;
+        return keeps_snapshot ? STATUS_OK : catch_up_with_table(context, table, error);
+    }
     struct sql_table_lock *held = find_covering(&session->table_locks, &wanted);
     if (held->watched) return STATUS_OK;
     TRY(catch_up_with_table(context, table, error));

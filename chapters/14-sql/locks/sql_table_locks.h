@@ -59,6 +59,14 @@ enum status sql_table_locks_catch_up(struct sql_context *context,
 enum status sql_table_locks_confirm(struct sql_session *session,
                                     struct sql_error *error) MUST_CHECK;
 
+/* `repeatable`: after a CONFLICT with `outdated` set, the session will repeat the statement. */
+static inline void sql_table_locks_begin_statement(struct sql_table_locks *locks, bool repeatable) {
+    enum { REORDERS_MAX = 20 };
+    locks->reorders_left = repeatable ? REORDERS_MAX : 0;
+    locks->count_before = locks->count;
+    locks->first_id = 0;
+}
+
 /* Keeps only the oldest `count` locks. The caller releases the claims of the others, with the
  * transaction's advisory locks. */
 static inline void sql_table_locks_go_back(struct sql_session *session, size_t count) {

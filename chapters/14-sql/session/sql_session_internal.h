@@ -17,6 +17,10 @@ struct sql_table_locks {
     size_t count, capacity;
     const struct sql_table_request *wanted; /* that it waits for; or NULL */
     bool outdated; /* the statement has locked a table whose descriptor has changed meanwhile */
+    /* For a statement that may release its locks and start again, to take them in another order. */
+    unsigned reorders_left;
+    size_t count_before; /* locks of earlier statements */
+    uint64_t first_id;   /* the table to lock first; 0: any */
 };
 
 struct sql_session {

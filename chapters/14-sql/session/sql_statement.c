@@ -541,9 +541,12 @@ static enum status execute(struct sql_session *session, const struct sql_executi
     bool resumed = is_resumed(request);
     bool first = (context->txn == NULL || context->statements_done == 0) && !resumed;
     context->retried = false;
+    bool replans = !first && !resumed && may_replan(session, request->prepared->statement);
+    sql_table_locks_begin_statement(&session->table_locks,
+                                    replans || (first && !context->gave_out));
     sql_undo_begin_statement(session);
     for (unsigned attempts = 0, queued = 0; attempts < ATTEMPTS_MAX;) {
-        if (!first && !resumed && may_replan(session, request->prepared->statement)) {
+        if (replans) {
             status = attempt_and_replan(session, request, suspended, tag, error);
             break;
         }

@@ -155,7 +155,8 @@ SQL_TEST("8", 0, a_key_that_is_cancelled_has_deleted_no_rows) {
 
 static const char *cancel_first_job(struct client *client) {
     static char text[64];
-    snprintf(text, sizeof(text), "CANCEL JOB %llu", strtoull(strchr(run(client, "SHOW JOBS"), '\n'), NULL, 10));
+    snprintf(text, sizeof(text), "CANCEL JOB %llu",
+             strtoull(strchr(run(client, "SHOW JOBS"), '\n'), NULL, 10));
     return text;
 }
 

@@ -6,6 +6,7 @@
 #include "session_fixture.h"
 #include "sql_catalog_store.h"
 #include "sql_prepare.h"
+#include "sql_session_internal.h"
 
 #define COUNTED "EXPLAIN (ANALYZE, COSTS OFF, TIMING OFF, SUMMARY OFF) "
 
