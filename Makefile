@@ -339,7 +339,7 @@ clean:
 
 ## build | make help | show this list
 # It is made from the comments "## group | command | description" above the rules.
-HELP_GROUPS := learn:Taking the course,run:Running the database,test:Testing,bench:Benchmarks,author:Writing chapters,build:Building
+HELP_GROUPS := learn:Taking the course,teach:Teaching a class,run:Running the database,test:Testing,bench:Benchmarks,author:Writing chapters,build:Building
 help:
 	@echo '$(HELP_GROUPS)' | tr , '\n' | while IFS=: read -r group title; do \
 	  echo "$$title"; \

@@ -3,6 +3,19 @@
 # Without Python, it is installed first.
 TOOL = { command -v python3 >/dev/null || $(INSTALL_DEPS) lib/deps >&2; } && CC="$(CC)" CAIRN_BUILD=$(B) python3 -B exercises/tool
 
+## learn | make project STAGE=1 | grade the database that you write from an empty file (STEP=, TEST=, SEED=, MISTAKE=, JSON=1, SRC=folder or reference)
+## learn | make hint STAGE=1 STEP=2 | show the next hint for a step of the project
+## learn | make project-run STAGE=3 | run your database as real processes, with a prompt (PORT=, DIR=, SRC=)
+## learn | make project-take STAGE=2 | continue from the reference solution of that stage (or STEP=); saves a copy of your files
+PROJECT_GOALS := project project-run project-take
+$(PROJECT_GOALS):
+	@$(TOOL)/project.py $@ $(foreach word,STAGE STEP SRC TEST SEED ROUNDS MISTAKE JSON PORT DIR,$(if $(filter command,$(origin $(word))),$(word)="$($(word))"))
+
+## learn | make challenge NAME=group-commit | make your database meet a target (without NAME: the list; TEST=, SEED=, MISTAKE=, JSON=1, SRC=)
+## learn | make hint NAME=group-commit | show the next hint for a challenge
+challenge:
+	@$(TOOL)/challenge.py $(foreach word,NAME STAGE SRC TEST SEED ROUNDS MISTAKE JSON,$(if $(filter command,$(origin $(word))),$(word)="$($(word))"))
+
 ## learn | make start CH=01 | copy a chapter's exercise to exercises/01-wal/src/, where you edit it
 ## learn | make grade CH=01 | run the chapter's tests on your files (STEP=2 or TEST=name: only those)
 ## learn | make grade CH=02 STACK=1 | the same, on top of your own solutions of the earlier chapters
@@ -24,18 +37,10 @@ EXERCISES := start grade hint solution progress reset update debug mutants mutat
 $(EXERCISES):
 	@$(TOOL) $@ $(foreach word,CH STEP TEST APPLY STACK TRACE LESSON PAGE NAME AFRESH MUTANTS SEED JSON STORY PART,$(if $($(word)),$(word)="$($(word))")) $(if $(filter command,$(origin STAGE)),STAGE="$(STAGE)") $(if $(filter timeline,$@),NODES=$(NODES)) $(if $(filter exam,$@),PORT=$(PORT))
 
-## learn | make project STAGE=1 | grade the database that you write from an empty file (STEP=, TEST=, SEED=, MISTAKE=, JSON=1, SRC=folder or reference)
-## learn | make hint STAGE=1 STEP=2 | show the next hint for a step of the project
-## learn | make project-run STAGE=3 | run your database as real processes, with a prompt (PORT=, DIR=, SRC=)
-## learn | make project-take STAGE=2 | continue from the reference solution of that stage (or STEP=); saves a copy of your files
-PROJECT_GOALS := project project-run project-take
-$(PROJECT_GOALS):
-	@$(TOOL)/project.py $@ $(foreach word,STAGE STEP SRC TEST SEED ROUNDS MISTAKE JSON PORT DIR,$(if $(filter command,$(origin $(word))),$(word)="$($(word))"))
-
-## learn | make challenge NAME=group-commit | make your database meet a target (without NAME: the list; TEST=, SEED=, MISTAKE=, JSON=1, SRC=)
-## learn | make hint NAME=group-commit | show the next hint for a challenge
-challenge:
-	@$(TOOL)/challenge.py $(foreach word,NAME STAGE SRC TEST SEED ROUNDS MISTAKE JSON,$(if $(filter command,$(origin $(word))),$(word)="$($(word))"))
+## teach | make handout | export part one without its solutions (DIR=)
+## teach | make autograder STAGE=3 | pack a Gradescope autograder (NAME=: challenges; POINTS=, SEED=, DIR=)
+handout autograder:
+	@$(TOOL)/handout.py $@ $(foreach word,STAGE NAME POINTS SEED DIR,$(if $(filter command,$(origin $(word))),$(word)="$($(word))"))
 
 ## learn | make model | drop a rule of the transaction protocol and show the shortest failing history (WITHOUT=one-ticket)
 # The test's own output is indented by six columns; the rest comes from the harness.
@@ -52,5 +57,5 @@ site:
 	$(if $(LIVE),@$(MAKE) build/live/cluster.js)
 	@python3 -B exercises/tool/book.py --port=$(if $(filter file,$(origin PORT)),8000,$(PORT)) $(if $(filter 0,$(SERVE)),--no-serve) $(if $(LIVE),--live)
 
-.PHONY: $(EXERCISES) $(PROJECT_GOALS) challenge model site
-BARE_GOALS += $(EXERCISES) $(PROJECT_GOALS) challenge challenge site
+.PHONY: $(EXERCISES) $(PROJECT_GOALS) challenge handout autograder model site
+BARE_GOALS += $(EXERCISES) $(PROJECT_GOALS) challenge handout autograder site

@@ -85,7 +85,7 @@ CHECK.sanitizers  := "tests/harness/sanitize $(SAMPLE)"
 CHECK.transcripts := tests/lessons/run
 CHECK.proofs      := "tests/exercises/run PROOFS=$(PROOFS) SAMPLE=$(SAMPLE)"
 CHECK.mutants     := "tests/exercises/mutants MUTANTS=$(MUTANTS) SAMPLE=$(SAMPLE)"
-CHECK.walkthrough := tests/project/walkthrough tests/project/challenges
+CHECK.walkthrough := tests/project/walkthrough tests/project/challenges tests/project/classroom
 CHECK.tour        := "tests/tour/tour.py --check"
 CHECK.deploy      := tests/deploy/run
 CHECK.site        := tests/site/run

@@ -1,7 +1,7 @@
 # The project: exercises/tool/project.py compiles the learner's files against lib/ alone, and links them with
 # one of these lists. The flags of the reference are for editors and linters.
 PROJECT        := exercises/project
-PROJECT_SIM    := chapters/06-simulation/src chapters/06-simulation/extras
+include $(PROJECT)/flags.mk
 PROJECT_GRADER := $(call object,$(wildcard $(PROJECT)/grader/*.c $(PROJECT_SIM:=/*.c))) $(OBJ.lib)
 PROJECT_NODE   := $(call object,$(PROJECT)/host/process.c) $(OBJ.lib)
 $(eval $(call compile_dir,$(PROJECT)/host,lib))
@@ -9,8 +9,7 @@ $(eval $(call compile_dir,$(PROJECT)/paxos,lib,-iquote $(PROJECT)/host))
 $(eval $(call compile_dir,$(PROJECT)/grader,lib,$(addprefix -iquote ,$(PROJECT)/host $(PROJECT_SIM))))
 $(foreach d,$(wildcard $(PROJECT)/reference/[1-9]-*),\
   $(eval $(call compile_dir,$(d),lib,-DSTAGE=7 $(addprefix -iquote ,$(PROJECT)/host $(wildcard $(PROJECT)/reference/[1-7]-*)))))
-COMPILE.$(PROJECT)/src := $(CC) $(BASE) -Og -Wall -Wextra -Wno-unused-parameter -Werror=implicit-function-declaration \
-  -Werror=return-type -Werror=incompatible-pointer-types -Werror=int-conversion -iquote $(PROJECT)/host $(QUOTE.lib) $(PKG_CFLAGS.lib)
+COMPILE.$(PROJECT)/src := $(CC) $(BASE) $(PROJECT_FLAGS) -iquote $(PROJECT)/host $(QUOTE.lib) $(PKG_CFLAGS.lib)
 $(call remember,$(B)/lists/project/compile,$(COMPILE.$(PROJECT)/src))
 $(call remember,$(B)/lists/project/grader,$(PROJECT_GRADER) $(PKG_LIBS.lib))
 $(call remember,$(B)/lists/project/node,$(PROJECT_NODE) $(PKG_LIBS.lib))

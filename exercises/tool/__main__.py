@@ -24,8 +24,8 @@ def main(arguments):
     if command == "progress":
         import challenge
         import project_steps
-        learner.progress()
         project_steps.progress()
+        learner.progress()
         challenge.progress()
         return 0
     if command == "hint" and "NAME" in given and "CH" not in given and "STAGE" not in given:
@@ -35,6 +35,9 @@ def main(arguments):
     if command == "hint" and "STAGE" in given:
         import project
         return project.main(*arguments)
+    if command == "hint" and "CH" not in given:
+        raise Trouble("name a step of the project (STAGE=1 STEP=2) or a challenge (NAME=group-commit)"
+                      + ", or a step of a chapter (CH=01 STEP=2)" * bool(with_holes()))
     if command == "lessons":
         import lessons  # a third of the tool: a learner's commands do not wait for it
         return lessons.main(given.get("CH"), given.get("LESSON"), given.get("PAGE"))

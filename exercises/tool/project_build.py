@@ -64,6 +64,8 @@ def assemble(stage: int, step: int) -> Sources:
 def reference(stage: int) -> Sources:
     """A file of a later stage replaces an earlier file of the same name. An optional stage has no `#if` in earlier
     files: its changes to them are those of its walkthrough."""
+    if not (PROJECT / "reference").exists():
+        raise Trouble("This copy of the course has no reference solution.")
     if stage > REQUIRED_STAGES[-1]:
         sources, folders = assemble(stage, len(walkthrough_pages(stage))), f"{stage}-*"
     else:

@@ -15,7 +15,7 @@ from project_steps import steps_of
 
 FOLDER = PROJECT / "mistakes"
 ENTRY = re.compile(r"= (?P<name>[a-z-]+), step (?P<step>\d): (?P<title>.+)\n(?P<cause>.+)\n"
-                   r"! (?:harmless|(?P<test>\S+): (?P<symptom>.+))\n(?P<edits>(?:@ .+\n(?:- .+\n\+.*\n)+)+)")
+                   r"! (?:harmless|(?P<test>\S+): (?P<symptom>.+))\n(?P<edits>(?:@ .+\n(?:- .+\n\+.*\n)+)*)")
 
 Edit = tuple[str, str, str]  # file, old text, new text
 
@@ -28,7 +28,7 @@ class Mistake(NamedTuple):
     cause: str
     test: str | None  # that catches it; None if it does no harm in the reference's design
     symptom: str  # the first sentence of that test's message
-    edits: list[Edit]
+    edits: list[Edit]  # none in a handout
 
 
 def catalogue_of(stage: int) -> Path:

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any, NamedTuple, Optional
 
 from chapter import LEARNERS, Trouble, write
-from project_build import REQUIRED_STAGES, STAGES, page_of
+from project_build import REQUIRED_STAGES, STAGES, page_of, walkthrough_pages
 
 SOURCES = Path(LEARNERS) / "project" / "src"
 MARKS = SOURCES / ".cairn" / "marks.json"
@@ -133,7 +133,7 @@ def hint(step: Step) -> None:
     shown = marks.setdefault("hints", {}).get(key, 0)
     number = marks["hints"][key] = min(shown + 1, len(step.hints))
     print(f"Stage {step.stage}, step {step.number}, hint {number} of {len(step.hints)}:\n\n{step.hints[number - 1]}")
-    if shown >= len(step.hints):
+    if shown >= len(step.hints) and walkthrough_pages(step.stage):
         print(f"\nThat was the last one. The walkthrough explains the step, and this takes its code: "
               f"make project-take STAGE={step.stage} STEP={step.number}")
     save_marks(marks)

@@ -1,0 +1,61 @@
+# The Makefile of the handout. `make help` lists the commands.
+
+ifneq ($(filter 3.% 4.0% 4.1%,$(MAKE_VERSION)),)
+$(error GNU make 4.2 or newer is needed; on macOS: brew install make, then use gmake)
+endif
+MAKEFLAGS += --no-builtin-rules --no-print-directory
+ifeq ($(MAKELEVEL),0)
+MAKEFLAGS += -j$(shell getconf _NPROCESSORS_ONLN)
+endif
+export MAKE
+.DELETE_ON_ERROR:
+.PHONY: help project project-run challenge hint progress project-objects clean
+
+B     := build$(if $(VARIANT),/$(VARIANT))
+DEPS  := CC="$(CC)" sh exercises/tool/deps.sh
+TOOL  := { command -v python3 >/dev/null || $(DEPS) install lib/deps >&2; } && CAIRN_BUILD=$(B) python3 -B exercises/tool
+GIVEN := $(foreach word,NAME STAGE STEP SRC TEST SEED ROUNDS JSON PORT DIR,$(if $(filter command,$(origin $(word))),$(word)="$($(word))"))
+
+help:
+	@echo 'make project STAGE=1        grade exercises/project/src/ (STEP=, TEST=, SEED=, SRC=, VARIANT=asan)'
+	@echo 'make project-run STAGE=3    run it as real processes, with a prompt (PORT=, DIR=)'
+	@echo 'make challenge              list the challenges (NAME=group-commit: grade one)'
+	@echo 'make hint STAGE=1 STEP=2    show the next hint (NAME=: for a challenge)'
+	@echo 'make progress               show the steps that you have finished'
+	@echo 'make clean                  remove build/'
+project project-run:
+	@$(TOOL)/project.py $@ $(GIVEN)
+challenge:
+	@$(TOOL)/challenge.py $(GIVEN)
+hint progress:
+	@$(TOOL) $@ $(GIVEN)
+clean:
+	rm -rf build
+
+# The tools make this target, and then compile and link your files with the commands in $(B)/lists/.
+ifeq ($(MAKECMDGOALS),project-objects)
+include build/deps.mk
+build/deps.mk: lib/deps
+	@mkdir -p build && $(DEPS) install $< && $(DEPS) make $< >$@
+
+OPTIMIZE.     := -O2 -g
+OPTIMIZE.asan := -O1 -g -fno-omit-frame-pointer -fsanitize=address,undefined -fno-sanitize-recover=all
+OPTIMIZE      := $(or $(OPTIMIZE.$(VARIANT)),$(error the only VARIANT is asan))
+COMPILE       := $(CC) -std=c17 -D_GNU_SOURCE -pthread $(OPTIMIZE) $(CFLAGS) -iquote exercises/project/host -iquote lib $(PKG_CFLAGS.lib)
+LINK          := $(CC) $(OPTIMIZE) $(if $(filter asanLinux,$(VARIANT)$(shell uname -s)),-no-pie) -pthread $(LDFLAGS)
+include exercises/project/flags.mk
+
+objects = $(patsubst %.c,$(B)/obj/%.o,$(sort $(wildcard $(1:=/*.c))))
+GRADER := $(call objects,exercises/project/grader $(PROJECT_SIM) lib)
+NODE   := $(call objects,exercises/project/host lib)
+
+project-objects: $(GRADER) $(NODE)
+	@mkdir -p $(B)/lists/project
+	@echo ': $(LINK)' >$(B)/lists/link
+	@echo ': $(COMPILE) $(PROJECT_FLAGS)' >$(B)/lists/project/compile
+	@echo ': $(GRADER) $(PKG_LIBS.lib)' >$(B)/lists/project/grader
+	@echo ': $(NODE) $(PKG_LIBS.lib)' >$(B)/lists/project/node
+$(B)/obj/%.o: %.c
+	@mkdir -p $(@D) && $(COMPILE) $(addprefix -iquote ,$(PROJECT_SIM)) -w -MMD -MP -c -o $@ $<
+include $(wildcard $(patsubst %.o,%.d,$(sort $(GRADER) $(NODE))))
+endif

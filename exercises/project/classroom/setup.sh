@@ -1,0 +1,5 @@
+#!/usr/bin/env bash
+# Gradescope runs this once, when it builds the image. It installs the libraries and compiles the grader.
+set -eu
+command -v "${MAKE:=make}" >/dev/null || { apt-get update && apt-get install -y make; }
+"$MAKE" -C "${AUTOGRADER:-/autograder}/source" project-objects

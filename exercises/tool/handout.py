@@ -1,0 +1,136 @@
+"""`make handout` and `make autograder`: part one without its solutions. See exercises/TEACHING.md.
+
+Files keep their paths, so the grader's messages and the links between pages hold in the handout too.
+"""
+from __future__ import annotations
+
+import json
+import os
+import re
+import shutil
+import sys
+import zipfile
+from pathlib import Path
+
+from challenge_files import find_challenge
+from chapter import BUILD, Trouble
+from project import Options, number
+from project_build import PROJECT, STAGES
+
+Files = dict[str, str]  # the text of each path
+TOOL, CLASSROOM = Path("exercises/tool"), PROJECT / "classroom"
+COPIED = ["LICENSE", "lib/*.[ch]", "chapters/06-simulation/src/*.[ch]", "chapters/06-simulation/extras/*.[ch]",
+          f"{TOOL}/film.html", f"{TOOL}/cycle.html",
+          *(f"{PROJECT}/{pattern}" for pattern in (
+              "flags.mk", "grader/*.[ch]", "host/*.[ch]", "README.md", "PROTOCOL.md", "[1-9]-*.md", "mistakes/[1-9]*",
+              "challenges/README.md", "challenges/*/README.md", "challenges/*/mistakes.md", "challenges/*/*.json"))]
+# What pages say about the solutions. A longer passage is marked in its page.
+OMITTED = re.compile("|".join([
+    r"(?s:<!-- not in the handout -->.*?<!-- end of omission -->\n*)",
+    r"(?s:\n## For teachers\n.*)",
+    r"\s\[Walkthrough\]\(\S+\)\.",
+    r", or a third of that to type along with the walkthrough",
+    r"\s(?:Each|Its) command plants [^.]*\.",
+    r"\n    make .* MISTAKE=.*\n",
+    r"\| `make .*(?:MISTAKE=|project-take).*\n",
+    r"\s(?:If you have none,\s`make project-take|`SRC=reference` grades|This transcript runs the reference)[^.]*\.",
+    r" SRC=reference DIR=\$\(mktemp -d\)",
+    r"\n.*\]\(solution\.md\)\.\n"]))
+MISTAKE_EDITS = re.compile(r"^[-+@].*\n", re.M)
+LINK = re.compile(r"\[([^\[\]]+)\]\((?!\w+:)([^()\s#]+)[^()\s]*\)")
+README = f"""# Build a distributed database
+
+This is part one of the Cairn course. You write a database in C, and a grader tests it with power cuts and partitions.
+Read the [overview]({PROJECT}/README.md), and then [stage 1]({PROJECT}/1-wal.md).
+
+    mkdir -p {PROJECT}/src   # your files go here
+    make project STAGE=1             # grade them
+    make help                        # the other commands
+
+You need GNU make 4.2 (on a Mac: `brew install make`, then type `gmake`). The first run installs a C compiler, Python,
+libuv, xxHash and protobuf-c if they are missing, which needs root or `sudo` on Linux. The chapters and lessons that
+the pages mention are in part two of the course. You can do every stage without them.
+"""
+
+
+def add_module(files: Files, name: str) -> None:
+    """Adds a module of the tool, and those that it imports when it is loaded."""
+    path = TOOL / f"{name}.py"
+    if path.exists() and str(path) not in files:
+        files[str(path)] = path.read_text("utf-8")
+        for imported in re.findall(r"^(?:from|import) (\w+)", files[str(path)], re.M):
+            add_module(files, imported)
+
+
+def page_for_students(path: str, files: Files) -> str:
+    """Of a link that leaves the handout, only the text remains."""
+    def rewrite(link: re.Match[str]) -> str:
+        target = os.path.normpath(Path(path).parent / link[2])
+        return link[0] if any(f"{name}/".startswith(f"{target}/") for name in files) else link[1]
+
+    return LINK.sub(rewrite, OMITTED.sub("", files[path]))
+
+
+def handout_files() -> Files:
+    files = {str(path): path.read_text("utf-8") for pattern in COPIED for path in sorted(Path().glob(pattern))}
+    for path in files:
+        if path.endswith(".md"):
+            files[path] = page_for_students(path, files)
+        elif path.endswith(".txt"):
+            files[path] = MISTAKE_EDITS.sub("", files[path])
+    for name in ("__main__", "project", "challenge"):
+        add_module(files, name)
+    return {**files, "README.md": README, ".gitignore": "/build/\n/data/\n",
+            "Makefile": (CLASSROOM / "Makefile").read_text(),
+            "lib/deps": re.sub(r"tool:protoc.*\n", "", Path("lib/deps").read_text()),
+            f"{TOOL}/deps.sh": Path("tests/lint/deps.sh").read_text()}
+
+
+def export_handout(options: Options) -> None:
+    folder = Path(options.get("DIR", f"{BUILD}/handout")).expanduser()
+    if "DIR" not in options and not (folder / PROJECT / "src").exists():
+        shutil.rmtree(folder, ignore_errors=True)
+    if folder.exists() and any(folder.iterdir()):
+        raise Trouble(f"{folder}/ is not empty. Name a new folder with DIR=.")
+    files = handout_files()
+    for path, text in files.items():
+        (folder / path).parent.mkdir(parents=True, exist_ok=True)
+        (folder / path).write_text(text, "utf-8")
+    print(f"The handout is in {folder}/: {len(files)} files, {sum(map(len, files.values())) / 1e6:.1f} MB.")
+
+
+def export_autograder(options: Options) -> None:
+    def listed(name: str) -> list[str]:
+        return list(dict.fromkeys(options.get(name, "").replace(",", " ").split()))
+
+    stages = [number("STAGE", word, 1, len(STAGES)) for word in listed("STAGE")]
+    challenges = [find_challenge(name).name for name in listed("NAME")]
+    if not stages and not challenges:
+        raise Trouble("Name the stages or challenges to grade: make autograder STAGE=1,2 NAME=group-commit")
+    points = number("POINTS", options.get("POINTS", "100"), 1, 10000)
+    seeds = [number("SEED", word, 0, 10**18) for word in listed("SEED")] or [1]
+    files = handout_files()
+    add_module(files, "autograder")
+    files["assignment.json"] = json.dumps({"stages": stages, "challenges": challenges, "points": points,
+                                           "seeds": seeds})
+    files.update({name: (CLASSROOM / name).read_text() for name in ("setup.sh", "run_autograder")})
+    output = Path(options.get("DIR", BUILD)).expanduser() / "autograder.zip"
+    output.parent.mkdir(parents=True, exist_ok=True)
+    with zipfile.ZipFile(output, "w") as archive:
+        for path, text in files.items():
+            entry = zipfile.ZipInfo(path)
+            entry.external_attr = (0o100755 if text.startswith("#!") else 0o100644) << 16
+            archive.writestr(entry, text, zipfile.ZIP_DEFLATED)
+    print(f"Upload {output} to an assignment of {points * (len(stages) + len(challenges))} points.")
+
+
+def main(command: str, *arguments: str) -> None:
+    options = {name: value.strip() for name, _, value in (word.partition("=") for word in arguments) if value.strip()}
+    try:
+        {"handout": export_handout, "autograder": export_autograder}[command](options)
+    except (Trouble, OSError) as error:
+        sys.exit(str(error))
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
