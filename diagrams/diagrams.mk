@@ -4,3 +4,8 @@
 diagrams: $(filter $(B)/02-%,$(NODE_BINS))
 	@$(INSTALL_DEPS) diagrams/deps
 	@CC="$(CC)" BUILD=$(B) python3 -B diagrams/render.py $(ONLY)
+
+## author | make animation | record the README's animation again
+.PHONY: animation
+animation: $(B)/live/record
+	@CAIRN_BUILD=$(B) PYTHONPATH=exercises/tool python3 -B diagrams/failover.py

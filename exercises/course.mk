@@ -50,12 +50,12 @@ model:
 	@told=$$(CAIRN_WITHOUT="$(WITHOUT)" $(MODEL) -v without_any_one_of_the_rules_some_story_goes_wrong) && \
 	printf '%s\n' "$$told" | sed -n '/^ *\[/d; s/^      //p'
 
-## learn | make site | serve the course as a book on http://127.0.0.1:8000 (PORT=; SERVE=0: only build it)
-## learn | make site LIVE=1 | the same, with the database running in the pages (installs emscripten, 800 MB)
+## learn | make site | serve the course as a website on http://127.0.0.1:8000 (PORT=; SERVE=0: only build it; REPO_URL=: where to clone it)
+## learn | make site LIVE=1 | the same, with interactive clusters instead of recordings (installs emscripten, 800 MB)
 site:
 	@$(INSTALL_DEPS) exercises/tool/deps $(if $(LIVE),final/live/deps)
-	$(if $(LIVE),@$(MAKE) build/live/cluster.js)
-	@python3 -B exercises/tool/book.py --port=$(if $(filter file,$(origin PORT)),8000,$(PORT)) $(if $(filter 0,$(SERVE)),--no-serve) $(if $(LIVE),--live)
+	@$(MAKE) -s $(if $(LIVE),build/live/cluster.js,$(B)/live/record)
+	@CAIRN_BUILD=$(B) python3 -B exercises/tool/book.py --port=$(if $(filter file,$(origin PORT)),8000,$(PORT)) $(if $(filter 0,$(SERVE)),--no-serve) $(if $(LIVE),--live) --repo-url="$(REPO_URL)"
 
 .PHONY: $(EXERCISES) $(PROJECT_GOALS) challenge handout autograder model site
 BARE_GOALS += $(EXERCISES) $(PROJECT_GOALS) challenge handout autograder site

@@ -25,7 +25,7 @@ jobs:
       - name: Build the site
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
-          make site LIVE=1 SERVE=0
+          make site LIVE=1 SERVE=0 REPO_URL="$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
       - uses: actions/upload-pages-artifact@v3
         with:
           path: build/site

@@ -14,6 +14,7 @@ import subprocess
 import cfile
 import descriptions
 import excerpts
+import lesson_films
 import metric_list
 import reading_list
 import scenario
@@ -164,6 +165,11 @@ def block_scenario(page, _):
     return fold("The scenario as text; it plays on the website (<code>make site</code>)", scenario.as_list(scripts[0]))
 
 
+def block_film(page, mutant):
+    events = fold("The film as text; you can step through it on the website", lesson_films.as_list(page.chapter, mutant))
+    return [lesson_films.introduction(page.chapter, mutant), "", *events]
+
+
 def block_lessons(page, _):
     lessons = lessons_of(page.chapter)
     rows = []
@@ -237,7 +243,7 @@ def block_metrics(_, __):
 
 BLOCKS = {"time": block_time, "holes": block_holes, "tests": block_tests, "lessons": block_lessons,
           "route": block_route, "reading": block_reading, "flags": block_flags, "targets": block_targets,
-          "metrics": block_metrics, "scenario": block_scenario}
+          "metrics": block_metrics, "scenario": block_scenario, "film": block_film}
 
 
 def edits(page):

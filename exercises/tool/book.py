@@ -1,9 +1,10 @@
 """`make site`: the lessons, exercises and diagrams as a book, built by mkdocs and served on this machine.
 
-    python3 exercises/tool/book.py [--port=8000] [--no-serve] [--live] [--assemble=DIR]
+    python3 exercises/tool/book.py [--port=8000] [--no-serve] [--live] [--repo-url=URL]
 
 build/site-src is assembled from the tree (book_page.py), build/site is what mkdocs makes of it, with a search
 index (book_search.py) and a page for each source file (book_sources.py). book_check.py checks its links and anchors.
+Without --live, the scenarios are recorded (recording.py).
 """
 import functools
 import glob
@@ -23,6 +24,8 @@ import book_search
 import book_snippets
 import book_sources
 import layout
+import recording
+from chapter import Trouble
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BUILD = os.path.join(ROOT, "build")
@@ -61,9 +64,9 @@ theme:
       accent: indigo
       toggle: {{icon: material/weather-sunny, name: Switch to the light theme}}
 plugins: []
-extra: {{live: {live}, session: {session}}}
+extra: {{live: {live}, repo_url: {repo_url}}}
 extra_css: [assets/book.css, assets/live.css]
-extra_javascript: [assets/book.js, assets/search.js, assets/live.js]
+extra_javascript: [assets/book.js, assets/search.js, assets/live.js, assets/replay.js]
 markdown_extensions:
   - attr_list
   - md_in_html
@@ -93,10 +96,8 @@ def title_of(path):
     return os.path.basename(path)
 
 
-def cover_session():
-    """For the front page: the transcript of the project's overview, from its first request to its last reply."""
-    lines = re.search(r"^node 1> .*?\n(?=node \d> \\q)", read("exercises/project/README.md"), re.M | re.S)[0].splitlines()
-    return book_page.transcript(["", *lines, ""])
+def cover_scenario():
+    return re.search(r'<pre class="steps" hidden>\n(.*?)</pre>', read("exercises/tool/site/cover.html"), re.S)[1]
 
 
 def without_introduction(readme):
@@ -115,11 +116,13 @@ def written_pages():
 
 
 class Book:
-    def __init__(self, docs, live=False):
+    def __init__(self, docs, live=False, repo_url=""):
         self.docs = docs
+        self.repo_url = repo_url  # from which readers clone the course
+        self.scenarios = {"cover": cover_scenario()}  # name: its script
         self.live = live  # with the database itself on its pages
         self.pages = written_pages()
-        self.made = {}  # page made for a folder: its text
+        self.made = {}  # page made for a folder or a film: its text
         self.linked_sources = set()
         self.broken = []  # (page, link)
         self.sources = {}  # name: the files of that name
@@ -189,7 +192,7 @@ class Book:
         parts = page.split("/")
         if parts[0] != "chapters" or len(parts) != 3 or not re.match(r"\d+-", parts[-1]):
             return text
-        chapter = title_of(f"chapters/{parts[1]}/README.md").partition(":")[0]
+        chapter = book_nav.chapter_title(title_of(f"chapters/{parts[1]}/README.md")).partition(":")[0]
         numbers = [book_nav.numbers_of(name)[0] for name in self.pages if re.match(rf"chapters/{parts[1]}/\d+-", name)]
         heading, _, rest = text.partition("\n")
         return (f'{heading}\n\n<p class="crumb">Chapter <a href="index.html">{chapter}</a>, '
@@ -223,6 +226,8 @@ class Book:
         shutil.rmtree(self.docs, ignore_errors=True)
         for page in self.pages:
             text = book_snippets.with_snippets(read(page)) if "/walkthrough/" in page else self.with_place(page, read(page))
+            if self.repo_url:
+                text = text.replace("You need a clone of Cairn", f"You need a clone of Cairn (`git clone {self.repo_url}`)")
             if page == "README.md":
                 self.write(page, COVER + book_page.Page(self, page).convert(without_introduction(text)))
             else:
@@ -241,13 +246,20 @@ class Book:
     def assets(self):
         """Style and scripts; the cluster, if it was built; the typeface, if this machine has it."""
         files = [*glob.glob(os.path.join(THEME, "*.css")), *glob.glob(os.path.join(THEME, "*.js")), os.path.join(LIVE, "live.css"),
-                 os.path.join(LIVE, "live.js"), *([CLUSTER] if self.live else []), *(path for pattern in FONTS for path in glob.glob(pattern))]
+                 os.path.join(LIVE, "live.js"), os.path.join(LIVE, "replay.js"), *([CLUSTER] if self.live else []),
+                 *(path for pattern in FONTS for path in glob.glob(pattern))]
         os.makedirs(os.path.join(self.docs, "assets"), exist_ok=True)
         for path in files:
             name = os.path.basename(path)
             shutil.copy(path, os.path.join(self.docs, "assets", "Caladea-licence.txt" if name == "copyright" else name))
         if self.live:
             self.dashboard()
+
+    def record(self):
+        """Records the scenarios of the assembled pages."""
+        for name, script in self.scenarios.items():
+            steps = json.dumps(recording.record(script, name), separators=(",", ":"))
+            self.write(f"assets/recordings/{name}.js", f'CairnLive.recordings["{name}"] = {steps};\n')
 
     def dashboard(self):
         """The page that nodes serve, fed by the simulated cluster, and without its links to a node's other pages."""
@@ -297,7 +309,7 @@ def build(docs, site, book, progress=lambda text: None):
     config, navigation = os.path.join(os.path.dirname(docs), "mkdocs.yml"), book.navigation()
     with open(config, "w", encoding="utf-8") as file:
         file.write(CONFIG.format(docs=json.dumps(docs), site=json.dumps(site), theme=json.dumps(THEME), live=json.dumps(book.live),
-                                 session=json.dumps(cover_session()), nav=json.dumps(navigation)))
+                                 repo_url=json.dumps(book.repo_url), nav=json.dumps(navigation)))
     warnings = run_mkdocs(config, len(list(book_check.files_of(docs, ".md"))), progress)
     remove_indentation(site)
     progress("writing the search index")
@@ -321,7 +333,7 @@ def serve(site, port):
         server = http.server.ThreadingHTTPServer(("127.0.0.1", port), handler)
     except OSError as problem:
         sys.exit(f"make site: cannot listen on port {port} ({problem.strerror}); another one: make site PORT=8080")
-    print(f"The book: http://127.0.0.1:{port}/   (ctrl-c ends it)", flush=True)
+    print(f"The website: http://127.0.0.1:{port}/   (ctrl-c ends it)", flush=True)
     try:
         server.serve_forever()
     except KeyboardInterrupt:
@@ -329,20 +341,25 @@ def serve(site, port):
 
 
 def main():
-    port, serves, live = 8000, True, False
+    port, serves, live, repo_url = 8000, True, False, ""
     for argument in sys.argv[1:]:
         if argument.startswith("--port="):
             port = int(argument[len("--port="):])
         elif argument == "--no-serve":
             serves = False
+        elif argument.startswith("--repo-url="):
+            repo_url = argument.partition("=")[2]
         elif argument == "--live":
             live = True
         else:
             sys.exit(__doc__)
     docs, site = os.path.join(BUILD, "site-src"), os.path.join(BUILD, "site")
-    book = Book(docs, live)
+    book = Book(docs, live, repo_url)
     print_progress(f"assembling {len(book.pages)} pages")
     book.assemble()
+    if not live:
+        print_progress(f"recording {len(book.scenarios)} scenarios")
+        book.record()
     complaints = [f"{page}: there is no {goal}" for page, goal in book.broken]
     complaints += build(docs, site, book, print_progress)
     for complaint in complaints:
@@ -354,4 +371,7 @@ def main():
 
 
 if __name__ == "__main__":
-    main()
+    try:
+        main()
+    except Trouble as trouble:
+        sys.exit(f"make site: {trouble}")

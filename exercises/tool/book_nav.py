@@ -11,11 +11,18 @@ PROJECT = "exercises/project/"
 GUIDES = ["chapters/README.md", "exercises/README.md", "exercises/TEACHING.md", "exercises/FILMS.md"]
 GALLERY = "diagrams/README.md"
 LAST_PAGE = "final/real-applications.md"
+SPELLINGS = {"wal": "WAL", "rpc": "RPC", "mvcc": "MVCC", "sql": "SQL", "postgres": "PostgreSQL", "etcd": "etcd"}
 
 
 def numbers_of(page: str) -> list[int]:
     """The numbers in a page's file name: a lesson's, or a stage's and a step's."""
     return [int(number) for number in re.findall(r"\d+", os.path.basename(page))]
+
+
+def chapter_title(heading: str) -> str:
+    """Turns "08 store: commands on one range" into "8. Store: commands on one range"."""
+    match = re.fullmatch(r"0?(\d+) ([^:]+)(.*)", heading)
+    return f"{match[1]}. {SPELLINGS.get(match[2], match[2].capitalize())}{match[3]}" if match else heading
 
 
 class Navigation:
@@ -58,7 +65,7 @@ class Navigation:
                                 *self.titled(f"exercises/{name}/hints.md", "Hints")]
         if solutions := self.titled(f"chapters/{name}/solutions/.*"):
             entries.append({"Solutions": solutions})
-        return {self.title_of(overview[0]).partition(":")[0] if overview else name: entries}
+        return {chapter_title(self.title_of(overview[0])) if overview else name: entries}
 
     def part_two(self) -> list[Entry]:
         names = sorted({page.split("/")[1] for page in self.unplaced if re.match(r"(chapters|exercises)/\d\d-", page)})
@@ -66,7 +73,7 @@ class Navigation:
         final: list[Entry] = [*self.take("final/README.md"), *self.titled("final/(?!docs/).*"),
                               *self.titled("exercises/final/README.md", "Exercise"),
                               *self.titled("exercises/final/hints.md", "Hints"), *last]
-        return [*map(self.chapter, names), {"final": final}, *self.titled("exercises/exam/.*")]
+        return [*map(self.chapter, names), {"The complete database": final}, *self.titled("exercises/exam/.*")]
 
     def tree(self, manual: list[tuple[str, list[str]]]) -> list[Entry]:
         """`manual` has the name and the pages of each group. Pages that fit nowhere else come last."""
@@ -80,7 +87,7 @@ class Navigation:
 
 
 def places(entries: list[Entry], trail: tuple[str, ...] = ()) -> Iterator[tuple[str, str]]:
-    """Each page with the sections around it, such as "Part two, 04 raft"."""
+    """Each page with the sections around it, such as "Part two, 4. Raft"."""
     for entry in entries:
         for title, target in {"": entry}.items() if isinstance(entry, str) else entry.items():
             if isinstance(target, str):

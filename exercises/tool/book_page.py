@@ -8,6 +8,7 @@ import html
 import os
 import re
 
+import lesson_films
 import scenario
 
 FENCE = re.compile(r"^( *)(`{3,}|~{3,}) *([\w+-]*)(.*)$")
@@ -44,13 +45,6 @@ def transcript(lines):
     title = f'<span class="filename">{terminal.group(1)}</span>' if terminal else ""
     text = "\n".join(rows)
     return f'\n<div class="highlight transcript">{title}<pre><code>{text}\n</code></pre></div>\n'
-
-
-def cluster(lines):
-    """A live fence: a scenario that runs on the page (final/live/live.js), and a text where it cannot."""
-    steps = html.escape("\n".join(lines[1:-1]))
-    how = "To run this scenario in the page, build the site with <code>make site LIVE=1</code>"
-    return f'\n<div class="cairn-live"><pre class="steps">{steps}</pre><p class="how">{how}</p></div>\n'
 
 
 def rendered(lines):
@@ -121,9 +115,9 @@ def normalized(text):
             while lists.columns and column < lists.columns[-1]:
                 lists.columns.pop()
             indent = " " * 4 * len(lists.columns)
-            special = re.match(r"[`~]+(console|live|rendered)\b", lines[0])
+            special = re.match(r"[`~]+(console|rendered)\b", lines[0])
             if special and not indent:
-                result.append((True, {"console": transcript, "live": cluster, "rendered": rendered}[special.group(1)](lines)))
+                result.append((True, {"console": transcript, "rendered": rendered}[special.group(1)](lines)))
                 lists.after_blank = True
                 continue
             result.append((True, "\n".join([""] + [indent + line[min(column, len(line) - len(line.lstrip(" "))):]
@@ -205,8 +199,21 @@ class Page:
         # Python-Markdown takes the apostrophe behind a link or a span of code for an opening quote.
         return restore(re.sub(r"(?<=[\0*])'(?=\w)", "\u2019", LINK.sub(link, hidden)), self.code)
 
+    def cluster(self, match):
+        """The widget of final/live/live.js takes the place of a scenario and its text."""
+        name = self.path.removesuffix(".md").replace("/", "-")
+        self.book.scenarios[name] = match[1]
+        return (f'```rendered\n<div class="cairn-live" data-recording="{name}"><pre class="steps" hidden>{html.escape(match[1])}</pre>'
+                "<p>This scenario has not loaded. It needs JavaScript.</p></div>\n```")
+
+    def film(self, match):
+        """The film's page, in a frame, takes the place of its list of events."""
+        folder, name = os.path.dirname(self.path), f"film-{match[1]}.html"
+        self.book.made[f"{folder}/{name}"] = lesson_films.framed_page(os.path.basename(folder), match[1])
+        return f'{match[2]}\n\n```rendered\n<div class="film"><iframe src="{name}" title="A film of the failure" loading="lazy"></iframe></div>\n```'
+
     def convert(self, text):
-        text = SCENARIO.sub(r"```live\n\1\n```", text)
+        text = lesson_films.BLOCK.sub(self.film, SCENARIO.sub(self.cluster, text))
         return "\n".join(piece if is_fence else self.linked(piece) for is_fence, piece in normalized(text)) + "\n"
 
 

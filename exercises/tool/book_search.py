@@ -9,7 +9,8 @@ from pathlib import Path
 
 INDEX = "assets/search_index.js"
 HEADING = re.compile(r'<h[1-3] id="([^"]*)">(.*?)</h[1-3]>', re.S)
-UNSEARCHED = re.compile(r'<a class="headerlink".*?</a>|<p class="crumb">.*?</p>', re.S)
+UNSEARCHED = re.compile(r'<a class="headerlink".*?</a>|<p class="crumb">.*?</p>|<div class="cairn-live".*?</div>'
+                        r'|<summary>What the tests check</summary>.*?</details>', re.S)
 SOLUTION = re.compile(r"/solutions/|/hints\.md$")
 LESSON = re.compile(r"^chapters/[^/]+/\d+-|/walkthrough/\d")
 

@@ -13,7 +13,7 @@ import re
 from collections import deque
 from typing import Iterable, Iterator, Sequence
 
-LINES_SHOWN, LINE_MAX, ELECTIONS_SHOWN = 4, 160, 4
+LINES_SHOWN, LINE_MAX, CHANGES_SHOWN = 4, 160, 300
 FAULT_WORDS = {"crash": "power off", "start": "starts", "cut": "links cut", "heal": "healed", "fault": "fault"}
 Event = tuple[str, int, int, str, str]  # kind, ms, node, topic and text
 Links = set[tuple[int, int]]
@@ -68,13 +68,30 @@ def panels(events: Sequence[Event], node_count: int, positions: Iterable[int]) -
     return found
 
 
-def elections(events: Sequence[Event]) -> dict[int, str]:
-    """The term of each node's first report as its leader, by position."""
-    first: dict[tuple[int, str], int] = {}
+def describe_change(node: int, old: tuple[str, ...], new: tuple[str, ...]) -> tuple[str, str]:
+    """The sentence and the label for a new role, term or vote."""
+    role, term, vote = new
+    if role == "leader" and old[:2] != new[:2]:
+        return f"becomes the leader of term {term}", f"leads t{term}"
+    if role == "candidate" and old[:2] != new[:2]:
+        return f"starts an election in term {term}", f"election t{term}"
+    if vote != "0" and old[1:] != new[1:]:
+        return (f"{'becomes a follower and ' * (old[0] != role)}votes for "
+                f"{'itself' if vote == str(node) else f'node {vote}'} in term {term}", f"votes for {vote}")
+    if old[1] == term and old[2] != vote:
+        return f"is a {role} and has forgotten its vote in term {term}", "forgets vote"
+    return f"becomes a follower in term {term}", f"follows t{term}"
+
+
+def changes(events: Sequence[Event]) -> Iterator[tuple[int, dict[str, object]]]:
+    """An event for each report of another role, term or vote, with its position."""
+    last: dict[int, tuple[str, ...]] = {}
     for at, (kind, _, node, _, text) in enumerate(events):
-        if kind == "state" and (term := re.match(r"role=leader term=(\d+)", text)):
-            first.setdefault((node, term[1]), at)
-    return {at: term for (_, term), at in first.items()}
+        if kind == "state" and (report := re.match(r"role=(\w+) term=(\d+)(?: vote=(\d+))?", text)):
+            old, last[node] = last.get(node, ("follower", "0", "0")), report.groups("0")
+            if old != last[node]:
+                says, word = describe_change(node, old, last[node])
+                yield at, {"kind": "elect", "node": node, "says": f"node {node} {says}", "word": word}
 
 
 def request_word(text: str) -> str:
@@ -84,8 +101,8 @@ def request_word(text: str) -> str:
 
 
 def frames(events: Sequence[Event], node_count: int, history: dict[int, str]) -> list[dict[str, object]]:
-    """The events of film.py. `history` has the sentences of the failure's report, by position. The film adds the last
-    elections, and the end of the run unless the failure is about the history's last request."""
+    """The events of film.py. `history` has the sentences of the failure's report, by position. The film adds the
+    changes of role and vote, and the end of the run unless the failure is about the history's last request."""
     client = node_count + 1
     broken = next((node for kind, _, node, _, _ in events if kind == "rule"), None)
     chosen: dict[int, dict[str, object]] = {}
@@ -101,9 +118,6 @@ def frames(events: Sequence[Event], node_count: int, history: dict[int, str]) ->
     if events and (broken is not None or not chosen or events[max(chosen)][0] in FAULT_WORDS):
         chosen[len(events) - 1] = {"kind": "end", "node": broken or client, "word": "fails",
                                    "says": "the grader stops the run"}
-    for at, term in list(elections(events[:max(chosen, default=0)]).items())[-ELECTIONS_SHOWN:]:
-        node = events[at][2]
-        chosen[at] = {"kind": "elect", "node": node, "says": f"node {node} becomes the leader of term {term}",
-                      "word": f"leads t{term}"}
+    chosen.update(list(changes(events[:max(chosen, default=0)]))[-CHANGES_SHOWN:])
     return [dict(chosen[at], at_ns=events[at][1] * 10**6, nodes=nodes)
             for at, nodes in panels(events, node_count, chosen).items()]

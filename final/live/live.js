@@ -4,7 +4,7 @@
  * exercises/AUTHORING.md says: lines that begin with "#" speak to the reader, the others are commands of
  * live.h. What stands above the first "#" is done before the reader looks.
  *
- * cluster.js, the database itself, lies beside this file. Where it was not built the page says how. */
+ * cluster.js, the database itself, lies beside this file. Where it was not built, replay.js plays a recording. */
 (() => {
   "use strict";
   const here = document.currentScript.src.replace(/[^/]*$/, "");
@@ -202,9 +202,7 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
       try {
         this.module = await loadCluster();
       } catch (problem) {
-        this.root.classList.add("absent");
-        this.root.classList.remove("drawn");
-        this.root.replaceChildren(...this.fallback);
+        this.showFallback();
         return;
       }
       this.module._page_open(this.slot, SEED);
@@ -215,6 +213,11 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
       this.root.dataset.ready = "yes";
       this.offer();
       this.wake();
+    }
+
+    showFallback() {
+      this.root.classList.remove("drawn");
+      this.root.replaceChildren(...this.fallback);
     }
 
     text(call) { return this.module.UTF8ToString(this.module[call](this.slot)); }
@@ -245,15 +248,18 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
       this.wake();
     }
 
+    paceAt(now) {
+      const waited = this.asking ? now - this.askedAt : 0;
+      return this.slow ? SLOW_PACE : waited > HURRY_AFTER_MS ? HURRIED_PACE : waited > PATIENCE_MS ? 1 : PACE;
+    }
+
     onFrame(now) {
       const passed = Math.min(now - this.before, 50);
       this.before = now;
       this.frame = 0;
       if (this.broken) return;
-      const waited = this.asking ? now - this.askedAt : 0;
-      const pace = this.slow ? SLOW_PACE : waited > HURRY_AFTER_MS ? HURRIED_PACE : waited > PATIENCE_MS ? 1 : PACE;
       try {
-        this.module._page_run(this.slot, passed * pace);
+        this.module._page_run(this.slot, passed * this.paceAt(now));
         this.look(now);
         this.goOn();
       } catch (problem) {
@@ -268,12 +274,17 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
     }
 
     look(now = performance.now()) {
-      const state = this.state = JSON.parse(this.text("_page_state"));
+      this.state = JSON.parse(this.text("_page_state"));
+      this.show(this.text("_page_answer"), this.text("_page_log"), now);
+      this.feedDashboard();
+    }
+
+    show(answer, log, now) {
+      const state = this.state;
       for (const node of state.nodes) this.showNode(node);
       for (const wire of Object.values(this.wires)) this.showLink(wire);
       this.showMessages(now);
       this.showTable(state.table);
-      const answer = this.text("_page_answer"), log = this.text("_page_log");
       if (answer) this.print(answer.replace(/\n$/, ""), /^(\w+: )?(ERROR|node \d does not|The lesson expected)/m.test(answer) ? "error" : /^log:/.test(answer) ? "note" : /---/.test(answer) ? "" : "news");
       if (/^The lesson expected/m.test(answer)) this.expectNothing();
       if (log) this.showLog(log);
@@ -281,7 +292,6 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
       this.asking = state.asking;
       this.stop.hidden = !state.asking || now - this.askedAt < 2500;
       this.terminal.classList.toggle("waiting", state.asking);
-      this.feedDashboard();
       this.tellNews();
       this.nameStep();
     }
@@ -394,7 +404,7 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
       const alone = leads && up.filter((node) => node.id === leader || !cut.some(([a, b]) => (a === leader && b === node.id) || (b === leader && a === node.id))).length < 2;
       let words;
       if (nodes.length > 3 || this.state.table.some(([row]) => row.startsWith("range"))) words = `Each stack of stones is a node's log of range 16. ${leads ? `Node ${leader} leads it` : "It has no leader"}.`;
-      else if (up.length < 2) words = `${up.length ? "One node is not a majority" : "All nodes are off"}: nothing can be agreed on. Start another.`;
+      else if (up.length < 2) words = `${up.length ? "One node is not a majority" : "All nodes are off"}: nothing can be committed.`;
       else if (alone) words = `Node ${leader} has lost contact with its followers. Their election timeouts will expire.`;
       else if (!leads && seeking) words = `No leader. Node ${seeking.id} is requesting votes.`;
       else if (!leads) words = "No leader. A follower starts an election when its timeout expires.";
@@ -555,11 +565,7 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
   /* The cover's cluster starts when the page has been painted, a lesson's when it comes into view. */
   function begin() {
     for (const root of document.querySelectorAll(".cairn-live")) {
-      if (document.documentElement.dataset.live === "no") {
-        root.classList.add("absent");
-        continue;
-      }
-      const live = new Live(root);
+      const live = document.documentElement.dataset.live === "no" ? new window.CairnLive.Replay(root) : new Live(root);
       const start = () => requestAnimationFrame(() => setTimeout(() => live.start(), 0));
       const watcher = new IntersectionObserver((entries) => {
         if (!entries.some((entry) => entry.isIntersecting)) return;
@@ -570,6 +576,6 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
     }
   }
 
-  if (document.readyState === "loading") document.addEventListener("DOMContentLoaded", begin);
-  else begin();
+  window.CairnLive = { Live, make, here, still, recordings: {} };
+  document.addEventListener("DOMContentLoaded", begin);
 })();

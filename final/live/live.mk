@@ -1,3 +1,7 @@
+# `make site` records the pages' scenarios with this program. It reuses the objects of `make run`.
+LIVE_RECORDER := $(call object,final/live/recorder/record.c $(wildcard final/live/*.c)) $(PRODUCT)
+$(if $(call needed,live/record),$(eval $(call program,live/record,$(LIVE_RECORDER),$(WHOLE_LIBS))))
+
 # `make site LIVE=1`: the same sources by emscripten, as one script without any file beside it. What
 # needs a real machine is left out; final/live/browser/ has what takes its place.
 LIVE_ABSENT := lib/env_uv% lib/co_switch.c lib/co_stack.c %/engine_rocksdb.c %/engine_rocksdb_room.c %/engine_rocksdb_guard.c %/engine_rocksdb_tables.c \
@@ -6,7 +10,7 @@ LIVE_ABSENT += chapters/17-operations/security/% chapters/17-operations/backup/%
 LIVE_ABSENT += %/otlp.c %/otlp_exporter.c %/otlp.pb-c.c %/log_json.c %/sql_functions_crypt.c
 LIVE_FINAL  := $(wildcard final/server/cairn_node*.c) final/server/cli_key.c $(patsubst %,final/cli/%.c,sql/cli_answer common/cli_table sql/sql_client)
 LIVE_SRC    := $(filter-out $(LIVE_ABSENT),$(patsubst $(B)/obj/%.o,%.c,$(filter-out $(FINAL_OBJ),$(PRODUCT)))) \
-               chapters/16-etcd/transport/http_server.c $(LIVE_FINAL) $(call sources,final/live,*.c)
+               chapters/16-etcd/transport/http_server.c $(LIVE_FINAL) $(sort $(wildcard final/live/*.c final/live/browser/*.c))
 LIVE_OBJ    := $(patsubst %.c,build/live/%.o,$(LIVE_SRC))
 LIVE_CALLS  := $(patsubst %,_page_%,line line_bytes open do run refusal answer log document state)
 COMPILE_LIVE = emcc -std=c17 -D_GNU_SOURCE -DXXH_INLINE_ALL -O2 -w $(call upto,QUOTE,$(TOP)) $(QUOTE.final) -Ibuild/live/include

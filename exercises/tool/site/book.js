@@ -1,4 +1,4 @@
-/* book.js - fits tables to the page, and remembers in this browser, and nowhere else, which pages were read to their end
+/* book.js - fits tables and films to the page, and remembers in this browser, and nowhere else, which pages were read to their end
  * and where the reader is. */
 (() => {
   "use strict";
@@ -39,6 +39,10 @@
       if (cramped || last.getBoundingClientRect().right > edge + 1) table.dataset.stacked = "";
     }
   }
+
+  addEventListener("message", ({ source, data }) => {
+    for (const film of document.querySelectorAll(".film iframe")) if (source === film.contentWindow) film.style.height = `${data.filmHeight + 1}px`;
+  });
 
   let fittedWidth = innerWidth;
   addEventListener("resize", () => { if (fittedWidth !== innerWidth) fitTables(); fittedWidth = innerWidth; });

@@ -1,0 +1,67 @@
+"""The recordings and films of the default site, in a browser."""
+import html
+import re
+from pathlib import Path
+
+from cairntest.browser import ENTER, Browser
+
+WIDGET = "document.querySelector('.cairn-live')"
+PLACE = "document.querySelector('.controls span').textContent"
+ELECTIONS = "chapters/04-raft/1-elections.html"
+
+
+def open_recording(browser, page):
+    browser.open(str(page))
+    browser.script(f"{WIDGET}.scrollIntoView()")
+    browser.wait(f"{WIDGET}.dataset.ready", "the recording")
+
+
+def recording_plays_pauses_steps_and_restarts(site):
+    roles = "return [...document.querySelectorAll('[data-node]')].map((node) => node.dataset.state)"
+    with Browser() as browser:
+        open_recording(browser, Path(site, ELECTIONS))
+        before = browser.script(roles)
+        browser.script("for (const _ of [1, 2]) document.querySelector('.controls .play').click()")
+        browser.script("return new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))")
+        assert browser.script(roles) == before, "it plays during a pause"
+        browser.type(".controls .step", ENTER)
+        browser.wait(f"{PLACE} === 'Step 2 of 2' && {WIDGET}.dataset.mode === 'paused'", "the end of the first step")
+        after = browser.script(roles)
+        assert after[before.index("leader")] == "off" and "leader" in after, after
+        browser.type(".controls .restart", ENTER)
+        assert browser.script(roles) == before and "crash" not in browser.terminal()
+        browser.type(".controls .play", ENTER)
+        browser.wait(f"{PLACE} === 'The end'", "the end")
+        assert sorted(browser.script(roles)) == sorted(before)
+        return browser.complaints()
+
+
+def every_recording_shows_what_its_scenario_expects_on_a_phone(site):
+    scripts = {page: found[1] for page in Path(site).rglob("*.html")
+               if (found := re.search(r'<pre class="steps" hidden>(.*?)</pre>', page.read_text(), re.S))}
+    assert len(scripts) == len(list(Path(site, "assets/recordings").iterdir()))
+    with Browser(390, 844) as browser:
+        for page, script in scripts.items():
+            open_recording(browser, page)
+            browser.script(f"while ({PLACE} !== 'The end') document.querySelector('.controls .step').click()")
+            shown = " ".join(browser.terminal().split())
+            for expected in re.findall(r"^= (.*)", html.unescape(script).partition("#")[2], re.M):
+                assert all(" ".join(part.split()) in shown for part in expected.split("...")), (page, expected, shown)
+            assert browser.script("return document.documentElement.scrollWidth") <= 390, page
+        return browser.complaints()
+
+
+def film_in_a_lesson_fits_its_frame_and_ends_at_the_failure(site):
+    with Browser(390, 844) as browser:
+        browser.open(str(Path(site, ELECTIONS)))
+        browser.script("document.querySelector('.film').scrollIntoView()")
+        browser.wait("document.querySelector('.film iframe').style.height", "the film")
+        browser.call("/frame", {"id": 0})
+        browser.type("[data-go=last]", ENTER)
+        browser.wait("document.querySelector('.now').innerText.includes('two leaders')", "the failure")
+        browser.wait("document.documentElement.scrollHeight <= innerHeight", "a frame that is high enough")
+        return browser.complaints()
+
+
+TESTS = [recording_plays_pauses_steps_and_restarts, every_recording_shows_what_its_scenario_expects_on_a_phone,
+         film_in_a_lesson_fits_its_frame_and_ends_at_the_failure]
