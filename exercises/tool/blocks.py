@@ -113,7 +113,9 @@ def block_holes(page, _):
     lines = lines_of(page.chapter, page.lesson)
     rows = [(f"`{hole.file}`", f"`{hole.function}`", hole.task, str(lines[hole.file, hole.function]))
             for hole in holes_of(page.chapter) if hole.step == page.lesson]
-    return table(("file", "function", "task", "lines"), rows)
+    demos = [f"`{file}`" for file in dict.fromkeys(file for file, _ in lines) if "/demo/" in Chapter(page.chapter).path(file)]
+    note = ["", f"The finished database does not use the files in `demo/`: {', '.join(demos)}."] if demos else []
+    return table(("file", "function", "task", "lines"), rows) + note
 
 
 def steps_named(texts):

@@ -318,6 +318,8 @@ def what_next(chapter):
         return f"no function is left to write; to grade {steps_in_words(left)} as well: make grade CH={chapter.number}"
     if chapter.name == "final":
         return "every step has passed; make run MINE=1 runs it"
+    if chapter.name in ("00-start", "06-simulation"):  # a cluster calls none of their functions
+        return f"every step has passed; make node CH={chapter.number} MINE=1 runs it"
     return f"every step has passed; make node CH={chapter.number} MINE=1 and make run MINE=1 run it"
 
 

@@ -45,8 +45,11 @@ bool solo_node_flags(int argc, char **argv, const char **data, const char **engi
         } else if ((value = flag_value(argv[i], "--engine")) != NULL) {
             *engine = value;
         } else {
-            fprintf(stderr, "usage: node [--data=%s] [--engine=%s]   kinds: %s\n", *data, *engine,
-                    engine_kinds());
+            fprintf(stderr,
+                    "usage: node [--data=DIR] [--engine=KIND]\n"
+                    "  --data=DIR     the data directory; %s if not given\n"
+                    "  --engine=KIND  the storage engine (%s); %s if not given\n",
+                    *data, engine_kinds(), *engine);
             return false;
         }
     }
