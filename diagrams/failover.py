@@ -73,10 +73,11 @@ def timeline() -> Iterator[tuple[int, list[str], list[list[int]]]]:
 def draw() -> str:
     frames = list(timeline())
     total_ms = frames[-1][0] + END_MS
+    frames.append((total_ms, [], []))
     since: dict[str, int] = {}
     intervals: dict[tuple[int, int], str] = {}
     departures: dict[str, list[int]] = {}
-    for now_ms, shapes, sent in [*frames, (total_ms, [], [])]:
+    for now_ms, shapes, sent in frames:
         for shape in (shape for shape in since if shape not in shapes and since[shape] < now_ms):
             intervals[since[shape], now_ms] = intervals.get((since[shape], now_ms), "") + shape
         since = {shape: since.get(shape, now_ms) for shape in shapes}

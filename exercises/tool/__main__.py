@@ -37,7 +37,7 @@ def main(arguments):
         return project.main(*arguments)
     if command == "hint" and "CH" not in given:
         raise Trouble("name a step of the project (STAGE=1 STEP=2) or a challenge (NAME=group-commit)"
-                      + ", or a step of a chapter (CH=01 STEP=2)" * bool(with_holes()))
+                      + ", or name a chapter and its step (CH=01 STEP=2)" * bool(with_holes()))
     if command == "lessons":
         import lessons  # a third of the tool: a learner's commands do not wait for it
         return lessons.main(given.get("CH"), given.get("LESSON"), given.get("PAGE"))

@@ -4,6 +4,7 @@
   "use strict";
   const { Live, make, here, still } = window.CairnLive;
   const READING_MS_PER_LETTER = 45; // of a caption, before its step plays
+  const NEW_DOTS_MAX = 12; // each time that the widget is drawn
 
   window.CairnLive.Replay = class extends Live {
     draw() {
@@ -39,7 +40,9 @@
       this.lines = [];
       this.state = { nodes: [] };
       this.clock = this.askedAt = this.messageCount = 0; // the clock stands still during a pause
+      this.undrawn = { sent: [], log: "" };
       this.apply(this.recording[0][0]);
+      this.redraw();
       this.beginStep(1);
       this.setMode("paused");
     }
@@ -84,7 +87,7 @@
       const passed = Math.max(0, Math.min(now - this.before, 50));
       this.clock += passed;
       if (this.clock >= this.readUntil) this.advance(passed * this.paceAt(this.clock));
-      this.showMessages(this.clock);
+      else this.redraw();
       this.wake();
       this.before = now;
     }
@@ -93,23 +96,32 @@
       const frames = this.recording[this.step];
       this.play(true);
       for (this.budgetMs += ms; frames[this.position]?.wait <= this.budgetMs; this.position++) {
-        const frame = frames[this.position];
-        this.budgetMs -= frame.wait;
-        this.apply(ms === Infinity ? { ...frame, sent: [] } : frame);
+        this.budgetMs -= frames[this.position].wait;
+        this.apply(frames[this.position]);
       }
+      this.redraw();
       if (this.position === frames.length) this.beginStep(this.step + 1);
     }
 
-    apply({ line, state, nodes = [], sent = [], answer, log }) {
+    /* Most frames are not drawn one by one: a step that is skipped can have thousands. */
+    apply({ line, state, nodes = [], sent = [], answer, log = "" }) {
       if (line) {
+        this.redraw(); // a node that crashes keeps the stones that were last drawn
         this.echo(line);
         this.askedAt = this.clock;
       }
       Object.assign(this.state, state);
       for (const node of nodes) this.state.nodes[node.id - 1] = node;
-      this.state.messages = [...this.state.held, ...sent.map(([from, to, ms, bytes]) => [-++this.messageCount, from, to, 0, ms, bytes])];
-      this.show(answer, log, this.clock);
-      this.state.messages = this.state.held;
+      this.undrawn.sent.push(...sent);
+      this.undrawn.log += log;
+      if (answer) this.redraw(answer);
+    }
+
+    redraw(answer) {
+      const dots = this.undrawn.sent.slice(-NEW_DOTS_MAX).map(([from, to, ms, bytes]) => [-++this.messageCount, from, to, 0, ms, bytes]);
+      this.state.messages = [...this.state.held, ...dots];
+      this.show(answer, this.undrawn.log, this.clock);
+      this.undrawn = { sent: [], log: "" };
     }
   };
 })();
