@@ -31,6 +31,7 @@ ASK(get_arguments, SQL_ASK_ARGUMENTS)
 ASK(get_result, SQL_ASK_RESULT)
 ASK(get_signature, SQL_ASK_SIGNATURE)
 ASK(get_function, SQL_ASK_FUNCTION)
+ASK(get_body, SQL_ASK_BODY)
 ASK(get_trigger, SQL_ASK_TRIGGER)
 ASK(trigger_depth, SQL_ASK_DEPTH)
 ASK(get_sequence, SQL_ASK_SEQUENCE)
@@ -252,7 +253,7 @@ static const struct sql_function functions[] = {
                 .scalar = describe_object, .volatility = SQL_STABLE),
     ROW("acldefault", SQL_ARRAY(SQL_TEXT), default_acl, SQL_TEXT, SQL_OID),
     ANY_ROW("shobj_description", SQL_TEXT, always_null),
-    ANY_ROW("pg_get_function_sqlbody", SQL_TEXT, always_null),
+    ROW("pg_get_function_sqlbody", SQL_TEXT, get_body, SQL_OID),
     ANY_ROW("pg_get_triggerdef", SQL_TEXT, get_triggerdef),
     ANY_ROW("pg_get_ruledef", SQL_TEXT, always_null),
     ANY_ROW("pg_get_partkeydef", SQL_TEXT, always_null),

@@ -36,6 +36,7 @@ enum sql_question {
     SQL_ASK_ARGUMENTS,   /* the OID of a function: what it takes */
     SQL_ASK_RESULT,      /* the same: what it returns */
     SQL_ASK_SIGNATURE,   /* the same: what it takes, without defaults */
+    SQL_ASK_BODY,        /* the same: RETURN ..., or NULL for a quoted body */
     SQL_ASK_FUNCTION,    /* the same: CREATE OR REPLACE FUNCTION ... */
     SQL_ASK_TRIGGER,     /* an OID: CREATE TRIGGER ... */
     SQL_ASK_DEPTH,       /* nothing: how many triggers are running */

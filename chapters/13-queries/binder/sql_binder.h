@@ -367,10 +367,5 @@ const struct bound_column *bound_statement_columns(struct arena *arena,
 /* As sql_bind_types, and also finds the enum types that `build` knows. */
 enum status sql_bind_types_in(struct sql_build *build, const struct ast_type *const *types,
                               size_t count, uint32_t *oids, struct sql_error *error) MUST_CHECK;
-/* Rewrites a stored expression of the table, or NULL, for an enum type's new name and labels.
- * `type`: of the column that the expression is assigned to, or UNKNOWN. */
-enum status sql_bind_renamed(struct sql_build *build, const struct sql_table *table,
-                             const struct sql_enum *renamed, enum sql_type type, const char **text,
-                             struct sql_error *error) MUST_CHECK;
 
 #endif

@@ -7,6 +7,7 @@
 #include "sql_binder_internal.h"
 #include "sql_lexer.h"
 #include "sql_parser.h"
+#include "sql_parts.h"
 
 struct alter {
     struct binder *binder;
@@ -18,44 +19,11 @@ struct alter {
 
 /* ---- places of columns ----------------------------------------------------------------------- */
 
-/* After a column has come or gone at `place`, those behind it are one place further, or nearer. */
-static void shift_places(struct alter *alter, uint32_t place, int by) {
-    struct arena *arena = alter->binder->arena;
-    struct sql_table *table = alter->table;
-    uint32_t *key = arena_dup(arena, table->key, sizeof(*key) * table->key_count);
-    struct sql_index *indexes =
-        arena_dup(arena, table->indexes, sizeof(*indexes) * table->index_count);
-    for (uint32_t k = 0; k < table->key_count; k++)
-        if (key[k] >= place) key[k] += (uint32_t)by;
-    for (uint32_t i = 0; i < table->index_count; i++) {
-        struct sql_index *index = &indexes[i];
-        struct sql_index_column *columns =
-            arena_dup(arena, index->columns, sizeof(*columns) * index->column_count);
-        uint32_t *included =
-            arena_dup(arena, index->included, sizeof(*included) * index->included_count);
-        for (uint32_t c = 0; c < index->column_count; c++)
-            if (columns[c].column >= place) columns[c].column += (uint32_t)by;
-        for (uint32_t c = 0; c < index->included_count; c++)
-            if (included[c] >= place) included[c] += (uint32_t)by;
-        index->columns = columns;
-        index->included = included;
-    }
-    table->key = key;
-    table->indexes = indexes;
-}
-
 static void insert_column(struct alter *alter, uint32_t place, struct sql_table_column column) {
     for (uint32_t i = alter->table->column_count++; i > place; i--)
         alter->columns[i] = alter->columns[i - 1];
     alter->columns[place] = column;
-    shift_places(alter, place, 1);
-}
-
-static void remove_column(struct alter *alter, uint32_t place) {
-    alter->table->column_count--;
-    for (uint32_t i = place; i < alter->table->column_count; i++)
-        alter->columns[i] = alter->columns[i + 1];
-    shift_places(alter, place, -1);
+    sql_table_shift_columns(alter->table, place, 1);
 }
 
 /* The column that the action names. */
@@ -236,91 +204,31 @@ static enum status set_type(struct alter *alter) {
                          column->name, sql_build_type_name(binder->build, column->type.type));
 }
 
-/* ---- DROP ------------------------------------------------------------------------------------ */
-
-static enum status drop_column(struct alter *alter) {
-    uint32_t place;
-    TRY(find_column(alter, &place));
-    remove_column(alter, place);
-    return STATUS_OK;
-}
-
-static enum status drop_check(struct alter *alter) {
-    struct sql_table *table = alter->table;
-    struct sql_table_check *checks =
-        arena_dup(alter->binder->arena, table->checks, sizeof(*checks) * table->check_count);
-    uint32_t kept = 0;
-    for (uint32_t i = 0; i < table->check_count; i++) {
-        if (strcmp(checks[i].name, alter->action->name) != 0) checks[kept++] = checks[i];
-    }
-    table->checks = checks;
-    table->check_count = kept;
-    return STATUS_OK;
-}
-
 /* ---- RENAME ---------------------------------------------------------------------------------- */
 
-/* Positions at which an expression names the column. */
-struct mentions {
-    struct arena *arena;
-    const char *name;
-    int *positions;
-    size_t count;
+struct column_rename {
+    const struct alter *alter;
+    struct sql_expansions edits;
 };
 
-static enum status note_mention(void *arg, const struct ast_expr *node) {
-    struct mentions *mentions = arg;
-    if (node->kind == AST_COLUMN && strcmp(node->name, mentions->name) == 0) {
-        ARENA_GROW(mentions->arena, mentions->positions, mentions->count);
-        mentions->positions[mentions->count++] = node->position;
-    }
+static enum status note_column(void *arg, const struct ast_expr *node) {
+    struct column_rename *rename = arg;
+    struct arena *arena = rename->alter->binder->arena;
+    const struct ast_alter_action *action = rename->alter->action;
+    if (node->kind == AST_COLUMN && strcmp(node->name, action->name) == 0)
+        sql_expansions_add(arena, &rename->edits,
+                           (struct sql_expansion){node->position, 1,
+                                                  sql_quote_name(arena, action->new_name), true});
     return STATUS_OK;
 }
 
-/* The text with another name for a column. */
 static enum status rename_in(struct alter *alter, const char **text) {
-    struct arena *arena = alter->binder->arena;
-    struct mentions mentions = {.arena = arena, .name = alter->action->name};
-    struct slice rest = slice_of_string(*text == NULL ? "" : *text);
+    struct binder *binder = alter->binder;
+    struct column_rename rename = {.alter = alter};
     struct ast_expr *expr = NULL;
-    struct sql_lexer lexer;
-    struct sql_token token = {0};
-    const char *out = "";
-    if (*text == NULL) return STATUS_OK;
-    TRY(sql_parse_expression(arena, rest, &expr, alter->binder->error));
-    TRY(ast_expr_walk(expr, note_mention, &mentions));
-    sql_lexer_init(&lexer, arena, rest);
-    const uint8_t *copied = rest.data;
-    do {
-        TRY(sql_lexer_next(&lexer, &token, alter->binder->error));
-        for (size_t i = 0; i < mentions.count; i++) {
-            if (mentions.positions[i] != token.position || token.kind == TOKEN_END) continue;
-            out =
-                arena_printf(arena, "%s%.*s%s", out, (int)(token.source.data - copied),
-                             (const char *)copied, sql_quote_name(arena, alter->action->new_name));
-            copied = token.source.data + token.source.len;
-        }
-    } while (token.kind != TOKEN_END);
-    *text = arena_printf(arena, "%s%.*s", out, (int)(rest.data + rest.len - copied),
-                         (const char *)copied);
-    return STATUS_OK;
-}
-
-static enum status rename_in_indexes(struct alter *alter) {
-    struct arena *arena = alter->binder->arena;
-    struct sql_table *table = alter->table;
-    struct sql_index *indexes =
-        arena_dup(arena, table->indexes, sizeof(*indexes) * table->index_count);
-    for (uint32_t i = 0; i < table->index_count; i++) {
-        struct sql_index_column *columns =
-            arena_dup(arena, indexes[i].columns, sizeof(*columns) * indexes[i].column_count);
-        for (uint32_t c = 0; c < indexes[i].column_count; c++)
-            TRY(rename_in(alter, &columns[c].expression));
-        TRY(rename_in(alter, &indexes[i].predicate));
-        indexes[i].columns = columns;
-    }
-    table->indexes = indexes;
-    return STATUS_OK;
+    TRY(sql_parse_expression(binder->arena, slice_of_string(*text), &expr, binder->error));
+    TRY(ast_expr_walk(expr, note_column, &rename));
+    return sql_expand(binder->arena, slice_of_string(*text), &rename.edits, text, binder->error);
 }
 
 static enum status rename_column(struct alter *alter) {
@@ -336,18 +244,12 @@ static enum status rename_column(struct alter *alter) {
                              "column \"%s\" of relation \"%s\" already exists",
                              alter->action->new_name, table->name);
     }
-    struct sql_table_check *checks =
-        arena_dup(alter->binder->arena, table->checks, sizeof(*checks) * table->check_count);
-    for (uint32_t i = 0; i < table->check_count; i++)
-        TRY(rename_in(alter, &checks[i].text));
-    for (uint32_t i = 0; i < table->column_count; i++) {
-        if (alter->columns[i].generation == AST_STORED)
-            TRY(rename_in(alter, &alter->columns[i].default_text));
-    }
-    table->checks = checks;
+    struct sql_texts texts = sql_table_texts(alter->binder->arena, table);
+    for (size_t i = 0; i < texts.count; i++)
+        if (texts.items[i].form == SQL_TEXT_RULE) TRY(rename_in(alter, texts.items[i].text));
     alter->columns[place].name = alter->action->new_name;
     table->renames = table->query != NULL;
-    return rename_in_indexes(alter);
+    return STATUS_OK;
 }
 
 /* ---- all ------------------------------------------------------------------------------------- */
@@ -357,7 +259,6 @@ enum status sql_bind_alter(struct sql_build *build, const struct sql_catalog *ca
                            struct bound_create_table **out, struct sql_error *error) {
     static enum status (*const actions[])(struct alter * alter) = {
         [AST_ADD_COLUMN] = add_column,       [AST_ADD_CONSTRAINT] = add_constraints,
-        [AST_DROP_COLUMN] = drop_column,     [AST_DROP_CONSTRAINT] = drop_check,
         [AST_CHANGE_DEFAULT] = set_default,  [AST_SET_NOT_NULL] = set_null,
         [AST_DROP_NOT_NULL] = set_null,      [AST_SET_TYPE] = set_type,
         [AST_RENAME_COLUMN] = rename_column, [AST_ADD_IDENTITY] = add_identity,
@@ -371,7 +272,7 @@ enum status sql_bind_alter(struct sql_build *build, const struct sql_catalog *ca
     alter.columns =
         ARENA_ARRAY(build->arena, struct sql_table_column, (size_t)table->column_count + 1);
     memcpy(alter.columns, table->columns, sizeof(*alter.columns) * table->column_count);
-    alter.table = arena_dup(build->arena, table, sizeof(*table));
+    alter.table = sql_table_copy(build->arena, table);
     alter.table->columns = alter.columns;
     alter.out = ARENA_NEW(build->arena, struct bound_create_table);
     alter.out->table = alter.table;

@@ -70,13 +70,12 @@ static enum status bind_enum(struct binder *binder, const struct ast_type *type,
                          (struct sql_enum_key){.type = found->type}))
         BIND_APPEND(binder, binder->enums, binder->enum_count, *found);
     if (!expansions) return STATUS_OK;
-    if (expansions->renamed && expansions->renamed->type == found->type)
-        found = expansions->renamed;
     const char *name = sql_quote_qualified(binder->arena, found->schema, found->name);
     if (array) name = arena_printf(binder->arena, "%s[]", name);
     sql_expansions_add(binder->arena, expansions,
                        (struct sql_expansion){type->position, type->schema ? 3 : 1, name, true});
-    BIND_APPEND(binder, expansions->tables, expansions->table_count, sql_table_id(found->type));
+    sql_build_mention(binder->build, (struct sql_mention){SQL_MENTION_NAME, type->position,
+                                                          .id = sql_table_id(found->type)});
     return STATUS_OK;
 }
 

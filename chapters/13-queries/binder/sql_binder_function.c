@@ -103,6 +103,9 @@ enum status bind_function(struct binder *binder, const struct ast_from *from,
         .kind = BOUND_FUNCTION, .name = name, .ordinality = from->ordinality};
     struct bound_record record;
     TRY(bind_record(binder, from, &record));
+    if (!from->alias)
+        sql_build_mention(binder->build, (struct sql_mention){SQL_MENTION_OUTPUT,
+                                                              from->alias_position, .name = name});
     block->select = ARENA_NEW(binder->arena, struct bound_select);
     block->around = around;
     block->in_from = true;

@@ -54,9 +54,9 @@ static enum status lock_relation(struct binder *binder, const struct ast_lock *l
         return refuse(binder, lock, "of a subquery is not supported");
     const struct sql_table *table = select->relations[relation].table;
     if (table->kind == AST_MATERIALIZED_VIEW || table->kind == AST_SEQUENCE)
-        return sql_error_set(
-            binder->error, SQLSTATE_WRONG_OBJECT_TYPE, "cannot lock rows in %s \"%s\"",
-            table->kind == AST_SEQUENCE ? "sequence" : "materialized view", table->name);
+        return sql_error_set(binder->error, SQLSTATE_WRONG_OBJECT_TYPE,
+                             "cannot lock rows in %s \"%s\"", sql_kind(table->kind)->name,
+                             table->name);
     bind_require(binder, table, SQL_PRIVILEGE_UPDATE);
     if (table->id >= SQL_SYSTEM_TABLES) return STATUS_OK; /* computed rows have no locks */
     for (uint32_t i = 0; i < select->lock_count; i++) {

@@ -19,6 +19,14 @@ const RoutineDescriptor *sql_table_routine(const struct sql_table *table, uint64
     return NULL;
 }
 
+bool sql_trigger_uses_column(const TriggerDescriptor *trigger, uint32_t column_id) {
+    for (size_t i = 0; i < trigger->n_update_of; i++)
+        if (trigger->update_of[i] == column_id) return true;
+    for (size_t i = 0; i < trigger->n_condition_of; i++)
+        if (trigger->condition_of[i] == column_id) return true;
+    return false;
+}
+
 /* ---- calls ----------------------------------------------------------------------------------- */
 
 struct stored_function {
@@ -56,7 +64,7 @@ static enum status find_routine(struct binder *binder, const struct ast_expr *ca
     return STATUS_OK;
 }
 
-static enum sql_type type_of(uint32_t oid) {
+enum sql_type sql_routine_type(uint32_t oid) {
     enum sql_type type;
     return sql_type_by_oid(oid, &type) ? type : SQL_TEXT; /* void is an empty text */
 }
@@ -66,7 +74,7 @@ static bool accepts(struct binder *binder, const RoutineDescriptor *routine,
     for (size_t i = 0; i < routine->n_args; i++) {
         const RoutineArgument *arg = routine->args[i];
         if (i < count ? !sql_can_cast(sql_build_type(binder->build, args[i]),
-                                      type_of(arg->type_oid), SQL_CAST_IMPLICIT)
+                                      sql_routine_type(arg->type_oid), SQL_CAST_IMPLICIT)
                       : arg->default_text[0] == '\0')
             return false;
     }
@@ -76,7 +84,7 @@ static bool accepts(struct binder *binder, const RoutineDescriptor *routine,
 static enum status bind_default_argument(struct binder *binder, const RoutineArgument *arg,
                                          struct sql_expr **out) {
     struct sql_table_column column = {.name = arg->name,
-                                      .type = SQL_TYPED(type_of(arg->type_oid)),
+                                      .type = SQL_TYPED(sql_routine_type(arg->type_oid)),
                                       .default_text = arg->default_text};
     struct sql_expansions *expansions = binder->build->expansions;
     TRY(sql_stack_check(binder->error)); /* a default may call its own function */
@@ -90,7 +98,8 @@ static enum status bind_default_argument(struct binder *binder, const RoutineArg
 static enum status add_enums(struct binder *binder, RoutineDescriptor *routine) {
     routine->enums = ARENA_ARRAY(binder->arena, RoutineEnum *, routine->n_args + 1);
     for (size_t i = 0; routine->self_contained && i < routine->n_args; i++) {
-        struct sql_enum_key key = {.type = sql_type_enum(type_of(routine->args[i]->type_oid))};
+        struct sql_enum_key key = {.type =
+                                       sql_type_enum(sql_routine_type(routine->args[i]->type_oid))};
         const struct sql_enum *type;
         if (!key.type) continue;
         enum status status = sql_build_find_enum(binder->build, key, &type, binder->error);
@@ -126,7 +135,8 @@ static void note_call(struct binder *binder, const struct ast_expr *call,
     binder->view = view;
     BIND_APPEND(binder, binder->routines, binder->routine_count, descriptor->routines[0]);
     if (!expansions) return;
-    BIND_APPEND(binder, expansions->tables, expansions->table_count, descriptor->id);
+    sql_build_mention(binder->build,
+                      (struct sql_mention){SQL_MENTION_NAME, call->position, .id = descriptor->id});
     if (call->schema) return;
     const char *schema = sql_quote_name(binder->arena, descriptor->schema);
     sql_expansions_add(binder->arena, expansions,
@@ -147,7 +157,7 @@ enum status bind_routine_call(struct binder *binder, const struct ast_expr *call
     stored->routine = routine;
     *function = (struct sql_function){.name = routine->name,
                                       .schema = routine->schema,
-                                      .result = type_of(routine->result_oid),
+                                      .result = sql_routine_type(routine->result_oid),
                                       .not_strict = !routine->strict,
                                       .volatility = (enum sql_volatility)routine->volatility,
                                       .scalar = run_routine};
@@ -161,8 +171,9 @@ enum status bind_routine_call(struct binder *binder, const struct ast_expr *call
     (*out)->args[count] = definition_of(binder, &definition);
     for (uint32_t i = 0; i < count; i++) {
         TRY(i < call->args.count
-                ? sql_build_implicit(binder->build, args[i], type_of(routine->args[i]->type_oid),
-                                     &(*out)->args[i], binder->error)
+                ? sql_build_implicit(binder->build, args[i],
+                                     sql_routine_type(routine->args[i]->type_oid), &(*out)->args[i],
+                                     binder->error)
                 : bind_default_argument(binder, routine->args[i], &(*out)->args[i]));
     }
     if (descriptor) note_call(binder, call, descriptor);

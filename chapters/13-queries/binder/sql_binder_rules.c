@@ -22,39 +22,18 @@ enum status bind_over_row(struct binder *binder, const struct sql_table *table,
     return status;
 }
 
-static enum status expand_rule(const struct binder *binder, const struct sql_table *table,
-                               struct slice written, const struct sql_enum *renamed,
-                               enum sql_type type, const char **out) {
-    struct sql_expansions expansions = {.is_stored = !renamed, .of_rule = true, .renamed = renamed};
+enum status bind_kept_text(const struct binder *binder, const struct sql_table *table,
+                           struct slice written, const char **out) {
+    struct sql_expansions expansions = {.is_stored = true, .of_rule = true};
     struct sql_build build = *binder->build;
     struct binder again = *binder;
     struct ast_expr *parsed = NULL;
     struct sql_expr *ignored = NULL;
-    struct buf text = BUF_INIT;
     build.expansions = &expansions;
     again.build = &build;
     TRY(sql_parse_expression(binder->arena, written, &parsed, binder->error));
     TRY(bind_over_row(&again, table, parsed, "rules of a table", &ignored));
-    if (sql_type_enum(type))
-        TRY(sql_build_assignment(&build, ignored, SQL_TYPED(type), "", &ignored, binder->error));
-    enum status status = sql_expand(binder->arena, written, &expansions, &text, binder->error);
-    *out = arena_string(binder->arena, buf_slice(&text));
-    buf_deinit(&text);
-    return status;
-}
-
-enum status bind_kept_text(const struct binder *binder, const struct sql_table *table,
-                           struct slice written, const char **out) {
-    return expand_rule(binder, table, written, NULL, SQL_UNKNOWN, out);
-}
-
-enum status sql_bind_renamed(struct sql_build *build, const struct sql_table *table,
-                             const struct sql_enum *renamed, enum sql_type type, const char **text,
-                             struct sql_error *error) {
-    struct binder binder = {
-        .build = build, .arena = build->arena, .error = error, .nodes_left = BIND_NODES_MAX};
-    if (*text == NULL) return STATUS_OK;
-    return expand_rule(&binder, table, slice_of_string(*text), renamed, type, text);
+    return sql_expand(binder->arena, written, &expansions, out, binder->error);
 }
 
 /* ---- descriptors ----------------------------------------------------------------------------- */

@@ -174,15 +174,6 @@ static enum status bind_join(struct binder *binder, const struct ast_from *join,
     return bind_on(binder, join, &left, &right, &list, scope);
 }
 
-/* A view's text is edited there when the table changes its names. */
-static void note_mention(struct binder *binder, const struct ast_from *from,
-                         const struct sql_table *table) {
-    struct sql_expansions *expansions = binder->build->expansions;
-    if (expansions == NULL) return;
-    struct sql_table_mention mention = {table->id, from->relation.position, from->alias != NULL};
-    BIND_APPEND(binder, expansions->mentions, expansions->mention_count, mention);
-}
-
 static enum status bind_from_item(struct binder *binder, const struct ast_from *from,
                                   struct scope *scope) {
     if (from->kind == AST_FROM_JOIN) return bind_join(binder, from, scope);
@@ -193,7 +184,11 @@ static enum status bind_from_item(struct binder *binder, const struct ast_from *
         TRY(bind_with_reference(binder, from, &relation, &found));
         if (!found) TRY(bind_table(binder, &from->relation, &table));
         if (!found) bind_require(binder, table, SQL_PRIVILEGE_SELECT);
-        if (!found) note_mention(binder, from, table);
+        if (!found)
+            sql_build_mention(binder->build,
+                              (struct sql_mention){SQL_MENTION_FROM, from->relation.position,
+                                                   table->id,
+                                                   .name = from->alias ? NULL : table->name});
         if (!found) relation = bound_table_relation(binder, table, from->alias);
         if (!found && table->query != NULL && table->kind != AST_MATERIALIZED_VIEW)
             TRY(bind_view(binder, table, from->alias, &relation));
@@ -291,6 +286,10 @@ enum status bind_targets(struct binder *binder, const struct ast_target *targets
         struct sql_expr *expr = NULL;
         TRY(bind_select_item(binder, target->value, &expr));
         const char *name = target->name != NULL ? target->name : bind_output_name(target->value);
+        if (!target->name)
+            sql_build_mention(
+                binder->build,
+                (struct sql_mention){SQL_MENTION_OUTPUT, target->alias_position, .name = name});
         struct bound_output *output = bind_add_output(binder, expr, name);
         /* A cast of numeric(6,2) to numeric needs no node, but the result has no modifier. */
         if (target->value->kind == AST_CAST) {

@@ -35,6 +35,9 @@ struct sql_build {
     bool has_uncut_param; /* one is compared with a name or "char", where a literal would be cut */
 };
 
+/* Notes it in build->expansions, unless that is NULL. */
+void sql_build_mention(struct sql_build *build, struct sql_mention mention);
+
 /* ---- leaves --------------------------------------------------------------------------------- */
 
 struct sql_expr *sql_build_const(struct sql_build *build, struct sql_datum value, int position);

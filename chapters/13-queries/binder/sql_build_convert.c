@@ -4,6 +4,7 @@
 #include <ctype.h>
 
 #include "sql_build_internal.h"
+#include "sql_catalog.h"
 #include "sql_expansion.h"
 
 struct sql_expr *sql_build_node(struct sql_build *build, enum sql_expr_kind kind,
@@ -56,14 +57,22 @@ static void note_moment(struct sql_build *build, const struct sql_expr *literal,
     buf_deinit(&text);
 }
 
+void sql_build_mention(struct sql_build *build, struct sql_mention mention) {
+    struct sql_expansions *expansions = build->expansions;
+    if (expansions == NULL) return;
+    if (mention.id >= SQL_SYSTEM_TABLES) mention.id = 0;
+    ARENA_GROW(build->arena, expansions->mentions, expansions->mention_count);
+    expansions->mentions[expansions->mention_count++] = mention;
+}
+
 static void note_object_name(struct sql_build *build, struct slice written,
                              const struct sql_expr *constant) {
-    struct sql_expansions *expansions = build->expansions;
-    if (constant->type != SQL_REGCLASS && constant->type != SQL_REGTYPE) return;
+    if (!sql_type_is_object(constant->type) || constant->type == SQL_REGROLE) return;
     if (written.len == 0 || isdigit(written.data[0])) return; /* an OID */
-    ARENA_GROW(build->arena, expansions->object_names, expansions->object_name_count);
-    expansions->object_names[expansions->object_name_count++] =
-        arena_dup(build->arena, constant, sizeof(*constant));
+    uint64_t id = sql_table_id((uint32_t)constant->constant.integer & ~UINT32_C(255));
+    if (id == 0 && constant->type != SQL_REGCLASS && constant->type != SQL_REGTYPE) return;
+    sql_build_mention(build, (struct sql_mention){SQL_MENTION_LITERAL, constant->position, id,
+                                                  .value = constant->constant});
 }
 
 static enum status settle_literal(struct sql_build *build, struct sql_expr *arg,

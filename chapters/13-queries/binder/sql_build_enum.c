@@ -1,6 +1,7 @@
 /* sql_build_enum.c - expressions that need the definition of an enum type. */
 #include "sql_array.h"
 #include "sql_build_internal.h"
+#include "sql_catalog.h"
 #include "sql_datetime.h"
 #include "sql_lexer.h"
 
@@ -34,28 +35,6 @@ enum status sql_build_attach_enum(struct sql_build *build, struct sql_expr *expr
     return key.type ? sql_build_find_enum(build, key, &expr->enumeration, error) : STATUS_OK;
 }
 
-/* Notes how the constant is written with the labels of `renamed`. */
-static enum status note_renamed(struct sql_build *build, const struct sql_expr *constant,
-                                const struct sql_enum *renamed, struct sql_error *error) {
-    struct sql_datum value = constant->constant;
-    struct sql_array members;
-    TRY(sql_array_members(build->arena, &value, renamed->type, &members, error));
-    for (uint32_t i = 0; i < members.count; i++) {
-        struct sql_datum *member = &members.elements[i];
-        if (member->is_null) continue;
-        int index = sql_enum_find(constant->enumeration, sql_enum_label(member->text));
-        member->text = renamed->values[index];
-    }
-    if (sql_type_is_array(value.type)) TRY(sql_array_close(build->arena, &members, &value, error));
-    struct buf text = BUF_INIT;
-    sql_datum_print(&value, NULL, &text);
-    const char *quoted = sql_quote_literal(build->arena, buf_slice(&text));
-    buf_deinit(&text);
-    sql_expansions_add(build->arena, build->expansions,
-                       (struct sql_expansion){constant->position, 1, quoted, false});
-    return STATUS_OK;
-}
-
 enum status sql_build_enum_literal(struct sql_build *build, const struct sql_expr *literal,
                                    struct sql_expr *constant, struct sql_error *error) {
     struct sql_eval_context context = {.arena = build->arena};
@@ -64,9 +43,10 @@ enum status sql_build_enum_literal(struct sql_build *build, const struct sql_exp
                                           &constant->constant, error);
     if (status != STATUS_OK) sql_error_locate(error, literal->position);
     TRY(status);
-    const struct sql_enum *renamed = build->expansions ? build->expansions->renamed : NULL;
-    if (!renamed || renamed->type != constant->enumeration->type) return STATUS_OK;
-    return note_renamed(build, constant, renamed, error);
+    sql_build_mention(build, (struct sql_mention){SQL_MENTION_LITERAL, constant->position,
+                                                  sql_table_id(constant->enumeration->type),
+                                                  .value = constant->constant});
+    return STATUS_OK;
 }
 
 enum status sql_build_enum_call(struct sql_build *build, struct slice name, struct sql_expr **args,

@@ -64,7 +64,8 @@ struct sql_table_check {
     const char *text;
     const struct sql_expr *bound;
     enum sql_schema_state state;
-    bool not_valid; /* rule 7 */
+    bool not_valid;      /* rule 7 */
+    const char *comment; /* NULL: none */
 };
 
 /* Columns are named by their ids: they are those of another table, or may have moved. */
@@ -77,7 +78,8 @@ struct sql_foreign_key {
     enum ast_reference_action on_update, on_delete;
     bool deferrable, deferred;
     enum sql_schema_state state;
-    bool not_valid; /* rule 7 */
+    bool not_valid;      /* rule 7 */
+    const char *comment; /* NULL: none */
 };
 
 /* What an index goes by: a column, or an expression over the table's columns. */
@@ -114,6 +116,7 @@ struct sql_index {
     bool nulls_not_distinct;    /* in a unique index, NULLs equal each other */
     const char *const *options; /* WITH: "fillfactor=80" */
     uint32_t option_count;
+    const char *comment, *constraint_comment; /* NULL: none */
 };
 
 enum { SQL_PRIMARY_INDEX_ID = 1 };
@@ -173,7 +176,7 @@ struct sql_table {
     uint32_t foreign_key_count;
     const uint64_t *referrers; /* ids of tables with foreign keys to this one, perhaps itself */
     uint32_t referrer_count;
-    const uint64_t *uses; /* ids of the tables that a view reads */
+    const uint64_t *uses; /* IDs of the objects that a view's query names */
     uint32_t use_count;
     /* The enum types in its columns and expressions (sql_catalog_enum.h); of AST_TYPE, itself. */
     const struct sql_enum *enums;
@@ -204,13 +207,13 @@ static inline uint64_t sql_table_id(uint32_t oid) {
     return oid > 16384 && oid % 256 == 0 ? (oid - 16384) / 256 : 0;
 }
 
-/* False for a type and a function, which have descriptors too. */
+/* False for a schema, a type and a function, which have descriptors too. */
 static inline bool sql_is_relation(const struct sql_table *table) {
-    return table->kind != AST_TYPE && table->kind != AST_FUNCTION;
+    return sql_kind(table->kind)->relkind != NULL;
 }
 
 static inline bool sql_has_rows(const struct sql_table *table) {
-    return table->kind == AST_TABLE || table->kind == AST_MATERIALIZED_VIEW;
+    return sql_kind(table->kind)->has_rows;
 }
 
 /* Under which number the rows lie: TRUNCATE gives a table another one. */
@@ -283,14 +286,6 @@ static inline int sql_table_find_check(const struct sql_table *table, const char
         if (strcmp(table->checks[i].name, name) == 0) return (int)i;
     }
     return -1;
-}
-
-/* Does the view read the table? */
-static inline bool sql_table_uses(const struct sql_table *view, uint64_t table_id) {
-    for (uint32_t i = 0; i < view->use_count; i++) {
-        if (view->uses[i] == table_id) return true;
-    }
-    return false;
 }
 
 #endif

@@ -17,8 +17,20 @@ void sql_expansions_add(struct arena *arena, struct sql_expansions *expansions,
     expansions->items[expansions->count++] = expansion;
 }
 
-enum status sql_expand(struct arena *arena, struct slice text, struct sql_expansions *expansions,
-                       struct buf *out, struct sql_error *error) {
+void sql_mentioned_ids(struct arena *arena, const struct sql_expansions *expansions, uint64_t **ids,
+                       size_t *count) {
+    for (size_t m = 0; m < expansions->mention_count; m++) {
+        uint64_t id = expansions->mentions[m].id;
+        for (size_t i = 0; i < *count && id != 0; i++)
+            if ((*ids)[i] == id) id = 0;
+        if (id == 0) continue;
+        ARENA_GROW(arena, *ids, *count);
+        (*ids)[(*count)++] = id;
+    }
+}
+
+static enum status expand(struct arena *arena, struct slice text, struct sql_expansions *expansions,
+                          struct buf *out, struct sql_error *error) {
     const struct sql_expansion *next = expansions->items;
     const struct sql_expansion *end = next + expansions->count;
     const uint8_t *copied = text.data;
@@ -53,4 +65,13 @@ enum status sql_expand(struct arena *arena, struct slice text, struct sql_expans
     }
     buf_append(out, copied, (size_t)(text.data + text.len - copied));
     return STATUS_OK;
+}
+
+enum status sql_expand(struct arena *arena, struct slice text, struct sql_expansions *expansions,
+                       const char **out, struct sql_error *error) {
+    struct buf expanded = BUF_INIT;
+    enum status status = expand(arena, text, expansions, &expanded, error);
+    *out = arena_string(arena, buf_slice(&expanded));
+    buf_deinit(&expanded);
+    return status;
 }

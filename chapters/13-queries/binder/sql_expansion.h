@@ -9,21 +9,29 @@
 #include "arena.h"
 #include "buf.h"
 #include "slice.h"
-#include "sql_enum.h"
+#include "sql_datum.h"
 #include "sql_error.h"
 
 struct sql_expansion {
     int position;
     int tokens; /* of what it takes the place of: `t.*`, `t.a`, a string; 0: it goes before them */
     const char *text;
-    bool is_name; /* replaces the name of a type or function */
+    bool is_name; /* replaces a name */
 };
 
-/* Where a FROM clause names a table. */
-struct sql_table_mention {
-    uint64_t table_id;
+/* A place in the text that may have to change when an object is renamed. */
+struct sql_mention {
+    enum {
+        SQL_MENTION_FROM,    /* a relation in FROM; `name` is NULL if it has an alias */
+        SQL_MENTION_NAME,    /* any other name of an object */
+        SQL_MENTION_LABEL,   /* a function's name before that of its argument */
+        SQL_MENTION_LITERAL, /* `value` is of an enum type, or of regclass or its kin */
+        SQL_MENTION_OUTPUT,  /* where the alias of an output or function called `name` is missing */
+    } kind;
     int position;
-    bool has_alias;
+    uint64_t id; /* of the object's descriptor; 0: it has none */
+    const char *name;
+    struct sql_datum value;
 };
 
 /* Noted by the binder (struct sql_build). */
@@ -32,22 +40,23 @@ struct sql_expansions {
     size_t count;
     uint64_t *tables; /* the ids of those that the text names */
     size_t table_count;
-    struct sql_table_mention *mentions;
+    struct sql_mention *mentions;
     size_t mention_count;
-    const struct sql_enum *renamed; /* write this type with its new name and labels; may be NULL */
     uint64_t meaning; /* a hash of the columns that its names stand for, and of their types */
     bool needs_keys;  /* it shows columns that follow from a primary key in its GROUP BY */
     bool is_stored;   /* the text is new, and goes into a descriptor */
     bool of_rule;     /* the text speaks of one table's row, and is kept with that table */
-    const struct sql_expr **object_names; /* its regclass and regtype literals, as constants */
-    size_t object_name_count;
 };
 
 void sql_expansions_add(struct arena *arena, struct sql_expansions *expansions,
                         struct sql_expansion expansion);
 
-/* Appends the text, which must be one that could be parsed. */
+/* Adds the IDs of the mentioned objects to a list without duplicates, made by ARENA_GROW. */
+void sql_mentioned_ids(struct arena *arena, const struct sql_expansions *expansions, uint64_t **ids,
+                       size_t *count);
+
+/* Rewrites the text, which must be one that could be parsed. */
 enum status sql_expand(struct arena *arena, struct slice text, struct sql_expansions *expansions,
-                       struct buf *out, struct sql_error *error) MUST_CHECK;
+                       const char **out, struct sql_error *error) MUST_CHECK;
 
 #endif

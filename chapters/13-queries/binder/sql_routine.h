@@ -32,6 +32,10 @@ extern sql_prove_effects *sql_routine_prover;
 const char *sql_routine_key(struct arena *arena, const char *name);
 /* The table's copy, or NULL. */
 const RoutineDescriptor *sql_table_routine(const struct sql_table *table, uint64_t id);
+/* Of an argument or a result. */
+enum sql_type sql_routine_type(uint32_t oid);
+/* Is the column in its UPDATE OF or its WHEN? */
+bool sql_trigger_uses_column(const TriggerDescriptor *trigger, uint32_t column_id);
 /* The function that the node calls; NULL unless it is a call of a stored one. */
 const RoutineDescriptor *sql_expr_routine(const struct sql_expr *node);
 

@@ -15,6 +15,7 @@
 
 #include "slice.h"
 #include "sql_collation.h"
+#include "sql_kinds.h"
 #include "sql_window.h"
 
 enum {
@@ -163,7 +164,8 @@ struct ast_from {
     struct ast_select *subquery;
     bool lateral; /* the subquery may use what stands before it */
     struct ast_exprs calls;
-    bool ordinality; /* WITH ORDINALITY */
+    bool ordinality;    /* WITH ORDINALITY */
+    int alias_position; /* of a function: where its alias is or would be */
     enum ast_join join;
     bool natural;
     struct ast_from *left, *right;
@@ -175,6 +177,7 @@ struct ast_target {
     struct ast_expr *value;
     const char *name; /* AS name, or NULL */
     int position;
+    int alias_position; /* where that name is or would be */
 };
 
 enum ast_nulls { AST_NULLS_DEFAULT, AST_NULLS_FIRST, AST_NULLS_LAST };
@@ -501,7 +504,7 @@ enum ast_alter_kind {
     AST_SET_OPTIONS,       /* options */
     AST_SET_LOGGED,        /* nothing */
     AST_SET_UNLOGGED,      /* nothing */
-    AST_RENAME_TABLE,      /* new_name */
+    AST_RENAME_TABLE,      /* new_name or new_schema; of any kind of object */
     AST_RENAME_COLUMN,     /* name, new_name */
     AST_RENAME_CONSTRAINT, /* name, new_name */
 
@@ -512,11 +515,12 @@ enum ast_alter_kind {
     AST_SET_INDEX_OPTIONS,   /* parameters; RESET too */
     AST_SET_IDENTITY,        /* name, column: its identity, and any new generation */
     AST_DROP_IDENTITY,       /* name, if_exists */
+    AST_DROP_EXPRESSION,     /* the same */
 };
 
 struct ast_alter_action {
     enum ast_alter_kind kind;
-    const char *name, *new_name;
+    const char *name, *new_name, *new_schema;
     bool if_exists, cascade;
     struct ast_column_def column;
     struct ast_create_table *add; /* a table of this column or constraint alone */
@@ -524,17 +528,6 @@ struct ast_alter_action {
     int32_t statistics_target;
     struct ast_parameters parameters;
     struct ast_table_options options;
-};
-
-enum ast_relation_kind {
-    AST_TABLE,
-    AST_SEQUENCE,
-    AST_VIEW,
-    AST_SCHEMA,
-    AST_INDEX,
-    AST_TYPE,
-    AST_FUNCTION,
-    AST_MATERIALIZED_VIEW
 };
 
 struct ast_alter_table {
@@ -584,8 +577,8 @@ struct ast_create_schema {
 struct ast_annotation {
     enum ast_relation_kind kind;
     struct ast_relation relation;
-    const char *column;  /* NULL: the relation itself */
-    const char *comment; /* NULL: none */
+    const char *column, *constraint; /* both NULL: the object itself */
+    const char *comment;             /* NULL: none */
     const char *owner;
 };
 
@@ -594,11 +587,10 @@ struct ast_enum {
     struct ast_relation name;
     const char **labels; /* CREATE */
     size_t label_count;
-    enum { AST_ENUM_ADD_VALUE, AST_ENUM_RENAME_VALUE, AST_ENUM_RENAME } action;
+    enum { AST_ENUM_ADD_VALUE, AST_ENUM_RENAME_VALUE } action;
     const char *new_label;
     const char *old_label; /* the renamed label, or the neighbor of the new one; may be NULL */
     bool before, if_not_exists;
-    struct ast_relation new_name; /* RENAME TO or SET SCHEMA; the other part is NULL */
 };
 
 /* CREATE, DROP and COMMENT ON EXTENSION. */

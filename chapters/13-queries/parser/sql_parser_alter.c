@@ -135,6 +135,9 @@ static void alter_column(struct parser *parser, struct ast_alter_action *action)
     } else if (!set && parser_accept(parser, KW_IDENTITY)) {
         action->kind = AST_DROP_IDENTITY;
         action->if_exists = parser_if_exists(parser, false);
+    } else if (!set && parser_accept_word(parser, "expression")) {
+        action->kind = AST_DROP_EXPRESSION;
+        action->if_exists = parser_if_exists(parser, false);
     } else if (set && parser_at_self(parser, '(')) {
         column_options(parser, action, false);
     } else if (set && parser_accept(parser, KW_STATISTICS)) {
@@ -148,9 +151,15 @@ static void alter_column(struct parser *parser, struct ast_alter_action *action)
     }
 }
 
-/* RENAME TO b, RENAME a TO b, RENAME CONSTRAINT a TO b */
+/* SET SCHEMA s, RENAME TO b, RENAME a TO b, RENAME CONSTRAINT a TO b */
 static void rename_something(struct parser *parser, struct ast_alter_action *action) {
     action->kind = AST_RENAME_TABLE;
+    if (!parser_accept(parser, KW_RENAME)) {
+        parser_expect(parser, KW_SET);
+        parser_expect(parser, KW_SCHEMA);
+        action->new_schema = parser_name(parser);
+        return;
+    }
     if (!parser_accept(parser, KW_TO)) {
         bool constraint = parser_accept(parser, KW_CONSTRAINT);
         if (!constraint) (void)parser_accept(parser, KW_COLUMN);
@@ -206,7 +215,8 @@ void parser_alter_table(struct parser *parser, struct ast_statement *statement,
                         struct ast_alter_table *alter) {
     statement->kind = AST_ALTER_TABLE;
     statement->alter_table = alter;
-    bool renames = parser_accept(parser, KW_RENAME);
+    bool renames = parser_at(parser, KW_RENAME) ||
+                   (parser_at(parser, KW_SET) && parser_at_ahead(parser, 1, KW_SCHEMA));
     do {
         struct ast_alter_action action = {0};
         if (renames) {

@@ -215,13 +215,10 @@ void parser_create(struct parser *parser, struct ast_statement *statement) {
 /* False: another word stands there, and the command is refused. */
 static bool relation_kind(struct parser *parser, int position, const char *command,
                           enum ast_relation_kind *kind) {
-    static const enum sql_keyword words[] = {KW_TABLE, KW_SEQUENCE, KW_VIEW, KW_SCHEMA};
-    for (size_t i = 0; i < ARRAY_LEN(words); i++) {
-        *kind = (enum ast_relation_kind)i;
-        if (parser_accept(parser, words[i])) return true;
+    for (*kind = 0; *kind < AST_RELATION_KINDS; (*kind)++) {
+        if (!sql_kind(*kind)->has_own_grammar && parser_accept_word(parser, sql_kind(*kind)->name))
+            return true;
     }
-    *kind = AST_TYPE;
-    if (parser_accept(parser, KW_TYPE)) return true;
     *kind = AST_MATERIALIZED_VIEW;
     if (parser_accept(parser, KW_MATERIALIZED)) {
         parser_expect(parser, KW_VIEW);
@@ -242,8 +239,6 @@ static void set_owner(struct parser *parser, struct ast_statement *statement,
 }
 
 void parser_alter(struct parser *parser, struct ast_statement *statement) {
-    static const char *const commands[] = {"ALTER TABLE ...", "ALTER SEQUENCE ...",
-                                           "ALTER VIEW ...", "ALTER SCHEMA ...", "ALTER INDEX ..."};
     struct ast_alter_table *alter = ARENA_NEW(parser->arena, struct ast_alter_table);
     int position = parser_position(parser);
     parser_expect(parser, KW_ALTER);
@@ -252,29 +247,30 @@ void parser_alter(struct parser *parser, struct ast_statement *statement) {
         parser_default_privileges(parser, statement);
         return;
     }
-    alter->kind = AST_INDEX;
-    if (!parser_accept(parser, KW_INDEX) && !relation_kind(parser, position, "ALTER", &alter->kind))
-        return;
+    if (!relation_kind(parser, position, "ALTER", &alter->kind)) return;
     enum ast_relation_kind kind = alter->kind;
     alter->if_exists = parser_if_exists(parser, false);
     if (kind == AST_TABLE) (void)parser_accept(parser, KW_ONLY);
     alter->relation = parser_relation(parser);
-    bool renames = parser_at(parser, KW_RENAME) && parser_at_ahead(parser, 1, KW_TO);
+    bool renames =
+        parser_at(parser, KW_RENAME) && (kind == AST_VIEW || parser_at_ahead(parser, 1, KW_TO));
+    renames |= kind != AST_SCHEMA && kind != AST_INDEX && parser_at(parser, KW_SET) &&
+               parser_at_ahead(parser, 1, KW_SCHEMA);
     bool sets_logging = kind == AST_SEQUENCE && parser_at_set_logging(parser);
     bool sets_options = kind == AST_INDEX && parser_peek(parser, 1)->self == '(' &&
                         (parser_at(parser, KW_SET) || parser_at(parser, KW_RESET));
     if (kind != AST_INDEX && !alter->if_exists && parser_accept(parser, KW_OWNER)) {
         set_owner(parser, statement, alter);
+    } else if (sql_kind(kind)->has_rows || sets_logging || sets_options || renames) {
+        parser_alter_table(parser, statement, alter);
     } else if (kind == AST_TYPE) {
         parser_alter_type(parser, statement, alter->relation);
-    } else if (kind == AST_TABLE || kind == AST_MATERIALIZED_VIEW || sets_logging || sets_options ||
-               (renames && kind != AST_SCHEMA)) {
-        parser_alter_table(parser, statement, alter);
     } else if (kind == AST_SEQUENCE && !parser_at(parser, KW_SET)) {
         statement->kind = AST_ALTER_SEQUENCE;
         parser_sequence(parser, statement, alter->relation, alter->if_exists);
     } else {
-        parser_refuse_word(parser, position, commands[kind]);
+        parser_refuse_word(parser, position,
+                           arena_printf(parser->arena, "%s ...", sql_kind(kind)->alter_tag));
     }
 }
 
@@ -289,6 +285,10 @@ void parser_comment(struct parser *parser, struct ast_statement *statement) {
         on->column = parser_column_of(parser, &on->relation);
         if (on->relation.name == NULL)
             parser_error(parser, 0, SQLSTATE_SYNTAX_ERROR, "column name must be qualified");
+    } else if (parser_accept(parser, KW_CONSTRAINT)) {
+        on->constraint = parser_name(parser);
+        parser_expect(parser, KW_ON);
+        on->relation = parser_relation(parser);
     } else if (parser_accept_word(parser, "extension")) {
         extension(parser, statement, "COMMENT", KW_COMMENT);
     } else if (relation_kind(parser, position, "COMMENT ON", &on->kind)) {

@@ -30,7 +30,7 @@ void parser_alter_type(struct parser *parser, struct ast_statement *statement,
     struct ast_enum *alter = ARENA_NEW(parser->arena, struct ast_enum);
     statement->kind = AST_ALTER_TYPE;
     statement->enumeration = alter;
-    *alter = (struct ast_enum){.name = name, .action = AST_ENUM_RENAME};
+    *alter = (struct ast_enum){.name = name, .action = AST_ENUM_RENAME_VALUE};
     if (parser_accept(parser, KW_ADD)) {
         parser_expect(parser, KW_VALUE);
         alter->action = AST_ENUM_ADD_VALUE;
@@ -39,16 +39,10 @@ void parser_alter_type(struct parser *parser, struct ast_statement *statement,
         alter->before = parser_accept_word(parser, "before");
         if (alter->before || parser_accept_word(parser, "after"))
             alter->old_label = enum_label(parser);
-    } else if (parser_accept(parser, KW_SET)) {
-        parser_expect(parser, KW_SCHEMA);
-        alter->new_name.schema = parser_name(parser);
     } else if (!parser_accept(parser, KW_RENAME)) {
         parser_refuse_word(parser, parser_position(parser), "ALTER TYPE ...");
-    } else if (parser_accept(parser, KW_TO)) {
-        alter->new_name.name = parser_name(parser);
     } else {
         parser_expect(parser, KW_VALUE);
-        alter->action = AST_ENUM_RENAME_VALUE;
         alter->old_label = enum_label(parser);
         parser_expect(parser, KW_TO);
         alter->new_label = enum_label(parser);

@@ -30,6 +30,7 @@ static struct ast_target target(struct parser *parser) {
     }
     result.value = parser_expr(parser);
     if (parser_failed(parser) || result.value->kind == AST_STAR) return result;
+    result.alias_position = parser_position(parser);
     result.name = target_label(parser);
     return result;
 }
@@ -101,6 +102,7 @@ static void function_alias(struct parser *parser, struct ast_from *node) {
         parser_advance(parser);
         node->ordinality = true;
     }
+    node->alias_position = parser_position(parser);
     from_alias(parser, node);
 }
 

@@ -3,6 +3,7 @@
 
 #include "sql_catalog_codec.h"
 #include "sql_catalog_store.h"
+#include "sql_parts.h"
 #include "sql_path.h"
 #include "sql_routine.h"
 #include "txn_history.h"
@@ -19,10 +20,6 @@ struct sql_table_rights {
 static enum status deny(const char *kind, const char *name, struct sql_error *error) {
     return sql_error_set(error, SQLSTATE_INSUFFICIENT_PRIVILEGE, "permission denied for %s %s",
                          kind, name);
-}
-
-static const char *name_of(const struct sql_table *table) {
-    return table->kind == AST_FUNCTION ? table->routines[0]->name : table->name;
 }
 
 static const DatabaseDescriptor *current_database(const struct sql_context *context) {
@@ -122,7 +119,7 @@ enum status sql_access_check_table(struct sql_context *context, const struct sql
     const struct sql_role_set *roles = sql_roles_current(context);
     TRY(sql_access_check_schema(context, roles, table->schema, SQL_PRIVILEGE_USAGE, error));
     if (sql_acl_held(&table->acl, sql_acl_target(table), roles) & privileges) return STATUS_OK;
-    return deny(sql_relation_kind_name(table->kind), name_of(table), error);
+    return deny(sql_kind(table->kind)->name, sql_object_name(table), error);
 }
 
 /* ---- current grants -------------------------------------------------------------------------- */
@@ -192,7 +189,7 @@ static enum status check_current(struct sql_context *context, enum ast_relation_
         TRY(find_rights(context, id, by_id, &rights, error));
         if ((rights.held & privileges) && (by_id || rights.uses_schema)) return STATUS_OK;
     }
-    return deny(sql_relation_kind_name(kind), name, error);
+    return deny(sql_kind(kind)->name, name, error);
 }
 
 enum status sql_access_check_read(struct sql_context *context, uint64_t table_id, const char *name,
@@ -230,7 +227,7 @@ enum status sql_access_check_unchanged(struct sql_context *context, const struct
     arena_deinit(&arena);
     if (status != STATUS_NOT_FOUND) TRY(status);
     if (status == STATUS_OK && present.version == object->version) return STATUS_OK;
-    (void)deny(sql_relation_kind_name(object->kind), name_of(object), error);
+    (void)deny(sql_kind(object->kind)->name, sql_object_name(object), error);
     sql_error_detail(error, "It has changed since the time that is read.");
     return STATUS_INVALID;
 }
@@ -284,7 +281,7 @@ static enum status check_view_owners(struct sql_context *context,
             sql_role_by_oid(context->identity.globals, access->view->acl.owner);
         if (owner && (owner->attributes & SQL_SUPERUSER)) continue;
         if (is_system || (access->privileges & ~held_as_planned(context, access)))
-            return deny(sql_relation_kind_name(access->table->kind), name_of(access->table), error);
+            return deny(sql_kind(access->table->kind)->name, sql_object_name(access->table), error);
     }
     return STATUS_OK;
 }
@@ -321,7 +318,7 @@ enum status sql_access_check_query(struct sql_context *context, const struct bou
         else
             held = held_as_planned(context, access);
         if (access->privileges & ~held)
-            return deny(sql_relation_kind_name(access->table->kind), name_of(access->table), error);
+            return deny(sql_kind(access->table->kind)->name, sql_object_name(access->table), error);
         context->identity.hides_rows |= !(held & SQL_PRIVILEGE_SELECT);
     }
     return STATUS_OK;

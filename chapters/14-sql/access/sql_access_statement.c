@@ -56,7 +56,7 @@ static enum status check_owner(struct sql_rule_check *check, const struct ast_re
                                   check->error));
         if (sql_roles_include(check->roles, sql_acl_owner(&schema))) return STATUS_OK;
     }
-    TRY(require_owner(check, &table.acl, sql_relation_kind_name(is_index ? AST_INDEX : table.kind),
+    TRY(require_owner(check, &table.acl, sql_kind(is_index ? AST_INDEX : table.kind)->name,
                       relation->name));
     if (requirement != OWNER_WITH_CREATE) return STATUS_OK;
     return sql_access_check_schema(check->context, check->roles, table.schema, SQL_PRIVILEGE_CREATE,
@@ -73,14 +73,20 @@ static enum status check_drop(struct sql_rule_check *check, enum ast_relation_ki
 
 enum status sql_rule_alter_table(struct sql_rule_check *check) {
     const struct ast_alter_table *alter = check->statement->alter_table;
+    if (alter->kind == AST_SCHEMA) {
+        TRY(check_schema_owner(check, alter->relation.name));
+        return sql_rule_create_schema(check);
+    }
     return check_owner(check, &alter->relation,
-                       alter->actions[0].kind == AST_RENAME_TABLE ? OWNER_WITH_CREATE : OWNER);
+                       alter->actions[0].kind == AST_RENAME_TABLE && alter->actions[0].new_name
+                           ? OWNER_WITH_CREATE
+                           : OWNER);
 }
 
 /* The binder has chosen the table, perhaps from the cache, so the name is not looked up again. */
 enum status sql_rule_create_index(struct sql_rule_check *check) {
     const struct sql_table *table = check->bound->create_index->table;
-    TRY(require_owner(check, &table->acl, sql_relation_kind_name(table->kind), table->name));
+    TRY(require_owner(check, &table->acl, sql_kind(table->kind)->name, table->name));
     return check_owner(check, &(struct ast_relation){.schema = table->schema, .name = table->name},
                        OWNER_WITH_CREATE);
 }

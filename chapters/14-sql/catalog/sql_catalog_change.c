@@ -1,9 +1,8 @@
 /* sql_catalog_change.c - creates, changes and drops descriptors and their names. */
 #include "codec.h"
 #include "sql_catalog_codec.h"
-#include "sql_catalog_enum.h"
 #include "sql_catalog_internal.h"
-#include "sql_catalog_routine.h"
+#include "sql_dependencies.h"
 #include "sql_placement.h"
 #include "txn_locks.h"
 #include "txn_marker.h"
@@ -64,21 +63,24 @@ static enum status mark_needed(struct txn *txn, uint64_t id, struct sql_error *e
     return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
 }
 
+static bool is_temporary(const char *schema) { return strncmp(schema, "pg_temp_", 8) == 0; }
+
 /* For sql_catalog_watch. A foreign key needs no marker: it changes its parent's descriptor. */
-static enum status mark_dependencies(struct txn *txn, const struct sql_table *table,
-                                     struct sql_error *error) {
-    if (table->owner_id != 0) TRY(mark_needed(txn, table->owner_id, error));
-    for (uint32_t i = 0; i < table->use_count; i++)
-        TRY(mark_needed(txn, table->uses[i], error));
-    for (uint32_t i = 0; i < table->routine_count; i++)
-        TRY(mark_needed(txn, table->routines[i]->id, error));
-    for (uint32_t i = 0; i < table->enum_count; i++)
-        TRY(mark_needed(txn, sql_table_id(table->enums[i].type), error));
-    for (uint32_t i = 0; i < table->column_count; i++) {
-        const char *text = table->columns[i].default_text ? table->columns[i].default_text : "";
-        for (uint64_t id = table->columns[i].sequence_id; id != 0;
-             id = sql_default_next_relation(&text))
-            TRY(mark_needed(txn, id, error));
+static enum status mark_dependencies(struct sql_catalog_view *view, struct arena *arena,
+                                     struct sql_table *table, struct sql_error *error) {
+    struct sql_dependencies needed;
+    bool may_share = false;
+    for (const char *const *at = view->path; at && *at; at++)
+        may_share |= is_temporary(*at) && !is_temporary(table->schema);
+    TRY(sql_catalog_link(view, arena, table, &needed, error));
+    for (size_t i = 0; i < needed.count; i++) {
+        uint64_t id = needed.items[i].referenced.id;
+        struct sql_table other = {.schema = ""};
+        TRY(mark_needed(view->txn, id, error));
+        if (!may_share) continue;
+        enum status status = sql_catalog_read_uncached(view->txn, id, arena, &other, error);
+        if (status != STATUS_NOT_FOUND) TRY(status);
+        view->shares_temporary |= is_temporary(other.schema);
     }
     return STATUS_OK;
 }
@@ -101,9 +103,7 @@ static enum status write_table(struct sql_catalog_view *view, const struct sql_t
     struct sql_table complete = *table;
     struct arena arena;
     arena_init(&arena, 0);
-    enum status status = sql_catalog_copy_enums(view, &arena, &complete, error);
-    if (status == STATUS_OK) status = sql_catalog_copy_routines(view, &arena, &complete, error);
-    if (status == STATUS_OK) status = mark_dependencies(view->txn, &complete, error);
+    enum status status = mark_dependencies(view, &arena, &complete, error);
     if (status == STATUS_OK) status = write_by_id(view, KEY_TABLE, table->id, &complete, error);
     arena_deinit(&arena);
     return status;
@@ -188,12 +188,6 @@ enum status sql_catalog_write_statistics(struct txn *txn, uint64_t id,
                                          const struct sql_table *analyzed,
                                          struct sql_error *error) {
     return write_by_id(&(struct sql_catalog_view){.txn = txn}, KEY_STATISTICS, id, analyzed, error);
-}
-
-const char *sql_relation_kind_name(enum ast_relation_kind kind) {
-    static const char *const names[] = {"table", "sequence", "view",     "schema",
-                                        "index", "type",     "function", "materialized view"};
-    return names[kind];
 }
 
 bool sql_index_is_new_unique(const struct sql_index *index) {

@@ -9,6 +9,7 @@
 #include "rpc.h"
 #include "sql_binder.h"
 #include "sql_catalog.pb-c.h"
+#include "sql_parts.h"
 #include "sql_routine.h"
 #include "sql_statistics.h"
 
@@ -114,6 +115,7 @@ static CheckDescriptor *pack_check(const struct sql_table_check *check, struct a
     wire->text = text_of(check->text);
     wire->write_only = check->state == SQL_WRITE_ONLY;
     wire->not_valid = check->not_valid;
+    wire->comment = text_of(check->comment);
     return wire;
 }
 
@@ -152,6 +154,8 @@ static IndexDescriptor *pack_index(const struct sql_table *table, const struct s
     wire->predicate = text_of(index->predicate);
     wire->write_only = index->state == SQL_WRITE_ONLY;
     wire->replaces = index->replaces;
+    wire->comment = text_of(index->comment);
+    wire->constraint_comment = text_of(index->constraint_comment);
     wire->method = index->method;
     wire->options = (char **)(uintptr_t)index->options;
     wire->n_options = index->option_count;
@@ -174,6 +178,7 @@ static ForeignKeyDescriptor *pack_foreign_key(const struct sql_foreign_key *key,
     wire->deferred = key->deferred;
     wire->write_only = key->state == SQL_WRITE_ONLY;
     wire->not_valid = key->not_valid;
+    wire->comment = text_of(key->comment);
     return wire;
 }
 
@@ -212,6 +217,9 @@ void sql_table_encode(const struct sql_table *table, struct buf *out) {
     wire.n_key = table->key_count;
     wire.key = (uint32_t *)(uintptr_t)table->key;
     wire.key_name = text_of(table->key_name);
+    wire.key_comment = text_of(table->key_name ? table->indexes->comment : NULL);
+    wire.key_constraint_comment =
+        text_of(table->key_name ? table->indexes->constraint_comment : NULL);
     wire.next_column_id = table->next_column_id;
     wire.n_indexes = table->index_count - 1;
     wire.indexes = ARENA_ARRAY(&arena, IndexDescriptor *, table->index_count);
@@ -351,6 +359,8 @@ static bool copy_index(const IndexDescriptor *wire, struct arena *arena,
                                 .unique = wire->unique,
                                 .constraint = wire->constraint,
                                 .replaces = wire->replaces,
+                                .comment = text_or_null(wire->comment, arena),
+                                .constraint_comment = text_or_null(wire->constraint_comment, arena),
                                 .predicate = text_or_null(wire->predicate, arena),
                                 .state = state_of(wire->write_only),
                                 .method = (enum sql_index_method)wire->method,
@@ -434,6 +444,7 @@ static void copy_checks(const TableDescriptor *wire, struct arena *arena, struct
         checks[i].text = arena_strdup(arena, wire->checks[i]->text);
         checks[i].state = state_of(wire->checks[i]->write_only);
         checks[i].not_valid = wire->checks[i]->not_valid;
+        checks[i].comment = text_or_null(wire->checks[i]->comment, arena);
     }
     table->checks = checks;
     table->check_count = (uint32_t)wire->n_checks;
@@ -457,6 +468,7 @@ static bool copy_foreign_keys(const TableDescriptor *wire, struct arena *arena,
                                            .deferrable = from->deferrable,
                                            .deferred = from->deferred,
                                            .not_valid = from->not_valid,
+                                           .comment = text_or_null(from->comment, arena),
                                            .state = state_of(from->write_only)};
     }
     table->foreign_keys = keys;
@@ -515,14 +527,19 @@ enum status sql_table_decode(struct slice bytes, struct arena *arena, struct sql
     arena_init(&scratch, 0);
     const TableDescriptor *wire =
         (const TableDescriptor *)rpc_unpack(&table_descriptor__descriptor, bytes, &scratch);
-    bool valid = wire != NULL && copy_table(wire, arena, out);
+    bool valid = wire != NULL && wire->kind < AST_RELATION_KINDS && copy_table(wire, arena, out);
+    const char *on_index = valid ? text_or_null(wire->key_comment, arena) : NULL;
+    const char *on_constraint = valid ? text_or_null(wire->key_constraint_comment, arena) : NULL;
     arena_deinit(&scratch);
     if (!valid) {
         sql_error_set(error, SQLSTATE_DATA_CORRUPTED, "a table's descriptor is damaged");
         return STATUS_CORRUPT;
     }
     TRY(sql_bind_rules(arena, out, error));
-    return sql_bind_indexes(arena, out, error);
+    TRY(sql_bind_indexes(arena, out, error));
+    SQL_EDIT(struct sql_index, out->indexes[0])->comment = on_index;
+    SQL_EDIT(struct sql_index, out->indexes[0])->constraint_comment = on_constraint;
+    return STATUS_OK;
 }
 
 uint64_t sql_default_next_relation(const char **text) {

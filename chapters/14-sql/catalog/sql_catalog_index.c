@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "sql_catalog_store.h"
+#include "sql_parts.h"
 
 enum status sql_catalog_name_index(struct sql_catalog_view *view, const struct sql_table *table,
                                    const struct sql_index *index, struct sql_error *error) {
@@ -82,23 +83,20 @@ const struct sql_index *sql_catalog_referred_index(const struct sql_table *paren
     return NULL;
 }
 
-enum status sql_catalog_refuse_referred(struct sql_catalog_view *view,
-                                        const struct sql_table *table,
-                                        const struct sql_index *index, bool cascade,
-                                        struct arena *arena, struct sql_error *error) {
+static enum status refuse_referred(struct sql_catalog_view *view, const struct sql_table *table,
+                                   const struct sql_index *index, struct arena *arena,
+                                   struct sql_error *error) {
     for (uint32_t i = 0; i < table->referrer_count; i++) {
         struct sql_table child = {0};
         TRY(sql_catalog_read_uncached(view->txn, table->referrers[i], arena, &child, error));
         for (uint32_t k = 0; k < child.foreign_key_count; k++) {
             const struct sql_foreign_key *key = &child.foreign_keys[k];
             if (key->parent_id != table->id || !index_serves(table, index, key) ||
-                (!cascade && sql_catalog_referred_index(table, key, index)))
+                sql_catalog_referred_index(table, key, index))
                 continue;
-            const char *what = index->constraint ? arena_printf(arena, "constraint %s on table %s",
-                                                                index->name, table->name)
-                                                 : arena_printf(arena, "index %s", index->name);
             (void)sql_error_set(error, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
-                                "cannot drop %s because other objects depend on it", what);
+                                "cannot drop index %s because other objects depend on it",
+                                index->name);
             sql_error_detail(error, "constraint %s on table %s depends on index %s", key->name,
                              child.name, index->name);
             sql_error_hint(error, "Use DROP ... CASCADE to drop the dependent objects too.");
@@ -108,22 +106,23 @@ enum status sql_catalog_refuse_referred(struct sql_catalog_view *view,
     return STATUS_OK;
 }
 
+enum status sql_catalog_forget_index(struct sql_catalog_view *view, const struct sql_table *table,
+                                     uint32_t index, struct sql_error *error) {
+    struct sql_catalog_name entries = {sql_table_storage(table), table->indexes[index].id};
+    TRY(sql_catalog_write_name(view, table->schema, table->indexes[index].name, NULL, error));
+    return index == 0 ? STATUS_OK : sql_catalog_note_dropped(view, entries, error);
+}
+
 enum status sql_catalog_drop_index(struct sql_catalog_view *view, const struct sql_table *table,
                                    uint32_t index, bool cascade, struct arena *arena,
                                    struct sql_error *error) {
-    struct sql_index *indexes = ARENA_ARRAY(arena, struct sql_index, table->index_count);
-    struct sql_table changed = *table;
+    (void)cascade; /* exercise files pass it */
+    struct sql_table *changed = sql_table_copy(arena, table);
     const struct sql_index *gone = &table->indexes[index];
     for (uint32_t i = 0; i < table->index_count; i++)
         if (table->indexes[i].replaces == gone->id) return sql_alter_refuse_busy(table, error);
-    TRY(sql_catalog_refuse_referred(view, table, gone, cascade, arena, error));
-    changed.index_count = 0;
-    changed.indexes = indexes;
-    for (uint32_t i = 0; i < table->index_count; i++) {
-        if (i != index) indexes[changed.index_count++] = table->indexes[i];
-    }
-    TRY(sql_catalog_write_name(view, table->schema, gone->name, NULL, error));
-    TRY(sql_catalog_note_dropped(
-        view, (struct sql_catalog_name){sql_table_storage(table), gone->id}, error));
-    return sql_catalog_change_table(view, &changed, error);
+    TRY(refuse_referred(view, table, gone, arena, error));
+    TRY(sql_catalog_forget_index(view, table, index, error));
+    sql_table_remove(arena, changed, (struct sql_part){table->id, SQL_PART_INDEX, index});
+    return sql_catalog_change_table(view, changed, error);
 }

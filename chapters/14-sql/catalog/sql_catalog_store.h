@@ -167,7 +167,7 @@ enum status sql_catalog_watch(struct sql_catalog_view *view, uint64_t id,
                               struct sql_error *error) MUST_CHECK;
 /* As sql_catalog_change_table, with one more index, whose id is chosen here, or with one less (by
  * its number), whose entries are then to be deleted. `changed` lives in `arena`. 42P07 if the name
- * is taken. */
+ * is taken. 2BP01 if a foreign key needs the index; CASCADE must have dropped such keys already. */
 enum status sql_catalog_add_index(struct sql_catalog_view *view, const struct sql_table *table,
                                   const struct sql_index *index, struct arena *arena,
                                   struct sql_table *changed, struct sql_error *error) MUST_CHECK;
@@ -178,12 +178,9 @@ enum status sql_catalog_drop_index(struct sql_catalog_view *view, const struct s
 const struct sql_index *sql_catalog_referred_index(const struct sql_table *parent,
                                                    const struct sql_foreign_key *key,
                                                    const struct sql_index *except);
-/* 2BP01 if a foreign key would be left without one; with `cascade` also if it has another, since
- * the client may count on its going too. sql_catalog_drop_index asks this itself. */
-enum status sql_catalog_refuse_referred(struct sql_catalog_view *view,
-                                        const struct sql_table *table,
-                                        const struct sql_index *index, bool cascade,
-                                        struct arena *arena, struct sql_error *error) MUST_CHECK;
+/* Frees the name of an index that is being dropped, and notes that its entries are to be deleted. */
+enum status sql_catalog_forget_index(struct sql_catalog_view *view, const struct sql_table *table,
+                                     uint32_t index, struct sql_error *error) MUST_CHECK;
 /* Gives an index its name, or all of a new table theirs: 42P07. Takes away those of one that
  * goes. */
 enum status sql_catalog_name_index(struct sql_catalog_view *view, const struct sql_table *table,
@@ -294,8 +291,6 @@ enum status sql_catalog_read_analyzed(struct txn *txn, const struct sql_catalog_
 static inline bool sql_system_is(const struct sql_table *table) {
     return table->id >= SQL_SYSTEM_TABLES;
 }
-/* "table", "sequence", "view", "schema" */
-const char *sql_relation_kind_name(enum ast_relation_kind kind);
 /* Is an ALTER TABLE job adding this UNIQUE constraint, or a foreign key of this table? */
 bool sql_index_is_new_unique(const struct sql_index *index);
 bool sql_table_has_new_reference(const struct sql_table *table);

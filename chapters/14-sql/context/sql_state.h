@@ -27,11 +27,12 @@ struct sql_catalog_view {
     struct sql_catalog_pins *pins; /* of whoever looks: set before a find */
     struct sql_catalog_pins used;  /* what the transaction has gone by */
     const char *const *path;       /* schemas, for names without one; ends with NULL */
-    bool changed;         /* this transaction has changed the catalog: the cache is bypassed */
-    bool loose;           /* listings, and the absence of a table, are not validated */
-    uint64_t database_id; /* in which names are resolved and objects created */
-    bool unicode;         /* its LC_CTYPE is C.UTF-8 rather than C */
-    uint32_t creator;     /* the owner of new objects that name none */
+    bool changed;          /* this transaction has changed the catalog: the cache is bypassed */
+    bool loose;            /* listings, and the absence of a table, are not validated */
+    bool shares_temporary; /* a permanent object may depend on a temporary one of this session */
+    uint64_t database_id;  /* in which names are resolved and objects created */
+    bool unicode;          /* its LC_CTYPE is C.UTF-8 rather than C */
+    uint32_t creator;      /* the owner of new objects that name none */
 };
 
 enum { SQL_PATH_MAX = 16 };

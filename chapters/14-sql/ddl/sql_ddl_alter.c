@@ -18,28 +18,6 @@
 #include "sql_system.h"
 #include "sql_tree.h"
 
-/* ---- descriptions ---------------------------------------------------------------------------- */
-
-enum status alter_save(struct alter *alter, const struct sql_table *changed) {
-    struct ddl *ddl = alter->ddl;
-    TRY(sql_catalog_change_table(ddl->catalog, changed, ddl->error));
-    return sql_catalog_view_read_id(ddl->catalog, changed->id, &alter->table, ddl->error);
-}
-
-enum status alter_describe(struct alter *alter, struct bound_create_table **out) {
-    struct ddl *ddl = alter->ddl;
-    struct sql_catalog catalog = {.context = ddl->context, .find_table = sql_system_find_table};
-    ddl->catalog->changed = true; /* soon; the cache may hold names that are free by now */
-    TRY(sql_bind_alter(ddl_build(ddl), &catalog, alter->table, alter->action, out, ddl->error));
-    TRY(ddl_check_references(ddl, alter->table, (*out)->table));
-    return ddl_create_column_sequences(ddl, *out, (*out)->table);
-}
-
-const struct sql_table_column *alter_find_column(const struct alter *alter, const char *name) {
-    int place = sql_table_find_column(alter->table, name);
-    return place < 0 ? NULL : &alter->table->columns[place];
-}
-
 /* ---- looking at rows ------------------------------------------------------------------------- */
 
 /* Rows need a look. True: a job will see to it. */
@@ -240,7 +218,6 @@ enum status alter_act(struct alter *alter, const struct ast_alter_action *action
         [AST_SET_OPTIONS] = set_options,
         [AST_SET_LOGGED] = alter_set_logging,
         [AST_SET_UNLOGGED] = alter_set_logging,
-        [AST_RENAME_TABLE] = alter_rename_table,
         [AST_RENAME_COLUMN] = change_description,
         [AST_RENAME_CONSTRAINT] = alter_rename_constraint,
         [AST_VALIDATE_CONSTRAINT] = alter_validate_constraint,
@@ -249,6 +226,7 @@ enum status alter_act(struct alter *alter, const struct ast_alter_action *action
         [AST_SET_COLUMN_OPTIONS] = alter_column_options,
         [AST_SET_IDENTITY] = alter_set_identity,
         [AST_DROP_IDENTITY] = alter_drop_identity,
+        [AST_DROP_EXPRESSION] = alter_drop_expression,
     };
     alter->action = action;
     return forget_position(alter, actions[action->kind](alter));
@@ -285,8 +263,8 @@ static enum status check_materialized(struct ddl *ddl, const struct sql_table *v
     const struct ast_alter_table *statement = ddl->statement->alter_table;
     for (size_t i = 0; i < statement->action_count; i++) {
         enum ast_alter_kind kind = statement->actions[i].kind;
-        if (kind == AST_RENAME_TABLE || kind == AST_RENAME_COLUMN || kind == AST_SET_OPTIONS ||
-            kind == AST_SET_STATISTICS || kind == AST_SET_COLUMN_OPTIONS)
+        if (kind == AST_RENAME_COLUMN || kind == AST_SET_OPTIONS || kind == AST_SET_STATISTICS ||
+            kind == AST_SET_COLUMN_OPTIONS)
             continue;
         return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE,
                              "this ALTER action cannot be performed on materialized view \"%s\"",
@@ -295,44 +273,44 @@ static enum status check_materialized(struct ddl *ddl, const struct sql_table *v
     return STATUS_OK;
 }
 
+/* As in PostgreSQL, ALTER TABLE also does what other kinds of relation allow. */
+static bool accepts_kind(const struct ast_alter_table *statement, enum ast_relation_kind kind) {
+    const struct ast_alter_action *first = statement->actions;
+    if (kind == statement->kind) return true;
+    if (!sql_kind(kind)->relkind) return false;
+    if (first->kind == AST_RENAME_TABLE)
+        return (statement->kind == AST_TABLE || statement->kind == AST_INDEX) &&
+               (kind != AST_INDEX || first->new_name);
+    if (kind == AST_SEQUENCE)
+        return statement->action_count == 1 &&
+               (first->kind == AST_SET_LOGGED || first->kind == AST_SET_UNLOGGED);
+    return statement->kind == AST_TABLE &&
+           (sql_kind(kind)->has_rows || (kind == AST_VIEW && first->kind == AST_RENAME_COLUMN));
+}
+
 enum status ddl_alter_table(struct ddl *ddl) {
     const struct ast_alter_table *statement = ddl->statement->alter_table;
-    struct alter alter = {.ddl = ddl};
-    struct sql_catalog_name named;
-    bool renames = statement->actions[0].kind == AST_RENAME_TABLE;
-    bool any_kind = statement->kind == AST_TABLE || statement->kind == AST_INDEX;
-    enum status status = sql_catalog_read_name(ddl->catalog, statement->relation.schema,
-                                               statement->relation.name, &named, ddl->error);
-    if (status == STATUS_NOT_FOUND && statement->if_exists) {
-        ddl_notice_skip(ddl, "00000", "relation", statement->relation.name, "does not exist");
-        return STATUS_OK;
+    const struct ast_alter_action *first = statement->actions;
+    const struct sql_table *before;
+    struct sql_part part;
+    enum status status = ddl_find_object(ddl, statement->kind, &statement->relation,
+                                         statement->if_exists, &before, &part);
+    if (status != STATUS_OK) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    if (!accepts_kind(statement, ddl_kind_of(before, part)))
+        return ddl_refuse_kind(ddl, statement->relation.name, statement->kind);
+    struct alter alter = {.ddl = ddl, .table = before};
+    if (part.kind == SQL_PART_INDEX) {
+        alter.action = first;
+        TRY(sql_alter_refuse_busy(before, ddl->error));
+        return (first->new_name ? alter_rename_index : alter_index_options)(&alter, part.place);
     }
-    if (status == STATUS_NOT_FOUND) {
-        return sql_error_set(ddl->error, SQLSTATE_UNDEFINED_TABLE, "relation \"%s\" does not exist",
-                             statement->relation.name);
-    }
-    TRY(status);
-    if (named.index_id != 0 && (statement->kind == AST_INDEX || (renames && any_kind)))
-        return alter_index(&alter, named);
-    TRY(ddl_find(ddl, &statement->relation, &alter.table));
-    const struct sql_table *before = alter.table;
-    enum ast_alter_kind first = statement->actions[0].kind;
-    bool logs_sequence = before->kind == AST_SEQUENCE && statement->action_count == 1 &&
-                         (first == AST_SET_LOGGED || first == AST_SET_UNLOGGED);
-    bool materialized = before->kind == AST_MATERIALIZED_VIEW;
-    if (materialized) TRY(check_materialized(ddl, before));
-    if (before->kind != statement->kind && !logs_sequence &&
-        !(materialized && statement->kind == AST_TABLE) &&
-        !(renames && any_kind && sql_is_relation(before))) {
-        return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not %s %s",
-                             before->name, statement->kind == AST_INDEX ? "an" : "a",
-                             sql_relation_kind_name(statement->kind));
-    }
+    if (first->kind == AST_RENAME_TABLE)
+        return ddl_rename(ddl, before, first->new_schema, first->new_name);
+    if (before->kind == AST_MATERIALIZED_VIEW) TRY(check_materialized(ddl, before));
     TRY(ddl_lock(ddl, before, strongest_lock(statement)));
     TRY(sql_alter_refuse_busy(before, ddl->error));
     if (statement->actions[0].new_name == NULL) /* other names do not disturb a cursor */
-        TRY(ddl->context->upcalls->query.refuse_use(ddl->context, before, "ALTER TABLE", ddl->arena,
-                                                    ddl->error));
+        TRY(ddl_refuse_use(ddl, before, "ALTER TABLE"));
     if (alter_may_be_online(&alter)) alter.mode = ALTER_ONLINE;
     TRY(alter_run_passes(&alter));
     return alter.mode == ALTER_BY_JOB ? alter_by_job(&alter, before) : STATUS_OK;

@@ -17,8 +17,6 @@ struct alter {
     const struct ast_alter_action *action;
     const struct sql_table *table; /* as it is now */
     enum alter_mode mode;
-    struct alter_views *views;  /* that read the table, as they were before the action */
-    struct ddl_cascade cascade; /* of the action */
 
     /* The first two passes change only the descriptor. One rewrite follows them, if necessary. */
     const struct sql_table *original; /* as the statement found it */
@@ -30,7 +28,11 @@ struct alter {
 enum status alter_save(struct alter *alter, const struct sql_table *changed) MUST_CHECK;
 /* The table as the action wants it (sql_bind_alter); creates the sequences that it needs. */
 enum status alter_describe(struct alter *alter, struct bound_create_table **out) MUST_CHECK;
-const struct sql_table_column *alter_find_column(const struct alter *alter, const char *name);
+static inline const struct sql_table_column *alter_find_column(const struct alter *alter,
+                                                               const char *name) {
+    int place = sql_table_find_column(alter->table, name);
+    return place < 0 ? NULL : &alter->table->columns[place];
+}
 bool alter_has_constraint(const struct sql_table *table, const char *name);
 /* 42710 if the table has a constraint of this name. */
 enum status alter_refuse_taken(struct alter *alter, const char *name) MUST_CHECK;
@@ -46,10 +48,8 @@ enum status alter_check_condition(struct alter *alter,
  * but for unique keys: 23505. */
 enum status alter_rewrite(struct alter *alter, const struct sql_table *after,
                           struct ast_expr *const *values) MUST_CHECK;
-/* Rows lie in the order of their primary key: it comes in the place of the hidden one, or goes.
- * Dropping it only sets alter->rewrites, and leaves foreign keys to the caller. */
+/* Rows lie in the order of their primary key: it comes in the place of the hidden one. */
 enum status alter_add_key(struct alter *alter, const struct sql_index *index) MUST_CHECK;
-enum status alter_drop_key(struct alter *alter) MUST_CHECK;
 
 /* ---- sql_ddl_alter_job.c --------------------------------------------------------------------- */
 
@@ -71,29 +71,19 @@ void alter_begin_types(struct alter *alter);
 enum status alter_set_type(struct alter *alter) MUST_CHECK;
 enum status alter_end_types(struct alter *alter, const struct sql_table *before) MUST_CHECK;
 enum status alter_set_logging(struct alter *alter) MUST_CHECK;
-enum status alter_rename_table(struct alter *alter) MUST_CHECK;
-/* ALTER INDEX: RENAME, SET or RESET. */
-enum status alter_index(struct alter *alter, struct sql_catalog_name index) MUST_CHECK;
+/* Of an index, by its place. */
+enum status alter_rename_index(struct alter *alter, uint32_t place) MUST_CHECK;
 enum status alter_index_options(struct alter *alter, uint32_t place) MUST_CHECK;
 enum status alter_rename_constraint(struct alter *alter) MUST_CHECK;
 enum status alter_column_options(struct alter *alter) MUST_CHECK; /* SET and RESET */
 enum status alter_set_identity(struct alter *alter) MUST_CHECK;
 enum status alter_drop_identity(struct alter *alter) MUST_CHECK;
+enum status alter_drop_expression(struct alter *alter) MUST_CHECK;
 enum status alter_set_statistics(struct alter *alter) MUST_CHECK;
 enum status alter_validate_constraint(struct alter *alter) MUST_CHECK;
 enum status alter_constraint_timing(struct alter *alter) MUST_CHECK;
 enum status alter_adopt_index(struct alter *alter) MUST_CHECK; /* ADD ... USING INDEX */
 enum status alter_drop_column(struct alter *alter) MUST_CHECK;
 enum status alter_drop_constraint(struct alter *alter) MUST_CHECK;
-/* 2BP01: `dependent` depends on `needed`, which is `dropped` or goes with it. */
-enum status alter_refuse_drop(struct alter *alter, const char *dropped, const char *dependent,
-                              const char *needed) MUST_CHECK;
-
-/* ---- sql_ddl_alter_view.c -------------------------------------------------------------------- */
-
-/* Before an action, and after it. Views are edited to keep their meaning. One that cannot keep it
- * is added to alter->cascade if the action says CASCADE; otherwise 2BP01 or 0A000. */
-enum status alter_note_views(struct alter *alter) MUST_CHECK;
-enum status alter_check_views(struct alter *alter) MUST_CHECK;
 
 #endif

@@ -1,21 +1,19 @@
 /* sql_ddl_alter_identity.c - ALTER COLUMN: SET GENERATED, RESTART and the other options of an
- * identity column's sequence, and DROP IDENTITY. */
+ * identity column's sequence, DROP IDENTITY and DROP EXPRESSION. */
 #include "sql_ddl_alter.h"
 #include "sql_sequences.h"
 
 /* *out is NULL if IF EXISTS skips the column. */
-static enum status find_identity(struct alter *alter, const struct sql_table_column **out) {
+static enum status find_generated(struct alter *alter, const struct sql_table_column **out) {
     const char *name = alter->action->name;
-    *out = alter_find_column(alter, name);
-    if (*out == NULL)
-        return sql_error_set(alter->ddl->error, SQLSTATE_UNDEFINED_COLUMN,
-                             "column \"%s\" of relation \"%s\" does not exist", name,
-                             alter->table->name);
-    if ((*out)->generation >= AST_IDENTITY) return STATUS_OK;
+    bool stored = alter->action->kind == AST_DROP_EXPRESSION;
+    TRY(ddl_find_column(alter->ddl, alter->table, name, out));
+    if (stored ? (*out)->generation == AST_STORED : (*out)->generation >= AST_IDENTITY)
+        return STATUS_OK;
     *out = NULL;
-    const char *message = arena_printf(alter->ddl->arena,
-                                       "column \"%s\" of relation \"%s\" is not an identity column",
-                                       name, alter->table->name);
+    const char *message =
+        arena_printf(alter->ddl->arena, "column \"%s\" of relation \"%s\" is not %s column", name,
+                     alter->table->name, stored ? "a stored generated" : "an identity");
     if (!alter->action->if_exists) return sql_error_set(alter->ddl->error, "55000", "%s", message);
     ddl_notice(alter->ddl, "00000", "%s, skipping", message);
     return STATUS_OK;
@@ -39,7 +37,7 @@ static enum status save_generation(struct alter *alter, const struct sql_table_c
 enum status alter_set_identity(struct alter *alter) {
     const struct ast_column_def *wanted = &alter->action->column;
     const struct sql_table_column *column;
-    TRY(find_identity(alter, &column));
+    TRY(find_generated(alter, &column));
     if (column == NULL) return STATUS_OK;
     if (wanted->identity != NULL)
         TRY(sql_sequence_alter(alter->ddl->context, column->sequence_id, wanted->identity,
@@ -50,10 +48,16 @@ enum status alter_set_identity(struct alter *alter) {
 
 enum status alter_drop_identity(struct alter *alter) {
     const struct sql_table_column *column;
-    TRY(find_identity(alter, &column));
+    TRY(find_generated(alter, &column));
     if (column == NULL) return STATUS_OK;
     uint64_t sequence_id = column->sequence_id;
     TRY(save_generation(alter, column, AST_DEFAULTED));
     return ddl_drop_ids(alter->ddl, (struct sql_catalog_ids){.items = &sequence_id, .count = 1},
                         false);
+}
+
+enum status alter_drop_expression(struct alter *alter) {
+    const struct sql_table_column *column;
+    TRY(find_generated(alter, &column));
+    return column ? save_generation(alter, column, AST_DEFAULTED) : STATUS_OK;
 }

@@ -59,11 +59,11 @@ static enum status save_states(struct alter *alter, const struct sql_table *know
 
 /* Columns appear or vanish for views too. */
 static enum status show_columns(struct alter *alter, const struct sql_table *known) {
-    static const struct ast_alter_action added = {.kind = AST_ADD_COLUMN};
-    alter->action = &added;
-    TRY(alter_note_views(alter));
+    const struct sql_table *before = alter->table;
+    struct sql_graph graph;
+    TRY(ddl_read_graph(alter->ddl, before, &graph));
     TRY(save_states(alter, known));
-    return alter_check_views(alter);
+    return ddl_keep_readers(alter->ddl, &graph, before, alter->table, NULL);
 }
 
 /* ---- the statement --------------------------------------------------------------------------- */
@@ -207,37 +207,28 @@ static enum status publish(struct sql_job_slice *slice, struct sql_error *error)
     return show_columns(&(struct alter){.ddl = &ddl, .table = slice->table}, slice->table);
 }
 
-static enum status drop_if(bool is_new, struct alter *alter, enum ast_alter_kind kind,
-                           const char *name) {
-    struct ast_alter_action drop = {.kind = kind, .name = name, .cascade = true};
-    return is_new ? alter_act(alter, &drop) : STATUS_OK;
-}
-
-/* Within one transaction all becomes public, and is dropped as a client would drop it. */
 static enum status retract(struct sql_job_slice *slice, struct sql_error *error) {
-    const struct sql_table *table = slice->table;
     struct ddl ddl = ddl_of(slice, error);
-    struct alter alter = {.ddl = &ddl, .table = table};
-    TRY(save_states(&alter, table));
-    for (uint32_t i = 0; i < table->foreign_key_count; i++) {
-        const struct sql_foreign_key *key = &table->foreign_keys[i];
-        TRY(drop_if(key->state == SQL_WRITE_ONLY, &alter, AST_DROP_CONSTRAINT, key->name));
+    struct sql_table *table = sql_table_copy(ddl.arena, slice->table);
+    struct ddl_drop drop = {.mode = DDL_CLEAN_UP};
+    struct sql_graph graph;
+    for (uint32_t i = 0; i < table->foreign_key_count; i++)
+        if (table->foreign_keys[i].state == SQL_WRITE_ONLY)
+            ddl_drop_add(&ddl, &drop, (struct sql_part){table->id, SQL_PART_FOREIGN_KEY, i});
+    for (uint32_t i = 0; i < table->check_count; i++)
+        if (table->checks[i].state == SQL_WRITE_ONLY)
+            ddl_drop_add(&ddl, &drop, (struct sql_part){table->id, SQL_PART_CHECK, i});
+    for (uint32_t i = 0; i < table->index_count; i++)
+        if (sql_index_is_new_unique(&table->indexes[i]))
+            ddl_drop_add(&ddl, &drop, (struct sql_part){table->id, SQL_PART_INDEX, i});
+    for (uint32_t i = 0; i < table->column_count; i++) {
+        SQL_EDIT(struct sql_table_column, table->columns[i])->becomes_not_null = false;
+        if (table->columns[i].state == SQL_WRITE_ONLY)
+            ddl_drop_add(&ddl, &drop, (struct sql_part){table->id, SQL_PART_COLUMN, i});
     }
-    for (uint32_t i = 0; i < table->check_count; i++) {
-        const struct sql_table_check *check = &table->checks[i];
-        TRY(drop_if(check->state == SQL_WRITE_ONLY, &alter, AST_DROP_CONSTRAINT, check->name));
-    }
-    for (uint32_t i = table->index_count; i-- > 0;) {
-        if (!sql_index_is_new_unique(&table->indexes[i])) continue;
-        TRY(sql_catalog_drop_index(ddl.catalog, alter.table, i, false, ddl.arena, error));
-        TRY(sql_catalog_view_read_id(ddl.catalog, table->id, &alter.table, error));
-    }
-    for (uint32_t i = table->column_count; i-- > 0;) {
-        const struct sql_table_column *column = &table->columns[i];
-        TRY(drop_if(column->becomes_not_null, &alter, AST_DROP_NOT_NULL, column->name));
-        TRY(drop_if(column->state == SQL_WRITE_ONLY, &alter, AST_DROP_COLUMN, column->name));
-    }
-    return STATUS_OK;
+    TRY(sql_catalog_change_table(ddl.catalog, table, error));
+    TRY(ddl_read_graph(&ddl, table, &graph));
+    return ddl_drop_parts(&ddl, &graph, &drop);
 }
 
 const struct sql_job_kind sql_job_alter_table = {"ALTER TABLE", pass, publish, retract};

@@ -32,6 +32,7 @@ static enum pass pass_of(const struct ast_alter_action *action) {
     case AST_DROP_CONSTRAINT:
     case AST_DROP_NOT_NULL:
     case AST_DROP_IDENTITY:
+    case AST_DROP_EXPRESSION:
         return PASS_DROP;
     case AST_CHANGE_DEFAULT:
         return action->column.default_value == NULL ? PASS_DROP : PASS_DEFAULT;
@@ -61,13 +62,16 @@ static enum status check_descriptors(struct ddl *ddl) {
 }
 
 static enum status run_action(struct alter *alter, const struct ast_alter_action *action) {
-    if (alter->action != NULL) TRY(check_descriptors(alter->ddl));
-    alter->action = action;
-    TRY(alter_note_views(alter));
-    alter->cascade = (struct ddl_cascade){0};
+    struct ddl *ddl = alter->ddl;
+    const struct sql_table *before = alter->table;
+    const char *retyped = action->kind == AST_SET_TYPE ? action->name : NULL;
+    struct sql_graph graph;
+    if (alter->action != NULL) TRY(check_descriptors(ddl));
+    if (!retyped && action->kind != AST_ADD_COLUMN && action->kind != AST_RENAME_COLUMN)
+        return alter_act(alter, action);
+    TRY(ddl_read_graph(ddl, before, &graph));
     TRY(alter_act(alter, action));
-    TRY(alter_check_views(alter));
-    return action->cascade ? ddl_finish_cascade(alter->ddl, &alter->cascade) : STATUS_OK;
+    return ddl_keep_readers(ddl, &graph, before, alter->table, retyped);
 }
 
 /* Adds the column alone, and leaves its constraints to their passes. */

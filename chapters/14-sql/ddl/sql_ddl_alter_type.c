@@ -4,7 +4,6 @@
  * all columns. Every USING expression therefore sees the row as the statement found it. */
 #include "mem.h"
 #include "sql_binder.h"
-#include "sql_catalog_routine.h"
 #include "sql_catalog_store.h"
 #include "sql_ddl_alter.h"
 #include "sql_index_method.h"

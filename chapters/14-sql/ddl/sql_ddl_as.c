@@ -2,7 +2,6 @@
  * AS. */
 #include <stdio.h>
 
-#include "codec.h"
 #include "sql_access.h"
 #include "sql_binder.h"
 #include "sql_catalog_store.h"
@@ -14,26 +13,6 @@
 #include "sql_system.h"
 
 /* ---- what the query yields ------------------------------------------------------------------- */
-
-/* A view counts for the tables that it reads itself. */
-static void take_uses(struct ddl *ddl, const struct sql_catalog_tables *found,
-                      const struct sql_expansions *named, struct sql_table *table) {
-    uint64_t *uses = ARENA_ARRAY(ddl->arena, uint64_t, found->count + named->table_count);
-    for (size_t i = 0; i < found->count; i++) {
-        bool through_view = false;
-        for (size_t v = 0; v < found->count; v++)
-            through_view |= sql_table_uses(found->items[v], found->items[i]->id);
-        for (size_t n = 0; n < named->table_count; n++)
-            through_view &= named->tables[n] != found->items[i]->id;
-        if (!through_view) uses[table->use_count++] = found->items[i]->id;
-    }
-    table->uses = uses;
-    /* An enum type may have been found in the descriptor of a table. */
-    for (size_t n = 0; n < named->table_count; n++) {
-        uint64_t id = named->tables[n];
-        if (id < SQL_SYSTEM_TABLES && !sql_table_uses(table, id)) uses[table->use_count++] = id;
-    }
-}
 
 static enum status name_columns(struct ddl *ddl, const struct ast_create_as *create,
                                 const struct sql_table *table, struct sql_table_column *columns) {
@@ -83,14 +62,14 @@ static void take_columns(struct ddl *ddl, const struct sql_prepared *prepared,
 }
 
 /* nextval('s') is stored as nextval('public.s'), so that it does not depend on the search path. */
-static enum status qualify_object_name(struct ddl *ddl, const struct sql_expr *literal,
+static enum status qualify_object_name(struct ddl *ddl, const struct sql_mention *literal,
                                        struct sql_expansions *expansions) {
     static const char *const empty_path[] = {NULL};
     const char *const *path = ddl->catalog->path;
     struct sql_eval_context eval = {.arena = ddl->arena, .objects = &ddl->context->objects};
     struct sql_datum name;
     ddl->catalog->path = empty_path;
-    enum status status = sql_cast_datum(&eval, &literal->constant, SQL_TYPED(SQL_TEXT),
+    enum status status = sql_cast_datum(&eval, &literal->value, SQL_TYPED(SQL_TEXT),
                                         SQL_CAST_EXPLICIT, &name, ddl->error);
     ddl->catalog->path = path;
     TRY(status);
@@ -102,47 +81,21 @@ static enum status qualify_object_name(struct ddl *ddl, const struct sql_expr *l
 
 enum status ddl_write_out(struct ddl *ddl, const char *query, struct sql_expansions *expansions,
                           const char **out) {
-    /* A session that renames an enum need not have the search path of the view's author. */
-    for (size_t i = 0; !expansions->renamed && i < expansions->object_name_count; i++)
-        TRY(qualify_object_name(ddl, expansions->object_names[i], expansions));
-    struct buf text = BUF_INIT;
-    enum status status =
-        sql_expand(ddl->arena, slice_of_string(query), expansions, &text, ddl->error);
-    *out = arena_string(ddl->arena, buf_slice(&text));
-    buf_deinit(&text);
-    return status;
-}
-
-/* The names of the outputs count too: a dump declares the view's columns by them. */
-static struct ddl_view_names take_names(struct ddl *ddl, const struct sql_prepared *prepared,
-                                        size_t column_count) {
-    const struct sql_expansions *found = prepared->expansions;
-    struct sql_table_mention *mentions = ARENA_ARRAY(
-        ddl->arena, struct sql_table_mention, found->mention_count + found->object_name_count);
-    struct ddl_view_names names = {.meaning = found->meaning, .mentions = mentions};
-    for (size_t i = 0; i < found->mention_count; i++)
-        mentions[names.mention_count++] = found->mentions[i];
-    for (size_t i = 0; i < found->object_name_count; i++) {
-        const struct sql_expr *literal = found->object_names[i];
-        if (literal->type != SQL_REGCLASS) continue;
-        mentions[names.mention_count++] = (struct sql_table_mention){
-            .table_id = sql_table_id((uint32_t)literal->constant.integer),
-            .position = literal->position};
+    for (size_t i = 0; i < expansions->mention_count; i++) {
+        const struct sql_mention *mention = &expansions->mentions[i];
+        if (mention->kind == SQL_MENTION_LITERAL && !sql_type_enum(mention->value.type))
+            TRY(qualify_object_name(ddl, mention, expansions));
     }
-    for (size_t i = 0; i < column_count && i < prepared->column_count; i++)
-        names.meaning = checksum64(slice_of_string(prepared->columns[i].name), names.meaning);
-    return names;
+    return sql_expand(ddl->arena, slice_of_string(query), expansions, out, ddl->error);
 }
 
 /* Binds the query, as it would be if a client asked it. */
 static enum status describe_query(struct ddl *ddl, const struct ast_create_as *create,
-                                  const struct sql_enum *renamed, struct sql_table *table,
-                                  struct ddl_view_names *names) {
+                                  struct sql_table *table) {
     struct ast_script script;
-    bool is_new = ddl->statement && ddl->statement->kind == AST_CREATE_AS &&
-                  create == ddl->statement->create_as;
+    bool is_new = create == ddl->statement->create_as;
     bool keeps_query = create->kind != AST_TABLE;
-    struct sql_expansions expansions = {.renamed = renamed, .is_stored = is_new && keeps_query};
+    struct sql_expansions expansions = {.is_stored = is_new && keeps_query};
     struct sql_table_column *columns;
     struct sql_catalog_pins *outer = ddl->catalog->pins;
     struct sql_prepared *prepared = sql_prepared_new(ddl->context, ddl->arena->budget, "");
@@ -163,9 +116,11 @@ static enum status describe_query(struct ddl *ddl, const struct ast_create_as *c
                                keeps_query ? "views" : "CREATE TABLE AS");
     }
     if (status == STATUS_OK) {
-        struct sql_catalog_tables found = sql_catalog_pinned(&prepared->pins, ddl->arena);
+        struct sql_catalog_ids uses = {0};
         take_columns(ddl, prepared, table, &columns);
-        take_uses(ddl, &found, &expansions, table);
+        sql_mentioned_ids(ddl->arena, &expansions, &uses.items, &uses.count);
+        table->uses = uses.items;
+        table->use_count = (uint32_t)uses.count;
         status = name_columns(ddl, create, table, columns);
     } else if (ddl->error->position > 0) {
         ddl->error->position += create->query_position - 1;
@@ -173,7 +128,6 @@ static enum status describe_query(struct ddl *ddl, const struct ast_create_as *c
     if (status == STATUS_OK && keeps_query)
         status = ddl_write_out(ddl, create->query, &expansions, &table->query);
     table->needs_keys = keeps_query && expansions.needs_keys;
-    if (status == STATUS_OK && names) *names = take_names(ddl, prepared, create->columns.count);
     ddl->catalog->pins = outer;
     sql_prepared_release(prepared);
     return status;
@@ -225,6 +179,18 @@ static enum status check_replaced(struct ddl *ddl, const struct sql_table *old,
     return STATUS_OK;
 }
 
+/* To the views above it, the new query is no change, but a new column is. */
+static enum status replace_view(struct ddl *ddl, const struct sql_table *old,
+                                const struct sql_table *view) {
+    struct sql_table narrow = *old;
+    struct sql_graph graph;
+    narrow.query = view->query;
+    TRY(sql_catalog_change_table(ddl->catalog, view, ddl->error));
+    if (view->column_count == old->column_count) return STATUS_OK;
+    TRY(ddl_read_graph(ddl, view, &graph));
+    return ddl_keep_readers(ddl, &graph, &narrow, view, NULL);
+}
+
 static enum status create_view(struct ddl *ddl, const struct ast_create_as *create,
                                struct sql_table *view) {
     const struct sql_table *old = NULL;
@@ -238,8 +204,7 @@ static enum status create_view(struct ddl *ddl, const struct ast_create_as *crea
     if (old != NULL) {
         if (!sql_roles_include(sql_roles_current(ddl->context), sql_acl_owner(&old->acl)))
             return sql_error_set(ddl->error, SQLSTATE_INSUFFICIENT_PRIVILEGE,
-                                 "must be owner of %s %s", sql_relation_kind_name(old->kind),
-                                 old->name);
+                                 "must be owner of %s %s", sql_kind(old->kind)->name, old->name);
         TRY(sql_lock_table(ddl->context, old, AST_LOCK_ACCESS_EXCLUSIVE, ddl->error));
         TRY(check_replaced(ddl, old, view,
                            old->kind == AST_VIEW && strcmp(old->query, view->query) == 0));
@@ -252,7 +217,7 @@ static enum status create_view(struct ddl *ddl, const struct ast_create_as *crea
         view->unicode = old->unicode;
         view->acl = old->acl;
         view->version = old->version;
-        return ddl_replace_view(ddl, old, view);
+        return replace_view(ddl, old, view);
     }
     TRY(ddl_check_free(ddl, view->schema, view->name, false, &is_free));
     return ddl_create_object(ddl, view);
@@ -264,57 +229,41 @@ static enum status settle_schema(struct ddl *ddl, const struct ast_create_as *cr
     for (uint32_t i = 0; i < view->use_count; i++) {
         const struct sql_table *used;
         TRY(sql_catalog_view_read_id(ddl->catalog, view->uses[i], &used, ddl->error));
-        if (create->temporary || strcmp(used->schema, ddl->context->path.temporary) != 0) continue;
+        if (create->temporary || !ddl_is_temporary(used)) continue;
         ddl_notice(ddl, "00000", "view \"%s\" will be a temporary view", view->name);
         return ddl_choose_schema(ddl, &create->relation, true, &view->schema);
     }
     return STATUS_OK;
 }
 
-static struct ast_create_as definition_of(struct ddl *ddl, const struct sql_table *view) {
+/* The names that a `*` stands for may be ambiguous. */
+static enum status check_written_out(struct ddl *ddl, const struct sql_table *view) {
     const char **names = ARENA_ARRAY(ddl->arena, const char *, view->column_count);
     struct ast_create_as again = {
         .kind = AST_TABLE, .query = view->query, .columns = {names, NULL, view->column_count - 1}};
+    struct sql_table now = {.kind = AST_VIEW};
     for (uint32_t i = 0; i + 1 < view->column_count; i++)
         names[i] = view->columns[i].name;
-    return again;
-}
-
-enum status ddl_rename_in_view(struct ddl *ddl, const struct sql_enum *renamed,
-                               struct sql_table *view) {
-    struct ast_create_as again = definition_of(ddl, view);
-    struct sql_table now = {.kind = AST_VIEW};
-    again.kind = AST_VIEW;
-    TRY(describe_query(ddl, &again, renamed, &now, NULL));
-    view->query = now.query;
-    return STATUS_OK;
-}
-
-enum status ddl_check_view(struct ddl *ddl, const struct sql_table *view,
-                           struct ddl_view_names *names) {
-    struct ast_create_as again = definition_of(ddl, view);
-    struct sql_table now = {.kind = AST_VIEW};
-    TRY(describe_query(ddl, &again, NULL, &now, names));
+    TRY(describe_query(ddl, &again, &now));
     return check_replaced(ddl, view, &now, true);
 }
 
 static enum status create_materialized(struct ddl *ddl, const struct ast_create_as *create,
                                        struct sql_table *view) {
-    const char *temporary = ddl->context->path.temporary;
-    bool lasts = strcmp(view->schema, temporary) != 0;
+    bool lasts = !ddl_is_temporary(view);
     uint64_t rows;
     TRY(ddl_require_level_3(ddl, "a materialized view"));
     for (uint32_t i = 0; i < view->use_count; i++) {
         const struct sql_table *used;
         TRY(sql_catalog_view_read_id(ddl->catalog, view->uses[i], &used, ddl->error));
-        lasts &= strcmp(used->schema, temporary) != 0;
+        lasts &= !ddl_is_temporary(used);
     }
     if (!lasts)
         return sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "materialized views must not use temporary tables or views");
     view->renames = create->columns.count > 0;
     view->unpopulated = create->no_data;
-    TRY(ddl_check_view(ddl, view, NULL));
+    TRY(check_written_out(ddl, view));
     TRY(ddl_take_options(ddl, view, create->options));
     TRY(ddl_create_object(ddl, view));
     TRY(sql_placement_check(ddl->catalog->txn, view, ddl->error));
@@ -365,11 +314,11 @@ enum status ddl_create_as(struct ddl *ddl) {
     if (!is_free) return STATUS_OK;
     /* A table's query is bound twice, and must not find a cached descriptor only once. */
     if (create->kind != AST_VIEW) ddl->catalog->changed = true;
-    TRY(describe_query(ddl, create, NULL, &table, NULL));
+    TRY(describe_query(ddl, create, &table));
     if (create->kind == AST_MATERIALIZED_VIEW) return create_materialized(ddl, create, &table);
     if (create->kind == AST_VIEW) {
         TRY(settle_schema(ddl, create, &table));
-        TRY(ddl_check_view(ddl, &table, NULL)); /* names that `*` stands for may not be clear */
+        TRY(check_written_out(ddl, &table));
     }
     return create->kind == AST_VIEW ? create_view(ddl, create, &table)
                                     : create_table(ddl, create, &table);

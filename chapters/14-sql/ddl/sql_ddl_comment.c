@@ -1,61 +1,52 @@
 /* sql_ddl_comment.c - COMMENT ON, OWNER TO and extensions. */
+#include "feature_level.h"
 #include "sql_catalog_store.h"
 #include "sql_ddl_global.h"
 #include "sql_system.h"
 
-/* It has no descriptor. */
-static bool is_public_schema(const struct ast_annotation *on) {
-    return on->kind == AST_SCHEMA && strcmp(on->relation.name, "public") == 0;
-}
-
-static enum status find_annotated(struct ddl *ddl, bool any_kind, const struct sql_table **out) {
+static enum status find_annotated(struct ddl *ddl, bool any_kind, const struct sql_table **out,
+                                  struct sql_part *part) {
     const struct ast_annotation *on = ddl->statement->annotation;
-    const char *name = on->relation.name;
-    if (on->kind == AST_SCHEMA) {
-        enum status status = ddl_find(ddl, &(struct ast_relation){.schema = "", .name = name}, out);
-        if (status != STATUS_NOT_FOUND) return status;
-        return sql_error_set(ddl->error, "3F000", "schema \"%s\" does not exist", name);
-    }
-    if (on->kind == AST_TYPE && ddl_find(ddl, &on->relation, out) == STATUS_NOT_FOUND)
-        return sql_error_set(ddl->error, SQLSTATE_UNDEFINED_OBJECT, "type \"%s\" does not exist",
-                             name);
-    TRY(ddl_find_existing(ddl, &on->relation, out));
-    if (any_kind || (*out)->kind == on->kind) return STATUS_OK;
-    return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a %s", name,
-                         sql_relation_kind_name(on->kind));
+    TRY(ddl_find_object(ddl, on->kind, &on->relation, false, out, part));
+    if (ddl_kind_of(*out, *part) == on->kind || (any_kind && part->kind == SQL_PART_WHOLE))
+        return STATUS_OK;
+    return ddl_refuse_kind(ddl, on->relation.name, on->kind);
 }
 
 enum status ddl_set_owner(struct ddl *ddl) {
     const struct ast_annotation *on = ddl->statement->annotation;
     const struct sql_table *table = NULL;
-    if (!is_public_schema(on)) TRY(find_annotated(ddl, on->kind == AST_TABLE, &table));
+    if (on->kind != AST_SCHEMA || strcmp(on->relation.name, "public") != 0)
+        TRY(find_annotated(ddl, on->kind == AST_TABLE, &table, &(struct sql_part){0}));
     return ddl_change_owner(ddl, table, on->owner);
+}
+
+static const char *const *comment_of(const struct sql_table *table, struct sql_part part,
+                                     bool of_constraint) {
+    if (part.kind == SQL_PART_CHECK) return &table->checks[part.place].comment;
+    if (part.kind == SQL_PART_FOREIGN_KEY) return &table->foreign_keys[part.place].comment;
+    if (of_constraint) return &table->indexes[part.place].constraint_comment;
+    return part.kind == SQL_PART_INDEX ? &table->indexes[part.place].comment : &table->comment;
 }
 
 enum status ddl_comment(struct ddl *ddl) {
     const struct ast_annotation *on = ddl->statement->annotation;
     const struct sql_table *table;
-    if (is_public_schema(on)) {
-        return sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                             "COMMENT ON SCHEMA public is not supported");
+    const struct sql_table_column *column = NULL;
+    struct sql_part part;
+    TRY(find_annotated(ddl, on->column || on->constraint, &table, &part));
+    table = sql_table_copy(ddl->arena, table);
+    if (on->column) TRY(ddl_find_column(ddl, table, on->column, &column));
+    if (on->constraint) TRY(ddl_find_constraint(ddl, table, on->constraint, &part));
+    if (part.kind != SQL_PART_WHOLE) {
+        TRY(sql_build_require_level(ddl_build(ddl), FEATURE_LEVEL_4,
+                                    "a comment on an index or constraint", 0, ddl->error));
+        TRY(sql_alter_refuse_busy(table, ddl->error));
     }
-    TRY(find_annotated(ddl, on->column != NULL, &table));
-    struct sql_table changed = *table;
-    struct sql_table_column *columns =
-        arena_dup(ddl->arena, table->columns, table->column_count * sizeof(*columns));
-    changed.columns = columns;
-    if (on->column == NULL) {
-        changed.comment = on->comment;
-    } else {
-        int place = sql_table_find_column(table, on->column);
-        if (place < 0) {
-            return sql_error_set(ddl->error, SQLSTATE_UNDEFINED_COLUMN,
-                                 "column \"%s\" of relation \"%s\" does not exist", on->column,
-                                 table->name);
-        }
-        columns[place].comment = on->comment;
-    }
-    return sql_catalog_change_table(ddl->catalog, &changed, ddl->error);
+    const char *const *comment =
+        column ? &column->comment : comment_of(table, part, on->constraint != NULL);
+    *SQL_EDIT(const char *, *comment) = on->comment;
+    return sql_catalog_change_table(ddl->catalog, table, ddl->error);
 }
 
 /* The built-in extensions are always installed, and there are no others. */

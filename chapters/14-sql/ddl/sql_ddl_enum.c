@@ -1,11 +1,6 @@
-/* sql_ddl_enum.c - CREATE TYPE and ALTER TYPE, and the columns that DROP TYPE cascades to.
- *
- * ALTER TYPE also stores every descriptor that uses the type (sql_catalog_enum.h). Expressions and
- * views are kept as text, so a rename binds them with the old definition and writes them out with
- * the new one. */
+/* sql_ddl_enum.c - CREATE TYPE and ALTER TYPE ... ADD VALUE and RENAME VALUE. */
 #include "feature_level.h"
 #include "mem.h"
-#include "sql_catalog_enum.h"
 #include "sql_ddl_alter.h"
 #include "sql_tree.h"
 
@@ -13,17 +8,13 @@
 
 static enum status check_type_name(struct ddl *ddl, const struct ast_relation *name,
                                    struct sql_enum *type) {
-    struct sql_catalog_name existing;
     if (name->schema && strncmp(name->schema, "pg_temp", strlen("pg_temp")) == 0) {
         return sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "temporary types are not supported");
     }
     type->name = name->name;
     TRY(ddl_choose_schema(ddl, name, false, &type->schema));
-    enum status status =
-        sql_catalog_read_name(ddl->catalog, type->schema, type->name, &existing, ddl->error);
-    if (status != STATUS_OK) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    return sql_error_set(ddl->error, DUPLICATE_OBJECT, "type \"%s\" already exists", type->name);
+    return ddl_require_free(ddl, AST_TYPE, type->schema, type->name);
 }
 
 static enum status check_label(struct ddl *ddl, const struct sql_enum *type, const char *label) {
@@ -77,12 +68,6 @@ enum status ddl_create_type(struct ddl *ddl) {
 
 static enum status change_definition(struct ddl *ddl, struct sql_enum *type) {
     const struct ast_enum *alter = ddl->statement->enumeration;
-    if (alter->action == AST_ENUM_RENAME) {
-        struct ast_relation name = alter->new_name;
-        if (!name.schema) name.schema = type->schema;
-        if (!name.name) name.name = type->name;
-        return check_type_name(ddl, &name, type);
-    }
     struct slice *values = ARENA_ARRAY(ddl->arena, struct slice, (size_t)type->count + 1);
     for (uint32_t i = 0; i < type->count; i++)
         values[i] = type->values[i];
@@ -97,60 +82,6 @@ static enum status change_definition(struct ddl *ddl, struct sql_enum *type) {
         return insert_label(ddl, type, values, (uint32_t)index + !alter->before, alter->new_label);
     TRY(check_label(ddl, type, alter->new_label));
     values[index] = sql_enum_relabel(ddl->arena, values[index], slice_of_string(alter->new_label));
-    return STATUS_OK;
-}
-
-static enum status rename_in_table(struct ddl *ddl, const struct sql_enum *type,
-                                   struct sql_table *table) {
-    struct sql_build *build = ddl_build(ddl);
-    struct sql_error *error = ddl->error;
-    struct sql_table_column *columns =
-        arena_dup(ddl->arena, table->columns, table->column_count * sizeof(*columns));
-    struct sql_table_check *checks =
-        arena_dup(ddl->arena, table->checks, table->check_count * sizeof(*checks));
-    struct sql_index *indexes =
-        arena_dup(ddl->arena, table->indexes, table->index_count * sizeof(*indexes));
-    TRY(sql_alter_refuse_busy(table, error));
-    table->columns = columns;
-    table->checks = checks;
-    table->indexes = indexes;
-    for (uint32_t i = 0; i < table->column_count; i++)
-        TRY(sql_bind_renamed(build, table, type, columns[i].type.type, &columns[i].default_text,
-                             error));
-    for (uint32_t i = 0; i < table->check_count; i++)
-        TRY(sql_bind_renamed(build, table, type, SQL_UNKNOWN, &checks[i].text, error));
-    for (uint32_t i = 0; i < table->index_count; i++) {
-        struct sql_index_column *keys =
-            arena_dup(ddl->arena, indexes[i].columns, indexes[i].column_count * sizeof(*keys));
-        indexes[i].columns = keys;
-        TRY(sql_bind_renamed(build, table, type, SQL_UNKNOWN, &indexes[i].predicate, error));
-        for (uint32_t k = 0; k < indexes[i].column_count; k++)
-            TRY(sql_bind_renamed(build, table, type, SQL_UNKNOWN, &keys[k].expression, error));
-    }
-    return STATUS_OK;
-}
-
-/* The descriptors that change with the type, in their new form. */
-static enum status find_dependents(struct ddl *ddl, const struct sql_enum *type,
-                                   struct sql_catalog_tables *out) {
-    bool renames = ddl->statement->enumeration->action != AST_ENUM_ADD_VALUE;
-    size_t count = 0;
-    TRY(ddl_search_all(ddl, out));
-    TRY(ddl_watch(ddl, sql_table_id(type->type)));
-    for (size_t i = 0; i < out->count; i++) {
-        struct sql_table table = *out->items[i];
-        bool changes =
-            table.kind != AST_TYPE && sql_table_has_enum(&table, sql_table_id(type->type));
-        if (renames && changes && table.kind != AST_VIEW) TRY(rename_in_table(ddl, type, &table));
-        if (renames && table.query != NULL) {
-            TRY(ddl_rename_in_view(ddl, type, &table));
-            changes |= strcmp(table.query, out->items[i]->query) != 0;
-        }
-        if (!changes) continue;
-        TRY(ddl_watch(ddl, table.id));
-        out->items[count++] = arena_dup(ddl->arena, &table, sizeof table);
-    }
-    out->count = count;
     return STATUS_OK;
 }
 
@@ -179,8 +110,9 @@ static struct ast_expr *relabel_value(struct ddl *ddl, const char *column) {
     return choice;
 }
 
-static enum status relabel_rows(struct ddl *ddl, const struct sql_enum *type,
-                                const struct sql_table *table) {
+static enum status relabel_rows(struct ddl *ddl, const struct sql_enum *type, uint64_t id) {
+    const struct sql_table *table;
+    TRY(sql_catalog_view_read_id(ddl->catalog, id, &table, ddl->error));
     struct alter alter = {.ddl = ddl, .table = table};
     struct ast_expr **values = ARENA_ARRAY(ddl->arena, struct ast_expr *, table->column_count);
     for (uint32_t i = 0; i < table->column_count; i++) {
@@ -190,73 +122,36 @@ static enum status relabel_rows(struct ddl *ddl, const struct sql_enum *type,
             values[i] = relabel_array(ddl, type, column->name);
     }
     TRY(ddl_lock(ddl, table, AST_LOCK_ACCESS_EXCLUSIVE)); /* PostgreSQL rewrites no rows */
-    TRY(ddl->context->upcalls->query.refuse_use(ddl->context, table, "ALTER TABLE", ddl->arena,
-                                                ddl->error));
+    TRY(sql_alter_refuse_busy(table, ddl->error));
+    TRY(ddl_refuse_use(ddl, table, "ALTER TABLE"));
     return alter_rewrite(&alter, table, values);
-}
-
-static enum status store_type(struct ddl *ddl, const struct sql_table *old,
-                              const struct sql_enum *type) {
-    struct sql_table changed = *old;
-    struct sql_catalog_name name = {.table_id = old->id};
-    changed.schema = type->schema;
-    changed.name = type->name;
-    changed.enums = type;
-    TRY(sql_catalog_write_name(ddl->catalog, old->schema, old->name, NULL, ddl->error));
-    TRY(sql_catalog_write_name(ddl->catalog, type->schema, type->name, &name, ddl->error));
-    return sql_catalog_change_table(ddl->catalog, &changed, ddl->error);
 }
 
 enum status ddl_alter_type(struct ddl *ddl) {
     const struct ast_enum *alter = ddl->statement->enumeration;
     const struct sql_table *old;
-    struct sql_catalog_tables dependents;
-    enum status status = ddl_find(ddl, &alter->name, &old);
-    if (status == STATUS_NOT_FOUND) {
-        return sql_error_set(ddl->error, SQLSTATE_UNDEFINED_OBJECT, "type \"%s\" does not exist",
-                             alter->name.name);
-    }
-    TRY(status);
+    struct sql_graph graph;
+    TRY(ddl_find_object(ddl, AST_TYPE, &alter->name, false, &old, &(struct sql_part){0}));
     if (old->kind != AST_TYPE)
         return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "%s is not an enum",
-                             old->name);
+                             alter->name.name);
     struct sql_enum type = old->enums[0];
     if (alter->if_not_exists && sql_enum_find(&type, slice_of_string(alter->new_label)) >= 0) {
         ddl_notice_skip(ddl, DUPLICATE_OBJECT, "enum label", alter->new_label, "already exists");
         return STATUS_OK;
     }
     TRY(change_definition(ddl, &type));
-    TRY(find_dependents(ddl, &type, &dependents));
-    TRY(store_type(ddl, old, &type));
-    for (size_t i = 0; i < dependents.count; i++) {
-        const struct sql_table *table = dependents.items[i];
-        bool rewrites = alter->action == AST_ENUM_RENAME_VALUE && sql_has_rows(table);
-        TRY(rewrites ? relabel_rows(ddl, &type, table)
-                     : sql_catalog_change_table(ddl->catalog, table, ddl->error));
+    struct sql_table changed = *old;
+    changed.enums = &type;
+    if (alter->action == AST_ENUM_ADD_VALUE) return ddl_store(ddl, &changed);
+    TRY(ddl_read_graph(ddl, old, &graph));
+    sql_graph_find(&graph, old->id)->changed = &changed;
+    TRY(ddl_store_changes(ddl, &graph, true));
+    for (size_t i = 0; i < graph.count; i++) {
+        const struct sql_table *table = graph.nodes[i].table;
+        struct sql_enum_key key = {.type = type.type};
+        if (sql_has_rows(table) && sql_enum_search(table->enums, table->enum_count, key))
+            TRY(relabel_rows(ddl, &type, table->id));
     }
     return STATUS_OK;
-}
-
-enum status ddl_drop_enum_columns(struct ddl *ddl, uint64_t table_id,
-                                  const struct sql_table *type) {
-    struct ast_alter_action action = {.kind = AST_DROP_COLUMN};
-    struct alter alter = {.ddl = ddl, .action = &action};
-    TRY(sql_catalog_view_read_id(ddl->catalog, table_id, &alter.table, ddl->error));
-    const struct sql_table *before = alter.table;
-    alter.original = before;
-    TRY(ddl_lock(ddl, before, AST_LOCK_ACCESS_EXCLUSIVE));
-    TRY(sql_alter_refuse_busy(before, ddl->error));
-    TRY(ddl->context->upcalls->query.refuse_use(ddl->context, before, "ALTER TABLE", ddl->arena,
-                                                ddl->error));
-    for (uint32_t i = before->column_count; i > 0; i--) {
-        if (!sql_column_needs_enum(&before->columns[i - 1], type->enums->type)) continue;
-        action.name = before->columns[i - 1].name;
-        TRY(alter_note_views(&alter));
-        TRY(alter_act(&alter, &action));
-        TRY(alter_check_views(&alter));
-    }
-    TRY(alter_end_drops(&alter));
-    if (!sql_table_has_enum(alter.table, type->id)) return STATUS_OK;
-    return sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                         "CASCADE to an expression of table %s is not supported", before->name);
 }

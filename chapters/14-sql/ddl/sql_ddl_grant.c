@@ -10,12 +10,8 @@
 enum { GRANTS_MAX = 1000 };
 
 struct ddl_object ddl_object_of(const struct sql_table *table) {
-    return (struct ddl_object){sql_acl_target(table),
-                               sql_relation_kind_name(table->kind),
-                               table->name,
-                               table->acl,
-                               table,
-                               NULL};
+    return (struct ddl_object){
+        sql_acl_target(table), sql_kind(table->kind)->name, table->name, table->acl, table, NULL};
 }
 
 struct ddl_object ddl_object_of_database(struct ddl *ddl, const DatabaseDescriptor *database) {

@@ -34,7 +34,5 @@ enum status ddl_change_grantees(struct ddl *ddl, struct sql_grant grant,
 enum status ddl_alter_default_privileges(struct ddl *ddl) MUST_CHECK;
 /* Removes the current database's default privileges for and to a role. */
 enum status ddl_forget_role_defaults(struct ddl *ddl, uint32_t role) MUST_CHECK;
-/* REASSIGN OWNED and DROP OWNED. */
-enum status ddl_owned(struct ddl *ddl) MUST_CHECK;
 
 #endif

@@ -4,29 +4,66 @@
 
 #include "sql_ddl_object.h"
 
-/* The sequences of new serial and identity columns. Sets the defaults in bound->table, which name
- * them by their ids, so that both may be called something else later. */
-enum status ddl_create_column_sequences(struct ddl *ddl, const struct bound_create_table *bound,
-                                        const struct sql_table *table) MUST_CHECK;
-/* Drops the sequences that go with a column. 2BP01 if others need them, unless `cascade`. */
-enum status ddl_drop_owned(struct ddl *ddl, uint64_t table_id, uint32_t column_id,
-                           bool cascade) MUST_CHECK;
+/* Finds what a statement on this kind of object names, which may be of another kind. For an index,
+ * *out is its table. With `if_exists`, a missing object gives a notice and NOT_FOUND. */
+enum status ddl_find_object(struct ddl *ddl, enum ast_relation_kind kind,
+                            const struct ast_relation *name, bool if_exists,
+                            const struct sql_table **out, struct sql_part *part) MUST_CHECK;
+static inline enum ast_relation_kind ddl_kind_of(const struct sql_table *table,
+                                                 struct sql_part part) {
+    return part.kind == SQL_PART_INDEX ? AST_INDEX : table->kind;
+}
+/* 42809: "t" is not a view */
+enum status ddl_refuse_kind(struct ddl *ddl, const char *name, enum ast_relation_kind wanted);
+/* Fails with the kind's SQLSTATE if the name is taken. */
+enum status ddl_require_free(struct ddl *ddl, enum ast_relation_kind kind, const char *schema,
+                             const char *name) MUST_CHECK;
+/* 42939 or 42P06 if a new schema cannot have this name, because it is reserved or built in. */
+enum status ddl_check_schema_name(struct ddl *ddl, const char *name) MUST_CHECK;
+/* 55006 if a cursor or a pending check of this session uses the table. */
+static inline enum status ddl_refuse_use(struct ddl *ddl, const struct sql_table *table,
+                                         const char *command) {
+    return ddl->context->upcalls->query.refuse_use(ddl->context, table, command, ddl->arena,
+                                                   ddl->error);
+}
 
-/* What goes with a column or a constraint by CASCADE. */
-struct ddl_cascade {
-    const char **dropped; /* "constraint c on table t" */
-    size_t dropped_count;
-    struct sql_catalog_ids views; /* still to be dropped */
+/* "column a of table s.t" and "index s.i", for messages. */
+const char *ddl_describe(struct ddl *ddl, const struct sql_table *table, struct sql_part part);
+const char *ddl_describe_name(struct ddl *ddl, enum ast_relation_kind kind, const char *schema,
+                              const char *name);
+void ddl_warn_broken(struct ddl *ddl, const char *dependent);
+/* The text no longer means the same: 0A000, or only that warning if its dependencies are weak. */
+enum status ddl_lose_meaning(struct ddl *ddl, const struct sql_table *table,
+                             const struct sql_text *text) MUST_CHECK;
+
+struct ddl_drop {
+    struct sql_part *parts; /* whole objects, or parts of one table */
+    size_t count;
+    /* The last is a silent CASCADE, for temporary objects and what a failed job has added. */
+    enum { DDL_RESTRICT, DDL_CASCADE, DDL_CLEAN_UP } mode;
+    bool spares_named; /* drop only what depends on the part */
 };
-/* Drops the views and those that read them, and reports everything in one notice. */
-enum status ddl_finish_cascade(struct ddl *ddl, const struct ddl_cascade *cascade) MUST_CHECK;
+static inline void ddl_drop_add(struct ddl *ddl, struct ddl_drop *drop, struct sql_part part) {
+    ARENA_GROW(ddl->arena, drop->parts, drop->count);
+    drop->parts[drop->count++] = part;
+}
+/* 2BP01. If the named part takes its table's primary key along, the caller rewrites the rows. */
+enum status ddl_drop_parts(struct ddl *ddl, const struct sql_graph *graph,
+                           const struct ddl_drop *drop) MUST_CHECK;
+/* Does the query of a view or function need this column or index of the table? */
+enum status ddl_reads_part(struct ddl *ddl, const struct sql_table *reader,
+                           const struct sql_table *table, struct sql_part part,
+                           bool *reads) MUST_CHECK;
+/* The relation has been stored with other columns. Edits the queries that read it, so that they
+ * keep their meaning, or fails with 0A000. `retyped`: the column with a new type, or NULL. */
+enum status ddl_keep_readers(struct ddl *ddl, const struct sql_graph *graph,
+                             const struct sql_table *before, const struct sql_table *after,
+                             const char *retyped) MUST_CHECK;
 
 /* A table's foreign keys were `before` and are `after`; NULL: there is no such table. The tables
  * that they refer to list it accordingly. */
 enum status ddl_tell_parents(struct ddl *ddl, const struct sql_table *before,
                              const struct sql_table *after) MUST_CHECK;
-/* Whether the table, which may be NULL, has a foreign key to this parent. */
-bool ddl_refers_to(const struct sql_table *table, uint64_t parent_id);
 /* Checks each foreign key that `before` lacks. 42P16 if it links a temporary and a permanent table;
  * 42501 unless the session has REFERENCES on the parent. */
 enum status ddl_check_references(struct ddl *ddl, const struct sql_table *before,
@@ -36,27 +73,8 @@ enum status ddl_check_references(struct ddl *ddl, const struct sql_table *before
 enum status ddl_check_foreign_key(struct ddl *ddl, const struct sql_table *table,
                                   const struct sql_foreign_key *key) MUST_CHECK;
 
-/* What the names in a view's query stand for (sql_expansion.h). */
-struct ddl_view_names {
-    uint64_t meaning;
-    const struct sql_table_mention *mentions; /* also those by a regclass literal */
-    size_t mention_count;
-};
-/* STATUS_INVALID if the view's query can no longer be asked, or yields something else. `names` may
- * be NULL. */
-enum status ddl_check_view(struct ddl *ddl, const struct sql_table *view,
-                           struct ddl_view_names *names) MUST_CHECK;
-/* Stores `view` in place of `old`. Views that read it keep their meaning. */
-enum status ddl_replace_view(struct ddl *ddl, const struct sql_table *old,
-                             const struct sql_table *view) MUST_CHECK;
 /* Runs the query of a materialized view into its empty storage. */
 enum status ddl_populate(struct ddl *ddl, const struct sql_table *view, uint64_t *rows) MUST_CHECK;
-/* Rewrites the query of a view for an enum type's new name and labels. */
-enum status ddl_rename_in_view(struct ddl *ddl, const struct sql_enum *renamed,
-                               struct sql_table *view) MUST_CHECK;
-/* DROP TYPE ... CASCADE: drops the columns of this type from a table. */
-enum status ddl_drop_enum_columns(struct ddl *ddl, uint64_t table_id,
-                                  const struct sql_table *type) MUST_CHECK;
 /* Drops tables of the session's temporary schema as CASCADE would, but without notices. */
 enum status ddl_drop_quietly(struct ddl *ddl, struct sql_catalog_ids ids) MUST_CHECK;
 

@@ -221,7 +221,8 @@ static enum status index_tree(struct ddl *ddl, const struct sql_table *source,
 
 /* The table is empty, so the index needs no entries. */
 static enum status copy_index(struct ddl *ddl, const struct sql_table *source,
-                              const struct sql_index *index, struct ast_relation name) {
+                              const struct sql_index *index, struct ast_relation name,
+                              bool comments) {
     struct sql_catalog catalog = {.context = ddl->context, .find_table = sql_system_find_table};
     struct ast_create_index create = {.relation = name};
     struct ast_statement statement = {.kind = AST_CREATE_INDEX, .create_index = &create};
@@ -229,6 +230,7 @@ static enum status copy_index(struct ddl *ddl, const struct sql_table *source,
     struct sql_table changed;
     TRY(index_tree(ddl, source, index, &create));
     TRY(sql_bind(ddl_build(ddl), &catalog, &statement, &bound, ddl->error));
+    if (comments) bound->create_index->index.comment = index->comment;
     return sql_catalog_add_index(ddl->catalog, bound->create_index->table,
                                  &bound->create_index->index, ddl->arena, &changed, ddl->error);
 }
@@ -237,16 +239,21 @@ static enum status copy_comments(struct ddl *ddl, const struct sql_table *source
                                  struct ast_relation name) {
     const struct sql_table *table;
     TRY(ddl_find_existing(ddl, &name, &table));
-    struct sql_table changed = *table;
-    struct sql_table_column *columns =
-        arena_dup(ddl->arena, table->columns, table->column_count * sizeof(*columns));
+    struct sql_table *changed = sql_table_copy(ddl->arena, table);
     for (uint32_t c = 0; c < source->column_count; c++) {
         const struct sql_table_column *from = &source->columns[c];
         if (!sql_column_is_visible(from)) continue;
-        columns[sql_table_find_column(table, from->name)].comment = from->comment;
+        SQL_EDIT(struct sql_table_column,
+                 changed->columns[sql_table_find_column(table, from->name)])
+            ->comment = from->comment;
     }
-    changed.columns = columns;
-    return sql_catalog_change_table(ddl->catalog, &changed, ddl->error);
+    for (uint32_t i = 0; i < source->check_count; i++) {
+        int place = sql_table_find_check(table, source->checks[i].name);
+        if (place >= 0)
+            SQL_EDIT(struct sql_table_check, changed->checks[place])->comment =
+                source->checks[i].comment;
+    }
+    return sql_catalog_change_table(ddl->catalog, changed, ddl->error);
 }
 
 enum status ddl_like_finish(struct ddl *ddl, const struct sql_table *const *sources,
@@ -260,7 +267,7 @@ enum status ddl_like_finish(struct ddl *ddl, const struct sql_table *const *sour
         for (uint32_t n = 1; n < source->index_count && (including & AST_LIKE_INDEXES); n++) {
             const struct sql_index *index = &source->indexes[n];
             if (!index->constraint && index->state == SQL_PUBLIC)
-                TRY(copy_index(ddl, source, index, name));
+                TRY(copy_index(ddl, source, index, name, including & AST_LIKE_COMMENTS));
         }
     }
     return STATUS_OK;

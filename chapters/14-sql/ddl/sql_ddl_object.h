@@ -4,8 +4,8 @@
 #ifndef CAIRN_SQL_DDL_OBJECT_H
 #define CAIRN_SQL_DDL_OBJECT_H
 
-#include "sql_catalog_store.h"
 #include "sql_ddl.h"
+#include "sql_dependencies.h"
 #include "sql_expansion.h"
 
 /* One statement. */
@@ -37,6 +37,11 @@ enum status ddl_find(struct ddl *ddl, const struct ast_relation *relation,
 /* The same; 42P01 if there is none. */
 enum status ddl_find_existing(struct ddl *ddl, const struct ast_relation *relation,
                               const struct sql_table **out) MUST_CHECK;
+/* 42703 and 42704 if there is none. */
+enum status ddl_find_column(struct ddl *ddl, const struct sql_table *table, const char *name,
+                            const struct sql_table_column **out) MUST_CHECK;
+enum status ddl_find_constraint(struct ddl *ddl, const struct sql_table *table, const char *name,
+                                struct sql_part *out) MUST_CHECK;
 /* Where something new of this name belongs. 3F000. */
 enum status ddl_choose_schema(struct ddl *ddl, const struct ast_relation *relation, bool temporary,
                               const char **out) MUST_CHECK;
@@ -51,6 +56,10 @@ enum status ddl_search_all(struct ddl *ddl, struct sql_catalog_tables *out) MUST
 static inline enum status ddl_watch(struct ddl *ddl, uint64_t id) {
     return sql_catalog_watch(ddl->catalog, id, ddl->error);
 }
+/* The same with the dependencies, to find those on `object`, which it watches; or with NULL on any.
+ * For a temporary object it reads only the temporary schema, if no others can depend on that. */
+enum status ddl_read_graph(struct ddl *ddl, const struct sql_table *object,
+                           struct sql_graph *out) MUST_CHECK;
 /* Whether a new name may be taken. False without an error: it exists, and IF NOT EXISTS was said,
  * and the client has been told. 42P07. */
 enum status ddl_check_free(struct ddl *ddl, const char *schema, const char *name,
@@ -69,6 +78,14 @@ enum status ddl_create_object(struct ddl *ddl, struct sql_table *table) MUST_CHE
 /* `table` NULL: the schema public. */
 enum status ddl_change_owner(struct ddl *ddl, const struct sql_table *table,
                              const char *name) MUST_CHECK;
+/* Stores another definition of an object, and renews the copies of it in other descriptors. */
+enum status ddl_store(struct ddl *ddl, struct sql_table *changed) MUST_CHECK;
+/* The same for the `changed` nodes. If names or labels have changed, stored texts follow them. */
+enum status ddl_store_changes(struct ddl *ddl, const struct sql_graph *graph,
+                              bool renames) MUST_CHECK;
+/* SET SCHEMA or RENAME TO; the other argument is NULL. */
+enum status ddl_rename(struct ddl *ddl, const struct sql_table *object, const char *schema,
+                       const char *name) MUST_CHECK;
 /* DROP, for objects that the caller has found. 2BP01 unless `cascade`. */
 enum status ddl_drop_ids(struct ddl *ddl, struct sql_catalog_ids ids, bool cascade) MUST_CHECK;
 /* The text as it is stored: with what the binder has noted about it written out. */

@@ -132,6 +132,8 @@ enum status ddl_owned(struct ddl *ddl) {
     const char *verb = drops ? "drop" : "reassign";
     uint32_t *oids = ARENA_ARRAY(ddl->arena, uint32_t, names->count);
     struct owned owned = {.ddl = ddl, .roles = {.oids = oids}};
+    TRY(ddl_require_globals(ddl));
+    TRY(sql_globals_begin_change(ddl->context, ddl->error));
     for (size_t i = 0; i < names->count; i++) {
         uint32_t oid;
         TRY(find_own_role(ddl, names->items[i], verb, &oid));

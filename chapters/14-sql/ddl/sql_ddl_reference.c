@@ -5,7 +5,7 @@
 #include "sql_ddl_global.h"
 #include "sql_references.h"
 
-bool ddl_refers_to(const struct sql_table *table, uint64_t parent_id) {
+static bool refers_to(const struct sql_table *table, uint64_t parent_id) {
     for (uint32_t i = 0; table != NULL && i < table->foreign_key_count; i++) {
         if (table->foreign_keys[i].parent_id == parent_id) return true;
     }
@@ -63,8 +63,8 @@ enum status ddl_tell_parents(struct ddl *ddl, const struct sql_table *before,
     for (size_t side = 0; side < 2; side++) {
         for (uint32_t i = 0; both[side] != NULL && i < both[side]->foreign_key_count; i++) {
             uint64_t parent_id = both[side]->foreign_keys[i].parent_id;
-            bool now = ddl_refers_to(after, parent_id);
-            if (now == ddl_refers_to(before, parent_id)) continue;
+            bool now = refers_to(after, parent_id);
+            if (now == refers_to(before, parent_id)) continue;
             TRY(list_child(ddl, parent_id, both[side]->id, now));
         }
     }

@@ -152,8 +152,7 @@ enum status ddl_refresh(struct ddl *ddl) {
                             statement->concurrently ? AST_LOCK_EXCLUSIVE
                                                     : AST_LOCK_ACCESS_EXCLUSIVE,
                             false, ddl->error));
-    TRY(ddl->context->upcalls->query.refuse_use(ddl->context, view, "REFRESH MATERIALIZED VIEW",
-                                                ddl->arena, ddl->error));
+    TRY(ddl_refuse_use(ddl, view, "REFRESH MATERIALIZED VIEW"));
     if (statement->concurrently) TRY(check_concurrently(ddl, view));
     /* With extra_float_digits below 1, different floats can have the same text. */
     if (statement->concurrently && !ddl->context->clock.rounds_floats)

@@ -98,8 +98,7 @@ static enum status rebuild(struct ddl *ddl, const struct sql_table *before, uint
     bool online = is_online(ddl);
     TRY(ddl_lock(ddl, before, AST_LOCK_SHARE));
     TRY(sql_alter_refuse_busy(before, ddl->error));
-    TRY(ddl->context->upcalls->query.refuse_use(ddl->context, before, "REINDEX INDEX", ddl->arena,
-                                                ddl->error));
+    TRY(ddl_refuse_use(ddl, before, "REINDEX INDEX"));
     for (uint32_t i = 1; i < before->index_count; i++) {
         const struct sql_index *index = &before->indexes[i];
         if (index->state != SQL_PUBLIC || (index_id != 0 && index->id != index_id)) continue;

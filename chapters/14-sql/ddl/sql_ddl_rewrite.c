@@ -14,6 +14,12 @@
 #include "sql_tree.h"
 #include "sql_walk.h"
 
+enum status alter_save(struct alter *alter, const struct sql_table *changed) {
+    struct ddl *ddl = alter->ddl;
+    TRY(sql_catalog_change_table(ddl->catalog, changed, ddl->error));
+    return sql_catalog_view_read_id(ddl->catalog, changed->id, &alter->table, ddl->error);
+}
+
 /* For the copy: a table that can be read and written, whose rules hold or are checked later. */
 static void make_bare(struct sql_table *table) {
     table->check_count = table->foreign_key_count = table->referrer_count = 0;
@@ -180,25 +186,4 @@ enum status alter_add_key(struct alter *alter, const struct sql_index *index) {
     bool sorts;
     TRY(needs_sort(alter, index, &sorts));
     return rewrite(alter, &changed, NULL, sorts);
-}
-
-enum status alter_drop_key(struct alter *alter) {
-    struct ddl *ddl = alter->ddl;
-    struct sql_table changed = *alter->table;
-    struct sql_table_column *columns =
-        ARENA_ARRAY(ddl->arena, struct sql_table_column, (size_t)changed.column_count + 1);
-    memcpy(columns, changed.columns, changed.column_count * sizeof *columns);
-    columns[changed.column_count] = (struct sql_table_column){.id = changed.next_column_id++,
-                                                              .name = SQL_ROWID_NAME,
-                                                              .type = SQL_TYPED(SQL_INT8),
-                                                              .not_null = true,
-                                                              .hidden = true};
-    TRY(sql_catalog_write_name(ddl->catalog, changed.schema, changed.key_name, NULL, ddl->error));
-    changed.columns = columns;
-    changed.key = arena_dup(ddl->arena, &changed.column_count, sizeof changed.column_count);
-    changed.key_count = 1;
-    changed.key_name = NULL;
-    changed.column_count++;
-    alter->rewrites = true;
-    return alter_save(alter, &changed);
 }

@@ -358,8 +358,7 @@ static enum status refuse_dependents(struct ddl *ddl, const RoleDescriptor *role
         const struct sql_table *table = all.items[i];
         const DatabaseDescriptor *database = sql_database_by_id(globals, table->database_id);
         if (database && !ddl_is_temporary(table))
-            note_dependent(&found, table->acl, sql_relation_kind_name(table->kind), table->name,
-                           database);
+            note_dependent(&found, table->acl, sql_kind(table->kind)->name, table->name, database);
     }
     if (found.count == 0) return STATUS_OK;
     (void)sql_error_set(ddl->error, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
@@ -401,7 +400,6 @@ enum status ddl_role(struct ddl *ddl) {
     TRY(ddl_require_globals(ddl));
     TRY(sql_globals_begin_change(ddl->context, ddl->error));
     if (statement->action == AST_GLOBAL_CREATE) return create_role(ddl, statement);
-    if (statement->owners.count > 0) return ddl_owned(ddl);
     if (statement->action != AST_GLOBAL_DROP) return alter_role(ddl, statement);
     for (size_t i = 0; i < statement->dropped.count; i++)
         TRY(drop_role(ddl, statement->dropped.items[i], statement->if_exists));

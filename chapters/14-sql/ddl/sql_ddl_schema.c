@@ -100,14 +100,23 @@ static enum status is_public_empty(struct ddl *ddl, bool *empty) {
     return STATUS_OK;
 }
 
+static enum status refuse_reserved(struct ddl *ddl, const char *name) {
+    if (strncmp(name, "pg_", 3) != 0) return STATUS_OK;
+    (void)sql_error_set(ddl->error, "42939", "unacceptable schema name \"%s\"", name);
+    sql_error_detail(ddl->error, "The prefix \"pg_\" is reserved for system schemas.");
+    return STATUS_INVALID;
+}
+
+enum status ddl_check_schema_name(struct ddl *ddl, const char *name) {
+    if (strcmp(name, "public") != 0 && !sql_system_has_schema(name))
+        return refuse_reserved(ddl, name);
+    return sql_error_set(ddl->error, "42P06", "schema \"%s\" already exists", name);
+}
+
 enum status ddl_create_schema(struct ddl *ddl) {
     const struct ast_create_schema *create = ddl->statement->create_schema;
     bool exists;
-    if (strncmp(create->name, "pg_", 3) == 0) {
-        (void)sql_error_set(ddl->error, "42939", "unacceptable schema name \"%s\"", create->name);
-        sql_error_detail(ddl->error, "The prefix \"pg_\" is reserved for system schemas.");
-        return STATUS_INVALID;
-    }
+    TRY(refuse_reserved(ddl, create->name));
     TRY(find_schema(ddl, create->name, &exists));
     if (!exists && !sql_system_has_schema(create->name)) return make_owned_schema(ddl, create);
     if (strcmp(create->name, "public") == 0) {

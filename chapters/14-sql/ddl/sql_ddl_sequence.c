@@ -15,24 +15,15 @@ static enum status set_owner(struct ddl *ddl, const struct ast_sequence_options 
         sql_error_hint(ddl->error, "Specify OWNED BY table.column or OWNED BY NONE.");
         return STATUS_INVALID;
     }
-    enum status status = ddl_find(ddl, &options->owner, &table);
-    if (status == STATUS_NOT_FOUND) {
-        return sql_error_set(ddl->error, SQLSTATE_UNDEFINED_TABLE, "relation \"%s\" does not exist",
-                             options->owner.name);
-    }
-    TRY(status);
+    TRY(ddl_find_existing(ddl, &options->owner, &table));
     if (!ddl_same_lifetime(sequence, table)) {
         return sql_error_set(ddl->error, "55000",
                              "sequence must be in same schema as table it is linked to");
     }
-    int column = sql_table_find_column(table, options->owner_column);
-    if (column < 0) {
-        return sql_error_set(ddl->error, SQLSTATE_UNDEFINED_COLUMN,
-                             "column \"%s\" of relation \"%s\" does not exist",
-                             options->owner_column, table->name);
-    }
+    const struct sql_table_column *column;
+    TRY(ddl_find_column(ddl, table, options->owner_column, &column));
     sequence->owner_id = table->id;
-    sequence->owner_column_id = table->columns[column].id;
+    sequence->owner_column_id = column->id;
     return STATUS_OK;
 }
 
@@ -62,20 +53,12 @@ static bool redefines(const struct ast_sequence_options *options) {
 enum status ddl_alter_sequence(struct ddl *ddl) {
     const struct ast_sequence *alter = ddl->statement->sequence;
     const struct sql_table *table = NULL;
-    enum status status = ddl_find(ddl, &alter->relation, &table);
-    if (status == STATUS_NOT_FOUND && alter->if_exists) {
-        ddl_notice_skip(ddl, "00000", "relation", alter->relation.name, "does not exist");
-        return STATUS_OK;
-    }
-    if (status == STATUS_NOT_FOUND) {
-        return sql_error_set(ddl->error, SQLSTATE_UNDEFINED_TABLE, "relation \"%s\" does not exist",
-                             alter->relation.name);
-    }
-    TRY(status);
-    if (table->kind != AST_SEQUENCE) {
-        return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a sequence",
-                             table->name);
-    }
+    struct sql_part part;
+    enum status status =
+        ddl_find_object(ddl, AST_SEQUENCE, &alter->relation, alter->if_exists, &table, &part);
+    if (status != STATUS_OK) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    if (table->kind != AST_SEQUENCE)
+        return ddl_refuse_kind(ddl, alter->relation.name, AST_SEQUENCE);
     if (redefines(&alter->options))
         TRY(sql_sequence_alter(ddl->context, table->id, &alter->options, ddl->error));
     if (!alter->options.owned_written) return STATUS_OK;

@@ -85,8 +85,7 @@ enum status ddl_truncate(struct ddl *ddl) {
         const struct sql_table *table = truncation.tables[i];
         TRY(sql_access_check_table(ddl->context, table, SQL_PRIVILEGE_TRUNCATE, ddl->error));
         TRY(ddl_lock(ddl, table, AST_LOCK_ACCESS_EXCLUSIVE));
-        TRY(ddl->context->upcalls->query.refuse_use(ddl->context, table, "TRUNCATE", ddl->arena,
-                                                    ddl->error));
+        TRY(ddl_refuse_use(ddl, table, "TRUNCATE"));
         struct sql_table emptied = *table;
         TRY(sql_placement_forget_spread(ddl->catalog->txn, &emptied, ddl->error));
         TRY(sql_catalog_new_storage(ddl->catalog, &emptied, ddl->error));

@@ -179,13 +179,8 @@ static enum status drop_from(struct sql_context *context, const struct sql_table
     while (table->indexes[i].id != id)
         i++;
     const char *name = table->indexes[i].name;
-    if (!table->indexes[i].constraint) {
-        enum status status =
-            sql_catalog_drop_index(&context->catalog, table, i, cascade, arena, error);
-        if (status != STATUS_INVALID || !cascade) return status;
-        return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                             "CASCADE to what depends on an index is not supported");
-    }
+    if (!table->indexes[i].constraint)
+        return sql_catalog_drop_index(&context->catalog, table, i, cascade, arena, error);
     (void)sql_error_set(error, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
                         "cannot drop index %s because constraint %s on table %s requires it", name,
                         name, table->name);

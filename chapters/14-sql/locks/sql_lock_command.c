@@ -32,8 +32,7 @@ static enum status check_once(struct sql_command *command, const struct sql_tabl
         sql_roles_in_session(context, sql_acl_owner(&view->acl), true, command->arena);
     if (sql_acl_held(&table->acl, AST_ON_TABLE, owner) & privileges) return STATUS_OK;
     return sql_error_set(command->error, SQLSTATE_INSUFFICIENT_PRIVILEGE,
-                         "permission denied for %s %s", sql_relation_kind_name(table->kind),
-                         table->name);
+                         "permission denied for %s %s", sql_kind(table->kind)->name, table->name);
 }
 
 /* A role may just have been granted on another node. */

@@ -201,8 +201,10 @@ static bool answer_view(const struct question *question, struct buf *out) {
 static bool answer_comment(const struct question *question, struct buf *out) {
     const struct sql_datum *args = question->args;
     bool of_column = question->arg_count > 1 && args[1].type == SQL_INT4;
+    bool of_constraint = question->arg_count > 1 && !of_column &&
+                         slice_equal(args[1].text, SLICE_LITERAL("pg_constraint"));
     const char *comment = system_comment(question->system, (uint32_t)args[0].integer,
-                                         of_column ? (uint32_t)args[1].integer : 0);
+                                         of_column ? (uint32_t)args[1].integer : 0, of_constraint);
     if (comment != NULL) buf_append_string(out, comment);
     return comment != NULL;
 }

@@ -14,6 +14,7 @@ enum {
     OID_PG_CONSTRAINT = 2606,
     OID_PG_NAMESPACE = 2615,
     OID_PG_REWRITE = 2618,
+    OID_PG_TRIGGER = 2620,
     OID_TRIGGER = 2279, /* a type that psql asks about */
     OID_PUBLIC = 2200,
     OID_INFORMATION_SCHEMA = 13000,
@@ -38,8 +39,8 @@ struct system_schema {
 };
 
 /* One for each file. */
-extern const struct system_schema system_relations, system_sequences, system_types, system_server,
-    system_views, system_standard;
+extern const struct system_schema system_relations, system_sequences, system_depend, system_types,
+    system_server, system_views, system_standard;
 extern const struct system_schema system_enums, system_extensions, system_standard_empty,
     system_statistics;
 
@@ -103,8 +104,10 @@ const char *system_function_name(uint32_t oid);
 /* What 'text'::regclass and its kin mean. */
 enum status system_find_oid(struct sql_context *context, struct arena *arena, enum sql_type type,
                             struct slice text, uint32_t *out, struct sql_error *error) MUST_CHECK;
-/* Of a schema or a relation, or of its column with this id unless that is 0. NULL: none. */
-const char *system_comment(const struct sql_system *system, uint32_t oid, uint32_t column_id);
+/* Of an object, or of its column with this id unless that is 0. A key's constraint and its index
+ * have the same OID. NULL: none. */
+const char *system_comment(const struct sql_system *system, uint32_t oid, uint32_t column_id,
+                           bool of_constraint);
 /* That a column takes its values from, for pg_get_serial_sequence; *out NULL: none. */
 enum status system_serial_sequence(struct sql_context *context, struct arena *arena,
                                    struct slice table, const char *column,

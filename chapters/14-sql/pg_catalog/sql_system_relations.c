@@ -74,7 +74,6 @@ static struct sql_datum estimated_rows(const struct system_relation *relation,
 }
 
 static void list_classes(struct system_rows *rows) {
-    static const char *const kinds[] = {"r", "S", "v", ""};
     struct sql_catalog_tables analyzed = read_analyzed(rows);
     FOR_EACH_RELATION(rows, relation) {
         const struct sql_table *table = relation->table;
@@ -95,10 +94,10 @@ static void list_classes(struct system_rows *rows) {
             text(strncmp(table->schema, "pg_temp", 7) == 0 ? "t"
                  : table->unlogged                         ? "u"
                                                            : "p"),
-            text(index != NULL  ? "i"
-                 : materialized ? "m"
-                 : is_view      ? "v"
-                                : kinds[table->kind]),
+            text(sql_kind(index     ? AST_INDEX
+                          : is_view ? AST_VIEW
+                                    : table->kind)
+                     ->relkind),
             number(index == NULL ? visible_columns(table) : index->column_count),
             number(index == NULL ? public_checks(table) : 0),
             truth(index == NULL && table->query != NULL),

@@ -33,6 +33,7 @@ struct sql_system {
     bool has_built_in;               /* the system's own tables are among the relations */
     struct sql_context *context;     /* while its statement runs */
     struct arena arena;
+    struct sql_catalog_tables stored;        /* of all kinds, by ID */
     const struct system_relation *relations; /* by OID */
     const struct system_relation *by_name;   /* the same, by name and schema */
     size_t relation_count;

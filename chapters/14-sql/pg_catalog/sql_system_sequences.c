@@ -53,64 +53,6 @@ static void list_states(struct system_rows *rows) { for_each_sequence(rows, true
 
 /* ---- owners ---------------------------------------------------------------------------------- */
 
-/* type: "n" it needs the relation, "a" it goes with it, "i" it is a part of it. */
-static void add_dependency(struct system_rows *rows, uint32_t class, uint32_t oid,
-                           uint64_t table_id, uint32_t column_id, const char *type) {
-    ROW(rows, number(class), number(oid), number(OID_PG_CLASS), number(sql_table_oid(table_id)),
-        number(column_id), text(type));
-}
-
-/* A dump makes keys last. It leaves a view's query until then if the view has a rule that depends
- * on one. It also orders the refreshes of materialized views by their rules. The rule has the OID
- * of its view. */
-static void list_rules(struct system_rows *rows) {
-    for (size_t i = 0; i < rows->system->relation_count; i++) {
-        const struct system_relation *view = &rows->system->relations[i];
-        if (view->index == NULL && view->table->use_count > 0)
-            ROW(rows, number(view->oid), number(view->oid));
-    }
-}
-
-static void add_needed_keys(struct system_rows *rows, const struct sql_table *view) {
-    for (uint32_t i = 0; i < view->use_count; i++) {
-        uint32_t key = system_index_oid(view->uses[i], SQL_PRIMARY_INDEX_ID);
-        if (!system_find_constraint(rows->system, key)) continue;
-        ROW(rows, number(OID_PG_REWRITE), number(sql_table_oid(view->id)),
-            number(OID_PG_CONSTRAINT), number(key), number(0), text("n"));
-    }
-}
-
-static void add_dependencies(struct system_rows *rows, const struct sql_table *table) {
-    uint32_t oid = sql_table_oid(table->id);
-    for (uint32_t i = 0; i < table->use_count; i++) {
-        add_dependency(rows, OID_PG_CLASS, oid, table->uses[i], 0, "n");
-        add_dependency(rows, OID_PG_REWRITE, oid, table->uses[i], 0, "n");
-    }
-    if (table->needs_keys) add_needed_keys(rows, table);
-    for (uint32_t i = 0; i < table->column_count && table->columns[i].state == SQL_PUBLIC; i++) {
-        const struct sql_table_column *column = &table->columns[i];
-        if (column->sequence_id == 0 || column->generation != AST_DEFAULTED) continue;
-        uint32_t default_oid = system_default_oid(oid, column->id);
-        add_dependency(rows, OID_PG_ATTRDEF, default_oid, table->id, column->id, "a");
-        add_dependency(rows, OID_PG_ATTRDEF, default_oid, column->sequence_id, 0, "n");
-    }
-    const struct system_relation *owner =
-        system_find_relation(rows->system, sql_table_oid(table->owner_id));
-    if (owner == NULL) return;
-    const struct sql_table_column *column =
-        sql_table_public_column(owner->table, table->owner_column_id);
-    if (column == NULL) return;
-    bool identity = column->generation >= AST_IDENTITY && column->sequence_id == table->id;
-    add_dependency(rows, OID_PG_CLASS, oid, table->owner_id, column->id, identity ? "i" : "a");
-}
-
-/* Only those that pg_dump needs to put views, sequences and defaults into an order. */
-static void list_dependencies(struct system_rows *rows) {
-    const struct sql_system *system = rows->system;
-    for (size_t i = 0; i < system->relation_count; i++)
-        if (system->relations[i].index == NULL) add_dependencies(rows, system->relations[i].table);
-}
-
 enum status system_serial_sequence(struct sql_context *context, struct arena *arena,
                                    struct slice table, const char *column,
                                    const struct system_relation **out, struct sql_error *error) {
@@ -143,14 +85,6 @@ static const struct system_table tables[] = {
      "schemaname name, sequencename, sequenceowner, data_type regtype, start_value int8, "
      "min_value, max_value, increment_by, cycle bool, cache_size int8, last_value",
      list_states},
-    {2608, "pg_depend",
-     "classid oid, objid, objsubid int4=0, refclassid oid, refobjid, refobjsubid int4, "
-     "deptype char",
-     list_dependencies},
-    {OID_PG_REWRITE, "pg_rewrite",
-     "oid oid, rulename name=_RETURN, ev_class oid, ev_type char=1, ev_enabled=O, "
-     "is_instead bool=t, ev_qual pg_node_tree=NULL, ev_action=NULL",
-     list_rules},
 };
 
 const struct system_schema system_sequences = {"pg_catalog", tables, ARRAY_LEN(tables)};

@@ -29,32 +29,41 @@ static void list_tablespaces(struct system_rows *rows) {
     ROW(rows, number(1664), text("pg_global"));
 }
 
-const char *system_comment(const struct sql_system *system, uint32_t oid, uint32_t column_id) {
+const char *system_comment(const struct sql_system *system, uint32_t oid, uint32_t column_id,
+                           bool of_constraint) {
     const struct system_relation *relation = system_find_relation(system, oid);
+    const struct system_constraint *constraint = system_find_constraint(system, oid);
+    if (constraint && (of_constraint || !relation))
+        return constraint->index   ? constraint->index->constraint_comment
+               : constraint->check ? constraint->check->comment
+                                   : constraint->key->comment;
     if (oid == OID_PUBLIC) return "standard public schema";
-    const struct sql_table *type = system_find_type(system, oid);
-    if (type && sql_table_oid(type->id) == oid) return type->comment;
-    for (size_t i = 0; relation == NULL && i < system->schema_count; i++)
-        if (sql_table_oid(system->schemas[i]->id) == oid) return system->schemas[i]->comment;
-    if (relation == NULL || relation->index != NULL) return NULL;
-    if (column_id == 0) return relation->table->comment;
+    for (size_t i = 0; relation == NULL && i < system->stored.count; i++)
+        if (sql_table_oid(system->stored.items[i]->id) == oid)
+            return system->stored.items[i]->comment;
+    if (relation == NULL || of_constraint) return NULL;
+    if (column_id == 0)
+        return relation->index ? relation->index->comment : relation->table->comment;
     const struct sql_table_column *column = sql_table_public_column(relation->table, column_id);
-    return column == NULL ? NULL : column->comment;
+    return column == NULL || relation->index ? NULL : column->comment;
 }
 
 static void add_description(struct system_rows *rows, uint32_t class, uint32_t oid,
                             uint32_t column_id) {
-    const char *comment = system_comment(rows->system, oid, column_id);
+    const char *comment = system_comment(rows->system, oid, column_id, class == OID_PG_CONSTRAINT);
     if (comment != NULL) ROW(rows, number(oid), number(class), number(column_id), text(comment));
 }
 
 static void list_descriptions(struct system_rows *rows) {
     const struct sql_system *system = rows->system;
     add_description(rows, OID_PG_NAMESPACE, OID_PUBLIC, 0);
-    for (size_t i = 0; i < system->type_count; i++)
-        add_description(rows, OID_PG_TYPE, sql_table_oid(system->types[i]->id), 0);
-    for (size_t i = 0; i < system->schema_count; i++)
-        add_description(rows, OID_PG_NAMESPACE, sql_table_oid(system->schemas[i]->id), 0);
+    for (size_t i = 0; i < system->stored.count; i++) {
+        const struct sql_table *object = system->stored.items[i];
+        if (object->comment && !sql_is_relation(object))
+            add_description(rows, sql_kind(object->kind)->class_oid, sql_table_oid(object->id), 0);
+    }
+    for (size_t i = 0; i < system->constraint_count; i++)
+        add_description(rows, OID_PG_CONSTRAINT, system->constraints[i].oid, 0);
     for (size_t i = 0; i < system->relation_count; i++) {
         for (uint32_t id = 0; id <= system->relations[i].table->next_column_id; id++)
             add_description(rows, OID_PG_CLASS, system->relations[i].oid, id);

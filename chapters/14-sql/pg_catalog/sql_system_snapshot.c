@@ -122,7 +122,7 @@ static void arrange(struct sql_system *system, struct sql_catalog_tables stored,
         } else if (table->kind == AST_TYPE) {
             ARENA_GROW(&system->arena, system->types, system->type_count);
             system->types[system->type_count++] = table;
-        } else {
+        } else if (sql_is_relation(table)) {
             add_relations(system, &relations, table);
             add_constraints(system, &constraints, table);
         }
@@ -136,6 +136,7 @@ static void arrange(struct sql_system *system, struct sql_catalog_tables stored,
     }
     if (constraints)
         qsort(constraints, system->constraint_count, sizeof(*constraints), compare_oids);
+    system->stored = stored;
     system->relations = relations;
     system->constraints = constraints;
 }

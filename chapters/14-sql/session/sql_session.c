@@ -64,7 +64,7 @@ struct sql_server *sql_server_new(const struct sql_server_options *options) {
                         "Statements repeated after a conflict, unseen by the client.");
     server->descriptors_read =
         metrics_counter(options->metrics, "cairn_sql_catalog_descriptors_total",
-                        "Descriptors read for queries on the system catalogs.");
+                        "Descriptors read for the system catalogs and schema changes.");
     server->latency_ns = metrics_duration(options->metrics, "cairn_sql_statement_seconds",
                                           "Duration of a SQL statement.");
     (void)sql_plan_cache_hits(server);

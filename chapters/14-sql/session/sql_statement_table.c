@@ -2,33 +2,21 @@
 #include "sql_statement_table.h"
 
 #include "sql_cursor.h"
+#include "sql_ddl_object.h"
 #include "sql_savepoint.h"
 #include "sql_transaction.h"
 #include "sql_utility.h"
 
 /* ---- names that depend on the statement ------------------------------------------------------ */
 
-static const char *const drop_tags[] = {[AST_TABLE] = "DROP TABLE",
-                                        [AST_SEQUENCE] = "DROP SEQUENCE",
-                                        [AST_VIEW] = "DROP VIEW",
-                                        [AST_SCHEMA] = "DROP SCHEMA",
-                                        [AST_INDEX] = "DROP INDEX",
-                                        [AST_TYPE] = "DROP TYPE",
-                                        [AST_MATERIALIZED_VIEW] = "DROP MATERIALIZED VIEW"};
-static const char *const alter_tags[] = {[AST_TABLE] = "ALTER TABLE",
-                                         [AST_SEQUENCE] = "ALTER SEQUENCE",
-                                         [AST_VIEW] = "ALTER VIEW",
-                                         [AST_SCHEMA] = "ALTER SCHEMA",
-                                         [AST_INDEX] = "ALTER INDEX",
-                                         [AST_TYPE] = "ALTER TYPE",
-                                         [AST_MATERIALIZED_VIEW] = "ALTER MATERIALIZED VIEW"};
-
-static const char *drop_tag(const struct ast_statement *s) { return drop_tags[s->drop->kind]; }
+static const char *drop_tag(const struct ast_statement *s) {
+    return sql_kind(s->drop->kind)->drop_tag;
+}
 static const char *alter_tag(const struct ast_statement *s) {
-    return alter_tags[s->alter_table->kind];
+    return sql_kind(s->alter_table->kind)->alter_tag;
 }
 static const char *owner_tag(const struct ast_statement *s) {
-    return alter_tags[s->annotation->kind];
+    return sql_kind(s->annotation->kind)->alter_tag;
 }
 static const char *extension_tag(const struct ast_statement *s) { return s->extension->tag; }
 static const char *global_tag(const struct ast_statement *s) { return s->global->tag; }
@@ -51,6 +39,10 @@ static const char *select_writes(const struct ast_statement *s) {
 
 static const char *copy_writes(const struct ast_statement *s) {
     return s->copy->from ? "COPY FROM" : NULL;
+}
+
+static enum status role_or_owned(struct ddl *ddl) {
+    return ddl->statement->global->owners.count > 0 ? ddl_owned(ddl) : ddl_role(ddl);
 }
 
 /* ---- the table ------------------------------------------------------------------------------- */
@@ -88,7 +80,7 @@ static const struct sql_statement_kind kinds[] = {
     [AST_DROP] = {NULL, SQL_DDL, sql_rule_drop, .ddl = ddl_drop, .tag_of = drop_tag},
     [AST_CREATE_INDEX] = {"CREATE INDEX", SQL_DDL | SQL_REBINDS, sql_rule_create_index,
                           sql_command_create_index, .describe = sql_describe_index},
-    [AST_DROP_INDEX] = {"DROP INDEX", SQL_DDL, sql_rule_drop_index, .run = sql_command_drop_index},
+    [AST_DROP_INDEX] = {"DROP INDEX", SQL_DDL, sql_rule_drop_index, .ddl = ddl_drop_index},
     [AST_REINDEX] = {"REINDEX", SQL_DDL, sql_rule_reindex, .ddl = ddl_reindex},
     [AST_CREATE_SCHEMA] = {"CREATE SCHEMA", SQL_DDL, sql_rule_create_schema,
                            .ddl = ddl_create_schema},
@@ -106,7 +98,7 @@ static const struct sql_statement_kind kinds[] = {
     [AST_GRANT] = {NULL, SQL_DDL, sql_rule_anyone, .ddl = ddl_grant, .tag_of = grant_tag},
     [AST_DATABASE] = {NULL, SQL_DDL | SQL_GLOBAL, sql_rule_anyone, .ddl = ddl_database,
                       .tag_of = global_tag},
-    [AST_ROLE] = {NULL, SQL_DDL | SQL_GLOBAL, sql_rule_anyone, .ddl = ddl_role,
+    [AST_ROLE] = {NULL, SQL_DDL | SQL_GLOBAL, sql_rule_anyone, .ddl = role_or_owned,
                   .tag_of = global_tag},
 
     [AST_BEGIN] = {"BEGIN", SQL_CONTROL, .run = sql_command_begin},

@@ -332,11 +332,6 @@ enum status sql_command_create_index(struct sql_command *command) {
     return sql_create_index(context, command->request, command->error);
 }
 
-enum status sql_command_drop_index(struct sql_command *command) {
-    return sql_drop_index(&command->session->context, command->statement->drop_index,
-                          command->request->last, command->arena, command->error);
-}
-
 enum status sql_command_set_constraints(struct sql_command *command) {
     struct sql_context *context = &command->session->context;
     bool deferred = command->statement->deferred;

@@ -9,8 +9,8 @@ sql_describe sql_describe_show, sql_describe_feed;
 /* Those that return rows give them out themselves, after the columns if request->describe. */
 sql_run_command sql_command_set, sql_command_reset, sql_command_show, sql_command_show_tables,
     sql_command_show_jobs, sql_command_show_columns, sql_command_set_constraints,
-    sql_command_discard, sql_command_unlisten, sql_command_create_index, sql_command_drop_index,
-    sql_command_feed, sql_command_cancel_job, sql_command_unsupported;
+    sql_command_discard, sql_command_unlisten, sql_command_create_index, sql_command_feed,
+    sql_command_cancel_job, sql_command_unsupported;
 sql_run_command sql_command_tables, sql_command_lock_table; /* VACUUM, ANALYZE, LOCK TABLE */
 
 #endif

@@ -8,7 +8,7 @@
 #include "sql_plugin_api.h"
 #include "trigger.h"
 
-enum { OID_PG_PROC = 1255, OID_PG_TRIGGER = 2620, OID_SQL = 14, OID_PLPGSQL = 13599 };
+enum { OID_PG_TRIGGER = 2620, OID_SQL = 14, OID_PLPGSQL = 13599 };
 enum { TYPE_ROW = 1 << 0, TYPE_BEFORE = 1 << 1 }; /* in tgtype */
 
 static const struct {
@@ -49,6 +49,10 @@ static const char *arguments_of(struct sql_system *system, const RoutineDescript
     return take_text(system, &out);
 }
 
+static const char *return_clause(struct sql_system *system, const RoutineDescriptor *routine) {
+    return arena_printf(&system->arena, "RETURN %s", routine->body + strlen("SELECT "));
+}
+
 static const char *definition_of(struct sql_system *system, const RoutineDescriptor *routine) {
     static const char *const volatilities[] = {" IMMUTABLE", " STABLE", ""};
     struct arena *arena = &system->arena;
@@ -73,7 +77,10 @@ static const char *definition_of(struct sql_system *system, const RoutineDescrip
         buf_printf(&out, " SET %.*s TO %s\n", (int)(value - 1 - setting), setting,
                    is_list ? value : sql_quote_literal(arena, slice_of_string(value)));
     }
-    buf_printf(&out, "AS %s$%s%s$\n", tag, routine->body, tag);
+    if (routine->bound_body)
+        buf_printf(&out, "%s\n", return_clause(system, routine));
+    else
+        buf_printf(&out, "AS %s$%s%s$\n", tag, routine->body, tag);
     return take_text(system, &out);
 }
 
@@ -224,12 +231,6 @@ static void add_parameters(struct system_rows *rows, const struct sql_table *des
     }
 }
 
-static void add_function_comment(struct system_rows *rows, const struct sql_table *descriptor) {
-    if (descriptor->comment)
-        ROW(rows, number(sql_table_oid(descriptor->id)), number(OID_PG_PROC), number(0),
-            text(descriptor->comment));
-}
-
 static uint32_t trigger_oid(const struct sql_table *table, uint32_t place) {
     return sql_table_oid(table->id) + 1 + place;
 }
@@ -282,12 +283,10 @@ void routine_list_rows(struct system_rows *rows) {
         const char *name;
         void (*function)(struct system_rows *rows, const struct sql_table *descriptor);
         void (*trigger)(struct system_rows *rows, const struct sql_table *table, uint32_t place);
-    } tables[] = {{"pg_proc", add_function, NULL},
-                  {"routines", add_standard_function, NULL},
-                  {"parameters", add_parameters, NULL},
-                  {"pg_trigger", NULL, add_trigger},
-                  {"triggers", NULL, add_standard_trigger},
-                  {"pg_description", add_function_comment, add_trigger_comment}};
+    } tables[] = {
+        {"pg_proc", add_function, NULL},          {"routines", add_standard_function, NULL},
+        {"parameters", add_parameters, NULL},     {"pg_trigger", NULL, add_trigger},
+        {"triggers", NULL, add_standard_trigger}, {"pg_description", NULL, add_trigger_comment}};
     const struct sql_system *system = rows->system;
     for (size_t t = 0; t < ARRAY_LEN(tables); t++) {
         if (strcmp(rows->table->name, tables[t].name) != 0) continue;
@@ -330,8 +329,8 @@ static const char *about_function(struct sql_system *system, enum sql_question q
         return type_name(system, routine->result_oid);
     case SQL_ASK_FUNCTION:
         return definition_of(system, routine);
-    case SQL_ASK_COMMENT:
-        return descriptor->comment;
+    case SQL_ASK_BODY:
+        return routine->bound_body ? return_clause(system, routine) : NULL;
     default:
         return arguments_of(system, routine, question == SQL_ASK_ARGUMENTS);
     }
@@ -361,7 +360,7 @@ enum status routine_answer(struct sql_context *context, enum sql_question questi
     if (question == SQL_ASK_OID && out->type == SQL_REGPROC)
         return find_oid(context, args[0].text, arena, out, error);
     bool is_ours = (question >= SQL_ASK_ARGUMENTS && question <= SQL_ASK_TRIGGER) ||
-                   question == SQL_ASK_COMMENT ||
+
                    (question == SQL_ASK_NAME && args[0].type == SQL_REGPROC);
     if (!is_ours || args[0].integer <= SQL_USER_TYPES) return STATUS_NOT_FOUND;
     TRY(system_about(context, (uint32_t)args[0].integer, &system, error));

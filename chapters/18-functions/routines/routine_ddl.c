@@ -1,14 +1,12 @@
 /* routine_ddl.c - DO, and CREATE, ALTER, DROP and COMMENT ON FUNCTION.
  *
- * A change of a function also stores the tables that hold a copy of it (sql_catalog_routine.h), in
+ * A change of a function also stores the tables that hold a copy of it (sql_dependencies.h), in
  * the same transaction. */
-#include "feature_level.h"
 #include "routine_call.h"
 #include "routine_statements.h"
-#include "sql_catalog_routine.h"
 #include "sql_datetime.h"
-#include "sql_plugin_api.h"
 #include "sql_path.h"
+#include "sql_plugin_api.h"
 
 #define INVALID_DEFINITION "42P13"
 #define REFUSE(ddl, ...) sql_error_set((ddl)->error, SQLSTATE_FEATURE_NOT_SUPPORTED, __VA_ARGS__)
@@ -19,22 +17,14 @@ static const struct ast_function *tree_of(const struct ddl *ddl) {
     return ddl->statement->plugin.tree;
 }
 
-enum status routine_require_level(struct ddl *ddl, const char *feature) {
-    struct error lower;
-    if (feature_require(ddl->context->server->options.features, FEATURE_LEVEL_3, feature, &lower) ==
-        STATUS_OK)
-        return STATUS_OK;
-    return REFUSE(ddl, "%s", lower.message);
-}
-
 enum status routine_require_owner(struct ddl *ddl, const struct sql_table *object) {
     struct sql_context *context = ddl->context;
     if (context->identity.role == SQL_ROLE_ADMINISTRATOR) return STATUS_OK;
     const struct sql_role_set *roles = sql_roles_current(context);
     TRY(sql_access_check_schema(context, roles, object->schema, SQL_PRIVILEGE_USAGE, ddl->error));
     if (sql_roles_include(roles, sql_acl_owner(&object->acl))) return STATUS_OK;
-    return ddl_deny(ddl, "must be owner of %s %s", sql_relation_kind_name(object->kind),
-                    object->kind == AST_FUNCTION ? object->routines[0]->name : object->name);
+    return ddl_deny(ddl, "must be owner of %s %s", sql_kind(object->kind)->name,
+                    sql_object_name(object));
 }
 
 /* ---- signatures ------------------------------------------------------------------------------ */
@@ -46,12 +36,9 @@ static enum status column_type(struct ddl *ddl, const struct ast_type *type,
         return sql_error_set(ddl->error, SQLSTATE_SYNTAX_ERROR,
                              "improper %%TYPE reference (too few dotted names): %s", type->name);
     TRY(ddl_find_existing(ddl, &(struct ast_relation){.name = type->schema}, &table));
-    int column = sql_table_find_column(table, type->name);
-    if (column < 0)
-        return sql_error_set(ddl->error, SQLSTATE_UNDEFINED_COLUMN,
-                             "column \"%s\" of relation \"%s\" does not exist", type->name,
-                             table->name);
-    *out = table->columns[column].type;
+    const struct sql_table_column *column;
+    TRY(ddl_find_column(ddl, table, type->name, &column));
+    *out = column->type;
     return STATUS_OK;
 }
 
@@ -141,18 +128,6 @@ enum status routine_find(struct ddl *ddl, const struct ast_signature *signature,
 
 /* ---- definitions ----------------------------------------------------------------------------- */
 
-/* pg_dump turns check_function_bodies off, and may create a function before what its default names.
- * The text of such a default has been pinned already. */
-static enum status bind_default(struct ddl *ddl, RoutineArgument *arg, enum sql_type type) {
-    enum status status = routine_pin_default(ddl, arg, type);
-    const char *checks = sql_setting(ddl->context, "check_function_bodies");
-    if (status != STATUS_INVALID || !sql_is_among(slice_of_string(checks), " off false ") ||
-        !sql_is_among(slice_of_string(ddl->error->sqlstate), " 42883 42P01 "))
-        return status;
-    sql_error_clear(ddl->error);
-    return STATUS_OK;
-}
-
 static enum status check_arguments(struct ddl *ddl, RoutineDescriptor *routine) {
     for (size_t i = 0; i < routine->n_args; i++) {
         const RoutineArgument *arg = routine->args[i];
@@ -162,7 +137,7 @@ static enum status check_arguments(struct ddl *ddl, RoutineDescriptor *routine) 
                                      "parameter name \"%s\" used more than once", arg->name);
         }
         if (arg->default_text[0] != '\0')
-            TRY(bind_default(ddl, routine->args[i], argument_type(routine, i)));
+            TRY(routine_pin_default(ddl, routine, routine->args[i]));
         else if (i > 0 && routine->args[i - 1]->default_text[0] != '\0')
             return sql_error_set(
                 ddl->error, INVALID_DEFINITION,
@@ -261,86 +236,33 @@ static enum status check_not_hidden(struct ddl *ddl, const RoutineDescriptor *ro
 
 /* ---- the tables that use a function ---------------------------------------------------------- */
 
-static bool is_call_of(const void *arg, const struct sql_expr *node) {
-    const RoutineDescriptor *routine = arg;
-    const struct sql_function *function = node->kind == SQL_EXPR_CALL ? node->call.function : NULL;
-    return function && function->schema && strcmp(function->schema, routine->schema) == 0 &&
-           strcmp(function->name, routine->name) == 0;
-}
-
 static bool same_defaults(const RoutineDescriptor *a, const RoutineDescriptor *b) {
     for (size_t i = 0; i < a->n_args; i++)
         if (strcmp(a->args[i]->default_text, b->args[i]->default_text) != 0) return false;
     return true;
 }
 
-/* Entries that the old definition made could no longer be found, nor removed. */
-static enum status check_indexes(struct ddl *ddl, const struct sql_table *table,
-                                 const RoutineDescriptor *old, const RoutineDescriptor *routine) {
-    if (strcmp(old->body, routine->body) == 0 && old->strict == routine->strict &&
-        old->plpgsql == routine->plpgsql && same_defaults(old, routine) &&
-        routine->volatility == SQL_IMMUTABLE && routine->self_contained)
-        return STATUS_OK;
-    for (const struct sql_index *index = table->indexes;
-         index < table->indexes + table->index_count; index++) {
-        bool used = sql_expr_find(sql_index_predicate(index), is_call_of, old) != NULL;
-        for (uint32_t c = 0; c < index->column_count; c++)
-            used |= sql_expr_find(index->columns[c].bound, is_call_of, old) != NULL;
-        if (!used) continue;
-        (void)REFUSE(ddl, "changing function %s is not supported while index %s uses it", old->name,
-                     index->name);
-        sql_error_hint(ddl->error, "Drop the index first, and create it again afterwards.");
-        return STATUS_INVALID;
-    }
-    return STATUS_OK;
-}
-
-/* Triggers know a function by its ID, but views and expressions by its name. */
-static enum status check_renamed(struct ddl *ddl, const struct sql_table *user,
-                                 const RoutineDescriptor *old) {
-    struct sql_table rest = *user;
-    rest.trigger_count = 0;
-    TRY(sql_catalog_copy_routines(ddl->catalog, ddl->arena, &rest, ddl->error));
-    if (!sql_table_routine(&rest, old->id) && !sql_table_uses(user, old->id)) return STATUS_OK;
-    return REFUSE(ddl, "renaming function %s is not supported while %s %s calls it", old->name,
-                  sql_relation_kind_name(user->kind), user->name);
-}
-
+/* Index entries that the old definition made could no longer be found, nor removed. */
 static enum status store(struct ddl *ddl, const struct sql_table *descriptor,
                          RoutineDescriptor *routine) {
     const RoutineDescriptor *old = descriptor->routines[0];
-    bool renames =
-        strcmp(old->name, routine->name) != 0 || strcmp(old->schema, routine->schema) != 0;
-    struct sql_table changed = *descriptor;
-    struct sql_catalog_tables all;
-    size_t user_count = 0;
-    TRY(ddl_search_all(ddl, &all));
-    TRY(ddl_watch(ddl, old->id));
-    for (size_t i = 0; i < all.count; i++) {
-        const struct sql_table *user = all.items[i];
-        if (user->kind != AST_FUNCTION && renames) TRY(check_renamed(ddl, user, old));
-        if (user->kind == AST_FUNCTION || !sql_table_routine(user, old->id)) continue;
-        TRY(check_indexes(ddl, user, old, routine));
-        TRY(ddl_watch(ddl, user->id));
-        all.items[user_count++] = user;
+    bool keeps_entries = strcmp(old->body, routine->body) == 0 && old->strict == routine->strict &&
+                         old->plpgsql == routine->plpgsql && same_defaults(old, routine) &&
+                         routine->volatility == SQL_IMMUTABLE && routine->self_contained;
+    struct sql_graph graph;
+    TRY(ddl_read_graph(ddl, descriptor, &graph));
+    struct sql_graph_node *node = sql_graph_find(&graph, descriptor->id);
+    for (size_t i = 0; !keeps_entries && i < node->dependents.count; i++) {
+        struct sql_part user = node->dependents.items[i].dependent;
+        if (user.kind != SQL_PART_INDEX) continue;
+        (void)REFUSE(ddl, "changing function %s is not supported while index %s uses it", old->name,
+                     sql_graph_find(&graph, user.id)->table->indexes[user.place].name);
+        sql_error_hint(ddl->error, "Drop the index first, and create it again afterwards.");
+        return STATUS_INVALID;
     }
-    changed.routines = &routine;
-    changed.schema = routine->schema;
-    changed.name = sql_routine_key(ddl->arena, routine->name);
-    if (renames) {
-        TRY(sql_catalog_write_name(ddl->catalog, descriptor->schema, descriptor->name, NULL,
-                                   ddl->error));
-        TRY(sql_catalog_write_name(ddl->catalog, changed.schema, changed.name,
-                                   &(struct sql_catalog_name){.table_id = old->id}, ddl->error));
-    }
-    TRY(sql_catalog_change_table(ddl->catalog, &changed, ddl->error));
-    for (size_t i = 0; i < user_count; i++) {
-        TRY(sql_catalog_change_table(ddl->catalog, all.items[i], ddl->error));
-        /* Its expressions must still bind without the catalog. */
-        TRY(sql_catalog_read_uncached(ddl->catalog->txn, all.items[i]->id, ddl->arena,
-                                      &(struct sql_table){0}, ddl->error));
-    }
-    return STATUS_OK;
+    node->changed = sql_table_copy(ddl->arena, descriptor);
+    node->changed->routines[0] = routine;
+    return ddl_store_changes(ddl, &graph, false);
 }
 
 /* ---- the statements -------------------------------------------------------------------------- */
@@ -397,7 +319,7 @@ static enum status create_function(struct ddl *ddl) {
     const struct ast_function *tree = tree_of(ddl);
     RoutineDescriptor routine = ROUTINE_DESCRIPTOR__INIT;
     const struct sql_table *existing;
-    TRY(routine_require_level(ddl, "CREATE FUNCTION"));
+    TRY(ddl_require_level_3(ddl, "CREATE FUNCTION"));
     if (!tree->language || !tree->body)
         return sql_error_set(ddl->error, INVALID_DEFINITION, "no %s specified",
                              tree->language ? "function body" : "language");
@@ -438,8 +360,8 @@ static enum status alter_function(struct ddl *ddl) {
         if (!name.schema) name.schema = routine.schema;
         if (!name.name) name.name = routine.name;
         enum status status = place(ddl, &name, &routine, &existing);
-        if (status != STATUS_NOT_FOUND)
-            return status == STATUS_OK ? refuse_duplicate(ddl, &routine) : status;
+        if (status != STATUS_NOT_FOUND) TRY(status);
+        return ddl_rename(ddl, descriptor, tree->new_name.schema, tree->new_name.name);
     }
     TRY(complete(ddl, &routine));
     return store(ddl, descriptor, &routine);

@@ -69,21 +69,20 @@ extern const struct sql_statement_kind routine_do, routine_create, routine_alter
 static inline char *routine_text(struct ddl *ddl, const char *text) {
     return arena_strdup(ddl->arena, text ? text : "");
 }
-/* 0A000 below feature level 3. */
-enum status routine_require_level(struct ddl *ddl, const char *feature) MUST_CHECK;
 /* 42501 unless the session has the rights of the object's owner. */
 enum status routine_require_owner(struct ddl *ddl, const struct sql_table *object) MUST_CHECK;
 /* The function's descriptor. 42883; with `may_lack`, NOT_FOUND and no error. */
 enum status routine_find(struct ddl *ddl, const struct ast_signature *signature, bool may_lack,
                          const struct sql_table **out) MUST_CHECK;
 
-/* routine_pin.c: these bind a text, and rewrite it so that it means the same in every session. The
+/* routine_pin.c: these bind a text, and rewrite it so that it means the same in every session. From feature level 4 on, they add the objects that it names to `uses`. The
  * last takes the only query of the frame's function; its results live in the statement's arena. */
 struct pl_frame;
-enum status routine_pin_default(struct ddl *ddl, RoutineArgument *arg,
-                                enum sql_type type) MUST_CHECK;
+enum status routine_pin_default(struct ddl *ddl, RoutineDescriptor *routine,
+                                RoutineArgument *arg) MUST_CHECK;
 enum status routine_pin_body(struct ddl *ddl, RoutineDescriptor *routine) MUST_CHECK;
 enum status routine_pin_query(struct ddl *ddl, struct pl_frame *frame,
-                              struct bound_statement **bound, char **out) MUST_CHECK;
+                              struct bound_statement **bound, char **out, uint64_t **uses,
+                              size_t *use_count) MUST_CHECK;
 
 #endif

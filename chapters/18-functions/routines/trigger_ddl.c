@@ -5,7 +5,6 @@
 
 #include "routine_statements.h"
 #include "sql_ast_walk.h"
-#include "sql_catalog_routine.h"
 #include "sql_datetime.h"
 #include "sql_lexer.h"
 #include "sql_plugin_api.h"
@@ -148,7 +147,8 @@ static enum status bind_condition(struct new_trigger *made) {
                                   ddl->error));
     routine_open_frame(&frame, entry, ddl->context, ddl->arena, ddl->error);
     trigger_pass_no_rows(&frame, made->table, made->trigger);
-    enum status status = routine_pin_query(ddl, &frame, &bound, &text);
+    enum status status =
+        routine_pin_query(ddl, &frame, &bound, &text, &made->trigger->uses, &made->trigger->n_uses);
     pl_frame_deinit(&frame);
     routine_release(entry);
     TRY(status);
@@ -173,7 +173,7 @@ static enum status open_table(struct ddl *ddl, struct sql_table *out) {
     TRY(status);
     if (table->kind != AST_TABLE && ddl->statement->plugin.row != &trigger_drop)
         return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is a %s", table->name,
-                             sql_relation_kind_name(table->kind));
+                             sql_kind(table->kind)->name);
     *out = *table;
     out->triggers = ARENA_ARRAY(ddl->arena, TriggerDescriptor *, table->trigger_count + 1);
     for (uint32_t i = 0; i < table->trigger_count; i++)
@@ -227,15 +227,12 @@ static enum status bind_columns(struct new_trigger *made) {
     TriggerDescriptor *trigger = made->trigger;
     trigger->update_of = ARENA_ARRAY(ddl->arena, uint32_t, columns->count + 1);
     for (size_t i = 0; i < columns->count; i++) {
-        int place = sql_table_find_column(made->table, columns->items[i]);
-        if (place < 0)
-            return sql_error_set(ddl->error, SQLSTATE_UNDEFINED_COLUMN,
-                                 "column \"%s\" of relation \"%s\" does not exist",
-                                 columns->items[i], made->table->name);
-        if (sql_trigger_uses_column(trigger, made->table->columns[place].id))
+        const struct sql_table_column *column;
+        TRY(ddl_find_column(ddl, made->table, columns->items[i], &column));
+        if (sql_trigger_uses_column(trigger, column->id))
             return sql_error_set(ddl->error, SQLSTATE_DUPLICATE_COLUMN,
                                  "column \"%s\" specified more than once", columns->items[i]);
-        trigger->update_of[trigger->n_update_of++] = made->table->columns[place].id;
+        trigger->update_of[trigger->n_update_of++] = column->id;
     }
     return STATUS_OK;
 }
@@ -267,7 +264,7 @@ static enum status create_trigger(struct ddl *ddl) {
     TriggerDescriptor trigger = TRIGGER_DESCRIPTOR__INIT;
     struct sql_table table = {0};
     struct new_trigger made = {ddl, &table, &trigger};
-    TRY(routine_require_level(ddl, "CREATE TRIGGER"));
+    TRY(ddl_require_level_3(ddl, "CREATE TRIGGER"));
     TRY(open_table(ddl, &table));
     trigger.name = routine_text(ddl, tree->name);
     trigger.enabled = routine_text(ddl, "O");
@@ -315,7 +312,7 @@ static enum status drop_trigger(struct ddl *ddl) {
         return STATUS_OK;
     }
     TRY(find_trigger(ddl, &table, tree->name, &place));
-    sql_table_remove_trigger(&table, place, ddl->arena);
+    sql_table_remove(ddl->arena, &table, (struct sql_part){table.id, SQL_PART_TRIGGER, place});
     return save_table(ddl, &table);
 }
 

@@ -59,6 +59,14 @@ SQL_TEST("1", 0, lookups_cost_the_same_however_many_tables_there_are) {
     }
 }
 
+SQL_TEST("1", 0, dropping_a_temporary_table_reads_only_the_temporary_schema) {
+    assert_answer_has("\nSET\n", client, schema);
+    run(client, "CREATE TEMP TABLE x (id serial, m mood); CREATE TEMP VIEW y AS TABLE x; CREATE "
+                "TABLE z (id serial)");
+    assert_int_equal(3, descriptors_read(client, "DROP TABLE x CASCADE; SELECT 1"));
+    assert_int_equal(0, descriptors_read(client, "DROP TABLE IF EXISTS x; SELECT 1"));
+}
+
 /* No index serves a condition on COALESCE. */
 static void compare_with_scan(struct client *client, const char *table, const char *column,
                               const char *op, const char *value) {

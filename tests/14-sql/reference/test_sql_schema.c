@@ -163,7 +163,7 @@ SQL_TEST("4", 0, what_postgresql_would_do_and_we_cannot_is_refused_by_name) {
         "INSERT INTO v VALUES (1)",
         "REINDEX SYSTEM cairn",
         "ALTER TABLE t CLUSTER ON i",
-        "ALTER SEQUENCE s SET SCHEMA r",
+        "ALTER SCHEMA public RENAME TO r",
         "SET intervalstyle = sql_standard",
         "SELECT * FROM json_populate_record(1, '{}')",
         "SELECT a FROM t GROUP BY DISTINCT a",
@@ -188,11 +188,7 @@ SQL_TEST("4", 0, a_refusal_names_what_is_left_out) {
          "a later query of WITH RECURSIVE"},
         {"CREATE INDEX ON t ((at AT TIME ZONE 'Europe/Berlin'))", "AT TIME ZONE"},
         {"ALTER TABLE t ALTER a SET STORAGE PLAIN", "SET STORAGE"},
-        {"ALTER TABLE t ALTER a DROP EXPRESSION", "DROP EXPRESSION"},
-        {"ALTER TABLE t SET SCHEMA public", "ALTER TABLE ... SET SCHEMA"},
-        {"ALTER SCHEMA s RENAME TO r", "ALTER SCHEMA ... RENAME"},
         {"ALTER INDEX t_pkey SET TABLESPACE x", "ALTER INDEX ... SET"},
-        {"ALTER VIEW v RENAME a TO c", "ALTER VIEW ... RENAME"},
         {"CREATE TABLE u (a int REFERENCES t MATCH FULL)", "MATCH FULL"},
         {"SET CONSTRAINTS c IMMEDIATE", "SET CONSTRAINTS"},
         {"UPDATE t SET b[1] = 1", "a part of a column"},
@@ -220,16 +216,16 @@ SQL_TEST("4", 0, children_are_not_gathered_under_one_key_when_their_parents_move
     assert_answer("UPDATE 2\n", client, "UPDATE p SET id = id - 1");
 }
 
-SQL_TEST("4", 0, cascade_does_not_leave_a_foreign_key_to_another_index_without_a_word) {
+SQL_TEST("4", 0, cascade_drops_a_foreign_key_with_the_oldest_index_that_serves_it) {
     (void)run(
         client,
         "CREATE TABLE p (id int CONSTRAINT k UNIQUE); CREATE TABLE c (id int REFERENCES p (id))");
     (void)run(client, "CREATE UNIQUE INDEX i ON p (id)");
-    (void)run(client, "ALTER TABLE p ADD PRIMARY KEY (id)");
-    assert_fails("0A000", client, "ALTER TABLE p DROP CONSTRAINT k CASCADE");
-    assert_fails("0A000", client, "ALTER TABLE p DROP CONSTRAINT p_pkey CASCADE");
-    assert_fails("0A000", client, "DROP INDEX i CASCADE");
-    assert_answer("DROP INDEX\n", client, "DROP INDEX i");
+    (void)run(client, "CREATE UNIQUE INDEX j ON p (id)");
+    assert_answer("DROP INDEX\n", client, "DROP INDEX j CASCADE");
+    assert_fails("23503", client, "INSERT INTO c VALUES (1)");
+    assert_answer_has("ALTER TABLE\n", client, "ALTER TABLE p DROP CONSTRAINT k CASCADE");
+    assert_answer("INSERT 0 1\n", client, "INSERT INTO c VALUES (1)");
 }
 
 /* ---- temporary tables ------------------------------------------------------------------------ */

@@ -1,0 +1,161 @@
+/* sql_parts.c - see sql_parts.h. */
+#include "sql_parts.h"
+
+#define COPY(items, count) ((items) = arena_dup(arena, (items), (count) * sizeof(*(items))))
+#define REMOVE(items, count, place)                                                                \
+    memmove(SQL_EDIT(void, (items)[place]), &(items)[(place) + 1],                                 \
+            (--(count) - (place)) * sizeof(*(items)))
+
+bool sql_table_find_constraint(const struct sql_table *table, const char *name,
+                               struct sql_part *out) {
+    int check = sql_table_find_check(table, name), key = sql_table_find_foreign_key(table, name);
+    for (uint32_t i = 0; i < table->index_count; i++) {
+        *out = (struct sql_part){table->id, SQL_PART_INDEX, i};
+        if (table->indexes[i].constraint && strcmp(table->indexes[i].name, name) == 0) return true;
+    }
+    *out = key >= 0 ? (struct sql_part){table->id, SQL_PART_FOREIGN_KEY, (uint32_t)key}
+                    : (struct sql_part){table->id, SQL_PART_CHECK, (uint32_t)check};
+    return key >= 0 || check >= 0;
+}
+
+/* NOLINTBEGIN(bugprone-sizeof-expression): protobuf's lists hold pointers */
+struct sql_table *sql_table_copy(struct arena *arena, const struct sql_table *table) {
+    struct sql_table *copy = arena_dup(arena, table, sizeof(*table));
+    COPY(copy->columns, copy->column_count);
+    COPY(copy->key, copy->key_count);
+    COPY(copy->checks, copy->check_count);
+    COPY(copy->foreign_keys, copy->foreign_key_count);
+    COPY(copy->enums, copy->enum_count);
+    COPY(copy->indexes, copy->index_count);
+    for (uint32_t i = 0; i < copy->index_count; i++) {
+        struct sql_index *index = SQL_EDIT(struct sql_index, copy->indexes[i]);
+        COPY(index->columns, index->column_count);
+        COPY(index->included, index->included_count);
+    }
+    COPY(copy->triggers, copy->trigger_count);
+    for (uint32_t i = 0; i < copy->trigger_count; i++)
+        COPY(copy->triggers[i], 1);
+    if (copy->kind != AST_FUNCTION) return copy;
+    COPY(copy->routines, 1);
+    RoutineDescriptor *routine = COPY(copy->routines[0], 1);
+    COPY(routine->args, routine->n_args);
+    for (size_t i = 0; i < routine->n_args; i++)
+        COPY(routine->args[i], 1);
+    return copy;
+}
+
+static void shift(const uint32_t *column, uint32_t place, int by) {
+    if (*column >= place) *SQL_EDIT(uint32_t, *column) += (uint32_t)by;
+}
+
+void sql_table_shift_columns(struct sql_table *copy, uint32_t place, int by) {
+    for (uint32_t k = 0; k < copy->key_count; k++)
+        shift(&copy->key[k], place, by);
+    for (uint32_t i = 0; i < copy->index_count; i++) {
+        for (uint32_t c = 0; c < copy->indexes[i].column_count; c++)
+            shift(&copy->indexes[i].columns[c].column, place, by);
+        for (uint32_t c = 0; c < copy->indexes[i].included_count; c++)
+            shift(&copy->indexes[i].included[c], place, by);
+    }
+}
+
+static void use_hidden_key(struct arena *arena, struct sql_table *copy) {
+    uint32_t last = copy->column_count++;
+    struct sql_table_column *columns =
+        ARENA_ARRAY(arena, struct sql_table_column, copy->column_count);
+    memcpy(columns, copy->columns, last * sizeof(*columns));
+    columns[last] = (struct sql_table_column){.id = copy->next_column_id++,
+                                              .name = SQL_ROWID_NAME,
+                                              .type = SQL_TYPED(SQL_INT8),
+                                              .not_null = true,
+                                              .hidden = true};
+    copy->columns = columns;
+    copy->key = arena_dup(arena, &last, sizeof(last));
+    copy->key_count = 1;
+    copy->key_name = NULL;
+}
+
+void sql_table_remove(struct arena *arena, struct sql_table *copy, struct sql_part part) {
+    if (part.kind == SQL_PART_TRIGGER) {
+        REMOVE(copy->triggers, copy->trigger_count, part.place);
+    } else if (part.kind == SQL_PART_FOREIGN_KEY) {
+        REMOVE(copy->foreign_keys, copy->foreign_key_count, part.place);
+    } else if (part.kind == SQL_PART_CHECK) {
+        REMOVE(copy->checks, copy->check_count, part.place);
+    } else if (part.kind == SQL_PART_INDEX && part.place == 0) {
+        use_hidden_key(arena, copy);
+    } else if (part.kind == SQL_PART_INDEX) {
+        REMOVE(copy->indexes, copy->index_count, part.place);
+    } else if (part.kind == SQL_PART_COLUMN) {
+        REMOVE(copy->columns, copy->column_count, part.place);
+        sql_table_shift_columns(copy, part.place, -1);
+    } else {
+        assert(part.kind == SQL_PART_DEFAULT);
+        struct sql_table_column *column =
+            SQL_EDIT(struct sql_table_column, copy->columns[part.place]);
+        column->default_text = NULL;
+        column->sequence_id = 0;
+        column->generation = AST_DEFAULTED;
+    }
+}
+/* NOLINTEND(bugprone-sizeof-expression) */
+
+const char *sql_object_name(const struct sql_table *object) {
+    return object->kind == AST_FUNCTION ? object->routines[0]->name : object->name;
+}
+
+void sql_table_rename(struct arena *arena, struct sql_table *copy, const char *schema,
+                      const char *name) {
+    if (schema) copy->schema = schema;
+    copy->name = name ? name : sql_object_name(copy);
+    if (copy->kind == AST_TYPE) {
+        SQL_EDIT(struct sql_enum, copy->enums[0])->schema = copy->schema;
+        SQL_EDIT(struct sql_enum, copy->enums[0])->name = copy->name;
+    } else if (copy->kind == AST_FUNCTION) {
+        copy->routines[0]->schema = arena_strdup(arena, copy->schema);
+        copy->routines[0]->name = arena_strdup(arena, copy->name);
+        copy->name = sql_routine_key(arena, copy->name);
+    }
+}
+
+static void add_text(struct arena *arena, struct sql_texts *texts, struct sql_text text) {
+    if (*text.text == NULL || **text.text == '\0') return;
+    ARENA_GROW(arena, texts->items, texts->count);
+    texts->items[texts->count++] = text;
+}
+
+struct sql_texts sql_table_texts(struct arena *arena, const struct sql_table *table) {
+#define ADD(kind, place, form, text, type, bound)                                                  \
+    add_text(arena, &texts,                                                                        \
+             (struct sql_text){                                                                    \
+                 {table->id, kind, place}, form, SQL_EDIT(const char *, text), type, bound})
+    struct sql_texts texts = {0};
+    const RoutineDescriptor *routine = table->kind == AST_FUNCTION ? table->routines[0] : NULL;
+    ADD(SQL_PART_WHOLE, 0, SQL_TEXT_QUERY, table->query, SQL_UNKNOWN, NULL);
+    if (routine && routine->bound_body)
+        ADD(SQL_PART_WHOLE, 0, SQL_TEXT_BODY, routine->body, sql_routine_type(routine->result_oid),
+            NULL);
+    for (size_t i = 0; routine && i < routine->n_args; i++)
+        ADD(SQL_PART_WHOLE, 0, SQL_TEXT_ARGUMENT, routine->args[i]->default_text,
+            sql_routine_type(routine->args[i]->type_oid), NULL);
+    for (uint32_t i = 0; i < table->column_count; i++) {
+        const struct sql_table_column *column = &table->columns[i];
+        ADD(column->generation == AST_STORED ? SQL_PART_COLUMN : SQL_PART_DEFAULT, i, SQL_TEXT_RULE,
+            column->default_text, column->type.type, column->bound_value);
+    }
+    for (uint32_t i = 0; i < table->check_count; i++)
+        ADD(SQL_PART_CHECK, i, SQL_TEXT_RULE, table->checks[i].text, SQL_UNKNOWN,
+            table->checks[i].bound);
+    for (uint32_t i = 1; i < table->index_count; i++) {
+        const struct sql_index *index = &table->indexes[i];
+        ADD(SQL_PART_INDEX, i, SQL_TEXT_RULE, index->predicate, SQL_UNKNOWN,
+            sql_index_predicate(index));
+        for (uint32_t c = 0; c < index->column_count; c++)
+            ADD(SQL_PART_INDEX, i, SQL_TEXT_RULE, index->columns[c].expression, SQL_UNKNOWN,
+                index->columns[c].bound);
+    }
+    for (uint32_t i = 0; i < table->trigger_count; i++)
+        ADD(SQL_PART_TRIGGER, i, SQL_TEXT_CONDITION, table->triggers[i]->condition, SQL_UNKNOWN,
+            NULL);
+    return texts;
+}

@@ -1,0 +1,84 @@
+/* sql_parts.h - the parts of a descriptor, and the SQL texts that are stored in them. */
+#ifndef CAIRN_SQL_PARTS_H
+#define CAIRN_SQL_PARTS_H
+
+#include "sql_routine.h"
+
+/* A part can depend on the kinds after its own, so they are removed in this order. */
+enum sql_part_kind {
+    SQL_PART_TRIGGER,
+    SQL_PART_FOREIGN_KEY,
+    SQL_PART_DEFAULT,
+    SQL_PART_CHECK,
+    SQL_PART_INDEX,
+    SQL_PART_COLUMN,
+    SQL_PART_WHOLE
+};
+
+/* Something that can be dropped by itself. */
+struct sql_part {
+    uint64_t id; /* of the descriptor */
+    enum sql_part_kind kind;
+    uint32_t place; /* in the descriptor's list of that kind; a default has that of its column */
+};
+
+static inline struct sql_part sql_whole(uint64_t id) {
+    return (struct sql_part){id, SQL_PART_WHOLE, 0};
+}
+
+/* Is `inner` the same as `outer`, or a part of it? */
+static inline bool sql_part_contains(struct sql_part outer, struct sql_part inner) {
+    return outer.id == inner.id && (outer.kind == SQL_PART_WHOLE ||
+                                    (outer.kind == inner.kind && outer.place == inner.place));
+}
+
+/* False if the table has no constraint of this name. */
+bool sql_table_find_constraint(const struct sql_table *table, const char *name,
+                               struct sql_part *out);
+
+/* A copy with its own lists of parts, which SQL_EDIT makes writable. */
+struct sql_table *sql_table_copy(struct arena *arena, const struct sql_table *table);
+#define SQL_EDIT(type, member) ((type *)(uintptr_t) & (member))
+/* These two change a copy. Nothing may depend on the removed part, and later places shift. A
+ * primary key is replaced by the hidden one, so the caller must rewrite the rows. */
+void sql_table_remove(struct arena *arena, struct sql_table *copy, struct sql_part part);
+/* NULL keeps the schema or the name. */
+void sql_table_rename(struct arena *arena, struct sql_table *copy, const char *schema,
+                      const char *name);
+/* As statements write it. A function's descriptor has another name (sql_routine_key). */
+const char *sql_object_name(const struct sql_table *object);
+/* Adjusts keys and indexes after a column was inserted (1) or removed (-1) at `place`. */
+void sql_table_shift_columns(struct sql_table *copy, uint32_t place, int by);
+
+/* ---- stored texts ---------------------------------------------------------------------------- */
+
+enum sql_text_form {
+    SQL_TEXT_RULE,      /* a default, generated column, check, index key or predicate */
+    SQL_TEXT_QUERY,     /* of a view */
+    SQL_TEXT_BODY,      /* the query of a function that was written as RETURN expression */
+    SQL_TEXT_ARGUMENT,  /* the default of a function's argument */
+    SQL_TEXT_CONDITION, /* the WHEN of a trigger */
+};
+
+struct sql_text {
+    struct sql_part part;
+    enum sql_text_form form;
+    const char **text;            /* points into the descriptor; writable if that is a copy */
+    enum sql_type type;           /* to which its value is assigned, or UNKNOWN */
+    const struct sql_expr *bound; /* of a rule that can use columns, in a decoded descriptor */
+};
+
+struct sql_texts {
+    struct sql_text *items;
+    size_t count;
+};
+
+/* Every text whose names were resolved when it was defined; so no quoted function body. A query or
+ * body comes first. */
+struct sql_texts sql_table_texts(struct arena *arena, const struct sql_table *table);
+/* Binds a text only to fill in build->expansions. May suspend. */
+enum status sql_bind_stored(struct sql_build *build, const struct sql_catalog *catalog,
+                            const struct sql_table *table, const struct sql_text *text,
+                            struct sql_error *error) MUST_CHECK;
+
+#endif

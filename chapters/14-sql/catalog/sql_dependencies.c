@@ -1,0 +1,269 @@
+/* sql_dependencies.c - see sql_dependencies.h. */
+#include "sql_dependencies.h"
+
+#include <stdlib.h>
+
+#include "sql_ast_walk.h"
+#include "sql_catalog_codec.h"
+#include "sql_parser.h"
+
+/* Has either a graph, or a view and a list. */
+struct collector {
+    const struct sql_graph *graph;
+    struct sql_catalog_view *view;
+    struct sql_dependencies list;
+    const struct sql_table *table;
+    struct sql_part part; /* whose dependencies are being added */
+    struct arena *arena;
+    struct sql_error *error;
+};
+
+static int compare_ids(const void *id, const void *node) {
+    uint64_t left = *(const uint64_t *)id, right = ((const struct sql_graph_node *)node)->table->id;
+    return (left > right) - (left < right);
+}
+
+struct sql_graph_node *sql_graph_find(const struct sql_graph *graph, uint64_t id) {
+    return bsearch(&id, graph->nodes, graph->count, sizeof(*graph->nodes), compare_ids);
+}
+
+static void begin(struct collector *c, enum sql_part_kind kind, uint32_t place) {
+    c->part = (struct sql_part){c->table->id, kind, place};
+}
+
+static void add(struct collector *c, struct sql_part referenced, enum sql_strength strength) {
+    struct sql_graph_node *node = c->graph ? sql_graph_find(c->graph, referenced.id) : NULL;
+    struct sql_dependencies *list = node ? &node->dependents : &c->list;
+    if (c->graph ? !node : referenced.id == c->table->id) return;
+    for (size_t i = list->count; i-- > 0 && sql_part_contains(c->part, list->items[i].dependent);) {
+        if (list->items[i].strength == strength &&
+            sql_part_contains(list->items[i].referenced, referenced))
+            return;
+    }
+    ARENA_GROW(c->arena, list->items, list->count);
+    list->items[list->count++] = (struct sql_dependency){c->part, referenced, strength};
+}
+
+static void add_objects(struct collector *c, const uint64_t *ids, size_t count,
+                        enum sql_strength strength) {
+    for (size_t i = 0; i < count; i++)
+        add(c, sql_whole(ids[i]), strength);
+}
+
+static void add_type(struct collector *c, enum sql_type type) {
+    if (sql_type_enum(type))
+        add(c, sql_whole(sql_table_id(sql_type_enum(type))), SQL_DEPENDS_EMBEDDED);
+}
+
+static void add_columns(struct collector *c, const struct sql_table *table, const uint32_t *ids,
+                        size_t count, enum sql_strength strength) {
+    for (size_t i = 0; i < count; i++) {
+        for (uint32_t place = 0; place < table->column_count; place++) {
+            if (table->columns[place].id == ids[i])
+                add(c, (struct sql_part){table->id, SQL_PART_COLUMN, place}, strength);
+        }
+    }
+}
+
+/* Of all the parts of a table that use a column, only a generated column needs CASCADE. */
+static void add_own_column(struct collector *c, uint32_t place) {
+    add(c, (struct sql_part){c->table->id, SQL_PART_COLUMN, place},
+        c->part.kind == SQL_PART_COLUMN ? SQL_DEPENDS_NORMAL : SQL_DEPENDS_AUTO);
+}
+
+/* ---- the rules of a table -------------------------------------------------------------------- */
+
+/* `id` is 0 if the table has no copy of the object yet. */
+static enum status add_named(struct collector *c, uint64_t id, const char *schema,
+                             const char *name) {
+    struct sql_catalog_name found = {.table_id = id};
+    if (!schema || strcmp(schema, "pg_catalog") == 0 || strcmp(schema, "information_schema") == 0)
+        return STATUS_OK;
+    if (id == 0 && c->view) TRY(sql_catalog_read_name(c->view, schema, name, &found, c->error));
+    add(c, sql_whole(found.table_id), SQL_DEPENDS_EMBEDDED);
+    return STATUS_OK;
+}
+
+static enum status visit_name(void *arg, const struct ast_expr *node) {
+    struct collector *c = arg;
+    const struct sql_table *table = c->table;
+    uint64_t id = 0;
+    if (node->kind == AST_CAST && node->type->schema) {
+        struct sql_enum_key key = {.schema = node->type->schema, .name = node->type->name};
+        const struct sql_enum *type = sql_enum_search(table->enums, table->enum_count, key);
+        return add_named(c, type ? sql_table_id(type->type) : 0, key.schema, key.name);
+    }
+    /* Dumps qualify these two built-in functions with a schema of the user's. */
+    if (node->kind != AST_CALL || !node->schema || strcmp(node->name, "gen_random_uuid") == 0 ||
+        strcmp(node->name, "uuid_generate_v4") == 0)
+        return STATUS_OK;
+    for (uint32_t i = 0; i < table->routine_count; i++) {
+        const RoutineDescriptor *routine = table->routines[i];
+        if (strcmp(routine->name, node->name) == 0 && strcmp(routine->schema, node->schema) == 0)
+            id = routine->id;
+    }
+    return add_named(c, id, node->schema, sql_routine_key(c->arena, node->name));
+}
+
+static bool visit_column(void *collector, struct sql_expr *node) {
+    if (node->kind == SQL_EXPR_COLUMN) add_own_column(collector, node->column.index);
+    return true;
+}
+
+static enum status collect_rule(struct collector *c, const struct sql_text *rule) {
+    struct ast_expr *parsed;
+    c->part = rule->part;
+    if (c->graph && rule->bound)
+        (void)sql_expr_walk(SQL_EDIT(struct sql_expr, *rule->bound), visit_column, c);
+    if (c->part.kind == SQL_PART_DEFAULT) {
+        const char *rest = *rule->text;
+        add_own_column(c, c->part.place);
+        for (uint64_t id = c->table->columns[c->part.place].sequence_id; id != 0;
+             id = sql_default_next_relation(&rest))
+            add(c, sql_whole(id), SQL_DEPENDS_NORMAL);
+    }
+    if (!strchr(*rule->text, '.')) return STATUS_OK; /* it would qualify any type or function */
+    TRY(sql_parse_expression(c->arena, slice_of_string(*rule->text), &parsed, c->error));
+    return ast_expr_walk(parsed, visit_name, c);
+}
+
+/* ---- a descriptor ---------------------------------------------------------------------------- */
+
+static void collect_keys(struct collector *c) {
+    const struct sql_table *table = c->table;
+    for (uint32_t i = table->key_name ? 0 : 1; i < table->index_count; i++) {
+        const struct sql_index *index = &table->indexes[i];
+        begin(c, SQL_PART_INDEX, i);
+        for (uint32_t k = 0; k < index->column_count; k++)
+            if (!index->columns[k].expression) add_own_column(c, index->columns[k].column);
+        for (uint32_t k = 0; k < index->included_count; k++)
+            add_own_column(c, index->included[k]);
+    }
+    for (uint32_t i = 0; i < table->foreign_key_count; i++) {
+        const struct sql_foreign_key *key = &table->foreign_keys[i];
+        const struct sql_graph_node *node = sql_graph_find(c->graph, key->parent_id);
+        begin(c, SQL_PART_FOREIGN_KEY, i);
+        add_columns(c, table, key->column_ids, key->column_count, SQL_DEPENDS_AUTO);
+        if (!node) continue;
+        const struct sql_table *parent = node->table;
+        const struct sql_index *index = sql_catalog_referred_index(parent, key, NULL);
+        add_columns(c, parent, key->parent_column_ids, key->column_count, SQL_DEPENDS_NORMAL);
+        if (!index) continue;
+        add(c, (struct sql_part){parent->id, SQL_PART_INDEX, (uint32_t)(index - parent->indexes)},
+            sql_catalog_referred_index(parent, key, index) ? SQL_DEPENDS_REPLACEABLE
+                                                           : SQL_DEPENDS_NORMAL);
+    }
+}
+
+static void collect_owner(struct collector *c) {
+    const struct sql_table *sequence = c->table;
+    const struct sql_graph_node *owner =
+        c->graph ? sql_graph_find(c->graph, sequence->owner_id) : NULL;
+    const struct sql_table_column *column =
+        owner ? sql_table_public_column(owner->table, sequence->owner_column_id) : NULL;
+    bool identity =
+        column && column->generation >= AST_IDENTITY && column->sequence_id == sequence->id;
+    if (owner)
+        add_columns(c, owner->table, &sequence->owner_column_id, 1,
+                    identity ? SQL_DEPENDS_INTERNAL : SQL_DEPENDS_AUTO);
+    else
+        add(c, sql_whole(sequence->owner_id), SQL_DEPENDS_AUTO);
+}
+
+/* The one place that knows where a descriptor refers to others. */
+static enum status collect(struct collector *c) {
+    const struct sql_table *table = c->table;
+    struct sql_texts texts = sql_table_texts(c->arena, table);
+    begin(c, SQL_PART_WHOLE, 0);
+    add_objects(c, table->uses, table->use_count, SQL_DEPENDS_NORMAL);
+    if (table->owner_id != 0) collect_owner(c);
+    if (table->kind == AST_FUNCTION) {
+        const RoutineDescriptor *routine = table->routines[0];
+        for (size_t i = 0; i < routine->n_args; i++)
+            add_type(c, sql_routine_type(routine->args[i]->type_oid));
+        add_type(c, sql_routine_type(routine->result_oid));
+        add_objects(c, routine->uses, routine->n_uses, SQL_DEPENDS_WEAK);
+    }
+    for (uint32_t i = table->column_count; i-- > 0;) { /* the order of PostgreSQL's messages */
+        if (!table->query) begin(c, SQL_PART_COLUMN, i);
+        add_type(c, table->columns[i].type.type);
+    }
+    for (size_t i = 0; i < texts.count; i++)
+        if (texts.items[i].form == SQL_TEXT_RULE) TRY(collect_rule(c, &texts.items[i]));
+    if (c->graph) collect_keys(c);
+    for (uint32_t i = 0; i < table->trigger_count; i++) {
+        const TriggerDescriptor *trigger = table->triggers[i];
+        begin(c, SQL_PART_TRIGGER, i);
+        add(c, sql_whole(trigger->function_id), SQL_DEPENDS_EMBEDDED);
+        add_columns(c, table, trigger->update_of, trigger->n_update_of, SQL_DEPENDS_NORMAL);
+        add_columns(c, table, trigger->condition_of, trigger->n_condition_of, SQL_DEPENDS_NORMAL);
+        add_objects(c, trigger->uses, trigger->n_uses, SQL_DEPENDS_WEAK);
+    }
+    return sql_arena_check(c->arena, c->error);
+}
+
+enum status sql_graph_build(struct arena *arena, struct sql_catalog_tables tables,
+                            struct sql_graph *out, struct sql_error *error) {
+    static const struct sql_table public = {
+        .kind = AST_SCHEMA, .id = SQL_PUBLIC_SCHEMA_ID, .schema = "", .name = "public"};
+    const struct sql_table **schemas =
+        ARENA_ARRAY(arena, const struct sql_table *, tables.count + 1);
+    size_t schema_count = 0;
+    out->count = tables.count + 1;
+    out->nodes = ARENA_ARRAY(arena, struct sql_graph_node, out->count);
+    for (size_t i = 0; i < out->count; i++) {
+        const struct sql_table *table = out->nodes[i].table =
+            i < tables.count ? tables.items[i] : &public;
+        assert(i == 0 || out->nodes[i - 1].table->id <= table->id);
+        if (table->kind == AST_SCHEMA) schemas[schema_count++] = table;
+    }
+    for (size_t i = 0; i < tables.count; i++) {
+        struct collector c = {
+            .graph = out, .table = tables.items[i], .arena = arena, .error = error};
+        begin(&c, SQL_PART_WHOLE, 0);
+        for (size_t s = 0; s < schema_count; s++) {
+            if (strcmp(schemas[s]->name, c.table->schema) == 0)
+                add(&c, sql_whole(schemas[s]->id), SQL_DEPENDS_NORMAL);
+        }
+        (void)pace_step(arena_pace(arena), schema_count + c.table->column_count);
+        TRY(collect(&c));
+    }
+    return STATUS_OK;
+}
+
+/* ---- embedded copies ------------------------------------------------------------------------- */
+
+static enum status embed(struct collector *c, struct sql_table *table, uint64_t id) {
+    struct sql_enum_key key = {.type = (enum sql_type)sql_table_oid(id)};
+    struct sql_table object = {0};
+    if (sql_table_routine(table, id) || sql_enum_search(table->enums, table->enum_count, key))
+        return STATUS_OK;
+    TRY(sql_catalog_read_uncached(c->view->txn, id, c->arena, &object, c->error));
+    if (sql_kind(object.kind)->rank <= sql_kind(table->kind)->rank) return STATUS_NOT_FOUND;
+    if (object.kind == AST_TYPE)
+        *SQL_EDIT(struct sql_enum, table->enums[table->enum_count++]) = object.enums[0];
+    else
+        table->routines[table->routine_count++] = object.routines[0];
+    return STATUS_OK;
+}
+
+enum status sql_catalog_link(struct sql_catalog_view *view, struct arena *arena,
+                             struct sql_table *table, struct sql_dependencies *out,
+                             struct sql_error *error) {
+    struct collector c = {.view = view, .table = table, .arena = arena, .error = error};
+    enum status status = collect(&c);
+    *out = c.list;
+    if (table->kind != AST_TYPE) {
+        table->enums = ARENA_ARRAY(arena, struct sql_enum, out->count);
+        table->enum_count = 0;
+    }
+    if (table->kind != AST_FUNCTION) {
+        table->routines = ARENA_ARRAY(arena, RoutineDescriptor *, out->count);
+        table->routine_count = 0;
+    }
+    for (size_t i = 0; i < out->count && status == STATUS_OK; i++) {
+        if (out->items[i].strength == SQL_DEPENDS_EMBEDDED)
+            status = embed(&c, table, out->items[i].referenced.id);
+    }
+    return status == STATUS_NOT_FOUND ? sql_error_from_status(error, STATUS_CONFLICT) : status;
+}

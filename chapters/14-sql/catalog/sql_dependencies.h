@@ -1,0 +1,60 @@
+/* sql_dependencies.h - what depends on what. DROP, RENAME and pg_depend use only this list.
+ *
+ * It is computed from the descriptors, each of which says what it needs. A query depends on whole
+ * relations here; which columns it uses is found by binding it (sql_ddl_text.h). */
+#ifndef CAIRN_SQL_DEPENDENCIES_H
+#define CAIRN_SQL_DEPENDENCIES_H
+
+#include "sql_catalog_store.h"
+#include "sql_parts.h"
+
+/* What dropping the referenced object does to the dependent. */
+enum sql_strength {
+    SQL_DEPENDS_NORMAL,      /* CASCADE drops it; otherwise the statement fails */
+    SQL_DEPENDS_EMBEDDED,    /* the same, and its descriptor holds a copy of the object */
+    SQL_DEPENDS_WEAK,        /* CASCADE drops it; otherwise it is left broken, with a warning */
+    SQL_DEPENDS_REPLACEABLE, /* CASCADE drops it; otherwise it uses an equivalent object */
+    SQL_DEPENDS_AUTO,        /* it is dropped silently */
+    SQL_DEPENDS_INTERNAL,    /* the same, and it cannot be dropped alone */
+};
+
+struct sql_dependency {
+    struct sql_part dependent, referenced;
+    enum sql_strength strength;
+};
+
+struct sql_dependencies {
+    struct sql_dependency *items;
+    size_t count;
+};
+
+struct sql_graph_node {
+    const struct sql_table *table;
+    struct sql_dependencies dependents; /* of the object and its parts, in order of their IDs */
+    struct sql_table *changed;          /* for the caller: its new descriptor, or NULL */
+    bool dropped;                       /* for the caller */
+};
+
+/* The schema public has no descriptor, but it has a node. */
+#define SQL_PUBLIC_SCHEMA_ID (SQL_SYSTEM_TABLES + 2200)
+
+struct sql_graph {
+    struct sql_graph_node *nodes; /* in order of IDs */
+    size_t count;
+};
+
+/* The dependencies among decoded descriptors, which are in order of IDs. Lives in the arena. */
+enum status sql_graph_build(struct arena *arena, struct sql_catalog_tables tables,
+                            struct sql_graph *out, struct sql_error *error) MUST_CHECK;
+/* NULL if there is none. */
+struct sql_graph_node *sql_graph_find(const struct sql_graph *graph, uint64_t id);
+
+/* For a descriptor that is about to be stored: lists the other objects that it needs, except for
+ * its schema and the parents of its foreign keys, and renews its copies of them. A descriptor is
+ * thus decoded without further reads, and its fence covers its types and functions. CONFLICT if one
+ * of those has been dropped. May suspend. */
+enum status sql_catalog_link(struct sql_catalog_view *view, struct arena *arena,
+                             struct sql_table *table, struct sql_dependencies *out,
+                             struct sql_error *error) MUST_CHECK;
+
+#endif

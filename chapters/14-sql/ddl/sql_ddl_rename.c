@@ -1,0 +1,166 @@
+/* sql_ddl_rename.c - RENAME TO and SET SCHEMA for every kind of object, and storing an object
+ * together with the descriptors that name it or embed it.
+ *
+ * A rename binds the texts of all dependents under the old names, edits them, stores everything,
+ * and binds them again to prove that they mean the same. */
+#include "feature_level.h"
+#include "sql_access.h"
+#include "sql_ddl_global.h"
+#include "sql_ddl_text.h"
+#include "sql_system.h"
+
+/* What happens to one node of the graph. */
+struct revision {
+    struct sql_table *copy; /* NULL: it is not affected */
+    bool must_store;
+    struct sql_texts texts;
+    uint64_t *meanings; /* of the texts, before the change */
+};
+
+/* Indirect dependents count too: a query can spell an enum label that it knows through a table. */
+static enum status affect(struct ddl *ddl, const struct sql_graph *graph,
+                          struct revision *revisions, const struct sql_graph_node *node,
+                          bool renames) {
+    struct revision *revision = &revisions[node - graph->nodes];
+    if (revision->copy) return STATUS_OK;
+    revision->copy = sql_table_copy(ddl->arena, node->changed ? node->changed : node->table);
+    revision->must_store = node->changed != NULL;
+    TRY(sql_stack_check(ddl->error));
+    TRY(ddl_watch(ddl, node->table->id));
+    for (size_t i = 0; i < node->dependents.count; i++) {
+        const struct sql_dependency *edge = &node->dependents.items[i];
+        if (renames ? edge->dependent.kind != SQL_PART_FOREIGN_KEY
+                    : edge->strength == SQL_DEPENDS_EMBEDDED)
+            TRY(affect(ddl, graph, revisions, sql_graph_find(graph, edge->dependent.id), renames));
+    }
+    return STATUS_OK;
+}
+
+static enum status edit_texts(struct ddl *ddl, const struct sql_graph *graph,
+                              const struct sql_table *old, struct revision *revision) {
+    revision->texts = sql_table_texts(ddl->arena, revision->copy);
+    revision->meanings = ARENA_ARRAY(ddl->arena, uint64_t, revision->texts.count);
+    for (size_t i = 0; i < revision->texts.count; i++) {
+        struct ddl_binding binding = {.changes = graph};
+        TRY(ddl_bind_text(ddl, old, &revision->texts.items[i], &binding));
+        revision->meanings[i] = binding.meaning;
+        if (!binding.edited) continue;
+        *revision->texts.items[i].text = binding.edited;
+        revision->must_store = true;
+    }
+    return revision->must_store ? sql_alter_refuse_busy(old, ddl->error) : STATUS_OK;
+}
+
+/* The table's own name, or with `index` >= 0 that of an index. */
+static enum status move_name(struct ddl *ddl, const struct sql_table *old,
+                             const struct sql_table *table, int index) {
+    const char *from = index < 0 ? old->name : old->indexes[index].name;
+    const char *to = index < 0 ? table->name : table->indexes[index].name;
+    struct sql_catalog_name what = {old->id, index < 0 ? 0 : old->indexes[index].id};
+    if (!from || (strcmp(from, to) == 0 && strcmp(old->schema, table->schema) == 0))
+        return STATUS_OK;
+    TRY(ddl_require_free(ddl, table->kind, table->schema, to));
+    TRY(sql_catalog_write_name(ddl->catalog, old->schema, from, NULL, ddl->error));
+    return sql_catalog_write_name(ddl->catalog, table->schema, to, &what, ddl->error);
+}
+
+static enum status store(struct ddl *ddl, const struct sql_graph *graph, struct revision *revisions,
+                         size_t at) {
+    const struct sql_graph_node *node = &graph->nodes[at];
+    const struct sql_table *table = revisions[at].copy;
+    for (int index = -1; index < (int)table->index_count; index++)
+        TRY(move_name(ddl, node->table, table, index));
+    for (size_t i = 0; i < node->dependents.count; i++) {
+        const struct sql_dependency *edge = &node->dependents.items[i];
+        if (edge->strength == SQL_DEPENDS_EMBEDDED)
+            revisions[sql_graph_find(graph, edge->dependent.id) - graph->nodes].must_store = true;
+    }
+    TRY(sql_catalog_change_table(ddl->catalog, table, ddl->error));
+    /* Its rules must still bind without the catalog. */
+    return sql_catalog_view_read_id(ddl->catalog, table->id, &table, ddl->error);
+}
+
+static enum status prove(struct ddl *ddl, const struct revision *revision) {
+    for (size_t i = 0; i < revision->texts.count; i++) {
+        struct ddl_binding now = {0};
+        TRY(ddl_bind_text(ddl, revision->copy, &revision->texts.items[i], &now));
+        if (revision->meanings[i] != 0 && now.meaning != revision->meanings[i])
+            TRY(ddl_lose_meaning(ddl, revision->copy, &revision->texts.items[i]));
+    }
+    return STATUS_OK;
+}
+
+enum status ddl_store_changes(struct ddl *ddl, const struct sql_graph *graph, bool renames) {
+    struct revision *revisions = ARENA_ARRAY(ddl->arena, struct revision, graph->count);
+    for (size_t i = 0; i < graph->count; i++)
+        if (graph->nodes[i].changed) TRY(affect(ddl, graph, revisions, &graph->nodes[i], renames));
+    for (size_t i = 0; renames && i < graph->count; i++)
+        if (revisions[i].copy) TRY(edit_texts(ddl, graph, graph->nodes[i].table, &revisions[i]));
+    for (int rank = SQL_RANK_MAX; rank >= 0; rank--) {
+        for (size_t i = 0; i < graph->count; i++) {
+            if (revisions[i].must_store && sql_kind(graph->nodes[i].table->kind)->rank == rank)
+                TRY(store(ddl, graph, revisions, i));
+        }
+    }
+    sql_system_forget(ddl->context); /* its snapshots have the old names */
+    for (size_t i = 0; i < graph->count; i++)
+        TRY(prove(ddl, &revisions[i]));
+    return STATUS_OK;
+}
+
+enum status ddl_store(struct ddl *ddl, struct sql_table *changed) {
+    struct sql_graph graph;
+    if (sql_kind(changed->kind)->rank == 0)
+        return sql_catalog_change_table(ddl->catalog, changed, ddl->error);
+    TRY(ddl_read_graph(ddl, changed, &graph));
+    sql_graph_find(&graph, changed->id)->changed = changed;
+    return ddl_store_changes(ddl, &graph, false);
+}
+
+/* ---- the statements -------------------------------------------------------------------------- */
+
+static enum status check_move(struct ddl *ddl, const struct sql_table *object, const char *schema) {
+    if (object->owner_id != 0)
+        return sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                             "cannot move an owned sequence into another schema");
+    if (ddl_is_temporary(object) || strncmp(schema, "pg_temp", strlen("pg_temp")) == 0)
+        return sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                             "cannot move objects into or out of temporary schemas");
+    return ddl_choose_schema(ddl, &(struct ast_relation){.schema = schema}, false, &schema);
+}
+
+static enum status begin_schema_rename(struct ddl *ddl, const struct sql_table *schema,
+                                       const char *name) {
+    struct sql_catalog_tables validated; /* nothing may be added to the schema meanwhile */
+    if (ddl_is_temporary(schema))
+        return sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                             "cannot rename a temporary schema");
+    TRY(ddl_check_schema_name(ddl, name));
+    TRY(ddl_find_all(ddl, schema->name, &validated));
+    /* A new version of the globals makes sessions look for "$user" again. */
+    if (!feature_enabled(ddl->context->server->options.features, FEATURE_LEVEL_1)) return STATUS_OK;
+    return sql_globals_begin_change(ddl->context, ddl->error);
+}
+
+enum status ddl_rename(struct ddl *ddl, const struct sql_table *object, const char *schema,
+                       const char *name) {
+    bool is_schema = object->kind == AST_SCHEMA;
+    struct sql_table *renamed = sql_table_copy(ddl->arena, object);
+    struct sql_graph graph;
+    sql_table_rename(ddl->arena, renamed, schema, name);
+    TRY(schema ? check_move(ddl, object, schema)
+               : ddl_require_free(ddl, object->kind, object->schema, renamed->name));
+    if (is_schema) TRY(begin_schema_rename(ddl, object, name));
+    TRY(ddl_lock(ddl, object, AST_LOCK_ACCESS_EXCLUSIVE));
+    TRY(ddl_read_graph(ddl, object, &graph));
+    sql_graph_find(&graph, object->id)->changed = renamed;
+    /* A schema takes its contents along, and a table its sequences. */
+    for (struct sql_graph_node *node = graph.nodes; node < graph.nodes + graph.count; node++) {
+        if (is_schema ? strcmp(node->table->schema, object->name) != 0
+                      : !schema || node->table->owner_id != object->id)
+            continue;
+        node->changed = sql_table_copy(ddl->arena, node->table);
+        sql_table_rename(ddl->arena, node->changed, is_schema ? name : schema, NULL);
+    }
+    return ddl_store_changes(ddl, &graph, true);
+}

@@ -1,0 +1,108 @@
+/* sql_system_depend.c - pg_depend and pg_rewrite, by which pg_dump puts objects in order. */
+#include "mem.h"
+#include "sql_dependencies.h"
+#include "sql_system_globals.h"
+
+/* PostgreSQL's ObjectAddress. An `oid` of 0 stands for a part that the catalogs do not show. */
+struct address {
+    uint32_t class, oid, column;
+};
+
+static struct address constraint_address(const struct sql_system *system, uint32_t table_oid,
+                                         const char *name) {
+    const struct system_constraint *found;
+    uint32_t oid = table_oid + 255;
+    while ((found = system_find_constraint(system, oid)) && strcmp(found->name, name) != 0)
+        oid--;
+    return (struct address){OID_PG_CONSTRAINT, found ? oid : 0, 0};
+}
+
+static struct address address_of(const struct sql_system *system, const struct sql_table *table,
+                                 struct sql_part part) {
+    uint32_t oid = sql_table_oid(part.id);
+    switch (part.kind) {
+    case SQL_PART_TRIGGER:
+        return (struct address){OID_PG_TRIGGER, oid + 1 + part.place, 0};
+    case SQL_PART_FOREIGN_KEY:
+        return constraint_address(system, oid, table->foreign_keys[part.place].name);
+    case SQL_PART_CHECK:
+        return constraint_address(system, oid, table->checks[part.place].name);
+    case SQL_PART_INDEX:
+        oid = system_index_oid(part.id, table->indexes[part.place].id);
+        return (struct address){OID_PG_CLASS, system_find_relation(system, oid) ? oid : 0, 0};
+    case SQL_PART_WHOLE:
+        return (struct address){sql_kind(table->kind)->class_oid, oid, 0};
+    default:
+        break;
+    }
+    const struct sql_table_column *column = &table->columns[part.place];
+    if (!sql_column_is_visible(column)) return (struct address){0};
+    if (part.kind == SQL_PART_COLUMN) return (struct address){OID_PG_CLASS, oid, column->id};
+    return (struct address){
+        OID_PG_ATTRDEF,
+        column->generation == AST_DEFAULTED ? system_default_oid(oid, column->id) : 0, 0};
+}
+
+static void add_row(struct system_rows *rows, struct address from, struct address to,
+                    const char *type) {
+    if (from.oid != 0 && to.oid != 0)
+        ROW(rows, number(from.class), number(from.oid), number(from.column), number(to.class),
+            number(to.oid), number(to.column), text(type));
+}
+
+/* The dependencies of a view's query belong to its rule, which has the view's OID. */
+static void add_dependency(struct system_rows *rows, const struct sql_table *dependent,
+                           const struct sql_table *referenced, const struct sql_dependency *edge) {
+    struct address from = address_of(rows->system, dependent, edge->dependent);
+    struct address to = address_of(rows->system, referenced, edge->referenced);
+    struct address key = {OID_PG_CONSTRAINT, system_index_oid(referenced->id, SQL_PRIMARY_INDEX_ID),
+                          0};
+    if (edge->dependent.kind == SQL_PART_INDEX &&
+        dependent->indexes[edge->dependent.place].constraint)
+        from.class = OID_PG_CONSTRAINT;
+    if (dependent->query && edge->strength == SQL_DEPENDS_NORMAL && referenced->kind != AST_SCHEMA)
+        from.class = OID_PG_REWRITE;
+    add_row(rows, from, to,
+            edge->strength == SQL_DEPENDS_INTERNAL ? "i"
+            : edge->strength == SQL_DEPENDS_AUTO   ? "a"
+                                                   : "n");
+    /* A dump makes keys last, and defers a query that needs one. */
+    if (dependent->needs_keys && referenced->key_name) add_row(rows, from, key, "n");
+}
+
+static void list_dependencies(struct system_rows *rows) {
+    struct sql_graph graph;
+    rows->status = sql_graph_build(&rows->system->arena, rows->system->stored, &graph, rows->error);
+    for (size_t n = 0; rows->status == STATUS_OK && n < graph.count; n++) {
+        const struct sql_graph_node *node = &graph.nodes[n];
+        uint32_t oid = sql_table_oid(node->table->id);
+        if (node->table->query)
+            add_row(rows, (struct address){OID_PG_REWRITE, oid, 0},
+                    (struct address){OID_PG_CLASS, oid, 0}, "i");
+        for (size_t i = 0; i < node->dependents.count; i++) {
+            const struct sql_dependency *edge = &node->dependents.items[i];
+            add_dependency(rows, sql_graph_find(&graph, edge->dependent.id)->table, node->table,
+                           edge);
+        }
+    }
+}
+
+static void list_rules(struct system_rows *rows) {
+    for (size_t i = 0; i < rows->system->stored.count; i++) {
+        const struct sql_table *view = rows->system->stored.items[i];
+        if (view->query)
+            ROW(rows, number(sql_table_oid(view->id)), number(sql_table_oid(view->id)));
+    }
+}
+
+static const struct system_table tables[] = {
+    {2608, "pg_depend",
+     "classid oid, objid, objsubid int4, refclassid oid, refobjid, refobjsubid int4, deptype char",
+     list_dependencies},
+    {OID_PG_REWRITE, "pg_rewrite",
+     "oid oid, rulename name=_RETURN, ev_class oid, ev_type char=1, ev_enabled=O, "
+     "is_instead bool=t, ev_qual pg_node_tree=NULL, ev_action=NULL",
+     list_rules},
+};
+
+const struct system_schema system_depend = {"pg_catalog", tables, ARRAY_LEN(tables)};

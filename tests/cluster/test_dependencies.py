@@ -1,0 +1,52 @@
+"""Renames and drops of objects that others use: on several nodes, beside other sessions, and at feature level 3."""
+from cairntest.check import equal, fails, test
+from cairntest.processes import Cluster
+
+SCHEMA = """
+    CREATE SCHEMA s; CREATE TYPE s.mood AS ENUM ('ok'); CREATE FUNCTION s.one() RETURNS int RETURN 1;
+    CREATE TABLE s.t (id serial PRIMARY KEY, a int DEFAULT s.one(), b int DEFAULT 2, m s.mood DEFAULT 'ok'::s.mood);
+    CREATE VIEW v AS SELECT a, m FROM s.t; CREATE FUNCTION first_a() RETURNS int RETURN (SELECT min(a) FROM s.t);
+    INSERT INTO s.t DEFAULT VALUES"""
+
+
+@test
+def other_nodes_and_transactions_notice_a_rename():
+    with Cluster() as cluster, cluster[1].connect() as sql, cluster[2].connect() as other:
+        sql.run(SCHEMA)
+        other.run("PREPARE look AS SELECT concat(a, m, first_a()) FROM v")
+        for old, new in ("s", "r"), ("r", "s"):
+            other.run(f"EXECUTE look; SELECT {old}.one(), 'ok'::{old}.mood FROM {old}.t")
+            sql.run(f"ALTER SCHEMA {old} RENAME TO {new}")
+            equal("1ok1", other.query("EXECUTE look").value)
+            fails("42P01", lambda: other.run(f"TABLE {old}.t"))
+        for change, addition in (("SCHEMA s", "TABLE s.{} ()"), ("TYPE r.mood", "VIEW {} AS SELECT 'r.mood'::regtype"),
+                                 ("FUNCTION r.one", "FUNCTION {}() RETURNS int RETURN r.one()")):
+            rename, create = f"ALTER {change} RENAME TO r", f"CREATE {addition}".format
+            orders = [(rename, create("early")), (create("late"), rename)]
+            for first, second in orders[change == "SCHEMA s":]:  # CREATE waits for an open ALTER SCHEMA
+                sql.run(f"BEGIN; {first}")
+                other.run(second)
+                fails("40001", lambda: sql.run("COMMIT"))
+
+
+@test
+def a_drop_below_a_return_body_is_accepted_with_a_warning():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        sql.run(SCHEMA + "; DROP VIEW v; ALTER TABLE s.t RENAME a TO z")
+        for drop, sqlstate in ("ALTER TABLE s.t DROP z", "42703"), ("DROP TABLE s.t", "42P01"):
+            sql.notices.clear()
+            sql.run(drop)
+            equal([("WARNING", "2BP01")], [(notice["S"], notice["C"]) for notice in sql.notices])
+            fails(sqlstate, lambda: sql.run("SELECT first_a()"))
+
+
+@test
+def level_3_renames_but_stores_no_new_comments_or_dependencies():
+    with Cluster(nodes=1, flags=["--max-feature-level=3"]) as cluster, cluster[1].connect() as sql:
+        sql.run(SCHEMA)
+        for target in "INDEX s.t_pkey", "CONSTRAINT t_pkey ON s.t":
+            fails("0A000", lambda: sql.run(f"COMMENT ON {target} IS 'key'"), "feature level")
+        equal(None, sql.query("SELECT pg_get_function_sqlbody('first_a'::regproc)").value)
+        equal("1", sql.query("SELECT count(*) FROM pg_depend WHERE objid = 'first_a'::regproc").value)  # its schema
+        sql.run("ALTER SCHEMA s RENAME TO r; INSERT INTO r.t DEFAULT VALUES")
+        equal("2", sql.query("SELECT sum(a) FROM v").value)
