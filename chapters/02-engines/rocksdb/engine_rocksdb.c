@@ -16,6 +16,8 @@ enum {
     TINY_BUFFER_BYTES = 1024 * 1024,
     WRITE_BUFFER_DEFAULT = 32 * 1024 * 1024,
     CACHE_DEFAULT = 64 * 1024 * 1024,
+    SHARD_BYTES_MIN = 32 * 1024 * 1024, /* of the cache */
+    SHARD_BITS_MAX = 6,
     WRITE_BUFFERS = 3,
     BACKGROUND_JOBS = 2,
     BLOOM_BITS_PER_KEY = 10, /* about 1 percent of false positives */
@@ -369,15 +371,21 @@ static uint64_t db_size_estimate(struct engine *base, struct slice start, struct
 /* ---- life ----------------------------------------------------------------------------------- */
 
 /* As text, because the C API has no call for prepopulate_block_cache: what a flush writes stays in
- * the cache, so that reads without waiting find it. */
+ * the cache, so that reads without waiting find it. README.md explains the rest, under "Wide
+ * values". */
 static enum status set_table_options(struct engine_rocksdb *engine, size_t cache_bytes,
                                      struct error *error) {
-    char text[256];
+    char text[512];
     char *message = NULL;
+    int shard_bits = SHARD_BITS_MAX;
+    while (shard_bits > 0 && cache_bytes >> shard_bits < SHARD_BYTES_MIN)
+        shard_bits--;
     snprintf(text, sizeof(text),
-             "block_based_table_factory={block_cache=%zu;block_size=%d;"
+             "block_based_table_factory={block_cache={capacity=%zu;num_shard_bits=%d};"
+             "block_size=%d;block_size_deviation=99;"
+             "index_type=kBinarySearchWithFirstKey;index_shortening=kNoShortening;"
              "filter_policy=bloomfilter:%d:false;prepopulate_block_cache=kFlushOnly}",
-             cache_bytes, BLOCK_BYTES, BLOOM_BITS_PER_KEY);
+             cache_bytes, shard_bits, BLOCK_BYTES, BLOOM_BITS_PER_KEY);
     rocksdb_options_t *options = rocksdb_options_create();
     rocksdb_get_options_from_string(engine->options, text, options, &message);
     rocksdb_options_destroy(engine->options);

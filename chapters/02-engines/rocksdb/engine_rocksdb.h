@@ -30,9 +30,10 @@ struct garbage {
     /* Since the last flush was started: */
     uint64_t written_bytes;
     bool any_range;
+    uint64_t deletions; /* of single keys */
     /* Since a compaction was last planned: */
     uint64_t keys;        /* deleted one by one */
-    uint64_t table_bytes; /* under deleted ranges; an estimate */
+    uint64_t table_bytes; /* of those keys and under deleted ranges; an estimate */
     atomic_uint rounds;   /* of compaction that are still to come, one after each flush */
     /* An estimate of what survives those rounds, plus all that was written since. 0: unknown. */
     _Atomic uint64_t surviving_bytes;

@@ -13,6 +13,8 @@ enum {
     GARBAGE_SHARE = 4,
     LITTLE_BYTES = 256 * 1024,
     FEW_KEYS = 4096,
+    MEASURED_KEYS = 1024,
+    KEYS_PER_SAMPLE = 31,             /* a prime, because tombstones and values alternate */
     MEMTABLE_BYTES = 8 * 1024 * 1024, /* beyond this it slows scans down, whatever the tables */
     /* Deleted ranges are also in the way by their number: so many, and one per MiB of tables. */
     MANY_RANGES = 64,
@@ -68,6 +70,20 @@ enum status engine_rocksdb_reserve_writable(struct engine *base) {
 
 /* ---- what was deleted ----------------------------------------------------------------------- */
 
+/* A deletion does not say how wide the value was. RocksDB's estimate is the size of a block for its
+ * last key and zero for the others, which adds up correctly. It costs a search of the indexes, so
+ * after the first keys only a sample is measured. */
+static uint64_t estimate_deleted_bytes(struct engine_rocksdb *engine, struct slice key) {
+    uint64_t weight = ++engine->garbage.deletions <= MEASURED_KEYS ? 1 : KEYS_PER_SAMPLE;
+    if (engine->garbage.deletions % weight != 0) return 0;
+    struct buf end = BUF_INIT;
+    buf_append_slice(&end, key);
+    buf_append_byte(&end, 0);
+    uint64_t bytes = engine_size_estimate(&engine->base, key, buf_slice(&end));
+    buf_deinit(&end);
+    return bytes * weight;
+}
+
 void engine_rocksdb_note_garbage(struct engine_rocksdb *engine, const struct write_batch *batch) {
     struct garbage *garbage = &engine->garbage;
     struct slice rest = write_batch_encoded(batch);
@@ -76,6 +92,7 @@ void engine_rocksdb_note_garbage(struct engine_rocksdb *engine, const struct wri
     while (write_batch_next(&rest, &op)) {
         if (op.kind == WRITE_DELETE) {
             garbage->keys++;
+            garbage->table_bytes += estimate_deleted_bytes(engine, op.key);
         } else if (op.kind == WRITE_DELETE_RANGE) {
             garbage->any_range = true;
             uint64_t bytes = engine_size_estimate(&engine->base, op.key, op.value);
@@ -144,20 +161,20 @@ static void assign_large_ranges(struct garbage *garbage) {
     write_batch_deinit(&all);
 }
 
-/* A round takes the deletions one level down, and what they hide may lie on the lowest. */
+/* A round takes the deletions one level down, and what they hide may lie on the lowest. The first
+ * round may take them to a level that is still empty. */
 void engine_rocksdb_plan_room(struct engine_rocksdb *engine) {
     if (engine->flushes == 1) assign_large_ranges(&engine->garbage);
     if (atomic_load(&engine->garbage.surviving_bytes) > 0)
         atomic_fetch_add(&engine->garbage.surviving_bytes, engine->garbage.written_bytes);
-    engine->garbage.written_bytes = 0;
+    engine->garbage.written_bytes = engine->garbage.deletions = 0;
     engine->garbage.any_range = false;
     if (!tables_hold_garbage(engine)) return;
     uint64_t tables = property(engine, "rocksdb.live-sst-files-size");
     uint64_t deleted = engine->garbage.table_bytes < tables ? engine->garbage.table_bytes : tables;
     atomic_store(&engine->garbage.surviving_bytes, tables - deleted + 1);
     engine->garbage.table_bytes = engine->garbage.keys = 0;
-    unsigned levels = count_lower_levels(engine);
-    atomic_store(&engine->garbage.rounds, levels > 0 ? levels : 1);
+    atomic_store(&engine->garbage.rounds, count_lower_levels(engine) + 1);
 }
 
 /* In all tables; the C API has them in a text only. */

@@ -180,14 +180,15 @@ static void forget(struct evaluation *evaluation, struct mvcc_store *mvcc, struc
 
 /* Looks at the next few fences, round and round, and forgets those that no snapshot meets any more:
  * the collector of old versions says how far that is. */
-static void sweep(struct evaluation *evaluation, struct mvcc_store *mvcc) {
+void mvcc_fences_sweep(struct evaluation *evaluation, struct mvcc_store *mvcc, size_t raised) {
+    if (raised == 0 || evaluation->rehearsal) return;
     struct buf *swept = &mvcc->fences.swept;
     uint8_t behind[STORE_LOCAL_KEY_BYTES];
     if (swept->len == 0) put_floor_key(swept, mvcc);
     put_u8(swept, 0); /* the very next key */
     struct engine_iterator *it = fences_between(
         mvcc, buf_slice(swept), store_local_key(store_range(mvcc->store), 's' + 1, behind));
-    for (int i = 0; i < SWEPT_PER_RAISE && engine_iterator_valid(it); i++) {
+    for (size_t i = 0; i < SWEPT_PER_RAISE * raised && engine_iterator_valid(it); i++) {
         struct slice key = engine_iterator_key(it);
         if (version_of(key) <= mvcc->threshold.allowed) forget(evaluation, mvcc, key);
         buf_clear(swept);
@@ -207,5 +208,4 @@ void mvcc_fence_raise(struct evaluation *evaluation, struct mvcc_store *mvcc, st
     buf_deinit(&key);
     if (evaluation->rehearsal) return;
     (void)memtable_remove(mvcc->fences.known, prefix);
-    sweep(evaluation, mvcc);
 }

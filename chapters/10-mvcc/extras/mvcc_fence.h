@@ -60,5 +60,7 @@ enum status mvcc_fences_check(const struct evaluation *evaluation, const struct 
 /* evaluate, of a write under the latch. */
 void mvcc_fence_raise(struct evaluation *evaluation, struct mvcc_store *mvcc, struct slice prefix,
                       hlc_timestamp timestamp);
+/* Once for a command that has raised so many: deletes old fences, with a single seek. */
+void mvcc_fences_sweep(struct evaluation *evaluation, struct mvcc_store *mvcc, size_t raised);
 
 #endif

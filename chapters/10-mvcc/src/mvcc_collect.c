@@ -16,6 +16,7 @@ enum {
     MAX_STEPS = 4,      /* over versions of one key, before seeking */
     MAX_SINGLES = 16    /* deleted one by one: a range costs every later reader a little */
 };
+enum { BYTES_PER_MOVE = 1024 };
 
 /* ---- the threshold -------------------------------------------------------------------------- */
 
@@ -135,8 +136,15 @@ static bool current(struct walk *walk, hlc_timestamp *version, bool *deletion) {
     return slice_equal(prefix, buf_slice(&walk->prefix));
 }
 
-static void next(struct walk *walk) {
+/* Passing a wide version costs as much as passing many narrow ones. */
+static void count_move(struct walk *walk) {
     walk->moves++;
+    if (engine_iterator_valid(walk->it))
+        walk->moves += engine_iterator_value(walk->it).len / BYTES_PER_MOVE;
+}
+
+static void next(struct walk *walk) {
+    count_move(walk);
     (void)engine_iterator_next(walk->it);
 }
 
@@ -144,7 +152,7 @@ static void seek(struct walk *walk, hlc_timestamp timestamp) {
     buf_clear(&walk->seek);
     buf_append_slice(&walk->seek, buf_slice(&walk->prefix));
     put_ordered_u64_desc(&walk->seek, timestamp);
-    walk->moves++;
+    count_move(walk);
     (void)engine_iterator_seek(walk->it, buf_slice(&walk->seek));
 }
 

@@ -55,3 +55,35 @@ TEST("8", 0, a_cold_scan_reads_a_neighbouring_large_value_only_a_few_times) {
     }
     teardown(&f);
 }
+
+static uint64_t bytes_read_by_seek(struct fixture *f, const char *lower, const char *upper) {
+    rocksdb_perfcontext_t *counters = rocksdb_perfcontext_create();
+    rocksdb_perfcontext_reset(counters);
+    struct engine_iterator *it = engine_iterator_new(
+        f->engine, &(struct engine_iterator_options){.lower = text(lower), .upper = text(upper)});
+    if (!engine_iterator_seek_first(it))
+        assert_ok(engine_iterator_status(it, &f->error), &f->error);
+    uint64_t bytes = rocksdb_perfcontext_metric(counters, rocksdb_block_read_byte);
+    engine_iterator_free(it);
+    rocksdb_perfcontext_destroy(counters);
+    return bytes;
+}
+
+TEST("8", 0, a_large_value_is_read_once_and_not_for_its_neighbours) {
+    struct fixture f;
+    struct prng prng;
+    prng_seed(&prng, 1);
+    setup(&f, "rocksdb");
+    put_random(&f, "ka", ROW_BYTES, &prng);
+    put_random(&f, "km-large", LARGE_BYTES, &prng);
+    put_random(&f, "kz", ROW_BYTES, &prng);
+    write_table(&f);
+    f.options.cache_bytes = 32 << 20;
+    reopen(&f);
+    assert_true(bytes_read_by_seek(&f, "ka", "kb") < LARGE_BYTES);
+    assert_true(bytes_read_by_seek(&f, "kb", "kc") < LARGE_BYTES);
+    assert_true(bytes_read_by_seek(&f, "kmm", "kn") < LARGE_BYTES);
+    assert_true(bytes_read_by_seek(&f, "km", "kn") >= LARGE_BYTES);
+    assert_int_equal(0, bytes_read_by_seek(&f, "km", "kn"));
+    teardown(&f);
+}

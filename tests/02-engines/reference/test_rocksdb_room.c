@@ -11,6 +11,7 @@
 #endif
 
 #include "engine_fixture.h"
+#include "engine_rocksdb.h"
 #include "prng.h"
 
 enum { ROWS = 20000, ROW_BYTES = 1000, DELETED = 15000, SMALL_BYTES = 64 * 1024 };
@@ -239,5 +240,40 @@ TEST("8", 0, rocksdb_does_not_flush_for_a_few_deleted_rows) {
     write_batch_delete_range(&f.batch, text("000010"), text("000500"));
     commit(&f);
     assert_false(engine_wants_flush(f.engine));
+    teardown(&f);
+}
+
+static void settle(struct fixture *f) {
+    const struct engine_rocksdb *engine = rocksdb_of(f->engine);
+    while (engine_wants_flush(f->engine) || atomic_load(&engine->garbage.rounds) > 0) {
+        if (engine_wants_flush(f->engine)) write_and_flush(f);
+        usleep(1000);
+    }
+}
+
+/* They are a small share of the keys. All rows lie on the last level, below an empty base level. */
+TEST("8", 0, rocksdb_gives_back_the_room_of_a_few_wide_rows) {
+    enum { WIDE_ROWS = 200, WIDE_BYTES = 40000 };
+    TEST_LIMIT(60 * 1000);
+    struct fixture f;
+    struct prng prng;
+    static uint64_t value[WIDE_BYTES / sizeof(uint64_t)];
+    prng_seed(&prng, 1);
+    for (size_t i = 0; i < ARRAY_LEN(value); i++)
+        value[i] = prng_u64(&prng);
+    setup(&f, "rocksdb");
+    f.options.write_buffer_bytes = 1 << 20;
+    reopen(&f);
+    for (uint8_t key[] = {'k', 0}; key[1] < WIDE_ROWS; key[1]++)
+        write_batch_put(&f.batch, slice_of(key, sizeof(key)), slice_of(value, sizeof(value)));
+    commit(&f);
+    engine_compact(f.engine, text("a"), text("z"));
+    for (uint8_t key[] = {'k', 0}; key[1] < WIDE_ROWS; key[1]++)
+        if (key[1] % 10 != 0) write_batch_delete(&f.batch, slice_of(key, sizeof(key)));
+    commit(&f);
+    assert_true(engine_wants_flush(f.engine));
+    settle(&f);
+    while (size_of(&f) > WIDE_ROWS * WIDE_BYTES / 5) /* the test's limit ends it */
+        usleep(1000);
     teardown(&f);
 }

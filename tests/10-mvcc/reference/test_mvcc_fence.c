@@ -39,6 +39,7 @@ static enum status evaluate_raise(struct evaluation *evaluation, struct error *e
     const struct slice *prefix = evaluation->decoded;
     evaluation_stamps(evaluation, evaluation->ticket);
     mvcc_fence_raise(evaluation, evaluation->command->context, *prefix, evaluation->ticket);
+    mvcc_fences_sweep(evaluation, evaluation->command->context, 1);
     buf_append(evaluation->reply, &evaluation->ticket, sizeof evaluation->ticket);
     return STATUS_OK;
 }
