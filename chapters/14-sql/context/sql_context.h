@@ -31,6 +31,7 @@ struct sql_refreshing {
 struct sql_statement_frame {
     const struct sql_statement_frame *outer; /* NULL: it is the client's statement */
     struct sql_system *system;               /* what it knows of the catalog; or NULL */
+    struct sql_lock_waits *lock_waits;       /* what pg_blocking_pids has collected; or NULL */
     struct sql_copy *copy;                   /* NULL unless it is a COPY */
     struct sql_references *references;       /* to be settled when it ends */
     const struct sql_load *load;             /* of the rows that it is inserting; or NULL */

@@ -126,14 +126,18 @@ static bool blocks_table(const Cairn__SessionLocks *other, const Cairn__SessionL
 
 size_t sql_locks_blockers(const struct sql_locks *locks, size_t waiter, size_t *out) {
     const Cairn__SessionActivity *session = locks->sessions[waiter], *row_holder = NULL;
+    struct txn_id txn = txn_of(session);
+    bool awaits_more = session->locks->wanted || session->locks->table_wanted;
     size_t count = 0;
-    for (size_t i = 0; session->locks->wait_number != 0 && i < locks->row_count; i++) {
+    for (size_t i = 0; session->locks->wait_number != 0 && !row_holder && i < locks->row_count;
+         i++) {
         const struct lock_info *row = &locks->rows[i];
-        if (txn_id_equal(row->txn, txn_of(session)) && txn_id_is_set(row->blocker))
+        if (txn_id_equal(row->txn, txn) && txn_id_is_set(row->blocker))
             row_holder = sql_locks_owner(locks, row->blocker);
     }
     for (size_t i = 0; i < locks->session_count; i++) {
         const Cairn__SessionActivity *other = locks->sessions[i];
+        if (other != row_holder && !awaits_more) continue;
         if (i != waiter &&
             (other == row_holder || holds_against(other->locks, session->locks->wanted) ||
              blocks_table(other->locks, session->locks)))

@@ -113,26 +113,47 @@ static const struct system_table tables[] = {
 
 const struct system_schema system_locks = {"pg_catalog", tables, ARRAY_LEN(tables)};
 
-static enum status list_blockers(const struct sql_locks *locks, uint32_t pid, struct arena *scratch,
-                                 struct arena *arena, struct sql_datum *out,
-                                 struct sql_error *error) {
-    size_t *blockers = ARENA_ARRAY(scratch, size_t, locks->session_count);
-    size_t waiter = sql_locks_find(locks, pid);
-    size_t count = waiter < locks->session_count ? sql_locks_blockers(locks, waiter, blockers) : 0;
-    struct sql_datum *pids = ARENA_ARRAY(scratch, struct sql_datum, count);
-    for (size_t i = 0; i < count; i++)
-        pids[i] = sql_datum_int(SQL_INT4, locks->sessions[blockers[i]]->pid);
-    struct sql_array array = sql_array_of(SQL_INT4, pids, (uint32_t)count);
-    return sql_array_close(arena, &array, out, error);
+/* A query calls pg_blocking_pids for every session, so its calls share one collection. That
+ * expires, because a statement may also poll. */
+#define LOCK_WAITS_LIFETIME_NS (100 * NS_PER_MS)
+
+struct sql_lock_waits {
+    struct arena arena;
+    struct sql_locks locks;
+    size_t *blockers; /* room for all sessions */
+    uint64_t expires_ns;
+};
+
+void system_forget_lock_waits(struct sql_context *context) {
+    if (!context->frame.lock_waits) return;
+    arena_deinit(&context->frame.lock_waits->arena);
+    mem_free(context->frame.lock_waits);
+    context->frame.lock_waits = NULL;
+}
+
+static enum status collect_lock_waits(struct sql_context *context, struct sql_error *error) {
+    struct env *env = context->server->options.env;
+    struct sql_lock_waits *waits = context->frame.lock_waits;
+    if (waits && env_now_ns(env) < waits->expires_ns) return STATUS_OK;
+    system_forget_lock_waits(context);
+    waits = context->frame.lock_waits = MEM_NEW(struct sql_lock_waits);
+    arena_init_from(&waits->arena, &context->memory);
+    TRY(sql_locks_collect(context, true, &waits->arena, &waits->locks, error));
+    waits->blockers = ARENA_ARRAY(&waits->arena, size_t, waits->locks.session_count);
+    waits->expires_ns = env_deadline_ns(env, LOCK_WAITS_LIFETIME_NS);
+    return STATUS_OK;
 }
 
 enum status system_blocking_pids(struct sql_context *context, uint32_t pid, struct arena *arena,
                                  struct sql_datum *out, struct sql_error *error) {
-    struct arena scratch;
-    struct sql_locks locks;
-    arena_init_from(&scratch, &context->memory);
-    enum status status = sql_locks_collect(context, true, &scratch, &locks, error);
-    if (status == STATUS_OK) status = list_blockers(&locks, pid, &scratch, arena, out, error);
-    arena_deinit(&scratch);
-    return status;
+    TRY(collect_lock_waits(context, error));
+    const struct sql_locks *locks = &context->frame.lock_waits->locks;
+    size_t *blockers = context->frame.lock_waits->blockers;
+    size_t waiter = sql_locks_find(locks, pid);
+    size_t count = waiter < locks->session_count ? sql_locks_blockers(locks, waiter, blockers) : 0;
+    struct sql_datum *pids = ARENA_ARRAY(arena, struct sql_datum, count);
+    for (size_t i = 0; i < count; i++)
+        pids[i] = sql_datum_int(SQL_INT4, locks->sessions[blockers[i]]->pid);
+    struct sql_array array = sql_array_of(SQL_INT4, pids, (uint32_t)count);
+    return sql_array_close(arena, &array, out, error);
 }

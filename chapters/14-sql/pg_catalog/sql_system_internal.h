@@ -46,6 +46,7 @@ extern const struct system_schema system_enums, system_extensions, system_standa
 
 /* sql_system_locks.c: pg_locks and SQL_ASK_BLOCKERS. */
 extern const struct system_schema system_locks;
+void system_forget_lock_waits(struct sql_context *context);
 enum status system_blocking_pids(struct sql_context *context, uint32_t pid, struct arena *arena,
                                  struct sql_datum *out, struct sql_error *error) MUST_CHECK;
 
