@@ -1,6 +1,6 @@
 # The benchmarks. ARGS is passed on to each; final/docs/benchmarks.md has the results.
 
-.PHONY: bench bench-etcd bench-ranges bench-tls bench-tracing bench-catalog bench-backup bench-feed bench-search bench-engines
+.PHONY: bench bench-etcd bench-ranges bench-tls bench-tracing bench-catalog bench-backup bench-feed bench-search bench-update bench-engines
 
 ## bench | make bench | selects, inserts and TPC-B on one node and on three (ARGS="--old=DIR --postgres": compare with those)
 ## bench | make bench PEERS=1 | standard benchmarks, compared with PostgreSQL, etcd and Redis
@@ -34,8 +34,9 @@ bench-ranges bench-tls bench-tracing: $(FINAL_BINS)
 ## bench | make bench-backup | backup and restore of 1 GB, compared with pg_dump and pg_restore (ARGS=--mb=100)
 ## bench | make bench-feed | the lag of a change feed at 5,000 updates a second; one minute
 ## bench | make bench-search | indexing and searching 100,000 documents, compared with PostgreSQL's GIN; two minutes
-bench-catalog bench-backup bench-feed bench-search: $(FINAL_BINS)
-	@$(INSTALL_DEPS) final/bench/deps $(if $(filter bench-backup bench-search,$@),final/bench/postgres-deps)
+## bench | make bench-update | an UPDATE of a million rows beside other clients, compared with PostgreSQL; five minutes (ARGS=--rows=100000)
+bench-catalog bench-backup bench-feed bench-search bench-update: $(FINAL_BINS)
+	@$(INSTALL_DEPS) final/bench/deps $(if $(filter bench-backup bench-search bench-update,$@),final/bench/postgres-deps)
 	@BUILD=$(B) tests/python -u final/bench/$(@:bench-%=%).py $(ARGS)
 
 ## bench | make bench-limits | the longest iteration of the event loop at each documented limit

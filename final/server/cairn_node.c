@@ -164,6 +164,7 @@ static enum status open_ranges(struct cairn_node *node, struct error *error) {
                                             .row_cache = rows,
                                             .hold_limit = hold_limit,
                                             .hold_limit_arg = node,
+                                            .budget.limit_bytes = node->options.sql_memory_bytes,
                                             .extend = extend_store,
                                             .extend_arg = node};
     struct ranges_options ranges = {.env = node->env,
@@ -368,6 +369,7 @@ static void open_sql(struct cairn_node *node) {
                                      .features = log_store_features(node->log),
                                      .nodes = node->gossip ? gossip_directory(node->gossip) : NULL,
                                      .memory_bytes = node->options.sql_memory_bytes,
+                                     .large_transactions = true,
                                      .analyze_after_ns = node->options.analyze_after_ns,
                                      .strict_databases = node->options.strict_databases,
                                      .spill_dir = node->options.data_dir,

@@ -51,11 +51,11 @@ def gives(sql, expected, text, *parameters):
 # ---- configuration.md, Limits ------------------------------------------------------------------------
 
 @case
-def writes_of_64_mib_in_small_rows(sql):
+def writes_of_1_gib_in_small_rows(sql):
     fill(sql, 0)
-    fails("54000", lambda: sql.query("INSERT INTO t SELECT g, g FROM generate_series(1, 500000) g"))
-    sql.query("INSERT INTO t SELECT g, g FROM generate_series(1, 430000) g")
-    gives(sql, 430_000, "SELECT count(*) FROM t")
+    fails("54000", lambda: sql.query("INSERT INTO t SELECT g, g FROM generate_series(1, 8000000) g"))
+    sql.query("INSERT INTO t SELECT g, g FROM generate_series(1, 6800000) g")
+    gives(sql, 6_800_000, "SELECT count(*) FROM t")
 
 
 @known_to_take(400)

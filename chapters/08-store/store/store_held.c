@@ -18,6 +18,22 @@ static struct held_latches *add(struct store *store, struct txn_id txn) {
     return held;
 }
 
+void store_held_count_in(struct store *store, struct store_held_usage *usage) {
+    store->usage = usage;
+}
+
+static void count_memory(struct store *store, struct held_latches *held) {
+    held->size_bytes = held->arena.used_bytes + held->memo_arena.used_bytes +
+                       held->guard.count * sizeof(struct latch);
+    if (store->usage != NULL) store->usage->size_bytes += held->size_bytes;
+}
+
+void evaluation_count_decision(struct evaluation *evaluation) {
+    struct operation *operation = evaluation->operation;
+    operation->counted_in = &operation->store->usage->decisions;
+    ++*operation->counted_in;
+}
+
 /* The latches are not copied: there may be thousands. So they take the operation's memory along,
  * where their keys lie. */
 void held_latches_keep(struct operation *operation) {
@@ -27,6 +43,7 @@ void held_latches_keep(struct operation *operation) {
     held->memo = operation->memo;
     held->latches = guard->latches;
     latches_hand_over(guard, operation->released, &held->guard);
+    count_memory(operation->store, held);
     latches_release(&operation->store->latches, guard);
     arena_init(&operation->arena, 0);
     guard->latches = NULL;
@@ -64,7 +81,9 @@ static void release(struct store *store, struct held_latches *held) {
     store->held_count--;
     latches_release(&store->latches, &held->guard);
     latches_release(&store->latches, &held->borders);
+    if (store->usage != NULL) store->usage->size_bytes -= held->size_bytes;
     arena_deinit(&held->arena);
+    arena_deinit(&held->memo_arena);
     mem_free(held->latches);
     mem_free(held);
 }
@@ -74,6 +93,15 @@ static struct held_latches *find_held(const struct store *store, struct txn_id t
     while (held != NULL && !txn_id_equal(held->txn, txn))
         held = held->next;
     return held;
+}
+
+void store_held_set_memo(struct store *store, struct txn_id txn, const void *memo,
+                         struct arena arena) {
+    struct held_latches *held = find_held(store, txn);
+    assert(held != NULL && held->size_bytes == 0);
+    held->memo = memo;
+    held->memo_arena = arena;
+    count_memory(store, held);
 }
 
 bool evaluation_finds_held(const struct evaluation *evaluation, struct txn_id txn,
@@ -136,7 +164,7 @@ uint64_t store_undecided_ns(const struct store *store) {
     return now_ns - oldest_ns;
 }
 
-/* A large transaction has 400,000 latches: too many to remove one by one in a turn. */
+/* A large transaction has millions of latches: too many to remove one by one in a turn. */
 void held_latches_release_all(struct store *store) {
     if (store->held == NULL) return;
     struct latch_guard **granted = mem_alloc(store->held_count * sizeof(*granted));

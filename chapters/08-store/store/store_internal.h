@@ -55,6 +55,8 @@ struct held_latches {
     struct latch *latches;      /* the array in which the guard's lie */
     struct arena arena;         /* of their keys */
     const void *memo;           /* see evaluation_hold */
+    struct arena memo_arena;    /* see store_held_set_memo */
+    uint64_t size_bytes;        /* as counted in the store's `usage` */
     struct held_latches *next, *prev;
 };
 
@@ -98,6 +100,7 @@ struct operation {
     struct slice effect;           /* by the last evaluation, in the arena */
     size_t released;               /* latches that do not stay */
     const void *memo;              /* for those that do */
+    size_t *counted_in;            /* see evaluation_count_decision; or NULL */
 
     struct wanted_lock *wanted, **wanted_end; /* by the last evaluation */
     struct txn_effect *effects;               /* of the last evaluation */
@@ -175,6 +178,7 @@ struct store {
     struct latches latches;
     struct held_latches *held;
     size_t held_count;
+    struct store_held_usage *usage; /* the node's; may be NULL */
     enum status (*restore)(void *arg, struct error *error);
     void *restore_arg;
     struct env_timer takeover; /* runs between two calls of `restore` */

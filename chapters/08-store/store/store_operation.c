@@ -33,6 +33,8 @@ struct operation *operation_take(struct store *store) {
 
 void operation_leave(struct operation *operation) {
     struct store *store = operation->store;
+    if (operation->counted_in != NULL) --*operation->counted_in;
+    operation->counted_in = NULL;
     if (operation->prev != NULL)
         operation->prev->next = operation->next;
     else

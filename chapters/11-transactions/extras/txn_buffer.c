@@ -1,11 +1,14 @@
-/* txn_buffer.c - the size and limit of the write buffer, and discarding a part of it. */
+/* txn_buffer.c - the size and limit of the write buffer, and discarding its writes. */
 #include "txn_buffer.h"
 
 #include <string.h>
+#include <utlist.h>
 
+#include "leader_budget.h"
+#include "mem.h"
 #include "txn_internal.h"
 
-enum { PRUNED_KEYS_PER_TURN = 4096 };
+enum { KEYS_PER_TURN = 4096, FREED_AT_ONCE_MAX = 8 * KEYS_PER_TURN };
 
 size_t txn_buffer_bytes(const struct txn *txn) { return txn->writes.bytes; }
 
@@ -20,7 +23,8 @@ enum status txn_buffer_check(const struct txn *txn, struct error *error) {
 }
 
 bool txn_buffer_is_full_message(const char *message) {
-    return strncmp(message, WRITE_SET_FULL, strlen(WRITE_SET_FULL)) == 0;
+    return strncmp(message, WRITE_SET_FULL, strlen(WRITE_SET_FULL)) == 0 ||
+           strstr(message, LEADER_BUDGET_FULL) != NULL;
 }
 
 /* Copies the writes made since the savepoint to keys that lack the prefix. */
@@ -28,7 +32,8 @@ static enum status copy_other_writes(struct write_set *to, const struct write_se
                                      struct slice prefix, txn_savepoint_id savepoint,
                                      struct error *error) {
     struct write_iterator it = write_set_seek(from, SLICE_EMPTY, false, UINT64_MAX);
-    for (; write_iterator_valid(&it); write_iterator_next(&it, false)) {
+    for (size_t count = 1; write_iterator_valid(&it); write_iterator_next(&it, false), count++) {
+        if (count % KEYS_PER_TURN == 0) txn_let_others_run();
         const struct write_version *version = write_iterator_version(&it);
         struct slice key = write_iterator_key(&it);
         if (version->number <= savepoint || slice_has_prefix(key, prefix)) continue;
@@ -38,14 +43,27 @@ static enum status copy_other_writes(struct write_set *to, const struct write_se
     return STATUS_OK;
 }
 
+static size_t key_count(const struct write_set *writes) {
+    return writes->entries != NULL ? memtable_count(writes->entries) : 0;
+}
+
 static void prune_undone_keys(struct write_set *writes) {
     if (writes->entries == NULL) return;
     struct memtable_iterator at = memtable_iterator_of(writes->entries);
     memtable_seek_first(&at);
     for (size_t count = 1; memtable_valid(&at); count++) {
         write_set_prune(writes, &at);
-        if (count % PRUNED_KEYS_PER_TURN == 0) txn_let_others_run();
+        if (count % KEYS_PER_TURN == 0) txn_let_others_run();
     }
+}
+
+/* Pruning visits every key, so it waits until a good part of them is undone. */
+void txn_buffer_undo(struct txn *txn, txn_savepoint_id savepoint) {
+    struct write_set *writes = &txn->writes;
+    while (write_set_undo_some(writes, savepoint, KEYS_PER_TURN))
+        txn_let_others_run();
+    if (key_count(writes) > writes->log_len + writes->log_len / 16 + KEYS_PER_TURN)
+        prune_undone_keys(writes);
 }
 
 enum status txn_buffer_discard(struct txn *txn, struct slice prefix, txn_savepoint_id savepoint,
@@ -54,10 +72,64 @@ enum status txn_buffer_discard(struct txn *txn, struct slice prefix, txn_savepoi
     write_set_init(&kept, txn->writes.seed, SIZE_MAX);
     enum status status = copy_other_writes(&kept, &txn->writes, prefix, savepoint, error);
     if (status == STATUS_OK) {
-        write_set_undo(&txn->writes, savepoint);
+        txn_buffer_undo(txn, savepoint);
         prune_undone_keys(&txn->writes);
         status = copy_other_writes(&txn->writes, &kept, prefix, 0, error);
     }
     write_set_deinit(&kept);
     return status;
+}
+
+/* ---- freeing in slices ---------------------------------------------------------------------- */
+
+struct retired_buffer {
+    struct txn_manager *manager;
+    struct write_set writes;
+    struct env_timer timer;
+    struct retired_buffer *next;
+};
+
+static bool is_small(const struct write_set *writes) {
+    return writes->log_len <= FREED_AT_ONCE_MAX && key_count(writes) <= FREED_AT_ONCE_MAX;
+}
+
+static void free_retired(struct txn_manager *manager, struct retired_buffer *retired) {
+    LL_DELETE(manager->retired, retired);
+    env_timer_stop(&retired->timer);
+    write_set_deinit(&retired->writes);
+    mem_free(retired);
+}
+
+/* All versions first, and then the keys. */
+static void free_slice(void *arg) {
+    struct retired_buffer *retired = arg;
+    struct env *env = retired->manager->options.env;
+    if (is_small(&retired->writes)) {
+        free_retired(retired->manager, retired);
+        return;
+    }
+    env_timer_start(env, &retired->timer, env_now_ns(env));
+    if (write_set_undo_some(&retired->writes, 0, FREED_AT_ONCE_MAX)) return;
+    struct memtable_iterator at = memtable_iterator_of(retired->writes.entries);
+    memtable_seek_first(&at);
+    for (size_t count = 0; count < FREED_AT_ONCE_MAX / 2 && memtable_valid(&at); count++)
+        write_set_prune(&retired->writes, &at);
+}
+
+void txn_buffer_free(struct txn *txn) {
+    if (is_small(&txn->writes)) {
+        write_set_deinit(&txn->writes);
+        return;
+    }
+    struct retired_buffer *retired = MEM_NEW(struct retired_buffer);
+    retired->manager = txn->manager;
+    retired->writes = txn->writes;
+    env_timer_init(&retired->timer, free_slice, retired);
+    LL_PREPEND(txn->manager->retired, retired);
+    free_slice(retired);
+}
+
+void txn_buffer_free_retired(struct txn_manager *manager) {
+    while (manager->retired != NULL)
+        free_retired(manager, manager->retired);
 }

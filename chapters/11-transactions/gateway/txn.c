@@ -65,7 +65,7 @@ void txn_free(struct txn *txn) {
     txn_log_truncate(&txn->lock_log, 0);
     txn_withdraw_exclusions(&txn->lock_log, 0);
     mem_free(txn->lock_log.entries);
-    write_set_deinit(&txn->writes);
+    txn_buffer_free(txn);
     arena_deinit(&txn->arena);
     arena_deinit(&txn->call_arena);
     buf_deinit(&txn->payload);
@@ -206,7 +206,7 @@ enum status txn_put_absent(struct txn *txn, struct slice key, struct slice value
 txn_savepoint_id txn_savepoint(struct txn *txn) { return write_set_mark(&txn->writes); }
 
 void txn_rollback_to(struct txn *txn, txn_savepoint_id savepoint) {
-    write_set_undo(&txn->writes, savepoint);
+    txn_buffer_undo(txn, savepoint);
 }
 
 /* ---- looking -------------------------------------------------------------------------------- */

@@ -124,7 +124,7 @@ enum status txn_get_many(struct txn *txn, const struct slice *keys, size_t count
 
 /* Writes are buffered; these never suspend. Keys may not be empty and are at most TXN_MAX_KEY_BYTES
  * long, values TXN_MAX_VALUE_BYTES: INVALID, TOO_LARGE. TOO_LARGE also when the buffer is over
- * TXN_MAX_BUFFERED_BYTES. */
+ * its limit, which is TXN_MAX_BUFFERED_BYTES unless raised (txn_buffer.h). */
 enum {
     TXN_MAX_KEY_BYTES = 16 * 1024,
     TXN_MAX_VALUE_BYTES = 16 * 1024 * 1024,
@@ -164,14 +164,14 @@ bool txn_has_writes(const struct txn *txn);
 /* OK while it is alive, else why it is dead. */
 enum status txn_state(const struct txn *txn);
 
-/* ---- savepoints (none suspends) ------------------------------------------------------------- */
+/* ---- savepoints ----------------------------------------------------------------------------- */
 
 /* A moment in the sequence of this transaction's writes. */
 typedef uint64_t txn_savepoint_id;
 
 txn_savepoint_id txn_savepoint(struct txn *txn);
 /* Undoes the writes made since. What was read stays read, locks stay held (see txn_locks.h). Later
- * savepoints are void; cursors opened since must be closed. */
+ * savepoints are void; cursors opened since must be closed. Yields if it undoes thousands. */
 void txn_rollback_to(struct txn *txn, txn_savepoint_id savepoint);
 
 /* ---- scans ---------------------------------------------------------------------------------- */

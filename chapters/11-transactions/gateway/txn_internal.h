@@ -28,8 +28,9 @@ struct txn_manager {
     struct txn *first; /* all transactions */
     size_t count;
     struct env_timer heartbeat, deadlock_search;
-    struct notice *notices; /* under way */
-    size_t ahead_bytes;     /* of all cursors (txn_ahead.h) */
+    struct notice *notices;         /* under way */
+    struct retired_buffer *retired; /* txn_buffer_free */
+    size_t ahead_bytes;             /* of all cursors (txn_ahead.h) */
     struct counter *begun, *refreshed, *dead, *retried, *unknown, *deadlocks;
     struct counter *committed, *conflicts, *duplicates;
 };
@@ -192,6 +193,14 @@ enum status txn_unknown_outcome(struct txn *txn, struct error *error, const char
 /* What an outcome means to the client. `key`: the one that exists. */
 enum status txn_conclude(struct txn *txn, Cairn__TxnOutcome outcome, hlc_timestamp timestamp,
                          struct slice key, struct error *error);
+
+/* ---- txn_buffer.c --------------------------------------------------------------------------- */
+
+/* Undoing or freeing millions of writes at once would cause an election. So this one yields, */
+void txn_buffer_undo(struct txn *txn, txn_savepoint_id savepoint);
+/* and this one, which never suspends, leaves a large buffer to the manager to free in slices. */
+void txn_buffer_free(struct txn *txn);
+void txn_buffer_free_retired(struct txn_manager *manager);
 
 /* ---- txn_fate.c ----------------------------------------------------------------------------- */
 

@@ -61,6 +61,7 @@ void txn_manager_free(struct txn_manager *manager) {
     env_timer_stop(&manager->deadlock_search);
     for (struct notice *notice = manager->notices; notice != NULL; notice = notice->next)
         notice->manager = NULL;
+    txn_buffer_free_retired(manager);
     budget_deinit(&manager->blocks);
     mem_free(manager);
 }

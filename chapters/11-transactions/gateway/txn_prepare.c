@@ -92,10 +92,25 @@ static enum txn_sequel sequel_of(const struct txn_round_part *refusal, enum stat
 /* Some did not answer. What their records say is final. */
 static enum txn_fate probe(struct txn *txn, const struct txn_round *round, struct txn_id commit_id,
                            struct txn_patience *patience, hlc_timestamp *timestamp) {
+    *timestamp = 0;
+    if (round->cut_short) return TXN_FATE_ABORTED;
     struct slice *names = ARENA_ARRAY(&txn->call_arena, struct slice, round->count);
     for (size_t i = 0; i < round->count; i++)
         names[i] = round->parts[i].key;
     return txn_find_out(txn, commit_id, names, round->count, patience, timestamp);
+}
+
+/* The deadline of a large transaction limits the time between two answers, not the whole round. */
+static enum status send_prepare(const struct txn *txn, struct txn_round *round,
+                                struct txn_id commit_id, struct txn_patience *patience) {
+    const struct txn_manager_options *options = &txn->manager->options;
+    uint64_t now_ns = env_now_ns(options->env);
+    txn_round_keep_alive(round, options->env, commit_id);
+    if (patience->give_up_ns > now_ns) round->heartbeat.renewal_ns = patience->give_up_ns - now_ns;
+    TRY(txn_round_await(round, options->kv, TXN_PREPARE, &patience->request));
+    if (round->deadline_ns != patience->request.deadline_ns)
+        patience->give_up_ns = patience->request.deadline_ns = round->deadline_ns;
+    return STATUS_OK;
 }
 
 enum status txn_commit_in_ranges(struct txn *txn, const struct txn_parts *parts,
@@ -104,8 +119,7 @@ enum status txn_commit_in_ranges(struct txn *txn, const struct txn_parts *parts,
     const struct txn_manager_options *options = &txn->manager->options;
     struct txn_id commit_id = txn_new_commit_id(txn);
     struct txn_round *round = pack_prepare(txn, parts, commit_id);
-    txn_round_keep_alive(round, options->env, commit_id);
-    if (txn_round_await(round, options->kv, TXN_PREPARE, &patience->request) != STATUS_OK)
+    if (send_prepare(txn, round, commit_id, patience) != STATUS_OK)
         return txn_unknown_outcome(txn, error, "the node is stopping");
     hlc_timestamp timestamp;
     const struct txn_round_part *refusal = NULL;

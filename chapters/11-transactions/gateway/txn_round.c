@@ -123,7 +123,13 @@ static void go_on(struct txn_round *round) {
         txn_round_free(round);
 }
 
-/* The node is stopping, and its kv takes no more calls. */
+/* One PREPARE that fails ends the attempt, so the rest of a large transaction is not sent. */
+static bool ends_attempt(const struct txn_round_part *part) {
+    if (part->call.command != TXN_PREPARE || part->round->heartbeat.env == NULL) return false;
+    return part->status != STATUS_OK || (part->outcome != CAIRN__TXN_OUTCOME__TXN_PREPARED &&
+                                         part->outcome != CAIRN__TXN_OUTCOME__TXN_COMMITTED);
+}
+
 static void cancel_unsent(struct txn_round *round, const struct error *error) {
     for (; round->sent < round->count; round->sent++, round->left--) {
         round->parts[round->sent].status = STATUS_CANCELLED;
@@ -141,7 +147,11 @@ static void part_done(struct kv_call *call, enum status status, struct slice rep
     else
         part->error = *error;
     if (status == STATUS_OK) renew_deadline(round);
-    if (status == STATUS_CANCELLED) cancel_unsent(round, error);
+    if (status == STATUS_CANCELLED) cancel_unsent(round, error); /* the kv takes no more calls */
+    if (round->sent < round->count && ends_attempt(part)) {
+        round->cut_short = true;
+        cancel_unsent(round, &part->error);
+    }
     round->sent_bytes -= part->size_bytes;
     round->left--;
     go_on(round);

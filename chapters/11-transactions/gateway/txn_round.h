@@ -45,6 +45,7 @@ struct txn_round {
     uint64_t sent_bytes;   /* of the parts that have not answered */
     uint64_t deadline_ns;  /* for the parts that are sent from now on */
     bool sending;          /* answers that come meanwhile leave the rest to that call */
+    bool cut_short;        /* a PREPARE failed, so others were never sent: it cannot commit */
     struct kv *kv;
     struct arena arena;
     void (*done)(void *arg); /* all have answered; NULL: the round frees itself */

@@ -129,17 +129,23 @@ uint64_t write_set_mark(struct write_set *set) {
 }
 
 void write_set_undo(struct write_set *set, uint64_t number) {
+    (void)write_set_undo_some(set, number, SIZE_MAX);
+}
+
+bool write_set_undo_some(struct write_set *set, uint64_t number, size_t count) {
     while (set->log_len > 0) {
         struct write_entry *entry = set->log[set->log_len - 1];
         struct write_version *version = entry->newest;
         if (version->number <= number) break;
+        if (count-- == 0) return true;
         entry->newest = version->older;
         /* The key's length was counted with the version; what stays counted is on the safe side. */
-        set->bytes -= version->value_len;
+        set->bytes -= version->value_len + (version->older != NULL ? ENTRY_OVERHEAD_BYTES : 0);
         mem_free(version);
         set->log_len--;
     }
     /* A number, once used, is not used again: cursors and savepoints compare them. */
+    return false;
 }
 
 void write_set_prune(struct write_set *set, struct memtable_iterator *at) {

@@ -63,6 +63,8 @@ const struct write_version *write_set_find(const struct write_set *set, struct s
 uint64_t write_set_mark(struct write_set *set);
 /* Drops every version numbered above `number`. */
 void write_set_undo(struct write_set *set, uint64_t number);
+/* The same for at most `count` versions, the newest first. False: none is left to drop. */
+bool write_set_undo_some(struct write_set *set, uint64_t number, size_t count);
 /* Advances an iterator over `entries`, and frees the entry that it leaves if that has no versions.
  * A write_iterator must not stand on such an entry. */
 void write_set_prune(struct write_set *set, struct memtable_iterator *at);

@@ -31,6 +31,8 @@ static void *open(void *arg, const struct range_descriptor *range) {
     data->mvcc.digester = parts->digester;
     data->mvcc.shelf.cache = data->mvcc.sampled.cache = parts->row_cache;
     leader_commands_register(&data->commands, &data->mvcc, parts->metrics);
+    data->commands.budget = &parts->budget;
+    store_held_count_in(data->mvcc.store, &parts->budget.usage);
     if (parts->extend != NULL) parts->extend(parts->extend_arg, data->mvcc.store);
     data->env = parts->env;
     struct mvcc_collector_options collector = {.env = parts->env,

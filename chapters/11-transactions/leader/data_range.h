@@ -3,6 +3,7 @@
 #ifndef CAIRN_DATA_RANGE_H
 #define CAIRN_DATA_RANGE_H
 
+#include "leader_budget.h"
 #include "ranges.h"
 
 /* The machine's argument; outlives the ranges. */
@@ -21,6 +22,7 @@ struct data_range_parts {
     void *extend_arg;
     hlc_timestamp (*hold_limit)(void *arg); /* mvcc_collect.h; may be NULL */
     void *hold_limit_arg;
+    struct leader_budget budget;
 };
 
 /* Once commands find their way: finishes what needs other ranges, too. The kv outlives the range's

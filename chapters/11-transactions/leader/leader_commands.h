@@ -54,6 +54,7 @@ struct leader_commands {
     hlc_timestamp horizon; /* no range asks for ids that began below it, as far as is known here */
     bool horizon_wanted;   /* of the first range: someone has asked for it since the last tick */
     struct leader_resolver *resolver; /* NULL: nobody finishes what nobody decides */
+    struct leader_budget *budget;     /* the node's (leader_budget.h); may be NULL */
     struct counter *recognised, *validated_in_memory, *resolved;
 };
 

@@ -91,6 +91,7 @@ enum status leader_prepare_evaluate(struct evaluation *evaluation, struct error 
     evaluation_touch(evaluation, leader_txn_id(part->id));
     evaluation->makes_room = leader_makes_room(part);
     TRY(leader_find(evaluation, commit_id, participant, &prepared, &known, &reply, error));
+    if (!known) TRY(leader_admit_prepare(evaluation, part, error));
     if (!known) {
         bool crowded = evaluation->crowded || prepared.part != NULL;
         TRY(leader_vote(evaluation, part, crowded, &reply, error));
@@ -109,7 +110,7 @@ enum status leader_decide_declare(struct evaluation *evaluation, struct error *e
     const Cairn__TxnDecide *decide = evaluation->decoded;
     if (decide->commit_id == NULL) return error_set(error, STATUS_INVALID, "DECIDE without an id");
     evaluation->needs_ticket = true;
-    return STATUS_OK;
+    return leader_admit_decide(evaluation, decide, error);
 }
 
 /* Nothing is prepared here: it was decided before, or never came, or lies in another range now.
@@ -235,7 +236,8 @@ static size_t restore(struct leader_commands *commands, const Cairn__TxnCommit *
 /* In the order of the records; {0, 0} is before all. */
 static struct txn_id first_to_restore(const struct store *store) {
     struct txn_id last;
-    if (!store_takeover_continues(store, &last)) return (struct txn_id){0, 0};
+    if (store_status(store).undecided == 0 || !store_takeover_continues(store, &last))
+        return (struct txn_id){0, 0};
     return (struct txn_id){last.begin + (last.random == UINT64_MAX), last.random + 1};
 }
 
@@ -248,20 +250,26 @@ enum status leader_restore_latches(void *arg, struct error *error) {
         undecided(commands, store_engine(store), NULL, 0, first_to_restore(store), &arena);
     enum status status = STATUS_OK;
     size_t work = 0;
-    for (; engine_iterator_valid(it) && status == STATUS_OK; (void)engine_iterator_next(it)) {
-        if (work >= RESTORED_PER_TURN) {
+    uint64_t start_ns = env_now_ns(commands->mvcc->fences.env);
+    for (; engine_iterator_valid(it); (void)engine_iterator_next(it)) {
+        if (work >= RESTORED_PER_TURN ||
+            !leader_may_restore(commands, engine_iterator_value(it).len)) {
             status = STATUS_WOULD_BLOCK;
             break;
         }
         struct arena each;
         arena_init(&each, 0);
-        struct leader_prepared prepared = {0};
-        status = leader_prepared_unpack(engine_iterator_value(it), &each, &prepared, error);
-        if (status == STATUS_OK)
-            work += restore(commands, prepared.part, prepared.head->ticket, &each) +
-                    engine_iterator_value(it).len / 1024;
-        arena_deinit(&each);
+        struct leader_prepared *prepared = ARENA_NEW(&each, struct leader_prepared);
+        status = leader_prepared_unpack(engine_iterator_value(it), &each, prepared, error);
+        if (status != STATUS_OK) {
+            arena_deinit(&each);
+            break;
+        }
+        work += restore(commands, prepared->part, prepared->head->ticket, &arena) +
+                engine_iterator_value(it).len / 1024;
+        store_held_set_memo(store, leader_id_of_part(prepared->part), prepared, each);
     }
+    if (work > 0) leader_note_restored(commands, start_ns);
     if (status == STATUS_OK) status = engine_iterator_status(it, error);
     if (status == STATUS_OK && store_status(store).undecided > 0) leader_resolver_hurry(commands);
     engine_iterator_free(it);

@@ -182,8 +182,8 @@ enum status leader_prepared_unpack(struct slice value, struct arena *arena,
     return error_set(error, STATUS_CORRUPT, "a prepared transaction is malformed");
 }
 
-/* A leader holds the latches of exactly those that are prepared (rule 3), and with them the parts
- * that it has prepared itself. So it reads only what it has inherited. */
+/* A leader holds the latches of exactly those that are prepared (rule 3), and with them their
+ * parts. A rehearsal cannot look at those, and reads the engine. */
 enum status leader_prepared_read(struct evaluation *evaluation, struct txn_id part_id,
                                  struct leader_prepared *prepared, struct error *error) {
     const void *memo = NULL;

@@ -52,6 +52,7 @@ struct sql_server_options {
     /* Of all sessions together; 0: 1 GiB. One session may have half of it, one statement a quarter,
      * unless its client says less or more by SET statement_memory. Above: 53200. */
     uint64_t memory_bytes;
+    bool large_transactions;   /* their limit follows that memory; false: it is 64 MiB */
     const char *spill_dir;     /* for temporary files; copied. NULL: nothing spills */
     uint64_t spill_bytes;      /* of all temporary files together; 0: 16 GiB. Above: 53400 */
     uint64_t analyze_after_ns; /* a table has changed much (sql_analyzer.h); 0: never */

@@ -2,7 +2,7 @@
  *
  * COPY TO runs a query whose rows are given out in another format; COPY FROM an INSERT whose rows
  * the client sends. It is atomic. Into an empty table it may have any size (sql_load.h); otherwise
- * TXN_MAX_BUFFERED_BYTES and the session's memory are its limits. */
+ * sql_write_limit and the session's memory are its limits. */
 #ifndef CAIRN_SQL_COPY_H
 #define CAIRN_SQL_COPY_H
 

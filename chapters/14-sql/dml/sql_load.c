@@ -10,6 +10,7 @@
 #include "sql_copy.h"
 #include "sql_retention.h"
 #include "sql_shards.h"
+#include "sql_write_limit.h"
 #include "txn_buffer.h"
 #include "txn_bulk.h"
 #include "txn_locks.h"
@@ -238,7 +239,8 @@ static enum status may_relocate(const struct sql_load *load, bool *allowed,
     *allowed = load->kind == SQL_LOAD_INDEX && txn_owns(txn, storage_prefix(table, prefix), NULL);
     if (*allowed) return STATUS_OK;
     txn_savepoint_id before = load->kind == SQL_LOAD_COPY ? load->start : 0;
-    return was_empty(load, before, TXN_KEEP, allowed, error);
+    TRY(was_empty(load, before, TXN_LOOSE, allowed, error)); /* existing rows may change freely */
+    return *allowed ? was_empty(load, before, TXN_KEEP, allowed, error) : STATUS_OK;
 }
 
 /* Changes the descriptor as TRUNCATE does, and directs the writer to the new storage. A spread
@@ -301,7 +303,7 @@ static enum status relocate(struct sql_load *load, struct sql_error *error) {
     TRY(assign_storage(load, error));
     begin_portion(load);
     load->oversized = true;
-    load->limit_bytes = TXN_MAX_BUFFERED_BYTES + CATALOG_RESERVE_BYTES;
+    load->limit_bytes = sql_write_limit(load->writer->context) + CATALOG_RESERVE_BYTES;
     enum status status = STATUS_OK;
     for (uint32_t i = 0; i < old->index_count && status == STATUS_OK; i++) {
         struct txn_scan scan = {.flags = TXN_KEEP};
@@ -363,7 +365,8 @@ static void begin_load(struct sql_load *load, struct sql_row_writer *writer,
         load->state = SQL_LOAD_RELOCATABLE;
         load->start = txn_savepoint(context->txn);
         /* The batch that fills the buffer must still fit. */
-        load->limit_bytes = txn_buffer_set_limit(context->txn, (size_t)2 * TXN_MAX_BUFFERED_BYTES);
+        load->limit_bytes =
+            txn_buffer_set_limit(context->txn, sql_write_limit(context) + TXN_MAX_BUFFERED_BYTES);
     }
 }
 
@@ -456,11 +459,4 @@ enum status sql_load_end(struct sql_load *load, enum status status, struct sql_e
     sql_bulk_sample_free(load->sample);
     mem_free(load->relocated);
     return status;
-}
-
-void sql_load_advise(struct sql_error *error) {
-    if (!txn_buffer_is_full_message(error->message)) return;
-    sql_error_hint(error, "Split the work into transactions of less than 64 MiB. COPY into an "
-                          "empty table has no limit, nor has CREATE INDEX outside a transaction "
-                          "block.");
 }

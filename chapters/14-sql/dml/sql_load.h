@@ -78,7 +78,4 @@ enum status sql_load_step(struct sql_load *load, struct sql_error *error) MUST_C
 enum status sql_load_end(struct sql_load *load, enum status status,
                          struct sql_error *error) MUST_CHECK;
 
-/* If the error reports a transaction's full buffer, adds what the user can do about it. */
-void sql_load_advise(struct sql_error *error);
-
 #endif

@@ -46,10 +46,11 @@ static enum status lower_error(struct sql_error *error, enum status status,
 
 /* The transaction buffers the write until it commits: that is the session's memory. */
 static void charge_write(struct sql_context *context, size_t size_bytes) {
-    enum { OVERHEAD_BYTES = 128 };               /* of an entry of the buffer */
+    enum { OVERHEAD_BYTES = 128 }; /* of an entry of the buffer */
+    size_bytes += OVERHEAD_BYTES;
     (void)pace_step(&context->pace, size_bytes); /* stopped: the next batch is not read */
-    context->written_bytes += size_bytes + OVERHEAD_BYTES;
-    budget_charge(&context->memory, size_bytes + OVERHEAD_BYTES);
+    context->written_bytes += size_bytes;
+    budget_charge(&context->memory, size_bytes);
 }
 
 static enum status put(struct sql_row_writer *writer, struct slice key, struct slice value,

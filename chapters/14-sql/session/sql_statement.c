@@ -20,7 +20,6 @@
 #include "sql_dml.h"
 #include "sql_expect.h"
 #include "sql_history.h"
-#include "sql_load.h"
 #include "sql_modes.h"
 #include "sql_normalize.h"
 #include "sql_path.h"
@@ -34,6 +33,7 @@
 #include "sql_trace.h"
 #include "sql_transaction.h"
 #include "sql_undo.h"
+#include "sql_write_limit.h"
 #include "txn_history.h"
 #include "txn_locks.h"
 
@@ -367,6 +367,7 @@ static enum status begin_attempt(struct sql_session *session, struct sql_prepare
     struct sql_context *context = &session->context;
     if (context->txn != NULL) txn_read_at(context->txn, 0);
     sql_system_forget(context);
+    sql_write_limit_refund(context);
     TRY(sql_access_find_user_schema(context, error));
     TRY(sql_plan_cache_bind(session, prepared, error));
     bool writes_in_with = writes(prepared) && prepared->bound->write_count > 0;
@@ -623,7 +624,7 @@ enum status sql_statement_run(struct sql_session *session,
     counter_add(server->errors, 1);
     if (strcmp(error->sqlstate, SQLSTATE_DEADLOCK_DETECTED) == 0)
         sql_counters_of(server, session->context.catalog.database_id)->deadlocks++;
-    sql_load_advise(error);
+    sql_write_limit_advise(&session->context, error);
     sql_modes_advise(&session->context, modes, error);
     /* The transaction may go on, but not this portal. */
     if (session->savepoints != NULL && request->portal != NULL)

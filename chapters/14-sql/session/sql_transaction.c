@@ -19,6 +19,8 @@
 #include "sql_statement.h"
 #include "sql_sweep.h"
 #include "sql_table_locks.h"
+#include "sql_write_limit.h"
+#include "txn_buffer.h"
 #include "txn_deadlock.h"
 #include "txn_history.h"
 #include "txn_locks.h"
@@ -29,6 +31,7 @@
 struct txn *sql_transaction_begin(struct sql_session *session) {
     struct sql_context *context = &session->context;
     context->txn = txn_begin(context->server->options.txns, &context->request);
+    txn_buffer_set_limit(context->txn, sql_write_limit(context));
     txn_set_lock_alarm(context->txn, &context->lock_timer, context->lock_timeout_ns);
     if (feature_enabled(context->server->options.features, FEATURE_LEVEL_1))
         txn_enable_lock_modes(context->txn);

@@ -1,0 +1,55 @@
+/* leader_budget.c - admission of the PREPAREs and DECIDEs of large transactions. */
+#include "leader_budget.h"
+
+#include <inttypes.h>
+
+#include "leader_internal.h"
+#include "txn.h"
+#include "txn_round.h"
+
+/* Bulk loads exceed the default limit a little, and small parts are rounded up. */
+enum { LARGE_BYTES = TXN_MAX_BUFFERED_BYTES + TXN_MAX_BUFFERED_BYTES / 4 };
+enum { DECISIONS_MAX = TXN_PIECES_AT_ONCE + 1, SMALL_PART_BYTES = 16 * 1024 };
+
+/* NULL if no budget applies to the part. */
+static const struct leader_budget *budget_of(const struct evaluation *evaluation,
+                                             const Cairn__TxnCommit *part) {
+    const struct leader_commands *commands = evaluation->command->context;
+    return part->size_bytes > LARGE_BYTES && !evaluation->rehearsal ? commands->budget : NULL;
+}
+
+enum status leader_admit_prepare(const struct evaluation *evaluation, const Cairn__TxnCommit *part,
+                                 struct error *error) {
+    const struct leader_budget *budget = budget_of(evaluation, part);
+    if (!budget || budget->limit_bytes == 0 || budget->usage.size_bytes < budget->limit_bytes)
+        return STATUS_OK;
+    return error_set(error, STATUS_TOO_LARGE, LEADER_BUDGET_FULL "; its limit is %" PRIu64 " bytes",
+                     budget->limit_bytes);
+}
+
+enum status leader_admit_decide(struct evaluation *evaluation, const Cairn__TxnDecide *decide,
+                                struct error *error) {
+    struct txn_id part_id =
+        leader_part_id(leader_txn_id(decide->commit_id), rpc_slice(decide->participant));
+    const void *memo;
+    if (!evaluation_finds_held(evaluation, part_id, &memo) || !memo) return STATUS_OK;
+    const struct leader_prepared *prepared = memo;
+    const struct leader_budget *budget = budget_of(evaluation, prepared->part);
+    if (!budget) return STATUS_OK;
+    if (budget->usage.decisions >= DECISIONS_MAX)
+        return error_set(error, STATUS_BUSY, "other parts of large transactions are being written");
+    evaluation_count_decision(evaluation);
+    return STATUS_OK;
+}
+
+bool leader_may_restore(const struct leader_commands *commands, size_t size_bytes) {
+    return !commands->budget || size_bytes <= SMALL_PART_BYTES ||
+           env_now_ns(commands->mvcc->fences.env) >= commands->budget->restore_after_ns;
+}
+
+void leader_note_restored(const struct leader_commands *commands, uint64_t start_ns) {
+    uint64_t now_ns = env_now_ns(commands->mvcc->fences.env);
+    uint64_t after_ns = now_ns + (now_ns - start_ns) / 4;
+    if (commands->budget && after_ns > commands->budget->restore_after_ns)
+        commands->budget->restore_after_ns = after_ns;
+}

@@ -1,0 +1,40 @@
+/* sql_write_limit.c - see sql_write_limit.h. */
+#include "sql_write_limit.h"
+
+#include "feature_level.h"
+#include "txn_buffer.h"
+
+enum { LIMIT_BYTES_MAX = 1 << 30 };
+
+/* Every leader must have a budget (leader_budget.h), which those of older releases lack. */
+static bool follows_memory(const struct sql_server_options *options) {
+    return options->large_transactions && feature_enabled(options->features, FEATURE_LEVEL_4);
+}
+
+size_t sql_write_limit(const struct sql_context *context) {
+    uint64_t limit_bytes = context->memory.limit_bytes / 8 * 7;
+    if (limit_bytes < TXN_MAX_BUFFERED_BYTES || !follows_memory(&context->server->options))
+        return TXN_MAX_BUFFERED_BYTES;
+    return limit_bytes < LIMIT_BYTES_MAX ? (size_t)limit_bytes : LIMIT_BYTES_MAX;
+}
+
+/* An outer statement may be a bulk load, whose writes are in other transactions. */
+void sql_write_limit_refund(struct sql_context *context) {
+    if (context->txn == NULL || context->frame.outer != NULL) return;
+    size_t buffered_bytes = txn_buffer_bytes(context->txn);
+    if (buffered_bytes >= context->written_bytes) return;
+    budget_release(&context->memory, context->written_bytes - buffered_bytes);
+    context->written_bytes = buffered_bytes;
+}
+
+void sql_write_limit_advise(const struct sql_context *context, struct sql_error *error) {
+    bool fills_session = strcmp(error->hint, context->memory.advice) == 0 &&
+                         context->written_bytes > context->memory.limit_bytes / 2;
+    if (!fills_session && !txn_buffer_is_full_message(error->message)) return;
+    sql_error_hint(error,
+                   "Split the work into smaller transactions%s. COPY into an empty table has no "
+                   "limit, nor has CREATE INDEX outside a transaction block.",
+                   follows_memory(&context->server->options)
+                       ? ", or raise --sql-memory on all nodes to allow up to 1 GiB"
+                       : "");
+}

@@ -1,0 +1,99 @@
+"""Transactions of more than 64 MiB: their limits, and crashes during their commit.
+
+The crashes run in `make soak`, with CLUSTER_LARGE_ROWS narrow rows."""
+import os
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+from cairntest import pgwire
+from cairntest.check import equal, fails, leave_to_soak, say, test, within
+from cairntest.processes import Cluster, until
+from test_stalls import check_iterations, metric
+
+TIMEOUT_S = 900
+ROWS = int(os.environ.get("CLUSTER_LARGE_ROWS", 0))
+WIDE = "CREATE TABLE wide (id int PRIMARY KEY, v text)"
+
+
+def insert(sql, size_mb):
+    return sql.query(f"INSERT INTO wide SELECT g, repeat('x', 5000) FROM generate_series(1, {200 * size_mb}) g")
+
+
+@test
+def the_limit_follows_the_memory_and_undone_writes_do_not_count():
+    with Cluster(1, flags=["--sql-memory=256M"]) as cluster, cluster[1].connect(timeout_s=TIMEOUT_S) as sql:
+        sql.query(WIDE)
+        sql.run("BEGIN; SAVEPOINT s")
+        error = fails("54000", lambda: insert(sql, 100_000), f"limit of {112 << 20} bytes")
+        within(error.fields["H"], "Split the work", "--sql-memory")
+        sql.query("ROLLBACK TO s")
+        insert(sql, 90)
+        sql.query("COMMIT")
+        equal("90000000", sql.query("SELECT sum(length(v)) FROM wide").value)
+
+
+@test
+def the_limit_is_64_mib_at_feature_level_3():
+    with Cluster(1, flags=["--sql-memory=1G", "--max-feature-level=3"]) as cluster, cluster[1].connect() as sql:
+        sql.query(WIDE)
+        fails("54000", lambda: insert(sql, 90), f"limit of {64 << 20} bytes")
+
+
+@test
+def a_leader_refuses_more_than_its_own_memory_allows():
+    with Cluster(1, flags=["--sql-memory=16M"]) as cluster:
+        cluster.flags[0] = "--sql-memory=1G"
+        with cluster.add().connect(timeout_s=TIMEOUT_S) as sql:
+            sql.query(WIDE)
+            within(fails("54000", lambda: insert(sql, 90), "a leader has no memory").fields["H"], "--sql-memory")
+            insert(sql, 1)
+            equal("200", sql.query("SELECT count(*) FROM wide").value)
+
+
+def crash(victim_leads, acknowledged):
+    if not ROWS:
+        leave_to_soak("CLUSTER_LARGE_ROWS=200000")
+    # The test picks its victim in advance, so a busy machine must not move the leaders.
+    with Cluster(flags=["--sql-memory=2G", "--min-election-timeout=4s"]) as cluster, ThreadPoolExecutor(1) as pool:
+        with cluster[1].connect(timeout_s=TIMEOUT_S) as sql:
+            sql.run("CREATE TABLE t (id int PRIMARY KEY, k int); CREATE INDEX ON t (k);"
+                    f"INSERT INTO t SELECT g, g FROM generate_series(1, {ROWS}) g")
+        leader = cluster.leader()
+        gateway, witness = (node for node in cluster.nodes if node is not leader)
+        with gateway.connect(timeout_s=TIMEOUT_S) as sql:
+            sql.run("BEGIN; UPDATE t SET k = -k")
+            goal = metric(leader, "cairn_store_proposals_total") + ROWS // 3000  # two thirds of the pieces
+            commit = pool.submit(sql.query, "COMMIT")
+            until("the time to kill", lambda: commit.done() or (
+                not acknowledged and metric(leader, "cairn_store_proposals_total") >= goal), TIMEOUT_S)
+            killed = (leader if victim_leads else gateway).kill()
+            problem = commit.exception()
+        assert problem is None or (isinstance(problem, pgwire.Lost) and not victim_leads), problem
+        with witness.connect(timeout_s=TIMEOUT_S) as sql:
+            changed = until("an answer", lambda: sql.query("SELECT count(*) FROM t WHERE k + id = 0").value, TIMEOUT_S)
+            assert changed == str(ROWS) or (problem and changed == "0"), changed
+            for low, high, count in (-ROWS, -1, int(changed)), (1, ROWS, ROWS - int(changed)):
+                equal(str(count), sql.query(f"SELECT count(*) FROM t WHERE k BETWEEN {low} AND {high}").value)
+        say(f"{changed} rows changed, readable {time.monotonic() - killed:.0f} s after the kill")
+        for node in witness, gateway if victim_leads else leader:
+            check_iterations(node, 200)
+
+
+@test
+def a_leader_killed_while_preparing_does_not_fail_the_commit():
+    crash(victim_leads=True, acknowledged=False)
+
+
+@test
+def a_leader_killed_after_the_acknowledgement_loses_nothing():
+    crash(victim_leads=True, acknowledged=True)
+
+
+@test
+def a_gateway_killed_while_preparing_leaves_all_or_nothing():
+    crash(victim_leads=False, acknowledged=False)
+
+
+@test
+def a_gateway_killed_after_the_acknowledgement_loses_nothing():
+    crash(victim_leads=False, acknowledged=True)
