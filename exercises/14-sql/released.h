@@ -7,7 +7,6 @@
  * ones. The grader includes this file first. */
 #include "sql_catalog_store.h"
 #include "sql_portal.h"
-#include "sql_sorted_load.h"
 #include "sql_transaction.h"
 #include "sql_utility.h"
 
@@ -19,7 +18,5 @@
 /* An old sql_row_writer.c defines this too. */
 #pragma weak sql_rowid_next
 
-/* Up to release 0.5, sql_index_ddl.c defines this too, in a version that skips inverted indexes.
- * The reference to sql_sorted_load makes the linker take today's from the library. */
+/* Up to release 0.5, sql_index_ddl.c defines this too, in a version that skips inverted indexes. */
 #pragma weak sql_index_fill
-__attribute__((used)) static __typeof__(sql_sorted_load) *const links_index_fill = sql_sorted_load;

@@ -89,6 +89,9 @@ def statements_and_jobs_wait_for_each_other():
             release, "a -> ALTER TABLE", "b -> COMMIT", "b: select count(*) from log -> 0"])
         play(sessions, "the end of a new key's job waits for writers", job_that_waits(key) + [
             "b: begin; insert into log values (null)", release, "a -> job", "b: commit -> COMMIT", "a -> ALTER TABLE"])
+        play(sessions, "cancelling the session of a job undoes it", job_that_waits("add x int") + [
+            "b: select pg_cancel_backend(pid) from pg_locks where not granted -> t",
+            release, "a -> 57014", "b: select x from log -> 42703"])
         play(sessions, "a deadlock with a job", job_that_waits("add x int") + [
             "c: alter table log add y int -> 40P01", release, "a -> ALTER TABLE"])
 

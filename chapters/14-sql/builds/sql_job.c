@@ -347,13 +347,18 @@ static enum status run_step(struct worker *worker, struct sql_error *error) {
     struct sql_job_slice slice = {.context = context, .arena = &arena};
     arena_init_from(&arena, &context->memory);
     arena_init(&worker->read, 0);
-    context->request.cancel = worker->cancel;
+    if (!worker->adopted || is_undoing(worker)) context->request.cancel = worker->cancel;
     context->catalog.pins = &pins;
     enum status status = step(worker, &slice, error);
     sql_catalog_pins_release(&pins);
     arena_deinit(&worker->read);
     arena_deinit(&arena);
-    return node->close(context, status, error);
+    /* pg_cancel_backend of the step's session ends the job. */
+    bool signaled = context->cancel.cancelled && worker->outcome == JOB_RUNNING;
+    if (signaled) status = sql_error_from_status(error, STATUS_CANCELLED);
+    status = node->close(context, status, error);
+    return signaled && strcmp(error->sqlstate, SQLSTATE_QUERY_CANCELED) == 0 ? STATUS_INVALID
+                                                                             : status;
 }
 
 /* ---- to the end ------------------------------------------------------------------------------ */

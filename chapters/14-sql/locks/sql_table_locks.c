@@ -216,7 +216,7 @@ static enum status retry_until_granted(struct sql_session *session,
         }
         uint64_t pause_ns =
             backoff_pause_ns(&context->server->prng, PAUSE_MIN_NS, PAUSE_MAX_NS, attempts);
-        if (co_sleep(env, pause_ns) != STATUS_OK ||
+        if (co_sleep(env, pause_ns) != STATUS_OK || context->cancel.cancelled ||
             (context->request.cancel && context->request.cancel->cancelled))
             return sql_error_from_status(error, STATUS_CANCELLED);
         sql_statement_go_on(context);
