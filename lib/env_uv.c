@@ -8,6 +8,7 @@
 #include "env_uv.h"
 
 #include <assert.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <sys/resource.h>
 #include <time.h>
@@ -234,6 +235,13 @@ static void check_uv(int result) {
     _exit(1);
 }
 
+/* Otherwise a socket or a data file could become descriptor 2, and receive the log. Writes
+ * still fail, as they do on a closed descriptor. */
+static void open_standard_descriptors(void) {
+    for (int descriptor = 0; descriptor <= STDERR_FILENO; descriptor++)
+        if (fcntl(descriptor, F_GETFD) < 0 && open("/dev/null", O_RDONLY) < 0) _exit(1);
+}
+
 struct env *env_uv_new(const struct log *log) {
     struct uv_machine *machine = MEM_NEW(struct uv_machine);
     env_core_init(&machine->core);
@@ -245,6 +253,7 @@ struct env *env_uv_new(const struct log *log) {
     machine->base = (struct env){&machine_ops, &machine->core, &machine->log};
     machine->armed_ms = UINT64_MAX;
 
+    open_standard_descriptors();
     signal(SIGPIPE, SIG_IGN);
     raise_limit_of_open_files(&machine->log);
     machine->descriptor_limit = env_uv_descriptor_limit();

@@ -126,7 +126,9 @@ enum status machine_dir_list(struct env *env, const char *path,
 uint64_t machine_disk_free_bytes(struct env *env, const char *path) {
     struct statvfs info;
     (void)env;
-    return statvfs(path, &info) == 0 ? (uint64_t)info.f_bavail * info.f_frsize : UINT64_MAX;
+    if (statvfs(path, &info) == 0) return (uint64_t)info.f_bavail * info.f_frsize;
+    watchdog_note_errno(errno, "measure the free space of", path);
+    return UINT64_MAX;
 }
 
 enum status machine_dir_sync(struct env *env, const char *path, struct error *error) {

@@ -20,6 +20,7 @@ struct posix_file {
 
 enum status error_from_errno(struct error *error, const char *verb, const char *path) {
     int number = errno;
+    watchdog_note_errno(number, verb, path);
     return error_set(error, status_from_errno(number), "cannot %s %s: %s", verb, path,
                      strerror(number));
 }

@@ -2,12 +2,24 @@
 #ifndef CAIRN_ENV_UV_IMPL_H
 #define CAIRN_ENV_UV_IMPL_H
 
+#include <stdatomic.h>
 #include <uv.h>
 
 #include "env_impl.h"
 #include "places.h"
 
 enum { LANE_THREADS_MAX = 2 };
+
+/* What a thread publishes for env_uv_watchdog.c. */
+struct thread_activity {
+    atomic_long id;       /* watchdog_thread_id */
+    _Atomic uint64_t job; /* different for each job; 0: idle */
+};
+
+/* The caller's number in /proc; 0 on other systems. */
+long watchdog_thread_id(void);
+/* Reports a failed file operation if `number` is a device error. Any thread. */
+void watchdog_note_errno(int number, const char *verb, const char *path);
 
 /* Threads that take work from one queue, first in first out. */
 struct uv_lane {
@@ -19,6 +31,8 @@ struct uv_lane {
     bool stopping; /* threads end when the queue is empty */
     uv_thread_t threads[LANE_THREADS_MAX];
     int thread_count;
+    struct thread_activity activity[LANE_THREADS_MAX];
+    atomic_int started_count;
 };
 
 /* The real machine of one node. */

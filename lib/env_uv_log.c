@@ -29,6 +29,7 @@ static struct {
     atomic_bool started, drained;
     uint64_t unreported; /* lines dropped since the last warning */
     struct counter *drops;
+    pthread_t loop_thread; /* the only one that may use these two */
 } relay;
 
 /* ---- the thread ----------------------------------------------------------------------------- */
@@ -83,6 +84,7 @@ static bool has_room(enum log_level level) {
 
 static bool admit_line(struct log *log, enum log_level level) {
     static bool reporting;
+    if (!pthread_equal(pthread_self(), relay.loop_thread)) return has_room(level);
     if (reporting) return true;
     if (!has_room(level)) {
         relay.unreported++;
@@ -144,6 +146,7 @@ void env_uv_log_start(void) {
                     dup2(ends[1], STDERR_FILENO) >= 0;
     close(ends[1]);
     if (!relay.started) return;
+    relay.loop_thread = pthread_self();
     log_set_gate(admit_line);
     catch_crashes();
     atexit(env_uv_log_finish);

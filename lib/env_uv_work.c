@@ -40,8 +40,12 @@ static void lane_thread(void *arg) {
     struct uv_lane *lane = arg;
     struct uv_machine *machine = lane->machine;
     struct env_work *work;
-    while ((work = take(lane)) != NULL) {
+    struct thread_activity *activity = &lane->activity[lane->started_count++];
+    activity->id = watchdog_thread_id();
+    for (uint64_t job = 1; (work = take(lane)) != NULL; job++) {
+        activity->job = job;
         work->run(work->arg);
+        activity->job = 0;
         uv_mutex_lock(&machine->done_mutex);
         bool first = machine->done_first == NULL;
         append(&machine->done_first, &machine->done_last, work);

@@ -67,10 +67,21 @@ static const struct option flags[] = {
 };
 
 /* The same for flags that are passed on to the nodes. */
-static const char *const node_abbreviations[][2] = {
-    {"e", "engine"},        {"lo", "log-level"},     {"log", "log-level"},    {"log-", "log-level"},
-    {"re", "retention"},    {"s", "sql-memory"},     {"ra", "range-size"},    {"ran", "range-size"},
-    {"rang", "range-size"}, {"range", "range-size"}, {"range-", "range-size"}};
+static const char *const node_abbreviations[][2] = {{"e", "engine"},
+                                                    {"lo", "log-level"},
+                                                    {"log", "log-level"},
+                                                    {"log-", "log-level"},
+                                                    {"re", "retention"},
+                                                    {"s", "sql-memory"},
+                                                    {"ra", "range-size"},
+                                                    {"ran", "range-size"},
+                                                    {"rang", "range-size"},
+                                                    {"range", "range-size"},
+                                                    {"range-", "range-size"},
+                                                    {"m", "max-feature-level"},
+                                                    {"ma", "max-feature-level"},
+                                                    {"max", "max-feature-level"},
+                                                    {"max-", "max-feature-level"}};
 
 /* Writes the options for getopt to `out`, which must be zeroed. */
 static void list_options(struct option *out) {

@@ -14,6 +14,7 @@
 #include "env_uv.h"
 #include "mem.h"
 #include "range_merge.h"
+#include "range_names.h"
 #include "range_service.h"
 
 #define SPLIT_TIMEOUT_NS (30 * NS_PER_S)
@@ -188,7 +189,10 @@ static int ask(const struct cli_options *options, const struct question *questio
         status = ask_to_transfer(&rpc, options, question, reply, &error);
     else
         status = ask_nodes(&rpc, options, question, reply, &error);
-    if (status != STATUS_OK) fprintf(stderr, "cairn: %s\n", error.message);
+    bool is_optional = question->method == METHOD_RANGE_NAMES; /* older releases lack it */
+    if (status != STATUS_OK && !(is_optional && status == STATUS_UNSUPPORTED))
+        fprintf(stderr, "cairn: %s%s\n", is_optional ? "cannot name the tables: " : "",
+                error.message);
     advise(question->method, status);
     metrics_free(metrics);
     env_uv_free(env);
@@ -221,7 +225,8 @@ static void add_nodes(struct cli_table *table, Cairn__RangeDescriptor *range) {
     buf_deinit(&text);
 }
 
-static void add_report(struct cli_table *table, const Cairn__RangeReport *report, uint64_t leader) {
+static void add_report(struct cli_table *table, const Cairn__RangeReport *report, uint64_t leader,
+                       const Cairn__NamedSpans *names) {
     cli_table_printf(table, "%" PRIu64, report->range->id);
     add_key(table, report->range->start);
     add_key(table, report->range->end);
@@ -236,6 +241,11 @@ static void add_report(struct cli_table *table, const Cairn__RangeReport *report
     else
         cli_table_printf(table, "%.1f MiB", (double)report->size_bytes / (1024.0 * 1024.0));
     cli_table_printf(table, "%" PRIu64 "/s", report->commands_per_s);
+    struct buf contents = BUF_INIT;
+    range_names_print(names, rpc_slice(report->range->start), rpc_slice(report->range->end),
+                      &contents);
+    cli_table_add(table, contents.len > 0 ? buf_slice(&contents) : SLICE_LITERAL("-"));
+    buf_deinit(&contents);
     table->rows++;
 }
 
@@ -268,22 +278,38 @@ static uint64_t leader_of(Cairn__RangeReport *const *reports, size_t count) {
     return told > range->n_replicas / 2 ? reports[0]->leader : 0;
 }
 
-static void print_reports(const Cairn__RangeReports *reports) {
-    static const char *const header[] = {"range",    "from",  "to",   "leader",
-                                         "replicas", "nodes", "size", "load"};
+/* NULL: not available. The catalog is in the first range, so that one needs a leader. */
+static const Cairn__NamedSpans *ask_for_names(const struct cli_options *options,
+                                              const Cairn__RangeReports *sorted,
+                                              struct arena *arena) {
+    struct question question = {METHOD_RANGE_NAMES, FIRST_THAT_CAN, NULL, CLI_ANSWER_TIMEOUT_NS};
+    struct buf reply = BUF_INIT;
+    const void *names = NULL;
+    if (sorted->n_reports > 0 && sorted->reports[0]->range &&
+        leader_of(sorted->reports, sorted->n_reports) != 0 && ask(options, &question, &reply) == 0)
+        names = rpc_unpack(&cairn__named_spans__descriptor, buf_slice(&reply), arena);
+    buf_deinit(&reply);
+    return names;
+}
+
+static void print_reports(const struct cli_options *options, const Cairn__RangeReports *reports,
+                          struct arena *arena) {
+    static const char *const header[] = {"range", "from", "to",   "leader",  "replicas",
+                                         "nodes", "size", "load", "contents"};
     struct cli_table table;
     struct buf out = BUF_INIT;
     cli_table_init(&table, ARRAY_LEN(header));
     for (size_t i = 0; i < ARRAY_LEN(header); i++) {
         cli_table_printf(&table, "%s", header[i]);
-        table.right_aligned[i] = i == 0 || i >= 3;
+        table.right_aligned[i] = i == 0 || (i >= 3 && i + 1 < ARRAY_LEN(header));
     }
     qsort(reports->reports, reports->n_reports, sizeof(reports->reports[0]), by_start);
+    const Cairn__NamedSpans *names = ask_for_names(options, reports, arena);
     const Cairn__RangeDescriptor *shown = NULL;
     for (size_t i = 0; i < reports->n_reports && reports->reports[i]->range; i++) {
         if (shown && is_outdated_by(reports->reports[i]->range, shown)) continue;
         add_report(&table, reports->reports[i],
-                   leader_of(reports->reports + i, reports->n_reports - i));
+                   leader_of(reports->reports + i, reports->n_reports - i), names);
         shown = reports->reports[i]->range;
     }
     cli_table_render(&table, false, &out);
@@ -302,7 +328,7 @@ int cli_range_list(const struct cli_options *options) {
         exit_status == 0 ? (Cairn__RangeReports *)rpc_unpack(&cairn__range_reports__descriptor,
                                                              buf_slice(&reply), &arena)
                          : NULL;
-    if (reports != NULL) print_reports(reports);
+    if (reports != NULL) print_reports(options, reports, &arena);
     arena_deinit(&arena);
     buf_deinit(&reply);
     return exit_status;

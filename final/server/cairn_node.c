@@ -20,6 +20,7 @@
 #include "notify.h"
 #include "partial_partition.h"
 #include "range_checksum.h"
+#include "range_names.h"
 #include "routines.h"
 #include "row_cache.h"
 #include "search_plugin.h"
@@ -387,6 +388,7 @@ static void open_sql(struct cairn_node *node) {
     security_attach(node->security, node->sql, log_store_node(node->log)->cluster_id);
     sql_server_spill(node->sql)->file_limit = node->limits.spill_files;
     node->index_checks = sql_check_service_new(node->sql, node->rpc_server);
+    node->range_names = range_names_new(node->sql, node->rpc_server);
     node->backups = backup_service_new(node->sql, node->rpc_server);
     sql_activity_serve(node->sql, node->rpc_server, node->peers);
     notify_serve(node->sql, node->rpc_server);
@@ -400,6 +402,7 @@ static void attach_dashboard(struct cairn_node *node) {
                                         .roster = node->roster,
                                         .local = &node->range_service,
                                         .peers = node->peers,
+                                        .names = node->range_names,
                                         .print_key = cli_key_print};
     dashboard_attach(node->dashboard, &sources);
 }
@@ -431,7 +434,7 @@ enum status cairn_node_start(struct env *env, const struct cairn_node_options *o
     node->env = env;
     node->started_ns = env_now_ns(env);
     node->metrics = metrics_new();
-    node->coroutines = co_pool_new(env, MAX_COROUTINES);
+    node->coroutines = co_pool_new(env, MAX_COROUTINES + options->max_connections);
     enum status status = cairn_node_copy_options(node, options, error);
     if (status == STATUS_OK) status = cairn_node_open_files(node, error);
     if (status == STATUS_OK) status = cairn_node_open_network(node, error);
@@ -590,6 +593,7 @@ static void end_router(struct cairn_node *node) {
 static void end_sql(struct cairn_node *node) {
     tell_step(node, __func__);
     backup_service_free(node->backups);
+    range_names_free(node->range_names);
     sql_check_service_free(node->index_checks);
     sql_server_free(node->sql);
 }

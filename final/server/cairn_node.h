@@ -19,6 +19,7 @@
 #define CAIRN_VERSION "0.6-dev"
 
 struct cairn_node;
+struct disk_report;
 struct grpc_service;
 struct node_roster;
 
@@ -30,6 +31,7 @@ enum {
     CAIRN_CLOCK_GROUP = 2,
     CAIRN_TABLES_RANGE = RANGE_ID_NEXT
 };
+enum { SQL_CLIENTS_RESERVED = 3 }; /* of max_connections, for superusers */
 /* The method that answers with NodeStatus (node_status.proto). */
 enum { METHOD_NODE_STATUS = 0x0F01 };
 
@@ -49,6 +51,7 @@ struct cairn_node_options {
     size_t sql_disk_bytes;   /* of their temporary files; likewise */
     size_t etcd_quota_bytes; /* etcd_leader.h; 0: the default */
     size_t descriptor_limit; /* of the process: a low one lowers the connection limits; 0: none */
+    size_t max_connections;  /* of SQL clients, the reserved ones included; 0: 503 */
     /* What an empty data directory does: one of these two, or it is refused. It founds a cluster,
      * with the nodes at `founders` (its own address may be among them) or alone; or it joins the
      * cluster of any node in `join`. A directory that belongs to a cluster needs neither. */
@@ -103,6 +106,8 @@ void cairn_node_shutdown(struct cairn_node *node, void (*done)(void *arg), void 
 /* Optional, before cairn_node_shutdown: sends gRPC clients to other nodes, and gives their calls up
  * to a second to finish. */
 void cairn_node_drain_grpc(struct cairn_node *node, void (*done)(void *arg), void *arg);
+/* For env_uv_watchdog_start. `arg` is the node. */
+void cairn_node_report_disk(void *arg, const struct disk_report *report);
 /* As security_reload. */
 void cairn_node_reload_certificates(struct cairn_node *node);
 /* Closes connections and files without waiting: what is not synced is as after a crash. No work of

@@ -46,8 +46,6 @@ enum node_phase {
     NODE_READY_TO_STOP
 };
 
-enum { SQL_CLIENTS_RESERVED = 3 }; /* of sql_clients, for superusers */
-
 /* How many file descriptors each use may hold. */
 struct client_limits {
     size_t sql_clients, rpc_clients, http_clients;
@@ -133,6 +131,7 @@ struct cairn_node {
     struct txn_manager *txns;
     struct sql_server *sql;
     struct sql_check_service *index_checks;
+    struct range_names *range_names;
     struct backup_service *backups;
     struct pg_server *pg;
 

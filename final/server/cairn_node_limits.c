@@ -23,10 +23,16 @@ enum status cairn_node_set_limits(struct cairn_node *node, struct error *error) 
             "the limit of %zu open files is too low: raise it to 4096 or more (ulimit -Hn)", total);
     /* An idle node holds a few dozen, which matters only if there are few in all. */
     size_t sql_share = smaller(total / 2, total / 3 * 2 - DESCRIPTORS_MIN / 2);
+    size_t wanted = node->options.max_connections;
+    if (wanted > sql_share)
+        return error_set(error, STATUS_INVALID,
+                         "the limit of %zu open files allows only --max-connections=%zu: raise it "
+                         "(ulimit -Hn)",
+                         total, sql_share);
     /* Handshakes and logins take several round trips, so a burst of clients needs more room. */
     size_t burst = node->options.certs_dir != NULL ? 4 : 1;
     node->limits = (struct client_limits){
-        .sql_clients = smaller(sql_share, SQL_CLIENTS_DEFAULT),
+        .sql_clients = wanted > 0 ? wanted : smaller(sql_share, SQL_CLIENTS_DEFAULT),
         .sql_startups = smaller(total / 8, burst * SQL_STARTUPS_DEFAULT),
         .rpc_clients = smaller(total / 16, RPC_CONNECTIONS_DEFAULT),
         .http_clients = smaller(total / 32, HTTP_CLIENTS_DEFAULT),

@@ -9,6 +9,7 @@
 
 static void look_at_sql(const struct cairn_node *node, NodeStatus *status) {
     status->sql_clients = pg_server_connections(node->pg);
+    status->sql_clients_limit = node->limits.sql_clients - SQL_CLIENTS_RESERVED;
     if (node->sql == NULL) return;
     const struct budget *memory = sql_server_memory(node->sql);
     status->sql_memory_bytes = memory->used_bytes;
@@ -17,9 +18,9 @@ static void look_at_sql(const struct cairn_node *node, NodeStatus *status) {
 
 static void look_at_storage(const struct cairn_node *node, NodeStatus *status,
                             struct arena *arena) {
-    const struct error *damage = engine_damage(node->engine);
-    if (damage != NULL) status->damage = arena_strdup(arena, damage->message);
     if (node->replicas != NULL) {
+        const struct error *damage = replica_set_damage(node->replicas);
+        if (damage != NULL) status->damage = arena_strdup(arena, damage->message);
         status->storage = replica_set_storage_state(node->replicas);
         status->sync_age_ms = replica_set_sync_age_ns(node->replicas) / NS_PER_MS;
     }

@@ -5,6 +5,7 @@
 #include "engine_combining.h"
 #include "mvcc.h"
 #include "replica_links.h"
+#include "replica_stall.h"
 
 enum status cairn_node_open_files(struct cairn_node *node, struct error *error) {
     const struct cairn_node_options *options = &node->options;
@@ -26,6 +27,16 @@ enum status cairn_node_open_files(struct cairn_node *node, struct error *error) 
     TRY(engine_open(node->env, options->engine, &engine, &node->engine, error));
     node->engine = engine_combining_new(node->engine, options->combined_writes);
     return STATUS_OK;
+}
+
+void cairn_node_report_disk(void *arg, const struct disk_report *report) {
+    struct cairn_node *node = arg;
+    struct error error;
+    enum status status = engine_combining_probe(node->engine, &error);
+    if (status == STATUS_IO || status == STATUS_CORRUPT)
+        env_fatal(node->env, "the engine failed: %s", error.message);
+    else if (node->replicas != NULL)
+        replica_set_report_disk(node->replicas, report);
 }
 
 static enum status open_quic(struct cairn_node *node, struct error *error) {

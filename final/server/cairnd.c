@@ -8,6 +8,7 @@
 #include "cairnd_flags.h"
 #include "env_uv.h"
 #include "env_uv_log.h"
+#include "env_uv_watchdog.h"
 #include "log_json.h"
 #include "loop_monitor.h"
 #include "otlp_exporter.h"
@@ -105,6 +106,13 @@ static struct env *open_env(const struct cairnd_flags *flags) {
     return env_uv_new(&log);
 }
 
+static void watch_disk(const struct process *process, const char *data_dir) {
+    env_uv_watchdog_start(process->env, cairn_node_report_disk, process->node);
+    env_uv_watchdog_pin(data_dir, "LOCK");
+    env_uv_watchdog_pin(data_dir, "log");
+    env_uv_watchdog_pin(data_dir, "engine/LOCK");
+}
+
 /* Returns when the node has shut down and stopped. */
 static void serve(struct process *process, const struct cairnd_flags *flags) {
     struct env *env = process->env;
@@ -121,12 +129,15 @@ static void serve(struct process *process, const struct cairnd_flags *flags) {
     env_uv_log_count_drops(
         metrics_counter(cairn_node_metrics(process->node), "cairn_log_lines_dropped_total",
                         "Log lines dropped because standard error was not read in time."));
+    watch_disk(process, flags->node.data_dir);
     env_run(env);
+    env_uv_watchdog_leave_loop();
     env_uv_log_count_drops(NULL);
     loop_monitor_free(monitor);
     env_uv_settle(env);
     otlp_exporter_free(process->exporter);
     cairn_node_stop(process->node);
+    env_uv_watchdog_stop();
 }
 
 static void exit_at_once(int signal_number) {

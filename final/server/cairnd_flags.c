@@ -105,6 +105,13 @@ static bool set_range_load(struct cairnd_flags *flags, const char *value) {
     return parse_number(value, UINT32_MAX, &flags->node.range_load_per_s);
 }
 
+static bool set_max_connections(struct cairnd_flags *flags, const char *value) {
+    uint64_t count;
+    if (!parse_number(value, 10000, &count)) return false;
+    flags->node.max_connections = (size_t)count;
+    return count > SQL_CLIENTS_RESERVED;
+}
+
 static bool set_election_timeout(struct cairnd_flags *flags, const char *value) {
     return setting_parse_time(value, ELECTION_TIMEOUT_MIN_MS, &flags->node.min_election_timeout_ms);
 }
@@ -219,6 +226,8 @@ const struct cairnd_flag cairnd_flag_table[] = {
      SIZE(node.sql_memory_bytes), .forwarded = true},
     {"sql-disk", "SIZE", "temporary disk space for sorts and hash tables (16G)",
      SIZE(node.sql_disk_bytes)},
+    {"max-connections", "N", "SQL sessions, 4 to 10000; the last 3 are for superusers (503)",
+     .set = set_max_connections, .forwarded = true},
     {"analyze-after", "TIME", "delay before a changed table is analyzed (1m)",
      DURATION(node.analyze_after_ns)},
     {"retention", "TIME", "how long old row versions and snapshots stay readable (10m)",
@@ -260,10 +269,18 @@ const struct cairnd_flag cairnd_flag_table[] = {
 };
 
 /* Abbreviations that a release accepted and that would otherwise be ambiguous. */
-static const char *const abbreviations[][2] = {
-    {"a", "advertise"},   {"c", "cache"},        {"d", "data"},
-    {"e", "engine"},      {"l", "log-level"},    {"lo", "log-level"},
-    {"log", "log-level"}, {"log-", "log-level"}, {"p", "port"}};
+static const char *const abbreviations[][2] = {{"a", "advertise"},
+                                               {"c", "cache"},
+                                               {"d", "data"},
+                                               {"e", "engine"},
+                                               {"l", "log-level"},
+                                               {"lo", "log-level"},
+                                               {"log", "log-level"},
+                                               {"log-", "log-level"},
+                                               {"p", "port"},
+                                               {"ma", "max-feature-level"},
+                                               {"max", "max-feature-level"},
+                                               {"max-", "max-feature-level"}};
 
 struct option cairnd_flag_option(const char *spelling, const char *name) {
     int index = 0;

@@ -94,3 +94,26 @@ def the_document_tells_of_a_split_and_a_death_and_is_shared_by_all_who_ask():
         equal([dying.number], [n["id"] for n in last["nodes"] if not n["answered"]])
         assert dying.number in [event["node"] for event in events(last, "silence")]
         assert any(event["at_ms"] > cut["time_ms"] for event in events(last, "election"))
+
+        moved = last["ranges"][-1]
+        until("a leader that never heard the dead node", lambda: cluster.cairn(
+            "range", "transfer", str(moved["id"]), str(6 - dying.number - moved["leader"]))[0] == 0)
+        await_document(watcher, "only its lag is unknown", lambda d: [dying.number] == [
+            one["node"] for one in d["ranges"][-1]["replicas"] if one["lag"] is None])
+
+
+@test
+def ranges_are_named_after_their_tables_and_indexes():
+    def check(*expected):
+        equal(list(expected), [row["contents"] for row in cluster.ranges()])
+        await_document(cluster[1], "the same names", lambda d: [one.get("contents", "-") for one in d["ranges"][1:]] == list(expected))
+
+    with Cluster(nodes=1, flags=["--placed-by-hand", "--range-size=64M"]) as cluster, cluster[1].connect() as client:
+        client.query('CREATE TABLE t (id int PRIMARY KEY, v int); CREATE INDEX "by\n""v" ON t (v)')
+        equal(0, *cluster.cairn("range", "split", "/101", "/101/1/5", "/101/2", "/102"))
+        check("(catalog)", "(etcd)", "t@t_pkey", "t@t_pkey", 't@by?"v', "-")
+        client.query("CREATE DATABASE d")
+        with cluster[1].connect(database="d") as other:
+            other.query("CREATE TABLE u (v int); CREATE VIEW w AS TABLE u")
+        client.query("CREATE SCHEMA s; CREATE TABLE s.h (id int PRIMARY KEY) WITH (hash_shards = 2); TRUNCATE t")
+        check("(catalog)", "(etcd)", "-", "-", "-", "d.public.u, s.h@h_pkey, t@t_pkey and 1 more")

@@ -1,6 +1,8 @@
 """Every abbreviation of a flag that a release accepted is still accepted, and QUIC says what it needs."""
-from cairntest.check import equal, skip, test, within
-from cairntest.processes import BUILD, run_program
+import os
+
+from cairntest.check import equal, fails, skip, test, within
+from cairntest.processes import BUILD, CAIRND, Cluster, run_program, until
 
 # One string for each release.
 RELEASED = {
@@ -45,3 +47,24 @@ def the_default_build_refuses_quic_and_names_the_make_variable():
     code, text = run_program([f"{BUILD}/cairnd", "--transport=quic", "--certs=none"])
     equal(2, code, text)
     within(text, "make QUIC=1")
+
+
+@test
+def a_node_that_is_out_of_sessions_says_so():
+    for count in ("3", "10001", "many"):
+        within(run_program([CAIRND, f"--max-connections={count}"])[1], "is not a value for --max-connections")
+    with Cluster(nodes=1, flags=["--max-connections=5"]) as cluster, cluster[1].connect() as first:
+        equal("5", first.query("CREATE ROLE app LOGIN; SHOW max_connections").value)
+        with until("a second session", lambda: cluster[1].connect(user="app")):
+            fails("53300", lambda: cluster[1].connect(user="app"))
+            within(cluster.cairn("status")[1], "node 1 is out of SQL sessions: all 2 are in use")
+            assert cluster[1].serves(), "a superuser is refused"
+        until("the warning ends", lambda: "out of SQL sessions" not in cluster.cairn("status")[1])
+
+
+@test
+def a_node_without_standard_descriptors_stops_cleanly():
+    node = Cluster(nodes=1)[1]
+    for first, last in ((2, 2), (0, 2), (0, 1)):
+        node.start(preexec_fn=lambda: os.closerange(first, last + 1)).await_serving().process.terminate()
+        equal(0, node.await_end())

@@ -50,6 +50,8 @@ def a_local_cluster_remembers_its_gateways_and_does_not_count_on_them():
     until("it is down", lambda: "1 of 2 gateways up" in cairn(cluster, "status"))
     cairn(cluster, "check")
     within(cairn(cluster, "node", "remove", "3"), "node 3 is removed")
+    cairn(cluster, "node", "remove", "2")
+    within(cairn(cluster, *start), "node 1 serves", "node 2 was removed", "node 3 was removed")
     cairn(cluster, "cluster", "stop")
 
 

@@ -40,8 +40,9 @@ def delay_syncs(node, milliseconds):
 class Writer(threading.Thread):
     """Inserts rows through one node, and notes when each acknowledged one was sent and answered."""
 
-    def __init__(self, node):
+    def __init__(self, node, pause_s=0.005):
         super().__init__(daemon=True)
+        self.pause_s = pause_s
         self.node, self.acknowledged, self.stopping = node, [], threading.Event()
         self.start()
 
@@ -49,7 +50,7 @@ class Writer(threading.Thread):
         row = self.node.number * 1_000_000
         while not self.stopping.wait(0.005):
             with contextlib.suppress(pgwire.PgError, pgwire.Lost), self.node.connect() as connection:
-                while not self.stopping.wait(0.005):
+                while not self.stopping.wait(self.pause_s):
                     row, sent = row + 1, time.monotonic()
                     connection.query(f"INSERT INTO t VALUES ({row}, 'x')")
                     self.acknowledged.append((row, sent, time.monotonic()))

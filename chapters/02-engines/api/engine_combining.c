@@ -77,6 +77,12 @@ static enum status combining_write(struct engine *base, const struct write_batch
     return engine_write(engine->below, batch, error);
 }
 
+enum status engine_combining_probe(struct engine *base, struct error *error) {
+    struct write_batch empty;
+    write_batch_init(&empty);
+    return below(base)->ops->write(below(base), &empty, error);
+}
+
 /* ---- flushing ------------------------------------------------------------------------------- */
 
 /* For the calls that may wait. */

@@ -15,5 +15,8 @@ enum { COMBINED_WRITES_MAX = 1024 };
  * to it. If it does, they stay in memory and can still be read. Until it takes them, every write,
  * flush, sync and checkpoint offers them again, and fails as `below` does. */
 struct engine *engine_combining_new(struct engine *below, size_t capacity);
+/* Writes an empty batch to the engine below, which reports a failed flush or compaction only to its
+ * next writer. Results as for engine_write. */
+enum status engine_combining_probe(struct engine *base, struct error *error) MUST_CHECK;
 
 #endif

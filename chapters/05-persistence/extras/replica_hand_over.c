@@ -85,9 +85,11 @@ enum storage_state replica_set_storage_state(const struct replica_set *set) {
     if (set->engine_full || engine_reserve_writable(engine) != STATUS_OK ||
         log_store_writable(set->options.log) == STATUS_NO_SPACE)
         return STORAGE_FULL;
-    if (engine_damage(engine) != NULL) return STORAGE_DAMAGED;
+    if (replica_set_damage(set) != NULL) return STORAGE_DAMAGED;
     if (replica_set_is_stalled(set)) return STORAGE_STALLED;
-    return engine_writable(engine) == STATUS_OK ? STORAGE_OK : STORAGE_LOW;
+    /* An engine that waits for space looks as if it hung. */
+    if (engine_writable(engine) != STATUS_OK) return STORAGE_LOW;
+    return set->disk.hang ? STORAGE_STALLED : STORAGE_OK;
 }
 
 const char *storage_state_name(enum storage_state state) {
@@ -112,6 +114,9 @@ static void log_storage_change(struct replica_set *set, enum storage_state state
     if (state == STORAGE_OK)
         log_info(log, "replica", "the disk %s again",
                  before == STORAGE_STALLED ? "responds" : "has room");
+    else if (state == STORAGE_STALLED && set->disk.hang)
+        log_warn(log, "replica", "disk stalled: %s; this node leads only where no other can",
+                 set->disk.hang);
     else if (state == STORAGE_STALLED)
         log_warn(log, "replica",
                  "disk stalled: a sync of the WAL is overdue; this node leads only where no other "
@@ -121,7 +126,7 @@ static void log_storage_change(struct replica_set *set, enum storage_state state
         log_error(log, "replica",
                   "storage is damaged: this node stops leading; run cairn check, then replace the "
                   "node error=\"%s\"",
-                  engine_damage(set->options.engine)->message);
+                  replica_set_damage(set)->message);
     else
         log_warn(log, "replica", "%s: this node refuses writes%s", storage_state_name(state),
                  state == STORAGE_FULL ? "" : " as a leader");

@@ -3,7 +3,8 @@
  * Heartbeats show that a leader's loop and network work, but not that its disk does. A leader
  * applies only what its own log has synced, so one with a stalled disk would keep its followers
  * from electing another and answer no write (Huang et al., "Gray Failure", HotOS 2017). The node
- * therefore watches the WAL's sync in flight, and replica_hand_over.c acts on the result.
+ * therefore watches the WAL's sync in flight, and gets reports on all other disk operations from
+ * the watchdog. replica_hand_over.c acts on the result.
  *
  * A sync is measured in checks and not by the clock: a process that was paused, or whose loop was
  * busy, has not seen a slow disk. */
@@ -17,6 +18,8 @@
 
 /* Checks that have found the same sync in flight. */
 enum { CHECKS_DECLINE = 2, CHECKS_STALLED = 5, CHECKS_HUNG = 100 };
+
+enum { REPORTS_STUCK = 16, UNAPPLIED_BYTES_MAX = 128 * 1024 * 1024 };
 
 /* Leaderless terms before elections back off, and how often the wait is then doubled. */
 enum { BACKOFF_AFTER_TERMS = 3, BACKOFF_DOUBLINGS_MAX = 5 };
@@ -80,6 +83,33 @@ static void follow_sync(void *arg) {
         env_timer_stop(&disk->timer);
 }
 
+/* During an ordinary write stall the engine refuses writes too, but it flushes or compacts. */
+static bool is_engine_stuck(struct replica_set *set, const struct disk_report *report) {
+    struct disk_watch *disk = &set->disk;
+    uint64_t progress = set->applied_entries->value + set->written_bytes;
+    bool is_stuck = set->batch_pending && progress == disk->apply_progress && !report->is_flushing;
+    disk->apply_progress = progress;
+    disk->stuck_reports = is_stuck ? disk->stuck_reports + 1 : 0;
+    return disk->stuck_reports >= REPORTS_STUCK;
+}
+
+void replica_set_report_disk(struct replica_set *set, const struct disk_report *report) {
+    struct disk_watch *disk = &set->disk;
+    disk->failure = report->failure;
+    if (is_engine_stuck(set, report) || report->hangs) {
+        disk->hang = report->hangs ? "a disk operation hangs" : "the engine accepts no writes";
+        disk->hang_until_ns = env_deadline_ns(set->env, RECOVERY_NS);
+        replica_set_give_way(set);
+    } else if (env_now_ns(set->env) >= disk->hang_until_ns) {
+        disk->hang = NULL;
+    }
+}
+
+const struct error *replica_set_damage(const struct replica_set *set) {
+    const struct error *damage = engine_damage(set->options.engine);
+    return damage ? damage : set->disk.failure;
+}
+
 void replica_stall_init(struct replica_set *set) {
     env_timer_init(&set->disk.timer, check_disk, set);
     set->disk.hook =
@@ -98,8 +128,10 @@ void replica_stall_deinit(struct replica_set *set) {
  * one. Once they have committed what this leader cannot store, it ignores their replies, and
  * check-quorum makes it step down. */
 bool replica_stall_ignores(const struct replica *replica, const struct raft_message *message) {
-    if (replica->set->disk.checks < CHECKS_HUNG || message->type != RAFT_MESSAGE_APPEND_REPLY)
-        return false;
+    const struct replica_set *set = replica->set;
+    if (set->disk.hang && set->batch_pending && message->entry_count > 0)
+        return set->cached_bytes > UNAPPLIED_BYTES_MAX;
+    if (set->disk.checks < CHECKS_HUNG || message->type != RAFT_MESSAGE_APPEND_REPLY) return false;
     struct raft_status status = raft_status(replica->raft);
     return status.commit > status.persisted;
 }

@@ -23,7 +23,8 @@ static void add_followers(Cairn__RangeReport *report, const struct ranges *range
         Cairn__RangeFollower *follower = ARENA_NEW(arena, Cairn__RangeFollower);
         cairn__range_follower__init(follower);
         follower->node_id = views[i].node;
-        follower->lag = last_index - views[i].match;
+        bool is_unknown = views[i].match == 0 && has_level(ranges, FEATURE_LEVEL_4);
+        follower->lag = is_unknown ? RANGE_LAG_UNKNOWN : last_index - views[i].match;
         bool keeps_up = raft_keeps_up(replica_raft(replica), views[i].node, now_ns);
         follower->stuck = !keeps_up && has_level(ranges, FEATURE_LEVEL_3);
         follower->active = views[i].active && (keeps_up || follower->stuck);

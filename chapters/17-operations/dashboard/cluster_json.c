@@ -6,6 +6,7 @@
 
 #include "fault_tolerance.h"
 #include "mem.h"
+#include "range_report.h"
 
 /* A part ends with whichever is reached first. */
 enum { PART_RANGES = 256, PART_KEY_BYTES = 16 * 1024 };
@@ -99,7 +100,8 @@ static void put_replicas(struct buf *out, const struct cluster_picture *picture,
         buf_printf(out, "%s{\"node\":%" PRIu64, i > 0 ? "," : "", replica->node_id);
         put_truth(out, "up", picture_replica_is_up(picture, replica));
         if (replica->learner) put_truth(out, "learner", true);
-        put_number_or_null(out, "lag", range->led, replica->lag);
+        put_number_or_null(out, "lag", range->led && replica->lag != RANGE_LAG_UNKNOWN,
+                           replica->lag);
         buf_append_byte(out, '}');
     }
     buf_append_byte(out, ']');
@@ -117,6 +119,10 @@ static void put_range(struct buf *out, struct cluster_json *json,
     if (range == census->clock) put_truth(out, "clock", true);
     put_key(out, "from", picture, range->start);
     put_key(out, "to", picture, range->end);
+    struct buf contents = BUF_INIT;
+    if (range != census->clock) range_names_print(json->names, range->start, range->end, &contents);
+    if (contents.len > 0) put_text(out, "contents", buf_slice(&contents));
+    buf_deinit(&contents);
     put_string(out, "state", states[picture_range_condition(picture, range)]);
     put_number(out, "leader", range->leader);
     put_number(out, "wanted", picture_wanted_voters(picture, range));

@@ -20,6 +20,7 @@
  *     clock               true for the clock's group; else absent
  *     from, to            keys as `cairn range list` prints them; `to` is exclusive, "" is no
  *                         bound, and a long one ends in an ellipsis
+ *     contents            its tables and indexes (range_names.h); absent if none is known
  *     state               "settled", "moving", "under_replicated", "leaderless"
  *     leader              id of a node; 0: none
  *     wanted              with fewer voters up it is under-replicated
@@ -30,7 +31,7 @@
  *     replicas[]
  *       node, up
  *       learner           true for a learner; else absent
- *       lag               entries of the leader's log that it lacks; null if no leader has said
+ *       lag               entries of the leader's log that it lacks; null if no leader knows
  *   gaps                  how many stretches of keys are in no range that anybody has reported
  *   events[]              the newest first; cluster_feed.h says what the fields mean for each kind
  *     id, range, clock, node, other, text, more
@@ -43,13 +44,15 @@
 #define CAIRN_CLUSTER_JSON_H
 
 #include "cluster_feed.h"
+#include "range_names.h"
 
-/* A document in the making. Its owner sets the first four fields and zeroes the rest. */
+/* A document in the making. Its owner sets the first group of fields and zeroes the rest. */
 struct cluster_json {
     const struct cluster_picture *picture;
     const struct cluster_picture *before; /* NULL: there is none to compare it with */
     struct cluster_feed *feed;            /* gets what has changed since then */
     uint64_t refresh_ms;
+    const Cairn__NamedSpans *names; /* may be NULL, and may change between parts */
 
     struct feed_comparison comparison;
     size_t ranges_written, gaps;

@@ -9,9 +9,13 @@
 #include "cluster_json.h"
 #include "fault_tolerance.h"
 #include "mem.h"
+#include "range_names.h"
 
 /* The more ranges there are to count, the longer the pause between two counts. */
 enum { REFRESH_MS = 1000, RANGES_PER_REFRESH = 2500 };
+/* After this long, a document is written with the SQL details of the previous one. */
+#define DETAILS_WAIT_NS (500 * NS_PER_MS)
+#define DETAILS_POLL_NS (5 * NS_PER_MS)
 
 /* Invariant 3. With trusted types a script of ours could not turn a key into HTML if it tried. */
 #define HEADERS                                                                                    \
@@ -40,7 +44,7 @@ struct dashboard {
     struct cluster_json json;
     struct env_timer next_part;
     struct buf document; /* complete only while RESTING */
-    uint64_t fresh_until_ns;
+    uint64_t fresh_until_ns, details_due_ns;
     struct counter *looks;
 };
 
@@ -54,6 +58,13 @@ static void look_deinit(struct look *look) {
 
 static void write_part(void *arg) {
     struct dashboard *dashboard = arg;
+    if (range_names_is_loading(dashboard->sources.names) &&
+        env_now_ns(dashboard->env) < dashboard->details_due_ns) {
+        env_timer_start(dashboard->env, &dashboard->next_part,
+                        env_deadline_ns(dashboard->env, DETAILS_POLL_NS));
+        return;
+    }
+    dashboard->json.names = range_names_spans(dashboard->sources.names);
     if (!cluster_json_continue(&dashboard->json, &dashboard->document)) {
         env_timer_start(dashboard->env, &dashboard->next_part, env_deadline_ns(dashboard->env, 1));
         return;
@@ -145,7 +156,11 @@ static unsigned write_document(void *arg, struct buf *body) {
         buf_append_string(body, "{\"trouble\":\"it does not belong to a cluster yet\"}\n");
         return 503;
     }
-    if (refresh(dashboard)) counter_add(dashboard->looks, 1);
+    if (refresh(dashboard)) {
+        counter_add(dashboard->looks, 1);
+        range_names_refresh(dashboard->sources.names);
+        dashboard->details_due_ns = env_deadline_ns(dashboard->env, DETAILS_WAIT_NS);
+    }
     if (dashboard->phase != RESTING) return HTTP_LATER;
     buf_append_slice(body, buf_slice(&dashboard->document));
     return 200;

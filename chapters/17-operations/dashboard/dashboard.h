@@ -32,6 +32,7 @@ struct dashboard_sources {
     const struct node_roster *roster;
     const struct range_service *local;
     struct peers *peers;
+    struct range_names *names;                            /* may be NULL */
     void (*print_key)(struct slice key, struct buf *out); /* cluster_picture.h */
 };
 

@@ -177,6 +177,8 @@ static void put_sql(const NodeStatus *status, struct buf *out) {
               status->sql_memory_bytes);
     put_gauge(out, "cairn_sql_memory_limit_bytes", "As much as SQL sessions may hold together.",
               status->sql_memory_limit_bytes);
+    put_gauge(out, "cairn_pg_connections_limit", "Connections at which only superusers get more.",
+              status->sql_clients_limit);
 }
 
 static void put_storage(const NodeStatus *status, struct buf *out) {

@@ -36,8 +36,16 @@ static void check_disk(const NodeStatus *status, struct warnings *out) {
                          "the disk of node %" PRIu64 " has not finished a sync for %" PRIu64 " s",
                          status->node_id, status->sync_age_ms / 1000));
     else if (status->storage == STORAGE_STALLED)
-        add(out, arena_printf(out->arena, "the disk of node %" PRIu64 " is slow to sync",
+        add(out, arena_printf(out->arena, "the disk of node %" PRIu64 " is slow or hangs",
                               status->node_id));
+}
+
+static void check_sessions(const NodeStatus *status, struct warnings *out) {
+    if (status->sql_clients_limit == 0 || status->sql_clients < status->sql_clients_limit) return;
+    add(out, arena_printf(out->arena,
+                          "node %" PRIu64 " is out of SQL sessions: all %" PRIu64
+                          " are in use (--max-connections)",
+                          status->node_id, status->sql_clients_limit));
 }
 
 static void check_clock(const NodeStatus *status, struct warnings *out) {
@@ -75,6 +83,7 @@ size_t node_warnings(const NodeStatus *status, struct arena *arena, char ***out)
     struct warnings warnings = {.arena = arena};
     check_readiness(status, &warnings);
     check_disk(status, &warnings);
+    check_sessions(status, &warnings);
     check_clock(status, &warnings);
     check_links(status, &warnings);
     check_etcd(status, &warnings);

@@ -17,8 +17,10 @@
 #include <sys/prctl.h>
 #endif
 
+#include "cli_ask.h"
 #include "cli_region.h"
 #include "mem.h"
+#include "node_service.h"
 #include "sql_client.h"
 
 enum { STOP_POLLS = 100, TAIL_LINES = 5, LINE_BYTES = 512, OPEN_DIRS_MAX = 16 };
@@ -213,6 +215,30 @@ bool cli_process_is_removed(const struct cli_options *options, unsigned node) {
     return strstr(last, "fatal") && strstr(last, "was removed from the cluster");
 }
 
+/* A node that was removed keeps serving for a moment, until it reads the registry. */
+static enum status check_membership(struct env *env, uint16_t port, uint64_t id,
+                                    struct error *error) {
+    struct metrics *metrics = metrics_new();
+    struct rpc_context rpc;
+    struct cli_ask ask;
+    struct arena arena;
+    arena_init(&arena, 0);
+    rpc_context_init(&rpc, env, metrics);
+    cli_tell_node(&rpc, "127.0.0.1", port, METHOD_NODE_LIST, SLICE_EMPTY, 10 * NS_PER_S, &ask);
+    enum status status = cli_ask_await(&ask, error);
+    const Cairn__NodeSummaries *all = (Cairn__NodeSummaries *)rpc_unpack(
+        &cairn__node_summaries__descriptor, buf_slice(&ask.reply), &arena);
+    bool is_member = false;
+    for (size_t i = 0; all && !all->may_be_old && i < all->n_nodes; i++)
+        is_member |= all->nodes[i]->node_id == id && all->nodes[i]->standing != NODE_REMOVED;
+    if (status == STATUS_OK && !is_member)
+        status = error_set(error, STATUS_UNAVAILABLE, "its membership is not confirmed");
+    cli_asks_deinit(&ask, 1);
+    arena_deinit(&arena);
+    metrics_free(metrics);
+    return status;
+}
+
 /* Whether it answers a query now, and is ready. If so, its id is noted. */
 static bool serves(const struct cli_options *options, struct env *env, unsigned node,
                    struct error *error) {
@@ -229,6 +255,7 @@ static bool serves(const struct cli_options *options, struct env *env, unsigned 
         status = error_set(error, STATUS_UNAVAILABLE, "it is there, but runs no queries yet");
     uint64_t id = 0;
     if (status == STATUS_OK) status = cli_ask_health(env, "127.0.0.1", port, &id, error);
+    if (status == STATUS_OK) status = check_membership(env, port, id, error);
     if (status == STATUS_OK) write_note(options, node, ".id", (long)id);
     return status == STATUS_OK;
 }

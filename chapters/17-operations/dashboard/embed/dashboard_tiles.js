@@ -31,10 +31,11 @@ const tiles = (() => {
     const load = range.commands_per_s > 0 ? words.rate(range.commands_per_s) : "";
     return [
       el("span.top", el("strong", words.name(range)), el(state ? "span.state" : "span.load", state || load)),
+      el("span.contents", el("bdi", range.contents ?? "")),
       el("span.keys", key(words.from(range)), key(words.to(range))),
       el("span.bottom", el("span.pebbles", ...byNode(range).map((replica) => pebble(range, replica))),
          el("span.figures", el("span", words.size(range)),
-            el(lag > 0 ? "span.lags" : "span", range.leader ? `lag ${words.number(lag)}` : "lag ?"))),
+            el(lag === "0" ? "span" : "span.lags", `lag ${lag}`))),
     ];
   }
 
@@ -49,7 +50,7 @@ const tiles = (() => {
     if (now.looks === before?.looks) return false;
     drawn.set(tile, now);
     tile.setAttribute("aria-label", label);
-    tile.title = compact ? label : "";
+    tile.title = compact ? label : range.contents ?? "";
     if (tile.dataset.state !== range.state) tile.dataset.state = range.state;
     if (now.placement !== before?.placement) tinted(tile, range.leader);
     if (compact) setText(tile, String(range.leader || "!"));
@@ -69,7 +70,8 @@ const tiles = (() => {
   function isChosen(range) {
     if (choice.unsettled && range.state === "settled") return false;
     if (choice.node && !range.replicas.some((replica) => replica.node === choice.node)) return false;
-    return String(range.id) === choice.text || words.span(range).includes(choice.text);
+    return String(range.id) === choice.text || words.span(range).includes(choice.text) ||
+           range.contents?.includes(choice.text);
   }
 
   function createTile() {
@@ -119,6 +121,7 @@ const tiles = (() => {
     if (!range) return body.replaceChildren(el("p", "No node reports this range any more."));
     const keys = range.clock ? [] : [["from", el("bdi", words.from(range))],
                                      ["up to", el("bdi", words.to(range))]];
+    if (range.contents) keys.unshift(["contents", el("bdi", range.contents)]);
     const head = ["node", "role", "entries behind", "place"].map((name) => el("th", name));
     setText(byId("details-title"), words.name(range));
     body.replaceChildren(

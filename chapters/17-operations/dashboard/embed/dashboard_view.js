@@ -83,15 +83,17 @@ const view = (() => {
   // Each node with what the ranges say of it. `columns` are places in the order of keys.
   function withHoldings(cluster) {
     const nodes = new Map(cluster.nodes.map((node) => [node.id, {
-      ...node, replicas: 0, load: 0, columns: { follower: [], learner: [], leader: [] },
+      ...node, replicas: 0, leads: 0, load: 0, columns: { follower: [], learner: [], leader: [] },
     }]));
     cluster.ranges.forEach((range, column) => {
       for (const replica of range.replicas) {
         const node = nodes.get(replica.node);
         if (!node) continue;
         node.columns[words.role(range, replica)].push(column);
-        node.replicas++;
         if (node.id === range.leader) node.load += range.commands_per_s;
+        if (range.clock) continue; // it is not a range, and `cairn status` does not count it either
+        node.replicas++;
+        if (node.id === range.leader) node.leads++;
       }
     });
     return [...nodes.values()];
@@ -137,7 +139,7 @@ const view = (() => {
       ...node.locality.split(",").filter(Boolean).map((tier) => el("bdi.tier", tier)));
     card.querySelector("dl").replaceChildren(...facts([
       ["replicas", words.number(node.replicas)],
-      ["leads", words.number(node.columns.leader.length)],
+      ["leads", words.number(node.leads)],
       ["load", node.answered ? words.rate(node.load) : "–"],
       ["CPU", node.answered ? `${node.cpu_percent}%` : "–"],
       ["disk", words.bytes(node.used_bytes)],
@@ -175,7 +177,7 @@ const view = (() => {
       el("dl", ...facts([
         ["node IDs", ids.join(", ")],
         ["replicas", words.number(sum(members, (node) => node.replicas))],
-        ["leads", words.number(leads)],
+        ["leads", words.number(sum(members, (node) => node.leads))],
         ["load", words.rate(sum(members, (node) => node.load))],
       ])));
   }

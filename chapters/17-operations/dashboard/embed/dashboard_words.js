@@ -39,7 +39,8 @@ const words = {
   from: (range) => (range.clock ? "issues timestamps," : range.from || "first key"),
   to: (range) => (range.clock ? "holds no keys" : range.to || "last key"),
   span: (range) => `${words.from(range)} ${range.clock ? "" : "to "}${words.to(range)}`,
-  lag: (range) => Math.max(0, ...range.replicas.map((replica) => replica.lag ?? 0)),
+  lag: ({ replicas }) => replicas.some(({ lag }) => lag === null) ? "unknown"
+                       : words.number(Math.max(0, ...replicas.map(({ lag }) => lag))),
 
   role(range, replica) {
     if (replica.node === range.leader) return "leader";
@@ -58,7 +59,7 @@ const words = {
     const replicas = range.replicas.map((replica) =>
       `${words.role(range, replica)} on node ${replica.node}${replica.up ? "" : " not answering"}`);
     const state = words.state(range) + (range.state === "under_replicated" ? " replicas" : "");
-    return [words.name(range), state, words.span(range), ...replicas, words.size(range),
+    return [words.name(range), state, range.contents, words.span(range), ...replicas, words.size(range),
             `lag ${words.lag(range)}`].filter(Boolean).join(", ");
   },
 
@@ -129,7 +130,7 @@ const words = {
   aside({ more, at_ms, after_ms }) {
     const unwatched = at_ms - after_ms > 15000;
     return [more > 0 && `and ${words.number(more)} more like it`,
-            unwatched && `at some time in the ${words.duration(at_ms - after_ms)} before`]
+            unwatched && `happened up to ${words.duration(at_ms - after_ms)} earlier`]
       .filter(Boolean).join(", ");
   },
 };

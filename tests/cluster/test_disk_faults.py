@@ -1,0 +1,252 @@
+"""Each kind of disk operation, on each kind of file, hangs or fails on a leader or a follower.
+
+CLUSTER_DISK_FAULTS=1 runs the whole matrix. The deadlines only end a test that hangs; the times are printed."""
+import contextlib
+import functools
+import itertools
+import os
+import re
+import shutil
+import subprocess
+import sys
+import threading
+import time
+import urllib.request
+from concurrent.futures import ThreadPoolExecutor, wait
+
+from cairntest.check import equal, leave_to_soak, say, skip, slow, test, within
+from cairntest.processes import ENGINE, SLOW, Cluster, temporary_directory, until
+from test_basic import page
+from test_stall import HERE, Writer, leader_of_everything
+
+EVERYTHING = os.environ.get("CLUSTER_DISK_FAULTS")
+COMPLAINT = "a thread is blocked|disk stalled|storage is damaged|fatal: "
+COLD_ROWS = 400
+
+
+@functools.lru_cache
+def library():
+    if sys.platform != "linux" or SLOW > 1 or ENGINE or os.environ.get("CLUSTER_STIR"):
+        skip("it needs Linux, RocksDB, stable leaders and nodes without a sanitizer")
+    path = os.path.join(temporary_directory(), "faulty_disk.so")
+    subprocess.run([os.environ.get("CC") or "cc", "-D_GNU_SOURCE", "-fPIC", "-shared", "-o", path,
+                    os.path.join(HERE, "faulty_disk.c"), "-ldl"], check=True)
+    return path
+
+
+def run(node, sql):
+    with node.connect(timeout_s=60) as connection:
+        return connection.query(sql)
+
+
+@contextlib.contextmanager
+def faulty_cluster(*flags, nodes=3):
+    cluster = Cluster(nodes, flags=["--placed-by-hand", "--range-size=1G", "--min-election-timeout=1s", *flags])
+    for node in cluster.nodes:
+        node.start(env={**os.environ, "LD_PRELOAD": library(), "DISK_FAULT": f"{node.data}.fault", "DISK_FAULT_HIT": f"{node.data}.hit"})
+    with cluster:
+        for table in ("t (id int PRIMARY KEY, v text)", "bulk (v text)"):
+            until("a table is created", lambda table=table: run(cluster[1], f"CREATE TABLE IF NOT EXISTS {table}"))
+        yield cluster
+    shutil.rmtree(cluster.directory)
+
+
+def inject(node, fault):
+    os.symlink(fault, f"{node.data}.fault")
+
+
+def is_hit(node):
+    return os.path.exists(f"{node.data}.hit")
+
+
+# ---- workloads that make the victim use a file -------------------------------------------------------
+
+def idle(victim, healthy):
+    pass
+
+
+def fill_log(victim, healthy):
+    run(healthy, "INSERT INTO bulk SELECT repeat('x', 100000) FROM generate_series(1, 20)")
+
+
+def compact(victim, healthy):
+    """Defragmenting flushes the whole engine, and compacts the tables that hold the etcd key."""
+    for node, path, body in ((healthy, "kv/put", b'{"key":"YQ=="}'), (victim, "maintenance/defragment", b"{}")):
+        urllib.request.urlopen(f"http://127.0.0.1:{node.port}/v3/{path}", body, timeout=30).close()
+
+
+def spill(victim, healthy):
+    run(victim, "SET work_mem = '64kB'; SELECT md5(g::text) FROM generate_series(1, 50000) g ORDER BY 1 OFFSET 49999")
+
+
+def receive_snapshot(victim, healthy):
+    victim.cluster.cairn("range", "move", victim.cluster.moved_range, "4", str(victim.number), "--wait=5")
+
+
+def catch_up(victim, healthy):
+    for node in victim.cluster.nodes:
+        if node is not victim and not node.running:
+            node.start()
+
+
+def prepare(workload, cluster, victim, healthy):
+    if workload is receive_snapshot:
+        cluster.add()
+        equal(0, *cluster.cairn("range", "split", "/9999"))
+        cluster.moved_range = cluster.ranges()[-1]["range"]
+        until("a replica leaves", lambda: cluster.cairn("range", "move", cluster.moved_range, str(victim.number), "4")[0] == 0)
+    if workload is catch_up:  # with more entries than the leader keeps in memory
+        cluster[6 - victim.number - healthy.number].kill()
+        for _ in range(20):
+            until("a large write", lambda: not fill_log(victim, healthy))
+
+
+def provoke(workload, victim, healthy):
+    """Repeats the workload until it meets the fault. It may fail or hang then."""
+    done = threading.Event()
+
+    def repeat():
+        while not is_hit(victim) and not done.wait(0.05):
+            with contextlib.suppress(Exception):
+                workload(victim, healthy)
+    threading.Thread(target=repeat, daemon=True).start()
+    try:
+        until("the node meets the fault", lambda: is_hit(victim), 120)
+    finally:
+        done.set()
+
+
+# ---- the matrix --------------------------------------------------------------------------------------
+
+# RocksDB ignores a failure to preallocate or remove a table, which only affects disk space. Followers do not read their WAL.
+FILES = {
+    "wal": ("*/log/*", dict(write=idle, sync=idle, read=catch_up, open=fill_log, allocate=fill_log, rename=fill_log, remove=fill_log)),
+    "wal_directory": ("*/log", dict(sync=fill_log)),
+    "table": ("*.sst", dict.fromkeys(("open", "allocate", "write", "sync", "read", "remove"), compact)),
+    "manifest": ("*/MANIFEST-*", dict(write=compact, sync=compact)),
+    "engine_directory": ("*/engine", dict(sync=compact, stat=idle)),
+    "control_file": ("*/control", dict(write=idle, sync=idle)),
+    "spill_file": ("*/spill*", dict.fromkeys(("open", "write", "read", "remove"), spill)),
+    "snapshot": ("*/snapshots/*", dict.fromkeys(("open", "write", "sync", "read"), receive_snapshot)),
+}
+LEFT_OUT = ("table_allocate_fail", "table_remove_fail", "wal_read_hangs_on_a_follower", "wal_read_fails_on_a_follower")
+SAMPLE = ("table_sync_hangs_on_a_leader", "control_file_write_fails_on_a_leader")
+
+
+def await_failover(cluster, victim):
+    def is_written_off():
+        text = cluster.cairn("status")[1]
+        nodes, _, groups = text.partition("\n\n")
+        leaders = set(re.findall(r"(?m)^ *(?:\d+|clock) +\| +(\S+) ", groups))
+        return ("no other may fail" in text and leaders and not leaders & {"-", str(victim.number)} and
+                re.search(rf":{victim.port} +\| (down|damaged|disk stalled) ", nodes))
+    until("cairn status does not count on the node", is_written_off, 60, every_s=0.5)
+
+
+def check_cell(fault, workload, role):
+    with faulty_cluster() as cluster:
+        leader = leader_of_everything(cluster)
+        other = cluster[leader.number % 3 + 1]
+        victim, healthy = (leader, other) if role == "leader" else (other, leader)
+        prepare(workload, cluster, victim, healthy)
+        writer = Writer(healthy, pause_s=0.1)
+        try:
+            writer.await_commit(time.monotonic())
+            logged = len(victim.log_text())
+            inject(victim, fault)
+            provoke(workload, victim, healthy)
+            began = time.monotonic()
+            complaint = until("the node logs it", lambda: re.search(f"({COMPLAINT}).*", victim.log_text()[logged:]), every_s=0.1)
+            say(f"after {time.monotonic() - began:.1f} s: {complaint[0][:120]}")
+            await_failover(cluster, victim)
+            writer.await_commit(time.monotonic())
+        finally:
+            acknowledged = writer.stop()
+        say(f"the longest pause between commits was {max(b[2] - a[2] for a, b in zip(writer.acknowledged, writer.acknowledged[1:])):.1f} s")
+        os.remove(f"{victim.data}.fault")
+        if fault.startswith("fail"):
+            victim.kill()
+            victim.start()
+        until("the node counts again", lambda: "1 more may fail" in cluster.cairn("status")[1], 60, every_s=0.5)
+        until("the node leads", lambda: cluster.cairn("range", "transfer", "16", str(victim.number))[0] == 0)
+        equal(set(), acknowledged - {int(row[0]) for row in until("a read", lambda: run(victim, "SELECT id FROM t")).rows})
+
+
+def add_cell(name, *arguments):
+    def cell():
+        check_cell(*arguments)
+    cell.__name__ = name
+    if name in SAMPLE or (EVERYTHING and not name.startswith(LEFT_OUT)):
+        slow(cell)
+
+
+for _file, (_pattern, _workloads) in FILES.items():
+    for _operation, _mode, _role in itertools.product(_workloads, ("hang", "fail"), ("leader", "follower")):
+        add_cell(f"{_file}_{_operation}_{_mode}s_on_a_{_role}", f"{_mode} {_operation} {_pattern}", _workloads[_operation], _role)
+
+
+# ---- beyond the matrix -------------------------------------------------------------------------------
+
+@test
+def reads_that_hang_on_the_leader_are_answered_by_the_next_one():
+    with faulty_cluster("--cache=4M") as cluster, ThreadPoolExecutor() as pool:
+        for first in range(0, COLD_ROWS, 100):
+            until("rows are inserted", lambda first=first: run(
+                cluster[1], f"INSERT INTO t SELECT {first} + g, repeat('x', 20000) FROM generate_series(1, 100) g ON CONFLICT DO NOTHING"))
+        victim = leader_of_everything(cluster)
+        compact(victim, victim)
+        inject(victim, "hang read *.sst")
+        sums = pool.map(lambda node: run(node, "SELECT sum(length(v)) FROM t").value, cluster.nodes)
+        equal([str(COLD_ROWS * 20000)] * 3, list(sums))
+        if is_hit(victim):
+            await_failover(cluster, victim)
+        else:
+            assert cluster.leader() is not victim, "the rows were cached"
+            skip("the leader changed before the reads")
+
+
+@slow
+def a_node_whose_disk_hangs_can_be_stopped():
+    for fault, workload, thread in [("hang stat *", idle, "event_loop"), ("hang sync *.sst", compact, "engine")][:2 if EVERYTHING else 1]:
+        with faulty_cluster(nodes=1) as cluster:
+            inject(cluster[1], fault)
+            provoke(workload, cluster[1], cluster[1])
+            cluster[1].process.terminate()
+            equal(1, cluster[1].await_end())
+            within(cluster[1].log_text(), f"thread={thread}", "a disk operation hangs")
+
+
+@test
+def a_node_exits_when_its_directory_is_deleted_or_replaced():
+    def replace(path):
+        os.rename(path, f"{path}.old")
+        os.mkdir(path)
+    for change, folder in ((shutil.rmtree, "/engine"), (replace, "/log"), (replace, "")):
+        with Cluster(nodes=1) as cluster:
+            until("the next segment is ready", lambda: len(cluster[1].segments()) > 1)
+            change(cluster[1].data + folder)
+            equal(1, cluster[1].await_end())
+            within(cluster[1].log_tail(), "fatal", cluster[1].data + folder)
+
+
+@test
+def a_write_stall_moves_no_leader():
+    if not EVERYTHING:
+        leave_to_soak("CLUSTER_DISK_FAULTS=1 runs it")
+    with faulty_cluster("--min-election-timeout=3s") as cluster, ThreadPoolExecutor() as pool:
+        leader = leader_of_everything(cluster)
+        inject(leader, "crawl write *.sst")
+        value, stalled_polls = os.urandom(6000).hex() + "x" * 8000, 0
+        for _ in range(200):
+            insert = pool.submit(run, leader, f"INSERT INTO bulk SELECT '{value}' FROM generate_series(1, 100)")
+            stalled_polls = 0
+            while wait([insert], 0.5).not_done:
+                stalled_polls += "\ncairn_raft_unapplied_entries 0\n" not in page(leader, "/metrics")[-1]
+            if "a sync of the WAL is overdue" in leader.log_text():
+                skip("this machine's own disk has stalled")
+            insert.result()
+            if stalled_polls >= 20:
+                break
+        assert stalled_polls >= 20, "the engine never refused writes for 10 s"
+        equal([], re.findall(COMPLAINT, leader.log_text()))
+        equal(leader.number, cluster.leader().number)
