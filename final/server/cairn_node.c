@@ -403,6 +403,7 @@ static void attach_dashboard(struct cairn_node *node) {
                                         .local = &node->range_service,
                                         .peers = node->peers,
                                         .names = node->range_names,
+                                        .sql = node->sql,
                                         .print_key = cli_key_print};
     dashboard_attach(node->dashboard, &sources);
 }

@@ -29,9 +29,17 @@ enum status cairn_node_open_files(struct cairn_node *node, struct error *error) 
     return STATUS_OK;
 }
 
+static void find_segment(void *found, const char *name) {
+    if (strstr(name, ".seg") != NULL) *(bool *)found = true;
+}
+
 void cairn_node_report_disk(void *arg, const struct disk_report *report) {
     struct cairn_node *node = arg;
     struct error error;
+    bool has_wal = false;
+    if (env_dir_list(node->env, node->folders.log, find_segment, &has_wal, &error) == STATUS_OK &&
+        !has_wal)
+        env_fatal(node->env, "the files in %s were deleted while in use", node->folders.log);
     enum status status = engine_combining_probe(node->engine, &error);
     if (status == STATUS_IO || status == STATUS_CORRUPT)
         env_fatal(node->env, "the engine failed: %s", error.message);

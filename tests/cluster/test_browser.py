@@ -79,6 +79,12 @@ def hostile_text_stays_text_and_fits_a_phone():
         for key in (HOSTILE_KEY, "/102/1/'" + "W" * 500 + "'"):
             equal(0, *cluster.cairn("range", "split", key))
             await_text(browser, "#events", key[:60])
+        with cluster[1].connect() as client:
+            client.query('CREATE TABLE "<img src=x>" (id int PRIMARY KEY)')
+        await_text(browser, "#tiles", "<img src=x>@")
+        await_text(browser, "#statements", "<img src=x>")
+        equal([], each(browser, "main img"))
+        equal([cluster.status()[1][column] for column in ("replicas", "leads")], each(browser, ".node dd")[:2])
         assert HOSTILE_KEY in each(browser, ".keys bdi")
         assert_fits(browser, 360)
         browser.click("#tiles .tile:last-child")

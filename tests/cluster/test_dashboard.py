@@ -117,3 +117,18 @@ def ranges_are_named_after_their_tables_and_indexes():
             other.query("CREATE TABLE u (v int); CREATE VIEW w AS TABLE u")
         client.query("CREATE SCHEMA s; CREATE TABLE s.h (id int PRIMARY KEY) WITH (hash_shards = 2); TRUNCATE t")
         check("(catalog)", "(etcd)", "-", "-", "-", "d.public.u, s.h@h_pkey, t@t_pkey and 1 more")
+
+
+@test
+def the_most_expensive_statements_of_all_nodes_are_listed_from_level_4():
+    for level, calls in ((4, 2), (3, 1)):
+        with Cluster(nodes=2, flags=[f"--max-feature-level={level}"]) as cluster:
+            for node in cluster.nodes:
+                with node.connect() as client:
+                    client.run("".join(f"SELECT 1 AS c{k};" for k in range(12)))
+                    client.query("SELECT pg_sleep(0.1), 'secret' AS \"<b>\"")
+            top = await_document(cluster[1], "the statement", lambda d, calls=calls: [(calls, calls)] == [
+                (one["calls"], one["rows"]) for one in d["statements"] if '"<b>"' in one["query"]])["statements"]
+            times = [one["total_us"] for one in top]
+            equal((10, sorted(times, reverse=True)), (len(top), times))
+            assert times[0] >= calls * 100_000 and "secret" not in json.dumps(top), top

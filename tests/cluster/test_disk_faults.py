@@ -221,7 +221,11 @@ def a_node_exits_when_its_directory_is_deleted_or_replaced():
     def replace(path):
         os.rename(path, f"{path}.old")
         os.mkdir(path)
-    for change, folder in ((shutil.rmtree, "/engine"), (replace, "/log"), (replace, "")):
+
+    def empty(path):
+        for name in os.listdir(path):
+            os.remove(os.path.join(path, name))
+    for change, folder in ((empty, "/log"), (shutil.rmtree, "/engine"), (replace, "/log"), (replace, "")):
         with Cluster(nodes=1) as cluster:
             until("the next segment is ready", lambda: len(cluster[1].segments()) > 1)
             change(cluster[1].data + folder)

@@ -153,6 +153,18 @@ static void put_event(struct buf *out, const struct feed_event *event, bool is_f
     buf_append_byte(out, '}');
 }
 
+static void put_statements(struct buf *out, const struct top_statements *top) {
+    for (size_t i = 0; i < top->count; i++) {
+        begin_item(out, i == 0, i + 1);
+        put_string(out, "query", top->items[i].query);
+        put_number(out, "calls", top->items[i].calls);
+        put_number(out, "rows", top->items[i].rows);
+        put_number(out, "retries", top->items[i].retries);
+        put_number(out, "total_us", top->items[i].total_ns / NS_PER_US);
+        buf_append_byte(out, '}');
+    }
+}
+
 /* ---- the document --------------------------------------------------------------------------- */
 
 static void put_beginning(struct buf *out, struct cluster_json *json) {
@@ -181,6 +193,10 @@ static bool has_gap_before(const struct census *census, size_t at) {
 
 static void put_end(struct buf *out, const struct cluster_json *json) {
     const struct feed_event *event;
+    if (json->statements) {
+        buf_append_string(out, "],\n\"statements\":[");
+        put_statements(out, json->statements);
+    }
     buf_printf(out, "],\n\"gaps\":%zu,\n\"events\":[", json->gaps);
     for (size_t age = 0; (event = cluster_feed_at(json->feed, age)); age++)
         put_event(out, event, age == 0);

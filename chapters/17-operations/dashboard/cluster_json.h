@@ -32,6 +32,9 @@
  *       node, up
  *       learner           true for a learner; else absent
  *       lag               entries of the leader's log that it lacks; null if no leader knows
+ *   statements[]          the most expensive first (top_statements.h)
+ *     id                  its rank, from 1
+ *     query, calls, rows, retries, total_us
  *   gaps                  how many stretches of keys are in no range that anybody has reported
  *   events[]              the newest first; cluster_feed.h says what the fields mean for each kind
  *     id, range, clock, node, other, text, more
@@ -45,6 +48,7 @@
 
 #include "cluster_feed.h"
 #include "range_names.h"
+#include "top_statements.h"
 
 /* A document in the making. Its owner sets the first group of fields and zeroes the rest. */
 struct cluster_json {
@@ -52,7 +56,8 @@ struct cluster_json {
     const struct cluster_picture *before; /* NULL: there is none to compare it with */
     struct cluster_feed *feed;            /* gets what has changed since then */
     uint64_t refresh_ms;
-    const Cairn__NamedSpans *names; /* may be NULL, and may change between parts */
+    const Cairn__NamedSpans *names;          /* may be NULL, and may change between parts */
+    const struct top_statements *statements; /* likewise */
 
     struct feed_comparison comparison;
     size_t ranges_written, gaps;

@@ -41,6 +41,7 @@ struct dashboard {
     enum dashboard_phase phase;
     struct look last, next;
     struct cluster_feed feed;
+    struct top_statements statements;
     struct cluster_json json;
     struct env_timer next_part;
     struct buf document; /* complete only while RESTING */
@@ -58,7 +59,7 @@ static void look_deinit(struct look *look) {
 
 static void write_part(void *arg) {
     struct dashboard *dashboard = arg;
-    if (range_names_is_loading(dashboard->sources.names) &&
+    if ((range_names_is_loading(dashboard->sources.names) || dashboard->statements.poll) &&
         env_now_ns(dashboard->env) < dashboard->details_due_ns) {
         env_timer_start(dashboard->env, &dashboard->next_part,
                         env_deadline_ns(dashboard->env, DETAILS_POLL_NS));
@@ -97,6 +98,7 @@ static void on_census(void *arg, const struct census *census) {
         .picture = &look->picture,
         .before = dashboard->last.census ? &dashboard->last.picture : NULL,
         .feed = &dashboard->feed,
+        .statements = &dashboard->statements,
         .refresh_ms = REFRESH_MS * (1 + census->range_count / RANGES_PER_REFRESH)};
     buf_clear(&dashboard->document);
     dashboard->phase = WRITING;
@@ -159,6 +161,8 @@ static unsigned write_document(void *arg, struct buf *body) {
     if (refresh(dashboard)) {
         counter_add(dashboard->looks, 1);
         range_names_refresh(dashboard->sources.names);
+        if (dashboard->sources.sql)
+            top_statements_refresh(&dashboard->statements, dashboard->sources.sql);
         dashboard->details_due_ns = env_deadline_ns(dashboard->env, DETAILS_WAIT_NS);
     }
     if (dashboard->phase != RESTING) return HTTP_LATER;
@@ -215,6 +219,7 @@ void dashboard_free(struct dashboard *dashboard) {
     env_timer_stop(&dashboard->next_part);
     look_deinit(&dashboard->last);
     look_deinit(&dashboard->next);
+    top_statements_deinit(&dashboard->statements);
     buf_deinit(&dashboard->document);
     mem_free(dashboard);
 }

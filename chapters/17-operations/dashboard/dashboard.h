@@ -33,6 +33,7 @@ struct dashboard_sources {
     const struct range_service *local;
     struct peers *peers;
     struct range_names *names;                            /* may be NULL */
+    struct sql_server *sql;                               /* likewise */
     void (*print_key)(struct slice key, struct buf *out); /* cluster_picture.h */
 };
 

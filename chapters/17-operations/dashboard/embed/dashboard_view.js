@@ -235,6 +235,13 @@ const view = (() => {
     reconcile(byId("events"), keyed, createEvent);
   }
 
+  // Cells are updated in place, so that a selection survives.
+  function showStatements(statements) {
+    reconcile(byId("statements"), statements, () => el("tr"), (row, { query, calls, rows, retries, total_us }) =>
+      [words.elapsed(total_us), words.elapsed(total_us / (calls || 1)), ...[calls, rows, retries].map(words.number), query]
+        .forEach((text, column) => setText(row.cells[column] ?? row.insertCell(), text)));
+  }
+
   // A leader that hands over leaves a gap of milliseconds, and a rebalance has hundreds of them. So
   // while all its replicas answer, a range is only on the move until a second look finds no leader.
   let ledBefore = new Set();
@@ -260,6 +267,7 @@ const view = (() => {
     showNodes(nodes);
     showMap(nodes, cluster.ranges.length, mapWidth);
     showEvents(cluster.events);
+    showStatements(cluster.statements ?? []);
     tiles.show(cluster);
   }
 

@@ -18,6 +18,8 @@ const words = {
 
   size: (range) => range.size_is_guess ? "unmeasured" : words.bytes(range.size_bytes),
 
+  elapsed: (us) => us < 1e6 ? `${(us / 1e3).toFixed(2)} ms` : `${(us / 1e6).toFixed(1)} s`,
+
   duration(ms) {
     const seconds = Math.floor(ms / 1000), minutes = Math.floor(seconds / 60);
     const hours = Math.floor(minutes / 60), days = Math.floor(hours / 24);
