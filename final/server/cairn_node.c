@@ -435,7 +435,7 @@ enum status cairn_node_start(struct env *env, const struct cairn_node_options *o
     node->env = env;
     node->started_ns = env_now_ns(env);
     node->metrics = metrics_new();
-    node->coroutines = co_pool_new(env, MAX_COROUTINES + options->max_connections);
+    node->coroutines = co_pool_new(env, MAX_COROUTINES);
     enum status status = cairn_node_copy_options(node, options, error);
     if (status == STATUS_OK) status = cairn_node_open_files(node, error);
     if (status == STATUS_OK) status = cairn_node_open_network(node, error);

@@ -6,6 +6,7 @@
 #include "mvcc.h"
 #include "replica_links.h"
 #include "replica_stall.h"
+#include "store_redirect.h"
 
 enum status cairn_node_open_files(struct cairn_node *node, struct error *error) {
     const struct cairn_node_options *options = &node->options;
@@ -45,6 +46,8 @@ void cairn_node_report_disk(void *arg, const struct disk_report *report) {
         env_fatal(node->env, "the engine failed: %s", error.message);
     else if (node->replicas != NULL)
         replica_set_report_disk(node->replicas, report);
+    for (size_t i = 0; report->hangs && node->ranges && i < ranges_count(node->ranges); i++)
+        store_redirect_lane_callers(ranges_at(node->ranges, i)->store);
 }
 
 static enum status open_quic(struct cairn_node *node, struct error *error) {

@@ -107,7 +107,7 @@ static bool set_range_load(struct cairnd_flags *flags, const char *value) {
 
 static bool set_max_connections(struct cairnd_flags *flags, const char *value) {
     uint64_t count;
-    if (!parse_number(value, 10000, &count)) return false;
+    if (!parse_number(value, 3000, &count)) return false; /* each takes one of MAX_COROUTINES */
     flags->node.max_connections = (size_t)count;
     return count > SQL_CLIENTS_RESERVED;
 }
@@ -226,7 +226,7 @@ const struct cairnd_flag cairnd_flag_table[] = {
      SIZE(node.sql_memory_bytes), .forwarded = true},
     {"sql-disk", "SIZE", "temporary disk space for sorts and hash tables (16G)",
      SIZE(node.sql_disk_bytes)},
-    {"max-connections", "N", "SQL sessions, 4 to 10000; the last 3 are for superusers (503)",
+    {"max-connections", "N", "SQL sessions, 4 to 3000; the last 3 are for superusers (503)",
      .set = set_max_connections, .forwarded = true},
     {"analyze-after", "TIME", "delay before a changed table is analyzed (1m)",
      DURATION(node.analyze_after_ns)},

@@ -1,13 +1,14 @@
 /* faulty_disk.c - makes one kind of operation on one kind of file hang or fail (LD_PRELOAD).
  *
  * $DISK_FAULT names a symbolic link whose target is "MODE OPERATION PATTERN". MODE is hang, fail
- * (with EIO) or crawl (1 s for each call); PATTERN is matched by fnmatch. The directory
+ * (with EIO), crawl (1 s for each call) or deadlock; PATTERN is matched by fnmatch. The directory
  * $DISK_FAULT_HIT is created when a call is affected. Removing the link ends the fault. */
 #undef _FORTIFY_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
+#include <semaphore.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -38,6 +39,8 @@ static bool fails(const char *operation, int descriptor, const char *path) {
     const char *hit = getenv("DISK_FAULT_HIT");
     if (mode && hit) mkdir(hit, 0700);
     if (mode == 'c') sleep(1);
+    sem_t never;
+    if (mode == 'd' && sem_init(&never, 0, 0) == 0) sem_wait(&never);
     while (mode == 'h' && find_fault(operation, descriptor, path))
         usleep(POLL_US);
     errno = mode == 'f' ? EIO : saved;

@@ -254,3 +254,18 @@ def a_write_stall_moves_no_leader():
         assert stalled_polls >= 20, "the engine never refused writes for 10 s"
         equal([], re.findall(COMPLAINT, leader.log_text()))
         equal(leader.number, cluster.leader().number)
+
+
+@test
+def an_engine_that_only_refuses_writes_gives_way_and_its_backlog_is_bounded():
+    if not EVERYTHING:
+        leave_to_soak("CLUSTER_DISK_FAULTS=1 runs it")
+    with faulty_cluster() as cluster:
+        victim = leader_of_everything(cluster)
+        inject(victim, "deadlock sync *.sst")  # to the watchdog, the thread looks idle
+        for _ in range(160):
+            until("a large write", lambda: not fill_log(victim, cluster[victim.number % 3 + 1]), 120)
+        await_failover(cluster, victim)
+        within(victim.log_text(), "disk stalled: the engine accepts no writes")
+        logged_mib = float(cluster.status()[victim.number]["log"].split()[0])
+        assert logged_mib < 260, f"it has accepted {logged_mib} of 305 MiB"

@@ -51,7 +51,7 @@ def the_default_build_refuses_quic_and_names_the_make_variable():
 
 @test
 def a_node_that_is_out_of_sessions_says_so():
-    for count in ("3", "10001", "many"):
+    for count in ("3", "3001", "many"):
         within(run_program([CAIRND, f"--max-connections={count}"])[1], "is not a value for --max-connections")
     with Cluster(nodes=1, flags=["--max-connections=5"]) as cluster, cluster[1].connect() as first:
         equal("5", first.query("CREATE ROLE app LOGIN; SHOW max_connections").value)

@@ -120,7 +120,7 @@ struct operation {
     struct proposal proposal;
     struct env_work work;
     struct engine_snapshot *snapshot;
-    struct env_timer deadline, lane_timer;
+    struct env_timer deadline;
     struct cancel_waiter cancel;
 
     struct error error;
@@ -329,11 +329,6 @@ bool store_may_serve_closed(struct store *store, uint32_t command_id);
 bool operation_admit_closed(struct operation *operation);
 /* Evaluates such a read. */
 void operation_read_closed(struct operation *operation);
-
-/* ---- store_lane_timeout.c ------------------------------------------------------------------- */
-
-/* Until `lane_timer` is stopped, the caller may be answered NOT_LEADER ahead of the operation. */
-void operation_start_lane_timer(struct operation *operation);
 
 /* ---- store_trace.c -------------------------------------------------------------------------- */
 

@@ -145,7 +145,6 @@ static void run_on_lane(void *arg) {
 static void lane_done(void *arg) {
     struct operation *operation = arg;
     struct evaluation *evaluation = &operation->evaluation;
-    env_timer_stop(&operation->lane_timer);
     engine_snapshot_release(operation->store->engine, operation->snapshot);
     operation->snapshot = NULL;
     evaluation->rehearsal = false;
@@ -166,7 +165,6 @@ void operation_go_to_lane(struct operation *operation) {
     evaluation->rehearsal = evaluation->command->kind != COMMAND_READ;
     operation->work = (struct env_work){.run = run_on_lane, .done = lane_done, .arg = operation};
     counter_add(store->lane_total, 1);
-    operation_start_lane_timer(operation);
     if (evaluation->submit != NULL)
         evaluation->submit(evaluation, &operation->work);
     else

@@ -255,7 +255,8 @@ static bool serves(const struct cli_options *options, struct env *env, unsigned 
         status = error_set(error, STATUS_UNAVAILABLE, "it is there, but runs no queries yet");
     uint64_t id = 0;
     if (status == STATUS_OK) status = cli_ask_health(env, "127.0.0.1", port, &id, error);
-    if (status == STATUS_OK) status = check_membership(env, port, id, error);
+    bool has_served = read_note(options, node, ".id") != 0;
+    if (status == STATUS_OK && has_served) status = check_membership(env, port, id, error);
     if (status == STATUS_OK) write_note(options, node, ".id", (long)id);
     return status == STATUS_OK;
 }
