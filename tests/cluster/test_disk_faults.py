@@ -43,7 +43,8 @@ def run(node, sql):
 def faulty_cluster(*flags, nodes=3):
     cluster = Cluster(nodes, flags=["--placed-by-hand", "--range-size=1G", "--min-election-timeout=1s", *flags])
     for node in cluster.nodes:
-        node.start(env={**os.environ, "LD_PRELOAD": library(), "DISK_FAULT": f"{node.data}.fault", "DISK_FAULT_HIT": f"{node.data}.hit"})
+        node.start(env={**os.environ, "LD_PRELOAD": library(),
+                        "DISK_FAULT": f"{node.data}.fault", "DISK_FAULT_HIT": f"{node.data}.hit"})
     with cluster:
         for table in ("t (id int PRIMARY KEY, v text)", "bulk (v text)"):
             until("a table is created", lambda table=table: run(cluster[1], f"CREATE TABLE IF NOT EXISTS {table}"))
@@ -76,7 +77,8 @@ def compact(victim, healthy):
 
 
 def spill(victim, healthy):
-    run(victim, "SET work_mem = '64kB'; SELECT md5(g::text) FROM generate_series(1, 50000) g ORDER BY 1 OFFSET 49999")
+    run(victim, "SET work_mem = '64kB';"
+                "SELECT md5(g::text) FROM generate_series(1, 50000) g ORDER BY 1 OFFSET 49999")
 
 
 def receive_snapshot(victim, healthy):
@@ -94,7 +96,8 @@ def prepare(workload, cluster, victim, healthy):
         cluster.add()
         equal(0, *cluster.cairn("range", "split", "/9999"))
         cluster.moved_range = cluster.ranges()[-1]["range"]
-        until("a replica leaves", lambda: cluster.cairn("range", "move", cluster.moved_range, str(victim.number), "4")[0] == 0)
+        until("a replica leaves",
+              lambda: cluster.cairn("range", "move", cluster.moved_range, str(victim.number), "4")[0] == 0)
     if workload is catch_up:  # with more entries than the leader keeps in memory
         cluster[6 - victim.number - healthy.number].kill()
         for _ in range(20):
@@ -118,9 +121,11 @@ def provoke(workload, victim, healthy):
 
 # ---- the matrix --------------------------------------------------------------------------------------
 
-# RocksDB ignores a failure to preallocate or remove a table, which only affects disk space. Followers do not read their WAL.
+# RocksDB ignores a failure to preallocate or remove a table, which only affects disk space.
+# Followers do not read their WAL.
 FILES = {
-    "wal": ("*/log/*", dict(write=idle, sync=idle, read=catch_up, open=fill_log, allocate=fill_log, rename=fill_log, remove=fill_log)),
+    "wal": ("*/log/*", dict(write=idle, sync=idle, read=catch_up,
+                            open=fill_log, allocate=fill_log, rename=fill_log, remove=fill_log)),
     "wal_directory": ("*/log", dict(sync=fill_log)),
     "table": ("*.sst", dict.fromkeys(("open", "allocate", "write", "sync", "read", "remove"), compact)),
     "manifest": ("*/MANIFEST-*", dict(write=compact, sync=compact)),
@@ -129,7 +134,8 @@ FILES = {
     "spill_file": ("*/spill*", dict.fromkeys(("open", "write", "read", "remove"), spill)),
     "snapshot": ("*/snapshots/*", dict.fromkeys(("open", "write", "sync", "read"), receive_snapshot)),
 }
-LEFT_OUT = ("table_allocate_fail", "table_remove_fail", "wal_read_hangs_on_a_follower", "wal_read_fails_on_a_follower")
+LEFT_OUT = ("table_allocate_fail", "table_remove_fail",
+            "wal_read_hangs_on_a_follower", "wal_read_fails_on_a_follower")
 SAMPLE = ("table_sync_hangs_on_a_leader", "control_file_write_fails_on_a_leader")
 
 
@@ -156,20 +162,23 @@ def check_cell(fault, workload, role):
             inject(victim, fault)
             provoke(workload, victim, healthy)
             began = time.monotonic()
-            complaint = until("the node logs it", lambda: re.search(f"({COMPLAINT}).*", victim.log_text()[logged:]), every_s=0.1)
+            complaint = until("the node logs it",
+                              lambda: re.search(f"({COMPLAINT}).*", victim.log_text()[logged:]), every_s=0.1)
             say(f"after {time.monotonic() - began:.1f} s: {complaint[0][:120]}")
             await_failover(cluster, victim)
             writer.await_commit(time.monotonic())
         finally:
             acknowledged = writer.stop()
-        say(f"the longest pause between commits was {max(b[2] - a[2] for a, b in zip(writer.acknowledged, writer.acknowledged[1:])):.1f} s")
+        pause_s = max(b[2] - a[2] for a, b in zip(writer.acknowledged, writer.acknowledged[1:]))
+        say(f"the longest pause between commits was {pause_s:.1f} s")
         os.remove(f"{victim.data}.fault")
         if fault.startswith("fail"):
             victim.kill()
             victim.start()
         until("the node counts again", lambda: "1 more may fail" in cluster.cairn("status")[1], 60, every_s=0.5)
         until("the node leads", lambda: cluster.cairn("range", "transfer", "16", str(victim.number))[0] == 0)
-        equal(set(), acknowledged - {int(row[0]) for row in until("a read", lambda: run(victim, "SELECT id FROM t")).rows})
+        stored = until("a read", lambda: run(victim, "SELECT id FROM t"))
+        equal(set(), acknowledged - {int(row[0]) for row in stored.rows})
 
 
 def add_cell(name, *arguments):
@@ -182,7 +191,8 @@ def add_cell(name, *arguments):
 
 for _file, (_pattern, _workloads) in FILES.items():
     for _operation, _mode, _role in itertools.product(_workloads, ("hang", "fail"), ("leader", "follower")):
-        add_cell(f"{_file}_{_operation}_{_mode}s_on_a_{_role}", f"{_mode} {_operation} {_pattern}", _workloads[_operation], _role)
+        add_cell(f"{_file}_{_operation}_{_mode}s_on_a_{_role}",
+                 f"{_mode} {_operation} {_pattern}", _workloads[_operation], _role)
 
 
 # ---- beyond the matrix -------------------------------------------------------------------------------
@@ -192,7 +202,8 @@ def reads_that_hang_on_the_leader_are_answered_by_the_next_one():
     with faulty_cluster("--cache=4M") as cluster, ThreadPoolExecutor() as pool:
         for first in range(0, COLD_ROWS, 100):
             until("rows are inserted", lambda first=first: run(
-                cluster[1], f"INSERT INTO t SELECT {first} + g, repeat('x', 20000) FROM generate_series(1, 100) g ON CONFLICT DO NOTHING"))
+                cluster[1], f"INSERT INTO t SELECT {first} + g, repeat('x', 20000) FROM generate_series(1, 100) g "
+                            "ON CONFLICT DO NOTHING"))
         victim = leader_of_everything(cluster)
         compact(victim, victim)
         inject(victim, "hang read *.sst")
@@ -207,7 +218,8 @@ def reads_that_hang_on_the_leader_are_answered_by_the_next_one():
 
 @slow
 def a_node_whose_disk_hangs_can_be_stopped():
-    for fault, workload, thread in [("hang stat *", idle, "event_loop"), ("hang sync *.sst", compact, "engine")][:2 if EVERYTHING else 1]:
+    cases = [("hang stat *", idle, "event_loop"), ("hang sync *.sst", compact, "engine")]
+    for fault, workload, thread in cases[:2 if EVERYTHING else 1]:
         with faulty_cluster(nodes=1) as cluster:
             inject(cluster[1], fault)
             provoke(workload, cluster[1], cluster[1])
