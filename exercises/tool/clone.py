@@ -6,7 +6,11 @@ started as a process: where the system allows it in namespaces of its own (netwo
 processes), so that ports and /tmp belong to the page, absolute paths are always the same, and whatever was
 started ends with it. Elsewhere pages run one after the other, and what they started is found by a mark in its
 environment. What the programs printed comes back as JSON.
+
+Copying takes longer than most pages run. Where overlay mounts work, pages therefore share one copy, and each writes
+to a layer of its own.
 """
+import atexit
 import contextlib
 import fcntl
 import functools
@@ -20,6 +24,7 @@ import struct
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 
 from chapter import ROOT, Trouble, read
@@ -35,6 +40,7 @@ NOBODY = 65534
 # With other compiler settings than those of the copied build/, a page would compile everything again.
 INHERITED = ("PATH", "CC", "CFLAGS", "LDFLAGS", "WERROR", "PKG_CONFIG_PATH", "ASAN_OPTIONS")
 NAMESPACES = ["--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
+SHARING = threading.Lock()
 
 
 def share_or_copy(source, target):
@@ -75,10 +81,43 @@ def namespaces():
     return ()
 
 
-def run_page(path, text, files):
+def make_layer(base: str) -> str:
+    """The path of a scratch folder, in which overlay_command mounts a writable view of the clone in `base`."""
+    scratch = tempfile.mkdtemp(prefix="cairn-lessons-")
+    for name in "cairn", "upper", "work":
+        os.mkdir(f"{scratch}/{name}")
+    os.symlink(f"{base}/cairn", f"{scratch}/lower")
+    return scratch
+
+
+def overlay_command(scratch: str) -> list[str]:
+    options = f"userxattr,lowerdir={scratch}/lower,upperdir={scratch}/upper,workdir={scratch}/work"
+    return ["mount", "-t", "overlay", "-o", options, "overlay", f"{scratch}/cairn"]
+
+
+def remove(scratch: str) -> None:
+    with contextlib.suppress(OSError):
+        os.chmod(f"{scratch}/work/work", 0o700)  # the kernel creates it without permissions
+    shutil.rmtree(scratch, ignore_errors=True)
+
+
+@functools.lru_cache(maxsize=None)
+def shared_clone(files: tuple[str, ...]) -> str:
+    """A scratch folder that lasts as long as this process; empty if it cannot be mounted."""
+    base = make_clone(files, suites=True)
+    atexit.register(remove, base)
+    trial = make_layer(base)
+    done = subprocess.run([*namespaces(), *overlay_command(trial)], capture_output=True, check=False)
+    remove(trial)
+    return base if done.returncode == 0 else ""
+
+
+def run_page(path, text, files, may_share=False):
     """From a run of the page's transcripts: what was `seen` of each step of each fence, `refused` as (line, text)
     or None, the `slow` commands, `seconds`."""
-    scratch = make_clone(files, suites=RUNS_SUITES.search(text) is not None)
+    with SHARING:
+        base = shared_clone(tuple(files)) if may_share and namespaces() else ""
+    scratch = make_layer(base) if base else make_clone(files, suites=RUNS_SUITES.search(text) is not None)
     command = [sys.executable, "-B", os.path.abspath(__file__), path, f"{scratch}/cairn"]
     start = time.monotonic()
     lock = None
@@ -97,7 +136,7 @@ def run_page(path, text, files):
         kill_marked(scratch)
         if lock:
             lock.close()
-        shutil.rmtree(scratch, ignore_errors=True)
+        remove(scratch)
 
 
 def kill_marked(mark):
@@ -150,6 +189,8 @@ def inside(path, clone, how):
     os.chdir(ROOT)
     page = Page(path, sys.stdin.read())
     scratch = os.path.dirname(clone)
+    if os.path.islink(f"{scratch}/lower"):
+        subprocess.run(overlay_command(scratch), check=True)
     if how == "inside":
         clone = settle(clone)
     home = ("/tmp" if how == "inside" else scratch) + "/home"

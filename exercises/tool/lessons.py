@@ -88,7 +88,7 @@ def run_transcripts(page, files):
     try:
         if page.setup:
             install_programs(page)
-        result = clone.run_page(page.path, page.text, files)
+        result = clone.run_page(page.path, page.text, files, may_share=not page.setup)
     except Trouble as trouble:
         page.complain(1, str(trouble), mend=False)
         return None, 0, []
