@@ -18,28 +18,32 @@ def program(name: str) -> str:
 class Postgres:
     """Has the user and the database "cairn". The server refuses to run as root, and runs as "postgres" then."""
 
-    def __init__(self, *settings: str) -> None:
-        """Each setting is name=value. fsync is off unless one turns it on."""
+    def __init__(self, *settings: str, directory: str = "") -> None:
+        """Each setting is name=value. fsync is off unless one turns it on. Data in `directory` is used again."""
+        self.directory = directory
         self.flags = [f"--{setting}" for setting in settings]
 
     def __enter__(self) -> "Postgres":
-        directory = temporary_directory()
+        directory = self.directory or temporary_directory()
+        is_new = not os.listdir(directory)
         user = "postgres" if os.geteuid() == 0 else None
         if user:
             shutil.chown(directory, user)
-        code, text = run_program([program("initdb"), "-D", directory, "-U", "cairn", "-A", "trust", "--no-sync",
-                                  "--locale=C", "--encoding=UTF8"], 300, user=user, cwd=directory)
-        assert code == 0, text
+        if is_new:
+            code, text = run_program([program("initdb"), "-D", directory, "-U", "cairn", "-A", "trust", "--no-sync",
+                                      "--locale=C", "--encoding=UTF8"], 300, user=user, cwd=directory)
+            assert code == 0, text
         self.port = free_ports(1)
         self.process = spawn([program("postgres"), "-D", directory, "-k", directory, "-h", "127.0.0.1", "-F",
                               "-p", str(self.port), "-c", "timezone=UTC", *self.flags],
                              user=user, cwd=directory, stderr=subprocess.DEVNULL)
         with until("PostgreSQL serves", lambda: pgwire.Connection(self.port, database="postgres")) as connection:
-            connection.query("CREATE DATABASE cairn")
+            if is_new:
+                connection.query("CREATE DATABASE cairn")
         return self
 
     def __exit__(self, *_: object) -> None:
-        self.process.send_signal(signal.SIGQUIT)
+        self.process.send_signal(signal.SIGINT if self.directory else signal.SIGQUIT)
         self.process.wait()
 
     def connect(self, timeout_s: float = 30.0) -> pgwire.Connection:

@@ -1,0 +1,159 @@
+"""The queries of a web application on a million orders, in Cairn and in PostgreSQL: make bench QUERIES=1.
+
+A figure is the least CPU time that the server used in a few runs. Writes are rolled back. The run fails if an answer
+differs from PostgreSQL's. In a file of queries, a line "-- name" precedes each; $LIST stands for 1,000 user IDs.
+The order of the rows counts if the outermost query has an ORDER BY. If ties leave the answer open, write /*any*/ in the
+query, and only the number of rows is compared.
+"""
+import argparse
+import re
+import statistics
+import sys
+import time
+from dataclasses import dataclass
+from pathlib import Path
+
+from cairntest import pgwire, processes
+from cairntest.postgres import Postgres
+from peer_report import BASELINE, ONE_NODE
+from peer_servers import Server
+
+FILES = Path(__file__).with_suffix("")
+TABLES = "users", "orders", "tickets", "docs"
+CAIRN_FLAGS = "--cache=2G", "--sql-memory=2G", "--min-election-timeout=2s"
+POSTGRES_SETTINGS = ("shared_buffers=1GB", "max_wal_size=4GB", "work_mem=64MB", "jit=off", "random_page_cost=1.1",
+                     "max_parallel_workers_per_gather=0", "autovacuum=off")  # one backend does all the work
+RUNS, LONG_RUN_S, TIMEOUT_S = 5, 0.1, 1800
+USER_IDS = ",".join(str(i * 7919 % 99000 + 1) for i in range(1000))
+FLOAT_OIDS = 700, 701
+
+# For each constant of sql_planner_cost.c: a query that counts the operations it repeats, and a part of its plan.
+# A subquery hides a bound from the planner, which then prefers the index.
+ROW_COST = 0.01
+CALIBRATION = {
+    "ROW_COST: a row scanned at its range": ("SELECT count(total) FROM orders WHERE total >= 0", "Gather"),
+    "ENTRY_COST: an index entry": ("SELECT count(*) FROM orders WHERE user_id < (SELECT 5000)", "Index Only Scan"),
+    "INDEXED_ROW_COST: an entry and its row, scattered":
+        ("SELECT count(total) FROM orders WHERE user_id < (SELECT 5000)", "Index Scan"),
+    "INDEXED_ROW_COST: an entry and its row, in key order":
+        ("SELECT count(total) FROM orders WHERE created < (SELECT timestamp '2022-02-01')", "Index Scan"),
+    "SEEK_COST: a key that a join looks up":
+        ("SELECT count(email) FROM orders o JOIN users u ON u.id = user_id WHERE o.id < 2000", "Nested Loop"),
+    "FETCH_COST: a request":
+        ("SELECT count((SELECT 1 FROM orders WHERE id > n LIMIT 1)) FROM generate_series(1, 2000) n", "Index Scan"),
+}
+
+
+@dataclass
+class Session:
+    connection: pgwire.Connection
+    pid: int
+
+    def cpu_s(self) -> float:
+        return time.clock_gettime(~self.pid << 3 | 2)  # Linux's encoding of clock_getcpuclockid
+
+    def measure(self, query: str) -> tuple[float, pgwire.Result]:
+        writes = re.search(r"\b(INSERT|UPDATE|DELETE)\b", query, re.IGNORECASE)
+        times: list[float] = []
+        while len(times) < 2 or (len(times) < RUNS and min(times) < LONG_RUN_S):
+            if writes:
+                self.connection.query("BEGIN")
+            start = self.cpu_s()
+            result = self.connection.query(query)
+            time.sleep(0.002)  # the clock of another process advances when that process blocks
+            times.append(self.cpu_s() - start)
+            if writes:
+                self.connection.query("ROLLBACK")
+        return min(times), result
+
+    def plan(self, query: str) -> str:
+        rows = self.connection.run(f"BEGIN; EXPLAIN ANALYZE {query}\n; ROLLBACK")[1].rows
+        return "\n".join(line[:160] for line, in rows)
+
+
+def sections(path: Path) -> dict[str, str]:
+    parts = re.split(r"^-- (\S+).*\n", path.read_text().replace("$LIST", USER_IDS), flags=re.MULTILINE)
+    return dict(zip(parts[1::2], parts[2::2]))
+
+
+def load(cairn: Server, postgres: Server) -> None:
+    data = sections(FILES / "data.sql")
+    postgres.sql(data["tables"] + data["rows"] + data["indexes"] + "VACUUM")
+    cairn.sql(data["tables"])
+    for table in TABLES:
+        cairn.client("psql", "-Xc", f"COPY {table} FROM STDIN", stdin=postgres.sql(f"COPY {table} TO STDOUT") + "\n")
+    cairn.sql(data["indexes"])
+
+
+def answer(query: str, result: pgwire.Result) -> tuple[str, list[str]]:
+    if "/*any*/" in query:
+        return result.tag, []
+    rows = [repr([f"{float(cell):.9g}" if cell and oid in FLOAT_OIDS else cell for cell, oid in zip(row, result.oids)])
+            for row in result.rows]
+    _, ordered, rest = query.upper().rpartition("ORDER BY")
+    return result.tag, rows if ordered and rest.count("(") == rest.count(")") else sorted(rows)
+
+
+def compare(cairn: Session, postgres: Session, queries: dict[str, str], explain: bool) -> None:
+    ratios, wrong = [], []
+    print("| query | Cairn, ms | PostgreSQL, ms | ratio |\n|---|---:|---:|---:|")
+    for name, query in queries.items():
+        theirs, expected = postgres.measure(query)
+        ours, found = cairn.measure(query)
+        ratios.append(ours / theirs)
+        print(f"| {name} | {1000 * ours:.2f} | {1000 * theirs:.2f} | {ratios[-1]:.1f} |", flush=True)
+        if answer(query, found) != answer(query, expected):
+            wrong.append(name)
+        if explain:
+            print(cairn.plan(query))
+    print(f"\n{len(ratios)} queries: geometric mean {statistics.geometric_mean(ratios):.2f}, "
+          f"{sum(ratio > 10 for ratio in ratios)} above 10, worst {max(ratios):.0f}")
+    if wrong:
+        sys.exit(f"bench: answers differ from PostgreSQL's: {', '.join(wrong)}")
+
+
+def calibrate(cairn: Session, postgres: Session) -> None:
+    times = []
+    print("| operation | microseconds | cost |\n|---|---:|---:|")
+    for name, (query, operator) in CALIBRATION.items():
+        seconds, result = cairn.measure(query)
+        if operator not in cairn.plan(query) or result.rows != postgres.connection.query(query).rows:
+            sys.exit(f"bench: unexpected plan or answer for {query}")
+        times.append(seconds / int(result.value))
+        print(f"| {name} | {1e6 * times[-1]:.2f} | {ROW_COST * times[-1] / times[0]:.3f} |", flush=True)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("names", nargs="*", help="run only these queries")
+    parser.add_argument("--file", type=Path, default=FILES / "application.sql", help="another file of queries")
+    parser.add_argument("--keep", metavar="DIR", help="keep the loaded data there for later runs")
+    parser.add_argument("--explain", action="store_true", help="also print Cairn's plans")
+    parser.add_argument("--calibrate", action="store_true", help="measure the planner's cost constants instead")
+    options = parser.parse_args()
+    queries = sections(options.file)
+    if not queries or not set(options.names) <= set(queries):
+        parser.error(f"{options.file} has no such query")
+    directory = Path(options.keep or processes.temporary_directory()).resolve()
+    (directory / "postgres").mkdir(parents=True, exist_ok=True)
+    if not options.keep:
+        directory.chmod(0o755)  # PostgreSQL may run as another user
+    with processes.Cluster(1, CAIRN_FLAGS, str(directory)) as cluster, \
+            Postgres(*POSTGRES_SETTINGS, directory=str(directory / "postgres")) as reference:
+        server = Server(ONE_NODE, [cluster.port], cluster.pids(), cluster)
+        if not (directory / "loaded").exists():
+            load(server, Server(BASELINE, [reference.port], []))
+            (directory / "loaded").touch()
+        server.await_placement()
+        with cluster[1].connect(timeout_s=TIMEOUT_S) as ours, reference.connect(TIMEOUT_S) as theirs:
+            cairn, postgres = Session(ours, server.pids[0]), Session(theirs, theirs.pid)
+            if options.calibrate:
+                calibrate(cairn, postgres)
+            else:
+                compare(cairn, postgres, {name: queries[name] for name in options.names or queries}, options.explain)
+        cluster[1].process.terminate()
+        cluster[1].await_end()
+
+
+if __name__ == "__main__":
+    main()
