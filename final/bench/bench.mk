@@ -4,10 +4,14 @@
 
 ## bench | make bench | selects, inserts and TPC-B on one node and on three (ARGS="--old=DIR --postgres": compare with those)
 ## bench | make bench PEERS=1 | standard benchmarks, compared with PostgreSQL, etcd and Redis
+## bench | make bench QUERIES=1 | 59 queries of an application on a million rows, compared with PostgreSQL (ARGS=--help)
 bench: $(FINAL_BINS) $(BENCH_BINS)
 ifeq ($(PEERS),1)
 	@$(INSTALL_DEPS) $(wildcard final/bench/*deps)
 	@BUILD=$(B) tests/python -u final/bench/peers.py $(ARGS)
+else ifeq ($(QUERIES),1)
+	@$(INSTALL_DEPS) final/bench/deps final/bench/postgres-deps
+	@BUILD=$(B) tests/python -u final/bench/queries.py $(ARGS)
 else
 	@BUILD=$(B) exec final/bench/run $(ARGS)
 endif

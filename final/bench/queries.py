@@ -23,7 +23,8 @@ TABLES = "users", "orders", "tickets", "docs"
 CAIRN_FLAGS = "--cache=2G", "--sql-memory=2G", "--min-election-timeout=2s"
 POSTGRES_SETTINGS = ("shared_buffers=1GB", "max_wal_size=4GB", "work_mem=64MB", "jit=off", "random_page_cost=1.1",
                      "max_parallel_workers_per_gather=0", "autovacuum=off")  # one backend does all the work
-RUNS, LONG_RUN_S, TIMEOUT_S = 5, 0.1, 1800
+RUNS = 3  # the third finds its rows in the cache
+SHORT_S, SHORT_REPEATS, TIMEOUT_S = 0.005, 5, 1800
 USER_IDS = ",".join(str(i * 7919 % 99000 + 1) for i in range(1000))
 FLOAT_OIDS = 700, 701
 
@@ -32,7 +33,7 @@ FLOAT_OIDS = 700, 701
 ROW_COST = 0.01
 CALIBRATION = {
     "ROW_COST: a row scanned at its range": ("SELECT count(total) FROM orders WHERE total >= 0", "Gather"),
-    "ENTRY_COST: an index entry": ("SELECT count(*) FROM orders WHERE user_id < (SELECT 5000)", "Index Only Scan"),
+    "ROW_COST + LOOKUP_COST: an index entry": ("SELECT count(*) FROM orders WHERE user_id < (SELECT 5000)", "Index Only Scan"),
     "INDEXED_ROW_COST: an entry and its row, scattered":
         ("SELECT count(total) FROM orders WHERE user_id < (SELECT 5000)", "Index Scan"),
     "INDEXED_ROW_COST: an entry and its row, in key order":
@@ -53,17 +54,16 @@ class Session:
         return time.clock_gettime(~self.pid << 3 | 2)  # Linux's encoding of clock_getcpuclockid
 
     def measure(self, query: str) -> tuple[float, pgwire.Result]:
-        writes = re.search(r"\b(INSERT|UPDATE|DELETE)\b", query, re.IGNORECASE)
+        writes = bool(re.search(r"\b(INSERT|UPDATE|DELETE)\b", query, re.IGNORECASE))
+        script = f"BEGIN; {query}\n; ROLLBACK" if writes else query
         times: list[float] = []
-        while len(times) < 2 or (len(times) < RUNS and min(times) < LONG_RUN_S):
-            if writes:
-                self.connection.query("BEGIN")
+        for _ in range(RUNS):
+            repeats = SHORT_REPEATS if times and min(times) < SHORT_S else 1
             start = self.cpu_s()
-            result = self.connection.query(query)
+            for _ in range(repeats):
+                result = self.connection.run(script)[writes]
             time.sleep(0.002)  # the clock of another process advances when that process blocks
-            times.append(self.cpu_s() - start)
-            if writes:
-                self.connection.query("ROLLBACK")
+            times.append((self.cpu_s() - start) / repeats)
         return min(times), result
 
     def plan(self, query: str) -> str:

@@ -57,7 +57,7 @@ static struct sql_column_statistics histogram_of(struct arena *arena, const int 
         buf_deinit(&bytes);
     }
     note("a column with nulls = %g, distinct = %g and the histogram [%s ]", nulls, distinct, text);
-    return (struct sql_column_statistics){nulls, distinct, spread, count};
+    return (struct sql_column_statistics){nulls, distinct, spread, count, SLICE_EMPTY};
 }
 
 static double below(const struct sql_column_statistics *column, int number) {

@@ -216,5 +216,7 @@ enum status txn_scan_next(struct txn_cursor *cursor, const struct txn_row **rows
                           struct error *error) MUST_CHECK;
 /* Never suspends. */
 void txn_scan_close(struct txn_cursor *cursor);
+/* Raises the page_rows of the following requests. */
+void txn_scan_grow(struct txn_cursor *cursor, uint32_t page_rows);
 
 #endif

@@ -85,6 +85,11 @@ struct txn_cursor *txn_scan_open(struct txn *txn, const struct txn_scan *scan) {
     return cursor;
 }
 
+void txn_scan_grow(struct txn_cursor *cursor, uint32_t page_rows) {
+    assert(page_rows <= MVCC_MAX_PAGE_ROWS);
+    if (page_rows > cursor->page_rows) cursor->page_rows = page_rows;
+}
+
 void txn_scan_close(struct txn_cursor *cursor) {
     if (cursor == NULL) return;
     assert(cursor->txn->cursors > 0);

@@ -72,7 +72,9 @@ static bool right_side_asks(const struct sql_plan *plan) {
 }
 
 static void print_join_name(const struct sql_plan *plan, struct buf *out) {
-    if (right_side_asks(plan))
+    if (right_side_asks(plan) && plan->join.kind == SQL_JOIN_RIGHT_ANTI)
+        buf_append_string(out, "Nested Loop Anti Join");
+    else if (right_side_asks(plan))
         buf_printf(out, "Nested Loop%s", plan->join.kind == SQL_JOIN_RIGHT ? " Left Join" : "");
     else if (plan->kind == SQL_PLAN_HASH_JOIN)
         buf_printf(out, "Hash%s Join", join_names[plan->join.kind]);
@@ -104,6 +106,7 @@ static const char *const node_names[] = {
     [SQL_PLAN_DELETE] = "Delete",
     [SQL_PLAN_EXPAND] = "Expand",
     [SQL_PLAN_ALTERNATIVE] = "Alternatives",
+    [SQL_PLAN_FALLBACK] = "Fallback",
 };
 
 static void print_node_name(const struct sql_plan *plan, struct buf *out) {
@@ -145,6 +148,7 @@ static void print_node_name(const struct sql_plan *plan, struct buf *out) {
         break;
     case SQL_PLAN_SORT:
         if (plan->sort.limit != NULL) name = "Top-N Sort";
+        if (plan->sort.presorted.count > 0) name = "Incremental Sort";
         break;
     case SQL_PLAN_ROWS:
         if (plan->left->kind == SQL_PLAN_RESULT) name = "Function Scan";

@@ -52,7 +52,8 @@ enum sql_plan_kind {
     SQL_PLAN_UPDATE,      /* `left` has the rows of a SCAN, perhaps filtered and joined */
     SQL_PLAN_DELETE,      /* the same */
     SQL_PLAN_EXPAND,      /* the rows of `left`, once for each grouping set */
-    SQL_PLAN_ALTERNATIVE  /* the rows of `left`, or the same from a SHARED node below `right` */
+    SQL_PLAN_ALTERNATIVE, /* the rows of `left`, or the same from a SHARED node below `right` */
+    SQL_PLAN_FALLBACK     /* the rows of `left`; if it exceeds a budget, those of `right` */
 };
 
 static inline bool sql_plan_writes(enum sql_plan_kind kind) {
@@ -107,6 +108,7 @@ struct sql_search_condition {
     uint32_t column; /* of the index */
     const char *op;
     struct sql_expr *operand;
+    const struct sql_expr *test; /* the whole condition, over the table's columns */
 };
 
 struct sql_scan_bounds {
@@ -230,6 +232,7 @@ struct sql_plan_sort {
     /* At most limit + offset rows will be asked for: keep no more (top-n). Runtime constants, both
      * NULL: all. */
     struct sql_expr *limit, *offset;
+    struct sql_presorted presorted; /* the first keys: an incremental sort */
 };
 
 /* BIGINT runtime constants; NULL, or a NULL value: no limit, offset 0. Negative: 2201W, 2201X. */
@@ -393,6 +396,7 @@ struct sql_plan {
         struct sql_plan_shared shared;
         struct sql_plan_lock lock;
         bool all; /* INTERSECT, EXCEPT: a row of `right` stands for one of `left`, not for all */
+        double budget; /* FALLBACK: what the scans of `left` may cost */
         struct sql_plan_write write;
     };
 };

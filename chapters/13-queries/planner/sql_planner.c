@@ -210,8 +210,8 @@ static struct sql_plan *aggregate_node(struct planner *planner, const struct pla
     node->aggregates = ARENA_ARRAY(planner->arena, struct sql_expr *, aggregates->count + 1);
     node->group_count = select->group_count;
     node->aggregate_count = aggregates->count;
-    if (input->sorted && select->group_count > 0)
-        node->presorted = planner_presorted(planner, input);
+    if (select->group_count > 0)
+        node->presorted = planner_presorted(planner, input, input->sorted_keys);
     for (uint32_t i = 0; i < count; i++) {
         bool group = i < select->group_count;
         const struct sql_expr *bound =
@@ -333,11 +333,14 @@ static bool is_sort_key(const struct bound_select *select, uint32_t output) {
 }
 
 /* A volatile output that is not sorted by is computed after the sort: nextval() numbers the rows in
- * the order in which they are given out. */
+ * the order in which they are given out. So is a subquery, which a LIMIT then spares most rows. */
 static bool sorts_first(const struct bound_select *select) {
     if (select->order_count == 0 || select->distinct || select->distinct_on_count > 0) return false;
-    for (uint32_t i = 0; i < select->visible_count; i++)
-        if (!is_sort_key(select, i) && sql_expr_is_volatile(select->outputs[i].expr)) return true;
+    for (uint32_t i = 0; i < select->visible_count; i++) {
+        struct sql_expr *expr = select->outputs[i].expr;
+        bool late = sql_expr_is_volatile(expr) || (select->limit && planner_has_query(expr));
+        if (late && !is_sort_key(select, i)) return true;
+    }
     return false;
 }
 
@@ -403,7 +406,7 @@ struct sql_plan *planner_limit(struct planner *planner, struct sql_plan *input,
                                           .offset = select->offset,
                                           .ties = select->order,
                                           .tie_count = select->ties ? select->order_count : 0};
-    if (scan != NULL && !select->ties && scan->scan.filter == NULL && select->limit != NULL &&
+    if (scan != NULL && planner_may_hint(&scan->scan) && select->limit != NULL &&
         !bound_limit_has_effects(select)) {
         scan->scan.limit = select->limit;
         scan->scan.offset = select->offset;
@@ -432,6 +435,59 @@ static void fold_limits(struct arena *arena, const struct bound_select *select,
     if (no_limit) out->limit = NULL;
 }
 
+static enum status plan_above_joins(struct planner *planner, struct planned input,
+                                    struct sql_plan **out) {
+    const struct bound_select *select = planner->select;
+    struct sql_plan *plan = input.plan;
+    struct sql_expr **outputs = plan_groups(planner, &input, &plan);
+    TRY(planner_check(planner->arena, planner->error));
+    if (select->windowed) plan = planner_windows(planner, plan, outputs, select->output_count);
+    TRY(planner_check(planner->arena, planner->error));
+    struct sql_plan *chosen = plan_distinct_on_first(planner, plan, outputs);
+    if (chosen) plan = chosen;
+    struct sql_plan *many = planner_output_rows(planner, plan, outputs, select->output_count);
+    input.sorted = chosen || (input.sorted && many == plan);
+    plan = many;
+    if (!input.sorted && input.sorted_keys == 0 && sorts_first(select)) {
+        uint32_t own = plan->column_count;
+        plan = planner_sort_input(planner, plan, outputs, true);
+        for (uint32_t i = 0; i < select->order_count; i++)
+            outputs[select->order[i].column] = planner_column(planner, plan, own + i);
+        input.sorted = true;
+    }
+    struct sql_plan *scan = ordered_scan(select, plan);
+    plan = planner_project(planner, plan, outputs, select->output_count);
+    bool first_rows = select->distinct_on_count > 0; /* they are known in the order of ORDER BY */
+    if (select->distinct && !first_rows) {
+        plan = planner_distinct(planner, plan);
+        plan->distinct.presorted = planner_presorted(planner, NULL, input.sorted_keys);
+    }
+    bool sorted = select->order_count == 0 || input.sorted;
+    if (!sorted) {
+        plan = plan_sort(planner, plan, select->order, !first_rows);
+        plan->sort.presorted = planner_presorted(planner, NULL, input.sorted_keys);
+    }
+    if (first_rows && !chosen) plan = plan_distinct_on(planner, plan);
+    if (select->limit != NULL || select->offset != NULL) {
+        bool direct = sorted && scan != NULL && (plan == scan || plan->left == scan);
+        plan = planner_limit(planner, plan, direct ? scan : NULL);
+    }
+    *out = plan_visible(planner, plan);
+    return STATUS_OK;
+}
+
+static enum status add_fallback(struct planner *planner, struct page_estimate page,
+                                struct planned whole, struct sql_plan **plan) {
+    struct sql_plan *other = NULL;
+    TRY(plan_above_joins(planner, whole, &other));
+    *plan = planner_node(planner, SQL_PLAN_FALLBACK, *plan, other);
+    same_columns(*plan);
+    (*plan)->rows = other->rows;
+    (*plan)->cost = page.cost;
+    (*plan)->budget = page.budget;
+    return STATUS_OK;
+}
+
 enum status planner_select(struct arena *arena, const struct bound_select *select,
                            struct sql_plan **out, struct sql_error *error) {
     TRY(sql_stack_check(error));
@@ -451,42 +507,15 @@ enum status planner_select(struct arena *arena, const struct bound_select *selec
     if (folded->lock_count > 0) return planner_locked(planner, &folded->from, out);
     struct aggregates aggregates = aggregates_of(planner);
     TRY(planner_extremes(planner, aggregates.items, aggregates.count, &input));
+    if (folded->windowed) TRY(planner_window_input(planner, &input));
     if (!input.plan) TRY(planner_joins(planner, &folded->from, &input));
     TRY(planner_check(arena, error));
-    planner_choose_page(planner, &input);
-    TRY(planner_add_alternative(arena, alternative, &input, error));
-    struct sql_plan *plan = input.plan;
-    struct sql_expr **outputs = plan_groups(planner, &input, &plan);
-    TRY(planner_check(arena, error));
-    if (folded->windowed) plan = planner_windows(planner, plan, outputs, folded->output_count);
-    TRY(planner_check(arena, error));
-    struct sql_plan *chosen = plan_distinct_on_first(planner, plan, outputs);
-    if (chosen) plan = chosen;
-    struct sql_plan *many = planner_output_rows(planner, plan, outputs, folded->output_count);
-    input.sorted = chosen || (input.sorted && many == plan);
-    plan = many;
-    if (!input.sorted && sorts_first(folded)) {
-        uint32_t own = plan->column_count;
-        plan = planner_sort_input(planner, plan, outputs, true);
-        for (uint32_t i = 0; i < folded->order_count; i++)
-            outputs[folded->order[i].column] = planner_column(planner, plan, own + i);
-        input.sorted = true;
-    }
-    struct sql_plan *scan = ordered_scan(folded, plan);
-    plan = planner_project(planner, plan, outputs, folded->output_count);
-    bool first_rows = folded->distinct_on_count > 0; /* they are known in the order of ORDER BY */
-    if (folded->distinct && !first_rows) {
-        plan = planner_distinct(planner, plan);
-        if (input.sorted) plan->distinct.presorted = planner_presorted(planner, NULL);
-    }
-    bool sorted = folded->order_count == 0 || input.sorted;
-    if (!sorted) plan = plan_sort(planner, plan, folded->order, !first_rows);
-    if (first_rows && !chosen) plan = plan_distinct_on(planner, plan);
-    if (folded->limit != NULL || folded->offset != NULL) {
-        bool direct = sorted && scan != NULL && (plan == scan || plan->left == scan);
-        plan = planner_limit(planner, plan, direct ? scan : NULL);
-    }
-    *out = plan_visible(planner, plan);
+    struct planned whole = {0};
+    struct page_estimate page = planner_choose_page(planner, &input, &whole);
+    struct planned *join = page.budget > 0 ? &whole : &input;
+    if (join->sorted_keys == 0) TRY(planner_add_alternative(arena, alternative, join, error));
+    TRY(plan_above_joins(planner, input, out));
+    if (page.budget > 0) TRY(add_fallback(planner, page, whole, out));
     return (*out)->depth <= SQL_PLAN_DEPTH_MAX ? STATUS_OK : sql_error_too_deep(error);
 }
 
@@ -521,7 +550,7 @@ enum status sql_plan_statement(struct arena *arena, const struct bound_statement
         struct sql_subquery *subquery = statement->subqueries[i];
         if (subquery->joined) continue;
         struct sql_plan *plan = NULL;
-        TRY(planner_select(arena, subquery->query, &plan, error));
+        TRY(planner_select(arena, planner_limit_exists(arena, subquery), &plan, error));
         subquery->plan = plan;
     }
     return planner_check(arena, error);

@@ -20,6 +20,9 @@
 enum status sql_plan_statement(struct arena *arena, const struct bound_statement *statement,
                                struct sql_plan **out, struct sql_error *error) MUST_CHECK;
 
+/* The cost, as in sql_plan.cost, of seeking to `spans` and reading `rows` with this scan. */
+double sql_plan_read_cost(const struct sql_plan_scan *scan, size_t spans, size_t rows);
+
 /* ---- EXPLAIN -------------------------------------------------------------------------------- */
 
 struct sql_explain_options {

@@ -205,14 +205,25 @@ static bool is_sorted(struct planner *planner, const struct access *access, bool
     return true;
 }
 
-/* Is the column behind the equalities the one whose NULLs nobody wants? */
-static bool may_skip_nulls(const struct planner *planner, const struct access *access) {
+/* Is the column behind the equalities one whose NULLs nobody wants? Takes its IS NOT NULL. */
+static bool may_skip_nulls(const struct planner *planner, struct access *access) {
     const struct sql_scan_bounds *bounds = &access->bounds;
-    if (!planner->skips_nulls || bounds->low || bounds->high) return false;
+    if (bounds->low || bounds->high || bounds->equal_count == access->index->column_count)
+        return false;
     if (sql_spans_may_widen(access->index, bounds)) return false;
-    return bounds->equal_count < access->index->column_count &&
-           sql_expr_equal(access->indexed[bounds->equal_count],
-                          planner_strip(planner->select->outputs[0].expr));
+    const struct sql_expr *indexed = access->indexed[bounds->equal_count];
+    bool stored = planner->select->relations[access->relation].table->id < SQL_SYSTEM_TABLES;
+    bool nullable = stored && access->index->id != SQL_PRIMARY_INDEX_ID;
+    for (uint32_t i = 0; nullable && i < planner->conjunct_count; i++) {
+        const struct sql_expr *expr = planner->conjuncts[i].expr;
+        if (expr->kind != SQL_EXPR_IS_NULL || !expr->negated ||
+            !planner_is_available(planner, access, i))
+            continue;
+        access->taken[i] = sql_expr_equal(expr->args[0], indexed);
+        if (access->taken[i]) return true;
+    }
+    return planner->skips_nulls &&
+           sql_expr_equal(indexed, planner_strip(planner->select->outputs[0].expr));
 }
 
 /* ---- the choice ------------------------------------------------------------------------------ */

@@ -4,8 +4,8 @@
  *                                       which id = 5 is not true
  *
  * No row comes twice, so that nothing has to be remembered (Oracle's "OR expansion"; PostgreSQL
- * unites bitmaps instead). Not for rows that are to be written: one that somebody else moves from a
- * later arm to an earlier one would be missed by both. */
+ * unites bitmaps instead). All arms must read one snapshot, or a row that another transaction
+ * moves between them could be missed. For UPDATE and DELETE, sql_run.c sees to that. */
 #include "sql_planner_internal.h"
 
 enum { ARMS_MAX = 64 }; /* each arm tests all earlier ones, so planning is quadratic */
@@ -25,7 +25,7 @@ static struct sql_expr *none_of(struct arena *arena, const struct sql_expr *eith
 /* The scan for the conjuncts of `planner`. Its filter tests them in their order, as the OR would:
  * an arm may fail for the rows of an earlier one. */
 static struct planned scan_arm(struct planner *planner, uint32_t relation) {
-    struct planned out = planner_scan(planner, relation, false);
+    struct planned out = planner_scan(planner, relation, planner->writes && relation == 0);
     struct sql_expr **list =
         ARENA_ARRAY(planner->arena, struct sql_expr *, planner->conjunct_count);
     uint32_t count = 0;
@@ -62,7 +62,7 @@ static struct planned scan_arms(struct planner *planner, uint32_t relation,
 }
 
 void planner_try_arms(struct planner *planner, uint32_t relation, struct planned *scan) {
-    for (uint32_t i = 0; i < planner->conjunct_count && !scan->plan->scan.for_write; i++) {
+    for (uint32_t i = 0; i < planner->conjunct_count; i++) {
         struct conjunct *conjunct = &planner->conjuncts[i];
         struct sql_expr *either = conjunct->expr;
         if (conjunct->used || conjunct->relations != scan->relations) continue;
@@ -70,11 +70,26 @@ void planner_try_arms(struct planner *planner, uint32_t relation, struct planned
         if (!planner_step(planner, conjunct->size)) return;
         if (!planner_may_copy(either)) continue;
         struct planned arms = scan_arms(planner, relation, either);
-        if (!planner_worth_arms(arms.plan, scan, planner_remap(planner, either, scan),
-                                planner->select))
-            continue;
+        struct sql_expr *filter = planner_remap(planner, either, scan);
+        if (!planner_worth_arms(arms.plan, scan, filter, planner->select)) continue;
+        scan->plan->scan.filter = filter;
+        arms.one_scan = arena_dup(planner->arena, scan, sizeof(*scan));
         conjunct->used = true;
         *scan = arms;
         return;
     }
+}
+
+struct planned planner_without_arms(struct planner *planner, struct planned input) {
+    bool filtered = input.plan->kind == SQL_PLAN_FILTER;
+    if (!input.one_scan || (filtered ? input.plan->left : input.plan)->kind != SQL_PLAN_APPEND)
+        return input;
+    struct planned out = *input.one_scan;
+    out.plan = arena_dup(planner->arena, out.plan, sizeof(*out.plan));
+    struct sql_expr *parts[2] = {out.plan->scan.filter};
+    if (filtered)
+        parts[1] = planner_remap(planner, planner_unmap(planner, input.plan->filter, &input), &out);
+    out.plan->scan.filter = planner_and(planner, parts, filtered ? 2 : 1);
+    out.plan->rows = input.plan->rows;
+    return out;
 }

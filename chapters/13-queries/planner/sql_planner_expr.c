@@ -52,6 +52,21 @@ struct sql_expr *planner_remap(struct planner *planner, const struct sql_expr *e
     return copy;
 }
 
+static bool unmap_column(void *layout, struct sql_expr *node) {
+    if (node->kind != SQL_EXPR_COLUMN) return true;
+    struct layout_column column = ((struct layout_column *)layout)[node->column.index];
+    node->column.relation = column.relation;
+    node->column.index = column.index;
+    return true;
+}
+
+struct sql_expr *planner_unmap(struct planner *planner, const struct sql_expr *expr,
+                               const struct planned *input) {
+    struct sql_expr *copy = sql_expr_copy(planner->arena, expr);
+    (void)sql_expr_walk(copy, unmap_column, input->layout);
+    return copy;
+}
+
 struct substitution {
     struct arena *arena;
     uint32_t relation;

@@ -23,6 +23,8 @@ struct planned {
     bool sorted;                      /* the rows come in the order that the block wants */
     struct page *page;                /* or NULL */
     const struct join_recipe *recipe; /* or NULL */
+    uint32_t sorted_keys;             /* of a chosen page: its key_count */
+    const struct planned *one_scan;   /* what the arms of an OR have replaced; or NULL */
 };
 
 /* How a join was made, so that it can be planned again with lookups. */
@@ -58,6 +60,15 @@ struct page {
     struct sql_plan *driver;           /* the scan whose rows look up all others */
     const struct sql_plan *instead_of; /* the whole join: the page has the same rows as this plan */
     uint32_t doubts;                   /* filters that may let far fewer rows pass than estimated */
+    uint32_t key_count;                /* the driver is sorted by so many of the block's keys */
+    double driver_rows;                /* before its filter */
+    bool may_fall_back;                /* it can be abandoned for the whole join */
+};
+
+struct page_estimate {
+    int64_t first_rows; /* for the driver's first request; 0: the page is not worth it */
+    double cost;
+    double budget; /* at this cost it is abandoned; 0: never */
 };
 
 /* A condition of the block. */
@@ -152,6 +163,10 @@ struct sql_plan *planner_sort_input(struct planner *planner, struct sql_plan *in
  * many will do; or NULL. */
 struct sql_plan *planner_limit(struct planner *planner, struct sql_plan *input,
                                struct sql_plan *scan);
+/* May the scan be told how many rows will do? That would keep a filter from being pushed down. */
+static inline bool planner_may_hint(const struct sql_plan_scan *scan) {
+    return !scan->limit && (!scan->filter || scan->index != &scan->table->indexes[0]);
+}
 /* Computes what `exprs`, over the input, have OVER windows, and puts columns in their place. */
 struct sql_plan *planner_windows(struct planner *planner, struct sql_plan *input,
                                  struct sql_expr **exprs, uint32_t count);
@@ -192,6 +207,9 @@ void planner_need(struct planner *planner, const struct sql_expr *expr);
 /* The expression over the columns of `input`: a copy, so that one bound expression may serve
  * twice. */
 struct sql_expr *planner_remap(struct planner *planner, const struct sql_expr *expr,
+                               const struct planned *input);
+/* The inverse: a copy over the columns of the block's relations. */
+struct sql_expr *planner_unmap(struct planner *planner, const struct sql_expr *expr,
                                const struct planned *input);
 /* A copy in which the columns of `relation` are replaced by what a query computes for them. */
 struct sql_expr *planner_substitute(struct arena *arena, const struct sql_expr *expr,
@@ -261,6 +279,8 @@ struct sql_expr *planner_implied_end(struct planner *planner, const struct sql_e
 /* Puts a scan for each arm of an OR in the place of `scan`, which has no filter yet, if that is
  * cheaper. */
 void planner_try_arms(struct planner *planner, uint32_t relation, struct planned *scan);
+/* Undoes that, so that the table can be planned again. Returns any other input as it is. */
+struct planned planner_without_arms(struct planner *planner, struct planned input);
 /* If the block's aggregates are all min() and max() that indexes answer, the rows that do.
  * Otherwise `out` is left as it is. */
 enum status planner_extremes(struct planner *planner, struct sql_expr **calls, uint32_t count,
@@ -324,6 +344,8 @@ struct sql_expr *planner_of_table(struct planner *table, const struct sql_expr *
  * become bounds; the latter become bounds or the filter, which the estimates leave out. `asked`: it
  * is looked up by many rows. May have no plan. */
 struct planned planner_scan_again(struct planner *table, const struct planned *input, bool asked);
+/* If the input's index was chosen for its order, the same rows through the cheapest index. */
+struct planned planner_unordered(const struct planner *planner, struct planned input);
 /* A copy of the plan with the new scan at its bottom. */
 struct sql_plan *planner_replace_scan(struct planner *planner, const struct sql_plan *plan,
                                       struct sql_plan *scan);
@@ -336,12 +358,28 @@ struct page *planner_page_of(struct planner *planner, const struct planned *inpu
 struct page *planner_page_join(struct planner *planner, const struct page *page,
                                struct planned inner, enum sql_join_kind kind);
 /* What a page is sorted by: ORDER BY, or else the first expression of GROUP BY. */
-uint32_t planner_page_key_count(const struct bound_select *select);
 struct sql_expr *planner_page_key(const struct bound_select *select, uint32_t i);
-/* These keys as columns of `input`; if that is NULL, of the block's outputs. */
-struct sql_presorted planner_presorted(struct planner *planner, const struct planned *input);
-/* Puts its page in the place of the block's whole join, if that is cheaper. */
-void planner_choose_page(struct planner *planner, struct planned *input);
+/* The first `count` of these keys as columns of `input`; if that is NULL, of the block's
+ * outputs. */
+struct sql_presorted planner_presorted(struct planner *planner, const struct planned *input,
+                                       uint32_t count);
+/* Puts its page in the place of the block's whole join, if that is cheaper. If the result has a
+ * budget, *whole is the plan to fall back on. */
+struct page_estimate planner_choose_page(struct planner *planner, struct planned *input,
+                                         struct planned *whole);
+
+/* ---- LIMIT, pushed down (sql_planner_limit.c) ------------------------------------------------ */
+
+/* Gives the block's ORDER BY and LIMIT to `query` too, if that is safe. It is the block's relation,
+ * or a part of a UNION ALL whose columns are `values` (otherwise NULL). */
+void planner_sink_limit(struct planner *planner, struct bound_select *query,
+                        struct sql_expr *const *values);
+/* FROM and WHERE of a block with windows, if its first rows are all that they need. Otherwise
+ * `out` is left as it is. */
+enum status planner_window_input(struct planner *planner, struct planned *out) MUST_CHECK;
+/* The query, with LIMIT 1 if it is an EXISTS that may gain from it. */
+const struct bound_select *planner_limit_exists(struct arena *arena,
+                                                const struct sql_subquery *subquery);
 
 /* ---- LATERAL, and functions that return rows (sql_planner_lateral.c) ------------------------- */
 
@@ -412,7 +450,7 @@ enum status planner_update(struct arena *arena, const struct bound_update *updat
 enum status planner_delete(struct arena *arena, const struct bound_delete *delete_,
                            struct sql_plan **out, struct sql_error *error) MUST_CHECK;
 
-/* ---- costs (sql_planner_cost.c): the only place with numbers in it --------------------------- */
+/* ---- costs (sql_planner_cost.c) -------------------------------------------------------------- */
 
 /* Fills in plan->rows and plan->cost from those of the inputs. */
 void planner_estimate(struct sql_plan *plan);
@@ -445,7 +483,10 @@ bool planner_worth_lookups(const struct sql_plan *join, const struct sql_plan *o
 /* The rows of a join of a page; `inner` is the scan as it was without the lookup. */
 void planner_estimate_page(struct sql_plan *join, const struct sql_plan *outer,
                            const struct sql_plan *inner, enum sql_join_kind kind);
-/* How many rows the driver should read at a time; 0: the page is not worth it. */
-int64_t planner_page_rows(const struct planner *planner, const struct page *page);
+/* Compares a page with the plan that makes all rows. */
+struct page_estimate planner_weigh_page(const struct planner *planner, const struct page *page,
+                                        const struct sql_plan *whole);
+/* Would looking for a better plan cost more than running this one? */
+bool planner_is_cheap(const struct sql_plan *plan);
 
 #endif

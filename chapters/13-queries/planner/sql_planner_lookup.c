@@ -87,12 +87,15 @@ struct probe {
 enum probe_order {
     PROBE_UNORDERED,
     PROBE_IN_ORDER,  /* a batch can be put in order again if each of its rows meets one at most */
+    PROBE_EXISTENCE, /* in order, which a semi-join or anti-join keeps by itself */
     PROBE_ROW_BY_ROW /* in order, and later joins may multiply the rows */
 };
 
 static struct probe probe_table(struct planner *planner, const struct planned *outer,
-                                const struct planned *inner, enum probe_order order) {
-    struct lookup lookup = {planner_reopen(planner, inner), outer, inner, NULL, 0};
+                                struct planned inner, enum probe_order order) {
+    enum { FEW_MATCHES = 32 }; /* a batch reads all matches, although the first would do */
+    inner = planner_without_arms(planner, inner);
+    struct lookup lookup = {planner_reopen(planner, &inner), outer, &inner, NULL, 0};
     struct probe probe = {0};
     if (!lookup.table) return probe;
     offer_conditions(planner, &lookup);
@@ -100,10 +103,11 @@ static struct probe probe_table(struct planner *planner, const struct planned *o
     struct sql_plan *scan = plan_lookup(&lookup, &probe.taken, &equal);
     if (!scan) return probe;
     probe.batched =
-        equal && (order == PROBE_UNORDERED || (order == PROBE_IN_ORDER && scan->scan.points));
+        equal && (order == PROBE_UNORDERED || (order == PROBE_IN_ORDER && scan->scan.points) ||
+                  (order == PROBE_EXISTENCE && scan->rows <= FEW_MATCHES));
     planner_estimate_lookup(scan, probe.batched);
-    probe.found = *inner;
-    probe.found.plan = planner_replace_scan(planner, inner->plan, scan);
+    probe.found = inner;
+    probe.found.plan = planner_replace_scan(planner, inner.plan, scan);
     return probe;
 }
 
@@ -130,8 +134,8 @@ static struct probe probe_input(struct planner *planner, const struct planned *o
                                 const struct planned *inner, enum probe_order order) {
     const struct join_recipe *recipe = inner->recipe;
     if (inner->outer_count > 0 || !planner_pass(planner)) return (struct probe){0};
-    if (!recipe || recipe->plan != inner->plan) return probe_table(planner, outer, inner, order);
-    if (order == PROBE_IN_ORDER) order = PROBE_ROW_BY_ROW;
+    if (!recipe || recipe->plan != inner->plan) return probe_table(planner, outer, *inner, order);
+    if (order != PROBE_UNORDERED) order = PROBE_ROW_BY_ROW;
     uint32_t candidates = recipe->kind == SQL_JOIN_LEFT ? 1 : recipe->count;
     for (uint32_t first = 0; first < candidates; first++) {
         struct probe probe = probe_input(planner, outer, &recipe->inputs[first], order);
@@ -145,8 +149,9 @@ static struct probe probe_input(struct planner *planner, const struct planned *o
 struct planned planner_look_up(struct planner *planner, struct planned outer, struct planned inner,
                                enum sql_join_kind kind, bool in_order) {
     if (kind == SQL_JOIN_FULL || outer.outer_count > 0) return (struct planned){0};
-    struct probe probe =
-        probe_input(planner, &outer, &inner, in_order ? PROBE_IN_ORDER : PROBE_UNORDERED);
+    enum probe_order order =
+        kind == SQL_JOIN_SEMI || kind == SQL_JOIN_ANTI ? PROBE_EXISTENCE : PROBE_IN_ORDER;
+    struct probe probe = probe_input(planner, &outer, &inner, in_order ? order : PROBE_UNORDERED);
     struct sql_plan *found = probe.found.plan;
     if (!found) return (struct planned){0};
     /* The join yields as many rows as it would with the whole inner side. */
@@ -160,7 +165,7 @@ struct planned planner_look_up(struct planner *planner, struct planned outer, st
     struct sql_plan *join = out.plan;
     join->kind = batched ? SQL_PLAN_HASH_JOIN : SQL_PLAN_APPLY;
     join->join.looked_up = probe.taken;
-    join->join.in_order = in_order && batched;
+    join->join.in_order = in_order && batched && order == PROBE_IN_ORDER;
     planner_estimate_lookups(join, found);
     *(batched ? &join->left : &join->right) = found;
     return out;

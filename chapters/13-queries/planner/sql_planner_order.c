@@ -62,7 +62,9 @@ static struct planned *filter_early(const struct planner *planner, const struct 
         arena_dup(planner->arena, inputs->items, inputs->count * sizeof(*items));
     for (uint32_t i = 0; i < inputs->semi_join_count; i++) {
         const struct semi_join *semi = &inputs->semi_joins[i];
-        if ((late >> i & 1) == 0) items[semi->input] = planner_semi_join(semi, items[semi->input]);
+        if ((late >> i & 1) == 0)
+            items[semi->input] =
+                planner_semi_join(semi, planner_unordered(planner, items[semi->input]));
     }
     return items;
 }

@@ -6,10 +6,17 @@
  * 1997; the "interesting orders" of Selinger et al. 1979).
  *
  * GROUP BY and DISTINCT can end early too, also over one table, if its rows arrive sorted by
- * grouping columns. */
+ * grouping columns. If an index has only the first keys of ORDER BY, an incremental sort adds the
+ * rest.
+ *
+ * No estimate can tell whether the matching rows come early, late or never. So a page gets a
+ * budget, and the executor falls back on the whole join when that is spent
+ * (sql_exec_fallback.c). */
 #include "sql_planner_internal.h"
 
-uint32_t planner_page_key_count(const struct bound_select *select) {
+enum { PREFIX_KEYS_MAX = 3 }; /* for an incremental sort; the table is planned again for each */
+
+static uint32_t key_count(const struct bound_select *select) {
     return select->order_count == 0 && select->group_count > 0 ? 1 : select->order_count;
 }
 
@@ -18,34 +25,39 @@ struct sql_expr *planner_page_key(const struct bound_select *select, uint32_t i)
                                    : select->groups[i];
 }
 
-/* Are the first rows of the block those of the join, and is their order one of `input`? */
+/* Are the first rows of the block those of the join? */
 static bool can_drive(const struct bound_select *select, const struct planned *input) {
     bool groups = select->grouped || select->distinct;
-    uint32_t key_count = planner_page_key_count(select);
-    if (!select->limit || select->windowed || (groups && key_count == 0)) return false;
+    if (!select->limit || select->windowed || (groups && key_count(select) == 0)) return false;
     if (select->sets || select->distinct_on_count > select->order_count) return false;
     for (uint32_t i = 0; i < select->output_count; i++)
         if (planner_has_rows(select->outputs[i].expr)) return false;
-    for (uint32_t i = 0; i < key_count; i++) {
-        struct sql_expr *key = planner_page_key(select, i);
-        /* outside aggregates: grouped by */
-        if (groups && key->kind != SQL_EXPR_COLUMN) return false;
-        if ((planner_relations(key) & ~input->relations) != 0 || !planner_may_repeat(key))
-            return false;
-    }
     for (const struct sql_plan *plan = input->plan; plan; plan = plan->left)
         if (plan->kind == SQL_PLAN_DISTINCT) return false; /* it keeps no order if it spills */
     return true;
 }
 
-/* The input's table through the index that is best for `limit` rows; NULL if that is unsorted. */
+/* How many of the first keys an index of the input's table could provide. */
+static uint32_t own_keys(const struct bound_select *select, const struct planned *input) {
+    uint32_t count = 0;
+    for (; count < key_count(select); count++) {
+        struct sql_expr *key = planner_page_key(select, count);
+        /* outside aggregates: grouped by */
+        if ((select->grouped || select->distinct) && key->kind != SQL_EXPR_COLUMN) break;
+        if ((planner_relations(key) & ~input->relations) != 0 || !planner_may_repeat(key)) break;
+    }
+    return count;
+}
+
+/* The input's table through the index that is best for `limit` rows in the order of the first
+ * `count` keys; NULL if that is unsorted. */
 static struct sql_plan *scan_in_order(struct planner *planner, const struct planned *input,
-                                      struct sql_expr *limit) {
+                                      uint32_t count, struct sql_expr *limit) {
     const struct bound_select *select = planner->select;
     struct planner *table = planner_reopen(planner, input);
     if (!table) return NULL;
     struct bound_select *wish = arena_dup(planner->arena, table->select, sizeof(*wish));
-    uint32_t count = wish->order_count = planner_page_key_count(select);
+    wish->order_count = count;
     wish->outputs = ARENA_ARRAY(planner->arena, struct bound_output, count + 1);
     wish->order = ARENA_ARRAY(planner->arena, struct sql_sort_key, count + 1);
     wish->limit = limit;
@@ -59,17 +71,46 @@ static struct sql_plan *scan_in_order(struct planner *planner, const struct plan
     return scan.sorted || count == 0 ? scan.plan : NULL;
 }
 
+static bool find_driver(struct planner *planner, struct page *page, uint32_t count) {
+    page->key_count = count;
+    page->driver = scan_in_order(planner, &page->joined, count, NULL);
+    if (page->driver) return true; /* the index that is best anyway has the order */
+    page->driver = scan_in_order(planner, &page->joined, count, planner_row_count(planner, 1));
+    page->doubts = planner_scan_below(page->joined.plan)->scan.bounded != NULL;
+    return page->driver != NULL;
+}
+
+/* A condition above an outer join, such as IS NULL, filters its page too. */
+static struct page *filter_page(struct planner *planner, const struct planned *input) {
+    if (!input->page->may_fall_back) return NULL;
+    struct page *page = arena_dup(planner->arena, input->page, sizeof(*page));
+    struct sql_expr *filter = planner_unmap(planner, input->plan->filter, input);
+    page->joined.plan =
+        planner_filter(planner, page->joined.plan, planner_remap(planner, filter, &page->joined));
+    return page;
+}
+
 struct page *planner_page_of(struct planner *planner, const struct planned *input) {
-    if (input->page && input->page->instead_of == input->plan) return input->page;
-    if (input->outer_count > 0 || !can_drive(planner->select, input)) return NULL;
-    struct page page = {.joined = *input, .driver = scan_in_order(planner, input, NULL)};
-    bool best = page.driver != NULL; /* the index that is best anyway has the order */
-    if (!best) page.driver = scan_in_order(planner, input, planner_row_count(planner, 1));
-    if (!page.driver) return NULL;
-    const struct sql_plan *old = planner_scan_below(input->plan);
-    page.doubts = !best && old->scan.bounded;
+    const struct bound_select *select = planner->select;
+    const struct sql_plan *plan = input->plan;
+    if (input->page && input->page->instead_of == plan) return input->page;
+    if (input->page && input->page->instead_of == plan->left && plan->kind == SQL_PLAN_FILTER)
+        return filter_page(planner, input);
+    if (input->outer_count > 0 || !can_drive(select, input)) return NULL;
+    struct page page = {.joined = planner_without_arms(planner, *input)};
+    const struct sql_plan *old = planner_scan_below(page.joined.plan);
+    if (!old) return NULL;
+    /* A budget needs statistics, and side effects must not be repeated. */
+    page.may_fall_back =
+        old->scan.table->rows > 0 && !select->fickle && !bound_limit_has_effects(select);
+    uint32_t own = own_keys(select, input), all = key_count(select);
+    bool found = own == all && find_driver(planner, &page, all);
+    for (uint32_t count = PREFIX_KEYS_MAX; !found && page.may_fall_back && count > 0; count--)
+        found = count <= own && count < all && find_driver(planner, &page, count);
+    if (!found) return NULL;
+    page.driver_rows = page.driver->rows;
     page.driver->rows = old->rows;
-    page.joined.plan = planner_replace_scan(planner, input->plan, page.driver);
+    page.joined.plan = planner_replace_scan(planner, page.joined.plan, page.driver);
     return arena_dup(planner->arena, &page, sizeof(page));
 }
 
@@ -81,12 +122,14 @@ static bool is_no_pattern(void *arg, struct sql_expr *node) {
 
 struct page *planner_page_join(struct planner *planner, const struct page *page,
                                struct planned inner, enum sql_join_kind kind) {
-    const struct sql_plan *old = page ? planner_scan_below(inner.plan) : NULL;
-    if (!page || (!old && kind != SQL_JOIN_LEFT)) return NULL;
-    /* A search by pattern, or for rows without a partner, mostly finds too few to end early. */
+    if (!page) return NULL;
+    inner = planner_without_arms(planner, inner);
+    const struct sql_plan *old = planner_scan_below(inner.plan);
+    if (!old && kind != SQL_JOIN_LEFT) return NULL;
+    /* A search by pattern, or for rows without a partner, often finds too few to end early. */
     bool searches = kind != SQL_JOIN_LEFT && old->scan.filter &&
                     !sql_expr_walk(old->scan.filter, is_no_pattern, NULL);
-    if (kind == SQL_JOIN_ANTI || searches) return NULL;
+    if (!page->may_fall_back && (kind == SQL_JOIN_ANTI || searches)) return NULL;
     struct page next = *page;
     next.joined = planner_look_up(planner, page->joined, inner, kind, true);
     struct sql_plan *join = next.joined.plan;
@@ -98,23 +141,36 @@ struct page *planner_page_join(struct planner *planner, const struct page *page,
     return arena_dup(planner->arena, &next, sizeof(next));
 }
 
-void planner_choose_page(struct planner *planner, struct planned *input) {
-    struct page *page = input->page;
-    if (!page && (planner->select->grouped || planner->select->distinct)) {
-        page = planner_page_of(planner, input);
-        if (page) page->instead_of = input->plan;
-    }
-    if (!page || page->instead_of != input->plan) return;
-    int64_t rows = planner_page_rows(planner, page);
-    if (rows == 0) return;
-    if (!page->driver->scan.filter) page->driver->scan.limit = planner_row_count(planner, rows);
-    *input = page->joined;
-    input->sorted = true;
+/* The index of a single table was chosen with the LIMIT in mind. A page can still add an
+ * incremental sort, or a fallback for a filter. */
+static bool needs_page(const struct bound_select *select, const struct planned *input) {
+    if (input->page || select->grouped || select->distinct) return true;
+    if (select->order_count == 0 || planner_is_cheap(input->plan)) return false;
+    const struct sql_plan *scan =
+        planner_scan_below(input->one_scan ? input->one_scan->plan : input->plan);
+    return scan && scan->scan.table->rows > 0 && !select->fickle &&
+           (!input->sorted || scan->scan.filter);
 }
 
-struct sql_presorted planner_presorted(struct planner *planner, const struct planned *input) {
+struct page_estimate planner_choose_page(struct planner *planner, struct planned *input,
+                                         struct planned *whole) {
+    struct page *page = needs_page(planner->select, input) ? planner_page_of(planner, input) : NULL;
+    if (!page) return (struct page_estimate){0};
+    *whole = planner_unordered(planner, *input);
+    struct page_estimate estimate = planner_weigh_page(planner, page, whole->plan);
+    if (estimate.first_rows == 0) return estimate;
+    if (planner_may_hint(&page->driver->scan))
+        page->driver->scan.limit = planner_row_count(planner, estimate.first_rows);
+    *input = page->joined;
+    input->sorted_keys = page->key_count;
+    input->sorted = page->key_count == key_count(planner->select);
+    return estimate;
+}
+
+struct sql_presorted planner_presorted(struct planner *planner, const struct planned *input,
+                                       uint32_t count) {
     const struct bound_select *select = planner->select;
-    uint32_t count = input ? planner_page_key_count(select) : select->order_count;
+    if (!input && select->order_count == 0) count = 0;
     uint32_t *columns = ARENA_ARRAY(planner->arena, uint32_t, count + 1);
     for (uint32_t i = 0; i < count; i++)
         columns[i] = input

@@ -111,10 +111,25 @@ static bool match_null(struct planner *planner, const struct sql_expr *expr,
     return true;
 }
 
+/* A boolean by itself, or under NOT, IS TRUE or IS FALSE, is an equality. */
+static bool match_boolean(struct planner *planner, const struct sql_expr *expr,
+                          const struct sql_expr *indexed, struct key_term *out) {
+    struct sql_build build = {.arena = planner->arena};
+    bool is_false = expr->kind == SQL_EXPR_NOT || expr->kind == SQL_EXPR_IS_FALSE;
+    if (indexed->type != SQL_BOOL || expr->negated) return false;
+    if (is_false || expr->kind == SQL_EXPR_IS_TRUE) expr = expr->args[0];
+    if (!sql_expr_equal(expr, indexed)) return false;
+    *out = (struct key_term){.op = "=", .count = 1};
+    out->args = ARENA_ARRAY(planner->arena, struct sql_expr *, 1);
+    out->args[0] = sql_build_const(&build, sql_datum_bool(!is_false), 0);
+    return true;
+}
+
 static bool match(struct planner *planner, const struct sql_expr *expr,
                   const struct sql_expr *indexed, struct key_term *out) {
     return match_comparison(planner, expr, indexed, out) || match_in(expr, indexed, out) ||
-           match_or(planner, expr, indexed, out) || match_null(planner, expr, indexed, out);
+           match_or(planner, expr, indexed, out) || match_null(planner, expr, indexed, out) ||
+           match_boolean(planner, expr, indexed, out);
 }
 
 bool planner_is_available(const struct planner *planner, const struct access *access, uint32_t i) {

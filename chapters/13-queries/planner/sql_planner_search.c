@@ -46,7 +46,8 @@ static bool match(const struct access *access, uint32_t column, const struct sql
     if (!are_alike(value->type, indexed->type.type)) return false;
     bool compares_keys = class == SQL_GIN_SCALAR || class == SQL_GIN_ARRAY;
     if (compares_keys && !are_alike(value->type, operand->type)) return false;
-    *out = (struct sql_search_condition){.column = column, .op = op, .operand = operand};
+    *out =
+        (struct sql_search_condition){.column = column, .op = op, .operand = operand, .test = expr};
     return true;
 }
 

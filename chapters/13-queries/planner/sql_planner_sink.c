@@ -141,8 +141,11 @@ enum status planner_narrow(struct planner *planner, uint32_t relation,
         TRY(sql_arena_check(arena, planner->error));
     }
     if (query) drop_outputs(arena, query, planner->needed[relation]);
-    for (uint32_t i = 0; set && set->kind == AST_UNION && set->all && i < set->count; i++)
+    if (query) planner_sink_limit(planner, query, NULL);
+    for (uint32_t i = 0; set && set->kind == AST_UNION && set->all && i < set->count; i++) {
         drop_outputs(arena, set->queries[i], planner->needed[relation]);
+        planner_sink_limit(planner, set->queries[i], set->values[i]);
+    }
     struct bound_relation *narrow = arena_dup(arena, whole, sizeof(*whole));
     narrow->kind = query ? BOUND_SUBQUERY : BOUND_SET;
     narrow->subquery = query;

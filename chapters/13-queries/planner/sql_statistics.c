@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "row_codec.h"
+#include "sql_examples.h"
 
 enum {
     SAMPLE_ROWS = 3000,
@@ -45,6 +46,7 @@ static void keep(struct sql_sample *sample, uint64_t place, const struct sql_bat
         values[c] = arena_dup_slice(sample->arena, buf_slice(&bytes));
     }
     buf_deinit(&bytes);
+    sql_examples_keep(sample, place, rows, row);
 }
 
 void sql_sample_add(struct sql_sample *sample, const struct sql_batch *rows) {
@@ -94,6 +96,7 @@ struct sql_column_statistics *sql_sample_column(struct sql_sample *sample, uint3
     for (uint32_t i = 0; i < out->spread_count; i++)
         spread[i] = sorted[(size_t)(2 * i + 1) * count / (2 * out->spread_count)];
     out->spread = spread;
+    out->examples = sql_examples_of(sample, column);
     return out;
 }
 

@@ -21,6 +21,7 @@ struct sql_column_statistics {
     double distinct;            /* values, NULL aside */
     const struct slice *spread; /* the values at equal distances: sql_statistics_put */
     uint32_t spread_count;
+    struct slice examples; /* a few whole values, to try patterns on: sql_examples.h */
 };
 
 /* A value as it stands in a spread: bytes that sort as the values do, cut if they are many. */
@@ -33,8 +34,9 @@ struct sql_sample {
     struct arena *arena;
     struct prng prng;
     uint32_t column_count, capacity;
-    uint64_t rows;        /* that were seen */
-    struct slice *values; /* of the rows kept, one after the other; empty: NULL */
+    uint64_t rows;          /* that were seen */
+    struct slice *values;   /* of the rows kept, one after the other; empty: NULL */
+    struct slice *examples; /* NULL: none are kept (sql_examples.h) */
 };
 
 void sql_sample_init(struct sql_sample *sample, struct arena *arena, uint32_t column_count,

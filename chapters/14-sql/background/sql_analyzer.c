@@ -59,8 +59,7 @@ static enum status analyze_into(struct sql_analyzer *analyzer, uint64_t id, stru
     enum status status = sql_catalog_read_uncached(txn, id, arena, &table, &error);
     txn_free(txn);
     TRY(status);
-    TRY(sql_analyze_rows(analyzer->server->options.txns, &analyzer->request, &table, arena,
-                         &error));
+    TRY(sql_analyze_rows(analyzer->server, &analyzer->request, &table, arena, &error));
     if (table.rows == 0) return STATUS_NOT_FOUND;
     txn = begin_transaction(analyzer);
     status = publish(txn, &table, arena, &error);

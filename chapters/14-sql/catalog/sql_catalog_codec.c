@@ -27,6 +27,7 @@ static ColumnStatistics *pack_statistics(const struct sql_column_statistics *sta
     column_statistics__init(wire);
     wire->nulls = statistics->nulls;
     wire->distinct = statistics->distinct;
+    wire->examples = rpc_bytes(statistics->examples);
     wire->n_spread = statistics->spread_count;
     wire->spread = ARENA_ARRAY(arena, ProtobufCBinaryData, statistics->spread_count);
     for (uint32_t i = 0; i < statistics->spread_count; i++) {
@@ -264,7 +265,8 @@ static struct sql_column_statistics *copy_statistics(const ColumnStatistics *wir
     for (size_t i = 0; i < wire->n_spread; i++)
         spread[i] = arena_dup_slice(arena, slice_of(wire->spread[i].data, wire->spread[i].len));
     *statistics = (struct sql_column_statistics){wire->nulls, wire->distinct, spread,
-                                                 (uint32_t)wire->n_spread};
+                                                 (uint32_t)wire->n_spread,
+                                                 arena_dup_slice(arena, rpc_slice(wire->examples))};
     return statistics;
 }
 

@@ -4,9 +4,9 @@
 #include "feature_level.h"
 #include "sql_catalog_store.h"
 #include "sql_changes.h"
+#include "sql_examples.h"
 #include "sql_roles.h"
 #include "sql_shards.h"
-#include "sql_statistics.h"
 #include "sql_walk.h"
 #include "txn_history.h"
 
@@ -38,14 +38,15 @@ static enum status read_table(struct txn_manager *txns, const struct request *re
     return status;
 }
 
-enum status sql_analyze_rows(struct txn_manager *txns, const struct request *request,
+enum status sql_analyze_rows(const struct sql_server *server, const struct request *request,
                              struct sql_table *table, struct arena *arena,
                              struct sql_error *error) {
     struct sql_sample sample;
     struct sql_table_column *columns =
         arena_dup(arena, table->columns, sizeof(*columns) * table->column_count);
     sql_sample_init(&sample, arena, table->column_count, table->id);
-    TRY(read_table(txns, request, table, &sample, error));
+    if (feature_enabled(server->options.features, FEATURE_LEVEL_4)) sql_examples_enable(&sample);
+    TRY(read_table(server->options.txns, request, table, &sample, error));
     for (uint32_t c = 0; c < table->column_count && pace_step(arena_pace(arena), PACE_STEPS); c++)
         columns[c].statistics = sql_sample_column(&sample, c);
     table->columns = columns;
@@ -96,8 +97,7 @@ static enum status analyze_table(struct sql_context *context, const struct sql_t
     if (!sql_has_rows(table)) return STATUS_OK;
     sql_changes_note_analysis(context, table);
     if (!is_as_loaded(context, table, arena))
-        TRY(sql_analyze_rows(context->server->options.txns, &context->request, &changed, arena,
-                             error));
+        TRY(sql_analyze_rows(context->server, &context->request, &changed, arena, error));
     if (changed.rows == 0) { /* new or empty: nothing to go by, but an old count is wrong */
         changed.columns = table->columns;
     }

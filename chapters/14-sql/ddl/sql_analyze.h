@@ -10,7 +10,7 @@ enum status sql_analyze(struct sql_context *context, const struct ast_tables *ta
                         struct arena *arena, struct sql_error *error) MUST_CHECK;
 /* The reading alone: sets the rows and the columns' statistics of `table`, the caller's copy. Works
  * at the arena's pace. */
-enum status sql_analyze_rows(struct txn_manager *txns, const struct request *request,
+enum status sql_analyze_rows(const struct sql_server *server, const struct request *request,
                              struct sql_table *table, struct arena *arena,
                              struct sql_error *error) MUST_CHECK;
 

@@ -5,7 +5,7 @@
 #include "mem.h"
 #include "row_codec.h"
 #include "sql_catalog_store.h"
-#include "sql_statistics.h"
+#include "sql_examples.h"
 #include "txn_buffer.h"
 #include "txn_bulk.h"
 
@@ -32,6 +32,8 @@ struct sql_bulk_sample *sql_bulk_sample_new(struct sql_server *server,
     sample->table_version = table->version;
     arena_init_from(&sample->arena, &server->memory);
     sql_sample_init(&sample->rows, &sample->arena, visible, table->id);
+    if (feature_enabled(server->options.features, FEATURE_LEVEL_4))
+        sql_examples_enable(&sample->rows);
     return sample;
 }
 

@@ -46,12 +46,22 @@ struct sql_eval_context sql_run_eval_context(const struct sql_context *context,
                                      .sequences = &context->sequences.functions};
 }
 
+/* Is the target read by one scan for each arm of an OR? */
+static bool has_arms(const struct sql_plan *plan) {
+    if (!plan) return false;
+    if (plan->kind != SQL_PLAN_APPEND) return has_arms(plan->left) || has_arms(plan->right);
+    return plan->right->kind == SQL_PLAN_SCAN && plan->right->scan.for_write;
+}
+
 /* Filtering before locking never waits for a row that does not match. But where the whole scan is
  * validated, a change of any such row aborts the transaction, so it is better to wait. A statement
  * that can be retried unseen takes that risk once, unless it reads by key. */
 static bool prefers_late_lock(const struct sql_source *source, const struct sql_plan *input) {
     const struct sql_context *context = source->context;
     enum txn_isolation isolation = txn_isolation_level(source->txn);
+    /* A locking scan sees the latest version, which may belong to an arm that has been read. Only
+     * SERIALIZABLE would notice. */
+    if (isolation != TXN_SERIALIZABLE && has_arms(input)) return true;
     if (context->frame.keeps_reads) return false;
     /* A locking scan meets rows that are inserted meanwhile, which could restart it again. */
     if (isolation == TXN_READ_COMMITTED && context->retried) return true;
@@ -72,6 +82,7 @@ static const struct sql_plan *reading_part(struct sql_run *run, const struct sql
     enum lock_mode mode = plan->kind == SQL_PLAN_DELETE ? LOCK_KEY_WRITE : LOCK_NO_KEY_UPDATE;
     source->write_flags = txn_lock_flags(mode) | (all_match ? 0 : TXN_TENTATIVE);
     source->locks_late = plan->write.late_lock && prefers_late_lock(source, input);
+    source->has_scanned |= has_arms(input); /* a row whose key has changed may meet another arm */
     if (!source->locks_late) return input;
     struct sql_plan *lock = arena_dup(&run->arena, plan->write.late_lock, sizeof(*lock));
     lock->left = plan->left; /* pushdown may have replaced it */

@@ -18,6 +18,7 @@
 #include "txn_marker.h"
 
 enum { REQUEST_SPANS_MAX = 256, REQUEST_KEY_BYTES_MAX = 64 * 1024, STEPS_A_SPAN = 200 };
+enum { FILTERED_PAGE_ROWS = 32 }; /* at least, since a filter may reject most */
 
 struct source_cursor {
     struct sql_source *source;
@@ -25,6 +26,7 @@ struct source_cursor {
     const struct sql_span *spans;
     size_t span_count, next_span; /* counted in the direction of the scan */
     uint64_t wanted;              /* rows still likely to be asked for; 0: all */
+    uint32_t page_rows;           /* grows while more rows are read than were wanted */
     struct slice program;         /* empty: the rows themselves are read */
     txn_savepoint_id opened;      /* a statement does not meet the rows that it writes */
     struct buf start, end;
@@ -333,13 +335,11 @@ static void begin_ranges(struct source_cursor *cursor) {
     struct span *ranges;
     size_t count = take_ranges(cursor, &ranges);
     if (count == 0) return;
-    uint64_t page_rows =
-        cursor->wanted == 0 || cursor->wanted > SQL_BATCH_ROWS ? SQL_BATCH_ROWS : cursor->wanted;
     struct txn_scan scan = {.start = ranges[0].start,
                             .end = ranges[count - 1].end,
                             .reverse = cursor->scan->reverse,
                             .flags = scan_flags(cursor),
-                            .page_rows = (uint32_t)page_rows,
+                            .page_rows = cursor->page_rows,
                             .savepoint = &cursor->opened,
                             .program = cursor->program};
     set_gaps(&cursor->arena, ranges, count, &scan);
@@ -424,6 +424,7 @@ static enum status next_entries(struct source_cursor *cursor, uint32_t max_rows,
     if (cursor->scan->points) return next_points(cursor, max_rows, page, error);
     if (cursor->search == NULL) return next_rows(cursor, max_rows, page, error);
     *page = (struct sql_row_page){cursor->keys, cursor->values, 0};
+    if (max_rows > cursor->page_rows) max_rows = cursor->page_rows;
     return cursor->inverted->search_next(cursor->search, max_rows, cursor->keys, cursor->values,
                                          &page->count, error);
 }
@@ -505,6 +506,10 @@ static enum status scan_open(void *context, const struct sql_plan_scan *scan,
     cursor->spans = spans;
     cursor->span_count = span_count;
     cursor->wanted = rows_wanted;
+    cursor->page_rows =
+        rows_wanted == 0 || rows_wanted > SQL_BATCH_ROWS ? SQL_BATCH_ROWS : (uint32_t)rows_wanted;
+    if (scan->filter && cursor->page_rows < FILTERED_PAGE_ROWS)
+        cursor->page_rows = FILTERED_PAGE_ROWS;
     cursor->source->by_keys = !cursor->source->has_scanned && scan->points && reads_rows(scan) &&
                               (span_count == 1 || scan_lock_flags(cursor) != 0);
     cursor->source->has_scanned = true;
@@ -520,6 +525,13 @@ static enum status scan_open(void *context, const struct sql_plan_scan *scan,
     if (!sql_system_is(scan->table)) return STATUS_OK;
     return sql_system_open(cursor->source->context, scan, spans, span_count, &cursor->arena,
                            &cursor->system, error);
+}
+
+static void grow_pages(struct source_cursor *cursor) {
+    if (cursor->page_rows == SQL_BATCH_ROWS) return;
+    cursor->page_rows =
+        cursor->page_rows < SQL_BATCH_ROWS / 2 ? 2 * cursor->page_rows : SQL_BATCH_ROWS;
+    if (cursor->range) txn_scan_grow(cursor->range, cursor->page_rows);
 }
 
 static enum status scan_next(void *context, uint32_t max_rows, struct sql_row_page *page,
@@ -542,6 +554,7 @@ static enum status scan_next(void *context, uint32_t max_rows, struct sql_row_pa
         status = check_moves(cursor->source, cursor->scan->table, error);
     /* Whoever asks for more than it said probably wants all. */
     cursor->wanted = cursor->wanted > page->count ? cursor->wanted - page->count : 0;
+    if (cursor->wanted == 0) grow_pages(cursor);
     return status;
 }
 

@@ -31,6 +31,8 @@ static const struct sql_node_ops *ops_of(enum sql_plan_kind kind) {
         return &sql_exec_window;
     case SQL_PLAN_GATHER:
         return &sql_exec_gather;
+    case SQL_PLAN_FALLBACK:
+        return &sql_exec_fallback;
     case SQL_PLAN_SORT:
         return &sql_exec_sort;
     case SQL_PLAN_LIMIT:
@@ -146,7 +148,7 @@ enum status sql_exec_next_of(struct sql_node *node, struct sql_batch **out,
     if (!measure) return next_batch(node, out, error);
     const struct sql_profile *profile = node->exec->profile;
     uint64_t start_ns = profile->now_ns(profile->arg);
-    TRY(next_batch(node, out, error));
+    enum status status = next_batch(node, out, error); /* an abandoned plan is measured too */
     uint64_t took_ns = profile->now_ns(profile->arg) - start_ns;
     if (!node->started) {
         node->started = true;
@@ -154,6 +156,7 @@ enum status sql_exec_next_of(struct sql_node *node, struct sql_batch **out,
         measure->first_ns += took_ns;
     }
     measure->total_ns += took_ns;
+    TRY(status);
     if (*out) measure->rows += sql_batch_rows(*out);
     note_memory(node, node->memory.used_bytes);
     return STATUS_OK;

@@ -81,7 +81,8 @@ enum status sql_exec_next_of(struct sql_node *node, struct sql_batch **out,
 /* From the beginning, inputs first. NULL is fine. */
 void sql_exec_rescan_node(struct sql_node *node);
 
-extern const struct sql_node_ops sql_exec_gather, sql_exec_expand, sql_exec_alternative;
+extern const struct sql_node_ops sql_exec_gather, sql_exec_expand, sql_exec_alternative,
+    sql_exec_fallback;
 
 /* sql_exec_subquery.c */
 enum status sql_exec_ask(struct sql_subqueries *subqueries, const struct sql_expr *expr,
@@ -115,6 +116,8 @@ enum status sql_exec_look_up(struct sql_node *side, struct sql_batch *const *bat
 /* A scan that has not begun reads from this source from now on. `cursor`: an open one of the
  * source, for the scan to read and close; or NULL. */
 void sql_exec_scan_from(struct sql_node *scan, const struct sql_row_source *source, void *cursor);
+/* The scan subtracts the cost of its reads from *budget, and fails once that is negative. */
+void sql_exec_scan_charge(struct sql_node *scan, double *budget);
 /* For the pages that a scan reads. `columns` are indexes into its table's. */
 struct row_decoder;
 void sql_exec_scan_decoder(struct row_decoder *decoder, struct arena *arena,

@@ -79,7 +79,7 @@ static struct sql_node *find_scan(struct sql_node *node, bool partial) {
         return plain && (scan->points || !partial) && has_correlated_prefix(scan) ? node : NULL;
     }
     if (plan->kind == SQL_PLAN_LIMIT) partial = true;
-    if (plan->kind == SQL_PLAN_SORT) partial = false;
+    if (plan->kind == SQL_PLAN_SORT && plan->sort.presorted.count == 0) partial = false;
     if (plan->kind == SQL_PLAN_AGGREGATE && plan->aggregate.presorted.count == 0) partial = false;
     struct sql_node *scan = find_scan(node->left, partial);
     /* The right side of an APPLY has outer values of its own. */

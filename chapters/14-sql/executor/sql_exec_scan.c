@@ -3,6 +3,7 @@
  * A batch holds the rows of one page, so that text can be borrowed from it. */
 #include "sql_entry.h"
 #include "sql_exec_internal.h"
+#include "sql_planner.h"
 
 struct scan_state {
     const struct sql_row_source *source;
@@ -13,6 +14,7 @@ struct scan_state {
     size_t span_count;
     struct sql_batch asking; /* of a lookup: one row of the other side */
     void *cursor;            /* NULL: not open */
+    double *budget;          /* NULL: none */
     bool done;
 };
 
@@ -46,6 +48,20 @@ static enum status scan_init(struct sql_node *node, struct sql_error *error) {
     return STATUS_OK;
 }
 
+void sql_exec_scan_charge(struct sql_node *scan, double *budget) {
+    ((struct scan_state *)scan->state)->budget = budget;
+}
+
+static enum status charge(struct sql_node *node, size_t spans, size_t rows,
+                          struct sql_error *error) {
+    double *budget = ((struct scan_state *)node->state)->budget;
+    if (!budget) return STATUS_OK;
+    *budget -= sql_plan_read_cost(&node->plan->scan, spans, rows);
+    return *budget >= 0
+               ? STATUS_OK
+               : sql_error_set(error, SQLSTATE_QUERY_CANCELED, "the plan has exceeded its budget");
+}
+
 static enum status open_cursor(struct sql_node *node, struct sql_error *error) {
     struct scan_state *state = node->state;
     const struct sql_row_source *source = state->source;
@@ -59,6 +75,7 @@ static enum status open_cursor(struct sql_node *node, struct sql_error *error) {
     TRY(sql_exec_rows_wanted(node, scan->limit, scan->offset, &wanted, error));
     state->done = state->span_count == 0 || wanted == 0;
     if (state->done) return STATUS_OK;
+    TRY(charge(node, state->span_count, 0, error));
     return source->scan_open(source->context, scan, state->spans, state->span_count,
                              wanted == UINT64_MAX ? 0 : wanted, &state->cursor, error);
 }
@@ -94,6 +111,7 @@ static enum status scan_next(struct sql_node *node, struct sql_batch **out,
             state->done = true;
             break;
         }
+        TRY(charge(node, 0, page.count, error));
         TRY(decode_page(node, &page, error));
         TRY(sql_exec_narrow(node, state->recheck, error));
         TRY(sql_exec_narrow(node, state->filter, error));

@@ -123,7 +123,10 @@ void sql_shard_scan_open(struct sql_shard_scan *scan, struct txn *txn,
 static enum status fill_shard(struct sql_shard_scan *scan, unsigned number, struct error *error) {
     struct shard_cursor *shard = &scan->shards[number];
     if (shard->count > 0 || shard->done) return STATUS_OK;
-    if (!shard->cursor) shard->cursor = open_shards(scan, number, number);
+    if (shard->cursor)
+        txn_scan_grow(shard->cursor, MERGED_PAGE_ROWS); /* a small first page was not enough */
+    else
+        shard->cursor = open_shards(scan, number, number);
     enum status status = txn_scan_next(shard->cursor, &shard->rows, &shard->count, error);
     if (status == STATUS_TOO_LARGE) scan->scan.program = SLICE_EMPTY; /* in later shards too */
     shard->done = status == STATUS_OK && shard->count == 0;

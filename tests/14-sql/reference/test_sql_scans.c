@@ -127,7 +127,7 @@ static void check_arms(struct client *client) {
     expect(client, "SELECT * FROM t WHERE id = 5 OR s = 'n7' ORDER BY at LIMIT 9", "Append");
     expect(client, "SELECT * FROM t WHERE id = 5 OR plain = 7", "Seq Scan");
     expect(client, "SELECT * FROM t WHERE id = 5 OR (s = 'n7' AND random() < 0.5)", "Seq Scan");
-    expect(client, "UPDATE t SET plain = 0 WHERE id = 5 OR s = 'n7'", "Seq Scan");
+    expect(client, "UPDATE t SET plain = 0 WHERE id = 5 OR s = 'n7'", "Append");
 }
 
 SQL_TEST("8", 0, each_arm_of_an_or_is_read_by_its_own_index) {

@@ -1,0 +1,26 @@
+/* sql_examples.h - a few whole values of a text, array or document column.
+ *
+ * A histogram cannot tell how many values contain a term or match a pattern. The planner evaluates
+ * such a condition on the examples instead. There are enough of them to recognize a common term,
+ * but not to tell rare ones apart. Nothing here suspends or fails. */
+#ifndef CAIRN_SQL_EXAMPLES_H
+#define CAIRN_SQL_EXAMPLES_H
+
+#include "sql_expr.h"
+#include "sql_statistics.h"
+
+/* Makes an empty sample keep examples. Storing them requires feature level 4. */
+void sql_examples_enable(struct sql_sample *sample);
+/* Called when a row takes position `place` in the sample. */
+void sql_examples_keep(struct sql_sample *sample, uint64_t place, const struct sql_batch *rows,
+                       uint32_t row);
+/* For sql_column_statistics.examples; in the sample's arena. */
+struct slice sql_examples_of(struct sql_sample *sample, uint32_t column);
+
+/* The one column of a condition that is cheap to evaluate on examples; otherwise NULL. */
+const struct sql_expr *sql_examples_column(const struct sql_expr *condition);
+/* The fraction of the examples that meet such a condition; a single one counts as none. False if
+ * there are too few examples, or if the condition raises an error. */
+bool sql_examples_match(struct slice examples, const struct sql_expr *condition, double *fraction);
+
+#endif

@@ -1,0 +1,346 @@
+/* sql_selectivity.c - estimates how many rows meet a condition.
+ *
+ * Analyzed tables have statistics (sql_statistics.h). Without them, the fractions are constants, as
+ * in Selinger et al. (1979). Conditions are assumed to be independent. */
+#include "calendar.h"
+#include "row_codec.h"
+#include "sql_array.h"
+#include "sql_datetime.h"
+#include "sql_examples.h"
+#include "sql_index_method.h"
+#include "sql_selectivity_internal.h"
+
+static const double EQUAL_FRACTION = 0.005;
+static const double RANGE_FRACTION = 1.0 / 3.0;
+static const double BETWEEN_FRACTION = 0.005; /* both ends are given; as in PostgreSQL */
+static const double SEARCH_FRACTION = 0.005;  /* a pattern or term that is not known to be common */
+
+/* An estimate cannot yield, so it looks at so many values of a list, or parts of a condition. */
+enum { ESTIMATED_MAX = 1024, UPPER_END_PARTS_MAX = 64, PARTS_PER_SEARCH = 128 };
+
+/* Even if common values fill the whole histogram, others may fit between two of its entries. */
+static double value_fraction(const struct sql_column_statistics *column,
+                             const struct sql_datum *value) {
+    double fraction = sql_statistics_equal(column, value);
+    if (fraction > 0 || column->spread_count == 0) return fraction;
+    return (1 - column->nulls) / (2 * column->spread_count * column->distinct);
+}
+
+/* Of = ANY (array). Its first elements stand for the others. */
+static double array_fraction(const struct sql_column_statistics *column,
+                             const struct sql_datum *value) {
+    enum { ELEMENTS_MAX = 16 };
+    struct arena arena;
+    struct sql_array array;
+    struct reader reader = sql_array_read(value, &array);
+    double fraction = 0;
+    arena_init(&arena, 0);
+    for (uint32_t i = 0; i < array.count && i < ELEMENTS_MAX; i++) {
+        struct sql_datum element = row_element_get(&reader, array.element, &arena);
+        if (!element.is_null) fraction += value_fraction(column, &element);
+    }
+    arena_deinit(&arena);
+    return fraction * larger(1, (double)array.count / ELEMENTS_MAX);
+}
+
+static double equal_fraction(const struct sql_column_statistics *column,
+                             const struct sql_expr *value) {
+    return column == NULL ? EQUAL_FRACTION : value_fraction(column, known(value));
+}
+
+/* Of a long list, evenly spaced values stand for the others. */
+static double list_fraction(const struct sql_column_statistics *column, enum sql_type type,
+                            struct sql_expr *const *values, uint32_t count) {
+    if (column && count == 1 && known(values[0]) && sql_type_is_array(values[0]->type) &&
+        !sql_type_is_array(type))
+        return array_fraction(column, known(values[0]));
+    uint32_t sampled = count < ESTIMATED_MAX ? count : ESTIMATED_MAX;
+    double fraction = 0;
+    for (uint64_t i = 0; i < sampled; i++)
+        fraction += equal_fraction(column, values[i * count / sampled]);
+    return sampled == count ? fraction : fraction * count / sampled;
+}
+
+static double null_fraction(const struct sql_column_statistics *column) {
+    return column ? column->nulls : FILTER_FRACTION;
+}
+
+/* Eight bytes of an encoded value, from `start` on, as a number. */
+static double as_number(struct slice value, size_t start) {
+    double number = 0;
+    for (size_t i = start; i < start + sizeof(uint64_t); i++)
+        number = number * 256 + (i < value.len ? value.data[i] : 0);
+    return number;
+}
+
+/* Where a value lies on the scale that has `low` at 0 and `high` at 1. */
+static double interpolate(struct slice low, struct slice high, struct slice value) {
+    size_t same = 0;
+    while (same < low.len && same < high.len && same < value.len &&
+           low.data[same] == high.data[same] && low.data[same] == value.data[same])
+        same++;
+    return (as_number(value, same) - as_number(low, same)) /
+           larger(1, as_number(high, same) - as_number(low, same));
+}
+
+/* sql_statistics_below puts a value in the middle of its bucket. This assumes instead that the
+ * values between two entries are evenly distributed, and likewise for half a bucket beyond each
+ * end. */
+static double below_fraction(const struct sql_column_statistics *column,
+                             const struct sql_datum *value) {
+    double fraction = sql_statistics_below(column, value);
+    uint32_t count = column->spread_count, high = 1;
+    if (column->distinct <= count || count < 2) return fraction;
+    struct buf bytes = BUF_INIT;
+    sql_statistics_put(&bytes, value);
+    const struct slice *spread = column->spread, key = buf_slice(&bytes);
+    while (high + 1 < count && slice_compare(spread[high], key) < 0)
+        high++;
+    if (!slice_equal(spread[high], key)) {
+        double position = high - 0.5 + interpolate(spread[high - 1], spread[high], key);
+        fraction = larger(0, smaller(1, position / count)) * (1 - column->nulls);
+    }
+    buf_deinit(&bytes);
+    return fraction;
+}
+
+/* low, high: NULL where there is none. */
+static double range_fraction(const struct sql_column_statistics *column, const struct sql_expr *low,
+                             const struct sql_expr *high) {
+    if (low && low == high) return equal_fraction(column, low); /* an equality within an OR */
+    bool unknown = (low != NULL && known(low) == NULL) || (high != NULL && known(high) == NULL);
+    if (column == NULL || unknown) return low && high ? BETWEEN_FRACTION : RANGE_FRACTION;
+    double below = high != NULL ? below_fraction(column, known(high)) : 1 - column->nulls;
+    double above = low != NULL ? below_fraction(column, known(low)) : 0;
+    double least = 1 / (2 * column->distinct + 1);
+    return larger(below - above, least);
+}
+
+/* Of a column of an index; NULL: nothing is known. */
+static const struct sql_column_statistics *statistics_of(const struct sql_plan_scan *scan,
+                                                         uint32_t i) {
+    struct sql_index_column column = sql_index_declared(&scan->index->columns[i]);
+    return column.expression != NULL ? NULL : scan->table->columns[column.column].statistics;
+}
+
+/* Of what a filter compares. A scan that has no columns yet speaks of the table's. */
+static const struct sql_column_statistics *statistics_for(const struct sql_plan_scan *scan,
+                                                          const struct sql_expr *expr) {
+    if (expr->kind != SQL_EXPR_COLUMN) return NULL;
+    uint32_t column = scan->columns ? scan->columns[expr->column.index] : expr->column.index;
+    return scan->table->columns[column].statistics;
+}
+
+/* day < date '2020-01-01' + interval '1 year' casts the column, whose statistics still apply. */
+static const struct sql_expr *strip_date_cast(const struct sql_expr *side) {
+    bool cast = side->kind == SQL_EXPR_CAST && side->type == SQL_TIMESTAMP;
+    return cast && side->args[0]->type == SQL_DATE ? side->args[0] : side;
+}
+
+/* The upper end that a part of the filter sets to `side`; or NULL. */
+static const struct sql_expr *upper_end(const struct sql_expr *filter,
+                                        const struct sql_expr *side) {
+    if (filter->kind != SQL_EXPR_AND) return NULL;
+    for (uint32_t i = 0; i < filter->arg_count && i < UPPER_END_PARTS_MAX; i++) {
+        struct comparison other = planner_comparison(filter->args[i]);
+        if (other.op[0] == '<' && sql_expr_equal(strip_date_cast(other.side), side))
+            return other.value;
+    }
+    return NULL;
+}
+
+/* A timestamp constant as a date, in `room`; anything else as it is. */
+static const struct sql_expr *as_date(const struct sql_expr *value, struct sql_expr *room) {
+    if (!known(value) || value->type != SQL_TIMESTAMP) return value;
+    *room = *value;
+    room->type = room->constant.type = SQL_DATE;
+    room->constant.integer /= US_PER_DAY;
+    return room;
+}
+
+/* As the same condition would count in bounds. A lower end counts among the rows that its upper end
+ * lets through: the two are far from independent. */
+static double comparison_fraction(const struct sql_plan_scan *scan, struct comparison test) {
+    if (test.op[0] == 0) return FILTER_FRACTION;
+    const struct sql_expr *side = strip_date_cast(test.side), *value = test.value;
+    const struct sql_expr *high = test.op[0] == '>' ? upper_end(scan->filter, side) : NULL;
+    struct sql_expr dates[2];
+    if (side->type == SQL_DATE) {
+        value = as_date(value, &dates[0]);
+        high = as_date(high, &dates[1]);
+    }
+    const struct sql_column_statistics *column = statistics_for(scan, side);
+    if (test.op[0] == '=') return equal_fraction(column, value);
+    if (test.op[0] == '<') return range_fraction(column, NULL, value);
+    return range_fraction(column, value, high) / (high ? range_fraction(column, NULL, high) : 1);
+}
+
+/* Whoever has built an inverted index expects its operators to select few rows. */
+static bool is_search(const struct sql_plan_scan *scan, const struct sql_expr *expr) {
+    const char *op = planner_operator(expr);
+    return op && sql_is_among(slice_of_string(op), " @@ @> <@ && ? ?| ?& % ~~* ") &&
+           sql_table_has_inverted(scan->table);
+}
+
+/* The rows for which a test of `side` is false, given those for which it is true. */
+static double opposite_fraction(const struct sql_plan_scan *scan, const struct sql_expr *side,
+                                double fraction) {
+    const struct sql_column_statistics *column = statistics_for(scan, planner_strip(side));
+    return larger(0, 1 - fraction - (column ? column->nulls : 0));
+}
+
+static double example_fraction(const struct sql_plan_scan *scan, const struct sql_expr *expr,
+                               double otherwise) {
+    const struct sql_expr *side = sql_examples_column(expr);
+    const struct sql_column_statistics *column = side ? statistics_for(scan, side) : NULL;
+    double fraction;
+    if (!column || !sql_examples_match(column->examples, expr, &fraction)) return otherwise;
+    return larger(fraction, SEARCH_FRACTION) * (1 - column->nulls);
+}
+
+static double operator_fraction(const struct sql_plan_scan *scan, const struct sql_expr *expr,
+                                int64_t *parts_left) {
+    const char *op = planner_operator(expr);
+    if (!op) return FILTER_FRACTION;
+    if (strcmp(op, "<>") == 0) {
+        bool reversed = sql_expr_is_runtime_constant(expr->args[0]);
+        const struct sql_expr *side = planner_strip(expr->args[reversed]);
+        return opposite_fraction(scan, side,
+                                 equal_fraction(statistics_for(scan, side), expr->args[!reversed]));
+    }
+    struct comparison test = planner_comparison(expr);
+    double fraction = comparison_fraction(scan, test);
+    if (test.side && test.side->kind == SQL_EXPR_COLUMN) return fraction;
+    if (strncmp(op, "~~", 2) == 0 || is_search(scan, expr)) fraction = SEARCH_FRACTION;
+    if (strncmp(op, "!~~", 3) == 0) fraction = 1 - SEARCH_FRACTION;
+    if (sql_examples_column(expr)) *parts_left -= PARTS_PER_SEARCH;
+    return example_fraction(scan, expr, fraction);
+}
+
+static double truth_fraction(const struct sql_column_statistics *column, bool truth) {
+    struct sql_datum value = sql_datum_bool(truth);
+    return column ? value_fraction(column, &value) : FILTER_FRACTION;
+}
+
+/* *parts_left: those beyond it count as unknown conditions. */
+static double part_fraction(const struct sql_plan_scan *scan, const struct sql_expr *expr,
+                            int64_t *parts_left) {
+    if (*parts_left <= 0) return FILTER_FRACTION;
+    *parts_left -= expr->kind == SQL_EXPR_IN ? expr->arg_count / 8 + 1 : 1;
+    const struct sql_expr *side = expr->arg_count > 0 ? planner_strip(expr->args[0]) : expr;
+    const struct sql_column_statistics *column = statistics_for(scan, side);
+    double fraction = expr->kind == SQL_EXPR_AND ? 1 : 0;
+    switch (expr->kind) {
+    case SQL_EXPR_AND:
+        for (uint32_t i = 0; i < expr->arg_count; i++)
+            fraction *= part_fraction(scan, expr->args[i], parts_left);
+        return fraction;
+    case SQL_EXPR_OR:
+        for (uint32_t i = 0; i < expr->arg_count; i++)
+            fraction += (1 - fraction) * part_fraction(scan, expr->args[i], parts_left);
+        return fraction;
+    case SQL_EXPR_IN:
+        fraction =
+            smaller(1, list_fraction(column, side->type, expr->args + 1, expr->arg_count - 1));
+        return expr->negated ? opposite_fraction(scan, side, fraction) : fraction;
+    case SQL_EXPR_COLUMN:
+        return truth_fraction(column, true);
+    case SQL_EXPR_IS_NULL:
+        fraction = null_fraction(column);
+        break;
+    case SQL_EXPR_IS_TRUE:
+        fraction = part_fraction(scan, side, parts_left);
+        break;
+    case SQL_EXPR_NOT:
+    case SQL_EXPR_IS_FALSE:
+        if (column) {
+            fraction = truth_fraction(column, false);
+        } else {
+            bool strict = side->kind == SQL_EXPR_IN || planner_operator(side);
+            fraction = opposite_fraction(scan, strict ? side->args[0] : side,
+                                         part_fraction(scan, side, parts_left));
+        }
+        break;
+    default:
+        return smaller(1, operator_fraction(scan, expr, parts_left));
+    }
+    return expr->negated ? 1 - fraction : fraction;
+}
+
+double selectivity_of_condition(const struct sql_plan_scan *scan, struct sql_expr *condition) {
+    struct sql_plan_scan filtered = {
+        .table = scan->table, .columns = scan->columns, .filter = condition};
+    int64_t parts_left = ESTIMATED_MAX;
+    return condition ? part_fraction(&filtered, condition, &parts_left) : 1;
+}
+
+/* ---- bounds ---------------------------------------------------------------------------------- */
+
+double selectivity_of_equalities(const struct sql_plan_scan *scan) {
+    double fraction = 1;
+    for (uint32_t i = 0; i < scan->bounds.equal_count; i++) {
+        const struct sql_key_values *list = &scan->bounds.equal[i];
+        const struct sql_column_statistics *column = statistics_of(scan, i);
+        enum sql_type type = sql_index_declared(&scan->index->columns[i]).type.type;
+        fraction *= list->is_null ? null_fraction(column)
+                                  : list_fraction(column, type, list->values, list->count);
+    }
+    return fraction;
+}
+
+static double ranges_fraction(const struct sql_plan_scan *scan) {
+    const struct sql_column_statistics *column = statistics_of(scan, scan->bounds.equal_count);
+    double fraction = 0;
+    for (const struct sql_scan_bounds *range = &scan->bounds; range; range = range->or_range)
+        fraction += (1 - fraction) * range_fraction(column, range->low, range->high);
+    return fraction;
+}
+
+static double search_fraction(const struct sql_plan_scan *scan,
+                              const struct sql_search_condition *condition) {
+    if (sql_gin_class_of(&scan->index->columns[condition->column]) != SQL_GIN_SCALAR)
+        return example_fraction(&(struct sql_plan_scan){.table = scan->table}, condition->test,
+                                SEARCH_FRACTION);
+    const struct sql_column_statistics *column = statistics_of(scan, condition->column);
+    if (condition->op[0] == '=') return equal_fraction(column, condition->operand);
+    return condition->op[0] == '<' ? range_fraction(column, NULL, condition->operand)
+                                   : range_fraction(column, condition->operand, NULL);
+}
+
+double selectivity_of_ranges(const struct sql_plan_scan *scan) {
+    const struct sql_scan_bounds *bounds = &scan->bounds;
+    if (bounds->low || bounds->high) return ranges_fraction(scan);
+    const struct sql_column_statistics *column =
+        bounds->not_null ? statistics_of(scan, bounds->equal_count) : NULL;
+    double fraction = column ? 1 - column->nulls : 1;
+    for (uint32_t i = 0; i < bounds->search_count; i++)
+        fraction *= search_fraction(scan, &bounds->search[i]);
+    return fraction;
+}
+
+static uint32_t bounded_columns(const struct sql_scan_bounds *bounds) {
+    return bounds->equal_count + (bounds->low || bounds->high || bounds->not_null);
+}
+
+double selectivity_with_predicate(const struct sql_plan_scan *scan, double bounded) {
+    struct sql_expr *predicate = (struct sql_expr *)sql_index_predicate(scan->index);
+    double fraction =
+        selectivity_of_condition(&(struct sql_plan_scan){.table = scan->table}, predicate);
+    for (uint32_t i = 0; i < bounded_columns(&scan->bounds); i++) {
+        const struct sql_index_column *column = &scan->index->columns[i];
+        if (!column->expression && sql_expr_uses_column(predicate, column->column))
+            return smaller(bounded, fraction); /* they are not independent */
+    }
+    return bounded * fraction;
+}
+
+bool selectivity_is_guess(const struct sql_plan_scan *scan) {
+    const struct sql_scan_bounds *bounds = &scan->bounds;
+    for (uint32_t i = 0; i < bounded_columns(bounds); i++)
+        if (!statistics_of(scan, i)) return true;
+    for (uint32_t i = 0; i < bounds->equal_count; i++)
+        if (bounds->equal[i].values[0]->kind != SQL_EXPR_CONST) return true;
+    for (uint32_t i = 0; i < bounds->search_count; i++)
+        if (!known(bounds->search[i].operand)) return true;
+    return (bounds->low && !known(bounds->low)) || (bounds->high && !known(bounds->high));
+}

@@ -1,0 +1,31 @@
+/* sql_selectivity_internal.h - the fraction of a table's rows that meet a condition, for the cost
+ * model. */
+#ifndef CAIRN_SQL_SELECTIVITY_INTERNAL_H
+#define CAIRN_SQL_SELECTIVITY_INTERNAL_H
+
+#include "sql_planner_internal.h"
+
+#define FILTER_FRACTION (1.0 / 3.0) /* of a condition about which nothing is known */
+
+static inline double larger(double a, double b) { return a > b ? a : b; }
+static inline double smaller(double a, double b) { return a < b ? a : b; }
+
+/* A value that is known now; or NULL. */
+static inline const struct sql_datum *known(const struct sql_expr *value) {
+    bool constant = value != NULL && value->kind == SQL_EXPR_CONST && !value->constant.is_null;
+    return constant ? &value->constant : NULL;
+}
+
+/* `condition` is over the scan's output, or over the table's columns if it has no output yet. NULL
+ * is true. */
+double selectivity_of_condition(const struct sql_plan_scan *scan, struct sql_expr *condition);
+/* Of the equalities among the scan's bounds. */
+double selectivity_of_equalities(const struct sql_plan_scan *scan);
+/* Of its other bounds: ranges, IS NOT NULL, or the search of an inverted index. */
+double selectivity_of_ranges(const struct sql_plan_scan *scan);
+/* Of the bounds, whose own is `bounded`, together with the predicate of a partial index. */
+double selectivity_with_predicate(const struct sql_plan_scan *scan, double bounded);
+/* Does a bound lack statistics, or have a value that is known only at execution? */
+bool selectivity_is_guess(const struct sql_plan_scan *scan);
+
+#endif

@@ -1,0 +1,171 @@
+#!/usr/bin/env tests/python
+"""Random statements on analyzed tables, which get the plans that small tables never do: the same rows, in the same
+order, as on PostgreSQL. The data has ties, NULLs, few distinct values, and columns that mislead the estimates."""
+import random
+import re
+
+from cairntest import pgwire
+from seeded import EMPTY, Failure, describe, main
+
+STEPS = 100
+INDEXES = ["t (near)", "t (near DESC NULLS LAST)", "t (few)", "t (few, near)", "t (ref)", "t (ref, near DESC)", "t (flag)",
+           "t (rare)", "t (rare) WHERE rare IS NOT NULL", "t (near) WHERE flag", "t (price)", "t (s)", "t (flag, rare)",
+           "t USING gin (tags)", "u (ref)", "u (near)", "u (few)"]
+COLUMNS = ["near", "near", "near", "few", "ref", "rare", "price", "s", "flag", "id"]
+PLANS = {"incremental sorts": "Incremental Sort",
+         "pages within their budget": r"\AFallback.*\n  ->  Limit \(never",
+         "abandoned pages": r"\AFallback(?!.*\n  ->  Limit \(never)",
+         "anti-joins by index": "Nested Loop Anti",
+         "limits below a union": "Append.*Limit",
+         "limits below a window": "WindowAgg.*Limit",
+         "writes by arms": r"\A(Update|Delete).*Append"}
+
+
+class Generator:
+    def __init__(self, seed):
+        self.rng = random.Random(f"plans {seed}")
+        self.pick = self.rng.choice
+
+    def table(self, name, rows):
+        yield (f"CREATE TABLE {name} (id int PRIMARY KEY, near int, few int, ref int, rare int, price numeric, s text, "
+               "flag boolean, tags text[], hits int DEFAULT 0)")
+        yield (f"INSERT INTO {name} SELECT i, CASE WHEN i % {self.pick([97, 97, 3])} > 0 THEN i / {self.pick([2, 7, 40])} END, "
+               "nullif(i % 4, 3), nullif(i * 7919 % 1100, 5), CASE WHEN i % 150 = 0 THEN i % 7 END, "
+               "round(i * 31 % 400 / 2.0, 1 + i % 2), 'w' || i * 13 % 300, CASE WHEN i % 11 > 0 THEN i % 90 = 1 END, "
+               f"ARRAY['all', 'r' || i % 200] FROM generate_series(1, {rows}) i")
+
+    def narrow(self, x):
+        n = self.rng.randint(0, 40)
+        return self.pick([f"{x}.id = {n}", f"{x}.near = {n // 8}", f"{x}.ref = {n}", f"{x}.id < {n}", f"{x}.flag",
+                          f"{x}.rare IS NOT NULL", f"{x}.s = 'w{n}'", f"{x}.tags @> '{{r{n}}}'", f"{x}.flag IS TRUE",
+                          f"{x}.ref IN ({n}, 7, NULL) AND {x}.few = 1", f"{x}.ref = ANY ('{{{n},9,NULL}}')"])
+
+    def either(self, x):
+        return "(" + " OR ".join(self.narrow(x) for _ in range(self.rng.randint(2, 3))) + ")"
+
+    def condition(self, x):
+        return self.pick(["true"] * 5 + [
+            self.narrow(x), self.either(x), f"{x}.few = 1", f"{x}.few <> 2", f"NOT {x}.flag", f"{x}.flag IS NOT FALSE",
+            f"{x}.near IS NOT NULL", f"{x}.s LIKE '%1%'", f"{x}.tags @> '{{all}}'", f"{x}.near > 20",
+            f"{x}.id + {x}.hits < 8", f"{x}.few + {x}.hits > 5", f"{x}.few NOT IN (0, 1)"])
+
+    def keys(self):
+        directions = ["", "", "", " DESC", " DESC", " NULLS FIRST", " DESC NULLS LAST"]
+        return [f"t.{self.pick(COLUMNS)}{self.pick(directions)}" for _ in range(self.pick([1, 1, 2, 3]))]
+
+    def limit(self):
+        count = self.pick([0, 1, 1, 3, 3, 5, 10, 10, 40, 1100, "(SELECT 4)", "NULL"])
+        return f"LIMIT {count} {self.pick(['', '', '', 'OFFSET 2', 'OFFSET 35', 'OFFSET NULL'])}"
+
+    def source(self):
+        """FROM and WHERE, and the columns that identify a row."""
+        on = self.pick(["u.id = t.ref", "u.id = t.ref", "u.ref = t.id", "u.id = t.id", "u.near = t.ref"])
+        own, other = self.condition("t"), self.condition("u")
+        misleading = self.pick(["t.id + t.hits < 8", "(t.id + t.hits) % 2990 < 3", "t.id * 2 > t.hits + 5000"])
+        own = self.pick([own, own, own, misleading])
+        return self.pick([(f"t WHERE {own}", "t.id")] * 3 + [
+            (f"t JOIN u ON {on} WHERE {own} AND {other}", "t.id, u.id"),
+            (f"t JOIN u ON {on} WHERE {self.either('t')} AND {own} AND {self.narrow('u')}", "t.id, u.id"),
+            (f"t LEFT JOIN u ON {on} AND {other} WHERE {own}", "t.id, u.id"),
+            (f"t LEFT JOIN u ON {on} AND {other} WHERE {own}", "t.id"),
+            (f"t LEFT JOIN u ON {on} AND {other} WHERE {own} AND u.{self.pick(['id', 'few'])} IS NULL", "t.id, u.id"),
+            (f"t WHERE {own} AND EXISTS (SELECT FROM u WHERE {on} AND {other})", "t.id"),
+            (f"t WHERE {own} AND NOT EXISTS (SELECT FROM u WHERE {on} AND {other})", "t.id"),
+            (f"t WHERE NOT EXISTS (SELECT FROM u WHERE {on} AND u.few <> t.few)", "t.id")])
+
+    def page(self):
+        (source, ids), keys, limit = self.source(), self.keys(), self.limit()
+        order, first = ", ".join(keys), keys[0].split()[0]
+        page = f"FROM {source} ORDER BY {order}, {ids} {limit}"
+        return self.pick([f"SELECT {ids}, t.s {page}"] * 5 + [
+            f"SELECT {ids}, (SELECT count(*) FROM u x WHERE x.ref = t.id) {page}",
+            f"SELECT DISTINCT ON ({first}) {ids} {page}",
+            f"SELECT n, ARRAY(SELECT t.id + n {page}) FROM generate_series(1, 2) n ORDER BY n",
+            f"SELECT id FROM (SELECT t.id FROM {source} ORDER BY {order} FETCH FIRST 4 ROWS WITH TIES) s ORDER BY id",
+            f"SELECT count(*), min(t.id) FROM {source} GROUP BY {first}, t.few ORDER BY {keys[0]}, 1, 2 {limit}",
+            f"SELECT EXISTS (SELECT FROM {source}), (SELECT max(t.near) FROM {source})"])
+
+    def union(self):
+        columns = ", ".join(f"t.{column}" for column in dict.fromkeys(COLUMNS))
+        other = self.pick([columns, columns.replace("t.near", "t.near::bigint"), columns.replace("t.ref", "-t.ref")])
+        return (f"SELECT part, id FROM (SELECT 1 AS part, {columns} FROM {self.source()[0]} UNION {self.pick(['ALL'] * 5 + [''])} "
+                f"(SELECT 2, {other} FROM u t {self.pick(['', '', 'ORDER BY id LIMIT 30'])})) t "
+                f"WHERE {self.pick(['true', 'true', 'few = 1', 'id IN (SELECT ref FROM u)'])} "
+                f"ORDER BY {', '.join(self.keys())}, part, id {self.limit()}")
+
+    def window_call(self, keys):
+        order = ", ".join(self.pick([keys] * 5 + [keys[:1], self.keys()]))
+        over = self.pick(["", "", "PARTITION BY few", f"PARTITION BY {keys[0].split()[0]}"]) + f" ORDER BY {order}"
+        frame = self.pick(["2 PRECEDING"] * 3 + ["BETWEEN CURRENT ROW AND 1 FOLLOWING"])
+        by_row = self.pick(["row_number()"] * 3 + ["lag(id)", "lag(id, 2)", "lag(id, -1)", "lead(id)", "ntile(9)"])
+        return self.pick([f"{self.pick(['rank()', 'dense_rank()', 'sum(id)', 'count(*)', 'cume_dist()'])} OVER ({over})",
+                          f"{by_row} OVER ({over}, id)", f"sum(id) OVER ({over} GROUPS {frame})",
+                          f"{self.pick(['sum', 'last_value'])}(id) OVER ({over}, id ROWS {frame})"])
+
+    def window(self):
+        keys = self.keys()
+        calls = ", ".join(self.window_call(keys) for _ in range(self.pick([1, 1, 2])))
+        return f"SELECT id, {calls} FROM t WHERE {self.condition('t')} ORDER BY {', '.join(keys)}, id {self.limit()}"
+
+    def write(self):
+        change = self.pick(["near = near + 1", "ref = 7", "flag = true, rare = 1", "id = -t.id", "s = 'w1'"])
+        where = f"WHERE {self.either('t')} AND {self.condition('t')}"
+        statement = self.pick([f"UPDATE t SET hits = hits + 1, {change} {where}"] * 3 + [
+            f"DELETE FROM t {where}", f"UPDATE t SET hits = t.hits + 1 FROM u {where} AND u.near = t.ref"])
+        yield f"BEGIN ISOLATION LEVEL {self.pick(['READ COMMITTED', 'REPEATABLE READ', 'SERIALIZABLE'])}"
+        yield from [statement] * self.pick([1, 2])
+        yield "SELECT count(*), sum(id), sum(hits * id), sum(near), max(hits) FROM t"
+        yield "ROLLBACK"
+
+    def steps(self):
+        yield from self.table("t", 3000)
+        yield from self.table("u", 1000)
+        yield from (f"CREATE INDEX ON {index}" for index in INDEXES if self.rng.random() < 0.8)
+        yield f"ANALYZE t, u; SET work_mem = '{self.pick(['64kB', '4MB', '4MB'])}'"
+        for _ in range(STEPS):
+            make = self.pick([self.page] * 6 + [self.union, self.window, self.window, None])
+            yield from [make()] if make else self.write()
+
+
+def ask(connection, statement):
+    try:
+        return [(result.tag, result.rows) for result in connection.run(statement)]
+    except pgwire.PgError as error:
+        return Failure(error.sqlstate, error.message)
+
+
+class Plans:
+    def __init__(self, ports, postgres, counts):
+        self.ports, self.postgres, self.counts = ports, postgres, counts
+
+    def count_plan(self, cairn, statement):
+        plan = "\n".join(line for line, in cairn.query(f"EXPLAIN (COSTS off) {statement}").rows)
+        if plan.startswith("Fallback"):
+            plan = "\n".join(line for line, in cairn.query(f"EXPLAIN (ANALYZE, COSTS off) {statement}").rows)
+        self.counts.update(["statements", *(name for name in PLANS if re.search(PLANS[name], plan, re.DOTALL))])
+
+    def play(self, seed):
+        with pgwire.Connection(self.ports[seed % len(self.ports)], timeout_s=120) as cairn:
+            cairn.run(EMPTY)
+            for statement in Generator(seed).steps():
+                yield statement, ask(cairn, statement)
+                if "WHERE" in statement and not statement.startswith("CREATE"):
+                    self.count_plan(cairn, statement)
+
+    def answers(self, seed):
+        answers = [answer for _, answer in self.play(seed)]
+        assert seed != SAMPLE[-1] or all(self.counts[name] for name in PLANS), f"a plan is missing: {self.counts}"
+        return answers
+
+    def difference(self, seed):
+        with pgwire.Connection(self.postgres, timeout_s=120) as postgres:
+            postgres.run(EMPTY)
+            for statement, ours in self.play(seed):
+                theirs = ask(postgres, statement)
+                if ours != theirs:
+                    return f"  {statement}\n    Cairn:      {describe(ours):.400}\n    PostgreSQL: {describe(theirs):.400}"
+        return None
+
+
+SAMPLE = range(1, 4)
+main(Plans, sample=SAMPLE)
