@@ -30,9 +30,9 @@ FLOAT_OIDS = 700, 701
 
 # For each constant of sql_planner_cost.c: a query that counts the operations it repeats, and a part of its plan.
 # A subquery hides a bound from the planner, which then prefers the index.
-ROW_COST = 0.01
+ROW_COST, TABLE_SCAN = 0.01, "SELECT count(total) FROM orders WHERE total >= 0"
 CALIBRATION = {
-    "ROW_COST: a row scanned at its range": ("SELECT count(total) FROM orders WHERE total >= 0", "Gather"),
+    "ROW_COST: a cached row, scanned at its range": (TABLE_SCAN, "Gather"),
     "ROW_COST + LOOKUP_COST: an index entry": ("SELECT count(*) FROM orders WHERE user_id < (SELECT 5000)", "Index Only Scan"),
     "INDEXED_ROW_COST: an entry and its row, scattered":
         ("SELECT count(total) FROM orders WHERE user_id < (SELECT 5000)", "Index Scan"),
@@ -53,11 +53,11 @@ class Session:
     def cpu_s(self) -> float:
         return time.clock_gettime(~self.pid << 3 | 2)  # Linux's encoding of clock_getcpuclockid
 
-    def measure(self, query: str) -> tuple[float, pgwire.Result]:
+    def measure(self, query: str, runs: int = RUNS) -> tuple[float, pgwire.Result]:
         writes = bool(re.search(r"\b(INSERT|UPDATE|DELETE)\b", query, re.IGNORECASE))
         script = f"BEGIN; {query}\n; ROLLBACK" if writes else query
         times: list[float] = []
-        for _ in range(RUNS):
+        for _ in range(runs):
             repeats = SHORT_REPEATS if times and min(times) < SHORT_S else 1
             start = self.cpu_s()
             for _ in range(repeats):
@@ -113,14 +113,16 @@ def compare(cairn: Session, postgres: Session, queries: dict[str, str], explain:
 
 
 def calibrate(cairn: Session, postgres: Session) -> None:
-    times = []
-    print("| operation | microseconds | cost |\n|---|---:|---:|")
+    seconds, result = cairn.measure(TABLE_SCAN, runs=1)
+    uncached, times = seconds / int(result.value), []
+    print("| operation | microseconds | cost, if scans are cached | if they are not |\n|---|---:|---:|---:|")
     for name, (query, operator) in CALIBRATION.items():
         seconds, result = cairn.measure(query)
         if operator not in cairn.plan(query) or result.rows != postgres.connection.query(query).rows:
             sys.exit(f"bench: unexpected plan or answer for {query}")
         times.append(seconds / int(result.value))
-        print(f"| {name} | {1e6 * times[-1]:.2f} | {ROW_COST * times[-1] / times[0]:.3f} |", flush=True)
+        costs = " | ".join(f"{ROW_COST * times[-1] / row:.3f}" for row in (times[0], uncached))
+        print(f"| {name} | {1e6 * times[-1]:.2f} | {costs} |", flush=True)
 
 
 def main() -> None:

@@ -55,6 +55,8 @@ def a_limit_stops_the_work_or_the_plan_is_abandoned():
                       "SELECT * FROM t WHERE NOT EXISTS (SELECT FROM t u WHERE u.day = t.id) ORDER BY id DESC",
                       "SELECT * FROM t LEFT JOIN t u ON u.id = t.rare WHERE u.id IS NULL ORDER BY t.day",
                       "SELECT * FROM t JOIN t u ON u.id = t.day WHERE u.s LIKE '%w%' ORDER BY t.day, u.s",
+                      "SELECT * FROM t WHERE day > 2000",
+                      "SELECT * FROM t, LATERAL (SELECT s FROM t u WHERE u.day = t.id LIMIT 1) u ORDER BY t.id",
                       "SELECT id FROM t UNION ALL SELECT day FROM t ORDER BY 1 OFFSET 3",
                       "SELECT rank() OVER (ORDER BY day), sum(id) OVER (PARTITION BY day) FROM t ORDER BY day"]:
             text = plan(sql, query + " LIMIT 5")
@@ -68,7 +70,6 @@ def a_limit_stops_the_work_or_the_plan_is_abandoned():
 
 @test
 def a_write_through_arms_changes_each_row_once_after_a_lock_wait():
-    """The expected rows are PostgreSQL's."""
     update = "UPDATE r SET n = n + 1, b = 1 WHERE id = 1 OR a = 1 OR b = 1"
     changes = {"n = 10 WHERE id = 1": "11 1 1 0",
                "a = 1, b = 0 WHERE id = 3": "1 1 1 0",  # to an earlier arm

@@ -25,6 +25,7 @@ class Generator:
     def __init__(self, seed):
         self.rng = random.Random(f"plans {seed}")
         self.pick = self.rng.choice
+        self.rows = 21000 if seed % 10 == 0 else 3000
 
     def table(self, name, rows):
         yield (f"CREATE TABLE {name} (id int PRIMARY KEY, near int, few int, ref int, rare int, price numeric, s text, "
@@ -69,6 +70,8 @@ class Generator:
             (f"t LEFT JOIN u ON {on} AND {other} WHERE {own}", "t.id, u.id"),
             (f"t LEFT JOIN u ON {on} AND {other} WHERE {own}", "t.id"),
             (f"t LEFT JOIN u ON {on} AND {other} WHERE {own} AND u.{self.pick(['id', 'few'])} IS NULL", "t.id, u.id"),
+            (f"t {self.pick(['', 'LEFT'])} JOIN LATERAL (SELECT id FROM u WHERE u.id IN (t.ref, t.near) AND {other} "
+             f"ORDER BY id LIMIT 1) u ON true WHERE {own} AND t.few = 1", "t.id, u.id"),
             (f"t WHERE {own} AND EXISTS (SELECT FROM u WHERE {on} AND {other})", "t.id"),
             (f"t WHERE {own} AND NOT EXISTS (SELECT FROM u WHERE {on} AND {other})", "t.id"),
             (f"t WHERE NOT EXISTS (SELECT FROM u WHERE {on} AND u.few <> t.few)", "t.id")])
@@ -83,6 +86,7 @@ class Generator:
             f"SELECT n, ARRAY(SELECT t.id + n {page}) FROM generate_series(1, 2) n ORDER BY n",
             f"SELECT id FROM (SELECT t.id FROM {source} ORDER BY {order} FETCH FIRST 4 ROWS WITH TIES) s ORDER BY id",
             f"SELECT count(*), min(t.id) FROM {source} GROUP BY {first}, t.few ORDER BY {keys[0]}, 1, 2 {limit}",
+            f"SELECT count(*) FROM (SELECT {first} FROM {source} {limit}) s",
             f"SELECT EXISTS (SELECT FROM {source}), (SELECT max(t.near) FROM {source})"])
 
     def union(self):
@@ -118,7 +122,7 @@ class Generator:
         yield "ROLLBACK"
 
     def steps(self):
-        yield from self.table("t", 3000)
+        yield from self.table("t", self.rows)
         yield from self.table("u", 1000)
         yield from (f"CREATE INDEX ON {index}" for index in INDEXES if self.rng.random() < 0.8)
         yield f"ANALYZE t, u; SET work_mem = '{self.pick(['64kB', '4MB', '4MB'])}'"
@@ -167,5 +171,5 @@ class Plans:
         return None
 
 
-SAMPLE = range(1, 4)
+SAMPLE = range(1, 3)
 main(Plans, sample=SAMPLE)

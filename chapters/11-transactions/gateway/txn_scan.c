@@ -87,7 +87,10 @@ struct txn_cursor *txn_scan_open(struct txn *txn, const struct txn_scan *scan) {
 
 void txn_scan_grow(struct txn_cursor *cursor, uint32_t page_rows) {
     assert(page_rows <= MVCC_MAX_PAGE_ROWS);
-    if (page_rows > cursor->page_rows) cursor->page_rows = page_rows;
+    if (page_rows <= cursor->page_rows) return;
+    cursor->page_rows = page_rows;
+    /* The reader still expects to stop soon, so do not begin to read ahead. */
+    if (!cursor->ahead.first && !cursor->ahead.taken) txn_ahead_drop(&cursor->ahead);
 }
 
 void txn_scan_close(struct txn_cursor *cursor) {

@@ -297,6 +297,9 @@ static void try_index(struct planner *planner, struct candidate *candidate, bool
                           ? planner_ordered_cost(out.plan, left_over(planner, access), out.sorted,
                                                  planner->select)
                           : out.plan->cost;
+    if (planner->any_first_rows)
+        candidate->cost =
+            planner_ordered_cost(out.plan, left_over(planner, access), true, planner->select);
 }
 
 /* Puts `index` in the place of `best`, if it may be read and is cheaper. */

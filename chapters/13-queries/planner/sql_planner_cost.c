@@ -1,7 +1,8 @@
 /* sql_planner_cost.c - the cost of each operator, and the choices that depend on costs.
  *
  * The unit is a request to a range's leader. `make bench QUERIES=1 ARGS=--calibrate` measures the
- * costs of reading; sql_selectivity.c estimates how many rows are read. */
+ * costs of reading. The constants lie between its figures for a cached and an uncached table, and a
+ * request allows for the network. sql_selectivity.c estimates how many rows are read. */
 #include "sql_selectivity_internal.h"
 #include "sql_statistics.h"
 
@@ -22,10 +23,11 @@ static const double PAGE_ROWS = 50;      /* a LIMIT or OFFSET that is not known 
 static const double PAGE_DOUBT = 0.02;   /* of the rows that a filter is thought to let pass */
 /* grouping run by run is neither batched nor pushed down */
 static const double PAGE_GROUP_WEIGHT = 4;
-static const double PAGE_RISK = 0.01;        /* that a page is not full before all is read */
-static const double PAGE_MARGIN = 1.25;      /* the first request reads more rows than estimated */
-static const double FALLBACK_SHARE = 0.3;    /* of the whole plan's cost, which a page may waste */
-static const double FALLBACK_COST_MIN = 200; /* less waste is not worth a second plan */
+static const double PAGE_RISK = 0.01;         /* that a page is not full before all is read */
+static const double PAGE_MARGIN = 1.25;       /* the first request reads more rows than estimated */
+static const double FALLBACK_SHARE = 0.3;     /* of the whole plan's cost, which a page may waste */
+static const double FALLBACK_COST_MIN = 200;  /* less waste is not worth a second plan */
+static const double PUSHED_DOWN_ROWS = 20000; /* a pushed-down filter reads so many at a time */
 
 /* A table without statistics may be far larger than TABLE_ROWS. Needless index probes waste
  * microseconds, whereas a needless full scan has no bound. So the probes of a list or an OR are
@@ -259,20 +261,32 @@ static double page_share(const struct planner *planner, const struct page *page)
            (reads_whole_run ? 1 / page_groups(planner, page) : 0);
 }
 
+/* A page may waste a share of the whole plan's cost, `all`; but little if that stops early too. */
+static double page_budget(const struct bound_select *select, const struct planned *whole,
+                          double all, double expected) {
+    bool streams = whole->plan->kind == SQL_PLAN_SCAN && !select->grouped &&
+                   (whole->sorted || select->order_count == 0);
+    return larger(larger(FALLBACK_COST_MIN, 2 * expected), streams ? 0 : FALLBACK_SHARE * all);
+}
+
 /* With a fallback, a wrong estimate does bounded harm. Without one, assume the worst. */
 struct page_estimate planner_weigh_page(const struct planner *planner, const struct page *page,
-                                        const struct sql_plan *whole) {
+                                        const struct planned *whole) {
+    const struct bound_select *select = planner->select;
     double share = page_share(planner, page), to_end = page->joined.plan->cost;
-    double all = whole->cost + (planner->select->order_count > 0 ? SORT_COST * whole->rows : 0);
+    double all = whole->plan->cost + (select->order_count > 0 ? SORT_COST * whole->plan->rows : 0);
     for (uint32_t i = 0; !page->may_fall_back && i < page->doubts; i++)
         share /= PAGE_DOUBT;
-    struct page_estimate out = {.cost = FETCH_COST + to_end * share};
-    if (share >= 1 ||
-        to_end * (page->may_fall_back ? PAGE_MARGIN * share : share + PAGE_RISK) >= all)
-        return out;
-    out.first_rows = (int64_t)smaller(SQL_BATCH_ROWS, 2 + PAGE_MARGIN * share * page->driver_rows);
-    double budget = larger(FALLBACK_COST_MIN, larger(FALLBACK_SHARE * all, 2 * out.cost));
-    if (page->may_fall_back && to_end > all + budget) out.budget = budget;
+    double cautious = page->may_fall_back ? PAGE_MARGIN * share : share + PAGE_RISK;
+    if (share >= 1 || to_end * cautious >= all) return (struct page_estimate){0};
+    struct page_estimate out = {.wins = true, .cost = FETCH_COST + to_end * share};
+    double rows = smaller(SQL_BATCH_ROWS, 2 + PAGE_MARGIN * share * page->driver_rows);
+    bool pushes_down = !planner_may_hint(&page->driver->scan);
+    bool filters_here = pushes_down && page->may_fall_back && rows < SQL_BATCH_ROWS &&
+                        page->driver_rows > PUSHED_DOWN_ROWS;
+    if (!pushes_down || filters_here) out.first_rows = (int64_t)rows;
+    double budget = page_budget(select, whole, all, out.cost);
+    if (filters_here || (page->may_fall_back && to_end > all + budget)) out.budget = budget;
     return out;
 }
 

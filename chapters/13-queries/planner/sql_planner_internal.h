@@ -66,7 +66,8 @@ struct page {
 };
 
 struct page_estimate {
-    int64_t first_rows; /* for the driver's first request; 0: the page is not worth it */
+    bool wins;
+    int64_t first_rows; /* for the driver's first request; 0: its filter is pushed down instead */
     double cost;
     double budget; /* at this cost it is abandoned; 0: never */
 };
@@ -91,6 +92,7 @@ struct planner {
     relation_set loose;       /* what is read of these need not be true any more at the commit */
     uint32_t *relation_total; /* numbers used, those of unnested queries too */
     bool skips_nulls;         /* rows whose first output is NULL may be left out */
+    bool any_first_rows;      /* the scan feeds a LIMIT without ORDER BY */
     bool writes;              /* the rows of relation 0 will be written */
     bool *needed[PLANNER_RELATIONS_MAX]; /* per relation and column: does anything above use it? */
 };
@@ -485,7 +487,7 @@ void planner_estimate_page(struct sql_plan *join, const struct sql_plan *outer,
                            const struct sql_plan *inner, enum sql_join_kind kind);
 /* Compares a page with the plan that makes all rows. */
 struct page_estimate planner_weigh_page(const struct planner *planner, const struct page *page,
-                                        const struct sql_plan *whole);
+                                        const struct planned *whole);
 /* Would looking for a better plan cost more than running this one? */
 bool planner_is_cheap(const struct sql_plan *plan);
 

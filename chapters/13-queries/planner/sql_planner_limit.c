@@ -58,6 +58,7 @@ void planner_sink_limit(struct planner *planner, struct bound_select *query,
     if (query->relation_count == 0 || query->limit || query->offset || query->fickle ||
         query->lock_count > 0)
         return;
+    if (query->relations[0].kind == BOUND_FUNCTION) return; /* it has no index */
     if (count > 0 && (query->order_count > 0 || query->distinct_on_count > 0)) return;
     for (uint32_t i = 0; i < planner->conjunct_count; i++)
         if (!planner->conjuncts[i].used) return;

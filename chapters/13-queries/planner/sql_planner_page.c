@@ -67,13 +67,15 @@ static struct sql_plan *scan_in_order(struct planner *planner, const struct plan
         wish->outputs[i].expr = planner_of_table(table, planner_page_key(select, i), input);
     }
     table->select = wish;
+    table->any_first_rows = count == 0 && limit;
     struct planned scan = planner_scan_again(table, input, false);
     return scan.sorted || count == 0 ? scan.plan : NULL;
 }
 
 static bool find_driver(struct planner *planner, struct page *page, uint32_t count) {
     page->key_count = count;
-    page->driver = scan_in_order(planner, &page->joined, count, NULL);
+    if (count > 0 || !page->may_fall_back)
+        page->driver = scan_in_order(planner, &page->joined, count, NULL);
     if (page->driver) return true; /* the index that is best anyway has the order */
     page->driver = scan_in_order(planner, &page->joined, count, planner_row_count(planner, 1));
     page->doubts = planner_scan_below(page->joined.plan)->scan.bounded != NULL;
@@ -120,9 +122,29 @@ static bool is_no_pattern(void *arg, struct sql_expr *node) {
     return !op || op[0] != '~';
 }
 
+/* Pushdown changes a plan in place, so the inputs of a FALLBACK must not share nodes. */
+static struct sql_plan *copy_plan(struct planner *planner, const struct sql_plan *plan) {
+    if (!plan) return NULL;
+    struct sql_plan *copy = arena_dup(planner->arena, plan, sizeof(*plan));
+    (void)planner_step(planner, 4);
+    copy->left = copy_plan(planner, plan->left);
+    copy->right = copy_plan(planner, plan->right);
+    return copy;
+}
+
+/* A LATERAL query runs for one row after the other anyway. */
+static struct page *join_lateral(struct planner *planner, struct page page, struct planned inner,
+                                 enum sql_join_kind kind) {
+    if (!page.may_fall_back || kind == SQL_JOIN_FULL) return NULL;
+    inner.plan = copy_plan(planner, inner.plan);
+    page.joined = planner_pair(planner, page.joined, inner, kind, false);
+    return page.joined.outer_count == 0 ? arena_dup(planner->arena, &page, sizeof(page)) : NULL;
+}
+
 struct page *planner_page_join(struct planner *planner, const struct page *page,
                                struct planned inner, enum sql_join_kind kind) {
     if (!page) return NULL;
+    if (planner_asks(&inner, &page->joined)) return join_lateral(planner, *page, inner, kind);
     inner = planner_without_arms(planner, inner);
     const struct sql_plan *old = planner_scan_below(inner.plan);
     if (!old && kind != SQL_JOIN_LEFT) return NULL;
@@ -145,11 +167,11 @@ struct page *planner_page_join(struct planner *planner, const struct page *page,
  * incremental sort, or a fallback for a filter. */
 static bool needs_page(const struct bound_select *select, const struct planned *input) {
     if (input->page || select->grouped || select->distinct) return true;
-    if (select->order_count == 0 || planner_is_cheap(input->plan)) return false;
+    if (!select->limit || planner_is_cheap(input->plan)) return false;
     const struct sql_plan *scan =
         planner_scan_below(input->one_scan ? input->one_scan->plan : input->plan);
     return scan && scan->scan.table->rows > 0 && !select->fickle &&
-           (!input->sorted || scan->scan.filter);
+           (scan->scan.filter || (select->order_count > 0 && !input->sorted));
 }
 
 struct page_estimate planner_choose_page(struct planner *planner, struct planned *input,
@@ -157,9 +179,9 @@ struct page_estimate planner_choose_page(struct planner *planner, struct planned
     struct page *page = needs_page(planner->select, input) ? planner_page_of(planner, input) : NULL;
     if (!page) return (struct page_estimate){0};
     *whole = planner_unordered(planner, *input);
-    struct page_estimate estimate = planner_weigh_page(planner, page, whole->plan);
-    if (estimate.first_rows == 0) return estimate;
-    if (planner_may_hint(&page->driver->scan))
+    struct page_estimate estimate = planner_weigh_page(planner, page, whole);
+    if (!estimate.wins) return estimate;
+    if (estimate.first_rows > 0)
         page->driver->scan.limit = planner_row_count(planner, estimate.first_rows);
     *input = page->joined;
     input->sorted_keys = page->key_count;

@@ -19,7 +19,7 @@ struct fallback_state {
 /* Subqueries are not charged: the right input shares their state, so they must not be
  * interrupted. */
 static void charge_scans(struct sql_node *node, double *budget) {
-    if (!node) return;
+    if (!node || node->plan->kind == SQL_PLAN_FALLBACK) return;
     if (node->plan->kind == SQL_PLAN_SCAN) sql_exec_scan_charge(node, budget);
     charge_scans(node->left, budget);
     charge_scans(node->right, budget);
