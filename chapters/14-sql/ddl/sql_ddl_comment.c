@@ -35,6 +35,7 @@ enum status ddl_comment(struct ddl *ddl) {
     const struct sql_table_column *column = NULL;
     struct sql_part part;
     TRY(find_annotated(ddl, on->column || on->constraint, &table, &part));
+    TRY(ddl_lock(ddl, table, AST_LOCK_SHARE_UPDATE_EXCLUSIVE));
     table = sql_table_copy(ddl->arena, table);
     if (on->column) TRY(ddl_find_column(ddl, table, on->column, &column));
     if (on->constraint) TRY(ddl_find_constraint(ddl, table, on->constraint, &part));

@@ -11,10 +11,11 @@
 
 #include "feed_cursor.h"
 #include "sql_context.h"
+#include "sql_catalog_keys.h"
 
-#define FEED_ORIGIN_START SLICE_LITERAL("\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\x1f")
-#define FEED_RECOVERY_KEY SLICE_LITERAL("\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\x1f\0\0\0\0\0\0\0\1")
-#define FEED_ORIGIN_END SLICE_LITERAL("\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\x20")
+#define FEED_ORIGIN_START SQL_CATALOG_PREFIX(KEY_RESTORE)
+#define FEED_RECOVERY_KEY SQL_CATALOG_KEY(KEY_RESTORE, 1)
+#define FEED_ORIGIN_END SQL_CATALOG_PREFIX(KEY_RESTORE + 1)
 
 /* Replaces a cursor from another history with an initial scan, at `until` or else now. 72000 if
  * `until` belongs to that history too, or if the cursor's versions have been collected. */
