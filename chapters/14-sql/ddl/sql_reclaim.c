@@ -12,7 +12,7 @@
 #include "txn_rows.h"
 
 enum { SLICE_ROWS = 1000, PAUSE_FACTOR = 9, ABANDONED_MS = 24 * 3600 * 1000 };
-enum { NEVER_USED = 1 }; /* an unused_since below all tickets */
+enum { NEVER_USED = 1 };                                   /* an unused_since below all tickets */
 #define UNUSED_CATALOG_KEY SQL_CATALOG_PREFIX(KEY_DROPPED) /* just below the notes */
 #define PAUSE_MAX_NS (1 * NS_PER_S)
 #define STEP_LIMIT_NS (30 * NS_PER_S)

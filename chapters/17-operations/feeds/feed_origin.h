@@ -10,8 +10,8 @@
 #define CAIRN_FEED_ORIGIN_H
 
 #include "feed_cursor.h"
-#include "sql_context.h"
 #include "sql_catalog_keys.h"
+#include "sql_context.h"
 
 #define FEED_ORIGIN_START SQL_CATALOG_PREFIX(KEY_RESTORE)
 #define FEED_RECOVERY_KEY SQL_CATALOG_KEY(KEY_RESTORE, 1)

@@ -2,12 +2,12 @@
 #include "notify.h"
 
 #include "feature_level.h"
+#include "mem.h"
 #include "notify_relay.h"
 #include "notify_store.h"
 #include "rpc_server.h"
 #include "sql_plugin_api.h"
 #include "txn_history.h"
-#include "mem.h"
 
 enum { PAYLOAD_BYTES_MAX = 7999 /* as in PostgreSQL */, CHANNELS_MAX = 4000 };
 
