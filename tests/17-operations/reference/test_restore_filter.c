@@ -1,5 +1,6 @@
 /* The restore phase of each kind of catalog key, by its stored number. */
 #include "harness.h"
+#include "mem.h"
 #include "restore_filter.h"
 
 static enum status classify(uint64_t kind, enum restore_phase *out) {
