@@ -159,7 +159,9 @@ static enum status change_all_in(struct ddl *ddl, const char *schema) {
     TRY(ddl_find_all(ddl, schema, &all));
     for (size_t i = 0; i < all.count; i++) {
         const struct sql_table *table = all.items[i];
-        if (table->kind != AST_TYPE && sql_acl_target(table) == ddl->statement->grant->target)
+        enum ast_grant_target target = sql_acl_target(table);
+        if (target == ddl->statement->grant->target &&
+            (target != AST_ON_TABLE || sql_is_relation(table)))
             TRY(change_grants(ddl, ddl_object_of(table)));
     }
     return STATUS_OK;
