@@ -13,14 +13,13 @@
 #include "mem.h"
 #include "sql_context.h"
 #include "sql_database.h"
-#include "sql_ddl.h"
+#include "sql_ddl_temporary.h"
 #include "sql_job.h"
 #include "sql_path.h"
 #include "sql_reclaim.h"
 
 #define REST_NS (10 * NS_PER_S)
 #define WATCH_NS (1 * NS_PER_S) /* the rest while another node runs a job */
-#define SLICE_LIMIT_NS (10 * NS_PER_S)
 
 struct sql_sweep {
     struct sql_server *server;
@@ -29,7 +28,8 @@ struct sql_sweep {
     bool wanted;
     uint64_t clean_at; /* catalog_progress before the last look, if that found nothing; or 0 */
     struct sql_reclaim reclaim;
-    uint64_t *removed; /* ids of nodes */
+    struct sql_ended_schema *ended; /* since the last clean-up began */
+    uint64_t *removed;              /* ids of nodes */
     size_t removed_count, removed_capacity;
 };
 
@@ -60,35 +60,37 @@ static bool rest(struct sql_sweep *sweep, uint64_t rest_ns) {
     return !co_cancelled(sweep->co);
 }
 
-/* Of the sessions of other nodes we know only that a removed node has none. */
+/* Of the sessions of other nodes we know only that a removed node has none. A session that ends
+ * during a clean-up is left to the next one, whose snapshot has all of its objects. */
 static bool is_leftover(struct sql_server *server, const char *schema) {
     unsigned node = sql_path_temporary_node(schema);
     bool is_ours_to_drop = node == server->options.node_id;
     for (size_t i = 0; node != 0 && i < server->sweep->removed_count; i++)
         is_ours_to_drop = is_ours_to_drop || server->sweep->removed[i] == node;
+    for (const struct sql_ended_schema *at = server->sweep->ended; at && is_ours_to_drop;
+         at = at->next)
+        is_ours_to_drop = strcmp(at->name, schema) != 0;
     return is_ours_to_drop && sql_path_is_abandoned(&server->temporary, node, schema);
 }
 
-/* Temporary tables whose sessions have ended, also by a crash of this node or with a lost one. */
-static enum status drop_leftovers(struct sql_server *server) {
-    struct env *env = server->options.env;
-    struct request request = request_init(env_deadline_ns(env, SLICE_LIMIT_NS));
-    struct sql_catalog_view view;
-    struct sql_catalog_pins pins = {0};
-    struct sql_error error;
-    struct arena arena;
-    struct txn *txn = txn_begin(server->options.txns, &request);
-    arena_init(&arena, 0);
-    sql_catalog_view_init(&view, server->catalog);
-    sql_catalog_view_begin(&view, txn);
-    view.pins = &pins;
-    enum status status = sql_ddl_drop_temporary(server, &view, is_leftover, &arena, &error);
-    if (status == STATUS_OK) status = txn_commit(txn, NULL);
-    sql_catalog_view_end(&view);
-    txn_free(txn);
-    sql_catalog_pins_release(&pins);
-    arena_deinit(&arena);
-    return status;
+static void free_ended(struct sql_ended_schema *schema) {
+    for (struct sql_ended_schema *next; schema != NULL; schema = next) {
+        next = schema->next;
+        mem_free(schema);
+    }
+}
+
+/* The whole catalog is searched only after a start, a failure or the removal of a node, or if a
+ * permanent object may depend on a temporary one. */
+static void drop_leftovers(struct sql_sweep *sweep) {
+    struct sql_server *server = sweep->server;
+    struct sql_ended_schema *ended = sweep->ended;
+    bool searches = server->leftovers;
+    sweep->ended = NULL;
+    server->leftovers = false;
+    if (sql_ddl_drop_temporary(server, searches ? NULL : ended, is_leftover) != STATUS_OK)
+        server->leftovers = true;
+    free_ended(ended);
 }
 
 static void run(void *arg) {
@@ -97,10 +99,7 @@ static void run(void *arg) {
     while (rest(sweep, adopted == STATUS_BUSY ? WATCH_NS : REST_NS)) {
         uint64_t progress = catalog_progress(sweep);
         sweep->wanted = false;
-        if (sweep->server->leftovers) {
-            sweep->server->leftovers = false;
-            if (drop_leftovers(sweep->server) != STATUS_OK) sweep->server->leftovers = true;
-        }
+        if (sweep->server->leftovers || sweep->ended) drop_leftovers(sweep);
         struct sql_error ignored;
         bool purged = sql_database_purge(sweep->server, &ignored) == STATUS_OK;
         do { /* in turns, so that no job waits for a large table to be swept */
@@ -132,6 +131,7 @@ void sql_sweep_stop(struct sql_server *server) {
     co_finish(sweep->co);
     env_timer_stop(&sweep->timer);
     sql_reclaim_deinit(&sweep->reclaim);
+    free_ended(sweep->ended);
     mem_free(sweep->removed);
     mem_free(sweep);
     server->sweep = NULL;
@@ -141,6 +141,17 @@ void sql_sweep_wake(struct sql_server *server) {
     if (server->sweep == NULL) return;
     server->sweep->wanted = true;
     co_wake(server->sweep->co);
+}
+
+void sql_sweep_note_temporary(struct sql_context *context) {
+    struct sql_sweep *sweep = context->server->sweep;
+    size_t length = strlen(context->path.temporary);
+    if (sweep == NULL || length == 0) return;
+    struct sql_ended_schema *schema = mem_alloc(sizeof(*schema) + length + 1);
+    *schema = (struct sql_ended_schema){sweep->ended, context->catalog.database_id};
+    memcpy(schema->name, context->path.temporary, length + 1);
+    sweep->ended = schema;
+    context->server->leftovers |= context->catalog.shares_temporary;
 }
 
 void sql_sweep_node_removed(struct sql_server *server, uint64_t node_id) {

@@ -91,7 +91,6 @@ static void abandon_temporary(struct sql_context *context) {
         at = &(*at)->path.next_temporary;
     if (*at != NULL) {
         *at = context->path.next_temporary;
-        context->server->leftovers = true;
         context->upcalls->node.wake_sweeper(context->server);
     }
 }

@@ -19,10 +19,4 @@ enum status sql_ddl_execute(struct sql_context *context, ddl_statement *run,
                             const struct sql_execution_request *request, struct arena *arena,
                             char *tag, struct sql_error *error) MUST_CHECK;
 
-/* Drops the abandoned temporary schemas of all databases, as DROP SCHEMA ... CASCADE would, in the
- * transaction of `catalog`. Overwrites catalog->database_id. May suspend. */
-enum status sql_ddl_drop_temporary(struct sql_server *server, struct sql_catalog_view *catalog,
-                                   bool (*is_abandoned)(struct sql_server *, const char *schema),
-                                   struct arena *arena, struct sql_error *error) MUST_CHECK;
-
 #endif

@@ -89,20 +89,3 @@ enum status ddl_drop_objects_of(struct ddl *ddl, const struct sql_role_set *owne
     TRY(sql_graph_build(ddl->arena, all, &graph, ddl->error));
     return ddl_drop_parts(ddl, &graph, &drop);
 }
-
-enum status sql_ddl_drop_temporary(struct sql_server *server, struct sql_catalog_view *catalog,
-                                   bool (*is_abandoned)(struct sql_server *, const char *schema),
-                                   struct arena *arena, struct sql_error *error) {
-    struct ddl ddl = {.catalog = catalog, .arena = arena, .error = error}; /* has no context */
-    struct ddl_drop drop = {.mode = DDL_CLEAN_UP};
-    struct sql_catalog_tables all;
-    struct sql_graph graph;
-    TRY(sql_catalog_read_cluster(catalog, arena, &all, error));
-    for (size_t i = 0; i < all.count; i++) {
-        const struct sql_table *table = all.items[i];
-        if (is_abandoned(server, table->kind == AST_SCHEMA ? table->name : table->schema))
-            ddl_drop_add(&ddl, &drop, sql_whole(table->id));
-    }
-    TRY(sql_graph_build(arena, all, &graph, error));
-    return ddl_drop_parts(&ddl, &graph, &drop);
-}

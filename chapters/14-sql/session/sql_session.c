@@ -175,6 +175,7 @@ void sql_session_free(struct sql_session *session) {
     sql_plan_cache_free(session);
     sql_plugins_end_session(context);
     sql_sequences_forget(context);
+    sql_sweep_note_temporary(context);
     sql_path_deinit(context);
     env_timer_stop(&session->timeout);
     sql_activity_deinit(session);

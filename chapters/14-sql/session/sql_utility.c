@@ -19,6 +19,7 @@
 #include "sql_references.h"
 #include "sql_sequences.h"
 #include "sql_settings.h"
+#include "sql_sweep.h"
 #include "sql_transaction.h"
 
 /* ---- rows of text ---------------------------------------------------------------------------- */
@@ -255,6 +256,11 @@ static bool ends_with_word(struct slice text, const char *word) {
     return text.len > len && strncasecmp((const char *)text.data + text.len - len, word, len) == 0;
 }
 
+static void discard_temporary(struct sql_context *context) {
+    sql_sweep_note_temporary(context);
+    sql_path_discard_temporary(context);
+}
+
 /* Of plans, sequences and temporary tables there is nothing to discard. The running statement is
  * not in the session's list, or a portal holds it. */
 enum status sql_command_discard(struct sql_command *command) {
@@ -272,7 +278,7 @@ enum status sql_command_discard(struct sql_command *command) {
         return sql_error_set(command->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "DISCARD TEMP inside a transaction block is not supported");
     }
-    if (temporary) sql_path_discard_temporary(context);
+    if (temporary) discard_temporary(context);
     if (!statement->discard_all) return STATUS_OK;
     if (context->state != TRANSACTION_IDLE) {
         return sql_error_set(command->error, SQLSTATE_ACTIVE_TRANSACTION,
@@ -283,7 +289,7 @@ enum status sql_command_discard(struct sql_command *command) {
     TRY(sql_settings_reset(session, "session_authorization", command->error));
     TRY(sql_settings_reset(session, "role", command->error));
     sql_settings_reset_all(session);
-    sql_path_discard_temporary(context);
+    discard_temporary(context);
     sql_advisory_end(session, SQL_ADVISORY_UNLOCK_ALL);
     sql_advisory_settle(session);
     return sql_plugins_discard(context, command->error);
