@@ -86,7 +86,7 @@ def main() -> None:
     parser.add_argument("--flag", action="append", default=[], help="a further flag for the nodes")
     options = parser.parse_args()
     with processes.Cluster(flags=["--cache=2G", "--sql-memory=2G", *options.flag]) as cluster:
-        gateway = cluster.leader()
+        gateway = cluster.clock_leader()  # where the leaders gather
         with gateway.connect(timeout_s=TIMEOUT_S) as sql:
             load(sql, options.rows * options.every)
             before = elections(cluster)

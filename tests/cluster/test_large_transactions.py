@@ -58,7 +58,8 @@ def crash(victim_leads, acknowledged):
         with cluster[1].connect(timeout_s=TIMEOUT_S) as sql:
             sql.run("CREATE TABLE t (id int PRIMARY KEY, k int); CREATE INDEX ON t (k);"
                     f"INSERT INTO t SELECT g, g FROM generate_series(1, {ROWS}) g")
-        leader = cluster.leader()
+        leader = cluster.clock_leader()
+        until("the leaders gather", lambda: cluster.leader() is leader, TIMEOUT_S)
         gateway, witness = (node for node in cluster.nodes if node is not leader)
         with gateway.connect(timeout_s=TIMEOUT_S) as sql:
             sql.run("BEGIN; UPDATE t SET k = -k")

@@ -271,6 +271,16 @@ static void count_outcome(const struct txn_manager *manager, enum status status)
     if (status == STATUS_EXISTS) counter_add(manager->duplicates, 1);
 }
 
+/* Cutting a large transaction takes seconds, which do not count against the deadline. */
+static void split_attempt(struct txn *txn, struct txn_parts *parts, struct txn_patience *patience) {
+    struct env *env = txn->manager->options.env;
+    uint64_t start_ns = env_now_ns(env);
+    txn_split(txn, parts);
+    if (parts->border_count == 0 || patience->give_up_ns <= start_ns) return;
+    patience->give_up_ns = env_deadline_ns(env, patience->give_up_ns - start_ns);
+    patience->request.deadline_ns = patience->give_up_ns;
+}
+
 /* Every attempt has an id of its own, and is cut anew where the ranges have their borders now. */
 static enum status commit_writes(struct txn *txn, struct error *error) {
     struct txn_patience patience = txn_patience(txn);
@@ -278,7 +288,7 @@ static enum status commit_writes(struct txn *txn, struct error *error) {
         struct txn_parts parts;
         enum txn_sequel sequel = TXN_ENDED;
         arena_reset(&txn->call_arena);
-        txn_split(txn, &parts);
+        split_attempt(txn, &parts, &patience);
         enum status status =
             parts.count == 1 ? commit_in_one_range(txn, &parts.parts[0], &patience, &sequel, error)
                              : txn_commit_in_ranges(txn, &parts, &patience, &sequel, error);
