@@ -106,8 +106,11 @@ void cluster_node_up(struct replica_cluster *cluster, uint64_t id) {
     assert_ok(
         log_store_open(node->env, node->folders.log, 64 * 1024, node->metrics, &node->log, &error),
         &error);
-    struct engine_options engine = {.dir = node->folders.engine};
-    assert_ok(engine_open(node->env, "mem", &engine, &node->engine, &error), &error);
+    struct engine_options engine = {.dir = node->folders.engine,
+                                    .write_buffer_bytes = cluster->write_buffer_bytes};
+    assert_ok(engine_open(node->env, cluster->engine ? cluster->engine : "mem", &engine,
+                          &node->engine, &error),
+              &error);
     if (log_store_group(node->log, GROUP) == NULL) {
         struct group_state state =
             group_state_at_birth(GROUP, id, (uint64_t[]){1, 2, 3, 4, 5}, cluster->count);

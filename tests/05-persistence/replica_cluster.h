@@ -46,6 +46,8 @@ struct replica_cluster {
     uint64_t flush_log_bytes;
     uint64_t keep_log_bytes;
     uint64_t sleep_after_ns;
+    const char *engine; /* NULL: "mem" */
+    size_t write_buffer_bytes;
 };
 
 void replica_cluster_start(struct replica_cluster *cluster, size_t count);

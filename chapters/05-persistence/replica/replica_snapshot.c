@@ -535,9 +535,12 @@ enum status replica_snapshot_reinstall(struct replica *replica, uint64_t index, 
                                        struct error *error) {
     TRY(installer_open(replica, index, term, error));
     bool done = false;
-    for (int tries = 0; !done; tries++) {
+    for (int refusals = 0; !done;) {
         enum status status = install_record(replica, &done, error);
-        bool again = status == STATUS_BUSY && tries < REINSTALL_TRIES;
+        refusals = status == STATUS_BUSY ? refusals + 1 : 0;
+        /* The loop is not running, so a background flush may be unable to finish. */
+        if (refusals == 1) status = engine_flush(replica->set->options.engine, error);
+        bool again = status == STATUS_BUSY && refusals < REINSTALL_TRIES;
         if (status != STATUS_OK && !again) return status;
     }
     installer_close(replica);
