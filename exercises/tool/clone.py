@@ -28,6 +28,7 @@ import threading
 import time
 
 from chapter import ROOT, Trouble, read
+from grading import slowdown
 
 PLACE = "/tmp/cairn"           # of the clone, for who runs in it
 RUNS_SUITES = re.compile(r"^\$ .*\bmake( +(?!(node|run|help)\b)|$)", re.M)
@@ -126,12 +127,12 @@ def run_page(path, text, files, may_share=False):
             lock = open(os.path.join(tempfile.gettempdir(), "cairn-transcripts.lock"), "w", encoding="utf-8")
             fcntl.flock(lock, fcntl.LOCK_EX)
         done = subprocess.run([*namespaces(), *command, "inside" if namespaces() else "beside"], input=text, text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=PAGE_LIMIT_S, check=False)
+                              stdout=subprocess.PIPE, stderr=subprocess.PIPE, timeout=PAGE_LIMIT_S * slowdown(), check=False)
         if done.returncode != 0:
             raise Trouble(f"{path}: the transcripts' runner failed:\n{done.stderr}")
         return dict(json.loads(done.stdout), seconds=time.monotonic() - start)
     except subprocess.TimeoutExpired as late:
-        raise Trouble(f"{path}: the transcripts take more than {PAGE_LIMIT_S} s") from late
+        raise Trouble(f"{path}: the transcripts take more than {late.timeout:.0f} s") from late
     finally:
         kill_marked(scratch)
         if lock:

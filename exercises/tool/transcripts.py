@@ -12,6 +12,7 @@ import itertools
 import re
 import time
 
+from grading import slowdown
 from terminal import COLUMNS, KEYS, MORE, SHELL, Terminal
 
 PROMPT = re.compile(r"^((?:\w[\w.:-]*[=*!(^'\"-]*> |\(gdb\) |node \d> |\w[\w.-]*=# ))")
@@ -135,7 +136,7 @@ class Run:
             terminal = self.terminals.get(part.terminal) or self.open_terminal(part)
             for index, step in enumerate(part.steps):
                 start = time.monotonic()
-                self.run_step(terminal, step, self.following(part, index), part.vary, part.limit)
+                self.run_step(terminal, step, self.following(part, index), part.vary, part.limit * slowdown())
                 step.seconds = time.monotonic() - start
 
     def open_terminal(self, part):
