@@ -11,6 +11,7 @@ A recording is a list of frames for each step, beginning with the setup. A frame
 """
 import functools
 import json
+import re
 import subprocess
 from typing import Any
 
@@ -51,18 +52,15 @@ def steps_of(output: str) -> list[list[Frame]]:
     """Reads the output of final/live/recorder/record.c. The setup becomes one frame."""
     steps: list[list[Frame]] = [[]]
     frame: Frame = {}
-    differ, state, previous_ms, in_caption = Differ(), "", 0, False
+    differ, state, previous_ms = Differ(), "", 0
     for tag, _, text in (line.partition(" ") for line in output.split("\n")[:-1]):
         if tag == "line" and text.startswith("#"):
             if len(steps) == 1:
                 steps[0].append({**differ.changes(json.loads(state)), "log": frame.get("log", ""), "sent": []})
                 frame, previous_ms = {}, round(json.loads(state)["ms"])
-            if not in_caption:
-                steps.append([])
-            in_caption = True
+            steps.append([])
         elif tag == "line":
             frame.update({} if text.startswith("=") else {"line": text})
-            in_caption = False
         elif tag != "state":
             frame[tag] = frame.get(tag, "") + text + "\n"
         elif len(steps) == 1:
@@ -80,6 +78,7 @@ def recorder() -> str:
 
 
 def record(script: str, page: str) -> list[list[Frame]]:
+    script = re.sub(r"^#.*\n\s*(?=#)", "", script, flags=re.M)  # a caption of several lines begins one step
     done = subprocess.run([recorder()], input=script, capture_output=True, encoding="utf-8", errors="replace")
     if done.returncode != 0:
         raise Trouble(f"{page}: its scenario fails: {done.stderr}")
