@@ -1,8 +1,8 @@
 """One large UPDATE on three nodes, beside point reads and writes of another table: make bench-update.
 
-The statement changes an indexed column in an evenly spread part of a table with rows of about 150 bytes. Each node has the
-default memory settings of a machine with 8 GiB. The run fails unless the table and its index show exactly these changes,
-and every write of the other clients is there.
+The statement changes an indexed column in an evenly spread part of a table with rows of about 150 bytes. Each node
+has the default memory settings of a machine with 8 GiB. The run fails unless the table and its index show exactly these
+changes, and every write of the other clients is there.
 """
 import argparse
 import re
@@ -63,7 +63,8 @@ def measure(sql: pgwire.Connection, port: int, pids: list[int], rows: int, every
     return {"UPDATE, s": f"{committed - start:.1f}", "until all its rows can be read, s": f"{visible - start:.1f}",
             "CPU time, s": ", ".join(f"{seconds:.1f}" for seconds in cpu),
             "peak memory, MiB": ", ".join(f"{peak_mib(pid):.0f}" for pid in pids),
-            "slowest point read, ms": f"{max(reads.result()):.0f}", "slowest point write, ms": f"{max(writes.result()):.0f}"}
+            "slowest point read, ms": f"{max(reads.result()):.0f}",
+            "slowest point write, ms": f"{max(writes.result()):.0f}"}
 
 
 def longest_iteration_ms(node: processes.Node) -> str:

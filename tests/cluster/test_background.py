@@ -34,7 +34,8 @@ def calls_of_pg_blocking_pids_share_one_collection_of_locks():
         holder.query("CREATE TABLE t AS SELECT 1 AS n")
         holder.run("BEGIN; UPDATE t SET n = 2")
         waiter.send(pgwire.message(b"Q", b"BEGIN; UPDATE t SET n = 3\0"))
-        blocked = f"SELECT count(*) FROM generate_series(1, 500) g WHERE {holder.pid} = ANY (pg_blocking_pids({waiter.pid} + 0 * g))"
+        blocked = ("SELECT count(*) FROM generate_series(1, 500) g "
+                   f"WHERE {holder.pid} = ANY (pg_blocking_pids({waiter.pid} + 0 * g))")
         until("it waits", lambda: holder.query(blocked).value == "500")
         before = metric(cluster[1], "cairn_store_commands_total")
         equal("500", holder.query(blocked).value)

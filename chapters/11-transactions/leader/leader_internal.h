@@ -3,13 +3,13 @@
 #define CAIRN_LEADER_INTERNAL_H
 
 #include "latch.h"
+#include "leader_budget.h"
 #include "leader_commands.h"
 #include "recent_writes.h"
 #include "rpc.h"
 #include "txn.pb-c.h"
 
 /* From extras/, which no lesson teaches. */
-#include "leader_budget.h"
 #include "leader_fence.h"
 #include "leader_locks.h"
 #include "leader_predicate.h"
