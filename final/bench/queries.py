@@ -33,7 +33,8 @@ FLOAT_OIDS = 700, 701
 ROW_COST, TABLE_SCAN = 0.01, "SELECT count(total) FROM orders WHERE total >= 0"
 CALIBRATION = {
     "ROW_COST: a cached row, scanned at its range": (TABLE_SCAN, "Gather"),
-    "ROW_COST + LOOKUP_COST: an index entry": ("SELECT count(*) FROM orders WHERE user_id < (SELECT 5000)", "Index Only Scan"),
+    "ROW_COST + LOOKUP_COST: an index entry":
+        ("SELECT count(*) FROM orders WHERE user_id < (SELECT 5000)", "Index Only Scan"),
     "INDEXED_ROW_COST: an entry and its row, scattered":
         ("SELECT count(total) FROM orders WHERE user_id < (SELECT 5000)", "Index Scan"),
     "INDEXED_ROW_COST: an entry and its row, in key order":

@@ -8,9 +8,9 @@ from cairntest import pgwire
 from seeded import EMPTY, Failure, describe, main
 
 STEPS = 100
-INDEXES = ["t (near)", "t (near DESC NULLS LAST)", "t (few)", "t (few, near)", "t (ref)", "t (ref, near DESC)", "t (flag)",
-           "t (rare)", "t (rare) WHERE rare IS NOT NULL", "t (near) WHERE flag", "t (price)", "t (s)", "t (flag, rare)",
-           "t USING gin (tags)", "u (ref)", "u (near)", "u (few)"]
+INDEXES = ["t (near)", "t (near DESC NULLS LAST)", "t (few)", "t (few, near)", "t (ref)", "t (ref, near DESC)",
+           "t (flag)", "t (rare)", "t (rare) WHERE rare IS NOT NULL", "t (near) WHERE flag", "t (price)", "t (s)",
+           "t (flag, rare)", "t USING gin (tags)", "u (ref)", "u (near)", "u (few)"]
 COLUMNS = ["near", "near", "near", "few", "ref", "rare", "price", "s", "flag", "id"]
 PLANS = {"incremental sorts": "Incremental Sort",
          "pages within their budget": r"\AFallback.*\n  ->  Limit \(never",
@@ -30,7 +30,8 @@ class Generator:
     def table(self, name, rows):
         yield (f"CREATE TABLE {name} (id int PRIMARY KEY, near int, few int, ref int, rare int, price numeric, s text, "
                "flag boolean, tags text[], hits int DEFAULT 0)")
-        yield (f"INSERT INTO {name} SELECT i, CASE WHEN i % {self.pick([97, 97, 3])} > 0 THEN i / {self.pick([2, 7, 40])} END, "
+        yield (f"INSERT INTO {name} SELECT i, "
+               f"CASE WHEN i % {self.pick([97, 97, 3])} > 0 THEN i / {self.pick([2, 7, 40])} END, "
                "nullif(i % 4, 3), nullif(i * 7919 % 1100, 5), CASE WHEN i % 150 = 0 THEN i % 7 END, "
                "round(i * 31 % 400 / 2.0, 1 + i % 2), 'w' || i * 13 % 300, CASE WHEN i % 11 > 0 THEN i % 90 = 1 END, "
                f"ARRAY['all', 'r' || i % 200] FROM generate_series(1, {rows}) i")
@@ -92,7 +93,8 @@ class Generator:
     def union(self):
         columns = ", ".join(f"t.{column}" for column in dict.fromkeys(COLUMNS))
         other = self.pick([columns, columns.replace("t.near", "t.near::bigint"), columns.replace("t.ref", "-t.ref")])
-        return (f"SELECT part, id FROM (SELECT 1 AS part, {columns} FROM {self.source()[0]} UNION {self.pick(['ALL'] * 5 + [''])} "
+        return (f"SELECT part, id FROM (SELECT 1 AS part, {columns} FROM {self.source()[0]} "
+                f"UNION {self.pick(['ALL'] * 5 + [''])} "
                 f"(SELECT 2, {other} FROM u t {self.pick(['', '', 'ORDER BY id LIMIT 30'])})) t "
                 f"WHERE {self.pick(['true', 'true', 'few = 1', 'id IN (SELECT ref FROM u)'])} "
                 f"ORDER BY {', '.join(self.keys())}, part, id {self.limit()}")
@@ -102,7 +104,8 @@ class Generator:
         over = self.pick(["", "", "PARTITION BY few", f"PARTITION BY {keys[0].split()[0]}"]) + f" ORDER BY {order}"
         frame = self.pick(["2 PRECEDING"] * 3 + ["BETWEEN CURRENT ROW AND 1 FOLLOWING"])
         by_row = self.pick(["row_number()"] * 3 + ["lag(id)", "lag(id, 2)", "lag(id, -1)", "lead(id)", "ntile(9)"])
-        return self.pick([f"{self.pick(['rank()', 'dense_rank()', 'sum(id)', 'count(*)', 'cume_dist()'])} OVER ({over})",
+        by_peers = self.pick(["rank()", "dense_rank()", "sum(id)", "count(*)", "cume_dist()"])
+        return self.pick([f"{by_peers} OVER ({over})",
                           f"{by_row} OVER ({over}, id)", f"sum(id) OVER ({over} GROUPS {frame})",
                           f"{self.pick(['sum', 'last_value'])}(id) OVER ({over}, id ROWS {frame})"])
 
@@ -167,7 +170,8 @@ class Plans:
             for statement, ours in self.play(seed):
                 theirs = ask(postgres, statement)
                 if ours != theirs:
-                    return f"  {statement}\n    Cairn:      {describe(ours):.400}\n    PostgreSQL: {describe(theirs):.400}"
+                    return (f"  {statement}\n    Cairn:      {describe(ours):.400}\n"
+                            f"    PostgreSQL: {describe(theirs):.400}")
         return None
 
 

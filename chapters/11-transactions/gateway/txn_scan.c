@@ -90,7 +90,9 @@ void txn_scan_grow(struct txn_cursor *cursor, uint32_t page_rows) {
     if (page_rows <= cursor->page_rows) return;
     cursor->page_rows = page_rows;
     /* The reader still expects to stop soon, so do not begin to read ahead. */
-    if (!cursor->ahead.first && !cursor->ahead.taken) txn_ahead_drop(&cursor->ahead);
+    if (cursor->ahead.first || cursor->ahead.taken) return;
+    cursor->ahead.window = 0;
+    buf_clear(&cursor->ahead.middle);
 }
 
 void txn_scan_close(struct txn_cursor *cursor) {
