@@ -107,14 +107,28 @@ static bool may_print_bytea(const struct sql_expr *expr, uint32_t arg) {
     return expr->kind != SQL_EXPR_CALL || expr->call.function->args[0] != SQL_BYTEA;
 }
 
-/* The text of a float depends on extra_float_digits, that of an interval on IntervalStyle, and that
- * of a bytea on bytea_output. The conversion still counts as immutable, so that an index may use
+bool sql_expr_node_follows_styles(const struct sql_expr *expr) {
+    enum sql_type to = element_or_self(expr->type);
+    for (uint32_t i = 0; i < expr->arg_count; i++) {
+        enum sql_type from = element_or_self(expr->args[i]->type);
+        bool has_style = from == SQL_DATE || from == SQL_TIMESTAMP || from == SQL_TIMESTAMPTZ ||
+                         from == SQL_INTERVAL;
+        if (has_style && sql_type_storage(to) == SQL_STORE_BYTES) return true;
+        if (expr->kind == SQL_EXPR_CAST && to == SQL_INTERVAL && sql_type_is_string(from))
+            return true;
+    }
+    return false;
+}
+
+/* The text of a float depends on extra_float_digits, that of a bytea on bytea_output, and that of a
+ * date or interval on its style. The conversion still counts as immutable, so that an index may use
  * it; but it is not folded. */
 static bool prints_by_setting(const struct sql_expr *expr) {
+    if (sql_expr_node_follows_styles(expr)) return true;
     if (sql_type_storage(element_or_self(expr->type)) != SQL_STORE_BYTES) return false;
     for (uint32_t i = 0; i < expr->arg_count; i++) {
         enum sql_type type = element_or_self(expr->args[i]->type);
-        if (type == SQL_FLOAT4 || type == SQL_FLOAT8 || type == SQL_INTERVAL) return true;
+        if (type == SQL_FLOAT4 || type == SQL_FLOAT8) return true;
         if (may_print_bytea(expr, i)) return true;
     }
     return false;
@@ -242,6 +256,7 @@ bool sql_expr_equal_at(struct pace *pace, const struct sql_expr *a, const struct
     if (a->kind == SQL_EXPR_IN && !a->quantified.test != !b->quantified.test)
         return b->quantified.test ? same_members(a, b) : same_members(b, a);
     if (a->arg_count != b->arg_count || !same_node(a, b)) return false;
+    if (a->styled != b->styled && sql_expr_node_follows_styles(a)) return false;
     for (uint32_t i = 0; i < a->arg_count; i++) {
         if (!sql_expr_equal_at(pace, a->args[i], b->args[i])) return false;
     }

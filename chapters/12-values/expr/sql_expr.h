@@ -56,6 +56,7 @@ struct sql_expr {
     int32_t typmod;
     int position; /* 1-based character in the statement; 0: none */
     bool negated;
+    bool styled;        /* bound under another DateStyle or IntervalStyle than indexes use */
     uint16_t collation; /* bound: of a column, or a value of another query (enum sql_collation) */
     uint32_t arg_count;
     struct sql_expr **args;
@@ -221,6 +222,8 @@ struct sql_expr *sql_expr_copy(struct arena *arena, const struct sql_expr *expr)
 /* Replaces constant parts by their values, in place. A part that fails (1/0) is left as it is, so
  * that the error comes when, and only if, it is evaluated. AND, OR and CASE drop decided parts. */
 struct sql_expr *sql_expr_fold(struct arena *arena, struct sql_expr *expr);
+/* Whether this node may convert a value to or from text according to DateStyle or IntervalStyle. */
+bool sql_expr_node_follows_styles(const struct sql_expr *expr);
 /* The data error, if folding has left the whole expression as it is because of one. */
 enum status sql_expr_check_folded(struct arena *arena, struct sql_expr *expr,
                                   struct sql_error *error) MUST_CHECK;

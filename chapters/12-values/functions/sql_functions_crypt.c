@@ -1,4 +1,4 @@
-/* sql_functions_crypt.c - pgcrypto's crypt and gen_salt, by libxcrypt.
+/* sql_functions_crypt.c - pgcrypto's gen_random_bytes, and its crypt and gen_salt by libxcrypt.
  *
  * A password hash is slow by design, so crypt runs on a worker thread. The library cannot be
  * interrupted, so the cost of one hash is limited to a few seconds. */
@@ -51,6 +51,15 @@ SCALAR(gen_salt) {
     return sql_text_result(context, slice_of_string(salt), out, error);
 }
 
+SCALAR(gen_random_bytes) {
+    uint8_t bytes[1024] = {0};
+    if (args[0].integer < 1 || args[0].integer > (int64_t)sizeof bytes)
+        return sql_error_set(error, "39000", "Length not in range");
+    size_t count = (size_t)args[0].integer;
+    if (context->random) context->random(context->random_arg, bytes, count);
+    return sql_text_result(context, slice_of(bytes, count), out, error);
+}
+
 struct hashing {
     char password[CRYPT_MAX_PASSPHRASE_SIZE], setting[SETTING_MAX_BYTES + 1];
     char hash[CRYPT_OUTPUT_SIZE]; /* empty if the setting is invalid */
@@ -100,6 +109,8 @@ static const struct sql_function functions[] = {
     LEVEL_3_ROW("crypt", T, (T, T), .scalar = crypt_password, .volatility = SQL_STABLE),
     LEVEL_3_ROW("gen_salt", T, (T), .scalar = gen_salt, .volatility = SQL_VOLATILE),
     LEVEL_3_ROW("gen_salt", T, (T, SQL_INT4), .scalar = gen_salt, .volatility = SQL_VOLATILE),
+    LEVEL_4_ROW("gen_random_bytes", SQL_BYTEA, (SQL_INT4), .scalar = gen_random_bytes,
+                .volatility = SQL_VOLATILE),
 };
 
 const struct sql_function_table sql_functions_crypt = {functions, ARRAY_LEN(functions)};

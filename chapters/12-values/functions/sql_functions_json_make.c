@@ -54,7 +54,9 @@ enum status sql_put_json(struct arena *arena, const struct sql_clock *clock,
         TRY(put_array(arena, clock, value, out, error));
     } else {
         struct buf scratch = BUF_INIT;
-        sql_datum_print(value, clock, &scratch);
+        struct sql_clock iso = clock ? *clock : (struct sql_clock){0};
+        iso.date_style = SQL_DATE_ISO;
+        sql_datum_print(value, &iso, &scratch);
         struct slice text = buf_slice(&scratch);
         bool finite = text.len > 0 && text.data[text.len - 1] <= '9'; /* not NaN, not Infinity */
         if (is_number(value->type) && finite)
@@ -77,7 +79,7 @@ enum status sql_put_json_name(struct arena *arena, const struct sql_clock *clock
     if (!scalar)
         return sql_error_set(error, SQLSTATE_INVALID_PARAMETER_VALUE,
                              "key value must be scalar, not array, composite, or json");
-    if (name->type == SQL_TIMESTAMP || name->type == SQL_TIMESTAMPTZ)
+    if (name->type == SQL_DATE || name->type == SQL_TIMESTAMP || name->type == SQL_TIMESTAMPTZ)
         return sql_put_json(arena, clock, name, out, error);
     if (name->type == SQL_BOOL)
         buf_append_string(&text, name->boolean ? "true" : "false");

@@ -35,6 +35,7 @@ ASK(get_body, SQL_ASK_BODY)
 ASK(get_trigger, SQL_ASK_TRIGGER)
 ASK(trigger_depth, SQL_ASK_DEPTH)
 ASK(get_sequence, SQL_ASK_SEQUENCE)
+ASK(last_value, SQL_ASK_LAST_VALUE)
 ASK(get_path, SQL_ASK_PATH)
 ASK(get_comment, SQL_ASK_COMMENT)
 ASK(get_pid, SQL_ASK_PID)
@@ -251,6 +252,8 @@ static const struct sql_function functions[] = {
 
     LEVEL_1_ROW("pg_describe_object", SQL_TEXT, (SQL_OID, SQL_OID, SQL_INT4),
                 .scalar = describe_object, .volatility = SQL_STABLE),
+    LEVEL_4_ROW("pg_sequence_last_value", SQL_INT8, (SQL_REGCLASS), .scalar = last_value,
+                .volatility = SQL_VOLATILE),
     ROW("acldefault", SQL_ARRAY(SQL_TEXT), default_acl, SQL_TEXT, SQL_OID),
     ANY_ROW("shobj_description", SQL_TEXT, always_null),
     ROW("pg_get_function_sqlbody", SQL_TEXT, get_body, SQL_OID),

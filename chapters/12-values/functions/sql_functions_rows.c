@@ -137,15 +137,40 @@ ROWS(expand) {
     return sql_array_close(context->arena, &array, out, error);
 }
 
-/* JDBC asks for the words that the standard does not have. */
-ROWS(keywords) {
-    struct sql_datum number = sql_datum_int(SQL_INT4, (int64_t)rows->given + 1);
-    TRY(sql_object_ask(context->objects, SQL_ASK_KEYWORD, &number, 1, context->arena, out, error));
-    *more = !out->is_null;
+/* Asks the catalog for each value of one row. The rows end where it answers NULL. */
+static enum status ask_row(struct sql_eval_context *context, enum sql_question question,
+                           uint64_t row, uint32_t column_count, struct sql_datum *out, bool *more,
+                           struct sql_error *error) {
+    for (uint32_t i = 0; i < column_count; i++) {
+        struct sql_datum cell[] = {sql_datum_int(SQL_INT8, (int64_t)row),
+                                   sql_datum_int(SQL_INT8, i)};
+        struct sql_datum value = {.type = SQL_TEXT};
+        TRY(sql_object_ask(context->objects, question, cell, 2, context->arena, &value, error));
+        *more = !value.is_null;
+        if (!*more) break;
+        TRY(sql_datum_parse(context->arena, NULL, SQL_TYPED(out[i].type), value.text, &out[i],
+                            error));
+    }
     return STATUS_OK;
 }
 
-static const struct sql_rows_column keyword_columns[] = {{"word", SQL_TEXT}};
+static const struct sql_rows_column keyword_columns[] = {{"word", SQL_TEXT},
+                                                         {"catcode", SQL_CHAR},
+                                                         {"barelabel", SQL_BOOL},
+                                                         {"catdesc", SQL_TEXT},
+                                                         {"baredesc", SQL_TEXT}};
+static const struct sql_rows_column extension_columns[] = {
+    {"name", SQL_NAME}, {"default_version", SQL_TEXT}, {"comment", SQL_TEXT}};
+
+ROWS(keywords) {
+    return ask_row(context, SQL_ASK_KEYWORD, rows->given, ARRAY_LEN(keyword_columns), out, more,
+                   error);
+}
+
+ROWS(extensions) {
+    return ask_row(context, SQL_ASK_EXTENSION, rows->given, ARRAY_LEN(extension_columns), out, more,
+                   error);
+}
 
 /* Of partitions and foreign tables, which there are not. */
 ROWS(none) {
@@ -203,6 +228,12 @@ static const struct sql_function functions[] = {
      .rows = keywords,
      .columns = keyword_columns,
      .column_count = ARRAY_LEN(keyword_columns)},
+    {.name = "pg_available_extensions",
+     .result = SQL_NAME,
+     .level = 4,
+     .rows = extensions,
+     .columns = extension_columns,
+     .column_count = ARRAY_LEN(extension_columns)},
     {.name = "pg_partition_ancestors",
      .result = SQL_REGCLASS,
      .arg_count = 1,

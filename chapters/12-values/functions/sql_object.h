@@ -40,7 +40,9 @@ enum sql_question {
     SQL_ASK_FUNCTION,    /* the same: CREATE OR REPLACE FUNCTION ... */
     SQL_ASK_TRIGGER,     /* an OID: CREATE TRIGGER ... */
     SQL_ASK_DEPTH,       /* nothing: how many triggers are running */
-    SQL_ASK_KEYWORD,     /* a number, from 1: the grammar's word of that number */
+    SQL_ASK_KEYWORD,     /* a row and a column of pg_get_keywords(), from 0: the value as text */
+    SQL_ASK_EXTENSION,   /* the same of pg_available_extensions() */
+    SQL_ASK_LAST_VALUE,  /* the OID of a sequence: the value that it issued last */
     SQL_ASK_SEQUENCE,    /* names of a table and a column: that of its sequence, with the schema */
     SQL_ASK_SETTING,     /* a name [, whether NULL will do]: its value. 42704 if there is none */
     SQL_ASK_TO_SET,      /* a name, a value, whether for this transaction only: the value */

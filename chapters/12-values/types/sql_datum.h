@@ -15,6 +15,14 @@ struct time_zones;
 
 /* How DateStyle reads 01/02/03. */
 enum sql_date_order { SQL_DATE_MDY, SQL_DATE_DMY, SQL_DATE_YMD };
+/* The output formats of DateStyle and IntervalStyle. The first of each is the default. */
+enum sql_date_style { SQL_DATE_ISO, SQL_DATE_SQL, SQL_DATE_POSTGRES, SQL_DATE_GERMAN };
+enum sql_interval_style {
+    SQL_INTERVAL_POSTGRES,
+    SQL_INTERVAL_ISO_8601,
+    SQL_INTERVAL_STANDARD,
+    SQL_INTERVAL_VERBOSE
+};
 
 /* By which time and zone dates are read and shown. Where one is passed it may be NULL: that is the
  * first moment of 2000, UTC. */
@@ -30,9 +38,15 @@ struct sql_clock {
     bool rounds_floats;
     int extra_float_digits;
     enum sql_date_order date_order;
-    bool iso_intervals; /* IntervalStyle is iso_8601 */
+    enum sql_date_style date_style;
+    enum sql_interval_style interval_style;
     bool escapes_bytea; /* bytea_output is escape */
 };
+
+static inline bool sql_has_default_styles(const struct sql_clock *clock) {
+    return !clock ||
+           (clock->date_style == SQL_DATE_ISO && clock->interval_style == SQL_INTERVAL_POSTGRES);
+}
 
 /* Months and days are of different lengths: each part counts for itself. In comparisons a month is
  * 30 days and a day 24 hours. */

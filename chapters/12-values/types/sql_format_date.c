@@ -30,9 +30,20 @@ void sql_fraction_print(int32_t us, struct buf *out) {
         out->len--;
 }
 
-static void print_date(const struct civil_time *civil, struct buf *out) {
-    int32_t year = civil->year > 0 ? civil->year : 1 - civil->year;
-    buf_printf(out, "%04d-%02d-%02d", year, civil->month, civil->day);
+static int32_t year_of_era(const struct civil_time *civil) {
+    return civil->year > 0 ? civil->year : 1 - civil->year;
+}
+
+static void print_date(const struct civil_time *civil, enum sql_date_style style, bool day_first,
+                       struct buf *out) {
+    static const char separators[] = {
+        [SQL_DATE_SQL] = '/', [SQL_DATE_POSTGRES] = '-', [SQL_DATE_GERMAN] = '.'};
+    if (style == SQL_DATE_ISO)
+        buf_printf(out, "%04d-%02d-%02d", year_of_era(civil), civil->month, civil->day);
+    else
+        buf_printf(out, "%02d%c%02d%c%04d", day_first ? civil->day : civil->month,
+                   separators[style], day_first ? civil->month : civil->day, separators[style],
+                   year_of_era(civil));
 }
 
 static void print_time(const struct civil_time *civil, struct buf *out) {
@@ -47,6 +58,19 @@ static void print_offset(int32_t east_seconds, struct buf *out) {
     if (seconds % 60 != 0) buf_printf(out, ":%02d", seconds % 60);
 }
 
+/* A timestamp in the style Postgres: Wed Dec 17 07:37:16 1997 */
+static void print_with_names(const struct civil_time *civil, bool day_first, struct buf *out) {
+    int64_t day = calendar_day(civil->year, civil->month, civil->day);
+    const char *weekday = sql_weekday_name(calendar_weekday(day));
+    const char *month = sql_month_name(civil->month - 1);
+    if (day_first)
+        buf_printf(out, "%.3s %02d %.3s ", weekday, civil->day, month);
+    else
+        buf_printf(out, "%.3s %.3s %02d ", weekday, month, civil->day);
+    print_time(civil, out);
+    buf_printf(out, " %04d", year_of_era(civil));
+}
+
 void sql_date_print(const struct sql_datum *value, const struct sql_clock *clock, struct buf *out) {
     enum sql_type type = value->type;
     int64_t us = value->integer;
@@ -59,10 +83,18 @@ void sql_date_print(const struct sql_datum *value, const struct sql_clock *clock
     us += offset.east_seconds * US_PER_SECOND;
     struct civil_time civil = type == SQL_DATE ? calendar_civil(us) : calendar_split(us);
     if (type == SQL_TIME && us == US_PER_DAY) civil.hour = 24;
-    if (type != SQL_TIME) print_date(&civil, out);
-    if (type == SQL_TIMESTAMP || type == SQL_TIMESTAMPTZ) buf_append_byte(out, ' ');
-    if (type != SQL_DATE) print_time(&civil, out);
-    if (type == SQL_TIMESTAMPTZ) print_offset(offset.east_seconds, out);
+    enum sql_date_style style = clock ? clock->date_style : SQL_DATE_ISO;
+    bool day_first = style == SQL_DATE_GERMAN || (clock && clock->date_order == SQL_DATE_DMY);
+    bool is_timestamp = type == SQL_TIMESTAMP || type == SQL_TIMESTAMPTZ;
+    if (is_timestamp && style == SQL_DATE_POSTGRES) {
+        print_with_names(&civil, day_first, out);
+    } else {
+        if (type != SQL_TIME) print_date(&civil, style, day_first, out);
+        if (is_timestamp) buf_append_byte(out, ' ');
+        if (type != SQL_DATE) print_time(&civil, out);
+    }
+    if (type == SQL_TIMESTAMPTZ && style == SQL_DATE_ISO) print_offset(offset.east_seconds, out);
+    if (type == SQL_TIMESTAMPTZ && style != SQL_DATE_ISO) buf_printf(out, " %s", offset.name);
     if (type != SQL_TIME && civil.year <= 0) buf_append_string(out, " BC");
 }
 

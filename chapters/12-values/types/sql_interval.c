@@ -3,6 +3,7 @@
  * An interval is numbers with units; a fraction of a unit goes down to the next smaller ones, a
  * month being 30 days there. */
 #include <math.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -60,7 +61,8 @@ static const struct unit *unit_of_field(uint32_t field) {
 
 struct scan {
     struct slice rest;
-    uint32_t seen; /* fields */
+    uint32_t seen;     /* fields */
+    bool all_negative; /* a leading minus applies to every field */
     struct sql_interval *out;
 };
 
@@ -151,6 +153,7 @@ static const struct unit *default_unit(uint32_t fields) {
 static enum outcome take_part(struct scan *scan, uint32_t fields) {
     struct number number = {.negative = scan_peek(scan->rest) == '-'};
     if (number.negative || scan_peek(scan->rest) == '+') scan->rest = slice_from(scan->rest, 1);
+    number.negative |= scan->all_negative;
     scan->rest = scan_blanks(scan->rest);
     enum outcome outcome = take_number(scan, &number);
     if (outcome != GOOD) return outcome;
@@ -267,11 +270,24 @@ static enum outcome take_iso(struct scan *scan) {
     return outcome;
 }
 
+/* In the style sql_standard, '-1 2:03' is negative as a whole, unless another field has a sign. The
+ * hyphen in '1-2' is not a sign. */
+static bool has_only_leading_minus(struct slice text) {
+    if (scan_take(&text, '@')) text = scan_blanks(text);
+    if (scan_peek(text) != '-' || text.len > SQL_DATE_TEXT_MAX) return false;
+    for (size_t i = 1; i < text.len; i++)
+        if (text.data[i] == '+' || (text.data[i] == '-' && !is_digit(text.data[i - 1])))
+            return false;
+    return true;
+}
+
 enum status sql_interval_parse(const struct sql_input *input, struct slice text,
                                struct sql_datum *out, struct sql_error *error) {
     uint32_t fields = input->type.typmod < 0 ? 0 : (uint32_t)input->type.typmod >> 16;
     struct scan scan = {.rest = scan_trim(text), .out = &out->interval};
     if (fields == SQL_FIELDS_ALL) fields = 0;
+    if (input->clock && input->clock->interval_style == SQL_INTERVAL_STANDARD)
+        scan.all_negative = has_only_leading_minus(scan.rest);
     enum outcome outcome = text.len > SQL_DATE_TEXT_MAX ? BAD_SYNTAX
                            : scan_take(&scan.rest, 'P') ? take_iso(&scan)
                                                         : take_parts(&scan, fields);
@@ -324,28 +340,73 @@ static void print_iso(struct sql_interval interval, struct buf *out) {
     buf_append_byte(out, 'S');
 }
 
-void sql_interval_print(const struct sql_datum *value, const struct sql_clock *clock,
-                        struct buf *out) {
-    if (clock && clock->iso_intervals) {
-        print_iso(value->interval, out);
-        return;
+/* Without the sign. */
+static void print_time(int64_t signed_us, int hour_digits, struct buf *out) {
+    uint64_t us = signed_us < 0 ? 0 - (uint64_t)signed_us : (uint64_t)signed_us;
+    buf_printf(out, "%0*llu:%02d:%02d", hour_digits, (unsigned long long)(us / US_PER_HOUR),
+               (int)(us / US_PER_MINUTE % 60), (int)(us / US_PER_SECOND % 60));
+    sql_fraction_print((int32_t)(us % US_PER_SECOND), out);
+}
+
+static char sign_of(int64_t value) { return value < 0 ? '-' : '+'; }
+
+/* "1-2" or "-3 4:05:06". What the standard cannot express has three signs: "+1-2 -3 +4:05:06". */
+static void print_standard(struct sql_interval interval, struct buf *out) {
+    long long months = llabs(interval.months), days = llabs(interval.days);
+    bool negative = interval.months < 0 || interval.days < 0 || interval.us < 0;
+    bool positive = interval.months > 0 || interval.days > 0 || interval.us > 0;
+    bool has_time = days != 0 || interval.us != 0;
+    if ((negative && positive) || (months != 0 && has_time)) {
+        buf_printf(out, "%c%lld-%lld %c%lld %c", sign_of(interval.months), months / 12, months % 12,
+                   sign_of(interval.days), days, sign_of(interval.us));
+    } else {
+        if (!positive) buf_append_byte(out, negative ? '-' : '0');
+        if (months != 0) buf_printf(out, "%lld-%lld", months / 12, months % 12);
+        if (days != 0) buf_printf(out, "%lld ", days);
     }
-    struct sql_interval interval = value->interval;
+    if (has_time) print_time(interval.us, 1, out);
+}
+
+/* "@ 1 year 2 mons -3 days ago": signs are relative to that of the first part. */
+static void print_verbose(struct sql_interval interval, struct buf *out) {
+    static const char *const names[] = {"year", "mon", "day", "hour", "min"};
+    const int64_t parts[] = {interval.months / 12, interval.months % 12, interval.days,
+                             interval.us / US_PER_HOUR, interval.us / US_PER_MINUTE % 60};
+    int64_t first = interval.months ? interval.months : interval.days ? interval.days : interval.us;
+    long long sign = first < 0 ? -1 : 1, us = sign * (interval.us % US_PER_MINUTE);
+    buf_append_string(out, first == 0 ? "@ 0" : "@");
+    for (size_t i = 0; i < ARRAY_LEN(parts); i++)
+        if (parts[i] != 0)
+            buf_printf(out, " %lld %s%s", sign * parts[i], names[i], parts[i] == sign ? "" : "s");
+    if (us != 0) {
+        buf_printf(out, " %s%lld", us < 0 ? "-" : "", llabs(us) / US_PER_SECOND);
+        sql_fraction_print((int32_t)(llabs(us) % US_PER_SECOND), out);
+        buf_append_string(out, llabs(us) == US_PER_SECOND ? " sec" : " secs");
+    }
+    if (first < 0) buf_append_string(out, " ago");
+}
+
+/* "1 year 2 mons -3 days +04:05:06" */
+static void print_postgres(struct sql_interval interval, struct buf *out) {
     size_t start = out->len;
     bool negative = false;
     print_part(interval.months / 12, "year", &negative, out, start);
     print_part(interval.months % 12, "mon", &negative, out, start);
     print_part(interval.days, "day", &negative, out, start);
     if (out->len > start && interval.us == 0) return;
-    uint64_t us = interval.us < 0 ? 0 - (uint64_t)interval.us : (uint64_t)interval.us;
-    buf_printf(out, "%s%s%02llu:%02llu:%02llu", out->len > start ? " " : "",
-               interval.us < 0 ? "-"
-               : negative      ? "+"
-                               : "",
-               (unsigned long long)(us / US_PER_HOUR),
-               (unsigned long long)(us / US_PER_MINUTE % 60),
-               (unsigned long long)(us / US_PER_SECOND % 60));
-    sql_fraction_print((int32_t)(us % US_PER_SECOND), out);
+    if (out->len > start) buf_append_byte(out, ' ');
+    if (interval.us < 0 || negative) buf_append_byte(out, (uint8_t)sign_of(interval.us));
+    print_time(interval.us, 2, out);
+}
+
+void sql_interval_print(const struct sql_datum *value, const struct sql_clock *clock,
+                        struct buf *out) {
+    static void (*const styles[])(struct sql_interval,
+                                  struct buf *) = {[SQL_INTERVAL_POSTGRES] = print_postgres,
+                                                   [SQL_INTERVAL_ISO_8601] = print_iso,
+                                                   [SQL_INTERVAL_STANDARD] = print_standard,
+                                                   [SQL_INTERVAL_VERBOSE] = print_verbose};
+    styles[clock ? clock->interval_style : SQL_INTERVAL_POSTGRES](value->interval, out);
 }
 
 void sql_interval_send(const struct sql_datum *value, struct buf *out) {

@@ -42,9 +42,10 @@ static bool repeats(const struct sql_expr *where, const struct sql_expr *predica
     return sql_expr_equal(where, predicate);
 }
 
-static bool forget_zone_history(void *arg, struct sql_expr *node) {
+static bool forget_session(void *arg, struct sql_expr *node) {
     (void)arg;
     if (node->kind == SQL_EXPR_CALL) node->call.zone_history = false;
+    node->styled = false;
     return true;
 }
 
@@ -53,7 +54,7 @@ static bool forget_zone_history(void *arg, struct sql_expr *node) {
 static enum status bind_target(struct binder *binder, const struct ast_expr *target,
                                struct sql_expr **out) {
     TRY(bind_expr_in(binder, target, "ON CONFLICT", out));
-    (void)sql_expr_walk(*out, forget_zone_history, NULL);
+    (void)sql_expr_walk(*out, forget_session, NULL);
     *out = sql_expr_fold(binder->arena, *out);
     return STATUS_OK;
 }

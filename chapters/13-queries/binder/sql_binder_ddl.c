@@ -32,7 +32,9 @@ static const char *default_text(struct binder *binder, const struct ast_column_d
                                 const struct sql_expr *value) {
     enum sql_type type =
         sql_type_is_array(value->type) ? sql_type_element(value->type) : value->type;
-    bool date = value->kind == SQL_EXPR_CONST && sql_type_info(type)->category == 'D';
+    bool styled =
+        type == SQL_INTERVAL && memchr(def->default_text.data, '-', def->default_text.len) != NULL;
+    bool date = value->kind == SQL_EXPR_CONST && (styled || sql_type_info(type)->category == 'D');
     if (!date || value->constant.is_null) return arena_string(binder->arena, def->default_text);
     struct buf text = BUF_INIT;
     sql_datum_print(&value->constant, NULL, &text);

@@ -73,7 +73,8 @@ void bind_effects_of_call(struct binder *binder, const struct sql_expr *call) {
     } else if (is_volatile && calls(call, " nextval currval lastval ")) {
         binder->effects.nextval_calls += calls(call, " nextval ");
         use_sequence(binder, sequence_use_of(call));
-    } else if (is_volatile && !calls(call, " random gen_random_uuid clock_timestamp ")) {
+    } else if (is_volatile &&
+               !calls(call, " random gen_random_bytes gen_random_uuid clock_timestamp ")) {
         binder->calls_volatile_routine |= calls(call, " pg_notify ");
         raise_level(binder, SQL_EFFECTS_ROW_BY_ROW);
     }

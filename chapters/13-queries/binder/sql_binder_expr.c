@@ -291,8 +291,8 @@ static enum status find_call(struct binder *binder, const struct ast_expr *expr,
         !sql_is_among(slice_of_string(name), " gen_random_uuid uuid_generate_v4 ")) {
         enum status stored = bind_routine_call(binder, expr, args, out);
         if (stored != STATUS_NOT_FOUND) return stored;
-        if (!sql_is_among(slice_of_string(name),
-                          " crypt digest gen_salt set_limit show_limit show_trgm similarity "))
+        if (!sql_is_among(slice_of_string(name), " crypt digest gen_random_bytes gen_salt "
+                                                 "set_limit show_limit show_trgm similarity "))
             TRY(qualify(binder, expr->schema, expr->position, &name));
         /* In a stored text, a schema would mean a stored function. */
         if (binder->build->expansions)
@@ -516,6 +516,7 @@ static enum status bind_node(struct binder *binder, const struct ast_expr *expr,
 enum status bind_expr(struct binder *binder, const struct ast_expr *expr, struct sql_expr **out) {
     enum { STEPS_A_NODE = 100, STEPS_A_NAME = 5 };
     struct pace *pace = arena_pace(binder->arena);
+    if (expr->syntax_level > 0) TRY(bind_check_syntax(binder, expr));
     size_t names = expr->kind == AST_COLUMN ? binder->block->scope.column_count : 0;
     if (!pace_step(pace, STEPS_A_NODE + names * STEPS_A_NAME))
         return sql_pace_check(pace, binder->error);

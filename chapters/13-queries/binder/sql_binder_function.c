@@ -2,6 +2,7 @@
  *
  * FROM f(t.a) is FROM LATERAL (SELECT * FROM f(t.a)): the function is the only relation of a block
  * of its own, which is asked with what the arguments take from the relations before it. */
+#include "feature_level.h"
 #include "sql_binder_internal.h"
 
 static const char *const in_from = "functions in FROM";
@@ -93,6 +94,17 @@ static enum status bind_calls(struct binder *binder, const struct ast_from *from
     return STATUS_OK;
 }
 
+/* Below feature level 4, a view must not name the columns of pg_get_keywords() after `word`. */
+static void hide_new_columns(struct binder *binder, const struct ast_from *from) {
+    const struct sql_objects *objects = binder->build->objects;
+    struct bound_select *select = binder->block->select;
+    if (!objects || feature_enabled(objects->features, FEATURE_LEVEL_4) || from->calls.count > 1 ||
+        strcmp(bind_output_name(from->calls.items[0]), "pg_get_keywords") != 0)
+        return;
+    if (from->ordinality) select->outputs[1] = select->outputs[select->output_count - 1];
+    select->output_count = 1U + from->ordinality;
+}
+
 enum status bind_function(struct binder *binder, const struct ast_from *from,
                           struct bound_relation *out) {
     static const struct ast_expr star = {.kind = AST_STAR, .depth = 1};
@@ -113,6 +125,7 @@ enum status bind_function(struct binder *binder, const struct ast_from *from,
     enum status status = bind_calls(binder, record.source, &relation);
     if (status == STATUS_OK) status = scope_of_relation(binder, relation, NULL, &block->scope);
     if (status == STATUS_OK) status = bind_star(binder, &star);
+    if (status == STATUS_OK) hide_new_columns(binder, from);
     if (status == STATUS_OK && record.fields) status = bind_record_fields(binder, &record);
     binder->block = around;
     block->select->visible_count = block->select->output_count;

@@ -371,6 +371,8 @@ enum status bind_over_row(struct binder *binder, const struct sql_table *table,
 /* The text of such an expression, to be read the same in every session (sql_expansion.h). */
 enum status bind_kept_text(const struct binder *binder, const struct sql_table *table,
                            struct slice written, const char **out) MUST_CHECK;
+/* For a node with a syntax_level: 0A000 if it cannot be used here. */
+enum status bind_check_syntax(struct binder *binder, const struct ast_expr *expr) MUST_CHECK;
 
 #define BIND_APPEND(binder, items, count, item)                                                    \
     (ARENA_GROW((binder)->arena, (items), (count)), (items)[(count)++] = (item))

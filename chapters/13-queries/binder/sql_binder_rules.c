@@ -36,6 +36,16 @@ enum status bind_kept_text(const struct binder *binder, const struct sql_table *
     return sql_expand(binder->arena, written, &expansions, out, binder->error);
 }
 
+enum status bind_check_syntax(struct binder *binder, const struct ast_expr *expr) {
+    const struct sql_expansions *expansions = binder->build->expansions;
+    /* A rule loses its qualifiers, which is not implemented for (old).a. */
+    if (expr->kind == AST_COLUMN && expansions && expansions->of_rule)
+        return sql_error_set_at(binder->error, expr->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                "selecting a field of a value is not supported here");
+    return sql_build_require_level(binder->build, expr->syntax_level, "this syntax", expr->position,
+                                   binder->error);
+}
+
 /* ---- descriptors ----------------------------------------------------------------------------- */
 
 static enum status bind_stored_value(struct arena *arena, const struct sql_table *table,

@@ -14,6 +14,7 @@ struct sql_expr *sql_build_node(struct sql_build *build, enum sql_expr_kind kind
     expr->type = type;
     expr->typmod = -1;
     expr->position = position;
+    expr->styled = !sql_has_default_styles(build->clock);
     expr->arg_count = arg_count;
     expr->args = ARENA_ARRAY(build->arena, struct sql_expr *, arg_count + 1);
     return expr;
@@ -45,11 +46,14 @@ static void note_moment(struct sql_build *build, const struct sql_expr *literal,
     enum sql_type type =
         sql_type_is_array(value->type) ? sql_type_element(value->type) : value->type;
     bool ambiguous = (type == SQL_DATE || type == SQL_TIMESTAMP) && !begins_with_year(written);
+    /* IntervalStyle decides how far the sign in '-1 2:03' reaches. */
+    ambiguous |= type == SQL_INTERVAL && memchr(written.data, '-', written.len) != NULL;
     if (!zoned && !word && !ambiguous) return;
     build->has_moment = true;
     if (build->expansions == NULL) return;
     struct buf text = BUF_INIT;
-    sql_datum_print(value, build->clock, &text);
+    struct sql_clock default_styles = {.zone = build->clock ? build->clock->zone : NULL};
+    sql_datum_print(value, &default_styles, &text);
     const char *quoted =
         arena_printf(build->arena, "'%.*s'", (int)text.len, (const char *)text.data);
     sql_expansions_add(build->arena, build->expansions,
@@ -86,7 +90,10 @@ static enum status settle_literal(struct sql_build *build, struct sql_expr *arg,
     if (arg->constant.is_null) return STATUS_OK;
     if (constant->enumeration) return sql_build_enum_literal(build, arg, constant, error);
     struct sql_clock clock = build->clock ? *build->clock : (struct sql_clock){0};
-    if (build->stored_text) clock.date_order = SQL_DATE_MDY;
+    if (build->stored_text) {
+        clock.date_order = SQL_DATE_MDY;
+        clock.interval_style = SQL_INTERVAL_POSTGRES;
+    }
     struct sql_eval_context context = {
         .arena = build->arena, .clock = &clock, .objects = build->objects};
     /* INTERVAL '1' DAY: the modifier says what the number counts. */

@@ -176,7 +176,8 @@ struct sql_table {
     uint32_t foreign_key_count;
     const uint64_t *referrers; /* ids of tables with foreign keys to this one, perhaps itself */
     uint32_t referrer_count;
-    const uint64_t *uses; /* IDs of the objects that a view's query names */
+    bool references_disabled; /* writes to it neither check foreign keys nor run their actions */
+    const uint64_t *uses;     /* IDs of the objects that a view's query names */
     uint32_t use_count;
     /* The enum types in its columns and expressions (sql_catalog_enum.h); of AST_TYPE, itself. */
     const struct sql_enum *enums;

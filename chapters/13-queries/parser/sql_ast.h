@@ -93,14 +93,15 @@ struct ast_exprs {
  * of hundreds of thousands of these. */
 struct ast_expr {
     enum ast_expr_kind kind;
-    int position;   /* of the operator for operators, else of the first token */
-    uint32_t depth; /* 1 for a leaf */
-    bool negated;   /* IS NOT ..., NOT IN, NOT BETWEEN */
-    bool symmetric; /* BETWEEN SYMMETRIC */
-    bool star;      /* count(*) */
-    bool distinct;  /* count(DISTINCT x) */
-    bool within;    /* mode() WITHIN GROUP (ORDER BY x): x is the last argument, too */
-    bool ordered;   /* string_agg(x, ',' ORDER BY y): `over` has but the order */
+    int position;         /* of the operator for operators, else of the first token */
+    uint32_t depth;       /* 1 for a leaf */
+    bool negated;         /* IS NOT ..., NOT IN, NOT BETWEEN */
+    bool symmetric;       /* BETWEEN SYMMETRIC */
+    bool star;            /* count(*) */
+    bool distinct;        /* count(DISTINCT x) */
+    bool within;          /* mode() WITHIN GROUP (ORDER BY x): x is the last argument, too */
+    bool ordered;         /* string_agg(x, ',' ORDER BY y): `over` has but the order */
+    uint8_t syntax_level; /* the feature level at which every node can parse it */
     struct ast_exprs args;
     union {
         struct {

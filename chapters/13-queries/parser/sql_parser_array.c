@@ -1,4 +1,5 @@
 /* sql_parser_array.c - what is written about arrays: ARRAY[...], a[1], a[2:3]. */
+#include "feature_level.h"
 #include "sql_parser_internal.h"
 
 /* [a, b] or [[a], [b]]: at the bracket. */
@@ -46,14 +47,26 @@ struct ast_expr *parser_subscripts(struct parser *parser, struct ast_expr *value
     return node;
 }
 
-/* There are no composite values but one kind: what information_schema._pg_expandarray returns, by
- * which JDBC asks for the columns of keys, is an array of x and n. */
+static bool is_trigger_row(const struct ast_expr *value) {
+    return value->kind == AST_COLUMN && value->table == NULL &&
+           (strcmp(value->name, "old") == 0 || strcmp(value->name, "new") == 0);
+}
+
+/* (OLD).a is OLD.a. There are no other composite values but one kind: what
+ * information_schema._pg_expandarray returns, by which JDBC asks for the columns of keys, is an
+ * array of x and n. */
 struct ast_expr *parser_field(struct parser *parser, struct ast_expr *value) {
     int position = parser_position(parser);
     parser_expect_self(parser, '.');
     if (parser_at_operator(parser, "*"))
         parser_refuse(parser, position, "selecting the fields of a value is");
     const char *name = parser_label(parser);
+    if (!parser_failed(parser) && is_trigger_row(value)) {
+        value->table = value->name;
+        value->name = name;
+        value->syntax_level = FEATURE_LEVEL_4;
+        return value;
+    }
     bool known = !parser_failed(parser) && (strcmp(name, "x") == 0 || strcmp(name, "n") == 0);
     if (!known) parser_refuse(parser, position, "selecting a field of a value is");
     struct ast_expr *node = parser_node(parser, AST_SUBSCRIPT, position);

@@ -2,6 +2,7 @@
  *
  * PostgreSQL's c_expr and func_expr, with the calls that have a syntax of their own: these become
  * plain calls or nodes here, so that nobody behind the parser knows how they were written. */
+#include "feature_level.h"
 #include "mem.h"
 #include "sql_parser_internal.h"
 
@@ -510,9 +511,14 @@ static struct ast_expr *keyword_expr(struct parser *parser, enum sql_keyword key
         bool literal = call_follows || parser_peek(parser, 1)->kind == TOKEN_STRING ||
                        keyword == KW_DOUBLE || parser_at_ahead(parser, 1, KW_VARYING);
         if (keyword == KW_DOUBLE) literal = parser_at_ahead(parser, 1, KW_PRECISION);
-        if (literal) {
+        bool zone_follows =
+            (parser_at_ahead(parser, 1, KW_WITH) || parser_at_ahead(parser, 1, KW_WITHOUT)) &&
+            parser_at_ahead(parser, 2, KW_TIME);
+        if (literal || zone_follows) {
             const struct ast_type *type = parser_type(parser);
-            return parser_failed(parser) ? NULL : typed_string(parser, type);
+            struct ast_expr *node = parser_failed(parser) ? NULL : typed_string(parser, type);
+            if (node != NULL && zone_follows) node->syntax_level = FEATURE_LEVEL_4;
+            return node;
         }
     }
     return name_or_typed_string(parser);

@@ -361,6 +361,10 @@ static struct sql_plan *plan_distinct_on(struct planner *planner, struct sql_pla
     struct sql_plan *plan = planner_distinct(planner, input);
     plan->distinct =
         (struct sql_plan_distinct){.keys = keys, .key_count = count, .sorted = given > 0};
+    if (given > 0) return plan;
+    /* PostgreSQL's result is sorted by the keys even without ORDER BY, and programs rely on it. */
+    plan = plan_sort(planner, plan, order, false);
+    plan->sort.key_count = count;
     return plan;
 }
 

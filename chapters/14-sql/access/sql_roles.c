@@ -148,8 +148,9 @@ void sql_roles_settings_changed(struct sql_context *context, const char *authori
 
 enum status sql_settings_check_privilege(const struct sql_context *context, const char *name,
                                          struct sql_error *error) {
-    if (strcasecmp(name, "log_min_duration_statement") != 0 || sql_role_has(context, SQL_SUPERUSER))
-        return STATUS_OK;
+    bool restricted = strcasecmp(name, "log_min_duration_statement") == 0 ||
+                      strcasecmp(name, "session_replication_role") == 0;
+    if (!restricted || sql_role_has(context, SQL_SUPERUSER)) return STATUS_OK;
     return sql_error_set(error, SQLSTATE_INSUFFICIENT_PRIVILEGE,
                          "permission denied to set parameter \"%s\"", name);
 }

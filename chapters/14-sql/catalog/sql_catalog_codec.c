@@ -208,6 +208,7 @@ void sql_table_encode(const struct sql_table *table, struct buf *out) {
     wire.spread_from = table->spread_from;
     wire.replicas = table->replicas;
     wire.unlogged = table->unlogged;
+    wire.references_disabled = table->references_disabled;
     wire.leader_region = text_of(table->leader_region);
     wire.owner_id = table->owner_id;
     wire.owner_column_id = table->owner_column_id;
@@ -508,6 +509,7 @@ static bool copy_table(const TableDescriptor *wire, struct arena *arena, struct 
     table->spread_from = wire->spread_from;
     table->replicas = (uint8_t)wire->replicas;
     table->unlogged = wire->unlogged;
+    table->references_disabled = wire->references_disabled;
     table->leader_region = text_or_null(wire->leader_region, arena);
     table->owner_id = wire->owner_id;
     table->owner_column_id = wire->owner_column_id;

@@ -11,8 +11,9 @@
 struct sql_activity_registry {
     struct sql_activity *sessions; /* oldest first */
     uint64_t pids_issued;
-    struct peers *peers;    /* NULL: there are no other nodes */
-    uint64_t unanswered_ns; /* when the last announcement began that some node did not answer */
+    unsigned forwarded_cancels; /* cancel requests on their way to other nodes */
+    struct peers *peers;        /* NULL: there are no other nodes */
+    uint64_t unanswered_ns;     /* when the last announcement began that some node did not answer */
     struct sql_statement_stats *statements;
 };
 

@@ -7,6 +7,7 @@
 #include "sql_examples.h"
 #include "sql_roles.h"
 #include "sql_shards.h"
+#include "sql_system.h"
 #include "sql_walk.h"
 #include "txn_history.h"
 
@@ -125,6 +126,7 @@ static enum status analyze_owned(struct sql_context *context, const struct sql_t
 
 static enum status analyze_named(struct sql_context *context, const struct ast_relation *name,
                                  struct arena *arena, struct sql_error *error) {
+    if (sql_system_has_table(context, name->schema, name->name)) return STATUS_OK;
     const struct sql_table *table;
     enum status status =
         sql_catalog_view_read(&context->catalog, name->schema, name->name, &table, error);

@@ -17,6 +17,7 @@ struct sql_copy {
     struct sql_copy_advice advice;
     struct sql_copy_field *fields;
     struct buf row;
+    struct buf binary_header; /* not sent yet */
     bool received_all;
     struct sql_converter *converter; /* NULL: the data is in UTF-8 */
     struct buf unconverted;          /* input or output that is not converted yet */
@@ -113,14 +114,22 @@ static void free_copy(struct sql_context *context) {
     struct sql_copy *copy = context->frame.copy;
     sql_copy_reader_deinit(&copy->reader);
     buf_deinit(&copy->row);
+    buf_deinit(&copy->binary_header);
     buf_deinit(&copy->unconverted);
     arena_deinit(&copy->arena);
     mem_free(copy);
     context->frame.copy = NULL;
 }
 
+/* Drivers expect the binary header in the same message as the first row, or as the trailer. */
 static enum status write_row(struct sql_context *context, struct sql_error *error) {
     struct buf *row = &context->frame.copy->row;
+    struct buf *header = &context->frame.copy->binary_header;
+    if (header->len > 0) {
+        buf_append_slice(header, buf_slice(row));
+        buf_swap(header, row);
+        buf_clear(header);
+    }
     enum status status = STATUS_OK;
     if (row->len > 0) status = context->sink->copy_write(context->sink_arg, buf_slice(row));
     buf_clear(row);
@@ -163,7 +172,10 @@ enum status sql_copy_start(struct sql_context *context, const struct sql_executi
         context->sink->copy_begin(context->sink_arg, statement->from,
                                   copy->format.kind == SQL_COPY_BINARY, copy->format.column_count);
     if (status != STATUS_OK) return sql_error_from_status(error, status);
-    if (!statement->from) sql_copy_put_begin(&copy->format, &copy->row);
+    if (statement->from) return STATUS_OK;
+    bool binary = sql_copy_is_binary(context);
+    sql_copy_put_begin(&copy->format, binary ? &copy->binary_header : &copy->row);
+    if (binary) return STATUS_OK;
     TRY(encode_row(copy, NULL, error));
     return write_row(context, error);
 }

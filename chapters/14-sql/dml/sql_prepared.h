@@ -20,6 +20,11 @@ struct sql_prepared {
     bool simple;          /* of a simple query: it can have no parameters */
     bool sees_write_only; /* as of sql_build */
 
+    /* For pg_prepared_statements and pg_cursors. */
+    struct slice source; /* as the client sent it */
+    int64_t created_us;
+    bool from_sql; /* by PREPARE or DECLARE, and not by the protocol */
+
     /* The columns that the client was told at first: NULL before the first binding. */
     struct sql_result_column *told;
     size_t told_count;
@@ -37,6 +42,7 @@ struct sql_prepared {
     struct sql_plan *plan;         /* of what is planned */
     struct sql_result_column *columns;
     size_t column_count;
+    bool forwards_rows;          /* it is an EXECUTE or FETCH of a statement that returns rows */
     bool describes_anew;         /* the running execution will replace `told` for the client */
     struct sql_prepared *origin; /* whose binding it has taken over; or NULL */
 };

@@ -140,6 +140,17 @@ static enum status check_conditions(const struct sql_row_rules *rules,
     return STATUS_OK;
 }
 
+/* A generated value must not depend on the writer's DateStyle and IntervalStyle. */
+static enum status generate(struct sql_row_rules *rules, uint32_t column,
+                            struct sql_eval_context context, const struct sql_column **out,
+                            struct sql_error *error) {
+    struct sql_clock clock = context.clock ? *context.clock : (struct sql_clock){0};
+    clock.date_style = SQL_DATE_ISO;
+    clock.interval_style = SQL_INTERVAL_POSTGRES;
+    context.clock = &clock;
+    return sql_expr_eval(rules->generated[column], &context, &rules->rows, out, error);
+}
+
 enum status sql_row_rules_check(struct sql_row_rules *rules, struct sql_eval_context *context,
                                 struct sql_error *error) {
     const struct sql_table *table = rules->table;
@@ -148,7 +159,7 @@ enum status sql_row_rules_check(struct sql_row_rules *rules, struct sql_eval_con
     for (uint32_t c = 0; c < table->column_count; c++) {
         const struct sql_column *value;
         if (rules->generated[c] == NULL) continue;
-        TRY(sql_expr_eval(rules->generated[c], context, &rules->rows, &value, error));
+        TRY(generate(rules, c, *context, &value, error));
         rules->rows.columns[c] = *value;
     }
     for (uint32_t i = 0; i < table->check_count; i++)

@@ -18,7 +18,7 @@ static const struct system_schema *const system_schemas[] = {
     &system_relations,      &system_sequences, &system_depend,    &system_types,
     &system_server,         &system_globals,   &system_enums,     &system_extensions,
     &system_standard_empty, &system_activity,  &system_locks,     &system_privileges,
-    &system_views,          &system_standard,  &system_statistics};
+    &system_views,          &system_standard,  &system_statistics, &system_session};
 
 /* ---- descriptors ----------------------------------------------------------------------------- */
 
@@ -179,8 +179,7 @@ static const struct sql_table *find_shape(struct sql_system_shapes *shapes, cons
 }
 
 /* Views that programs know from PostgreSQL and we have not: "does not exist" would mislead. */
-static const char left_out[] = " pg_cursors pg_prepared_statements pg_stats "
-                               "pg_timezone_abbrevs pg_timezone_names ";
+static const char left_out[] = " pg_stats pg_timezone_abbrevs pg_timezone_names ";
 
 static const char since_level_2[] =
     " pg_stat_archiver pg_stat_bgwriter pg_stat_database pg_stat_database_conflicts ";
@@ -191,6 +190,8 @@ static enum status check_level(struct sql_context *context, const struct sql_tab
     const struct sql_build build = {.objects = &context->objects};
     if (sql_is_among(slice_of_string(table->name), since_level_2))
         return sql_build_require_level(&build, FEATURE_LEVEL_2, table->name, 0, error);
+    if (sql_is_among(slice_of_string(table->name), " pg_cursors pg_prepared_statements "))
+        return sql_build_require_level(&build, FEATURE_LEVEL_4, table->name, 0, error);
     for (uint32_t i = 0; i < table->column_count; i++)
         TRY(sql_build_require_level(&build, sql_type_info(table->columns[i].type.type)->level,
                                     table->name, 0, error));

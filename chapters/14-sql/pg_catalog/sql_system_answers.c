@@ -235,10 +235,26 @@ static bool answer_constraint(const struct question *question, struct buf *out) 
     return true;
 }
 
-static bool answer_keyword(const struct question *question, struct buf *out) {
-    int64_t number = question->args[0].integer;
-    if (number < KW_COUNT) buf_append_string(out, sql_keyword_spelling((enum sql_keyword)number));
-    return number < KW_COUNT;
+/* NULL after the last row. */
+static const char *keyword_field(size_t row, size_t column) {
+    static const char *const classes[][2] = {
+        [SQL_KEYWORD_RESERVED] = {"R", "reserved"},
+        [SQL_KEYWORD_TYPE_OR_FUNCTION] = {"T", "reserved (can be function or type name)"},
+        [SQL_KEYWORD_COLUMN_NAME] = {"C", "unreserved (cannot be function or type name)"},
+        [SQL_KEYWORD_UNRESERVED] = {"U", "unreserved"}};
+    if (row + 1 >= KW_COUNT) return NULL;
+    enum sql_keyword keyword = (enum sql_keyword)(row + 1);
+    const char *const *class = classes[sql_keyword_class(keyword)];
+    bool bare = sql_keyword_is_bare_label(keyword);
+    const char *fields[] = {sql_keyword_spelling(keyword), class[0], bare ? "t" : "f", class[1],
+                            bare ? "can be bare label" : "requires AS"};
+    return fields[column];
+}
+
+static enum status answer_field(const char *(*field)(size_t row, size_t column),
+                                const struct sql_datum *args, struct sql_datum *out) {
+    *out = text(field((size_t)args[0].integer, (size_t)args[1].integer));
+    return STATUS_OK;
 }
 
 static bool answer_arguments(const struct question *question, struct buf *out) {
@@ -258,11 +274,11 @@ static bool answer_result(const struct question *question, struct buf *out) {
 }
 
 static give_answer *const answers[SQL_QUESTIONS] = {
-    [SQL_ASK_NAME] = answer_name,       [SQL_ASK_COLUMN] = answer_column,
-    [SQL_ASK_INDEX] = answer_index,     [SQL_ASK_CONSTRAINT] = answer_constraint,
-    [SQL_ASK_VIEW] = answer_view,       [SQL_ASK_COMMENT] = answer_comment,
-    [SQL_ASK_KEYWORD] = answer_keyword, [SQL_ASK_ARGUMENTS] = answer_arguments,
-    [SQL_ASK_RESULT] = answer_result,   [SQL_ASK_SIGNATURE] = answer_arguments,
+    [SQL_ASK_NAME] = answer_name,           [SQL_ASK_COLUMN] = answer_column,
+    [SQL_ASK_INDEX] = answer_index,         [SQL_ASK_CONSTRAINT] = answer_constraint,
+    [SQL_ASK_VIEW] = answer_view,           [SQL_ASK_COMMENT] = answer_comment,
+    [SQL_ASK_ARGUMENTS] = answer_arguments, [SQL_ASK_RESULT] = answer_result,
+    [SQL_ASK_SIGNATURE] = answer_arguments,
 };
 
 /* ---- schemas --------------------------------------------------------------------------------- */
@@ -406,6 +422,8 @@ enum status sql_system_answer(struct sql_context *context, enum sql_question ask
         out->integer = 0;
         return STATUS_OK;
     }
+    if (asked == SQL_ASK_KEYWORD) return answer_field(keyword_field, args, out);
+    if (asked == SQL_ASK_EXTENSION) return answer_field(system_extension_field, args, out);
     if (asked == SQL_ASK_PATH) return list_path(context, args, arena, out, error);
     if (asked == SQL_ASK_TEMP_SCHEMA) return find_temporary_schema(context, out, error);
     if (asked == SQL_ASK_BLOCKERS)
@@ -439,6 +457,8 @@ enum status sql_system_answer(struct sql_context *context, enum sql_question ask
     TRY(system_about(context, (uint32_t)args[0].integer, &question.system, error));
     question.relation = system_find_relation(question.system, (uint32_t)args[0].integer);
     if (asked >= SQL_ASK_OWN_SIZE) return measure(&question, asked, out, error);
+    if (asked == SQL_ASK_LAST_VALUE)
+        return system_last_value(context, question.relation, out, error);
     if (asked == SQL_ASK_IS_SEQUENCE) {
         out->boolean = question.relation && question.relation->table->kind == AST_SEQUENCE;
         return STATUS_OK;

@@ -14,7 +14,7 @@ static const struct {
     const char *name, *version, *comment;
 } extensions[] = {
     {"plpgsql", "1.0", "the PL/pgSQL language for functions and triggers"},
-    {"pgcrypto", "1.3", "crypt(), digest(), gen_random_uuid() and gen_salt()"},
+    {"pgcrypto", "1.3", "crypt(), digest(), gen_random_bytes(), gen_random_uuid() and gen_salt()"},
     {"uuid-ossp", "1.1", "uuid_generate_v4()"},
     {"pg_trgm", "1.6", "similarity of texts by their trigrams"},
     {"btree_gin", "1.3", "ordinary columns in GIN indexes"},
@@ -26,6 +26,12 @@ bool sql_system_has_extension(const char *name) {
         if (strcmp(extensions[i].name, name) == 0) return true;
     }
     return false;
+}
+
+const char *system_extension_field(size_t row, size_t column) {
+    if (row >= ARRAY_LEN(extensions)) return NULL;
+    const char *fields[] = {extensions[row].name, extensions[row].version, extensions[row].comment};
+    return fields[column];
 }
 
 static bool is_used_by_index(const struct sql_system *system, const char *extension) {

@@ -48,6 +48,21 @@ static void add_state(struct system_rows *rows, const struct system_relation *re
         s->is_called && readable == STATUS_OK ? number(s->last_value) : sql_datum_null(SQL_INT8));
 }
 
+enum status system_last_value(struct sql_context *context, const struct system_relation *relation,
+                              struct sql_datum *out, struct sql_error *error) {
+    struct sql_sequence sequence;
+    if (relation == NULL)
+        return sql_error_set(error, SQLSTATE_UNDEFINED_TABLE, "sequence does not exist");
+    if (relation->index != NULL || relation->table->kind != AST_SEQUENCE)
+        return sql_error_set(error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a sequence",
+                             relation->name);
+    TRY(sql_access_check_sequence(context, relation->table->id, relation->name,
+                                  SQL_PRIVILEGE_SELECT | SQL_PRIVILEGE_USAGE, error));
+    TRY(sql_sequence_read_latest(context, relation->table->id, &sequence, error));
+    *out = sequence.is_called ? number(sequence.last_value) : sql_datum_null(SQL_INT8);
+    return STATUS_OK;
+}
+
 static void list_options(struct system_rows *rows) { for_each_sequence(rows, false, add_options); }
 static void list_states(struct system_rows *rows) { for_each_sequence(rows, true, add_state); }
 

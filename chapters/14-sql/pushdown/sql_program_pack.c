@@ -51,14 +51,14 @@ static enum status add_exprs(struct packer *packer, struct sql_expr *const *expr
                              ProgramNode *node);
 
 /* What the kind needs; the arguments are in the node already. */
-/* Ranges have neither the tz database nor the session's IntervalStyle and bytea_output. */
+/* Ranges have neither the tz database nor the session's styles and bytea_output. */
 static bool needs_session(const struct sql_expr *expr, const struct sql_clock *clock) {
     if (expr->kind == SQL_EXPR_CALL && expr->call.zone_history) return true;
+    if (!sql_has_default_styles(clock) && sql_expr_node_follows_styles(expr)) return true;
     if (!clock || sql_type_storage(expr->type) != SQL_STORE_BYTES) return false;
     for (uint32_t i = 0; i < expr->arg_count; i++) {
         enum sql_type type = expr->args[i]->type;
         if (sql_type_is_array(type)) type = sql_type_element(type);
-        if (type == SQL_INTERVAL && clock->iso_intervals) return true;
         if (type == SQL_BYTEA && clock->escapes_bytea) return true;
     }
     return false;

@@ -118,10 +118,19 @@ static bool has_client(const struct sql_session *session) {
     return session->context.user[0] != '\0';
 }
 
-bool sql_activity_signal_local(struct sql_server *server, uint32_t pid,
-                               Cairn__SessionSignal signal) {
-    struct sql_session *session = find_session(server, pid);
+void sql_session_set_cancel_key(struct sql_session *session, uint32_t key) {
+    session->activity.has_cancel_key = true;
+    session->activity.cancel_key = key;
+}
+
+bool sql_activity_signal_local(struct sql_server *server,
+                               const Cairn__SessionSignalRequest *request) {
+    struct sql_session *session = find_session(server, request->pid);
+    Cairn__SessionSignal signal = request->signal;
     if (!session || !has_client(session)) return false;
+    if (signal == CAIRN__SESSION_SIGNAL__CANCEL_WITH_KEY && session->activity.has_cancel_key &&
+        session->activity.cancel_key == request->cancel_key)
+        signal = CAIRN__SESSION_SIGNAL__CANCEL;
     if (signal == CAIRN__SESSION_SIGNAL__TERMINATE)
         terminate(session, "57P01", "administrator command");
     if (signal == CAIRN__SESSION_SIGNAL__CANCEL && sql_session_cancel(session) &&

@@ -32,6 +32,8 @@ struct sql_activity {
     struct env_timer idle_timer, transaction_timer;
     int64_t timed_transaction_us; /* start of the transaction that the timer runs for */
 
+    bool has_cancel_key;
+    uint32_t cancel_key;
     char peer[SQL_ACTIVITY_PEER_BYTES];
     bool tls;
     char certificate_name[SQL_ACTIVITY_PEER_BYTES];
@@ -57,8 +59,8 @@ char *sql_activity_redact(struct arena *arena, struct slice statement);
 void sql_activity_list_local(const struct sql_server *server, bool locks, struct arena *arena,
                              Cairn__SessionList *list);
 /* False if this node has no such client session. The signal takes effect in a later step. */
-bool sql_activity_signal_local(struct sql_server *server, uint32_t pid,
-                               Cairn__SessionSignal signal);
+bool sql_activity_signal_local(struct sql_server *server,
+                               const Cairn__SessionSignalRequest *request);
 
 /* Pauses the running statement. CANCELLED if it is canceled or times out first. */
 enum status sql_activity_sleep(struct sql_session *session, double seconds,

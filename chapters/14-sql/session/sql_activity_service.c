@@ -11,6 +11,7 @@
 #include "sql_table_locks.h"
 
 enum { REQUEST_BYTES_MAX = 256 };
+enum { FORWARDED_CANCELS_MAX = 128 }; /* in flight; further ones are dropped */
 #define CALL_TIMEOUT_NS (2 * NS_PER_S)
 
 /* ---- at the session's node ------------------------------------------------------------------- */
@@ -62,7 +63,7 @@ static void on_signal(void *server, struct rpc_call *call, struct slice payload)
     arena_init(&arena, 0);
     const Cairn__SessionSignalRequest *request =
         unpack_request(call, &cairn__session_signal_request__descriptor, payload, &arena);
-    if (request && sql_activity_signal_local(server, request->pid, request->signal))
+    if (request && sql_activity_signal_local(server, request))
         rpc_reply(call, SLICE_EMPTY);
     else if (request)
         refuse_call(call, STATUS_NOT_FOUND, "no such session");
@@ -216,34 +217,63 @@ enum status sql_activity_announce(struct sql_context *context, uint64_t table_id
     return STATUS_OK;
 }
 
+static uint64_t node_of(uint32_t pid) { return (pid - 1) / SQL_PIDS_PER_NODE + 1; }
+
+/* NULL unless the pid belongs to another node of the cluster. */
+static struct rpc_client *client_of(const struct sql_server *server, uint32_t pid) {
+    return server->registry.peers ? peers_client(server->registry.peers, node_of(pid)) : NULL;
+}
+
+static enum status send_signal(struct rpc_client *client,
+                               const Cairn__SessionSignalRequest *message, struct request request,
+                               struct error *error) {
+    struct buf payload = BUF_INIT, reply = BUF_INIT;
+    rpc_pack(&payload, &message->base);
+    enum status status =
+        rpc_call_co(client, METHOD_SESSION_SIGNAL, buf_slice(&payload), &request, &reply, error);
+    buf_deinit(&payload);
+    buf_deinit(&reply);
+    return status;
+}
+
+void sql_server_cancel(struct sql_server *server, uint32_t pid, uint32_t key) {
+    struct rpc_client *client = client_of(server, pid);
+    struct request request = {.deadline_ns = env_deadline_ns(server->options.env, CALL_TIMEOUT_NS)};
+    struct error ignored;
+    Cairn__SessionSignalRequest message = CAIRN__SESSION_SIGNAL_REQUEST__INIT;
+    message.pid = pid;
+    message.signal = CAIRN__SESSION_SIGNAL__CANCEL_WITH_KEY;
+    message.cancel_key = key;
+    if (!client) {
+        (void)sql_activity_signal_local(server, &message);
+    } else if (feature_enabled(server->options.features, FEATURE_LEVEL_4) &&
+               server->registry.forwarded_cancels < FORWARDED_CANCELS_MAX) {
+        server->registry.forwarded_cancels++;
+        (void)send_signal(client, &message, request, &ignored);
+        server->registry.forwarded_cancels--;
+    }
+}
+
 enum status sql_activity_signal(struct sql_context *context, uint32_t pid,
                                 Cairn__SessionSignal signal, bool *found, struct sql_error *error) {
     struct sql_server *server = context->server;
-    uint64_t node_id = (pid - 1) / SQL_PIDS_PER_NODE + 1;
-    struct rpc_client *client =
-        server->registry.peers ? peers_client(server->registry.peers, node_id) : NULL;
+    struct rpc_client *client = client_of(server, pid);
     struct error lower;
+    Cairn__SessionSignalRequest message = CAIRN__SESSION_SIGNAL_REQUEST__INIT;
+    message.pid = pid;
+    message.signal = signal;
     if (!client) {
-        *found = sql_activity_signal_local(server, pid, signal);
+        *found = sql_activity_signal_local(server, &message);
         return context->cancel.cancelled ? sql_error_from_status(error, STATUS_CANCELLED)
                                          : STATUS_OK;
     }
     if (feature_require(server->options.features, FEATURE_LEVEL_1,
                         "signaling a session of another node", &lower) != STATUS_OK)
         return sql_error_from(error, &lower);
-    Cairn__SessionSignalRequest message = CAIRN__SESSION_SIGNAL_REQUEST__INIT;
-    struct request request = call_request(context);
-    struct buf payload = BUF_INIT, reply = BUF_INIT;
-    message.pid = pid;
-    message.signal = signal;
-    rpc_pack(&payload, &message.base);
-    enum status status =
-        rpc_call_co(client, METHOD_SESSION_SIGNAL, buf_slice(&payload), &request, &reply, &lower);
-    buf_deinit(&payload);
-    buf_deinit(&reply);
+    enum status status = send_signal(client, &message, call_request(context), &lower);
     *found = status == STATUS_OK;
     if (*found || status == STATUS_NOT_FOUND) return STATUS_OK;
     if (status == STATUS_CANCELLED) return sql_error_from_status(error, status);
     return sql_error_set(error, "58000", "could not signal PID %u on node %" PRIu64 ": %s", pid,
-                         node_id, lower.message);
+                         node_of(pid), lower.message);
 }

@@ -32,6 +32,9 @@ static enum status keep_inner(struct sql_session *session, const struct sql_prep
     struct ast_script script;
     struct slice text = arena_dup_slice(&prepared->syntax, whole->text);
     *out = prepared;
+    prepared->source = text;
+    prepared->created_us = session->context.clock.statement_us;
+    prepared->from_sql = true;
     TRY(sql_parse(&prepared->syntax, text, &script, error));
     const struct ast_named *named = script.statements[0]->named;
     uint32_t *oids = ARENA_ARRAY(&prepared->syntax, uint32_t, named->type_count + 1);

@@ -69,6 +69,7 @@ static void take_columns(struct sql_prepared *prepared, const struct bound_state
 /* Those of another one, which may be gone sooner. */
 static void copy_columns(struct sql_prepared *prepared, const struct sql_prepared *from) {
     size_t count = from == NULL ? 0 : from->column_count;
+    prepared->forwards_rows = from != NULL && sql_prepared_returns_rows(from);
     prepared->columns = ARENA_ARRAY(&prepared->arena, struct sql_result_column, count + 1);
     prepared->column_count = count;
     for (size_t i = 0; i < count; i++) {
@@ -323,6 +324,8 @@ static enum status parse_one(struct sql_session *session, struct sql_prepared *p
                              struct slice text, struct sql_error *error) {
     struct ast_script script;
     text = arena_dup_slice(&prepared->syntax, text);
+    prepared->source = text;
+    prepared->created_us = session->context.clock.statement_us;
     TRY(sql_session_parse(session, &prepared->syntax, text, &script, error));
     if (script.count > 1) {
         return sql_error_set(error, SQLSTATE_SYNTAX_ERROR,
@@ -430,6 +433,11 @@ size_t sql_prepared_parameter_count(const struct sql_prepared *prepared) {
 
 struct sql_typed sql_prepared_parameter(const struct sql_prepared *prepared, size_t i) {
     return SQL_TYPED(prepared->build.param_types[i]);
+}
+
+bool sql_prepared_returns_rows(const struct sql_prepared *prepared) {
+    return prepared->column_count > 0 || prepared->forwards_rows ||
+           (prepared->statement != NULL && prepared->statement->kind == AST_SELECT);
 }
 
 const struct sql_result_column *sql_prepared_columns(const struct sql_prepared *prepared,

@@ -58,6 +58,11 @@ void sql_session_free(struct sql_session *session);
 
 /* pg_backend_pid(): tells it from the other sessions of the cluster. Positive. */
 uint32_t sql_session_pid(const struct sql_session *session);
+/* Lets whoever knows `key` cancel the session's statements with sql_server_cancel. */
+void sql_session_set_cancel_key(struct sql_session *session, uint32_t key);
+/* The session may be on any node. Suspends until that node has answered, or for two seconds. The
+ * outcome is not reported, because the client of a cancel request is not authenticated. */
+void sql_server_cancel(struct sql_server *server, uint32_t pid, uint32_t key);
 /* 'I' idle, 'T' in a transaction, 'E' in a failed one. */
 char sql_session_transaction_status(const struct sql_session *session);
 /* SET and the startup packet: INVALID 22023 or 42704 with the error. Unknown names with a dot are
@@ -121,7 +126,8 @@ enum status sql_session_prepare(struct sql_session *session, const char *name, s
 struct sql_prepared *sql_session_prepared(struct sql_session *session, const char *name);
 size_t sql_prepared_parameter_count(const struct sql_prepared *prepared);
 struct sql_typed sql_prepared_parameter(const struct sql_prepared *prepared, size_t i); /* from 0 */
-/* Result columns; count 0: it returns no rows. */
+/* A SELECT returns rows even if it has no columns. */
+bool sql_prepared_returns_rows(const struct sql_prepared *prepared);
 const struct sql_result_column *sql_prepared_columns(const struct sql_prepared *prepared,
                                                      size_t *count);
 

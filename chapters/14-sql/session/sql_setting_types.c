@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
+#include "feature_level.h"
 #include "mem.h"
 #include "sql_datetime.h"
 
@@ -14,11 +15,12 @@ static enum status refuse_value(const struct sql_setting_input *input, struct sq
                          "invalid value for parameter \"%s\": \"%s\"", input->name, input->value);
 }
 
-static enum status refuse_style(const struct sql_setting_input *input, const char *supported,
-                                struct sql_error *error) {
-    return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                         "%s \"%s\" is not supported: use %s", input->name, input->value,
-                         supported);
+/* Settings are stored with roles, databases and jobs, where older releases would read them. */
+static enum status require_level_4(const struct sql_setting_input *input, struct sql_error *error) {
+    const struct sql_build build = {.objects = &input->session->context.objects};
+    char feature[SQL_MESSAGE_MAX];
+    (void)snprintf(feature, sizeof feature, "%s \"%s\"", input->name, input->value);
+    return sql_build_require_level(&build, FEATURE_LEVEL_4, feature, 0, error);
 }
 
 struct unit {
@@ -144,42 +146,66 @@ enum status sql_setting_bytea_output(struct sql_setting_input *input, struct sql
     return spell_choice(input, formats, ARRAY_LEN(formats), error);
 }
 
-enum status sql_setting_interval_style(struct sql_setting_input *input, struct sql_error *error) {
-    static const char *const styles[] = {"postgres", "iso_8601"};
-    if (sql_is_among(slice_of_string(input->value), " sql_standard postgres_verbose "))
-        return refuse_style(input, "postgres or iso_8601", error);
-    return spell_choice(input, styles, ARRAY_LEN(styles), error);
+enum status sql_setting_replication_role(struct sql_setting_input *input, struct sql_error *error) {
+    static const char *const roles[] = {"origin", "replica", "local"};
+    TRY(spell_choice(input, roles, ARRAY_LEN(roles), error));
+    return input->value == roles[0] ? STATUS_OK : require_level_4(input, error);
 }
 
-static const struct {
-    const char *canonical, *words;
-} date_orders[] = {
-    [SQL_DATE_MDY] = {"ISO, MDY", " MDY US NonEuro NonEuropean Default "},
-    [SQL_DATE_DMY] = {"ISO, DMY", " DMY Euro European "},
-    [SQL_DATE_YMD] = {"ISO, YMD", " YMD "},
-};
+/* In the order of their enums. */
+static const char *const interval_styles[] = {"postgres", "iso_8601", "sql_standard",
+                                              "postgres_verbose"};
+static const char *const date_styles[] = {"ISO", "SQL", "Postgres", "German"};
+static const char *const date_orders[] = {"MDY", "DMY", "YMD"};
 
-/* An output style and a field order. If the order is left out, it stays as it is. */
+enum status sql_setting_interval_style(struct sql_setting_input *input, struct sql_error *error) {
+    TRY(spell_choice(input, interval_styles, ARRAY_LEN(interval_styles), error));
+    bool is_new = sql_is_among(slice_of_string(input->value), " sql_standard postgres_verbose ");
+    return is_new ? require_level_4(input, error) : STATUS_OK;
+}
+
+/* False if `word` is in none of the lists, or contradicts an earlier choice. */
+static bool choose_word(struct slice word, const char *const *lists, int count, int *chosen) {
+    for (int i = 0; i < count; i++) {
+        if (!sql_is_among(word, lists[i]) || (*chosen >= 0 && *chosen != i)) continue;
+        *chosen = i;
+        return true;
+    }
+    return false;
+}
+
+/* An output style and a field order. What is left out stays as it is, but German implies DMY. */
 enum status sql_setting_date_style(struct sql_setting_input *input, struct sql_error *error) {
-    const char *chosen = NULL;
+    static const char *const styles[] = {" ISO ", " SQL ", " Postgres PostgreSQL ", " German "};
+    static const char *const orders[] = {" MDY US NonEuro NonEuropean ", " DMY Euro European ",
+                                         " YMD "};
+    struct sql_clock previous = input->session->context.clock;
+    int style = -1, order = -1;
     for (const char *at = input->value; *(at += strspn(at, ", ")) != '\0';) {
         struct slice word = slice_of(at, strcspn(at, ", "));
-        const char *order = NULL;
         at += word.len;
-        if (sql_is_among(word, " ISO ")) continue;
-        if (sql_is_among(word, " SQL Postgres German ")) return refuse_style(input, "ISO", error);
-        for (size_t i = 0; i < ARRAY_LEN(date_orders); i++)
-            if (sql_is_among(word, date_orders[i].words)) order = date_orders[i].canonical;
-        if (!order || (chosen && chosen != order)) return refuse_value(input, error);
-        chosen = order;
+        if (sql_is_among(word, " Default "))
+            previous = (struct sql_clock){0};
+        else if (!choose_word(word, styles, ARRAY_LEN(styles), &style) &&
+                 !choose_word(word, orders, ARRAY_LEN(orders), &order))
+            return refuse_value(input, error);
     }
-    input->value =
-        chosen ? chosen : date_orders[input->session->context.clock.date_order].canonical;
-    return STATUS_OK;
+    if (order < 0) order = style == SQL_DATE_GERMAN ? SQL_DATE_DMY : (int)previous.date_order;
+    if (style < 0) style = (int)previous.date_style;
+    (void)snprintf(input->spelled, sizeof input->spelled, "%s, %s", date_styles[style],
+                   date_orders[order]);
+    input->value = input->spelled;
+    return style == SQL_DATE_ISO ? STATUS_OK : require_level_4(input, error);
 }
 
-enum sql_date_order sql_setting_date_order(const char *value) {
-    return strstr(value, "DMY") ? SQL_DATE_DMY : strstr(value, "YMD") ? SQL_DATE_YMD : SQL_DATE_MDY;
+void sql_setting_apply_style(const char *value, struct sql_clock *clock) {
+    for (unsigned i = 0; i < ARRAY_LEN(date_styles); i++)
+        if (strstr(value, date_styles[i])) clock->date_style = (enum sql_date_style)i;
+    for (unsigned i = 0; i < ARRAY_LEN(date_orders); i++)
+        if (strstr(value, date_orders[i])) clock->date_order = (enum sql_date_order)i;
+    for (unsigned i = 0; i < ARRAY_LEN(interval_styles); i++)
+        if (strcmp(value, interval_styles[i]) == 0)
+            clock->interval_style = (enum sql_interval_style)i;
 }
 
 enum status sql_setting_zone(struct sql_setting_input *input, struct sql_error *error) {

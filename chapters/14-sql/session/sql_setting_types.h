@@ -19,14 +19,14 @@ typedef enum status sql_setting_type(struct sql_setting_input *input, struct sql
 sql_setting_type sql_setting_boolean, sql_setting_size, sql_setting_duration, sql_setting_workers,
     sql_setting_float_digits, sql_setting_message_level, sql_setting_commit_level,
     sql_setting_encoding, sql_setting_date_style, sql_setting_interval_style, sql_setting_zone,
-    sql_setting_bytea_output;
+    sql_setting_bytea_output, sql_setting_replication_role;
 sql_setting_type sql_setting_configuration; /* of text search */
 sql_setting_type sql_setting_fraction;      /* from 0 to 1 */
 sql_setting_type sql_setting_threshold;     /* a duration, or -1 for none */
 
 /* Of a canonical duration in nanoseconds, or of a size in bytes. UINT64_MAX for -1. */
 uint64_t sql_setting_quantity(const char *value);
-/* Of a canonical DateStyle. */
-enum sql_date_order sql_setting_date_order(const char *value);
+/* Stores a canonical DateStyle or IntervalStyle in the clock. */
+void sql_setting_apply_style(const char *value, struct sql_clock *clock);
 
 #endif

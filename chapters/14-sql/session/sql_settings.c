@@ -45,6 +45,14 @@ static enum status check_log_threshold(struct sql_setting_input *input, struct s
     return sql_setting_threshold(input, error);
 }
 
+static enum status check_replication_role(struct sql_setting_input *input,
+                                          struct sql_error *error) {
+    if (!input->session->context.identity.applies_defaults &&
+        strcasecmp(input->value, "origin") != 0)
+        TRY(sql_settings_check_privilege(&input->session->context, input->name, error));
+    return sql_setting_replication_role(input, error);
+}
+
 static const struct setting settings[] = {
     {"application_name", "", .reported = true},
     {"array_nulls", "on", .only_initial = true, .type = sql_setting_boolean},
@@ -96,7 +104,7 @@ static const struct setting settings[] = {
     {"server_version", "15.0 (Cairn)", .reported = true, .fixed = true},
     {"server_version_num", "150000", .fixed = true},
     {"session_authorization", "", .reported = true, .type = check_role},
-    {"session_replication_role", "origin", .only_initial = true},
+    {"session_replication_role", "origin", .type = check_replication_role},
     {"ssl_renegotiation_limit", "0", .only_initial = true},
     {"standard_conforming_strings", "on", .reported = true, .type = sql_setting_boolean},
     {"superuser_reserved_connections", "0", .fixed = true},
@@ -200,9 +208,14 @@ static void changed(struct sql_session *session, int i) {
         if (strcmp(name, quantities[q].name) == 0)
             *quantities[q].field = sql_setting_quantity(value);
     if (sql_settings_is_role(name)) role_changed(session);
-    if (strcmp(name, "DateStyle") == 0) context->clock.date_order = sql_setting_date_order(value);
-    if (strcmp(name, "IntervalStyle") == 0)
-        context->clock.iso_intervals = strcmp(value, "iso_8601") == 0;
+    if (strcmp(name, "DateStyle") == 0 || strcmp(name, "IntervalStyle") == 0) {
+        bool was_default = sql_has_default_styles(&context->clock);
+        sql_setting_apply_style(value, &context->clock);
+        /* Plans are made again, because some indexes serve only the default styles. */
+        context->path.version += was_default != sql_has_default_styles(&context->clock);
+    }
+    if (strcmp(name, "session_replication_role") == 0)
+        context->is_replica = strcmp(value, "replica") == 0;
     if (strcmp(name, "bytea_output") == 0)
         context->clock.escapes_bytea = strcmp(value, "escape") == 0;
     if (strcmp(name, "standard_conforming_strings") == 0)

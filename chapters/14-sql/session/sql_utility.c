@@ -20,6 +20,7 @@
 #include "sql_sequences.h"
 #include "sql_settings.h"
 #include "sql_sweep.h"
+#include "sql_system.h"
 #include "sql_transaction.h"
 
 /* ---- rows of text ---------------------------------------------------------------------------- */
@@ -309,6 +310,8 @@ enum status sql_command_tables(struct sql_command *command) {
     for (size_t i = 0; i < tables->count; i++) {
         struct sql_catalog_pins pins = {0};
         const struct sql_table *table;
+        if (sql_system_has_table(&session->context, tables->items[i].schema, tables->items[i].name))
+            continue;
         enum status status = find_table(session, &pins, &tables->items[i], &table, command->error);
         sql_catalog_pins_release(&pins);
         if (status != STATUS_NOT_FOUND) TRY(status);

@@ -63,7 +63,7 @@ const struct pg_authenticator *pg_server_authenticator(const struct pg_server *s
 bool pg_server_admit(struct pg_connection *connection);
 /* Call it once the session knows its role. False: the place is reserved for a superuser. */
 bool pg_server_may_stay(struct pg_connection *connection);
-/* The running statement of the connection that has this key, if there is one. */
+/* Cancels the running statement of the session that has this key, on any node. May suspend. */
 void pg_server_cancel(struct pg_server *server, uint32_t pid, uint32_t cancel_key);
 /* As in struct sql_sink_ops. */
 void pg_server_terminate(void *connection, const struct sql_error *reason);
@@ -121,7 +121,7 @@ void pg_report_fatal(struct pg_connection *connection, const struct sql_error *e
 
 /* What the session calls; the argument is the connection. */
 extern const struct sql_sink_ops pg_sink;
-/* RowDescription, or NoData without columns. formats NULL: all text. */
+/* RowDescription. formats NULL: all text. */
 void pg_describe_columns(struct pg_connection *connection, const struct sql_result_column *columns,
                          size_t count, const struct pg_portal_formats *formats);
 

@@ -235,7 +235,10 @@ static bool on_describe(struct pg_connection *connection, struct slice body,
     }
     size_t count;
     const struct sql_result_column *columns = sql_prepared_columns(prepared, &count);
-    pg_describe_columns(connection, columns, count, formats);
+    if (sql_prepared_returns_rows(prepared))
+        pg_describe_columns(connection, columns, count, formats);
+    else
+        pg_put_no_data(&connection->out);
     return true;
 }
 

@@ -10,10 +10,6 @@ static uint16_t format_of(const struct pg_portal_formats *formats, size_t column
 
 void pg_describe_columns(struct pg_connection *connection, const struct sql_result_column *columns,
                          size_t count, const struct pg_portal_formats *formats) {
-    if (count == 0) {
-        pg_put_no_data(&connection->out);
-        return;
-    }
     struct pg_column *described = mem_alloc(count * sizeof *described);
     for (size_t i = 0; i < count; i++) {
         const struct sql_type_info *type = sql_type_info(columns[i].type.type);
@@ -33,11 +29,7 @@ void pg_describe_columns(struct pg_connection *connection, const struct sql_resu
 
 static enum status on_columns(void *arg, const struct sql_result_column *columns, size_t count) {
     struct pg_connection *connection = arg;
-    if (count > 0) {
-        pg_describe_columns(connection, columns, count, connection->formats);
-    } else { /* SELECT without a list: rows of no columns */
-        pg_put_row_description(&connection->out, NULL, 0);
-    }
+    pg_describe_columns(connection, columns, count, connection->formats);
     return pg_write_some(connection);
 }
 

@@ -87,12 +87,7 @@ void pg_server_interrupt(void *arg) {
 }
 
 void pg_server_cancel(struct pg_server *server, uint32_t pid, uint32_t cancel_key) {
-    for (struct pg_connection *c = server->connections; c; c = c->next) {
-        if (c->pid != pid || c->cancel_key != cancel_key) continue;
-        if (c->session && !sql_session_cancel(c->session)) return;
-        pg_server_interrupt(c);
-        return;
-    }
+    if (server->sql) sql_server_cancel(server->sql, pid, cancel_key);
 }
 
 static void maybe_shut_down(struct pg_server *server) {

@@ -203,6 +203,7 @@ static bool open_session(struct pg_connection *connection, const struct pg_start
     report_parameters(connection, who.user);
     connection->pid = sql_session_pid(connection->session);
     co_set_name("sql_session", connection->pid);
+    sql_session_set_cancel_key(connection->session, connection->cancel_key);
     pg_put_backend_key(&connection->out, connection->pid, connection->cancel_key);
     pg_put_ready(&connection->out, sql_session_transaction_status(connection->session));
     connection->started = true;

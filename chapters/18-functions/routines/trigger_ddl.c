@@ -3,6 +3,7 @@
  * A trigger is part of its table's descriptor, so each of these raises the table's fence. */
 #include <stdlib.h>
 
+#include "feature_level.h"
 #include "routine_statements.h"
 #include "sql_ast_walk.h"
 #include "sql_datetime.h"
@@ -36,7 +37,9 @@ static enum status replace_columns(struct arena *arena, const char *text, replac
     sql_lexer_init(&lexer, arena, slice_of_string(text));
     for (;; record = dot, dot = token) {
         const char *column;
-        TRY(sql_lexer_next(&lexer, &token, error));
+        do /* (new).a counts as new.a */
+            TRY(sql_lexer_next(&lexer, &token, error));
+        while (token.self == ')');
         if (token.kind == TOKEN_END) break;
         if (!is_name(&record) || dot.self != '.' || !is_name(&token)) continue;
         if (strcmp(record.name, "new") != 0 && strcmp(record.name, "old") != 0) continue;
@@ -316,16 +319,22 @@ static enum status drop_trigger(struct ddl *ddl) {
     return save_table(ddl, &table);
 }
 
+/* PostgreSQL enforces foreign keys with triggers, so ALL includes them. */
+static enum status switch_references(struct ddl *ddl, bool disable, struct sql_table *table) {
+    disable &= table->foreign_key_count + table->referrer_count > 0;
+    if (disable == table->references_disabled) return STATUS_OK;
+    if (!sql_role_has(ddl->context, SQL_SUPERUSER))
+        return sql_error_set(ddl->error, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                             "must be superuser to disable or enable foreign keys");
+    table->references_disabled = disable;
+    return sql_build_require_level(ddl_build(ddl), FEATURE_LEVEL_4, "disabling foreign keys", 0,
+                                   ddl->error);
+}
+
 static enum status apply_switch(struct ddl *ddl, const struct ast_trigger_switch *action,
                                 struct sql_table *table) {
     uint32_t place = 0;
-    if (action->all && action->enabled[0] == 'D' &&
-        table->foreign_key_count + table->referrer_count > 0) {
-        (void)sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                            "disabling the foreign keys of a table is not supported");
-        sql_error_hint(ddl->error, "DISABLE TRIGGER USER disables only its triggers.");
-        return STATUS_INVALID;
-    }
+    if (action->all) TRY(switch_references(ddl, action->enabled[0] == 'D', table));
     if (action->name) TRY(find_trigger(ddl, table, action->name, &place));
     for (uint32_t i = 0; i < table->trigger_count; i++)
         if (!action->name || i == place)
@@ -338,9 +347,11 @@ static enum status switch_triggers(struct ddl *ddl) {
     struct sql_table table = {0};
     enum status status = open_table(ddl, &table);
     if (status != STATUS_OK) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    bool was_disabled = table.references_disabled;
     for (size_t i = 0; i < tree->switch_count; i++)
         TRY(apply_switch(ddl, &tree->switches[i], &table));
-    return table.trigger_count > 0 ? save_table(ddl, &table) : STATUS_OK;
+    bool changed = table.trigger_count > 0 || table.references_disabled != was_disabled;
+    return changed ? save_table(ddl, &table) : STATUS_OK;
 }
 
 const struct sql_statement_kind

@@ -228,7 +228,8 @@ static enum status arm(struct sql_trigger_write *dml, struct firing **out,
         const TriggerDescriptor *trigger = table->triggers[i];
         uint32_t events =
             trigger->events & ~(sets_a_column(dml->plan, trigger) ? 0U : SQL_ON_UPDATE);
-        if (events == 0 || !strchr("OA", trigger->enabled[0])) continue;
+        if (events == 0 || !strchr(dml->context->is_replica ? "RA" : "OA", trigger->enabled[0]))
+            continue;
         struct armed *armed = &firing->armed[firing->armed_count++];
         armed->trigger = trigger;
         armed->events = events;

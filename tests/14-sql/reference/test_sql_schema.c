@@ -164,7 +164,7 @@ SQL_TEST("4", 0, what_postgresql_would_do_and_we_cannot_is_refused_by_name) {
         "REINDEX SYSTEM cairn",
         "ALTER TABLE t CLUSTER ON i",
         "ALTER SCHEMA public RENAME TO r",
-        "SET intervalstyle = sql_standard",
+        "SET array_nulls = off",
         "SELECT * FROM json_populate_record(1, '{}')",
         "SELECT a FROM t GROUP BY DISTINCT a",
         "SELECT a FROM t TABLESAMPLE system (1)",
@@ -180,8 +180,8 @@ SQL_TEST("4", 0, a_refusal_names_what_is_left_out) {
     static const struct {
         const char *statement, *named;
     } cases[] = {
-        {"SELECT * FROM pg_cursors", "view pg_cursors"},
-        {"SELECT * FROM pg_catalog.pg_prepared_statements", "view pg_prepared_statements"},
+        {"SELECT * FROM pg_timezone_abbrevs", "view pg_timezone_abbrevs"},
+        {"SELECT * FROM pg_catalog.pg_stats", "view pg_stats"},
         {"SELECT percentile_cont(ARRAY[0.25, 0.75]) WITHIN GROUP (ORDER BY a) FROM t",
          "an array of fractions"},
         {"WITH RECURSIVE u AS (TABLE t), t AS (SELECT 1) TABLE u",

@@ -1,0 +1,77 @@
+"""Details of the protocol that drivers rely on, and the cases that PostgreSQL cannot answer for the SQL scripts."""
+import copy
+
+from cairntest.check import equal, fails, test, within
+from cairntest.pgwire import fields_of, message
+from cairntest.processes import Cluster, until
+
+
+def replies(sql, data=b""):
+    """The messages up to ReadyForQuery."""
+    sql.send(data)
+    got = []
+    while (reply := sql.receive())[0] != b"Z":
+        got.append(reply)
+    return got
+
+
+def outcome_of_cancel(cluster, key_mask=0):
+    """The errors of a statement on node 1 that waits for a lock while node 2 gets a cancel request for it."""
+    with cluster[1].connect() as waiter, cluster[1].connect() as holder:
+        holder.query("BEGIN; SELECT pg_advisory_xact_lock(1)")
+        waiter.send(message(b"Q", b"SELECT pg_advisory_xact_lock(1)\0"))
+        until("it waits", lambda: holder.query("SELECT FROM pg_stat_activity WHERE wait_event = 'advisory'").rows)
+        request = copy.copy(waiter)
+        request.port, request.key = cluster[2].port, waiter.key ^ key_mask
+        request.cancel()
+        holder.query("COMMIT")
+        return [fields_of(body)["C"] for kind, body in replies(waiter) if kind == b"E"]
+
+
+@test
+def a_cancel_request_works_through_another_node_if_it_has_the_key():
+    with Cluster() as cluster:
+        equal([], outcome_of_cancel(cluster, key_mask=1))
+        equal(["57014"], outcome_of_cancel(cluster))
+
+
+@test
+def messages_are_framed_as_by_postgresql():
+    header, row, trailer = b"PGCOPY\n\xff\r\n\0" + bytes(8), b"\0\1\0\0\0\1\1", b"\xff\xff"
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        for count, expected in (0, [header + trailer]), (2, [header + row, row, trailer]):
+            text = f"COPY (SELECT true FROM generate_series(1, {count})) TO STDOUT (FORMAT binary)\0"
+            equal(expected, [body for kind, body in replies(sql, message(b"Q", text.encode())) if kind == b"d"])
+        sql.query("BEGIN; PREPARE p AS SELECT; DECLARE c CURSOR FOR SELECT")
+        for text, kind in ("SELECT", b"T"), ("EXECUTE p", b"T"), ("FETCH c", b"T"), ("MOVE c", b"n"):
+            sql.prepare("", text)
+            equal(kind, replies(sql, message(b"D", b"S\0") + message(b"S"))[-1][0], text)
+
+
+@test
+def indexes_and_generated_columns_keep_the_default_styles():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        sql.query("CREATE TABLE t (d date, i interval, shown text GENERATED ALWAYS AS (d::text || i::text) STORED);"
+                  "CREATE UNIQUE INDEX by_text ON t ((d::text)); CREATE INDEX ON t ((i::text))")
+        sql.prepare("find", "SELECT count(*) FROM t WHERE d::text = $1")
+        sql.query("SET datestyle = German; SET intervalstyle = iso_8601")
+        for inserted in 1, 0:
+            equal(inserted, sql.query("INSERT INTO t VALUES ('2020-02-03', '1 day') ON CONFLICT ((d::text)) DO NOTHING").count)
+        equal(["1", "0"], [sql.execute("find", text).value for text in ("03.02.2020", "2020-02-03")])
+        equal("2020-02-031 day", sql.query("SELECT shown FROM t WHERE i::text = 'P1D'").value)
+        sql.query("RESET ALL")
+        equal("1", sql.execute("find", "2020-02-03").value)
+        within(str(sql.query("EXPLAIN SELECT * FROM t WHERE d::text = '2020-02-03'").rows), "by_text")
+
+
+@test
+def level_3_stores_and_sends_nothing_new_for_drivers():
+    with Cluster(flags=["--max-feature-level=3"]) as cluster, cluster[1].connect() as sql:
+        sql.query("CREATE TABLE t (id serial PRIMARY KEY, parent int REFERENCES t); ALTER TABLE t ENABLE TRIGGER ALL")
+        for text in ("ALTER TABLE t DISABLE TRIGGER ALL", "SET session_replication_role = replica", "SET datestyle = SQL",
+                     "SET intervalstyle = sql_standard", "SELECT gen_random_bytes(1)", "SELECT (old).id FROM t old",
+                     "SELECT pg_sequence_last_value('t_id_seq')", "SELECT * FROM pg_available_extensions()",
+                     "TABLE pg_prepared_statements", "TABLE pg_cursors", "SELECT TIME WITHOUT TIME ZONE '04:05'"):
+            fails("0A000", lambda: sql.query(text), "cairn cluster upgrade")
+        equal(["word"], sql.query("SELECT * FROM pg_get_keywords()").columns)
+        equal([], outcome_of_cancel(cluster))

@@ -1,0 +1,50 @@
+-- The two ways in which loaders turn off foreign keys and triggers.
+\set VERBOSITY sqlstate
+CREATE TABLE keeper (id int PRIMARY KEY);
+CREATE TABLE dog (id int PRIMARY KEY, keeper int REFERENCES keeper ON DELETE CASCADE, fired text DEFAULT '');
+CREATE FUNCTION mark() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.fired := (NEW).fired || TG_NAME; RETURN NEW; END $$;
+CREATE TRIGGER a BEFORE INSERT ON dog FOR EACH ROW WHEN ((NEW).id > 1) EXECUTE FUNCTION mark();
+CREATE TRIGGER o BEFORE INSERT ON dog FOR EACH ROW EXECUTE FUNCTION mark();
+CREATE TRIGGER r BEFORE INSERT ON dog FOR EACH ROW EXECUTE FUNCTION mark();
+ALTER TABLE dog ENABLE ALWAYS TRIGGER a, ENABLE REPLICA TRIGGER r;
+ALTER TABLE dog RENAME id TO number;
+INSERT INTO keeper VALUES (1), (2), (3);
+INSERT INTO dog VALUES (1, 1), (2, 2), (3, 3);
+BEGIN;
+SET LOCAL session_replication_role = replica;
+INSERT INTO dog VALUES (4, 9);
+DELETE FROM keeper WHERE id = 1;
+COMMIT;
+INSERT INTO dog VALUES (5, 9);
+SET session_replication_role = replica;
+ALTER TABLE dog ADD FOREIGN KEY (keeper) REFERENCES keeper;
+SET session_replication_role = local;
+INSERT INTO dog VALUES (5, 9);
+SET session_replication_role = other;
+RESET session_replication_role;
+
+ALTER TABLE dog DISABLE TRIGGER ALL;
+INSERT INTO dog VALUES (6, 9);
+DELETE FROM keeper WHERE id = 2;
+ALTER TABLE dog ADD FOREIGN KEY (keeper) REFERENCES keeper;
+ALTER TABLE dog ALTER number TYPE bigint;
+ALTER TABLE dog ENABLE TRIGGER USER;
+INSERT INTO dog VALUES (7, 9);
+ALTER TABLE dog ENABLE TRIGGER ALL;
+INSERT INTO dog VALUES (8, 9);
+BEGIN;
+ALTER TABLE keeper DISABLE TRIGGER ALL;
+DELETE FROM keeper;
+ALTER TABLE keeper ENABLE TRIGGER ALL;
+COMMIT;
+SELECT * FROM dog ORDER BY 1;
+
+CREATE ROLE dog_owner;
+ALTER TABLE dog OWNER TO dog_owner;
+SET ROLE dog_owner;
+SET session_replication_role = replica;
+ALTER TABLE dog DISABLE TRIGGER ALL;
+ALTER TABLE dog DISABLE TRIGGER USER;
+RESET ROLE;
+DROP TABLE dog;
+DROP ROLE dog_owner;
