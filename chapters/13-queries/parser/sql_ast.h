@@ -630,6 +630,7 @@ enum ast_access { AST_ACCESS_DEFAULT, AST_READ_WRITE, AST_READ_ONLY };
 struct ast_transaction {
     enum ast_isolation isolation;
     enum ast_access access;
+    bool deferrable, not_deferrable;
     bool start;            /* START TRANSACTION rather than BEGIN: another command tag */
     bool chain;            /* AND CHAIN */
     const char *savepoint; /* SAVEPOINT, ROLLBACK TO, RELEASE: its name */
@@ -691,12 +692,12 @@ enum ast_table_lock {
     AST_LOCK_ACCESS_EXCLUSIVE
 };
 
-/* VACUUM, ANALYZE, LOCK TABLE. */
+/* VACUUM, ANALYZE, LOCK TABLE, SET CONSTRAINTS. */
 struct ast_tables {
     const char *command;
     bool analyze;
     enum ast_table_lock mode;
-    bool nowait;
+    bool nowait, deferred;
     struct ast_relation *items; /* none: all */
     size_t count;
 };
@@ -839,7 +840,6 @@ struct ast_statement {
             const void *tree;
         } plugin;
         uint64_t job_id;
-        bool deferred;    /* SET CONSTRAINTS ALL DEFERRED, else IMMEDIATE */
         bool discard_all; /* else PLANS, SEQUENCES or TEMP, of which there is nothing to discard */
     };
 };

@@ -37,8 +37,11 @@ static bool transaction_mode(struct parser *parser, struct ast_transaction *tran
     } else if (parser_at(parser, KW_NOT)) {
         parser_advance(parser);
         parser_expect(parser, KW_DEFERRABLE);
+        transaction->not_deferrable = true;
+    } else if (parser_accept(parser, KW_DEFERRABLE)) {
+        transaction->deferrable = true;
     } else {
-        return parser_accept(parser, KW_DEFERRABLE) || parser_accept_as_of(parser);
+        return parser_accept_as_of(parser);
     }
     return true;
 }
@@ -269,6 +272,18 @@ const struct ast_variable *parser_stored_setting(struct parser *parser) {
     return variable;
 }
 
+static void set_constraints(struct parser *parser, struct ast_statement *statement) {
+    struct ast_tables *names = ARENA_NEW(parser->arena, struct ast_tables);
+    statement->kind = AST_SET_CONSTRAINTS;
+    statement->tables = names;
+    for (bool more = !parser_accept(parser, KW_ALL); more; more = parser_accept_self(parser, ',')) {
+        names->items = parser_grow(parser, names->items, names->count, sizeof(*names->items));
+        names->items[names->count++] = parser_relation(parser);
+    }
+    names->deferred = parser_accept(parser, KW_DEFERRED);
+    if (!names->deferred) parser_expect(parser, KW_IMMEDIATE);
+}
+
 static void set_statement(struct parser *parser, struct ast_statement *statement) {
     parser_advance(parser);
     if (parser_at(parser, KW_TRANSACTION)) {
@@ -289,11 +304,7 @@ static void set_statement(struct parser *parser, struct ast_statement *statement
         return;
     }
     if (parser_accept(parser, KW_CONSTRAINTS)) {
-        statement->kind = AST_SET_CONSTRAINTS;
-        if (!parser_accept(parser, KW_ALL))
-            parser_refuse(parser, parser_position(parser), "SET CONSTRAINTS of some is");
-        statement->deferred = parser_accept(parser, KW_DEFERRED);
-        if (!statement->deferred) parser_expect(parser, KW_IMMEDIATE);
+        set_constraints(parser, statement);
         return;
     }
     struct ast_variable *variable = variable_node(parser, statement, AST_SET);

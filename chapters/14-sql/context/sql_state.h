@@ -114,6 +114,7 @@ enum transaction_state { TRANSACTION_IDLE, TRANSACTION_OPEN, TRANSACTION_FAILED 
 struct sql_modes {
     enum ast_isolation isolation;
     bool read_only;
+    bool deferrable; /* only reported */
 };
 
 #endif

@@ -13,6 +13,7 @@
 #include "sql_inner.h"
 #include "sql_parser.h"
 #include "sql_placement.h"
+#include "sql_references.h"
 #include "sql_row_rules.h"
 #include "sql_run.h"
 #include "sql_system.h"
@@ -85,6 +86,7 @@ static enum status add_foreign_keys(struct alter *alter, const struct sql_table 
     TRY(sql_catalog_view_read_id(ddl->catalog, table->id, &alter->table, ddl->error));
     for (uint32_t i = before->foreign_key_count; i < table->foreign_key_count; i++) {
         const struct sql_foreign_key *key = &table->foreign_keys[i];
+        sql_references_reset_mode(ddl->context, table->id, key->name);
         if (!key->not_valid && !leave_to_job(alter)) TRY(ddl_check_foreign_key(ddl, table, key));
     }
     return STATUS_OK;

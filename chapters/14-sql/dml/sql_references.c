@@ -10,39 +10,12 @@
 #include "sql_inner.h"
 #include "sql_keys.h"
 #include "sql_lexer.h"
-#include "sql_row_store.h"
+#include "sql_references_internal.h"
 #include "sql_write_scope.h"
 #include "txn_locks.h"
 #include "txn_predicate.h"
 
 enum { KEYS_AT_ONCE = 500 };
-
-/* One foreign key, seen from one of its sides. */
-struct reference {
-    const struct sql_foreign_key *key;
-    const struct sql_table *child, *parent;
-    bool from_parent; /* the written rows are those referred to */
-    uint32_t *places; /* of the key's columns in the written table */
-    /* each once: keys; of parents: as they were, then as they are now */
-    struct sql_row_store rows;
-    struct sql_row_index index;
-    bool updated; /* parents have other keys; else they are gone */
-    bool deferred;
-    bool whole_table;           /* all children are checked, and `rows` stays empty */
-    struct sql_row_store moved; /* keys that parents have left or taken, if children follow them */
-    struct sql_row_index moved_index;
-    bool chained; /* a parent took a key before another one had left it */
-};
-
-struct sql_references {
-    struct sql_references *next;
-    struct arena arena;
-    struct arena keys; /* of the items' row stores */
-    struct sql_catalog_pins pins;
-    struct reference *items;
-    size_t count;
-    struct sql_queued_work work; /* in place of items; or zero-filled */
-};
 
 static void free_references(struct sql_references *references) {
     if (references == NULL) return;
@@ -53,7 +26,7 @@ static void free_references(struct sql_references *references) {
     mem_free(references);
 }
 
-static void free_list(struct sql_references **list) {
+void references_free_list(struct sql_references **list) {
     while (*list != NULL) {
         struct sql_references *first = *list;
         *list = first->next;
@@ -87,9 +60,7 @@ static void add_reference(struct sql_context *context, struct sql_references *re
         item->places[i] = place_of(written, ids[i]);
     for (uint32_t i = 0; i < width; i++)
         types[i] = written->columns[item->places[i % key->column_count]].type.type;
-    item->deferred = context->deferral.mode == CONSTRAINTS_AS_DECLARED
-                         ? key->deferred
-                         : key->deferrable && context->deferral.mode == CONSTRAINTS_DEFERRED;
+    item->deferred = references_is_deferred(context, item);
     sql_row_store_init(&item->rows, &references->keys, types, width);
     sql_row_index_init(&item->index, &references->keys);
     sql_row_store_init(&item->moved, &references->keys, types, key->column_count);
@@ -626,12 +597,6 @@ static void append(struct sql_references **list, struct sql_references *referenc
     *list = references;
 }
 
-/* Where the list of the deferred goes on behind `one`; NULL: where it begins. */
-static struct sql_references **deferred_behind(struct sql_context *context,
-                                               struct sql_references *one) {
-    return one ? &one->next : &context->deferred;
-}
-
 void sql_references_add(struct sql_context *context, struct sql_references *references) {
     if (references != NULL) append(&context->frame.references, references);
 }
@@ -652,20 +617,19 @@ enum status sql_references_settle(struct sql_context *context, enum status statu
         first->next = NULL;
         status = settle_one(context, first, &deferred, error);
         if (deferred && status == STATUS_OK) {
-            append(deferred_behind(context, context->deferral.last), first);
-            context->deferral.last = first;
+            references_defer(context, first);
         } else {
             free_references(first);
         }
     }
-    free_list(&context->frame.references);
+    references_free_list(&context->frame.references);
     return status;
 }
 
 /* The transaction may have given tables and columns other names since, and their old ones to
  * others. A key that it has dropped asks for nothing; one that it has made anew was checked. */
-static enum status settle_late(struct sql_context *context, struct reference item,
-                               struct sql_error *error) {
+enum status references_settle_late(struct sql_context *context, struct reference item,
+                                   struct sql_error *error) {
     if (!context->catalog.changed) return settle_item(context, &item, error);
     enum status status =
         sql_catalog_view_find_id(&context->catalog, item.child->id, &item.child, error);
@@ -676,42 +640,4 @@ static enum status settle_late(struct sql_context *context, struct reference ite
         return settle_item(context, &item, error);
     }
     return STATUS_OK;
-}
-
-enum status sql_references_settle_deferred(struct sql_context *context, struct sql_error *error) {
-    struct sql_deferral *deferral = &context->deferral;
-    for (struct sql_references *at = *deferred_behind(context, deferral->checked); at;
-         at = at->next) {
-        struct sql_catalog_pins *outer = context->catalog.pins;
-        enum status status = STATUS_OK;
-        context->catalog.pins = &at->pins;
-        for (size_t i = 0; i < at->count && status == STATUS_OK; i++)
-            status = settle_late(context, at->items[i], error);
-        context->catalog.pins = outer;
-        TRY(status);
-    }
-    deferral->checked = deferral->last;
-    if (context->savepoint_count == 0 && !context->frame.outer) /* no undo mark points into it */
-        sql_references_go_back(context, (struct sql_deferral){.mode = deferral->mode});
-    return STATUS_OK;
-}
-
-bool sql_references_wait(const struct sql_context *context, uint64_t table_id) {
-    const struct sql_references *checked = context->deferral.checked;
-    const struct sql_references *at = checked ? checked->next : context->deferred;
-    for (; at; at = at->next) {
-        const struct reference *any = &at->items[0]; /* all are of one written table */
-        if ((any->from_parent ? any->parent : any->child)->id == table_id) return true;
-    }
-    return false;
-}
-
-void sql_references_go_back(struct sql_context *context, struct sql_deferral to) {
-    free_list(deferred_behind(context, to.last));
-    context->deferral = to;
-}
-
-void sql_references_forget(struct sql_context *context) {
-    free_list(&context->frame.references);
-    sql_references_go_back(context, (struct sql_deferral){0});
 }

@@ -52,6 +52,12 @@ enum status sql_references_settle(struct sql_context *context, enum status statu
 /* What was deferred: before the commit, or by SET CONSTRAINTS. 23503. */
 enum status sql_references_settle_deferred(struct sql_context *context,
                                            struct sql_error *error) MUST_CHECK;
+/* SET CONSTRAINTS for one key of a table, or for all keys if `name` is NULL. 23503. */
+enum status sql_references_set_mode(struct sql_context *context, uint64_t child_id,
+                                    const char *name, bool deferred,
+                                    struct sql_error *error) MUST_CHECK;
+/* For a new key, which must not inherit the mode of a dropped key of the same name. */
+void sql_references_reset_mode(struct sql_context *context, uint64_t child_id, const char *name);
 /* Is something deferred that was written to this table? */
 bool sql_references_wait(const struct sql_context *context, uint64_t table_id);
 /* Do they link the same columns to the same parent? */

@@ -15,9 +15,9 @@
 #include "sql_system_globals.h"
 
 static const struct system_schema *const system_schemas[] = {
-    &system_relations,      &system_sequences, &system_depend,    &system_types,
-    &system_server,         &system_globals,   &system_enums,     &system_extensions,
-    &system_standard_empty, &system_activity,  &system_locks,     &system_privileges,
+    &system_relations,      &system_sequences, &system_depend,     &system_types,
+    &system_server,         &system_globals,   &system_enums,      &system_extensions,
+    &system_standard_empty, &system_activity,  &system_locks,      &system_privileges,
     &system_views,          &system_standard,  &system_statistics, &system_session};
 
 /* ---- descriptors ----------------------------------------------------------------------------- */

@@ -73,6 +73,7 @@ enum status sql_modes_set(struct sql_session *session, const struct ast_transact
         return sql_error_set(error, SQLSTATE_ACTIVE_TRANSACTION,
                              "transaction read-write mode must be set before any query");
     }
+    if (modes->deferrable || modes->not_deferrable) context->modes.deferrable = modes->deferrable;
     if (other) context->modes.isolation = modes->isolation;
     if (modes->access != AST_ACCESS_DEFAULT)
         context->modes.read_only = modes->access == AST_READ_ONLY;
@@ -119,6 +120,10 @@ static bool is_read_only(const char *setting) {
     return strstr(setting, "transaction_read_only") != NULL;
 }
 
+static bool is_deferrable(const char *setting) {
+    return strstr(setting, "transaction_deferrable") != NULL;
+}
+
 static enum ast_isolation find_level(const char *value) {
     for (size_t i = AST_READ_UNCOMMITTED; i < ARRAY_LEN(levels); i++)
         if (strcasecmp(levels[i], value) == 0) return (enum ast_isolation)i;
@@ -140,6 +145,8 @@ static struct ast_transaction parse(const char *setting, const char *value) {
     struct ast_transaction modes = {0};
     if (is_isolation(setting)) modes.isolation = find_level(value);
     if (is_read_only(setting)) modes.access = find_access(value);
+    modes.deferrable = is_deferrable(setting) && strcmp(value, "on") == 0;
+    modes.not_deferrable = is_deferrable(setting) && !modes.deferrable;
     return modes;
 }
 
@@ -171,6 +178,7 @@ enum status sql_modes_set_named(struct sql_session *session, const char *setting
 const char *sql_modes_show(const struct sql_session *session, const char *setting) {
     const struct sql_modes *modes = sql_modes_current(&session->context);
     if (is_isolation(setting)) return levels[modes->isolation];
+    if (is_deferrable(setting)) return modes->deferrable ? "on" : "off";
     return sql_modes_forbid_writes(&session->context) ? "on" : "off";
 }
 
@@ -184,10 +192,13 @@ void sql_modes_default_changed(struct sql_session *session, const char *setting,
         context->default_modes.isolation = modes.isolation;
     if (modes.access != AST_ACCESS_DEFAULT)
         context->default_modes.read_only = modes.access == AST_READ_ONLY;
+    if (is_deferrable(setting)) context->default_modes.deferrable = modes.deferrable;
     /* Outside a block and before any query, the modes that nobody has set follow the defaults. */
     if (context->state != TRANSACTION_IDLE || session->queried) return;
     if (context->modes.isolation == old.isolation)
         context->modes.isolation = context->default_modes.isolation;
+    if (context->modes.deferrable == old.deferrable)
+        context->modes.deferrable = context->default_modes.deferrable;
     if (context->modes.read_only == old.read_only)
         context->modes.read_only = context->default_modes.read_only;
     sql_modes_apply(session);
@@ -205,6 +216,9 @@ enum status sql_modes_set_default(struct sql_session *session, const struct ast_
                                   struct sql_error *error) {
     if (modes->isolation != AST_ISOLATION_DEFAULT)
         TRY(set_default(session, "default_transaction_isolation", levels[modes->isolation], error));
+    if (modes->deferrable || modes->not_deferrable)
+        TRY(set_default(session, "default_transaction_deferrable", modes->deferrable ? "on" : "off",
+                        error));
     if (modes->access == AST_ACCESS_DEFAULT) return STATUS_OK;
     return set_default(session, "default_transaction_read_only",
                        modes->access == AST_READ_ONLY ? "on" : "off", error);

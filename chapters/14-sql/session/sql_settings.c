@@ -114,6 +114,7 @@ static const struct setting settings[] = {
     {"statement_timeout", "0", .type = sql_setting_duration},
     {"TimeZone", "UTC", .reported = true, .type = sql_setting_zone},
     {"trace_statements", "off", .type = sql_setting_boolean},
+    {"transaction_deferrable", NULL, .type = sql_setting_boolean},
     {"transaction_isolation", NULL, .type = NULL},
     {"transaction_read_only", NULL, .type = NULL},
     {"transaction_timeout", "0", .type = sql_setting_duration},

@@ -20,7 +20,7 @@
 #include "sql_sequences.h"
 #include "sql_settings.h"
 #include "sql_sweep.h"
-#include "sql_system.h"
+#include "sql_system_internal.h"
 #include "sql_transaction.h"
 
 /* ---- rows of text ---------------------------------------------------------------------------- */
@@ -341,11 +341,45 @@ enum status sql_command_create_index(struct sql_command *command) {
     return sql_create_index(context, command->request, command->error);
 }
 
+/* Sets the mode of all constraints of that name in one schema. */
+static enum status set_constraints_in(struct sql_command *command, const char *schema,
+                                      const char *name, bool *found) {
+    struct sql_context *context = &command->session->context;
+    bool deferred = command->statement->tables->deferred;
+    struct sql_system *system;
+    TRY(system_for(context, &(struct system_lookup){.scope = SYSTEM_ALL}, &system, command->error));
+    for (size_t i = 0; i < system->constraint_count; i++) {
+        const struct system_constraint *constraint = &system->constraints[i];
+        if (strcmp(constraint->name, name) != 0 || strcmp(constraint->table->schema, schema) != 0)
+            continue;
+        *found = true;
+        if (constraint->key && constraint->key->deferrable)
+            TRY(sql_references_set_mode(context, constraint->table->id, name, deferred,
+                                        command->error));
+        else if (deferred)
+            return sql_error_set(command->error, SQLSTATE_WRONG_OBJECT_TYPE,
+                                 "constraint \"%s\" is not deferrable", name);
+    }
+    return STATUS_OK;
+}
+
 enum status sql_command_set_constraints(struct sql_command *command) {
     struct sql_context *context = &command->session->context;
-    bool deferred = command->statement->deferred;
-    context->deferral.mode = deferred ? CONSTRAINTS_DEFERRED : CONSTRAINTS_IMMEDIATE;
-    return deferred ? STATUS_OK : sql_references_settle_deferred(context, command->error);
+    const struct ast_tables *names = command->statement->tables;
+    if (names->count == 0)
+        return sql_references_set_mode(context, 0, NULL, names->deferred, command->error);
+    for (size_t i = 0; i < names->count; i++) {
+        const struct ast_relation *name = &names->items[i];
+        const char *const written[] = {name->schema, NULL};
+        bool found = false;
+        for (const char *const *at = name->schema ? written : context->path.names; *at && !found;
+             at++)
+            TRY(set_constraints_in(command, *at, name->name, &found));
+        if (!found)
+            return sql_error_set(command->error, SQLSTATE_UNDEFINED_OBJECT,
+                                 "constraint \"%s\" does not exist", name->name);
+    }
+    return STATUS_OK;
 }
 
 /* Without a plug-in LISTEN is refused, so there is never a subscription to end. */

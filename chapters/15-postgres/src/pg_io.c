@@ -109,10 +109,18 @@ static bool stopped(const struct pg_connection *connection) {
     return connection->copy == PG_COPY_IN && is_cancelled(connection);
 }
 
+/* The replies to a pipeline are held until Sync, Flush or an error, as drivers expect. */
+static bool holds_replies(const struct pg_connection *connection) {
+    if (connection->message.len == 0 || connection->skip_to_sync || connection->copy != PG_NO_COPY)
+        return false;
+    uint8_t last = connection->message.data[0];
+    return last == PG_PARSE || last == PG_BIND || last == PG_DESCRIBE || last == PG_EXECUTE;
+}
+
 /* Waits until more than `have` bytes are unread; they will have to grow to `need`. Returns early if
  * the session interrupts. */
 static enum status await_input(struct pg_connection *connection, size_t have, size_t need) {
-    pg_flush(connection);
+    if (!holds_replies(connection)) pg_flush(connection);
     if (need > connection->read_limit) {
         connection->read_limit = need;
         stream_set_read_limit(connection->stream, need);

@@ -328,8 +328,12 @@ static enum status run_dynamic(struct pl_frame *frame, const struct pl_statement
         TRY(pl_evaluate(frame, statement->args[i].value, &values[i]));
         oids[i] = sql_type_oid(values[i].type);
     }
-    TRY(sql_session_parse(sql_session_of(frame->context), scratch, text.text, &script,
-                          frame->error));
+    struct sql_client_text client_text = frame->context->client_text;
+    frame->context->client_text.converter = NULL; /* the text is in UTF-8 already */
+    enum status parsed = sql_session_parse(sql_session_of(frame->context), scratch, text.text,
+                                           &script, frame->error);
+    frame->context->client_text = client_text;
+    TRY(parsed);
     for (size_t i = 0; i < script.count; i++) {
         struct sql_prepared *prepared = sql_prepared_new(frame->context, scratch->budget, "");
         prepared->statement = script.statements[i];

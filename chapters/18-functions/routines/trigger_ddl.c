@@ -9,6 +9,7 @@
 #include "sql_datetime.h"
 #include "sql_lexer.h"
 #include "sql_plugin_api.h"
+#include "sql_roles.h"
 #include "trigger.h"
 
 #define INVALID_DEFINITION "42P17"

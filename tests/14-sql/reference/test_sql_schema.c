@@ -190,7 +190,7 @@ SQL_TEST("4", 0, a_refusal_names_what_is_left_out) {
         {"ALTER TABLE t ALTER a SET STORAGE PLAIN", "SET STORAGE"},
         {"ALTER INDEX t_pkey SET TABLESPACE x", "ALTER INDEX ... SET"},
         {"CREATE TABLE u (a int REFERENCES t MATCH FULL)", "MATCH FULL"},
-        {"SET CONSTRAINTS c IMMEDIATE", "SET CONSTRAINTS"},
+        {"CREATE INDEX ON t (a) TABLESPACE x", "TABLESPACE"},
         {"UPDATE t SET b[1] = 1", "a part of a column"},
         {"SELECT (SELECT mode() WITHIN GROUP (ORDER BY b)) FROM t", "of an outer query"},
         {"SELECT jsonb_each('{}')", "several columns"},

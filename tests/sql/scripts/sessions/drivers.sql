@@ -25,3 +25,12 @@ SELECT name, rtrim(statement, ';'), is_holdable, is_binary, is_scrollable FROM p
 COMMIT;
 SELECT name FROM pg_cursors;
 SELECT DISTINCT ON (a) a FROM (VALUES (NULL), (2), (1), (2)) v(a);
+CREATE INDEX ON invite (token) TABLESPACE "pg_default" WHERE id > 0;
+BEGIN READ ONLY, DEFERRABLE;
+SHOW transaction_deferrable;
+COMMIT;
+SHOW transaction_deferrable;
+-- The text of EXECUTE does not come from the client, so it is not converted.
+CREATE FUNCTION euro() RETURNS int LANGUAGE plpgsql AS $$ DECLARE n int; BEGIN EXECUTE format('SELECT ascii(%L)', chr(8364)) INTO n; RETURN n; END $$;
+SET client_encoding = 'LATIN9';
+SELECT euro();

@@ -1,0 +1,45 @@
+/* sql_references_internal.h - what sql_references.c and sql_references_deferred.c share. */
+#ifndef CAIRN_SQL_REFERENCES_INTERNAL_H
+#define CAIRN_SQL_REFERENCES_INTERNAL_H
+
+#include "sql_references.h"
+#include "sql_row_store.h"
+
+/* One foreign key, seen from one of its sides. */
+struct reference {
+    const struct sql_foreign_key *key;
+    const struct sql_table *child, *parent;
+    bool from_parent; /* the written rows are those referred to */
+    uint32_t *places; /* of the key's columns in the written table */
+    /* each once: keys; of parents: as they were, then as they are now */
+    struct sql_row_store rows;
+    struct sql_row_index index;
+    bool updated; /* parents have other keys; else they are gone */
+    bool deferred;
+    bool whole_table;           /* all children are checked, and `rows` stays empty */
+    struct sql_row_store moved; /* keys that parents have left or taken, if children follow them */
+    struct sql_row_index moved_index;
+    bool chained; /* a parent took a key before another one had left it */
+};
+
+struct sql_references {
+    struct sql_references *next;
+    struct arena arena;
+    struct arena keys; /* of the items' row stores */
+    struct sql_catalog_pins pins;
+    struct reference *items;
+    size_t count;
+    struct sql_queued_work work;  /* in place of items; or zero-filled */
+    const struct key_mode *modes; /* once it is deferred: those set until then, newest first */
+};
+
+void references_free_list(struct sql_references **list);
+/* Checks a deferred key. May suspend. 23503. */
+enum status references_settle_late(struct sql_context *context, struct reference item,
+                                   struct sql_error *error) MUST_CHECK;
+
+bool references_is_deferred(const struct sql_context *context, const struct reference *item);
+/* Appends to the transaction's list, which takes ownership. */
+void references_defer(struct sql_context *context, struct sql_references *references);
+
+#endif
