@@ -38,7 +38,7 @@ enum status bind_kept_text(const struct binder *binder, const struct sql_table *
 
 enum status bind_check_syntax(struct binder *binder, const struct ast_expr *expr) {
     const struct sql_expansions *expansions = binder->build->expansions;
-    /* A rule loses its qualifiers, which is not implemented for (old).a. */
+    /* A rule is stored without qualifiers, and those of (old).a cannot be removed. */
     if (expr->kind == AST_COLUMN && expansions && expansions->of_rule)
         return sql_error_set_at(binder->error, expr->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
                                 "selecting a field of a value is not supported here");
