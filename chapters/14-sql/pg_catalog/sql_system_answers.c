@@ -14,9 +14,10 @@
 
 /* ---- indexes --------------------------------------------------------------------------------- */
 
-static void put_index_column(struct buf *out, const struct sql_table *table,
-                             const struct sql_index_column *stored, bool pretty) {
-    struct sql_index_column column = sql_index_declared(stored);
+static void put_index_column(struct buf *out, struct sql_system *system,
+                             const struct sql_table *table, const struct sql_index_column *stored,
+                             bool pretty) {
+    struct sql_index_column column = system_index_column(system, table, stored);
     sql_explain_index_column(table, &column, pretty, out);
 }
 
@@ -61,9 +62,8 @@ static void put_options(struct buf *out, const struct sql_index *index) {
 }
 
 /* qualified: also the schema of a table that is found without. */
-static void put_index(struct buf *out, const struct sql_system *system,
-                      const struct sql_table *table, const struct sql_index *index, bool pretty,
-                      bool qualified) {
+static void put_index(struct buf *out, struct sql_system *system, const struct sql_table *table,
+                      const struct sql_index *index, bool pretty, bool qualified) {
     buf_printf(out, "CREATE %sINDEX ", index->unique ? "UNIQUE " : "");
     sql_put_identifier(out, index->name);
     buf_append_string(out, " ON ");
@@ -71,7 +71,7 @@ static void put_index(struct buf *out, const struct sql_system *system,
     buf_printf(out, " USING %s (", sql_index_methods[index->method].name);
     for (uint32_t i = 0; i < index->column_count; i++) {
         if (i > 0) buf_append_string(out, ", ");
-        put_index_column(out, table, &index->columns[i], pretty);
+        put_index_column(out, system, table, &index->columns[i], pretty);
         put_collation(out, &index->columns[i]);
         put_operator_class(out, system, index->columns[i].operator_class);
         put_order(out, &index->columns[i]);
@@ -140,7 +140,7 @@ static bool answer_index(const struct question *question, struct buf *out) {
         put_index(out, question->system, table, &shown, pretty,
                   !pretty || !system_is_visible(question->system, table->schema, table->name));
     } else if (column <= index->column_count) {
-        put_index_column(out, table, &index->columns[column - 1], pretty);
+        put_index_column(out, question->system, table, &index->columns[column - 1], pretty);
     } else if (column <= index->column_count + index->included_count) {
         sql_put_identifier(out,
                            table->columns[index->included[column - index->column_count - 1]].name);
@@ -228,7 +228,7 @@ static bool answer_constraint(const struct question *question, struct buf *out) 
                                                        : "UNIQUE (");
     for (uint32_t i = 0; i < index->column_count; i++) {
         if (i > 0) buf_append_string(out, ", ");
-        put_index_column(out, constraint->table, &index->columns[i], true);
+        put_index_column(out, question->system, constraint->table, &index->columns[i], true);
     }
     buf_append_byte(out, ')');
     put_included(out, constraint->table, index);

@@ -3,6 +3,7 @@
  * Schema tools compare that form with what they wrote. A descriptor's own bound expressions do not
  * serve, because their constants are folded. */
 #include "sql_binder.h"
+#include "sql_index_method.h"
 #include "sql_system_internal.h"
 
 static bool unqualify(void *arg, struct sql_expr *node) {
@@ -66,4 +67,13 @@ const struct sql_expr *system_condition(struct sql_system *system, const struct 
                                         const char *text, const struct sql_expr *bound) {
     const struct sql_expr *shown = system_definition(system, table, text, SQL_TYPED(SQL_BOOL));
     return shown ? shown : bound;
+}
+
+struct sql_index_column system_index_column(struct sql_system *system,
+                                            const struct sql_table *table,
+                                            const struct sql_index_column *stored) {
+    struct sql_index_column column = sql_index_declared(stored);
+    const struct sql_expr *shown = system_definition(system, table, column.expression, column.type);
+    if (shown) column.bound = shown;
+    return column;
 }

@@ -144,6 +144,10 @@ struct sql_expr *system_definition(struct sql_system *system, const struct sql_t
 /* The same for a CHECK or an index predicate, with `bound` in place of NULL. */
 const struct sql_expr *system_condition(struct sql_system *system, const struct sql_table *table,
                                         const char *text, const struct sql_expr *bound);
+/* As sql_index_declared, with such an expression. */
+struct sql_index_column system_index_column(struct sql_system *system,
+                                            const struct sql_table *table,
+                                            const struct sql_index_column *stored);
 
 /* ---- making rows ----------------------------------------------------------------------------- */
 

@@ -245,10 +245,13 @@ static uint32_t column_number(const struct sql_table *table,
 }
 
 /* Expressions of an index, joined; NULL if it has columns only. */
-static const char *expressions(struct arena *arena, const struct sql_index *index) {
+static const char *expressions(struct sql_system *system, const struct sql_table *table,
+                               const struct sql_index *index) {
+    struct arena *arena = &system->arena;
     const char *joined = NULL;
     for (uint32_t i = 0; i < index->column_count; i++) {
-        const char *one = sql_expr_text(arena, sql_index_declared(&index->columns[i]).bound);
+        const char *one =
+            sql_expr_text(arena, system_index_column(system, table, &index->columns[i]).bound);
         if (one == NULL) continue;
         joined = joined == NULL ? one : arena_printf(arena, "%s, %s", joined, one);
     }
@@ -287,7 +290,8 @@ static void add_index(struct system_rows *rows, const struct system_relation *re
         number(index->column_count + index->included_count), number(index->column_count),
         truth(index->unique), truth(index->nulls_not_distinct),
         truth(index->id == SQL_PRIMARY_INDEX_ID), truth(index->state == SQL_PUBLIC), truth(true),
-        text(keys), text(collations), text(classes), text(orders), text(expressions(arena, index)),
+        text(keys), text(collations), text(classes), text(orders),
+        text(expressions(rows->system, table, index)),
         text(sql_expr_text(arena, system_condition(rows->system, table, index->predicate,
                                                    sql_index_predicate(index)))));
 }

@@ -164,6 +164,8 @@ CREATE INDEX shown_i1 ON shown (i) WHERE v IN ('a', 'b') AND NOT ok;
 CREATE INDEX shown_i2 ON shown (i) WHERE ok;
 CREATE INDEX shown_i3 ON shown (lower(v)) WHERE n > 0 OR s <> '';
 CREATE INDEX shown_i4 ON shown (coalesce(v, ''), (i + 1), (j ->> 'a'), (ts::date));
+CREATE INDEX shown_i5 ON shown (coalesce(b, 0), (i + ('ok'::shown_mood IS NULL)::int));
+CREATE INDEX shown_i6 ON shown USING hash ((n * 2));
 SELECT conname, pg_get_constraintdef(oid) FROM pg_constraint WHERE conname LIKE 'shown%' ORDER BY 1;
 SELECT conname, pg_get_constraintdef(oid, true) FROM pg_constraint WHERE conname LIKE 'shown%' ORDER BY 1;
 SELECT column_name, column_default FROM information_schema.columns WHERE table_name = 'shown_defaults' ORDER BY ordinal_position;
