@@ -232,7 +232,7 @@ const struct cli_command cli_commands[] = {
      "FILE was written by etcdctl snapshot save from a Cairn cluster. The target cluster must be\n"
      "running and must never have stored an etcd key. An interrupted restore can be repeated.\n",
      CONNECT_FLAGS, NULL},
-    {"migrate", NULL, "OLD NEW CAIRND", cli_migrate, "Copy the data of release 94d2ae3",
+    {"migrate", NULL, "OLD NEW CAIRND", cli_migrate, "Copy the data of release 0.1",
      "OLD is the data directory of a stopped node, or a directory that holds those of a cluster.\n"
      "It is not modified. NEW is created with the same layout. CAIRND is the old server binary;\n"
      "make migrate FROM=OLD DIR=NEW builds it and runs this command.\n",

@@ -25,7 +25,7 @@ static enum status check_role(const struct cairn_node *node, struct error *error
         return node_check_role(state->node_id, state->gateway, options->gateway, error);
     if (!options->gateway || options->join_count > 0) return STATUS_OK;
     return error_set(error, STATUS_INVALID,
-                     "%s belongs to no cluster yet, and a gateway node cannot found one: give it "
+                     "%s belongs to no cluster yet, and a gateway node cannot create one: give it "
                      "--join=HOST:PORT",
                      options->data_dir);
 }
@@ -43,7 +43,7 @@ static enum status choose_id(const struct cairn_node *node, uint64_t *out, struc
                  options->data_dir);
     else if (!options->found)
         return error_set(error, STATUS_INVALID,
-                         "%s belongs to no cluster yet: found one with --found, or join one with "
+                         "%s belongs to no cluster yet: create one with --found, or join one with "
                          "--join=HOST:PORT of any of its nodes",
                          options->data_dir);
     if (*out == 0) *out = state->node_id;

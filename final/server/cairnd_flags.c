@@ -240,7 +240,7 @@ const struct cairnd_flag cairnd_flag_table[] = {
      .forwarded = true},
     {"range-load", "N",
      "with more than 3 nodes, split ranges that sustain N requests per second; 0 disables this"
-     " (10000)",
+     " (1000)",
      .set = set_range_load, .forwarded = true},
     {"leaders-apart", NULL, "disable the automatic placement of leaders",
      SWITCH(node.leaders_apart), .forwarded = true},

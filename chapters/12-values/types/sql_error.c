@@ -195,8 +195,8 @@ enum status sql_error_from(struct sql_error *error, const struct error *lower) {
     if (strcmp(text, status_text(STATUS_OUTDATED)) == 0) {
         (void)sql_error_set(error, SQLSTATE_SERIALIZATION_FAILURE,
                             "could not serialize access due to a concurrent schema change");
-        sql_error_detail(error, "A table that this transaction uses was altered, indexed, "
-                                "analyzed, truncated or dropped.");
+        sql_error_detail(error, "The definition or the privileges of a table that this "
+                                "transaction uses have changed.");
         sql_error_hint(error, "The transaction might succeed if retried.");
         return lower->status;
     }

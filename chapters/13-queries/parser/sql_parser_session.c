@@ -413,7 +413,7 @@ static void explain_option(struct parser *parser, struct ast_explain *explain) {
     } else if (strcmp(name, "format") == 0) {
         const char *format = variable_value(parser);
         if (!parser_failed(parser) && strcmp(format, "text") != 0) {
-            parser_refuse(parser, position, "EXPLAIN in another format than TEXT is");
+            parser_refuse(parser, position, "EXPLAIN in a format other than TEXT is");
         }
     } else {
         bool known = false;

@@ -178,7 +178,8 @@ enum status sql_catalog_drop_index(struct sql_catalog_view *view, const struct s
 const struct sql_index *sql_catalog_referred_index(const struct sql_table *parent,
                                                    const struct sql_foreign_key *key,
                                                    const struct sql_index *except);
-/* Frees the name of an index that is being dropped, and notes that its entries are to be deleted. */
+/* Frees the name of an index that is being dropped, and notes that its entries are to be
+ * deleted. */
 enum status sql_catalog_forget_index(struct sql_catalog_view *view, const struct sql_table *table,
                                      uint32_t index, struct sql_error *error) MUST_CHECK;
 /* Gives an index its name, or all of a new table theirs: 42P07. Takes away those of one that

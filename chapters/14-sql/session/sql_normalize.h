@@ -6,7 +6,8 @@
 #include "slice.h"
 
 /* The statement, or a prefix of it, without comments, and with a placeholder for each string,
- * number and value of a setting: $1, $2, ... if `numbered`, otherwise ?. Valid UTF-8, in `arena`. */
+ * number and value of a setting: $1, $2, ... if `numbered`, otherwise ?. Valid UTF-8, in
+ * `arena`. */
 char *sql_normalize(struct arena *arena, struct slice text, bool numbered);
 /* A hash that ignores constants, comments, spacing and the case of words; never 0. It covers the
  * first 2,000 tokens within the first 64 KiB. */

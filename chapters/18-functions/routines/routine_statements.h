@@ -75,8 +75,9 @@ enum status routine_require_owner(struct ddl *ddl, const struct sql_table *objec
 enum status routine_find(struct ddl *ddl, const struct ast_signature *signature, bool may_lack,
                          const struct sql_table **out) MUST_CHECK;
 
-/* routine_pin.c: these bind a text, and rewrite it so that it means the same in every session. From feature level 4 on, they add the objects that it names to `uses`. The
- * last takes the only query of the frame's function; its results live in the statement's arena. */
+/* routine_pin.c: these bind a text, and rewrite it so that it means the same in every session. From
+ * feature level 4 on, they add the objects that it names to `uses`. The last takes the only query
+ * of the frame's function; its results live in the statement's arena. */
 struct pl_frame;
 enum status routine_pin_default(struct ddl *ddl, RoutineDescriptor *routine,
                                 RoutineArgument *arg) MUST_CHECK;

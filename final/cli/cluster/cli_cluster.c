@@ -319,7 +319,8 @@ static bool stop_all(const struct cli_options *options, struct env *env) {
         if (pids[node] > 0) kill(pids[node], SIGTERM);
         any = any || pids[node] > 0;
     }
-    if (!any) printf("no node of %s runs; for another cluster, give its --dir\n", options->dir);
+    if (!any)
+        printf("no node of %s is running; for another cluster, give its --dir\n", options->dir);
     for (unsigned node = 1; node <= options->nodes; node++) {
         if (pids[node] == 0) continue;
         cli_process_await_end(options, env, node, pids[node]);

@@ -90,7 +90,7 @@ static enum status add_member(struct migrate_source *source, Format1NodeState *s
                               const char *copy, struct error *error) {
     if (!state || state->hlc_bound == 0 || state->n_members > CLI_NODES_MAX)
         return error_set(error, STATUS_INVALID,
-                         "this is not data of release 94d2ae3; later releases need no migration");
+                         "this is not data of release 0.1; later releases need no migration");
     if (source->gateway && state->cluster_id != source->cluster_id)
         return error_set(error, STATUS_INVALID, "the nodes belong to different clusters");
     if (source->first_port + 2 * state->n_members - 1 > UINT16_MAX)
