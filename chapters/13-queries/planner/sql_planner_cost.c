@@ -25,7 +25,7 @@ static const double PAGE_DOUBT = 0.02;   /* of the rows that a filter is thought
 static const double PAGE_GROUP_WEIGHT = 4;
 static const double PAGE_RISK = 0.01;         /* that a page is not full before all is read */
 static const double PAGE_MARGIN = 1.25;       /* the first request reads more rows than estimated */
-static const double FALLBACK_SHARE = 0.3;     /* of the whole plan's cost, which a page may waste */
+static const double FALLBACK_SHARE = 0.15;    /* of the whole plan's cost, which a page may waste */
 static const double FALLBACK_COST_MIN = 200;  /* less waste is not worth a second plan */
 static const double PUSHED_DOWN_ROWS = 20000; /* a pushed-down filter reads so many at a time */
 
@@ -286,6 +286,9 @@ struct page_estimate planner_weigh_page(const struct planner *planner, const str
                         page->driver_rows > PUSHED_DOWN_ROWS;
     if (!pushes_down || filters_here) out.first_rows = (int64_t)rows;
     double budget = page_budget(select, whole, all, out.cost);
+    /* A join whose filters may be far stricter than estimated is tried only if that is cheap. */
+    bool risky = page->doubts > 0 && !planner_scan_below(page->joined.plan) && to_end > all;
+    if (risky && budget > page_budget(select, whole, all, 0)) return (struct page_estimate){0};
     if (filters_here || (page->may_fall_back && to_end > all + budget)) out.budget = budget;
     return out;
 }
