@@ -18,8 +18,8 @@ import lesson_films
 import metric_list
 import reading_list
 import scenario
-from chapter import BUILD, MAKE, Chapter, Trouble, named, read, steps_in_words
-from overlay import build, plain_environment
+from chapter import BUILD, Chapter, Trouble, named, read, steps_in_words
+from overlay import build
 from pages import lessons_of
 
 WORDS_A_MINUTE = (230, 150)
@@ -229,22 +229,12 @@ def block_flags(page, _):
     return ["```text", *lines, "```"]
 
 
-def block_targets(_, __):
-    done = subprocess.run([MAKE, "-s", "help"], text=True, check=True, stdout=subprocess.PIPE,
-                          env=plain_environment())
-    lines = []
-    for title, group in re.findall(r"^(\w.*)\n((?:  make.*\n)+)", done.stdout, re.M):
-        rows = [line.strip().split("  ", 1) for line in group.splitlines()]
-        lines += [f"**{title}**", "", *table(("command", "what it does"), [(f"`{command}`", what.strip()) for command, what in rows]), ""]
-    return lines[:-1]
-
-
 def block_metrics(_, __):
     return table(("metric", "type", "meaning"), [(f"`{name}`", kind, text) for name, kind, text in metric_list.metrics()])
 
 
 BLOCKS = {"time": block_time, "holes": block_holes, "tests": block_tests, "lessons": block_lessons,
-          "route": block_route, "reading": block_reading, "flags": block_flags, "targets": block_targets,
+          "route": block_route, "reading": block_reading, "flags": block_flags,
           "metrics": block_metrics, "scenario": block_scenario, "film": block_film}
 
 

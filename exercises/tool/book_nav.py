@@ -8,7 +8,8 @@ from typing import Union
 Entry = Union[str, dict[str, "str | list[Entry]"]]
 
 PROJECT = "exercises/project/"
-GUIDES = ["chapters/README.md", "exercises/README.md", "exercises/TEACHING.md", "exercises/FILMS.md"]
+GUIDES = ["chapters/README.md", "exercises/README.md", "exercises/TEACHING.md", "exercises/FILMS.md",
+          "chapters/glossary.md"]
 GALLERY = "diagrams/README.md"
 LAST_PAGE = "final/real-applications.md"
 SPELLINGS = {"wal": "WAL", "rpc": "RPC", "mvcc": "MVCC", "sql": "SQL", "postgres": "PostgreSQL", "etcd": "etcd"}

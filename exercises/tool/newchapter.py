@@ -289,7 +289,7 @@ $ echo 5 | build/{chapter}/node
 
 ![Numbers come in below a limit and go out again](../../diagrams/{name}.svg)
 
-**Standard terms** ([glossary](../../final/docs/glossary.md#textbook-terms)). Refusing work beyond a limit is
+**Standard terms** ([glossary](../glossary.md#textbook-terms)). Refusing work beyond a limit is
 *admission control*.
 
 **Invariants**

@@ -13,6 +13,7 @@ Results = dict[str, dict[str, float]]  # by column, then by measure; a column ma
 PAGE, README = "final/docs/benchmarks.md", "README.md"
 BASELINE, ONE_NODE, THREE_NODES = "PostgreSQL", "Cairn, 1 node", "Cairn, 3 nodes"
 SPREAD = "halves differ by"
+TRENDS = ("capacity", "nodes")  # the parts that get a chart
 PANEL_WIDTH, LABEL_WIDTH, BAR_WIDTH, BAR_STEP = 470, 180, 220, 20
 # The rows that the README repeats: the part, a pattern of the measure, the label, and how to pick the worse figure.
 HEADLINES = [("pgbench", "select-only, per", "reads per second (pgbench select-only)", min),
@@ -115,11 +116,13 @@ def published(page: str, part: str) -> Results:
 def capacity_gains(page: str) -> list[str]:
     """A sentence that compares the largest cluster with three nodes."""
     gains, largest = [], THREE_NODES
-    for workload, figures in (published(page, "capacity") | published(page, "capacity-tpcc")).items():
+    for figures in (published(page, "capacity") | published(page, "capacity-tpcc")).values():
         largest = list(figures)[-1]
-        gains.append(f"{workload} {two_digits(figures[largest] / figures[THREE_NODES])}")
-    sentence = f"[Capacity]({PAGE}#capacity) of {largest.removeprefix('Cairn, ')}, relative to 3: {', '.join(gains)}."
-    return ["", sentence] if gains else []
+        gains.append(figures[largest] / figures[THREE_NODES])
+    if not gains:
+        return []
+    return ["", f"By an [estimate from CPU time]({PAGE}#capacity), {largest.removeprefix('Cairn, ')} can serve "
+            f"{two_digits(min(gains))} to {two_digits(max(gains))} times as much as 3, depending on the workload."]
 
 
 def summary(page: str) -> str:
@@ -137,7 +140,7 @@ def summary(page: str) -> str:
 def publish(root: Path, part: str, results: Results, caption: str, tables: list[str] | None = None) -> None:
     """Replaces the part's block in the page, its chart, and the summary in the README."""
     block = [*(tables or [table(results)]), caption]
-    if len(results) > 1:
+    if part in TRENDS:
         title, picture = f"The {part} table as bar charts", f"diagrams/bench-{part}.svg"
         (root / picture).write_text(chart(title, results))
         block.insert(1, f"![{title}](../../{picture})")

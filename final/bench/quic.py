@@ -19,7 +19,7 @@ from cairntest.lossy import LossyCluster, LossyNode
 from cairntest.processes import until
 from cairntest.secure import run
 
-PAGE = "final/docs/quic.md"
+PAGE = "chapters/17-operations/quic/README.md"
 SHARED, TCP, QUIC = "TCP, one connection", "TCP", "QUIC"
 NO_NODE = 99  # a move from there only adds a replica
 LOSSES = (0, 1, 5)

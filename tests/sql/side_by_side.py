@@ -151,8 +151,9 @@ class Differences:
 
     def __init__(self) -> None:
         folder = os.path.join(ROOT, "final", "docs")
-        manual = " ".join(" ".join(read(os.path.join(folder, page)) for page in os.listdir(folder)
-                                   if page.endswith(".md")).split())
+        pages = [os.path.join(folder, page) for page in os.listdir(folder) if page.endswith(".md")]
+        pages.append(os.path.join(ROOT, "tests", "sql", "minor-differences.md"))
+        manual = " ".join(" ".join(map(read, pages)).split())
         self.rules: list[tuple[list[str], list[str], re.Pattern[str]]] = []
         for line in read(os.path.join(ROOT, "tests", "sql", "differences")).splitlines():
             if line.startswith("> "):
