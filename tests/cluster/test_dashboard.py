@@ -109,9 +109,9 @@ def ranges_are_named_after_their_tables_and_indexes():
         await_document(cluster[1], "the same names", lambda d: [one.get("contents", "-") for one in d["ranges"][1:]] == list(expected))
 
     with Cluster(nodes=1, flags=["--placed-by-hand", "--range-size=64M"]) as cluster, cluster[1].connect() as client:
-        client.query('CREATE TABLE t (id int PRIMARY KEY, v int); CREATE INDEX "by\n""v" ON t (v)')
+        client.query('CREATE TABLE t (id int PRIMARY KEY, v int); CREATE INDEX "by\n\x9b""v" ON t (v)')
         equal(0, *cluster.cairn("range", "split", "/101", "/101/1/5", "/101/2", "/102"))
-        check("(catalog)", "(etcd)", "t@t_pkey", "t@t_pkey", 't@by?"v', "-")
+        check("(catalog)", "(etcd)", "t@t_pkey", "t@t_pkey", 't@by???"v', "-")
         client.query("CREATE DATABASE d")
         with cluster[1].connect(database="d") as other:
             other.query("CREATE TABLE u (v int); CREATE VIEW w AS TABLE u")

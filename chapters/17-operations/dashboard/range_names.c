@@ -45,8 +45,10 @@ static void add_span(struct range_names *names, uint64_t storage, uint32_t index
     span->start = key_of(arena, storage, index_id);
     span->end = is_last ? key_of(arena, storage + 1, 0) : key_of(arena, storage, index_id + 1);
     span->name = arena_strdup(arena, name);
-    for (char *at = span->name; *at != '\0'; at++)
-        if ((unsigned char)*at < ' ' || *at == 0x7f) *at = '?';
+    for (unsigned char *at = (unsigned char *)span->name; *at != '\0'; at++) {
+        if (*at < ' ' || *at == 0x7f) *at = '?';
+        if (at[0] == 0xc2 && (at[1] & 0xe0) == 0x80) at[0] = at[1] = '?'; /* a C1 control */
+    }
     ARENA_GROW(arena, names->spans.spans, names->spans.n_spans);
     names->spans.spans[names->spans.n_spans++] = span;
 }
