@@ -35,6 +35,11 @@ def statements_are_counted_across_nodes_without_their_constants():
             fetch_in_pairs(sql, statement, 3)
             sql.run("COMMIT")
             equal([f"{statement} | 1 | 5"], stats(sql, statement))
+        for statement, rows in (("SELECT s FROM t WHERE id > $1", 6), ("UPDATE t SET s = s WHERE id = $1", 2)):
+            sql.run(f"PREPARE p AS {statement}; EXECUTE p(2); EXECUTE p(2); DEALLOCATE p")
+            equal([f"{statement} | 2 | {rows}"], stats(sql, statement))
+        sql.run("ALTER TABLE t ALTER s SET DEFAULT '', ADD CHECK (s = s)")
+        equal(["ALTER TABLE t ALTER s SET DEFAULT $1, ADD CHECK (s = s)"], stats(sql, "alter%", "query"))
         for last in ("id", "s"):  # these differ only after the text that is kept
             sql.run("SELECT " + "id, " * 300 + last + " FROM t")
         equal(["1", "1"], stats(sql, "SELECT id, id%", "calls"))

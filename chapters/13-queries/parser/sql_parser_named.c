@@ -19,7 +19,9 @@ static const struct ast_statement *inner(struct parser *parser, bool writes) {
     uint32_t outer_params = parser->param_count;
     parser->param_count = 0;
     if (!fits) parser_syntax_error(parser);
+    size_t begin = parser_begin(parser);
     struct ast_statement *statement = parser_statement(parser);
+    statement->text = parser_text_from(parser, begin);
     if (!writes && statement->kind != AST_SELECT) /* it began with WITH */
         parser_error(parser, position, SQLSTATE_SYNTAX_ERROR, "a cursor must be for a query");
     statement->param_count = parser->param_count;

@@ -65,6 +65,7 @@ char *sql_normalize(struct arena *arena, struct slice text, bool numbered) {
         else
             buf_append_slice(&out, token.source);
         /* The value of a setting may be a bare word. */
+        if (token.keyword == KW_TABLE) may_configure = false;
         if (may_configure && is_named(&token, "set")) configures = true;
         if (configures && (is_named(&token, "=") || is_named(&token, "to"))) {
             buf_append_byte(&out, ' ');

@@ -574,10 +574,20 @@ static enum status execute(struct sql_session *session, const struct sql_executi
     return status;
 }
 
+/* EXECUTE counts as the statement that it names. Returns a reference to that, or NULL. */
+static struct sql_prepared *hold_executed(struct sql_session *session,
+                                          const struct ast_statement *statement) {
+    if (statement->kind != AST_EXECUTE) return NULL;
+    struct sql_prepared *executed = sql_session_prepared(session, statement->named->name);
+    if (!executed || !executed->statement) return NULL;
+    executed->references++;
+    return executed;
+}
+
 /* A portal may run in several parts, of which the first is the call. */
-static void begin_cost(struct sql_session *session, const struct sql_execution_request *request) {
+static void begin_cost(struct sql_session *session, const struct sql_execution_request *request,
+                       struct sql_prepared *prepared) {
     Cairn__StatementStats *cost = &session->activity.cost;
-    struct sql_prepared *prepared = request->prepared;
     if (prepared->query_id == 0) prepared->query_id = sql_normalize_hash(prepared->statement->text);
     cairn__statement_stats__init(cost);
     cost->query_id = prepared->query_id;
@@ -587,15 +597,16 @@ static void begin_cost(struct sql_session *session, const struct sql_execution_r
 }
 
 /* `tag` may end with the number of rows. */
-static void record_cost(struct sql_session *session, uint64_t duration_ns, bool failed,
-                        const char *tag) {
+static void record_cost(struct sql_session *session, const struct sql_prepared *executed,
+                        uint64_t duration_ns, bool failed, const char *tag) {
     struct sql_activity *activity = &session->activity;
     const char *rows = failed ? NULL : strrchr(tag, ' ');
     activity->cost.rows = rows ? strtoull(rows, NULL, 10) : 0;
     activity->cost.failures = failed;
     activity->cost.total_ns = activity->cost.min_ns = activity->cost.max_ns = duration_ns;
     sql_statement_stats_add(&session->context.server->registry.statements, &activity->cost,
-                            slice_of(activity->query, activity->query_len));
+                            executed ? executed->statement->text
+                                     : slice_of(activity->query, activity->query_len));
 }
 
 enum status sql_statement_run(struct sql_session *session,
@@ -610,13 +621,15 @@ enum status sql_statement_run(struct sql_session *session,
     /* Each part of a write's RETURNING repeats its tag. */
     bool counts_rows =
         !request->only_starts && !(is_resumed(request) && may_write(request->prepared));
-    begin_cost(session, request);
+    struct sql_prepared *executed = hold_executed(session, request->prepared->statement);
+    begin_cost(session, request, executed ? executed : request->prepared);
     enum status status = execute(session, request, suspended, tag, error);
     status = sql_copy_finish(&session->context, status, tag, error);
     status = sql_statement_end(session, status, error);
     uint64_t duration_ns = env_now_ns(server->options.env) - start_ns;
     sql_activity_end_statement(session, duration_ns);
-    record_cost(session, duration_ns, status != STATUS_OK, counts_rows ? tag : "");
+    record_cost(session, executed, duration_ns, status != STATUS_OK, counts_rows ? tag : "");
+    if (executed) sql_prepared_release(executed);
     sql_trace_end(session, trace, status, error);
     counter_add(server->statements, 1);
     histogram_record(server->latency_ns, duration_ns);
