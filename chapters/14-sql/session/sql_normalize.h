@@ -5,7 +5,7 @@
 #include "arena.h"
 #include "slice.h"
 
-/* The statement, or a prefix of it, without comments, and with a placeholder for each string,
+/* The statement, or a prefix of it, without comments, and with a parameter for each string,
  * number and value of a setting: $1, $2, ... if `numbered`, otherwise ?. Valid UTF-8, in
  * `arena`. */
 char *sql_normalize(struct arena *arena, struct slice text, bool numbered);

@@ -10,7 +10,7 @@
 bool fuzz_datetime(uint8_t choice, struct slice text) {
     static const enum sql_type types[] = {SQL_INTERVAL, SQL_DATE, SQL_TIMESTAMP, SQL_TIMESTAMPTZ};
     struct sql_typed type = {.type = types[choice % 4], .typmod = -1};
-    struct sql_clock clock = {.iso_intervals = choice / 4 % 2,
+    struct sql_clock clock = {.interval_style = (enum sql_interval_style)(choice / 4 % 2),
                               .date_order = (enum sql_date_order)(choice / 8 % 3)};
     struct arena arena = {0};
     struct buf printed = BUF_INIT;

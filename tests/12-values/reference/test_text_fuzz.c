@@ -28,18 +28,18 @@ static int64_t random_integer(struct prng *prng) {
     return value >> prng_below(prng, 64);
 }
 
-TEST("5", 0, an_interval_is_read_as_it_was_printed_in_either_style) {
+TEST("5", 0, an_interval_is_read_as_it_was_printed_in_any_style) {
     struct prng prng;
     prng_seed(&prng, 1);
     for (int i = 0; i < ROUNDS; i++) {
-        struct sql_clock clock = {.iso_intervals = i % 2};
+        struct sql_clock clock = {.interval_style = (enum sql_interval_style)(i % 4)};
         struct sql_datum value = {.type = SQL_INTERVAL};
         struct buf text = BUF_INIT;
         value.interval.us = random_integer(&prng);
         value.interval.days = (int32_t)random_integer(&prng);
         value.interval.months = (int32_t)random_integer(&prng);
         sql_datum_print(&value, &clock, &text);
-        struct sql_datum read = parse(NULL, SQL_INTERVAL, &text);
+        struct sql_datum read = parse(&clock, SQL_INTERVAL, &text);
         assert_memory_equal(&value.interval, &read.interval, sizeof read.interval);
     }
 }
