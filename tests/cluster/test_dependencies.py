@@ -1,6 +1,7 @@
 """Renames and drops of objects that others use: on several nodes, beside other sessions, and at feature level 3."""
 from cairntest.check import equal, fails, test
-from cairntest.processes import Cluster
+from cairntest.pgwire import message
+from cairntest.processes import Cluster, until
 
 SCHEMA = """
     CREATE SCHEMA s; CREATE TYPE s.mood AS ENUM ('ok'); CREATE FUNCTION s.one() RETURNS int RETURN 1;
@@ -38,6 +39,30 @@ def a_drop_below_a_return_body_is_accepted_with_a_warning():
             sql.run(drop)
             equal([("WARNING", "2BP01")], [(notice["S"], notice["C"]) for notice in sql.notices])
             fails(sqlstate, lambda: sql.run("SELECT first_a()"))
+
+
+@test
+def indirect_dependencies_prevent_a_drop():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        sql.run("""CREATE TABLE p (a int, b int, c int); CREATE UNIQUE INDEX ON p (a) INCLUDE (b, c);
+                   CREATE UNIQUE INDEX ON p (a) INCLUDE (b); CREATE TABLE child (a int REFERENCES p (a));
+                   CREATE VIEW v AS SELECT cardinality('{child,NULL,pg_class,25600000}'::regclass[])""")
+        fails("2BP01", lambda: sql.run("ALTER TABLE p DROP b"))
+        sql.run("ALTER TABLE p DROP c")
+        fails("2BP01", lambda: sql.run("DROP TABLE child"))
+        fails("0A000", lambda: sql.run("ALTER TABLE child RENAME TO other"))
+        equal("4", sql.query("TABLE v").value)
+
+
+@test
+def renames_and_cascades_wait_for_a_job():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql, cluster[1].connect() as other:
+        sql.run(SCHEMA + "; CREATE FUNCTION slow() RETURNS int LANGUAGE sql AS 'SELECT pg_sleep(600); SELECT 1'")
+        other.send(message(b"Q", b"ALTER TABLE s.t ADD n int DEFAULT slow()\0"))
+        until("the job has begun", lambda: sql.query("SHOW JOBS").rows)
+        sql.run("SET lock_timeout = 50")
+        for change in "ALTER SCHEMA s RENAME TO r", "ALTER TYPE s.mood RENAME TO m", "DROP FUNCTION slow CASCADE":
+            fails("55P03", lambda: sql.run(change))
 
 
 @test

@@ -3,6 +3,7 @@
  * Here literals in quotes get their type and are parsed, and parameters without a type get one. */
 #include <ctype.h>
 
+#include "sql_array.h"
 #include "sql_build_internal.h"
 #include "sql_catalog.h"
 #include "sql_expansion.h"
@@ -79,6 +80,24 @@ static void note_object_name(struct sql_build *build, struct slice written,
                                                   .value = constant->constant});
 }
 
+/* The mentions have no position, so a rename cannot edit them, and is refused. */
+static enum status note_object_names(struct sql_build *build, struct sql_eval_context *context,
+                                     const struct sql_datum *written, struct sql_datum value,
+                                     struct sql_error *error) {
+    struct sql_datum texts;
+    struct sql_array names, oids;
+    TRY(sql_cast_datum(context, written, SQL_TYPED(SQL_ARRAY(SQL_TEXT)), SQL_CAST_IMPLICIT, &texts,
+                       error));
+    TRY(sql_array_members(build->arena, &texts, SQL_TEXT, &names, error));
+    TRY(sql_array_members(build->arena, &value, sql_type_element(value.type), &oids, error));
+    for (uint32_t i = 0; i < oids.count; i++) {
+        if (oids.elements[i].is_null || isdigit(names.elements[i].text.data[0])) continue;
+        uint64_t id = sql_table_id((uint32_t)oids.elements[i].integer & ~UINT32_C(255));
+        sql_build_mention(build, (struct sql_mention){SQL_MENTION_NAME, -1, .id = id});
+    }
+    return STATUS_OK;
+}
+
 static enum status settle_literal(struct sql_build *build, struct sql_expr *arg,
                                   struct sql_typed type, bool explicit_cast, struct sql_expr **out,
                                   struct sql_error *error) {
@@ -106,6 +125,9 @@ static enum status settle_literal(struct sql_build *build, struct sql_expr *arg,
     }
     note_moment(build, arg, &constant->constant);
     if (build->expansions != NULL) note_object_name(build, arg->constant.text, constant);
+    if (build->expansions != NULL &&
+        (type.type == SQL_ARRAY(SQL_REGCLASS) || type.type == SQL_ARRAY(SQL_REGTYPE)))
+        TRY(note_object_names(build, &context, &arg->constant, constant->constant, error));
     return sql_datum_apply_typmod(build->arena, type.typmod, explicit_cast, &constant->constant,
                                   error);
 }

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "sql_catalog_store.h"
-#include "sql_parts.h"
+#include "sql_dependencies.h"
 
 enum status sql_catalog_name_index(struct sql_catalog_view *view, const struct sql_table *table,
                                    const struct sql_index *index, struct sql_error *error) {
@@ -59,6 +59,9 @@ enum status sql_catalog_add_index(struct sql_catalog_view *view, const struct sq
     added->id = next_index_id(table);
     changed->next_index_id = added->id + 1;
     if (added->replaces == 0) TRY(sql_catalog_name_index(view, table, added, error));
+    /* The build stores *changed with its statistics, so it needs the index's types and
+     * functions. */
+    TRY(sql_catalog_link(view, arena, changed, &(struct sql_dependencies){0}, error));
     return sql_catalog_change_table(view, changed, error);
 }
 

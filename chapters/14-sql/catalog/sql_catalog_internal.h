@@ -25,5 +25,8 @@ void catalog_evict_name(struct sql_catalog_view *view, const char *schema, const
 void catalog_evict_used(const struct sql_catalog_view *view);
 /* Evicts a cached descriptor that is older than `now`. */
 void catalog_forget_older(struct sql_catalog_cache *cache, const struct sql_table *now);
+/* Decodes a value of KEY_STATISTICS. Only its ID, columns and row count may be used. CORRUPT. */
+enum status catalog_decode_statistics(struct slice bytes, struct arena *arena,
+                                      struct sql_table *out, struct sql_error *error) MUST_CHECK;
 
 #endif

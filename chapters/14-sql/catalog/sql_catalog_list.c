@@ -75,7 +75,9 @@ static enum status take_tables(const struct txn_row *rows, size_t count, size_t 
     (void)prefix_len;
     for (size_t i = 0; i < count; i++) {
         struct sql_table *table = ARENA_NEW(arena, struct sql_table);
-        TRY(sql_table_decode(rows[i].value, arena, table, error));
+        TRY(slice_has_prefix(rows[i].key, SQL_CATALOG_PREFIX(KEY_STATISTICS))
+                ? catalog_decode_statistics(rows[i].value, arena, table, error)
+                : sql_table_decode(rows[i].value, arena, table, error));
         ARENA_GROW(arena, tables->items, tables->count);
         tables->items[tables->count++] = table;
     }
@@ -147,8 +149,8 @@ static enum status read_many(struct sql_catalog_view *view, uint64_t kind,
         if (status != STATUS_OK) sql_error_from(error, &lower);
         for (size_t i = 0; i < count && status == STATUS_OK; i++) {
             if (values[i].found)
-                status = take_tables(&(struct txn_row){.value = values[i].value}, 1, 0, arena, out,
-                                     error);
+                status = take_tables(&(struct txn_row){keys[first + i], values[i].value}, 1, 0,
+                                     arena, out, error);
         }
         arena_deinit(&scratch);
     }

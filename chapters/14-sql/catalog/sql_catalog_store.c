@@ -91,11 +91,20 @@ void sql_catalog_pins_release(struct sql_catalog_pins *pins) {
     *pins = (struct sql_catalog_pins){0};
 }
 
+/* Its expressions need not bind: release 0.5 omitted the types and functions of a new index. */
+enum status catalog_decode_statistics(struct slice bytes, struct arena *arena,
+                                      struct sql_table *out, struct sql_error *error) {
+    enum status status = sql_table_decode(bytes, arena, out, error);
+    if (status != STATUS_INVALID && status != STATUS_UNSUPPORTED) return status;
+    sql_error_clear(error);
+    return STATUS_OK;
+}
+
 /* Columns may have come, gone or changed their type since the table was analyzed. */
 static enum status take_statistics(struct sql_catalog_entry *entry, struct slice bytes,
                                    struct sql_error *error) {
     struct sql_table *table = &entry->table, analyzed = {0};
-    TRY(sql_table_decode(bytes, &entry->arena, &analyzed, error));
+    TRY(catalog_decode_statistics(bytes, &entry->arena, &analyzed, error));
     struct sql_table_column *columns =
         arena_dup(&entry->arena, table->columns, sizeof(*columns) * table->column_count);
     for (uint32_t c = 0; c < table->column_count; c++) {

@@ -129,6 +129,20 @@ static enum status collect_rule(struct collector *c, const struct sql_text *rule
 
 /* ---- a descriptor ---------------------------------------------------------------------------- */
 
+/* Does every index that can serve the foreign key have this INCLUDE column? */
+static bool always_included(const struct sql_table *parent, const struct sql_foreign_key *key,
+                            uint32_t place) {
+    struct sql_table one = *parent;
+    one.index_count = 1;
+    for (; one.indexes < parent->indexes + parent->index_count; one.indexes++) {
+        bool included = false;
+        for (uint32_t i = 0; i < one.indexes->included_count; i++)
+            included |= one.indexes->included[i] == place;
+        if (!included && sql_catalog_referred_index(&one, key, NULL)) return false;
+    }
+    return true;
+}
+
 static void collect_keys(struct collector *c) {
     const struct sql_table *table = c->table;
     for (uint32_t i = table->key_name ? 0 : 1; i < table->index_count; i++) {
@@ -149,9 +163,14 @@ static void collect_keys(struct collector *c) {
         const struct sql_index *index = sql_catalog_referred_index(parent, key, NULL);
         add_columns(c, parent, key->parent_column_ids, key->column_count, SQL_DEPENDS_NORMAL);
         if (!index) continue;
+        bool replaceable = sql_catalog_referred_index(parent, key, index) != NULL;
         add(c, (struct sql_part){parent->id, SQL_PART_INDEX, (uint32_t)(index - parent->indexes)},
-            sql_catalog_referred_index(parent, key, index) ? SQL_DEPENDS_REPLACEABLE
-                                                           : SQL_DEPENDS_NORMAL);
+            replaceable ? SQL_DEPENDS_REPLACEABLE : SQL_DEPENDS_NORMAL);
+        for (uint32_t k = 0; replaceable && k < index->included_count; k++) {
+            if (always_included(parent, key, index->included[k]))
+                add(c, (struct sql_part){parent->id, SQL_PART_COLUMN, index->included[k]},
+                    SQL_DEPENDS_NORMAL);
+        }
     }
 }
 

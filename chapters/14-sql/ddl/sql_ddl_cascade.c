@@ -169,6 +169,9 @@ static enum status remove_parts(struct cascade *cascade, struct victim *victims)
     for (const struct victim *victim = victims; victim; victim = victim->next) {
         if (cascade->drop->spares_named && sql_part_contains(named, victim->part)) continue;
         largest = victim->part.kind;
+        if (largest == SQL_PART_DEFAULT && cascade->drop->mode != DDL_CLEAN_UP &&
+            before->columns[victim->part.place].state == SQL_WRITE_ONLY)
+            TRY(sql_alter_refuse_busy(before, ddl->error)); /* a job is filling the column */
         if (largest == SQL_PART_INDEX)
             TRY(sql_catalog_forget_index(ddl->catalog, before, victim->part.place, ddl->error));
         sql_table_remove(ddl->arena, after, victim->part);

@@ -122,3 +122,19 @@ ALTER TABLE part DROP CONSTRAINT part_pkey CASCADE, ADD PRIMARY KEY (id);
 CREATE TABLE spare (LIKE part INCLUDING ALL);
 COMMENT ON INDEX part_cm IS NULL;
 SELECT classoid::regclass, description FROM pg_description WHERE objoid >= 16384 ORDER BY 2;
+CREATE TABLE bolt (id int);
+CREATE UNIQUE INDEX bolt_id ON bolt (id);
+COMMENT ON INDEX bolt_id IS 'adopted';
+ALTER TABLE bolt ADD PRIMARY KEY USING INDEX bolt_id;
+SELECT obj_description('bolt_id'::regclass, 'pg_class');
+
+-- An index build in a block stores statistics, and may be the table's first use of a function or type.
+INSERT INTO bolt SELECT generate_series(1, 1500);
+CREATE FUNCTION last_digit(int) RETURNS int IMMUTABLE RETURN $1 % 10;
+CREATE TYPE thread AS ENUM ('fine');
+BEGIN;
+CREATE INDEX ON bolt (last_digit(id));
+CREATE INDEX ON bolt ((CASE WHEN id > 5 THEN 'fine'::thread END));
+COMMIT;
+SELECT count(*) FROM bolt WHERE last_digit(id) = 3;
+SELECT reltuples FROM pg_class WHERE relname = 'bolt';
