@@ -69,6 +69,15 @@ def a_limit_stops_the_work_or_the_plan_is_abandoned():
 
 
 @test
+def hashing_a_correlated_join_ignores_exceptions_of_rows_that_nobody_reaches():
+    with analyzed(1000, []) as sql:
+        sql.query("CREATE FUNCTION checked(n int) RETURNS int IMMUTABLE LANGUAGE plpgsql "
+                  "AS 'BEGIN IF n = 300 THEN RAISE EXCEPTION ''bad''; END IF; RETURN n; END'")
+        equal("49", sql.query("SELECT count(*) FROM generate_series(1, 49) i WHERE i = 1 OR EXISTS "
+                              "(SELECT FROM t JOIN t u ON u.id = checked(t.id) WHERE t.day = i)").value)
+
+
+@test
 def a_write_through_arms_changes_each_row_once_after_a_lock_wait():
     update = "UPDATE r SET n = n + 1, b = 1 WHERE id = 1 OR a = 1 OR b = 1"
     changes = {"n = 10 WHERE id = 1": "11 1 1 0",

@@ -205,6 +205,8 @@ void sql_exec_close(struct sql_exec *exec) {
 enum status sql_exec_pause(struct sql_node *node, uint32_t rows, struct sql_error *error) {
     struct pace *pace = arena_pace(&node->exec->arena);
     (void)pace_step(pace, (uint64_t)rows * STEPS_A_ROW);
+    if (node->row_budget && (*node->row_budget -= rows) < 0)
+        return sql_error_set(error, SQLSTATE_QUERY_CANCELED, "the plan has exceeded its budget");
     return sql_pace_check(pace, error);
 }
 

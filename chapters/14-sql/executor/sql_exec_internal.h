@@ -41,6 +41,7 @@ struct sql_node {
     struct sql_measure *measure;     /* NULL: the execution has no profile */
     bool started;                    /* the measure has counted this loop */
     struct sql_row_stepper *stepper; /* NULL unless the execution is row by row */
+    double *row_budget;              /* sql_exec_pause fails once it is spent; NULL: none */
 };
 
 struct sql_exec {

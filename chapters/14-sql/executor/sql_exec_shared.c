@@ -7,6 +7,7 @@
  * A reader with keys links the kept rows of equal hash, oldest first. Of the rows that were kept
  * when it began it gives only those of one such chain, and then all that come new. */
 #include "mem.h"
+#include "sql_datetime.h"
 #include "sql_exec_internal.h"
 
 struct sql_shared_state {
@@ -258,13 +259,23 @@ const struct sql_node_ops sql_exec_shared = {reader_init, reader_next, reader_re
 /* ---- alternatives ---------------------------------------------------------------------------- */
 
 /* The left input runs until it has cost as much as filling the right one's hash table would. So
- * the total is at most twice that of the better choice (the ski rental problem). */
+ * the total is at most twice that of the better choice (the ski rental problem). A skewed key can
+ * make the join far larger than estimated, so each attempt to fill the table has a budget. */
 struct alternative_state {
-    struct sql_node *reader; /* of the hash table; NULL once filling it has been tried */
+    struct sql_node *reader; /* of the hash table; NULL after the last attempt to fill it */
     struct sql_node *input;
-    double spent; /* the estimated cost of the runs so far */
+    double spent;        /* the estimated cost of the runs so far */
+    double next_attempt; /* when `spent` exceeds this */
+    double row_budget;
     bool running;
 };
+
+static void set_row_budget(struct sql_node *node, double *budget) {
+    if (!node) return;
+    node->row_budget = budget;
+    set_row_budget(node->left, budget);
+    set_row_budget(node->right, budget);
+}
 
 static enum status alternative_init(struct sql_node *node, struct sql_error *error) {
     (void)error;
@@ -272,6 +283,7 @@ static enum status alternative_init(struct sql_node *node, struct sql_error *err
     *state = (struct alternative_state){.reader = node->right, .input = node->left};
     while (state->reader->plan->kind != SQL_PLAN_SHARED)
         state->reader = state->reader->left;
+    state->next_attempt = state->reader->plan->shared.query->first->cost;
     node->state = state;
     return STATUS_OK;
 }
@@ -290,22 +302,31 @@ static enum status fill_hash_table(struct sql_node *reader, struct sql_error *er
     return STATUS_OK;
 }
 
-/* A data exception (class 22) may come from a row that no outer row would have reached. */
+/* Data exceptions, and those of a function, may come from a row that no outer row would reach. */
+static bool depends_on_row(const struct sql_error *error) {
+    return sql_is_among(slice_of(error->sqlstate, 2), " 20 21 22 2F P0 ");
+}
+
 static enum status try_to_switch(struct sql_node *node, struct sql_error *error) {
+    enum { BACKOFF = 4, ROWS_PER_COST = 300 /* several operators count each row */ };
     struct alternative_state *state = node->state;
     struct sql_node *reader = state->reader;
     struct sql_shared_state *shared = ((struct reader_state *)reader->state)->shared;
+    state->next_attempt = BACKOFF * state->spent;
+    state->row_budget = ROWS_PER_COST * state->spent;
+    set_row_budget(shared->first, &state->row_budget);
     enum status status = fill_hash_table(reader, error);
-    state->reader = NULL;
+    if (state->row_budget >= 0) state->reader = NULL;
     if (status == STATUS_OK && !shared->source) {
         state->input = node->right;
         return STATUS_OK;
     }
-    if (status != STATUS_OK && strncmp(error->sqlstate, "22", 2) != 0) return status;
+    if (status != STATUS_OK && state->row_budget >= 0 && !depends_on_row(error)) return status;
     sql_error_clear(error);
     sql_exec_rescan_node(shared->first);
     start_over(shared->plan->first, shared);
     arena_reset(&reader->memory);
+    sql_row_index_init(&((struct reader_state *)reader->state)->index, &reader->memory);
     return STATUS_OK;
 }
 
@@ -313,8 +334,7 @@ static enum status alternative_next(struct sql_node *node, struct sql_batch **ou
                                     struct sql_error *error) {
     struct alternative_state *state = node->state;
     if (!state->running && state->reader) {
-        if (state->spent > state->reader->plan->shared.query->first->cost)
-            TRY(try_to_switch(node, error));
+        if (state->spent > state->next_attempt) TRY(try_to_switch(node, error));
         state->spent += node->plan->left->cost;
     }
     state->running = true;

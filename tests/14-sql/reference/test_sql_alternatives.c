@@ -42,6 +42,19 @@ SQL_TEST("8", 0, a_correlated_join_that_does_not_fit_in_memory_is_not_hashed) {
     assert_int_equal(join_loops(client, ANALYZE BUYERS("15", "")), 14);
 }
 
+#define SKEWED(last)                                                                               \
+    "SELECT count(*) FROM generate_series(1, " last ") i WHERE i = 1 OR EXISTS "                   \
+    "(SELECT FROM t a JOIN t b USING (g) WHERE a.k = i)"
+
+SQL_TEST("8", 0, an_underestimated_join_is_hashed_only_once_that_pays_off) {
+    query_succeeds(
+        client, "CREATE TABLE t AS SELECT k, least(k, 400) AS g FROM generate_series(1, 1000) k");
+    query_succeeds(client, "ANALYZE");
+    assert_int_equal(join_loops(client, ANALYZE SKEWED("10")), 9);
+    assert_in_range(join_loops(client, ANALYZE SKEWED("1100")), 10, 500);
+    query_returns(client, SKEWED("1100"), "1000");
+}
+
 SQL_TEST("8", 0, hashing_a_join_neither_adds_an_error_nor_hides_one) {
     fill(client);
     query_returns(client, BUYERS("15", " AND 1 / (s.id - 5000) = 0"), "6");
