@@ -85,6 +85,12 @@ static void list_dependencies(struct system_rows *rows) {
                            edge);
         }
     }
+    for (size_t i = 0; rows->status == STATUS_OK && i < rows->system->constraint_count; i++) {
+        const struct system_constraint *key = &rows->system->constraints[i];
+        if (key->index)
+            add_row(rows, (struct address){OID_PG_CLASS, key->oid, 0},
+                    (struct address){OID_PG_CONSTRAINT, key->oid, 0}, "i");
+    }
 }
 
 static void list_rules(struct system_rows *rows) {

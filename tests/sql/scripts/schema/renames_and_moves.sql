@@ -138,3 +138,5 @@ CREATE INDEX ON bolt ((CASE WHEN id > 5 THEN 'fine'::thread END));
 COMMIT;
 SELECT count(*) FROM bolt WHERE last_digit(id) = 3;
 SELECT reltuples FROM pg_class WHERE relname = 'bolt';
+-- The index of a key depends on its constraint.
+SELECT conname, classid::regclass, objid::regclass, deptype FROM pg_constraint k JOIN pg_depend ON refobjid = k.oid AND refclassid = 'pg_constraint'::regclass WHERE conrelid = 'spare'::regclass ORDER BY 1;
