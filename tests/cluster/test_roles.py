@@ -207,6 +207,7 @@ def pg_dumpall_carries_databases_roles_and_grants():
         client("psql", target[1], *strict, script=dump.replace("CREATE ROLE cairn;", ""))
         restored = client("psql", target[1], *strict, script=LOOK).stdout
         original = client("psql", source[1], *strict, script=LOOK).stdout
-        equal(*(sorted(re.split(r"[|\n]", text)) for text in (original, restored)))  # pg_dump reorders grants
+        # pg_dump reorders grants, and \du does not sort memberships.
+        equal(*(sorted(re.split(r"[|\n{},]", text)) for text in (original, restored)))
         within(restored, '=r/"Odd ""one"', "SCRAM-SHA-256$", "read committed", "1|good")
         equal("3D000", state_of(target[1].connect, database="unknown"))

@@ -127,7 +127,8 @@ def run_checks(release: str, node: processes.Node) -> str:
             lines += [repr(row) for row in connection.query(statement).rows]
         except pgwire.PgError as error:
             lines.append(f"ERROR {error.sqlstate} {error.message}")
-    return "\n".join(lines) + "\n"
+    # Unlike PostgreSQL, release 0.5 qualifies a visible function in the key of an index.
+    return "\n".join(lines).replace("USING btree (public.", "USING btree (") + "\n"
 
 
 def expected(release: str) -> str:
