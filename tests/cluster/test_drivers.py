@@ -65,6 +65,26 @@ def indexes_and_generated_columns_keep_the_default_styles():
 
 
 @test
+def a_prepared_date_keeps_its_field_order():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        sql.query("PREPARE y AS SELECT date '03/04/2020'")
+        for order in "MDY", "DMY":
+            sql.query(f"SET datestyle = 'ISO, {order}'")
+            equal("2020-03-04", sql.query("EXECUTE y").value)
+
+
+@test
+def only_a_superuser_gives_a_function_a_restricted_setting():
+    create = "CREATE FUNCTION {}() RETURNS int LANGUAGE sql SET session_replication_role = {} AS 'SELECT 1'"
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        sql.query(create.format("f", "replica"))
+        for text in "CREATE ROLE app", "GRANT CREATE ON SCHEMA public TO app", "SET ROLE app", create.format("g", "origin"):
+            sql.query(text)
+        for text in create.format("h", "replica"), "ALTER FUNCTION g() SET session_replication_role = replica":
+            fails("42501", lambda: sql.query(text), "set parameter")
+
+
+@test
 def level_3_stores_and_sends_nothing_new_for_drivers():
     with Cluster(flags=["--max-feature-level=3"]) as cluster, cluster[1].connect() as sql:
         sql.query("CREATE TABLE t (id serial PRIMARY KEY, parent int REFERENCES t); ALTER TABLE t ENABLE TRIGGER ALL")

@@ -181,6 +181,9 @@ static enum status change_setting(struct ddl *ddl, const struct ast_variable *se
         return REFUSE(ddl, "SET %s is not supported for this function", setting->name);
     if (!strchr(setting->name, '.') && !sql_setting(ddl->context, setting->name))
         return sql_settings_unknown(setting->name, ddl->error);
+    if (strcasecmp(setting->name, "session_replication_role") == 0 &&
+        strcasecmp(setting->value, "origin") != 0)
+        TRY(sql_settings_check_privilege(ddl->context, setting->name, ddl->error));
     kept[routine->n_settings++] = arena_printf(ddl->arena, "%s%s", prefix, setting->value);
     return STATUS_OK;
 }
