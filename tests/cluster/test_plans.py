@@ -3,7 +3,7 @@ import contextlib
 import re
 from concurrent.futures import ThreadPoolExecutor
 
-from cairntest.check import equal, test, within
+from cairntest.check import equal, fails, test, within
 from cairntest.processes import Cluster, until
 
 
@@ -71,10 +71,25 @@ def a_limit_stops_the_work_or_the_plan_is_abandoned():
 @test
 def hashing_a_correlated_join_ignores_exceptions_of_rows_that_nobody_reaches():
     with analyzed(1000, []) as sql:
-        sql.query("CREATE FUNCTION checked(n int) RETURNS int IMMUTABLE LANGUAGE plpgsql "
-                  "AS 'BEGIN IF n = 300 THEN RAISE EXCEPTION ''bad''; END IF; RETURN n; END'")
-        equal("49", sql.query("SELECT count(*) FROM generate_series(1, 49) i WHERE i = 1 OR EXISTS "
-                              "(SELECT FROM t JOIN t u ON u.id = checked(t.id) WHERE t.day = i)").value)
+        query = ("SELECT count(*) FROM generate_series(1, {}) i WHERE i = 1 OR EXISTS "
+                 "(SELECT FROM t JOIN t u ON u.id = checked(t.id) WHERE t.day = i)")
+        for code in "P0001", "U1234", "23514", "0A000", "57014":
+            sql.query("CREATE OR REPLACE FUNCTION checked(n int) RETURNS int IMMUTABLE LANGUAGE plpgsql "
+                      f"AS $$BEGIN IF n = 300 THEN RAISE 'bad' USING ERRCODE = '{code}'; END IF; RETURN n; END$$")
+            equal("49", sql.query(query.format(49)).value)
+            fails(code, lambda: sql.query(query.format(100)), "bad")
+
+
+@test
+def a_keyset_page_does_not_skip_through_a_secondary_index():
+    with analyzed(3000, ["(few)", "(day)"]) as sql:
+        for query, first in [("SELECT max(id) FROM t WHERE few = 1 AND id < 1500", "1497"),
+                             ("SELECT min(id) FROM t WHERE few = 1 AND id > 1500", "1501"),
+                             ("SELECT id FROM t WHERE few = 1 AND id > 1500 AND id < 2900 ORDER BY id LIMIT 3", "1501")]:
+            within(plan(sql, query), "t_pkey")
+            equal(first, sql.query(query).rows[0][0])
+        within(plan(sql, "SELECT min(id) FROM t WHERE few = 1 AND id < 1500"), "t_few_idx")
+        within(plan(sql, "SELECT max(id) FROM t WHERE day = 7 AND id < 1500"), "t_day_idx")
 
 
 @test

@@ -310,11 +310,30 @@ static double share_read(double rows, double kept, const struct bound_select *se
     return read < rows ? read / rows : 1;
 }
 
+/* Equal entries of a secondary index are in primary key order, but that key is never a bound. So
+ * `id > 500 ORDER BY id` reads this share of them before it finds its first row. */
+static double share_skipped(const struct sql_plan_scan *scan, struct sql_expr *filter,
+                            const struct bound_select *select) {
+    if (!filter || !scan->ordered || scan->points || scan->table->rows == 0 ||
+        scan->bounds.equal_count < scan->index->column_count || select->order_count == 0)
+        return 0;
+    double share = 0;
+    for (uint32_t i = 0; filter->kind == SQL_EXPR_AND && i < filter->arg_count; i++)
+        share = larger(share, share_skipped(scan, filter->args[i], select));
+    struct comparison test = planner_comparison(filter);
+    const struct sql_expr *key = planner_strip(select->outputs[select->order->column].expr);
+    bool is_start = test.op[0] == (scan->reverse ? '<' : '>') && strcmp(test.op, "<>") != 0 &&
+                    sql_expr_equal(test.side, key);
+    return is_start ? 1 - selectivity_of_condition(scan, filter) : share;
+}
+
 double planner_ordered_cost(const struct sql_plan *plan, struct sql_expr *filter, bool sorted,
                             const struct bound_select *select) {
     double kept = at_least_one(plan->rows * selectivity_of_condition(&plan->scan, filter));
     if (!sorted) return plan->cost + SORT_COST * kept;
-    return FETCH_COST + (plan->cost - FETCH_COST) * share_read(plan->rows, kept, select);
+    double share =
+        larger(share_read(plan->rows, kept, select), share_skipped(&plan->scan, filter, select));
+    return FETCH_COST + (plan->cost - FETCH_COST) * share;
 }
 
 bool planner_stops_early(const struct sql_plan *scan, const struct bound_select *select) {

@@ -76,6 +76,11 @@ static bool find_driver(struct planner *planner, struct page *page, uint32_t cou
     page->key_count = count;
     if (count > 0 || !page->may_fall_back)
         page->driver = scan_in_order(planner, &page->joined, count, NULL);
+    if (page->driver && page->joined.sorted) { /* another may reach its first rows sooner */
+        struct sql_plan *sooner =
+            scan_in_order(planner, &page->joined, count, planner->select->limit);
+        if (sooner) page->driver = sooner;
+    }
     if (page->driver) return true; /* the index that is best anyway has the order */
     page->driver = scan_in_order(planner, &page->joined, count, planner_row_count(planner, 1));
     page->doubts = planner_scan_below(page->joined.plan)->scan.bounded != NULL;

@@ -7,7 +7,6 @@
  * A reader with keys links the kept rows of equal hash, oldest first. Of the rows that were kept
  * when it began it gives only those of one such chain, and then all that come new. */
 #include "mem.h"
-#include "sql_datetime.h"
 #include "sql_exec_internal.h"
 
 struct sql_shared_state {
@@ -302,11 +301,8 @@ static enum status fill_hash_table(struct sql_node *reader, struct sql_error *er
     return STATUS_OK;
 }
 
-/* Data exceptions, and those of a function, may come from a row that no outer row would reach. */
-static bool depends_on_row(const struct sql_error *error) {
-    return sql_is_among(slice_of(error->sqlstate, 2), " 20 21 22 2F P0 ");
-}
-
+/* An SQL error may come from a row that no outer row reaches; otherwise the left input raises it
+ * again. Conflicts, cancellation and storage failures have other statuses, and end the query. */
 static enum status try_to_switch(struct sql_node *node, struct sql_error *error) {
     enum { BACKOFF = 4, ROWS_PER_COST = 300 /* several operators count each row */ };
     struct alternative_state *state = node->state;
@@ -321,7 +317,8 @@ static enum status try_to_switch(struct sql_node *node, struct sql_error *error)
         state->input = node->right;
         return STATUS_OK;
     }
-    if (status != STATUS_OK && state->row_budget >= 0 && !depends_on_row(error)) return status;
+    if (status != STATUS_OK && status != STATUS_INVALID && status != STATUS_UNSUPPORTED)
+        return status;
     sql_error_clear(error);
     sql_exec_rescan_node(shared->first);
     start_over(shared->plan->first, shared);
