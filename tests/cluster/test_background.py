@@ -1,6 +1,6 @@
 """Background work and monitoring queries cost what their own size requires. Verdicts rest on counts of commands."""
 from cairntest import pgwire
-from cairntest.check import equal, test
+from cairntest.check import equal, fails, test
 from cairntest.processes import Cluster, until
 from test_stalls import metric
 
@@ -26,6 +26,19 @@ def temporary_objects_are_dropped_with_their_dependents_in_other_slices():
             await_clean_up(sql)
             equal(1 if permanent else 0, len(sql.query("SHOW TABLES").rows))
         equal("t", sql.query("INSERT INTO kept DEFAULT VALUES RETURNING a IS NULL AND b IS NULL").value)
+
+
+@test
+def dependents_that_another_node_creates_are_dropped_with_temporary_objects():
+    with Cluster(2) as cluster, cluster[1].connect() as sql:
+        with cluster[2].connect() as owner:
+            owner.run("CREATE TEMP SEQUENCE s; CREATE TEMP TABLE t (a int)")
+            schema = owner.query("SELECT nspname FROM pg_namespace WHERE nspname LIKE 'pg_temp%'").value
+            sql.run(f"CREATE TABLE kept (a int DEFAULT nextval('{schema}.s')); CREATE VIEW v AS TABLE {schema}.t")
+            fails("2BP01", lambda: owner.query("DROP SEQUENCE s"), "depend")
+        until("the schema is gone", lambda: not sql.query(f"SELECT 1 FROM pg_namespace WHERE nspname = '{schema}'").rows)
+        equal("t", sql.query("INSERT INTO kept DEFAULT VALUES RETURNING a IS NULL").value)
+        equal("0", sql.query("SELECT count(*) FROM pg_class WHERE relname = 'v'").value)
 
 
 @test

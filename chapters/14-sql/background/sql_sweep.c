@@ -151,7 +151,6 @@ void sql_sweep_note_temporary(struct sql_context *context) {
     *schema = (struct sql_ended_schema){sweep->ended, context->catalog.database_id};
     memcpy(schema->name, context->path.temporary, length + 1);
     sweep->ended = schema;
-    context->server->leftovers |= context->catalog.shares_temporary;
 }
 
 void sql_sweep_node_removed(struct sql_server *server, uint64_t node_id) {

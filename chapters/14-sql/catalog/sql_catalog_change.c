@@ -65,22 +65,35 @@ static enum status mark_needed(struct txn *txn, uint64_t id, struct sql_error *e
 
 static bool is_temporary(const char *schema) { return strncmp(schema, "pg_temp_", 8) == 0; }
 
+/* A temporary schema at version 1 has no dependents outside it, so dropping its objects needs no
+ * search of the catalog. A session of any node that adds such a dependent raises the version. */
+static enum status share_schema(struct sql_catalog_view *view, struct arena *arena,
+                                const char *name, struct sql_error *error) {
+    struct sql_catalog_name found;
+    struct sql_table schema = {0};
+    view->shares_temporary = true;
+    enum status status = sql_catalog_read_name(view, "", name, &found, error);
+    if (status != STATUS_OK) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    TRY(sql_catalog_read_uncached(view->txn, found.table_id, arena, &schema, error));
+    return schema.version > 1 ? STATUS_OK : sql_catalog_amend_table(view, &schema, error);
+}
+
 /* For sql_catalog_watch. A foreign key needs no marker: it changes its parent's descriptor. */
 static enum status mark_dependencies(struct sql_catalog_view *view, struct arena *arena,
                                      struct sql_table *table, struct sql_error *error) {
     struct sql_dependencies needed;
-    bool may_share = false;
-    for (const char *const *at = view->path; at && *at; at++)
-        may_share |= is_temporary(*at) && !is_temporary(table->schema);
+    struct sql_catalog_view unvalidated = {
+        .txn = view->txn, .database_id = view->database_id, .changed = true, .loose = true};
     TRY(sql_catalog_link(view, arena, table, &needed, error));
     for (size_t i = 0; i < needed.count; i++) {
         uint64_t id = needed.items[i].referenced.id;
-        struct sql_table other = {.schema = ""};
+        struct sql_catalog_ids ids = {.items = &id, .count = 1};
+        struct sql_catalog_tables found = {0};
         TRY(mark_needed(view->txn, id, error));
-        if (!may_share) continue;
-        enum status status = sql_catalog_read_uncached(view->txn, id, arena, &other, error);
-        if (status != STATUS_NOT_FOUND) TRY(status);
-        view->shares_temporary |= is_temporary(other.schema);
+        TRY(sql_catalog_read_some(&unvalidated, ids, arena, &found, error));
+        const char *schema = found.count > 0 ? found.items[0]->schema : "";
+        if (is_temporary(schema) && strcmp(schema, table->schema) != 0)
+            TRY(share_schema(view, arena, schema, error));
     }
     return STATUS_OK;
 }

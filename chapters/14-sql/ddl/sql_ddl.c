@@ -134,6 +134,14 @@ enum status ddl_read_graph(struct ddl *ddl, const struct sql_table *object, stru
     struct sql_catalog_tables tables;
     bool is_private = object && object->schema[0] != '\0' && !ddl->catalog->shares_temporary &&
                       strcmp(object->schema, ddl->context->path.temporary) == 0;
+    if (is_private) { /* unless another session has called share_schema (sql_catalog_change.c) */
+        struct sql_catalog_name name;
+        struct sql_table schema = {0};
+        TRY(sql_catalog_read_name(ddl->catalog, "", object->schema, &name, ddl->error));
+        TRY(sql_catalog_read_uncached(ddl->catalog->txn, name.table_id, ddl->arena, &schema,
+                                      ddl->error));
+        is_private = schema.version == 1;
+    }
     TRY(is_private ? ddl_find_all(ddl, object->schema, &tables) : ddl_search_all(ddl, &tables));
     counter_add(ddl->context->server->descriptors_read, tables.count);
     TRY(sql_graph_build(ddl->arena, tables, out, ddl->error));

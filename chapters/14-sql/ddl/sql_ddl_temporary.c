@@ -78,10 +78,13 @@ static int compare_ids(const void *a, const void *b) {
 static enum status read_graph(struct cleanup *cleanup, struct ddl *ddl) {
     struct sql_catalog_tables all = {0};
     ddl->catalog->loose = true;
-    if (!cleanup->ended)
-        TRY(sql_catalog_read_cluster(ddl->catalog, &cleanup->arena, &all, ddl->error));
     for (const struct sql_ended_schema *schema = cleanup->ended; schema; schema = schema->next)
         TRY(read_schema(ddl, schema, &cleanup->arena, &all));
+    bool is_shared = false; /* see share_schema in sql_catalog_change.c */
+    for (size_t i = 0; i < all.count; i++)
+        is_shared |= all.items[i]->kind == AST_SCHEMA && all.items[i]->version > 1;
+    if (!cleanup->ended || is_shared)
+        TRY(sql_catalog_read_cluster(ddl->catalog, &cleanup->arena, &all, ddl->error));
     if (all.count > 1) qsort(all.items, all.count, sizeof(struct sql_table *), compare_ids);
     return sql_graph_build(&cleanup->arena, all, &cleanup->graph, ddl->error);
 }
