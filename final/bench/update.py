@@ -72,12 +72,19 @@ def longest_iteration_ms(node: processes.Node) -> str:
         return str(re.findall(r"(?m)^cairn_loop_longest_iteration_cpu_milliseconds (\d+)", page.read().decode())[0])
 
 
-def elections(cluster: processes.Cluster) -> int:
-    """Not counting each group's first, which follows a split."""
-    groups = [group for node in cluster.nodes for group in re.findall(r"group=(\d+) role=leader", node.log_text())]
-    if not groups:
-        sys.exit("the logs name no leader")
-    return len(groups) - len(set(groups))
+def campaigns(logs: list[str]) -> dict[str, int]:
+    """Counts new terms, won or not. A timeout leads to a pre-vote, a transfer skips it, and a split needs no vote."""
+    elections: set[tuple[str, str]] = set()
+    transfers: set[tuple[str, str]] = set()
+    for log in logs:
+        roles: dict[str, str] = {}
+        for group, role, term in re.findall(r"group=(\d+) role=(\S+) term=(\d+)", log):
+            if role == "candidate":
+                (elections if roles.get(group) in ("pre-candidate", "candidate") else transfers).add((group, term))
+            roles[group] = role
+    if not elections:
+        sys.exit("the logs do not show the cluster's first election")
+    return {"elections": len(elections), "leadership transfers": len(transfers)}
 
 
 def main() -> None:
@@ -90,10 +97,11 @@ def main() -> None:
         gateway = cluster.clock_leader()  # where the leaders gather
         with gateway.connect(timeout_s=TIMEOUT_S) as sql:
             load(sql, options.rows * options.every)
-            before = elections(cluster)
+            before = campaigns([node.log_text() for node in cluster.nodes])
             ours = measure(sql, gateway.port, cluster.pids(), options.rows, options.every)
         ours["longest loop iteration, CPU ms"] = ", ".join(map(longest_iteration_ms, cluster.nodes))
-        ours["elections"] = str(elections(cluster) - before)
+        for name, count in campaigns([node.log_text() for node in cluster.nodes]).items():
+            ours[name] = str(count - before[name])
     with postgres.Postgres("fsync=on", "shared_buffers=2GB") as server, server.connect(TIMEOUT_S) as sql:
         load(sql, options.rows * options.every)
         theirs = measure(sql, server.port, [sql.pid], options.rows, options.every)

@@ -251,6 +251,26 @@ TEST("2", 0, nodes_that_stall_together_keep_their_leader) {
     sim_cluster_stop(&cluster);
 }
 
+TEST("2", 0, a_leader_may_stall_after_a_large_entry_but_is_replaced_if_it_crashes) {
+    start(0);
+    uint64_t term_before = term();
+    for (uint64_t stall_ms = 300; stall_ms <= 900; stall_ms += 200) {
+        put(leader, "piece", MIB / 8);
+        sim_pause(cluster.sim, leader, stall_ms * NS_PER_MS);
+        put(follower, "small", 1);
+        sim_run(cluster.sim, NS_PER_S);
+        expect_same_leader(term_before);
+    }
+
+    put(leader, "piece", MIB / 8);
+    sim_crash(cluster.sim, leader, LOSE_NONE);
+    sim_run(cluster.sim, 1500 * NS_PER_MS);
+
+    uint64_t successor = replica_raft_status(etcd_replica(follower)).leader;
+    assert_true(successor == follower || successor == other_follower);
+    sim_cluster_stop(&cluster);
+}
+
 /* ---- broken links --------------------------------------------------------------------------- */
 
 static bool finds_broken(uint64_t node, uint64_t other) {

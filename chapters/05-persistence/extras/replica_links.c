@@ -14,6 +14,8 @@
 /* Longer than it takes all nodes to notice a crash, and to reconnect after a restart. */
 #define CUT_AFTER_NS (750 * NS_PER_MS)
 #define WITNESS_LIFE_NS NS_PER_S
+#define BULK_GRACE_NS (750 * NS_PER_MS)
+enum { BULK_ENTRY_BYTES = 64 * 1024 };
 
 /* ---- slow ----------------------------------------------------------------------------------- */
 
@@ -22,17 +24,30 @@ void replica_set_hear_partial_frame(struct replica_set *set, uint64_t node_id) {
     if (node != NULL) node->link.has_partial = true;
 }
 
-static void note_slow(struct replica_set *set, struct watched_node *node) {
-    node->link.slow_ns = env_now_ns(set->env);
-    set->watch.slow_until_ns = node->link.slow_ns + set->options.election_timeout_ns;
+/* The link counts as slow now, and for `duration_ns` longer. */
+static void note_slow(struct replica_set *set, struct watched_node *node, uint64_t duration_ns) {
+    uint64_t slow_ns = env_now_ns(set->env) + duration_ns;
+    uint64_t until_ns = slow_ns + set->options.election_timeout_ns;
+    if (slow_ns > node->link.slow_ns) node->link.slow_ns = slow_ns;
+    if (until_ns > set->watch.slow_until_ns) set->watch.slow_until_ns = until_ns;
+}
+
+/* During a large commit the leader's loop competes with compactions, and waits in the kernel for
+ * memory. One iteration can then outlast the election timeout of every group that it leads. */
+static void note_bulk(struct replica_set *set, struct watched_node *node,
+                      const struct raft_message *append) {
+    for (size_t i = 0; i < append->entry_count; i++)
+        if (append->entries[i].size_bytes >= BULK_ENTRY_BYTES) note_slow(set, node, BULK_GRACE_NS);
 }
 
 void replica_links_excuse(struct replica *replica) {
     const struct replica_set *set = replica->set;
-    if (env_now_ns(set->env) >= set->watch.slow_until_ns) return;
+    uint64_t now_ns = env_now_ns(set->env);
+    if (now_ns >= set->watch.slow_until_ns) return;
     for (const struct watched_node *node = set->watch.nodes; node != NULL; node = node->next)
         if (node->link.slow_ns != 0)
-            raft_excuse_silence(replica->raft, node->node_id, node->link.slow_ns);
+            raft_excuse_silence(replica->raft, node->node_id,
+                                node->link.slow_ns < now_ns ? node->link.slow_ns : now_ns);
 }
 
 bool replica_links_ignores(const struct replica *replica, const struct raft_message *message) {
@@ -41,7 +56,7 @@ bool replica_links_ignores(const struct replica *replica, const struct raft_mess
     uint64_t leader = raft_status(replica->raft).leader;
     const struct watched_node *node = replica_watch_find(set, leader);
     return node != NULL && leader != message->from && node->link.slow_ns != 0 &&
-           env_now_ns(set->env) - node->link.slow_ns < set->options.election_timeout_ns;
+           env_now_ns(set->env) < node->link.slow_ns + set->options.election_timeout_ns;
 }
 
 /* ---- cut ------------------------------------------------------------------------------------ */
@@ -107,7 +122,7 @@ bool replica_links_report(struct replica_set *set, struct watched_node *node, ui
     bool is_slow = link->has_partial && node->missed > 0 &&
                    env_now_ns(set->env) - link->heard_ns < SLOW_LIMIT_NS;
     link->has_partial = false;
-    if (is_slow) note_slow(set, node);
+    if (is_slow) note_slow(set, node, 0);
     if (!feature_enabled(log_store_features(set->options.log), FEATURE_LEVEL_3)) return is_slow;
     heartbeat->transfer = is_slow;
     heartbeat->commit = is_missed(set, node) && !is_slow;
@@ -120,10 +135,14 @@ bool replica_links_report(struct replica_set *set, struct watched_node *node, ui
 
 void replica_links_hear(struct replica_set *set, struct watched_node *node,
                         const struct raft_message *heartbeat) {
+    if (heartbeat->entry_count > 0) { /* a group's APPEND, not the node's own */
+        note_bulk(set, node, heartbeat);
+        return;
+    }
     node->link.heard_ns = env_now_ns(set->env);
     node->link.is_deaf = heartbeat->commit != 0;
     node->link.asks_about = heartbeat->hint_index;
-    if (heartbeat->transfer) note_slow(set, node);
+    if (heartbeat->transfer) note_slow(set, node, 0);
     if (heartbeat->match_index == 0) return;
     struct watched_node *third = replica_watch_find(set, heartbeat->match_index);
     if (third != NULL) note_witness(&third->link, node->link.heard_ns);

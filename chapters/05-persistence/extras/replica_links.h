@@ -39,7 +39,7 @@ size_t replica_set_list_cut_links(const struct replica_set *set, struct arena *a
 struct link_watch {
     uint64_t heard_ns;   /* its last heartbeat or echo */
     bool has_partial;    /* a part of a frame has arrived since our last heartbeat */
-    uint64_t slow_ns;    /* when the link was last found slow, in either direction; 0: never */
+    uint64_t slow_ns;    /* until when the link counts as slow, in either direction; 0: never */
     bool is_deaf;        /* it says that it misses our heartbeats */
     uint64_t asks_about; /* a node to which its own link is down; 0: none */
     uint64_t asked_ns;   /* when we last asked the others about it */

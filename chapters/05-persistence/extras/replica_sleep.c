@@ -227,8 +227,11 @@ static void note_life(struct replica_set *set, struct watched_node *node, uint64
 }
 
 bool replica_set_hear_node(struct replica_set *set, const struct raft_wire_message *wire) {
-    if (wire->group != NODE_GROUP) return false;
     struct watched_node *node = replica_watch_find(set, wire->message.from);
+    if (wire->group != NODE_GROUP) {
+        if (node && wire->message.entry_count > 0) replica_links_hear(set, node, &wire->message);
+        return false;
+    }
     bool is_echo = wire->message.reject;
     if (node == NULL) {
         struct raft_message echo = heartbeat_to(set, wire->message.from, true);
