@@ -36,7 +36,8 @@ def dependents_that_another_node_creates_are_dropped_with_temporary_objects():
             schema = owner.query("SELECT nspname FROM pg_namespace WHERE nspname LIKE 'pg_temp%'").value
             sql.run(f"CREATE TABLE kept (a int DEFAULT nextval('{schema}.s')); CREATE VIEW v AS TABLE {schema}.t")
             fails("2BP01", lambda: owner.query("DROP SEQUENCE s"), "depend")
-        until("the schema is gone", lambda: not sql.query(f"SELECT 1 FROM pg_namespace WHERE nspname = '{schema}'").rows)
+        until("the schema is gone",
+              lambda: not sql.query(f"SELECT 1 FROM pg_namespace WHERE nspname = '{schema}'").rows)
         equal("t", sql.query("INSERT INTO kept DEFAULT VALUES RETURNING a IS NULL").value)
         equal("0", sql.query("SELECT count(*) FROM pg_class WHERE relname = 'v'").value)
 

@@ -56,7 +56,8 @@ def indexes_and_generated_columns_keep_the_default_styles():
         sql.prepare("find", "SELECT count(*) FROM t WHERE d::text = $1")
         sql.query("SET datestyle = German; SET intervalstyle = iso_8601")
         for inserted in 1, 0:
-            equal(inserted, sql.query("INSERT INTO t VALUES ('2020-02-03', '1 day') ON CONFLICT ((d::text)) DO NOTHING").count)
+            equal(inserted,
+                  sql.query("INSERT INTO t VALUES ('2020-02-03', '1 day') ON CONFLICT ((d::text)) DO NOTHING").count)
         equal(["1", "0"], [sql.execute("find", text).value for text in ("03.02.2020", "2020-02-03")])
         equal("2020-02-031 day", sql.query("SELECT shown FROM t WHERE i::text = 'P1D'").value)
         sql.query("RESET ALL")
@@ -78,7 +79,8 @@ def only_a_superuser_gives_a_function_a_restricted_setting():
     create = "CREATE FUNCTION {}() RETURNS int LANGUAGE sql SET session_replication_role = {} AS 'SELECT 1'"
     with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
         sql.query(create.format("f", "replica"))
-        for text in "CREATE ROLE app", "GRANT CREATE ON SCHEMA public TO app", "SET ROLE app", create.format("g", "origin"):
+        for text in ("CREATE ROLE app", "GRANT CREATE ON SCHEMA public TO app", "SET ROLE app",
+                     create.format("g", "origin")):
             sql.query(text)
         for text in create.format("h", "replica"), "ALTER FUNCTION g() SET session_replication_role = replica":
             fails("42501", lambda: sql.query(text), "set parameter")
@@ -88,7 +90,8 @@ def only_a_superuser_gives_a_function_a_restricted_setting():
 def level_3_stores_and_sends_nothing_new_for_drivers():
     with Cluster(flags=["--max-feature-level=3"]) as cluster, cluster[1].connect() as sql:
         sql.query("CREATE TABLE t (id serial PRIMARY KEY, parent int REFERENCES t); ALTER TABLE t ENABLE TRIGGER ALL")
-        for text in ("ALTER TABLE t DISABLE TRIGGER ALL", "SET session_replication_role = replica", "SET datestyle = SQL",
+        for text in ("ALTER TABLE t DISABLE TRIGGER ALL", "SET session_replication_role = replica",
+                     "SET datestyle = SQL",
                      "SET intervalstyle = sql_standard", "SELECT gen_random_bytes(1)", "SELECT (old).id FROM t old",
                      "SELECT pg_sequence_last_value('t_id_seq')", "SELECT * FROM pg_available_extensions()",
                      "TABLE pg_prepared_statements", "TABLE pg_cursors", "SELECT TIME WITHOUT TIME ZONE '04:05'"):

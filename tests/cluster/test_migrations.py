@@ -71,7 +71,8 @@ def migrations_behave_as_in_postgresql_through_any_node():
 def job_that_waits(action):
     """Session a runs a job on log, which stops until c releases its advisory lock."""
     return ["c: insert into log values (1); select pg_advisory_lock(1)",
-            f"a: alter table log {action}, add check (case n when 1 then pg_advisory_xact_lock(1) is not null end) -> job"]
+            f"a: alter table log {action}, "
+            "add check (case n when 1 then pg_advisory_xact_lock(1) is not null end) -> job"]
 
 
 @test

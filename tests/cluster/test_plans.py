@@ -85,7 +85,8 @@ def a_keyset_page_does_not_skip_through_a_secondary_index():
     with analyzed(3000, ["(few)", "(day)"]) as sql:
         for query, first in [("SELECT max(id) FROM t WHERE few = 1 AND id < 1500", "1497"),
                              ("SELECT min(id) FROM t WHERE few = 1 AND id > 1500", "1501"),
-                             ("SELECT id FROM t WHERE few = 1 AND id > 1500 AND id < 2900 ORDER BY id LIMIT 3", "1501")]:
+                             ("SELECT id FROM t WHERE few = 1 AND id > 1500 AND id < 2900 ORDER BY id LIMIT 3",
+                              "1501")]:
             within(plan(sql, query), "t_pkey")
             equal(first, sql.query(query).rows[0][0])
         within(plan(sql, "SELECT min(id) FROM t WHERE few = 1 AND id < 1500"), "t_few_idx")

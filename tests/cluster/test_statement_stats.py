@@ -52,7 +52,8 @@ def statement_statistics_count_retries():
     with Cluster(nodes=1) as cluster, cluster[1].connect() as sql, cluster[1].connect() as other:
         sql.run("CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t VALUES (1, 0); SELECT pg_advisory_lock(1)")
         with ThreadPoolExecutor() as pool:
-            write = pool.submit(other.run, "INSERT INTO t SELECT 2, n FROM t WHERE pg_advisory_xact_lock(id) IS NOT NULL")
+            write = pool.submit(other.run,
+                                "INSERT INTO t SELECT 2, n FROM t WHERE pg_advisory_xact_lock(id) IS NOT NULL")
             until("it has read and waits", lambda: sql.query("SELECT 1 FROM pg_locks WHERE NOT granted").rows)
             sql.run("UPDATE t SET n = (SELECT count(*) FROM t)")
             sql.run("SELECT pg_advisory_unlock(1)")
@@ -69,7 +70,8 @@ def statement_statistics_are_bounded_and_private():
         assert 500 <= len(stats(sql, "%")) <= 1000
         equal(["t"], stats(sql, "SELECT pg_sleep%", "total_exec_time > 150"))
         sql.run("SET ROLE app; SELECT 1 AS mine")
-        equal(["<insufficient privilege> | t", "SELECT $1 AS mine | f"], stats(sql, "%", "DISTINCT query, queryid IS NULL"))
+        equal(["<insufficient privilege> | t", "SELECT $1 AS mine | f"],
+              stats(sql, "%", "DISTINCT query, queryid IS NULL"))
         fails("42501", lambda: sql.run("SELECT pg_stat_statements_reset()"))
         sql.run("RESET ROLE; GRANT pg_monitor TO app; SET ROLE app")
         equal([], stats(sql, "<insufficient%"))
@@ -77,7 +79,8 @@ def statement_statistics_are_bounded_and_private():
 
 @test
 def statement_statistics_are_local_at_feature_level_3():
-    with Cluster(flags=["--max-feature-level=3"]) as cluster, cluster[1].connect() as sql, cluster[2].connect() as other:
+    cluster = Cluster(flags=["--max-feature-level=3"])
+    with cluster, cluster[1].connect() as sql, cluster[2].connect() as other:
         for session in (sql, other):
             session.run("SELECT 1 AS one")
         equal(["1"], stats(sql, "% AS one", "calls"))

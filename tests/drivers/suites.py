@@ -98,7 +98,8 @@ def compare(theirs: Outcomes, ours: Outcomes, refusals: Refusals) -> collections
         unlisted = [message for message in messages if not refusals.allow(test, message)]
         counts["failed" if unlisted else "refused" if messages else "passed"] += 1
         if unlisted:
-            print(f"FAIL {test}", *(line[:200] for line in unlisted[0].strip().splitlines()[-4:]), sep="\n    ", flush=True)
+            print(f"FAIL {test}", *(line[:200] for line in unlisted[0].strip().splitlines()[-4:]),
+                  sep="\n    ", flush=True)
     return counts
 
 
@@ -109,7 +110,8 @@ def main() -> None:
     parser.add_argument("labels", nargs="*", help="the tests to run, as the suite's own runner names them")
     options = parser.parse_args()
     suite, refusals = suites[options.suite], Refusals()
-    batches = [options.labels] if options.labels or suite is psycopg else [line.split() for line in lines_of("django_apps")]
+    batches = [options.labels] if options.labels or suite is psycopg else [
+        line.split() for line in lines_of("django_apps")]
     counts: collections.Counter[str] = collections.Counter()
     for number, labels in enumerate(batches, 1):
         with Postgres("jit=off") as postgres:
@@ -117,7 +119,8 @@ def main() -> None:
         with Cluster(nodes=1) as cluster:
             ours = suite(cluster[1].port, labels, WORK / f"{options.suite}-{number}-cairn")
         counts += compare(theirs, ours, refusals)
-    print(f"{options.suite}: {counts.total()} tests pass on PostgreSQL; Cairn refuses {counts['refused']} as documented")
+    print(f"{options.suite}: {counts.total()} tests pass on PostgreSQL; "
+          f"Cairn refuses {counts['refused']} as documented")
     sys.exit(check.report(counts["passed"], counts["failed"], counts["refused"]) or not counts["passed"])
 
 
