@@ -3,59 +3,9 @@
 
 #include "harness.h"
 #include "leader_commands.h"
-#include "range_kv.h"
+#include "pieces_scene.h"
 #include "rpc.h"
 #include "txn.pb-c.h"
-#include "txn_buffer.h"
-#include "txn_internal.h"
-
-/* Each row is a piece, and three of them fit into the window. */
-enum { ROWS = 20, PIECE_BYTES = 140, WINDOW = 3 };
-
-struct scene {
-    struct node node;
-    struct kv *kv; /* the gateway's */
-    struct txn_manager *gateway;
-    int messages, messages_max; /* those beyond the most are lost */
-    enum status committed;
-};
-
-static const char *key_of(int row) {
-    static char key[8];
-    snprintf(key, sizeof(key), "r%02d", row);
-    return key;
-}
-
-static enum message_fate count_messages(void *arg, uint32_t command, size_t range) {
-    struct scene *scene = arg;
-    (void)range;
-    if (command != TXN_PREPARE && command != TXN_DECIDE && command != TXN_PROBE)
-        return MESSAGE_ARRIVES;
-    return scene->messages++ < scene->messages_max ? MESSAGE_ARRIVES : MESSAGE_IS_LOST;
-}
-
-static void play(void (*body)(void *scene), int messages_max, uint64_t piece_bytes) {
-    struct scene scene = {.messages_max = messages_max};
-    struct node *node = &scene.node;
-    node_start(node, NULL);
-    scene.kv = range_kv_new(node, 0);
-    range_kv_judge(scene.kv, count_messages, &scene);
-    scene.gateway = txn_manager_new(&(struct txn_manager_options){.kv = scene.kv,
-                                                                  .env = node->env,
-                                                                  .tickets = node->tickets,
-                                                                  .metrics = node->metrics,
-                                                                  .piece_bytes = piece_bytes});
-    node_spawn(node, body, &scene);
-    node_run(node);
-    txn_manager_free(scene.gateway);
-    range_kv_free(scene.kv);
-    node_stop(node);
-}
-
-static struct txn *begin(struct scene *scene, uint64_t limit_ns) {
-    struct request request = request_init(env_deadline_ns(scene->node.env, limit_ns));
-    return txn_begin(scene->gateway, &request);
-}
 
 static enum status write_all(struct txn *txn) {
     for (int row = 0; row < ROWS; row++)
@@ -63,10 +13,6 @@ static enum status write_all(struct txn *txn) {
     enum status status = txn_commit(txn, NULL);
     txn_free(txn);
     return status;
-}
-
-static void pause_for(struct scene *scene, uint64_t duration_ns) {
-    assert_status(STATUS_OK, co_sleep(scene->node.env, duration_ns));
 }
 
 static void expect_all(struct scene *scene, const char *expected) {
@@ -206,67 +152,6 @@ static void take_two_seconds(void *arg) {
 }
 TEST("11", 0, a_commit_of_many_megabytes_is_not_abandoned_after_a_second) {
     play(take_two_seconds, INT32_MAX, 0);
-}
-
-static enum status commit_megabytes(struct txn *txn) {
-    static const uint8_t megabyte[1024 * 1024 - 128 - 3];
-    for (int row = 0; row < 12; row++)
-        assert_status(STATUS_OK, txn_put(txn, slice_of_string(key_of(row)),
-                                         slice_of(megabyte, sizeof(megabyte)), NULL));
-    enum status status = txn_commit(txn, NULL);
-    txn_free(txn);
-    return status;
-}
-
-static void outlast_the_deadline(void *arg) {
-    struct scene *scene = arg;
-    range_kv_delay(scene->kv, 500 * NS_PER_MS);
-    assert_status(STATUS_OK, commit_megabytes(begin(scene, 1200 * NS_PER_MS)));
-    pause_for(scene, 6 * NS_PER_S);
-}
-TEST("11", 0, the_deadline_of_a_large_commit_moves_with_each_answer) {
-    play(outlast_the_deadline, INT32_MAX, 0);
-}
-
-static void conflict_in_the_first_piece(void *arg) {
-    struct scene *scene = arg;
-    char value[16];
-    struct txn *txn = begin(scene, 20 * NS_PER_S);
-    assert_status(STATUS_NOT_FOUND, get(txn, "r00", 0, value));
-    put_alone(&scene->node, "r00", "newer");
-    assert_status(STATUS_CONFLICT, commit_megabytes(txn));
-    pause_for(scene, NS_PER_S);
-    assert_int_equal(0, store_status(scene->node.ranges[0].mvcc.store).undecided);
-    assert_in_range(scene->messages - 12, 1, 2 * WINDOW); /* every piece gets a DECIDE */
-}
-TEST("11", 0, a_large_commit_stops_preparing_at_the_first_refusal) {
-    play(conflict_in_the_first_piece, INT32_MAX, 0);
-}
-
-static void put_many(struct txn *txn) {
-    for (uint32_t row = 0; row < 60000; row++)
-        assert_status(STATUS_OK, txn_put(txn, slice_of(&row, sizeof(row)), SLICE_EMPTY, NULL));
-}
-
-static void discard_many_rows(void *arg) {
-    struct scene *scene = arg;
-    char value[16];
-    struct txn *txn = begin(scene, 20 * NS_PER_S);
-    assert_status(STATUS_OK, put(txn, "kept", "v"));
-    size_t kept_bytes = txn_buffer_bytes(txn);
-    txn_savepoint_id savepoint = txn_savepoint(txn);
-    put_many(txn);
-    txn_rollback_to(txn, savepoint);
-    assert_int_equal(kept_bytes, txn_buffer_bytes(txn));
-    assert_status(STATUS_OK, get(txn, "kept", 0, value));
-    put_many(txn);
-    txn_free(txn);
-    assert_non_null(scene->gateway->retired);
-    pause_for(scene, NS_PER_S);
-    assert_null(scene->gateway->retired);
-}
-TEST("11", 0, a_large_buffer_regains_the_room_of_undone_keys_and_is_freed_in_slices) {
-    play(discard_many_rows, INT32_MAX, 0);
 }
 
 enum { MANY_ROWS = 12000 };
