@@ -25,7 +25,7 @@ static enum status check_addresses(const struct cairn_node_options *options, str
         return error_set(error, STATUS_INVALID, "a node takes --found or --join, not both");
     if (options->found && options->gateway)
         return error_set(error, STATUS_INVALID,
-                         "a gateway node cannot found a cluster: give it --join=HOST:PORT");
+                         "a gateway node cannot create a cluster: give it --join=HOST:PORT");
     if (options->founder_count > RAFT_MAX_VOTERS || options->join_count > RAFT_MAX_VOTERS)
         return error_set(error, STATUS_INVALID, "at most %d addresses can be given",
                          RAFT_MAX_VOTERS);

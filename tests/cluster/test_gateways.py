@@ -26,7 +26,7 @@ def a_local_cluster_remembers_its_gateways_and_does_not_count_on_them():
     cluster = Cluster(nodes=3)
     storage, gateway, other = cluster[1], cluster[2], cluster[3]
     within(refusal(gateway, "--gateway", "--found"), "cannot create")
-    within(refusal(gateway, "--gateway", "--node-id=2"), "cannot found")
+    within(refusal(gateway, "--gateway", "--node-id=2"), "cannot create")
     start = ["cluster", "start", "--nodes=1", "--gateways=2", f"--port={cluster.port}"]
     within(cairn(cluster, *start), f"node 3 serves on 127.0.0.1:{other.port} as a gateway")
     make_table(gateway)
