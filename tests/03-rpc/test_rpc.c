@@ -53,12 +53,12 @@ TEST("2", 1, error_of_a_handler_reaches_the_caller_whole) {
 }
 
 TEST("2", 0, payload_of_eight_megabytes_goes_there_and_back) {
-    struct fixture f;
-    fixture_init(&f);
-    struct rpc_client *client = fixture_client(&f, NULL);
     struct buf big = BUF_INIT;
     for (uint32_t i = 0; i < 2 * 1024 * 1024; i++)
         buf_append(&big, &i, sizeof(i));
+    struct fixture f;
+    fixture_init(&f);
+    struct rpc_client *client = fixture_client(&f, NULL);
     struct outcome outcome = {0};
     rpc_call(client, METHOD_ECHO, buf_slice(&big), NULL, outcome_record, &outcome);
     fixture_run(&f, outcome_known, &outcome);
