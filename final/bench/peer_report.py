@@ -44,6 +44,11 @@ def aligned(text: str) -> str:
     return "\n".join("  ".join([name.ljust(first), *map(str.rjust, cells, widths)]).rstrip() for name, *cells in rows)
 
 
+def advantage(measure: str, value: float, baseline: float) -> float:
+    """The ratio that is above 1 if `value` is the better figure. Whatever is not a rate is a cost."""
+    return value / baseline if "per second" in measure or measure.endswith("rate") else baseline / value
+
+
 def table(results: Results, spreads: dict[str, float] | None = None) -> str:
     """`spreads` has a fraction for each measure that was repeated."""
     def cell(system: str, measure: str) -> str:
@@ -52,7 +57,7 @@ def table(results: Results, spreads: dict[str, float] | None = None) -> str:
             return ""
         if system == BASELINE or measure not in results.get(BASELINE, {}):
             return two_digits(value)
-        return f"{two_digits(value)} ({two_digits(value / results[BASELINE][measure])})"
+        return f"{two_digits(value)} ({two_digits(advantage(measure, value, results[BASELINE][measure]))})"
 
     rows = [["measure", *results]]
     rows += [[name, *(cell(system, name) for system in results)] for name in measures(results)]

@@ -25,7 +25,9 @@ import capacity
 import peer_report
 import peer_servers as servers
 import peer_workloads as workloads
+import queries
 import ranges
+import search
 import tpcc
 from cairntest import processes
 from engines import ROOT, machine
@@ -34,7 +36,13 @@ from peer_servers import Samples, Server
 from peer_workloads import Steps
 
 SCALE, STEADY_ROUNDS = 10, 10
+READ_S, WRITE_S, CAPACITY_S, QUEUE_S = 2, 4, 10, 30
 CAPACITY_NODES, SIMULATED_NODES = [1, 3, 6, 9], (3, 9, 25, 50, 100)
+STALLS = {"rows of 16 MiB": "rows_of_16_mib",  # cases of tests/cluster/limit_cases.py
+          "a commit with 120,000 locked rows": "row_locks_100000",
+          "an etcd response of 48 MiB": "a_response_of_48_mib",
+          "an etcd revision that deletes 262,000 keys": "etcd_revision_of_262144_keys",
+          "the end of a stream with 128 MiB of watchers": "etcd_watchers_of_128_mib"}
 
 Workload = Callable[[Server, Namespace], None]
 Start = Callable[[], ContextManager[Server]]
@@ -84,11 +92,6 @@ def steady_sql(method: str, workload: Callable[[Server, Namespace], Steps]) -> P
     return steady(method, (workload, ONE), (workload, THREE), (workload, servers.postgres))
 
 
-def load_through_another_node(samples: Samples, options: Namespace) -> None:
-    if samples.rounds == 0:
-        turn(partial(workloads.load, column=servers.ANOTHER_NODE), servers.cairn, 3)(samples, options)
-
-
 def backups(column: str, run: Callable[[str, int], dict[str, float]], samples: Samples, options: Namespace) -> None:
     samples.add(column, run(processes.temporary_directory(), options.backup_mb * 1000000 // backup.ROW_BYTES))
 
@@ -99,6 +102,17 @@ def failover(samples: Samples, options: Namespace) -> None:
         samples.add(THREE_NODES, {f"{result.ranges:,} ranges: until writes resume, s": result.first_write_s,
                                   f"{result.ranges:,} ranges: longest write, s": result.longest_write_s,
                                   f"{result.ranges:,} ranges: until all have a leader, s": result.all_leaders_s})
+
+
+def text_search(server: Server, options: Namespace) -> None:
+    data, searches, _ = search.generate(10000 * options.scale, search.WORDS)
+    server.samples.add(server.column, search.measure(server.ports[0], data, searches, stored=False))
+
+
+def stalls(samples: Samples, options: Namespace) -> None:
+    for request, test in STALLS.items():
+        text = servers.call("env", "CLUSTER_LIMITS=1", "tests/cluster/run", test, directory=ROOT)
+        samples.add(ONE_NODE, {f"{request}, ms": servers.number(r"longest iteration: (\d+)", text)})
 
 
 def simulated(nodes: int, samples: Samples, options: Namespace) -> None:
@@ -116,8 +130,8 @@ REDIS_CALLS = partial(workloads.key_value, workloads.redis_calls)
 DURATIONS = "reads for {seconds} s, writes for {write_seconds} s"
 NEED_TPCC = "tpcc", "capacity-tpcc"
 PARTS = {
-    "load": Part([*cairn(workloads.load), load_through_another_node, turn(workloads.load, servers.postgres)],
-                 "each statement runs once; one round only for writes through another node", rounds=3),
+    "load": Part([*cairn(workloads.load), turn(partial(workloads.load, column=servers.ANOTHER_NODE), THREE),
+                  turn(workloads.load, servers.postgres)], "each statement runs once", rounds=3),
     "pgbench": steady_sql(f"{DURATIONS}; one load", workloads.pgbench),
     "sysbench": steady_sql(f"{DURATIONS}; one load", workloads.sysbench),
     "tpcc": steady_sql("runs of {write_seconds} s; warehouses: {warehouses}", tpcc.compare),
@@ -139,6 +153,10 @@ PARTS = {
     "growth": steady("reads for {seconds} s; one load", (workloads.growth, ONE), (workloads.growth, servers.postgres)),
     "nodes": Part([partial(simulated, nodes) for nodes in SIMULATED_NODES], "simulated time, seed 1; {costs}"),
     "scans": Part(sql(workloads.table_scans), "a repeated query is timed in the last of three runs"),
+    "queries": Part([queries.sample], f"the least CPU time of {queries.RUNS} runs of each query",
+                    reduce=workloads.mean_and_worst),
+    "search": Part([turn(text_search, ONE), turn(text_search, servers.postgres)], "the median of the searches"),
+    "stalls": Part([stalls], "CPU time of the event loop"),
     "queue": Part(sql(workloads.queue), "the first and last {seconds} s of {queue_seconds} s"),
 }
 
@@ -198,10 +216,11 @@ def parse_options() -> Namespace:
                         help=", ".join(PARTS))
     parser.add_argument("--rounds", type=positive, help="number of rounds (steady rates: 10; loads: 3; else 1)")
     parser.add_argument("--minutes", type=positive, help="skip second and later rounds that would end after this time")
-    parser.add_argument("--seconds", type=positive, help="length of a read workload (5), or one for capacity (15)")
+    parser.add_argument("--seconds", type=positive,
+                        help=f"length of a read workload ({READ_S}), or one for capacity ({CAPACITY_S})")
     parser.add_argument("--write-seconds", "--queue-seconds", type=positive,
-                        help="length of a write workload (10), or of the job queue (30)")
-    parser.add_argument("--warm-seconds", type=positive, default=5, help="length of a warm-up (5)")
+                        help=f"length of a write workload ({WRITE_S}), or of the job queue ({QUEUE_S})")
+    parser.add_argument("--warm-seconds", type=positive, default=2, help="length of a warm-up (%(default)s)")
     parser.add_argument("--adapt-seconds", type=int, choices=range(601), default=15, metavar="SECONDS",
                         help="for capacity: length of the runs that let a cluster adapt to its load; 0: none (15)")
     parser.add_argument("--scale", type=positive, default=SCALE, help="pgbench's scale; other sizes follow it (10)")
@@ -215,8 +234,8 @@ def parse_options() -> Namespace:
     parser.add_argument("--print", action="store_true", help="leave the manual unchanged")
     options = parser.parse_args()
     options.backup_mb, options.warehouses = 5 * options.scale, math.ceil(options.scale / 5)
-    options.capacity_seconds, options.seconds = options.seconds or 15, options.seconds or 5
-    options.queue_seconds, options.write_seconds = options.write_seconds or 30, options.write_seconds or 10
+    options.capacity_seconds, options.seconds = options.seconds or CAPACITY_S, options.seconds or READ_S
+    options.queue_seconds, options.write_seconds = options.write_seconds or QUEUE_S, options.write_seconds or WRITE_S
     options.steady_rounds = options.rounds or STEADY_ROUNDS
     options.workloads = list(dict.fromkeys(options.workloads))
     selects = options.nodes != CAPACITY_NODES or options.workloads != list(capacity.SCRIPTS)

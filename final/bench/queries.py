@@ -5,18 +5,22 @@ differs from PostgreSQL's. In a file of queries, a line "-- name" precedes each;
 The order of the rows counts if the outermost query has an ORDER BY. If ties leave the answer open, write /*any*/ in the
 query, and only the number of rows is compared.
 """
+from __future__ import annotations
+
 import argparse
+import contextlib
 import re
 import statistics
 import sys
 import time
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Iterator
 
 from cairntest import pgwire, processes
 from cairntest.postgres import Postgres
-from peer_report import BASELINE, ONE_NODE
-from peer_servers import Server
+from peer_report import BASELINE, ONE_NODE, Results
+from peer_servers import Samples, Server
 
 FILES = Path(__file__).with_suffix("")
 TABLES = "users", "orders", "tickets", "docs"
@@ -95,13 +99,15 @@ def answer(query: str, result: pgwire.Result) -> tuple[str, list[str]]:
     return result.tag, rows if ordered and rest.count("(") == rest.count(")") else sorted(rows)
 
 
-def compare(cairn: Session, postgres: Session, queries: dict[str, str], explain: bool) -> None:
+def compare(cairn: Session, postgres: Session, queries: dict[str, str], explain: bool) -> Results:
+    times: Results = {ONE_NODE: {}, BASELINE: {}}
     ratios, wrong = [], []
     print("| query | Cairn, ms | PostgreSQL, ms | ratio |\n|---|---:|---:|---:|")
     for name, query in queries.items():
         theirs, expected = postgres.measure(query)
         ours, found = cairn.measure(query)
         ratios.append(ours / theirs)
+        times[ONE_NODE][f"{name}, ms"], times[BASELINE][f"{name}, ms"] = 1000 * ours, 1000 * theirs
         print(f"| {name} | {1000 * ours:.2f} | {1000 * theirs:.2f} | {ratios[-1]:.1f} |", flush=True)
         if answer(query, found) != answer(query, expected):
             wrong.append(name)
@@ -111,6 +117,7 @@ def compare(cairn: Session, postgres: Session, queries: dict[str, str], explain:
           f"{sum(ratio > 10 for ratio in ratios)} above 10, worst {max(ratios):.0f}")
     if wrong:
         sys.exit(f"bench: answers differ from PostgreSQL's: {', '.join(wrong)}")
+    return times
 
 
 def calibrate(cairn: Session, postgres: Session) -> None:
@@ -126,6 +133,32 @@ def calibrate(cairn: Session, postgres: Session) -> None:
         print(f"| {name} | {1e6 * times[-1]:.2f} | {costs} |", flush=True)
 
 
+@contextlib.contextmanager
+def sessions(keep: str | None = None) -> Iterator[tuple[Session, Session]]:
+    """Starts Cairn and PostgreSQL, and loads them unless the directory `keep` has their data."""
+    directory = Path(keep or processes.temporary_directory()).resolve()
+    (directory / "postgres").mkdir(parents=True, exist_ok=True)
+    if not keep:
+        directory.chmod(0o755)  # PostgreSQL may run as another user
+    with processes.Cluster(1, CAIRN_FLAGS, str(directory)) as cluster, \
+            Postgres(*POSTGRES_SETTINGS, directory=str(directory / "postgres")) as reference:
+        server = Server(ONE_NODE, [cluster.port], cluster.pids(), cluster)
+        if not (directory / "loaded").exists():
+            load(server, Server(BASELINE, [reference.port], []))
+            (directory / "loaded").touch()
+        server.await_placement()
+        with cluster[1].connect(timeout_s=TIMEOUT_S) as ours, reference.connect(TIMEOUT_S) as theirs:
+            yield Session(ours, server.pids[0]), Session(theirs, theirs.pid)
+        cluster[1].process.terminate()
+        cluster[1].await_end()
+
+
+def sample(samples: Samples, options: argparse.Namespace) -> None:
+    with sessions() as (cairn, postgres):
+        for column, times in compare(cairn, postgres, sections(FILES / "application.sql"), explain=False).items():
+            samples.keep(column, times)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("names", nargs="*", help="run only these queries")
@@ -137,25 +170,11 @@ def main() -> None:
     queries = sections(options.file)
     if not queries or not set(options.names) <= set(queries):
         parser.error(f"{options.file} has no such query")
-    directory = Path(options.keep or processes.temporary_directory()).resolve()
-    (directory / "postgres").mkdir(parents=True, exist_ok=True)
-    if not options.keep:
-        directory.chmod(0o755)  # PostgreSQL may run as another user
-    with processes.Cluster(1, CAIRN_FLAGS, str(directory)) as cluster, \
-            Postgres(*POSTGRES_SETTINGS, directory=str(directory / "postgres")) as reference:
-        server = Server(ONE_NODE, [cluster.port], cluster.pids(), cluster)
-        if not (directory / "loaded").exists():
-            load(server, Server(BASELINE, [reference.port], []))
-            (directory / "loaded").touch()
-        server.await_placement()
-        with cluster[1].connect(timeout_s=TIMEOUT_S) as ours, reference.connect(TIMEOUT_S) as theirs:
-            cairn, postgres = Session(ours, server.pids[0]), Session(theirs, theirs.pid)
-            if options.calibrate:
-                calibrate(cairn, postgres)
-            else:
-                compare(cairn, postgres, {name: queries[name] for name in options.names or queries}, options.explain)
-        cluster[1].process.terminate()
-        cluster[1].await_end()
+    with sessions(options.keep) as (cairn, postgres):
+        if options.calibrate:
+            calibrate(cairn, postgres)
+        else:
+            compare(cairn, postgres, {name: queries[name] for name in options.names or queries}, options.explain)
 
 
 if __name__ == "__main__":

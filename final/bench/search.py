@@ -14,7 +14,7 @@ import time
 from cairntest import pgwire, postgres, processes
 
 VOCABULARY, RARE_WORDS, DOCUMENTS_PER_RARE_WORD = 50_000, 200, 10
-COMMON_RANK = 3
+WORDS, COMMON_RANK = 50, 3
 TIMEOUT_S = 1800
 SEARCH = "SELECT id FROM documents WHERE to_tsvector('english', body) @@ to_tsquery('english', $1)"
 STORED_SEARCH = "SELECT id FROM documents WHERE words @@ to_tsquery('english', $1)"
@@ -74,7 +74,7 @@ def measure(port: int, data: bytes, searches: dict[str, Answers], stored: bool) 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter)
     parser.add_argument("--documents", type=int, default=100_000, help="rows of the table")
-    parser.add_argument("--words", type=int, default=50, help="in each document")
+    parser.add_argument("--words", type=int, default=WORDS, help="in each document")
     parser.add_argument("--nodes", type=int, default=1, help="size of Cairn's cluster")
     parser.add_argument("--stored", action="store_true", help="index a tsvector column instead of an expression")
     options = parser.parse_args()

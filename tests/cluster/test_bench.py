@@ -164,14 +164,14 @@ def published_results_reach_the_page_the_chart_and_the_readme():
                                   "Cairn, 3 nodes: one": {"small total": 5, "200 MB, total": 50},
                                   "Cairn, 3 nodes: two": {"200 MB, total": 61.7},
                                   "PostgreSQL": {"small total": 2, "200 MB, total": 10}}, "A caption.")
-    within((root / report.PAGE).read_text(), "| small total | 3 (1.5) | 5 (2.5) |  | 2 |", "A caption.")
+    within((root / report.PAGE).read_text(), "| small total | 3 (0.67) | 5 (0.4) |  | 2 |", "A caption.")
     within((root / report.README).read_text(), "200 MB | 30 | 62 | PostgreSQL: 10 |")
     report.publish(root, "capacity", {"Cairn, 3 nodes": {"read": 20000}, "Cairn, 9 nodes": {"read": 50000}}, "")
     within((root / report.README).read_text(), "9 nodes can serve", "2.5 times as much as 3")
     equal(2, (root / "diagrams/bench-capacity.svg").read_text().count('height="15"'))
-    rates = {"Cairn, 1 node": {"transactions": 300}, "PostgreSQL": {"transactions": 600}}
-    report.publish(root, "tpcc", rates, "", [report.table(rates, {"transactions": 0.07})])
-    within((root / report.PAGE).read_text(), "| transactions | 300 (0.5) | 600 | 7 % |")
+    rates = {"Cairn, 1 node": {"transactions per second": 300}, "PostgreSQL": {"transactions per second": 600}}
+    report.publish(root, "tpcc", rates, "", [report.table(rates, {"transactions per second": 0.07})])
+    within((root / report.PAGE).read_text(), "| transactions per second | 300 (0.5) | 600 | 7 % |")
     within((root / report.README).read_text(), "(TPC-C) | 300 |  | PostgreSQL: 600 |")
 
 
