@@ -39,11 +39,20 @@ struct node {
 
 /* ---- the prompt's own commands -------------------------------------------------------------- */
 
+/* A flush overtakes the LSM tree's background jobs. They keep obsolete tables on disk until their
+ * completion is delivered, and no loop runs here to deliver it. */
+static enum status flush(void *arg, struct error *error) {
+    struct node *node = arg;
+    TRY(engine_flush(node->engine, error));
+    env_uv_settle(node->real);
+    return STATUS_OK;
+}
+
 /* The loop does not run while somebody types: what the engine would flush in the background is
  * flushed here, when it says that it is behind. */
 static enum status write_now(struct node *node, struct write_batch *batch, struct error *error) {
     enum status status = engine_write(node->engine, batch, error);
-    if (status == STATUS_BUSY && engine_flush(node->engine, error) == STATUS_OK)
+    if (status == STATUS_BUSY && flush(node, error) == STATUS_OK)
         status = engine_write(node->engine, batch, error);
     write_batch_clear(batch);
     return status;
@@ -86,10 +95,6 @@ static enum status scan(void *arg, struct slice start, struct slice end,
     enum status status = engine_iterator_status(it, error);
     engine_iterator_free(it);
     return status;
-}
-
-static enum status save(void *arg, struct error *error) {
-    return engine_flush(((struct node *)arg)->engine, error);
 }
 
 /* ---- batches -------------------------------------------------------------------------------- */
@@ -528,7 +533,7 @@ static int run_node(struct node *node, const struct flags *flags) {
                                              .delete_key = delete_key,
                                              .scan = scan,
                                              .save_command = "flush",
-                                             .save = save,
+                                             .save = flush,
                                              .more = commands});
 }
 
