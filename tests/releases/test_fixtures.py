@@ -85,7 +85,7 @@ def a_directory_of_format_1_is_left_alone_and_the_migration_is_named():
         node = cluster_of("", 1, directory=unpack(FORMAT_1, layout))[1]
         before = fingerprint(node.data)
         equal(1, node.start().await_end())
-        within(node.log_text(), "release 94d2ae3", "make migrate")
+        within(node.log_text(), "release 0.1", "make migrate")
         equal([], [path for path, _ in before.items() ^ fingerprint(node.data).items() if path.name != "LOCK"])
 
 

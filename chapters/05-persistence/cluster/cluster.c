@@ -151,7 +151,7 @@ static void ready(struct cluster *cluster) {
     publish_identity(cluster);
     const struct node_state *state = cluster_state(cluster);
     log_info(env_log(cluster->options.env), "cluster",
-             "member of cluster=%016" PRIx64 " members=%zu", state->cluster_id,
+             "membership established cluster=%016" PRIx64 " members=%zu", state->cluster_id,
              state->member_count);
     cluster->options.on_ready(cluster->options.arg, state);
 }

@@ -248,7 +248,7 @@ static void turn_away(struct admission *admission, const char *why) {
 }
 
 static void on_no_answer(void *admission) {
-    turn_away(admission, "nobody answers; is that the right address for --advertise?");
+    turn_away(admission, "no node answers; is that the right address for --advertise?");
 }
 
 /* Invariant 3. */

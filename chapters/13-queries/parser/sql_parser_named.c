@@ -34,7 +34,7 @@ static const struct ast_statement *inner(struct parser *parser, bool writes) {
 void parser_prepare(struct parser *parser, struct ast_statement *statement) {
     struct ast_named *prepare = named(parser, statement, AST_PREPARE);
     if (parser_at(parser, KW_TRANSACTION) && parser_peek(parser, 1)->kind == TOKEN_STRING)
-        parser_refuse(parser, parser_position(parser), "two-phase commit is");
+        parser_refuse(parser, parser_position(parser), "PREPARE TRANSACTION is");
     prepare->name = parser_name(parser);
     if (parser_accept_self(parser, '(')) {
         do {

@@ -106,7 +106,8 @@ static void end_statement(struct parser *parser, struct ast_statement *statement
         transaction_node(parser, statement, commit ? AST_COMMIT : AST_ROLLBACK);
     int position = parser_position(parser);
     parser_advance(parser);
-    if (parser_at(parser, KW_PREPARED)) parser_refuse(parser, position, "two-phase commit is");
+    if (parser_at(parser, KW_PREPARED))
+        parser_refuse(parser, position, commit ? "COMMIT PREPARED is" : "ROLLBACK PREPARED is");
     work_or_transaction(parser);
     if (!commit && parser_accept(parser, KW_TO)) {
         statement->kind = AST_ROLLBACK_TO;

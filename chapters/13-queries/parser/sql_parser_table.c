@@ -96,7 +96,8 @@ static void attributes(struct parser *parser, struct ast_constraint *constraint,
                      "%s constraints cannot be marked NOT VALID",
                      constraint->kind == AST_UNIQUE ? "UNIQUE" : "PRIMARY KEY");
     if (!constraint->deferrable || constraint->kind == AST_FOREIGN_KEY) return;
-    if (constraint->kind != AST_CHECK) parser_refuse(parser, position, "DEFERRABLE is");
+    if (constraint->kind != AST_CHECK)
+        parser_refuse(parser, position, "DEFERRABLE unique and primary key constraints are");
     parser_error(parser, position, SQLSTATE_SYNTAX_ERROR, "misplaced DEFERRABLE clause");
 }
 

@@ -38,7 +38,7 @@ enum status cli_ask_await(struct cli_ask *ask, struct error *error) {
         (refusal->status == STATUS_UNSUPPORTED || refusal->status == STATUS_BUSY))
         return error_set(error, STATUS_UNAVAILABLE, "%s", refusal->message);
     if (ask->status == STATUS_DEADLINE || ask->status == STATUS_UNAVAILABLE)
-        return error_set(error, STATUS_UNAVAILABLE, "nobody answers at %s",
+        return error_set(error, STATUS_UNAVAILABLE, "no node answers at %s",
                          rpc_client_address(ask->client));
     if (ask->status != STATUS_OK) *error = ask->error;
     return ask->status;

@@ -39,7 +39,7 @@ static enum status check_arguments(struct migration *migration, struct error *er
     if (!arguments[2])
         return error_set(error, STATUS_INVALID,
                          "migrate takes OLD NEW CAIRND, where CAIRND is the binary of release "
-                         "94d2ae3; \"make migrate FROM=OLD DIR=NEW\" builds it for you");
+                         "0.1; \"make migrate FROM=OLD DIR=NEW\" builds it for you");
     TRY(resolve_path(arguments[0], migration->old_dir, error));
     TRY(resolve_path(dirname(arena_strdup(arena, arguments[1])), migration->new_parent, error));
     const char *new_dir = migration->new_dir = arena_printf(

@@ -200,11 +200,12 @@ static void on_close(void *arg, struct stream *stream, enum status reason) {
     if (stream_tls_failure(stream) != NULL) {
         error_set(&client->broken, reason, "TLS with %s:%u failed: %s", client->host, client->port,
                   stream_tls_failure(stream));
+    } else if (!client->failed && reason == STATUS_UNAVAILABLE) {
+        error_set(&client->broken, reason, "no node answers at %s:%u", client->host, client->port);
     } else if (!client->failed) {
         error_set(&client->broken, reason, "%s:%u: %s", client->host, client->port,
-                  reason == STATUS_CLOSED        ? "the server closed the connection"
-                  : reason == STATUS_UNAVAILABLE ? "no node answers there"
-                                                 : status_text(reason));
+                  reason == STATUS_CLOSED ? "the server closed the connection"
+                                          : status_text(reason));
     }
     if (client->waiting) env_stop(client->env);
 }

@@ -300,7 +300,11 @@ TEST("2", 2, what_postgresql_has_and_cairn_has_not_is_refused_by_name) {
          "0A000@18 SELECT INTO within another statement is not supported"},
         {"alter domain d add b int", "0A000@1 ALTER DOMAIN is not supported"},
         {"merge into t using s on true", "0A000@1 MERGE is not supported"},
-        {"prepare transaction 'x'", "0A000@9 two-phase commit is not supported"},
+        {"prepare transaction 'x'", "0A000@9 PREPARE TRANSACTION is not supported"},
+        {"commit prepared 'x'", "0A000@1 COMMIT PREPARED is not supported"},
+        {"rollback prepared 'x'", "0A000@1 ROLLBACK PREPARED is not supported"},
+        {"create table t (a int unique deferrable)",
+         "0A000@30 DEFERRABLE unique and primary key constraints are not supported"},
         {"create table t (a int) inherits (s)", "0A000@24 INHERITS is not supported"},
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
