@@ -51,7 +51,7 @@ struct cairn_node_options {
     size_t sql_disk_bytes;   /* of their temporary files; likewise */
     size_t etcd_quota_bytes; /* etcd_leader.h; 0: the default */
     size_t descriptor_limit; /* of the process: a low one lowers the connection limits; 0: none */
-    size_t max_connections;  /* of SQL clients, the reserved ones included; 0: 503 */
+    size_t max_connections;  /* of SQL clients, the reserved ones included; 0: the default */
     /* What an empty data directory does: one of these two, or it is refused. It founds a cluster,
      * with the nodes at `founders` (its own address may be among them) or alone; or it joins the
      * cluster of any node in `join`. A directory that belongs to a cluster needs neither. */
@@ -129,5 +129,8 @@ struct ticket_clock *cairn_node_tickets(struct cairn_node *node);
 struct engine *cairn_node_engine(struct cairn_node *node);
 struct metrics *cairn_node_metrics(struct cairn_node *node);
 const struct grpc_service *cairn_node_etcd(struct cairn_node *node); /* never NULL */
+
+/* The default of max_connections, if the descriptor limit allows it. */
+#define SQL_CLIENTS_DEFAULT (500 + SQL_CLIENTS_RESERVED)
 
 #endif

@@ -6,12 +6,7 @@
 #include "cairn_node_internal.h"
 #include "sql_spill.h"
 
-enum {
-    DESCRIPTORS_MIN = 128,
-    SQL_CLIENTS_DEFAULT = 500 + SQL_CLIENTS_RESERVED,
-    SQL_STARTUPS_DEFAULT = 128,
-    HTTP_CLIENTS_DEFAULT = 64
-};
+enum { DESCRIPTORS_MIN = 128, SQL_STARTUPS_DEFAULT = 128, HTTP_CLIENTS_DEFAULT = 64 };
 
 static size_t smaller(size_t a, size_t b) { return a < b ? a : b; }
 

@@ -38,7 +38,7 @@ const char *malloc_conf = MALLOC_COMMON;
 static size_t nodes_here(const struct cairn_node_options *node) {
     char advertised[RPC_ADDRESS_MAX], host[RPC_ADDRESS_MAX];
     uint16_t port;
-    const char *own = node->host != NULL ? node->host : "127.0.0.1";
+    const char *own = node->host;
     if (node->advertise != NULL && address_split(node->advertise, advertised, &port))
         own = advertised;
     const char *const *others = node->found ? node->founders : node->join;

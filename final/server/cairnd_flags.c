@@ -1,6 +1,8 @@
 /* cairnd_flags.c - the table of cairnd's flags, their help text, and the checks between them. */
 #include "cairnd_flags.h"
 
+#include <assert.h>
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
@@ -8,10 +10,15 @@
 
 #include "address.h"
 #include "engine.h"
+#include "etcd_api.h"
 #include "mem.h"
+#include "mvcc_collect.h"
 #include "node_registry.h"
 #include "placer.h"
 #include "quic.h"
+#include "range_splitter.h"
+#include "sql_retention.h"
+#include "sql_spill.h"
 
 static _Noreturn PRINTF_LIKE(1, 2) void refuse(const char *format, ...) {
     va_list arguments;
@@ -158,13 +165,36 @@ static bool print_version(struct cairnd_flags *flags, const char *value) {
     exit(0);
 }
 
+/* Appends the flag's default, if it has one, in the largest unit that divides it. */
+static void append_default(struct buf *out, const struct cairnd_flag *flag) {
+    static const struct {
+        const char *value, *suffix;
+        uint64_t size;
+    } units[] = {{"SIZE", "G", 1 << 30},         {"SIZE", "M", 1 << 20},
+                 {"TIME", "h", 3600 * NS_PER_S}, {"TIME", "m", 60 * NS_PER_S},
+                 {"TIME", "s", NS_PER_S},        {"TIME", "ms", NS_PER_MS}};
+    if (flag->preset != NULL) buf_printf(out, " (%s)", flag->preset);
+    if (flag->fallback == 0) return;
+    for (size_t i = 0; i < ARRAY_LEN(units); i++) {
+        if (strcmp(flag->value, units[i].value) == 0 && flag->fallback % units[i].size == 0) {
+            buf_printf(out, " (%" PRIu64 "%s)", flag->fallback / units[i].size, units[i].suffix);
+            return;
+        }
+    }
+    buf_printf(out, " (%" PRIu64 ")", flag->fallback);
+}
+
 static void print_flag_help(const struct cairnd_flag *flag) {
     enum { INDENT = 24, WIDTH = 88 };
     const char *format = flag->value_is_optional ? "  --%s[=%s]" : "  --%s=%s";
     int column =
         flag->value ? printf(format, flag->name, flag->value) : printf("  --%s", flag->name);
     if (column >= INDENT) column = WIDTH;
-    for (const char *word = flag->help; *word != '\0'; word += strspn(word, " ")) {
+    struct buf help = BUF_INIT;
+    buf_append_string(&help, flag->help);
+    append_default(&help, flag);
+    buf_append_byte(&help, '\0');
+    for (const char *word = (const char *)help.data; *word != '\0'; word += strspn(word, " ")) {
         int len = (int)strcspn(word, " ");
         if (column + len >= WIDTH) {
             putchar('\n');
@@ -174,6 +204,7 @@ static void print_flag_help(const struct cairnd_flag *flag) {
         word += len;
     }
     putchar('\n');
+    buf_deinit(&help);
 }
 
 static bool print_usage(struct cairnd_flags *flags, const char *value) {
@@ -205,64 +236,64 @@ const struct cairnd_flag cairnd_flag_table[] = {
      "requested node ID, 1 to 4095; granted if never used before. Implies --found without "
      "--join, or if --join lists this node and all listed nodes are empty and started this way",
      .set = set_node_id},
-    {"host", "H", "address to listen on (127.0.0.1)", .set = set_host},
+    {"host", "H", "address to listen on", .set = set_host, .preset = "127.0.0.1"},
     {"certs", "DIR",
      "require TLS and authentication, with ca.crt, node.crt and node.key from DIR; SIGHUP "
      "reloads them",
      TEXT(node.certs_dir)},
     {"insecure", NULL, "allow any --host; whoever can connect has full access", SWITCH(insecure)},
     {"transport", "NAME",
-     "between nodes: tcp, or quic, which is experimental and needs --certs and make QUIC=1 (tcp)",
-     .set = set_transport, .forwarded = true},
+     "between nodes: tcp, or quic, which is experimental and needs --certs and make QUIC=1",
+     .set = set_transport, .forwarded = true, .preset = "tcp"},
     {"advertise", "A", "HOST:PORT at which other nodes reach this one", TEXT(node.advertise)},
     {"locality", "L", "failure domains: region=eu,zone=a,host=x, or some of these",
      .set = set_locality},
-    {"engine", "KIND", "storage engine (rocksdb)", TEXT(node.engine), .forwarded = true},
+    {"engine", "KIND", "storage engine", TEXT(node.engine), .forwarded = true, .preset = "rocksdb"},
     {"cache", "SIZE",
      "block and row cache (a quarter of RAM, divided among the nodes of --found or --join on "
      "this host)",
      SIZE(node.cache_bytes), .forwarded = true},
     {"sql-memory", "SIZE", "memory for statements and their results (as for --cache)",
      SIZE(node.sql_memory_bytes), .forwarded = true},
-    {"sql-disk", "SIZE", "temporary disk space for sorts and hash tables (16G)",
-     SIZE(node.sql_disk_bytes)},
-    {"max-connections", "N", "SQL sessions, 4 to 3000; the last 3 are for superusers (503)",
-     .set = set_max_connections, .forwarded = true},
-    {"analyze-after", "TIME", "delay before a changed table is analyzed (1m)",
-     DURATION(node.analyze_after_ns)},
-    {"retention", "TIME", "how long old row versions and snapshots stay readable (10m)",
-     DURATION(node.retention_ns), .forwarded = true},
-    {"snapshot-hold", "TIME", "how long a read-only transaction keeps its snapshot (6h)",
-     DURATION(node.snapshot_hold_ns), .forwarded = true},
-    {"etcd-quota", "SIZE", "refuse etcd puts above this size, history included (2G)",
-     SIZE(node.etcd_quota_bytes), .forwarded = true},
-    {"range-size", "SIZE", "split ranges above this size (64M)", SIZE(node.range_size_bytes),
-     .forwarded = true},
+    {"sql-disk", "SIZE", "temporary disk space for sorts and hash tables",
+     SIZE(node.sql_disk_bytes), .fallback = SQL_SPILL_DEFAULT_LIMIT_BYTES},
+    {"max-connections", "N", "SQL sessions, 4 to 3000; the last 3 are for superusers",
+     .set = set_max_connections, .forwarded = true, .fallback = SQL_CLIENTS_DEFAULT},
+    {"analyze-after", "TIME", "delay before a changed table is analyzed",
+     DURATION(node.analyze_after_ns), .preset = "1m"},
+    {"retention", "TIME", "how long old row versions and snapshots stay readable",
+     DURATION(node.retention_ns), .forwarded = true, .fallback = DEFAULT_RETENTION_NS},
+    {"snapshot-hold", "TIME", "how long a read-only transaction keeps its snapshot",
+     DURATION(node.snapshot_hold_ns), .forwarded = true, .fallback = SNAPSHOT_HOLD_DEFAULT_NS},
+    {"etcd-quota", "SIZE", "refuse etcd puts above this size, history included",
+     SIZE(node.etcd_quota_bytes), .forwarded = true, .fallback = ETCD_DEFAULT_QUOTA_BYTES},
+    {"range-size", "SIZE", "split ranges above this size", SIZE(node.range_size_bytes),
+     .forwarded = true, .fallback = RANGE_SIZE_DEFAULT},
     {"range-load", "N",
-     "with more than 3 nodes, split ranges that sustain N requests per second; 0 disables this"
-     " (1000)",
-     .set = set_range_load, .forwarded = true},
+     "with more than 3 nodes, split ranges that sustain N requests per second; 0 disables this",
+     .set = set_range_load, .forwarded = true, .fallback = RANGE_LOAD_DEFAULT_PER_S},
     {"leaders-apart", NULL, "disable the automatic placement of leaders",
      SWITCH(node.leaders_apart), .forwarded = true},
-    {"dead-after", "TIME", "replace the replicas of a node unreachable for so long (5m)",
-     DURATION(node.dead_after_ns), .forwarded = true},
+    {"dead-after", "TIME", "replace the replicas of a node unreachable for so long",
+     DURATION(node.dead_after_ns), .forwarded = true, .fallback = DEAD_AFTER_DEFAULT_NS},
     {"placed-by-hand", NULL, "disable rebalancing; move replicas with cairn range move",
      SWITCH(node.placed_by_hand)},
-    {"min-election-timeout", "TIME", "overrides a lower election_timeout setting (250ms)",
-     .set = set_election_timeout},
+    {"min-election-timeout", "TIME", "overrides a lower election_timeout setting",
+     .set = set_election_timeout, .fallback = ELECTION_TIMEOUT_MIN_MS * NS_PER_MS},
     {"simulated-network", "FILE", "delay or cut connections to other nodes, for experiments",
      TEXT(simulated_network)},
     {"max-feature-level", "N", "act like a release that supports no higher feature level",
-     .set = set_feature_level, .forwarded = true},
+     .set = set_feature_level, .forwarded = true, .fallback = FEATURE_LEVEL_MAX},
     {"strict-databases", NULL, "refuse database names that were never created",
      SWITCH(node.strict_databases), .forwarded = true},
-    {"log-level", "LEVEL", "debug, info, warn or error (info)", .set = set_log_level,
-     .forwarded = true},
-    {"log-format", "FORMAT", "text or json (text)", .set = set_log_format, .forwarded = true},
+    {"log-level", "LEVEL", "debug, info, warn or error", .set = set_log_level, .forwarded = true,
+     .preset = "info"},
+    {"log-format", "FORMAT", "text or json", .set = set_log_format, .forwarded = true,
+     .preset = "text"},
     {"otlp-endpoint", "URL", "export traces over OTLP/HTTP, e.g. to http://127.0.0.1:4318",
      .set = set_collector, .forwarded = true},
-    {"trace-sample", "RATE", "fraction of statements that are traced, 0 to 1 (0.001)",
-     .set = set_sample_rate, .forwarded = true},
+    {"trace-sample", "RATE", "fraction of statements that are traced, 0 to 1",
+     .set = set_sample_rate, .forwarded = true, .preset = "0.001"},
     {"version", NULL, "print the version and exit", .set = print_version},
     {"help", NULL, "print this text and exit", .set = print_usage},
     {0},
@@ -312,6 +343,13 @@ static bool apply_flag(const struct cairnd_flag *flag, const char *value,
     }
 }
 
+static void apply_presets(struct cairnd_flags *flags) {
+    for (const struct cairnd_flag *flag = cairnd_flag_table; flag->name != NULL; flag++) {
+        bool is_valid = flag->preset == NULL || apply_flag(flag, flag->preset, flags);
+        assert(is_valid);
+    }
+}
+
 static void read_flags(int argc, char **argv, struct cairnd_flags *flags) {
     struct option options[ARRAY_LEN(cairnd_flag_table) + ARRAY_LEN(abbreviations)] = {0};
     struct option *next = options;
@@ -330,8 +368,8 @@ static void read_flags(int argc, char **argv, struct cairnd_flags *flags) {
 
 bool cairnd_listens_on_loopback(const struct cairnd_flags *flags) {
     const char *host = flags->node.host;
-    bool is_ip4 = host != NULL && host[strspn(host, "0123456789.")] == '\0';
-    return host == NULL || (is_ip4 && strncmp(host, "127.", 4) == 0) || strcmp(host, "::1") == 0 ||
+    bool is_ip4 = host[strspn(host, "0123456789.")] == '\0';
+    return (is_ip4 && strncmp(host, "127.", 4) == 0) || strcmp(host, "::1") == 0 ||
            strcmp(host, "localhost") == 0;
 }
 
@@ -357,11 +395,9 @@ static void check_flags(const struct cairnd_flags *flags) {
 }
 
 void cairnd_flags_parse(int argc, char **argv, struct cairnd_flags *flags) {
-    *flags = (struct cairnd_flags){.log_level = LOG_INFO,
-                                   .trace_sample_rate = 0.001,
-                                   .node.implicit_bootstrap = true,
-                                   .node.analyze_after_ns = 60 * NS_PER_S,
+    *flags = (struct cairnd_flags){.node.implicit_bootstrap = true,
                                    .node.range_load_per_s = RANGE_LOAD_DEFAULT_PER_S};
+    apply_presets(flags);
     const char *range_size = getenv("CAIRN_RANGE_SIZE"); /* so that tests need not load much */
     if (range_size != NULL && !parse_size(range_size, &flags->node.range_size_bytes))
         fprintf(stderr, "cairnd: CAIRN_RANGE_SIZE=%s is ignored\n", range_size);

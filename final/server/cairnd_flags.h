@@ -34,6 +34,9 @@ struct cairnd_flag {
     enum { FLAG_CUSTOM, FLAG_SWITCH, FLAG_TEXT, FLAG_SIZE, FLAG_DURATION } kind;
     size_t offset; /* of the field in struct cairnd_flags, unless the kind is FLAG_CUSTOM */
     bool (*set)(struct cairnd_flags *flags, const char *value); /* FLAG_CUSTOM; false: invalid */
+    /* The help shows whichever of these two defaults is set. */
+    const char *preset; /* applied before the command line */
+    uint64_t fallback;  /* the constant that the node uses if the flag is absent */
     bool value_is_optional;
     bool forwarded; /* `cairn cluster start` accepts it and passes it on to the nodes */
 };

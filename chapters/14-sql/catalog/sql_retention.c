@@ -12,7 +12,6 @@
 #include "sql_holds.h"
 #include "txn_history.h"
 
-#define SNAPSHOT_HOLD_DEFAULT_NS (NS_PER_S * 6 * 3600)
 #define CALL_TIMEOUT_NS (5 * NS_PER_S)
 #define POLL_MAX_NS NS_PER_S
 #define HOLD_TTL_NS (120 * NS_PER_S) /* how long the hold of a crashed node lasts */

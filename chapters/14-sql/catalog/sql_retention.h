@@ -17,5 +17,6 @@ hlc_timestamp sql_retention_limit(struct sql_server *server);
 /* Holds back garbage collection for the transaction's snapshot until the transaction ends, but no
  * longer than sql_server_options.snapshot_hold_ns. */
 void sql_retention_keep(struct sql_server *server, struct txn *txn);
+#define SNAPSHOT_HOLD_DEFAULT_NS (NS_PER_S * 6 * 3600)
 
 #endif

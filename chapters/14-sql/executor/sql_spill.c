@@ -17,7 +17,6 @@ enum {
     DISK_RESERVE_BYTES = 512 << 20,
     LENGTH_BYTES = 4
 };
-#define DEFAULT_LIMIT_BYTES (UINT64_C(16) << 30)
 #define NO_BLOCK UINT32_MAX
 
 struct block {
@@ -54,10 +53,10 @@ void sql_spill_space_init(struct sql_spill_space *space, struct env *env, const 
                           uint64_t limit_bytes) {
     struct error error;
     struct buf path = BUF_INIT;
-    *space = (struct sql_spill_space){.env = env,
-                                      .file_limit = SQL_SPILL_FILES_MAX,
-                                      .limit_bytes =
-                                          limit_bytes > 0 ? limit_bytes : DEFAULT_LIMIT_BYTES};
+    *space = (struct sql_spill_space){
+        .env = env,
+        .file_limit = SQL_SPILL_FILES_MAX,
+        .limit_bytes = limit_bytes > 0 ? limit_bytes : SQL_SPILL_DEFAULT_LIMIT_BYTES};
     if (!dir) return;
     buf_printf(&path, "%s/spill", dir);
     buf_append_byte(&path, 0);

@@ -31,7 +31,7 @@ struct sql_spill_space {
     uint32_t file_count, file_limit;
 };
 
-/* Copies `dir`, which may be NULL. limit_bytes 0: 16 GiB. */
+/* Copies `dir`, which may be NULL. limit_bytes 0: SQL_SPILL_DEFAULT_LIMIT_BYTES. */
 void sql_spill_space_init(struct sql_spill_space *space, struct env *env, const char *dir,
                           uint64_t limit_bytes);
 void sql_spill_space_deinit(struct sql_spill_space *space);
@@ -62,5 +62,7 @@ enum status sql_tape_next(struct sql_tape *tape, struct sql_batch **out,
                           struct sql_error *error) MUST_CHECK;
 /* NULL is fine. */
 void sql_tape_free(struct sql_tape *tape);
+
+#define SQL_SPILL_DEFAULT_LIMIT_BYTES (UINT64_C(16) << 30)
 
 #endif
