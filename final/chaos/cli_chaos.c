@@ -14,12 +14,13 @@
 #include "chaos_bank.h"
 #include "chaos_proxy.h"
 #include "cli_ask.h"
+#include "cli_defaults.h"
 #include "cli_process.h"
 #include "env_uv.h"
 #include "message.h"
 #include "metrics.h"
 
-enum { DEFAULT_PORT = 9601, DEFAULT_FAULTS = 10, STATUS_MAX_BYTES = 16 * 1024 * 1024 };
+enum { STATUS_MAX_BYTES = 16 * 1024 * 1024 };
 enum { EXIT_VIOLATION = 1, EXIT_USAGE = 2, EXIT_INCOMPLETE = 3 };
 enum fault {
     FAULT_KILL,
@@ -222,14 +223,15 @@ static int run_with_proxy(struct chaos *chaos) {
 
 int cli_chaos(const struct cli_options *options) {
     const char *temporary = getenv("TMPDIR");
-    struct chaos chaos = {.options = {.port = options->port ? options->port : DEFAULT_PORT,
-                                      .nodes = options->nodes ? options->nodes : 3,
-                                      .faults = options->faults ? options->faults : DEFAULT_FAULTS,
-                                      .dir = chaos.dir,
-                                      .node_flags = options->node_flags,
-                                      .wait_s = options->wait_s,
-                                      .program = options->program,
-                                      .scratch = true}};
+    struct chaos chaos = {
+        .options = {.port = options->port ? options->port : CLI_DEFAULT_CHAOS_PORT,
+                    .nodes = options->nodes ? options->nodes : CLI_DEFAULT_NODES,
+                    .faults = options->faults ? options->faults : CLI_DEFAULT_CHAOS_FAULTS,
+                    .dir = chaos.dir,
+                    .node_flags = options->node_flags,
+                    .wait_s = options->wait_s,
+                    .program = options->program,
+                    .scratch = true}};
     if (chaos.options.nodes < 3 || chaos.options.port + 2 * chaos.options.nodes - 1 > UINT16_MAX) {
         fputs("cairn: chaos needs at least 3 nodes, and two ports for each\n", stderr);
         return EXIT_USAGE;

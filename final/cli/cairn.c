@@ -10,6 +10,7 @@
 #include "cairn_node.h"
 #include "cairnd_flags.h"
 #include "cli_commands.h"
+#include "cli_defaults.h"
 #include "cli_endpoints.h"
 #include "cli_region.h"
 #include "cli_security.h"
@@ -295,15 +296,15 @@ static bool takes_host_list(const struct cli_command *command) {
 }
 
 int main(int argc, char **argv) {
-    struct cli_options options = {.host = "127.0.0.1",
-                                  .database = "cairn",
-                                  .wait_s = 60,
-                                  .log_lines = 20,
+    struct cli_options options = {.host = CLI_DEFAULT_HOST,
+                                  .database = CLI_DEFAULT_DATABASE,
+                                  .wait_s = CLI_DEFAULT_WAIT_S,
+                                  .log_lines = CLI_DEFAULT_LOG_LINES,
                                   .program = argv[0]};
     int status = parse_flags(argc, argv, &options);
     if (status != 0) return status;
     bool has_dir = options.dir != NULL;
-    if (!has_dir) options.dir = "data";
+    if (!has_dir) options.dir = CLI_DEFAULT_DIR;
     char **words = argv + optind;
     if (words[0] != NULL && strcmp(words[0], "help") == 0) return print_help(words + 1);
     if (words[0] == NULL || options.help) return print_help(words);
@@ -324,7 +325,8 @@ int main(int argc, char **argv) {
         return usage_error("%s takes a single --host", command->name);
     if (command->run == cli_chaos) return cli_chaos(&options); /* uses no existing cluster */
     /* Otherwise a mistyped --dir would reach whichever cluster has the default port. */
-    bool relies_on_dir = has_dir && options.port == 0 && strcmp(options.host, "127.0.0.1") == 0;
+    bool relies_on_dir =
+        has_dir && options.port == 0 && strcmp(options.host, CLI_DEFAULT_HOST) == 0;
     if (!cli_recall_cluster(&options) && relies_on_dir && cli_command_connects(command)) {
         fprintf(stderr, "cairn: %s holds no local cluster; check --dir, or give --port\n",
                 options.dir);

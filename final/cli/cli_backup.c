@@ -5,6 +5,7 @@
 #include "backup.h"
 #include "calendar.h"
 #include "cli_ask.h"
+#include "cli_defaults.h"
 #include "cli_endpoints.h"
 #include "co.h"
 #include "env_uv.h"
@@ -13,7 +14,7 @@
 #include "mvcc_timestamp.h"
 #include "sql_history.h"
 
-enum { TTL_DEFAULT_S = 48 * 3600, TTL_MAX_S = 365 * 24 * 3600 };
+enum { TTL_DEFAULT_S = CLI_DEFAULT_BACKUP_TTL_HOURS * 3600, TTL_MAX_S = 365 * 24 * 3600 };
 #define PROGRESS_TERMINAL_NS (200 * NS_PER_MS)
 #define PROGRESS_LOG_NS (5 * NS_PER_S)
 
@@ -368,7 +369,7 @@ static int run_command(const struct cli_options *options, const char *name, cons
         return usage_error(name, "does not take --at");
     if (strstr(dir, "://") != NULL) return usage_error(name, "takes a local directory, not a URL");
     if (dir[0] == '~') return usage_error(name, "does not expand ~ in a path: use $HOME");
-    if (strcmp(options->database, "cairn") != 0)
+    if (strcmp(options->database, CLI_DEFAULT_DATABASE) != 0)
         return usage_error(name, "covers all databases and does not take --database");
     struct backup_command command = {
         .options = options,

@@ -5,26 +5,46 @@
 #include <string.h>
 
 #include "cairnd_flags.h"
+#include "certificate.h"
+#include "cli_defaults.h"
 #include "cli_region.h"
 #include "cluster_settings.h"
+#include "feed_options.h"
 
-#define DIR_FLAG "  --dir=DIR     directory of the local cluster (default: data)\n"
-#define DATABASE_FLAG "  --database=DB the database to connect to (default: cairn)\n"
+/* The numeric defaults as string literals. The second macro expands its argument first. */
+#define QUOTE(token) #token
+#define TEXT_OF(macro) QUOTE(macro)
+#define WAIT_S_TEXT TEXT_OF(CLI_DEFAULT_WAIT_S)
+#define PORT_TEXT TEXT_OF(CLI_DEFAULT_PORT)
+#define CERTIFICATE_DAYS_TEXT TEXT_OF(CERTIFICATE_DEFAULT_DAYS)
+#define NODES_TEXT TEXT_OF(CLI_DEFAULT_NODES)
+#define ROUND_TRIP_MS_TEXT TEXT_OF(CLI_DEFAULT_ROUND_TRIP_MS)
+#define LOG_LINES_TEXT TEXT_OF(CLI_DEFAULT_LOG_LINES)
+#define CA_DAYS_TEXT TEXT_OF(CERTIFICATE_CA_DEFAULT_DAYS)
+#define CHAOS_FAULTS_TEXT TEXT_OF(CLI_DEFAULT_CHAOS_FAULTS)
+#define CHAOS_PORT_TEXT TEXT_OF(CLI_DEFAULT_CHAOS_PORT)
+#define BACKUP_TTL_HOURS_TEXT TEXT_OF(CLI_DEFAULT_BACKUP_TTL_HOURS)
+
+#define DIR_FLAG "  --dir=DIR     directory of the local cluster (default: " CLI_DEFAULT_DIR ")\n"
+#define DATABASE_FLAG                                                                              \
+    "  --database=DB the database to connect to (default: " CLI_DEFAULT_DATABASE ")\n"
 #define SPARE_FLAG "  --force       continue even if another node is down or does not keep up\n"
-#define WAIT_FLAG "  --wait=S      timeout in seconds, 1 to 3600 (default: 60)\n"
+#define WAIT_FLAG "  --wait=S      timeout in seconds, 1 to 3600 (default: " WAIT_S_TEXT ")\n"
 #define FROM_FLAG "  --from=PATH   the backup directory\n"
-#define RETRY_FLAG "  --wait=S      seconds to retry after a failure (default: 60)\n"
+#define RETRY_FLAG "  --wait=S      seconds to retry after a failure (default: " WAIT_S_TEXT ")\n"
 #define CONNECT_FLAGS                                                                              \
-    "  --host=H      host of any node (default: 127.0.0.1)\n"                                      \
-    "  --port=P      its port (default: the first port of the cluster in DIR, or 9001)\n" DIR_FLAG \
+    "  --host=H      host of any node (default: " CLI_DEFAULT_HOST ")\n"                           \
+    "  --port=P      its port (default: the first port of the cluster in DIR, or " PORT_TEXT       \
+    ")\n" DIR_FLAG                                                                                 \
     "  --certs=C     use TLS with these certificates (default: DIR/certs, or $CAIRN_CERTS)\n"      \
     "  --user=NAME   log in with this user's certificate, or else $CAIRN_PASSWORD\n"
 #define CERTS_FLAG                                                                                 \
-    "  --certs=DIR   certificate directory (default: $CAIRN_CERTS, data/certs, or certs)\n"
+    "  --certs=DIR   certificate directory (default: $CAIRN_CERTS, " CLI_DEFAULT_DIR               \
+    "/certs, or certs)\n"
 #define ISSUE_FLAGS                                                                                \
     CERTS_FLAG                                                                                     \
     "  --output=DIR  write the files there instead, with a copy of ca.crt\n"                       \
-    "  --ttl=TIME    validity, such as 90d (default: 730d)\n"                                      \
+    "  --ttl=TIME    validity, such as 90d (default: " CERTIFICATE_DAYS_TEXT "d)\n"                \
     "  --force       replace an existing certificate and key\n"
 #define FAILOVER_FLAGS                                                                             \
     CONNECT_FLAGS                                                                                  \
@@ -56,15 +76,17 @@ static void append_settings(struct buf *out) {
 const struct cli_command cli_commands[] = {
     {"cluster", "start", "", cli_cluster_start, "Start a cluster on this machine",
      "Creates the cluster if DIR has none; otherwise starts the nodes that are not running.\n",
-     "  --nodes=N     number of nodes, 1 to 15 (default: 3)\n"
+     "  --nodes=N     number of nodes, 1 to 15 (default: " NODES_TEXT ")\n"
      "  --gateways=N  also start N gateway nodes, which hold no replicas; 15 nodes in all\n"
      "  --secure      require TLS and authentication from now on; creates DIR/certs\n"
      "  --certs=C     the same, with existing certificates\n"
      "  --regions=A,B,...\n"
      "                assign the nodes to these simulated regions in turn; A is the home region\n"
      "  --round-trip=MS\n"
-     "                round trip between those regions, 1 to 300 (default: 150)\n"
-     "  --port=P      port of node 1; node k listens on P+k-1 (default: 9001)\n" DIR_FLAG WAIT_FLAG,
+     "                round trip between those regions, 1 to 300 (default: " ROUND_TRIP_MS_TEXT
+     ")\n"
+     "  --port=P      port of node 1; node k listens on P+k-1 (default: " PORT_TEXT
+     ")\n" DIR_FLAG WAIT_FLAG,
      append_node_flags},
     {"cluster", "add", "", cli_cluster_add, "Add a node to the local cluster",
      "The node listens on the next port. Replicas move to it automatically.\n",
@@ -79,7 +101,7 @@ const struct cli_command cli_commands[] = {
      "The exit status is 1 if a node is not running.\n", DIR_FLAG, NULL},
     {"cluster", "logs", "[NODE]", cli_cluster_logs, "Show the logs of the local nodes",
      "NODE selects one node by its ID.\n",
-     "  --lines=N     show the last N lines of each log (default: 20)\n"
+     "  --lines=N     show the last N lines of each log (default: " LOG_LINES_TEXT ")\n"
      "  --follow      keep printing new lines until interrupted\n" DIR_FLAG,
      NULL},
     {"cluster", "wait", "", cli_cluster_wait, "Wait until rebalancing has finished", "",
@@ -99,7 +121,7 @@ const struct cli_command cli_commands[] = {
 
     {"cert", "ca", "", cli_cert_ca, "Create a certificate authority",
      "Writes ca.crt and ca.key. Whoever has ca.key controls the cluster; nodes do not need it.\n",
-     CERTS_FLAG "  --ttl=TIME    validity (default: 3650d)\n", NULL},
+     CERTS_FLAG "  --ttl=TIME    validity (default: " CA_DAYS_TEXT "d)\n", NULL},
     {"cert", "node", "[HOST...]", cli_cert_node, "Create a node certificate",
      "Writes node.crt and node.key. List every name and address at which the node is reached.\n"
      "localhost, 127.0.0.1 and ::1 are always included.\n",
@@ -126,8 +148,8 @@ const struct cli_command cli_commands[] = {
      "  --cursor=TIME start after this time (default: now)\n"
      "  --until=TIME  exit at this time, which must not be in the future\n"
      "  --name=NAME   create or resume a named feed, whose position the cluster stores\n"
-     "  --ttl=TIME    how long a new named feed keeps unread changes (default: 24h)\n"
-     "  --wait=S      seconds to retry after a failure (default: 60)\n" DATABASE_FLAG KV_FLAGS,
+     "  --ttl=TIME    how long a new named feed keeps unread changes (default: " FEED_DEFAULT_TTL
+     ")\n" RETRY_FLAG DATABASE_FLAG KV_FLAGS,
      NULL},
 
     {"kv", NULL, "", cli_kv_prompt, "Open a key-value prompt",
@@ -158,16 +180,17 @@ const struct cli_command cli_commands[] = {
      "Compares the replicas of each range, and each index with its table, while the cluster\n"
      "serves. It changes nothing. The exit status is 1 for a difference or damage, and 3 if\n"
      "something could not be checked.\n",
-     CONNECT_FLAGS "  --wait=S      seconds to retry a range or index that is busy (default: 60)\n",
+     CONNECT_FLAGS
+     "  --wait=S      seconds to retry a range or index that is busy (default: " WAIT_S_TEXT ")\n",
      NULL},
     {"chaos", NULL, "", cli_chaos, "Test a scratch cluster under faults",
      "Starts a temporary cluster without TLS on this machine. Under a bank workload, it kills,\n"
      "pauses and partitions the leader in turn, and cuts its links in one direction at a time.\n"
      "It reports failover times and lost writes.\n"
      "The exit status is 1 for wrong data or a failed recovery, and 3 if there is no verdict.\n",
-     "  --faults=N    number of faults, 1 to 1000 (default: 10)\n"
-     "  --nodes=N     number of nodes, 3 to 15 (default: 3)\n"
-     "  --port=P      first port; each node needs two (default: 9601)\n" WAIT_FLAG,
+     "  --faults=N    number of faults, 1 to 1000 (default: " CHAOS_FAULTS_TEXT ")\n"
+     "  --nodes=N     number of nodes, 3 to 15 (default: " NODES_TEXT ")\n"
+     "  --port=P      first port; each node needs two (default: " CHAOS_PORT_TEXT ")\n" WAIT_FLAG,
      append_node_flags},
 
     {"node", "list", "", cli_node_list, "List the nodes with their state and replicas", "",
@@ -212,8 +235,8 @@ const struct cli_command cli_commands[] = {
      "If the command is interrupted, run it again. See also: cairn backup list, backup verify.\n",
      "  --to=PATH     the backup directory; created if it is missing\n"
      "  --full        also write a new full backup, so that older files can be deleted\n"
-     "  --ttl=TIME    how long the cluster keeps old versions for the next backup (default: "
-     "48h)\n" RETRY_FLAG FAILOVER_FLAGS,
+     "  --ttl=TIME    how long the cluster keeps old versions for the next backup "
+     "(default: " BACKUP_TTL_HOURS_TEXT "h)\n" RETRY_FLAG FAILOVER_FLAGS,
      NULL},
     {"backup", "list", "[PATH]", cli_backup_list, "List backups and the times that they cover",
      "Needs no cluster. The exit status is 1 if a file is missing or has a damaged header.\n",
@@ -236,8 +259,8 @@ const struct cli_command cli_commands[] = {
      "OLD is the data directory of a stopped node, or a directory that holds those of a cluster.\n"
      "It is not modified. NEW is created with the same layout. CAIRND is the old server binary;\n"
      "make migrate FROM=OLD DIR=NEW builds it and runs this command.\n",
-     "  --port=P      first port of the new cluster; the migration needs two per node (default: "
-     "9001)\n" WAIT_FLAG,
+     "  --port=P      first port of the new cluster; the migration needs two per node "
+     "(default: " PORT_TEXT ")\n" WAIT_FLAG,
      append_node_flags},
     {"recover", NULL, "DIR...", cli_recover, "Build a new cluster after a majority is lost",
      "Each DIR is the data directory of a surviving node, which must be stopped. Acknowledged\n"

@@ -30,7 +30,7 @@ enum status feed_options_evaluate(struct sql_context *context,
     const char *texts[AST_FEED_OPTIONS] = {[AST_FEED_INITIAL_SCAN] = "false",
                                            [AST_FEED_MAX_ROWS] = "10000",
                                            [AST_FEED_WAIT] = "1s",
-                                           [AST_FEED_TTL] = "24h"};
+                                           [AST_FEED_TTL] = FEED_DEFAULT_TTL};
     for (size_t i = 0; i < AST_FEED_OPTIONS; i++) {
         const struct ast_expr *expr = request->prepared->statement->feed->options[i];
         const char *text = NULL;

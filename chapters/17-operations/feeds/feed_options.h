@@ -4,6 +4,8 @@
 
 #include "sql_statement.h"
 
+#define FEED_DEFAULT_TTL "24h"
+
 struct feed_options {
     const char *cursor; /* a time or a token; NULL: none */
     bool initial_scan;

@@ -141,7 +141,8 @@ static enum status build(const struct certificate_request *request, const struct
     X509 *certificate = pair->certificate, *issuer = ca->certificate;
     bool is_ca = request->kind == CERTIFICATE_CA, is_node = request->kind == CERTIFICATE_NODE;
     int64_t lifetime_s = request->lifetime_s;
-    if (lifetime_s == 0) lifetime_s = (int64_t)YEAR_S * (is_ca ? 10 : 2);
+    int64_t default_days = is_ca ? CERTIFICATE_CA_DEFAULT_DAYS : CERTIFICATE_DEFAULT_DAYS;
+    if (lifetime_s == 0) lifetime_s = default_days * 24 * HOUR_S;
     if (lifetime_s > (int64_t)YEAR_S * 100)
         return error_set(error, STATUS_INVALID, "a certificate is valid for at most 100 years");
     TRY(set_subject(certificate, request, error));

@@ -15,6 +15,9 @@ enum certificate_kind { CERTIFICATE_CA, CERTIFICATE_NODE, CERTIFICATE_CLIENT };
 
 enum { CERTIFICATE_PATH_MAX = 4096 };
 
+#define CERTIFICATE_DEFAULT_DAYS 730
+#define CERTIFICATE_CA_DEFAULT_DAYS 3650
+
 struct certificate_paths {
     char ca[CERTIFICATE_PATH_MAX], certificate[CERTIFICATE_PATH_MAX], key[CERTIFICATE_PATH_MAX];
 };
@@ -30,7 +33,7 @@ struct certificate_request {
     const char *user;         /* of a client */
     const char *const *hosts; /* of a node, in addition to localhost; ends with NULL; may be NULL */
     int64_t now_s;            /* valid from an hour earlier, to allow for clock skew */
-    int64_t lifetime_s;       /* 0: ten years for a CA, otherwise two */
+    int64_t lifetime_s;       /* 0: the default for its kind */
     bool replace;             /* ignored for a CA, whose loss would orphan every certificate */
 };
 

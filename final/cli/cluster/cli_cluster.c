@@ -11,12 +11,12 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "cli_defaults.h"
 #include "cli_process.h"
 #include "cli_region.h"
 #include "cli_security.h"
 #include "env_uv.h"
 
-enum { FIRST_PORT = 9001, NODES = 3 };
 #define GROUPS_WAIT_NS (5 * NS_PER_S)
 #define GROUPS_POLL_NS (50 * NS_PER_MS)
 
@@ -73,7 +73,7 @@ static bool remember(const struct cli_options *options, const struct shape *shap
 bool cli_recall_cluster(struct cli_options *options) {
     struct shape shape;
     bool found = recall(options, &shape);
-    if (!found) shape = (struct shape){.nodes = NODES, .port = FIRST_PORT};
+    if (!found) shape = (struct shape){.nodes = CLI_DEFAULT_NODES, .port = CLI_DEFAULT_PORT};
     bool is_local = found && options->port == 0 && strcmp(options->host, "127.0.0.1") == 0;
     options->known_nodes = options->nodes > 0 ? options->nodes : is_local ? shape.nodes : 1;
     /* --nodes does not count the gateways of the directory. */

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "cli_ask.h"
+#include "cli_defaults.h"
 #include "env_uv.h"
 #include "level_service.h"
 #include "mem.h"
@@ -248,7 +249,7 @@ int cli_cluster_level(const struct cli_options *options) {
 /* With a mistyped --dir, the default port would lead to some other cluster. */
 static bool is_wrong_dir(const char *dir) {
     char *path = mem_printf("%s/cluster", dir);
-    bool wrong = strcmp(dir, "data") != 0 && access(path, F_OK) != 0;
+    bool wrong = strcmp(dir, CLI_DEFAULT_DIR) != 0 && access(path, F_OK) != 0;
     mem_free(path);
     return wrong;
 }

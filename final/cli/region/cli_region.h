@@ -5,7 +5,7 @@
 
 #include "cli.h"
 
-enum { CLI_ROUND_TRIP_DEFAULT_MS = 150, CLI_ROUND_TRIP_MAX_MS = 300, CLI_REGION_FLAGS_MAX = 3 };
+enum { CLI_ROUND_TRIP_MAX_MS = 300, CLI_REGION_FLAGS_MAX = 3 };
 
 /* Each returns the exit status. */
 int cli_region_list(const struct cli_options *options);

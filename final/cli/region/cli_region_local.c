@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "cli_defaults.h"
 #include "cli_process.h"
 #include "cli_region.h"
 #include "locality.h"
@@ -93,7 +94,7 @@ bool cli_regions_prepare(const struct cli_options *options, bool is_new) {
     if (given.count > options->nodes)
         return refuse("there are more regions than nodes: raise --nodes");
     if (is_new) {
-        if (given.round_trip_ms == 0) given.round_trip_ms = CLI_ROUND_TRIP_DEFAULT_MS;
+        if (given.round_trip_ms == 0) given.round_trip_ms = CLI_DEFAULT_ROUND_TRIP_MS;
         return save_regions(options, &given);
     }
     bool same = load_regions(options, &stored) &&
@@ -127,7 +128,7 @@ bool cli_regions_configure(const struct cli_options *options) {
         printf("\n");
     }
     printf("a round trip between regions takes %u ms\n", regions.round_trip_ms);
-    bool is_far = regions.round_trip_ms > CLI_ROUND_TRIP_DEFAULT_MS;
+    bool is_far = regions.round_trip_ms > CLI_DEFAULT_ROUND_TRIP_MS;
     return cli_change_setting(options, "election_timeout", is_far ? "2s" : "1s") == 0 &&
            cli_change_setting(options, "clock_bound", is_far ? "1s" : "500ms") == 0 &&
            cli_change_setting(options, "home_region", regions.names[0]) == 0;
