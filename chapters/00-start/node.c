@@ -102,9 +102,10 @@ static void run_lines(struct node *node) {
 }
 
 static int usage(FILE *out, int exit_status) {
-    fputs("usage: node [--guests=N]\n"
-          "  --guests=N  the book holds at most N names; 100000 if not given\n",
-          out);
+    fprintf(out,
+            "usage: node [--guests=N]\n"
+            "  --guests=N  the book holds at most N names; %d if not given\n",
+            GUESTS_DEFAULT);
     return exit_status;
 }
 

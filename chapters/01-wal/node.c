@@ -228,9 +228,11 @@ static const struct prompt_command commands[] = {
 
 /* ---- the process ---------------------------------------------------------------------------- */
 
+#define DATA_DEFAULT "data/01-wal"
+
 static int usage(FILE *out, int exit_status) {
     fputs("usage: node [--data=DIR] [--memory | --naive] [--faulty-disk]\n"
-          "  --data=DIR     where the store lives; data/01-wal if not given\n"
+          "  --data=DIR     where the store lives; " DATA_DEFAULT " if not given\n"
           "  --memory       the memtable alone: nothing is written anywhere\n"
           "  --naive        the memtable, and a text file that is synced after each line\n"
           "  --faulty-disk  a disk whose power can be cut: see crash and fault in help\n",
@@ -274,7 +276,7 @@ static int run_node(struct node *node) {
 }
 
 int main(int argc, char **argv) {
-    struct node node = {.options.dir = "data/01-wal"};
+    struct node node = {.options.dir = DATA_DEFAULT};
     for (int i = 1; i < argc; i++) {
         if (strcmp(argv[i], "--help") == 0) return usage(stdout, 0);
         if (!parse(&node, argv[i])) return usage(stderr, 2);

@@ -437,11 +437,14 @@ struct flags {
     bool help;
 };
 
+#define DATA_DEFAULT "data/02-engines"
+#define ENGINE_DEFAULT "mem"
+
 static int usage(FILE *out, int exit_status) {
     fprintf(out,
             "usage: node [--data=DIR] [--engine=KIND] [OPTION...]   kinds: %s\n"
-            "  --data=DIR            where the store lives; data/02-engines if not given\n"
-            "  --engine=KIND         the storage engine; mem if not given\n"
+            "  --data=DIR            where the store lives; " DATA_DEFAULT " if not given\n"
+            "  --engine=KIND         the storage engine; " ENGINE_DEFAULT " if not given\n"
             "  --write-buffer=BYTES  lsm, btree, rocksdb: memory to fill before a flush\n"
             "  --log-segment=BYTES   mem, lsm, btree: the size of a log segment\n"
             "  --memory-limit=BYTES  mem: the memory limit\n"
@@ -538,7 +541,7 @@ static int run_node(struct node *node, const struct flags *flags) {
 }
 
 int main(int argc, char **argv) {
-    struct node node = {.options = {.dir = "data/02-engines", .own_log = true}, .kind = "mem"};
+    struct node node = {.options = {.dir = DATA_DEFAULT, .own_log = true}, .kind = ENGINE_DEFAULT};
     struct flags flags = {0};
     for (int i = 1; i < argc; i++)
         if (!parse(&node, &flags, argv[i])) return usage(stderr, 2);

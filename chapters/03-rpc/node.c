@@ -34,22 +34,29 @@ struct options {
     unsigned attempts;  /* of the client */
 };
 
+static const struct options defaults = {.host = "127.0.0.1",
+                                        .port = 9301,
+                                        .data = "data/03-rpc",
+                                        .engine = "mem",
+                                        .attempts = KV_PROMPT_ATTEMPTS};
+
 static void print_usage(FILE *out) {
     fprintf(out,
             "usage: node [flags]                      the store\n"
             "       node --client HOST:PORT[,...]     a prompt at a store: put get delete scan\n"
             "  --attempts=%d            the client's maximum attempts per command\n"
-            "  --host=127.0.0.1         where it listens\n"
-            "  --port=9301\n"
-            "  --data=data/03-rpc       its directory\n"
-            "  --engine=mem             one of: %s\n"
+            "  --host=%-17s where it listens\n"
+            "  --port=%d\n"
+            "  --data=%-17s its directory\n"
+            "  --engine=%-15s one of: %s\n"
             "  --primary                runs as a primary that accepts a backup\n"
             "  --backup-of=HOST:PORT    follows that primary, and takes over if it times out\n"
             "  --wait-for-backup        acknowledges a write only when the backup has it\n"
             "  --naive                  text without frames, in memory: put and get\n"
             "  --outage                 models retries in an outage (--naive: without backoff)\n"
             "  --overload[=BOUND]       models an overloaded server with a queue of BOUND calls\n",
-            KV_PROMPT_ATTEMPTS, engine_kinds());
+            KV_PROMPT_ATTEMPTS, defaults.host, defaults.port, defaults.data, defaults.engine,
+            engine_kinds());
 }
 
 static int usage(void) {
@@ -72,11 +79,7 @@ static bool parse_port(const char *text, uint16_t *out) {
 }
 
 static bool parse_options(int argc, char **argv, struct options *out) {
-    *out = (struct options){.host = "127.0.0.1",
-                            .port = 9301,
-                            .data = "data/03-rpc",
-                            .engine = "mem",
-                            .attempts = KV_PROMPT_ATTEMPTS};
+    *out = defaults;
     for (int i = 1; i < argc; i++) {
         const char *value;
         if ((value = value_of(argv[i], "--host")))

@@ -19,6 +19,7 @@
 #include "sim_history.h"
 
 enum {
+    SEED_DEFAULT = 1,
     NODES_DEFAULT = 3,
     WORDS_MAX = 6,
     LINES_DRAWN = 40,
@@ -250,13 +251,15 @@ static int make_film(struct node *node, const char *path) {
 /* ---- main ----------------------------------------------------------------------------------- */
 
 static int usage(FILE *out, int exit_status) {
-    fputs("usage: node [--seed=N] [--nodes=N] [--log=LEVEL] [--race=KIND] [--film=FILE]\n"
-          "  --seed=1       determines all latencies and timeouts\n"
-          "  --nodes=3      the number of nodes, at most 5\n"
-          "  --log=error    what the nodes' logs show: debug, info, warn or error\n"
-          "  --race=KIND    runs one small program a hundred times, on a real machine or a sim\n"
-          "  --film=FILE    runs the commands on its input and records a trace for make timeline\n",
-          out);
+    fprintf(
+        out,
+        "usage: node [--seed=N] [--nodes=N] [--log=LEVEL] [--race=KIND] [--film=FILE]\n"
+        "  --seed=%-7d determines all latencies and timeouts\n"
+        "  --nodes=%-6d the number of nodes, at most %d\n"
+        "  --log=error    what the nodes' logs show: debug, info, warn or error\n"
+        "  --race=KIND    runs one small program a hundred times, on a real machine or a sim\n"
+        "  --film=FILE    runs the commands on its input and records a trace for make timeline\n",
+        SEED_DEFAULT, NODES_DEFAULT, SIM_LAB_NODES_MAX);
     return exit_status;
 }
 
@@ -269,7 +272,8 @@ static bool parse_flag(struct node *node, const char *flag) {
 }
 
 int main(int argc, char **argv) {
-    struct node node = {.history = {.seed = 1, .nodes = NODES_DEFAULT}, .level = LOG_ERROR};
+    struct node node = {.history = {.seed = SEED_DEFAULT, .nodes = NODES_DEFAULT},
+                        .level = LOG_ERROR};
     const char *race = NULL, *film = NULL;
     int exit_status = 0;
     for (int i = 1; i < argc; i++) {

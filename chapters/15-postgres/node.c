@@ -55,16 +55,17 @@ struct node {
 
 /* ---- options -------------------------------------------------------------------------------- */
 
+static const struct options defaults = {"127.0.0.1", 5433, "data/15-postgres", "rocksdb"};
+
 static int usage(void) {
     fprintf(stderr,
-            "usage: node [--host=127.0.0.1] [--port=5433] [--data=data/15-postgres] "
-            "[--engine=KIND]\nengines: %s\n",
-            engine_kinds());
+            "usage: node [--host=%s] [--port=%d] [--data=%s] [--engine=KIND]\nengines: %s\n",
+            defaults.host, defaults.port, defaults.data, engine_kinds());
     return 2;
 }
 
 static bool parse_options(int argc, char **argv, struct options *out) {
-    *out = (struct options){"127.0.0.1", 5433, "data/15-postgres", "rocksdb"};
+    *out = defaults;
     for (int i = 1; i < argc; i++) {
         const char *value;
         if ((value = flag_value(argv[i], "--host"))) {

@@ -29,11 +29,15 @@ struct node {
     struct http_server *http;
 };
 
+#define HOST_DEFAULT "127.0.0.1"
+#define PORT_DEFAULT 9016
+#define DATA_DEFAULT "data/16-etcd"
+
 static int usage(void) {
     fprintf(stderr,
-            "usage: node [--host=127.0.0.1] [--port=9016] [--data=data/16-etcd] [--engine=KIND]\n"
+            "usage: node [--host=%s] [--port=%d] [--data=%s] [--engine=KIND]\n"
             "       node --client HOST:PORT\nengines: %s\n",
-            engine_kinds());
+            HOST_DEFAULT, PORT_DEFAULT, DATA_DEFAULT, engine_kinds());
     return 2;
 }
 
@@ -102,9 +106,9 @@ int main(int argc, char **argv) {
     if (argc == 3 && strcmp(argv[1], "--client") == 0)
         return etcd_prompt_run(argv[2]) ? 0 : usage();
     struct node node = {
-        .listen = port_options_default(), .data = "data/16-etcd", .engine_kind = "rocksdb"};
-    node.listen.host = "127.0.0.1";
-    node.listen.port = 9016;
+        .listen = port_options_default(), .data = DATA_DEFAULT, .engine_kind = "rocksdb"};
+    node.listen.host = HOST_DEFAULT;
+    node.listen.port = PORT_DEFAULT;
     for (int i = 1; i < argc; i++)
         if (!parse_flag(&node, argv[i])) return usage();
     if (node.listen.port != 0)

@@ -108,13 +108,15 @@ static void close_node(struct sql_node *node) {
 static void on_terminate(void *env) { env_stop(env); }
 
 int sql_node_run(int argc, char **argv) {
+    enum { PORT_DEFAULT = 9170 };
     struct sql_node node = {.listen = port_options_default()};
-    node.listen.port = 9170;
+    node.listen.port = PORT_DEFAULT;
     for (int i = 2; i < argc; i++) {
         if (parse_flag(&node, argv[i])) continue;
-        fputs("usage: node --sql [--port=9170] [--certs=DIR] [--otlp-endpoint=URL] "
-              "[--log-format=json]\n",
-              stderr);
+        fprintf(stderr,
+                "usage: node --sql [--port=%d] [--certs=DIR] [--otlp-endpoint=URL] "
+                "[--log-format=json]\n",
+                PORT_DEFAULT);
         return 2;
     }
     struct log log;
