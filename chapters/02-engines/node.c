@@ -39,11 +39,20 @@ struct node {
 
 /* ---- the prompt's own commands -------------------------------------------------------------- */
 
+/* A flush overtakes the LSM tree's background jobs. They keep obsolete tables on disk until their
+ * completion is delivered, and no loop runs here to deliver it. */
+static enum status flush(void *arg, struct error *error) {
+    struct node *node = arg;
+    TRY(engine_flush(node->engine, error));
+    env_uv_settle(node->real);
+    return STATUS_OK;
+}
+
 /* The loop does not run while somebody types: what the engine would flush in the background is
  * flushed here, when it says that it is behind. */
 static enum status write_now(struct node *node, struct write_batch *batch, struct error *error) {
     enum status status = engine_write(node->engine, batch, error);
-    if (status == STATUS_BUSY && engine_flush(node->engine, error) == STATUS_OK)
+    if (status == STATUS_BUSY && flush(node, error) == STATUS_OK)
         status = engine_write(node->engine, batch, error);
     write_batch_clear(batch);
     return status;
@@ -86,10 +95,6 @@ static enum status scan(void *arg, struct slice start, struct slice end,
     enum status status = engine_iterator_status(it, error);
     engine_iterator_free(it);
     return status;
-}
-
-static enum status save(void *arg, struct error *error) {
-    return engine_flush(((struct node *)arg)->engine, error);
 }
 
 /* ---- batches -------------------------------------------------------------------------------- */
@@ -432,11 +437,14 @@ struct flags {
     bool help;
 };
 
+#define DATA_DEFAULT "data/02-engines"
+#define ENGINE_DEFAULT "mem"
+
 static int usage(FILE *out, int exit_status) {
     fprintf(out,
             "usage: node [--data=DIR] [--engine=KIND] [OPTION...]   kinds: %s\n"
-            "  --data=DIR            where the store lives; data/02-engines if not given\n"
-            "  --engine=KIND         the storage engine; mem if not given\n"
+            "  --data=DIR            where the store lives; " DATA_DEFAULT " if not given\n"
+            "  --engine=KIND         the storage engine; " ENGINE_DEFAULT " if not given\n"
             "  --write-buffer=BYTES  lsm, btree, rocksdb: memory to fill before a flush\n"
             "  --log-segment=BYTES   mem, lsm, btree: the size of a log segment\n"
             "  --memory-limit=BYTES  mem: the memory limit\n"
@@ -528,12 +536,12 @@ static int run_node(struct node *node, const struct flags *flags) {
                                              .delete_key = delete_key,
                                              .scan = scan,
                                              .save_command = "flush",
-                                             .save = save,
+                                             .save = flush,
                                              .more = commands});
 }
 
 int main(int argc, char **argv) {
-    struct node node = {.options = {.dir = "data/02-engines", .own_log = true}, .kind = "mem"};
+    struct node node = {.options = {.dir = DATA_DEFAULT, .own_log = true}, .kind = ENGINE_DEFAULT};
     struct flags flags = {0};
     for (int i = 1; i < argc; i++)
         if (!parse(&node, &flags, argv[i])) return usage(stderr, 2);
