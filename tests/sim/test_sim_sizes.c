@@ -152,6 +152,26 @@ TEST("1", 0, splitting_a_growing_table_reads_it_about_once) {
     end(quarry);
 }
 
+/* A restart aligns the timers of all ranges. Each of these ranges is collected in one slice. */
+TEST("1", 0, the_ranges_of_a_node_take_turns_at_garbage_collection) {
+    enum { ROWS = 4000 };
+    const char *walks = "cairn_mvcc_collections_total";
+    struct quarry *quarry = begin(4, 1, 32 * 1024, ROWS);
+    struct sim_cluster *cluster = &quarry->cluster;
+    sim_run(cluster->sim, RETENTION_NS);
+    sim_crash(cluster->sim, 1, LOSE_ALL_UNSYNCED);
+    sim_cluster_restart(cluster, 1);
+    sim_client_surely(&quarry->client, "UPDATE t SET pad = ''");
+    for (uint64_t passed_ns = 0; passed_ns < 2 * RETENTION_NS; passed_ns += 20 * NS_PER_MS) {
+        uint64_t before = count_steps(cluster, walks);
+        sim_run(cluster->sim, 20 * NS_PER_MS);
+        assert_in_range(count_steps(cluster, walks) - before, 0, 5);
+    }
+    assert_true(count_steps(cluster, walks) >= 20);
+    assert_true(count_steps(cluster, "cairn_mvcc_collected_keys_total") >= ROWS);
+    end(quarry);
+}
+
 static uint64_t count_all_steps(const struct sim_cluster *cluster) {
     return count_steps(cluster, "cairn_placer_moves_total") +
            count_steps(cluster, "cairn_placer_merges_total") +

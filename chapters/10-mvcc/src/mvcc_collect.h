@@ -75,6 +75,8 @@ struct mvcc_collector_options {
      * full. May be NULL. */
     hlc_timestamp (*hold_limit)(void *arg);
     void *hold_limit_arg;
+    /* Shared by the collectors of a node: the earliest free time for a slice. May be NULL. */
+    uint64_t *next_slice_ns;
 };
 struct mvcc_collector *mvcc_collector_new(const struct mvcc_collector_options *options);
 /* Before the store is freed. NULL is fine. */

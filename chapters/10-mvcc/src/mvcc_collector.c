@@ -10,6 +10,7 @@
 
 #define SLICE_PAUSE_NS (20 * NS_PER_MS) /* between slices: nine tenths of the loop are for others */
 #define SHORT_PAUSE_NS (2 * NS_PER_MS)
+#define SLICE_SPACING_NS (10 * NS_PER_MS) /* between any two slices on a node */
 #define SLICE_LIMIT_NS (10 * NS_PER_S)
 
 enum { RETENTION_TICKS = 30 };
@@ -28,7 +29,19 @@ struct mvcc_collector {
     struct counter *keys, *walks;
 };
 
-static void take_slice(void *arg);
+/* The ranges of a node take turns. If each only paused by itself, a dozen would fill the event
+ * loop, and a hundred would delay heartbeats long enough to cause elections. */
+static void schedule_slice(struct mvcc_collector *collector, uint64_t pause_ns) {
+    struct env *env = collector->options.env;
+    uint64_t due_ns = env_deadline_ns(env, pause_ns);
+    uint64_t *next_slice_ns = collector->options.next_slice_ns;
+    if (next_slice_ns != NULL) {
+        if (due_ns < *next_slice_ns) due_ns = *next_slice_ns;
+        *next_slice_ns = due_ns + SLICE_SPACING_NS;
+    }
+    collector->state = COLLECTOR_PAUSES;
+    env_timer_start(env, &collector->slice, due_ns);
+}
 
 static bool disk_is_short(const struct mvcc_collector *collector) {
     return engine_writable(collector->options.engine) != STATUS_OK;
@@ -56,9 +69,7 @@ static void answered(void *arg, const struct store_result *result) {
     if (reply != NULL) counter_add(collector->keys, reply->keys);
     if (reply != NULL && reply->more) {
         buf_append_slice(&collector->start, rpc_slice(reply->resume_key));
-        collector->state = COLLECTOR_PAUSES;
-        uint64_t pause_ns = disk_is_short(collector) ? SHORT_PAUSE_NS : SLICE_PAUSE_NS;
-        env_timer_start(env, &collector->slice, env_deadline_ns(env, pause_ns));
+        schedule_slice(collector, disk_is_short(collector) ? SHORT_PAUSE_NS : SLICE_PAUSE_NS);
     } else {
         collector->collected = collector->goal;
         counter_add(collector->walks, 1);
@@ -115,7 +126,7 @@ static void on_tick(void *arg) {
     }
     collector->goal = options->mvcc->threshold.allowed = goal;
     buf_clear(&collector->start);
-    take_slice(collector);
+    schedule_slice(collector, 0);
 }
 
 struct mvcc_collector *mvcc_collector_new(const struct mvcc_collector_options *options) {

@@ -41,7 +41,8 @@ static void *open(void *arg, const struct range_descriptor *range) {
                                                .metrics = parts->metrics,
                                                .retention_ns = parts->retention_ns,
                                                .hold_limit = parts->hold_limit,
-                                               .hold_limit_arg = parts->hold_limit_arg};
+                                               .hold_limit_arg = parts->hold_limit_arg,
+                                               .next_slice_ns = &parts->next_gc_slice_ns};
     data->old_versions = mvcc_collector_new(&collector);
     return data;
 }

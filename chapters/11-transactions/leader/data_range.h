@@ -23,6 +23,7 @@ struct data_range_parts {
     hlc_timestamp (*hold_limit)(void *arg); /* mvcc_collect.h; may be NULL */
     void *hold_limit_arg;
     struct leader_budget budget;
+    uint64_t next_gc_slice_ns; /* zeroed */
 };
 
 /* Once commands find their way: finishes what needs other ranges, too. The kv outlives the range's
