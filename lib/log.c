@@ -67,14 +67,13 @@ static void append_time(struct buf *line, uint64_t wall_ns) {
                of_day / 60 % 60, of_day % 60, (unsigned)(ms % 1000));
 }
 
-/* Where the key=value pairs begin: at the blank before the first word with a '=' in it, or at the
- * end. */
+/* Where the key=value pairs begin: at the blank before the first key, or at the end. */
 static size_t find_pairs(const char *text) {
     size_t blank = 0;
     size_t i = 0;
     for (; text[i] != '\0'; i++) {
         if (text[i] == ' ') blank = i;
-        if (text[i] == '=') return blank;
+        if (text[i] == '=' && i > 0 && text[i - 1] != ' ') return blank;
     }
     return i;
 }

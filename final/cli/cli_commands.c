@@ -137,7 +137,8 @@ const struct cli_command cli_commands[] = {
      "Reads a script from standard input if that is not a terminal.\n"
      "COPY uses standard input and output. The exit status is 1 if any statement failed.\n",
      "  -c SQL        run these statements and exit; several -c run in order, in one "
-     "session\n" DATABASE_FLAG CONNECT_FLAGS,
+     "session\n"
+     "  --nodes=N     fail over among N ports from P on\n" DATABASE_FLAG CONNECT_FLAGS,
      NULL},
 
     {"feed", NULL, "TABLE...", cli_feed, "Print the changes of tables as JSON lines",

@@ -87,7 +87,7 @@ def recover_makes_a_cluster_of_one_survivor_and_locks_out_the_old_members():
         within(cairn(0, "recover", survivor.data), "1 of 3", "even if they were acknowledged", "--output")
         assert not os.path.exists(os.path.join(survivor.data, "FENCED")), "a plan fences nothing"
 
-        within(cairn(0, "recover", survivor.data, f"--output={new}"), "node 4 of a new cluster")
+        within(cairn(0, "recover", survivor.data, f"--output={new}"), "node 4 of a new cluster", "--certs")
         expect_end(survivor, 'replaced by "cairn recover"')
         execute(start_on(survivor, new), "INSERT INTO t VALUES (3)")
         expect_end(cluster[2], 'replaced by "cairn recover"')

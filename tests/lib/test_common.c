@@ -74,6 +74,8 @@ TEST("2", 0, a_line_has_time_level_module_message_and_pairs) {
     assert_written("2026-01-31T12:00:00.123Z info  raft: became leader node=1 group=1 term=4\n");
     log_error(&test_log, "wal", "disk is full");
     assert_written("2026-01-31T12:00:00.123Z error wal: disk is full node=1\n");
+    log_error(&test_log, "engine", "stored = 3");
+    assert_written("2026-01-31T12:00:00.123Z error engine: stored = 3 node=1\n");
 }
 
 TEST("2", 0, lines_below_the_level_are_dropped) {

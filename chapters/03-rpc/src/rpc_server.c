@@ -340,7 +340,7 @@ static void complain(struct connection *connection, const char *reason) {
     uint64_t suppressed;
     if (log_limit_allow(&server->log_limit, env_now_ns(server->context->env), &suppressed))
         log_warn(env_log(server->context->env), "rpc",
-                 "connection ended node=%" PRIu64 " reason=\"%s\" suppressed=%" PRIu64,
+                 "connection ended peer=%" PRIu64 " reason=\"%s\" suppressed=%" PRIu64,
                  connection->peer.node_id, reason, suppressed);
 }
 
