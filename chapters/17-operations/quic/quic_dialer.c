@@ -213,7 +213,7 @@ static void render_links(const struct quic_peer *peer, const char *transport,
 void quic_render_links(const struct quic *quic, struct buf *out) {
     static const struct places none;
     if (quic == NULL) return;
-    metrics_render_gauge("cairn_quic_links", "Open RPC links that this node has dialed.", out);
+    metrics_render_gauge("cairn_quic_links", "Open RPC links that this node has dialled.", out);
     for (struct place *place = quic->peers.oldest; place != NULL; place = place->newer) {
         const struct quic_peer *peer = CONTAINER_OF(place, struct quic_peer, place);
         render_links(peer, "quic", peer->connection ? &peer->connection->streams : &none, out);
