@@ -38,7 +38,7 @@ bench-ranges bench-tls bench-tracing: $(FINAL_BINS)
 ## bench | make bench-backup | backup and restore of 1 GB, compared with pg_dump and pg_restore (ARGS=--mb=100)
 ## bench | make bench-feed | the lag of a change feed at 5,000 updates a second; one minute
 ## bench | make bench-search | indexing and searching 100,000 documents, compared with PostgreSQL's GIN; two minutes
-## bench | make bench-update | an UPDATE of a million rows beside other clients, compared with PostgreSQL; five minutes (ARGS=--rows=100000)
+## bench | make bench-update | an UPDATE of a million rows beside other clients, compared with PostgreSQL; ten minutes (ARGS=--rows=100000)
 bench-catalog bench-backup bench-feed bench-search bench-update: $(FINAL_BINS)
 	@$(INSTALL_DEPS) final/bench/deps $(if $(filter bench-backup bench-search bench-update,$@),final/bench/postgres-deps)
 	@BUILD=$(B) tests/python -u final/bench/$(@:bench-%=%).py $(ARGS)
