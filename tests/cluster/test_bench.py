@@ -167,7 +167,8 @@ def published_results_reach_the_page_the_chart_and_the_readme():
     within((root / report.PAGE).read_text(), "| small total | 3 (0.67) | 5 (0.4) |  | 2 |", "A caption.")
     within((root / report.README).read_text(), "200 MB | 30 | 62 | PostgreSQL: 10 |")
     report.publish(root, "capacity", {"Cairn, 3 nodes": {"read": 20000}, "Cairn, 9 nodes": {"read": 50000}}, "")
-    within((root / report.README).read_text(), "9 nodes can serve", "2.5 times as much as 3")
+    report.publish(root, "capacity-tpcc", {"Cairn, 3 nodes": {"TPC-C": 200}, "Cairn, 9 nodes": {"TPC-C": 300}}, "")
+    within((root / report.README).read_text(), "9 nodes can serve 1.5 to 2.5 times as much as 3")
     equal(2, (root / "diagrams/bench-capacity.svg").read_text().count('height="15"'))
     rates = {"Cairn, 1 node": {"transactions per second": 300}, "PostgreSQL": {"transactions per second": 600}}
     report.publish(root, "tpcc", rates, "", [report.table(rates, {"transactions per second": 0.07})])
