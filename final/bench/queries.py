@@ -102,7 +102,7 @@ def answer(query: str, result: pgwire.Result) -> tuple[str, list[str]]:
 def compare(cairn: Session, postgres: Session, queries: dict[str, str], explain: bool) -> Results:
     times: Results = {ONE_NODE: {}, BASELINE: {}}
     ratios, wrong = [], []
-    print("| query | Cairn, ms | PostgreSQL, ms | ratio |\n|---|---:|---:|---:|")
+    print("| query | Cairn, ms | PostgreSQL, ms | Cairn / PostgreSQL |\n|---|---:|---:|---:|")
     for name, query in queries.items():
         theirs, expected = postgres.measure(query)
         ours, found = cairn.measure(query)

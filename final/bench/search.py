@@ -84,7 +84,7 @@ def main() -> None:
         ours = measure(cluster.port, data, searches, options.stored)
     with postgres.Postgres("fsync=on") as server:
         theirs = measure(server.port, data, searches, options.stored)
-    print("| measure | Cairn | PostgreSQL | ratio |\n|---|---:|---:|---:|")
+    print("| measure | Cairn | PostgreSQL | Cairn / PostgreSQL |\n|---|---:|---:|---:|")
     for name, value in ours.items():
         print(f"| {name} | {value:.3g} | {theirs[name]:.3g} | {value / theirs[name]:.1f} |")
 
