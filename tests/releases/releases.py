@@ -13,7 +13,7 @@ FIXTURES = HERE / "fixtures"
 # Releases 0.1 to 0.5.
 FORMAT_1, LEVEL_0, LEVEL_1, LEVEL_2, LEVEL_3 = "94d2ae3", "58a19f11", "2e202d63", "edba5b5f", "35f7e67b"
 WITH_BACKUPS = {LEVEL_1: "1", LEVEL_2: "2", LEVEL_3: "3"}  # the releases with backups and etcd keys, and their levels
-NEWEST = "4"  # FEATURE_LEVEL_MAX of this build
+NEWEST = "5"  # FEATURE_LEVEL_MAX of this build
 # Name in a fixture: engine and number of nodes. Each has the directories n1, n2, ...
 LAYOUTS = {"rocksdb": ("rocksdb", 1), "lsm": ("lsm", 1), "btree": ("btree", 1), "mem": ("mem", 1),
            "killed": ("rocksdb", 1), "three": ("rocksdb", 3)}

@@ -27,8 +27,9 @@ enum {
     FEATURE_LEVEL_1 = 1, /* release 2e202d63 */
     FEATURE_LEVEL_2 = 2, /* release edba5b5f */
     FEATURE_LEVEL_3 = 3, /* release 35f7e67b */
-    FEATURE_LEVEL_4 = 4,
-    FEATURE_LEVEL_MAX = FEATURE_LEVEL_4
+    FEATURE_LEVEL_4 = 4, /* release 9c0c20d7 */
+    FEATURE_LEVEL_5 = 5,
+    FEATURE_LEVEL_MAX = FEATURE_LEVEL_5
 };
 
 /* Owned and kept current by the log store (log_store_features). */
