@@ -17,11 +17,11 @@ challenge:
 	@$(TOOL)/challenge.py $(foreach word,NAME STAGE SRC TEST SEED ROUNDS MISTAKE JSON,$(if $(filter command,$(origin $(word))),$(word)="$($(word))"))
 
 ## learn | make start CH=01 | copy a chapter's exercise to exercises/01-wal/src/, where you edit it
-## learn | make grade CH=01 | run the chapter's tests on your files (STEP=2 or TEST=name: only those)
+## learn | make grade CH=01 | run the chapter's tests on your files (LESSON=2 or TEST=name: only those)
 ## learn | make grade CH=02 STACK=1 | the same, on top of your own solutions of the earlier chapters
 ## learn | make grade CH=04 JSON=1 | print the result as JSON (SEED=4100,5200: use other random inputs)
-## learn | make hint CH=01 STEP=2 | show the next hint
-## learn | make solution CH=01 STEP=2 | show the step's solution (APPLY=1: insert it and save a copy of your code)
+## learn | make hint CH=01 LESSON=2 | show the next hint
+## learn | make solution CH=01 LESSON=2 | show the lesson's solution (APPLY=1: insert it and save a copy of your code)
 ## learn | make progress | show the steps that you have finished, and the next one
 ## learn | make debug CH=01 TEST=name | run one test on your files under gdb or lldb (TRACE=1: have gdb print calls, results and state)
 ## learn | make update CH=01 | merge a newer version of the exercise into your files
@@ -32,7 +32,7 @@ challenge:
 ## author | make new-chapter CH=90 NAME=tally | create a small working chapter; see exercises/AUTHORING.md
 ## author | make lessons CH=01 | regenerate the excerpts, transcripts and tables of its pages (LESSON=2, PAGE=README.md)
 ## author | make mutants | check that the tests catch the bugs in exercises/*/mutants (CH=01, NAME=torn; AFRESH=1: no cache)
-## author | make mutate CH=05 | mutate the solutions mechanically and run each step's tests (STEP=, MUTANTS=5 or all, SEED=, NAME=)
+## author | make mutate CH=05 | mutate the solutions mechanically and run each lesson's tests (LESSON=, MUTANTS=5 or all, SEED=, NAME=)
 EXERCISES := start grade hint solution progress reset update debug mutants mutate lessons new-chapter hunt timeline exam
 $(EXERCISES):
 	@$(TOOL) $@ $(foreach word,CH STEP TEST APPLY STACK TRACE LESSON PAGE NAME AFRESH MUTANTS SEED JSON STORY PART,$(if $($(word)),$(word)="$($(word))")) $(if $(filter command,$(origin STAGE)),STAGE="$(STAGE)") $(if $(filter timeline,$@),NODES=$(NODES)) $(if $(filter exam,$@),PORT=$(PORT))

@@ -1,5 +1,5 @@
 """What `make start`, `grade`, `hint`, `solution`, `progress`, `reset`, `update`, `debug`, `mutants`, `mutate`,
-`new-chapter`, `lessons`, `timeline`, `hunt` and `exam` call: python3 exercises/tool COMMAND [CH=01] [STEP=2] [TEST=name] [APPLY=1] [LESSON=2]."""
+`new-chapter`, `lessons`, `timeline`, `hunt` and `exam` call: python3 exercises/tool COMMAND [CH=01] [LESSON=2] [TEST=name] [APPLY=1]."""
 import os
 import sys
 
@@ -21,6 +21,8 @@ def main(arguments):
     if strange:
         raise Trouble(f"{strange[0]!r}: options are written as NAME=value; `make help` lists them")
     given = dict(argument.split("=", 1) for argument in arguments[1:])
+    if "LESSON" in given and "STAGE" not in given:
+        given["STEP"] = given["LESSON"]  # its older name, which the tools use
     if command == "progress":
         import challenge
         import project_steps
@@ -37,7 +39,7 @@ def main(arguments):
         return project.main(*arguments)
     if command == "hint" and "CH" not in given:
         raise Trouble("name a step of the project (STAGE=1 STEP=2) or a challenge (NAME=group-commit)"
-                      + ", or name a chapter and its step (CH=01 STEP=2)" * bool(with_holes()))
+                      + ", or name a chapter and its lesson (CH=01 LESSON=2)" * bool(with_holes()))
     if command == "lessons":
         import lessons  # a third of the tool: a learner's commands do not wait for it
         return lessons.main(given.get("CH"), given.get("LESSON"), given.get("PAGE"))

@@ -18,7 +18,7 @@ import lesson_films
 import metric_list
 import reading_list
 import scenario
-from chapter import BUILD, Chapter, Trouble, named, read, steps_in_words
+from chapter import BUILD, Chapter, Trouble, named, read
 from overlay import build
 from pages import lessons_of
 
@@ -103,7 +103,7 @@ def block_time(page, _):
     chapter = Chapter(page.chapter) if writing else None
     lower = chapter and chapter.needs(page.lesson)
     if lower:
-        text += ["", f"Solve {steps_in_words(lower)} of this chapter first. To start here instead, run `make start "
+        text += ["", f"Solve {chapter.in_words(*lower)} first. To start here instead, run `make start "
                  f"CH={chapter.number}` and take the reference's code with `{chapter.skip_command(lower)}`."]
     return text
 
@@ -182,7 +182,7 @@ def block_lessons(page, _):
 
 
 def title_of(page):
-    return next((title for _, level, title in page.headings if level == 1), "")
+    return next((title.removeprefix("Lesson ") for _, level, title in page.headings if level == 1), "")
 
 
 def stage(words):

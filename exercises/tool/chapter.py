@@ -45,12 +45,6 @@ def write(path, text):
         file.write(text)
 
 
-def steps_in_words(steps):
-    """`step 1`, or `steps 1, 2 and 4`."""
-    *others, last = map(str, steps)
-    return f"steps {', '.join(others)} and {last}" if others else f"step {last}"
-
-
 def names():
     return sorted(os.path.basename(path) for path in glob.glob("chapters/[0-9][0-9]-*"))
 
@@ -107,6 +101,11 @@ class Chapter:
     def steps(self):
         return sorted({hole.step for hole in self.holes})
 
+    def in_words(self, *steps):
+        """`lesson 04.1`, or `lessons 04.1, 04.2 and 04.4`. To a reader, only the project has steps."""
+        *others, last = (f"{self.number}.{step}" for step in steps)
+        return f"lessons {', '.join(others)} and {last}" if others else f"lesson {last}"
+
     def needs(self, step):
         """The lower steps whose functions the tests of this step call: `# step 3 needs 1 2` in `holes`."""
         line = re.search(rf"^# step {step} needs ([0-9 ]+)$", read(f"{self.exercise}/holes"), re.M)
@@ -118,7 +117,7 @@ class Chapter:
         return frozenset(hole.file for hole in self.holes if hole.step > step and str(hole.step) in hidden)
 
     def skip_command(self, steps):
-        return f"make solution CH={self.number} STEP={','.join(map(str, steps))} APPLY=1"
+        return f"make solution CH={self.number} LESSON={','.join(map(str, steps))} APPLY=1"
 
     @property
     def files(self):
@@ -127,7 +126,7 @@ class Chapter:
 
     def step(self, wanted):
         if not wanted or not wanted.isdecimal() or int(wanted) not in self.steps:
-            raise Trouble("name a step, one of: " + " ".join(f"STEP={step}" for step in self.steps))
+            raise Trouble("name a lesson, one of: " + " ".join(f"LESSON={step}" for step in self.steps))
         return int(wanted)
 
     def path(self, file):

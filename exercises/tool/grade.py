@@ -9,7 +9,7 @@ import film
 import grading
 import learner
 import mine
-from chapter import DEBUGGER, WORK, Trouble, steps_in_words, write
+from chapter import DEBUGGER, WORK, Trouble, write
 from overlay import Overlay, build_reference, plain_environment
 
 ALSO_MAX = 5  # other red tests that are named
@@ -55,9 +55,9 @@ def linked(chapter, name, step, sources=None, how="checked", tag="learner", seed
 
 
 def pick(tests, name, step):
-    found = [test for test in tests if (not name or test.name == name) and (not step or test.step == step)]
+    found = [test for test in tests if (not name or name in (test.name, test.label)) and (not step or test.step == step)]
     if not found:
-        raise Trouble(f"no test is named {name!r}" + (f" in step {step}" if step else ""))
+        raise Trouble(f"no test is named {name!r}" + (f" in {tests[0].chapter.in_words(step)}" if step else ""))
     return found
 
 
@@ -66,7 +66,7 @@ def missing(step, red):
     lower = red and grading.unwritten_before(red[0].chapter, step, red)
     if lower:
         them = "it" if len(lower) == 1 else "them"
-        return f"waits for {steps_in_words(lower)}; to skip {them}: {red[0].chapter.skip_command(lower)}"
+        return f"waits for {red[0].chapter.in_words(*lower)}; to skip {them}: {red[0].chapter.skip_command(lower)}"
     functions = list(dict.fromkeys(test.todo.function for test in sorted(red, key=place) if test.todo))
     return "not written yet: " + ", ".join(functions[:3] + ["..."] * (len(functions) > 3)) if functions else ""
 
@@ -74,7 +74,8 @@ def missing(step, red):
 def report_step(step, tests):
     red = [test for test in tests if not test.passed]
     count = f"{len(tests) - len(red)} of {len(tests)}"
-    print(f"  step {step}  {'red  ' if red else 'green'}  {count:>8} tests   {missing(step, red)}".rstrip(), flush=True)
+    print(f"  {tests[0].chapter.in_words(step)}  {'red  ' if red else 'green'}  {count:>8} tests   {missing(step, red)}".rstrip(),
+          flush=True)
 
 
 def run_by_step(tests):
@@ -114,19 +115,19 @@ def plainest(red):
 
 def show_red(red):
     """One of them in full, the others by name."""
-    first = plainest(red)
+    first, chapter = plainest(red), red[0].chapter
     print("\n" + "\n".join(grading.explain(first)))
     others = [test for test in red if test.step == first.step and test is not first]
     if others:
-        print(f"\nalso red in step {first.step}:")
+        print(f"\nalso red in {chapter.in_words(first.step)}:")
         for test in others[:ALSO_MAX]:
-            print(f"  {test.sentence}" + (f" ({test.description})" if test.description else ""))
+            print(f"  {test.title}")
         if len(others) > ALSO_MAX:
             print(f"  and {len(others) - ALSO_MAX} more")
     begun = [test.step for test in red if test.step > first.step and not test.todo]
     if first.todo and begun:
-        print(f"\nIf you have skipped step {first.step}, see why step {begun[0]} is red: "
-              f"make grade CH={first.chapter.number} STEP={begun[0]}")
+        print(f"\nIf you have skipped {chapter.in_words(first.step)}, see why {chapter.in_words(begun[0])} is red: "
+              f"make grade CH={chapter.number} LESSON={begun[0]}")
 
 
 def grade(chapter, given):
@@ -192,18 +193,18 @@ def debug(chapter, given):
     os.environ["CAIRN_TRACE"] = " ".join(f"{hole.file}:{hole.function}" for hole in chapter.holes)
     os.environ.pop("CAIRN_RESULT", None)
     gdb = ["gdb", "-q", "-ex", "set confirm off", "-ex", "set debuginfod enabled off"]
-    run = ["--args", test.program, "--no-fork", name]
+    run = ["--args", test.program, "--no-fork", test.name]
     if not shutil.which(DEBUGGER):
         raise Trouble(f"{DEBUGGER} is not installed")
     if DEBUGGER == "lldb":
         if given.get("TRACE"):
             raise Trouble("TRACE=1 needs gdb, which macOS lacks. Without it, make debug starts lldb.")
         sys.stdout.flush()
-        return os.execvp("lldb", ["lldb", "-o", f"breakpoint set --name test_{name}", "-o", "run", "--", *run[1:]])
+        return os.execvp("lldb", ["lldb", "-o", f"breakpoint set --name test_{test.name}", "-o", "run", "--", *run[1:]])
     if given.get("TRACE"):
         return trace([*gdb, "-nx", "-batch", "-x", f"{os.path.dirname(os.path.abspath(__file__))}/trace.py", *run])
     sys.stdout.flush()
-    return os.execvp("gdb", [*gdb, "-ex", f"break test_{name}", "-ex", "run", *run])
+    return os.execvp("gdb", [*gdb, "-ex", f"break test_{test.name}", "-ex", "run", *run])
 
 
 NOISE = re.compile(r"\[(Thread debugging|New Thread|Thread 0x|Inferior|Detaching|=====|  (FAILED|PASSED)| RUN )|Using host lib"

@@ -74,9 +74,14 @@ class Test:
         return self.name.replace("_", " ")
 
     @property
-    def description(self):
-        """In standard terms, if the name uses a private word; else None."""
-        return descriptions.of(self.chapter.name).get(self.name)
+    def title(self):
+        """What a learner reads: in standard terms, also if the name in the source uses a private word."""
+        return descriptions.of_test(self.chapter.name, self.name)
+
+    @property
+    def label(self):
+        """The title as TEST= takes it."""
+        return self.name if self.title == self.sentence else "_".join(re.findall(r"[a-z0-9]+", self.title.lower().replace("'", "")))
 
     # ---- running ---------------------------------------------------------------------------------
 
@@ -180,7 +185,7 @@ class Test:
     @property
     def violated(self):
         """The number of the invariant: a test of several names the one that failed."""
-        match = re.match(r"FAIL step \S+ \(invariant (\d+)\)", self.output)
+        match = re.match(r"FAIL lesson \S+ \(invariant (\d+)\)", self.output)
         return int(match[1]) if match else self.invariant
 
     def briefly(self, lines):
@@ -372,24 +377,22 @@ def unwritten_before(chapter, step, red):
 def explain(test):
     """The lines that tell a learner why a test is red, and the way on."""
     chapter = test.chapter
-    lines = [f"step {test.step}, red: {test.sentence}"]
-    if test.description:
-        lines += labelled("that is", textwrap.wrap(test.description, COLUMNS - LABEL))
+    lines = [f"{chapter.in_words(test.step)}, red: {test.title}"]
     if not test.todo:
         lines += labelled("smallest input", test.input)
     lines += labelled("what happened", test.what_happened())
     lower = unwritten_before(chapter, test.step, [test])
     if lower:
-        lines += labelled("to go on", [*(f"write step {step} ({chapter.lesson(step)})," for step in lower),
+        lines += labelled("to go on", [*(f"write {chapter.in_words(step)} ({chapter.lesson(step)})," for step in lower),
                                        f"or take the reference's: {chapter.skip_command(lower)}"])
     promise = invariant_of(test)
     if promise:
         lines += labelled(f"invariant {test.violated}", textwrap.wrap(promise, COLUMNS - LABEL))
     lines += labelled("the test", [test.place])
     seed = f" SEED={test.seed}" if test.seed != 1 else ""
-    lines += labelled("only this", [f"make grade CH={chapter.number} TEST={test.name}{seed}"])
-    lines += labelled(f"under {DEBUGGER}", [f"make debug CH={chapter.number} TEST={test.name}{seed}"])
+    lines += labelled("only this", [f"make grade CH={chapter.number} TEST={test.label}{seed}"])
+    lines += labelled(f"under {DEBUGGER}", [f"make debug CH={chapter.number} TEST={test.label}{seed}"])
     pages = [page for page in (chapter.lesson(test.step), header_of(test)) if page and os.path.exists(page)]
     lines += labelled("read", [", ".join(pages)])
-    lines += labelled("stuck", [f"make hint CH={chapter.number} STEP={test.step}"])
+    lines += labelled("stuck", [f"make hint CH={chapter.number} LESSON={test.step}"])
     return lines

@@ -10,7 +10,7 @@ import sys
 import time
 
 import cfile
-from chapter import Chapter, Trouble, read, steps_in_words, with_holes, write
+from chapter import Chapter, Trouble, read, with_holes, write
 from overlay import tell_editors
 
 
@@ -137,25 +137,25 @@ def start(chapter, step=None):
     tell_editors()
     if step is None and len(chapter.steps) > 1:
         list_steps(chapter)
-        print(f"\nRead the lesson of your step. Then: make grade CH={chapter.number}, with STEP= for one step alone\n"
+        print(f"\nRead the lesson that you want to write. Then: make grade CH={chapter.number}, with LESSON= for one lesson alone\n"
               f"The whole exercise: {chapter.exercise}/README.md")
         return
     step = step or chapter.steps[0]
     show_step(chapter, step)
-    only = f" STEP={step}" if step != chapter.steps[0] else ""
+    only = f" LESSON={step}" if step != chapter.steps[0] else ""
     print(f"\nThen: make grade CH={chapter.number}{only}    Stuck: make hint CH={chapter.number} "
-          f"STEP={step}    The whole exercise: {chapter.exercise}/README.md")
+          f"LESSON={step}    The whole exercise: {chapter.exercise}/README.md")
 
 
 def list_steps(chapter):
     print()
     for step in chapter.steps:
         lower = chapter.needs(step)
-        print(f"  step {step}  {chapter.lesson(step)}" + (f" (needs {steps_in_words(lower)})" if lower else ""))
+        print(f"  {chapter.in_words(step)}  {chapter.lesson(step)}" + (f" (needs {chapter.in_words(*lower)})" if lower else ""))
 
 
 def show_step(chapter, step):
-    print(f"\nstep {step}, write:")
+    print(f"\n{chapter.in_words(step)}, write:")
     holes = [hole for hole in chapter.holes if hole.step == step]
     files, functions = (max(len(text) for text in column) for column in
                         ([hole.file for hole in holes], [hole.function for hole in holes]))
@@ -177,10 +177,10 @@ def reset(chapter):
 
 def hints_of(chapter, step):
     path = f"{chapter.exercise}/hints.md"
-    section = re.search(rf"^## Step {step}\b.*?(?=^## |\Z)", read(path), re.M | re.S)
+    section = re.search(rf"^## Lesson {chapter.number}\.{step}\b.*?(?=^## |\Z)", read(path), re.M | re.S)
     hints = re.findall(r"<summary>Hint \d</summary>\s*?\n\s*?\n(.*?)\s*</details>", section.group(), re.S) if section else []
     if not hints:
-        raise Trouble(f"{path} has no hints for step {step}")
+        raise Trouble(f"{path} has no hints for {chapter.in_words(step)}")
     return hints
 
 
@@ -190,9 +190,9 @@ def hint(chapter, step):
     marks = load_marks(chapter)
     shown = marks.setdefault("hints", {}).get(str(step), 0)
     number = min(shown + 1, len(hints))
-    print(f"Step {step}, hint {number} of {len(hints)}:\n\n{hints[number - 1]}")
+    print(f"{chapter.in_words(step).capitalize()}, hint {number} of {len(hints)}:\n\n{hints[number - 1]}")
     if shown >= len(hints):
-        print(f"\nThat was the last hint. The solution: make solution CH={chapter.number} STEP={step}")
+        print(f"\nThat was the last hint. The solution: make solution CH={chapter.number} LESSON={step}")
     marks["hints"][str(step)] = number
     save_marks(chapter, marks)
 
@@ -313,14 +313,14 @@ def what_next(chapter):
     left = [step for step in chapter.steps if step not in passed_steps(chapter)]
     unwritten = [step for step in left if step in unwritten_steps(chapter)]
     if unwritten:
-        return f"next: step {unwritten[0]}, {chapter.lesson(unwritten[0])}"
+        return f"next: {chapter.in_words(unwritten[0])}, {chapter.lesson(unwritten[0])}"
     if left:
-        return f"no function is left to write; to grade {steps_in_words(left)} as well: make grade CH={chapter.number}"
+        return f"no function is left to write; to grade {chapter.in_words(*left)} as well: make grade CH={chapter.number}"
     if chapter.name == "final":
-        return "every step has passed; make run MINE=1 runs it"
+        return "every lesson has passed; make run MINE=1 runs it"
     if chapter.name in ("00-start", "06-simulation"):  # a cluster calls none of their functions
-        return f"every step has passed; make node CH={chapter.number} MINE=1 runs it"
-    return f"every step has passed; make node CH={chapter.number} MINE=1 and make run MINE=1 run it"
+        return f"every lesson has passed; make node CH={chapter.number} MINE=1 runs it"
+    return f"every lesson has passed; make node CH={chapter.number} MINE=1 and make run MINE=1 run it"
 
 
 def progress():
@@ -339,4 +339,4 @@ def progress():
         edited = edited_since(chapter)
         print(f"  {name:<16} {'   '.join(words)}"
               + ("   edited since the last run of make grade" if edited else "")
-              + (f"   next: step {following}" if following and not edited else ""))
+              + (f"   next: {chapter.in_words(following)}" if following and not edited else ""))

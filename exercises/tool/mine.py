@@ -44,8 +44,8 @@ class Share:
         own = " ".join(hole.function for hole in running) or "this cluster calls none of them"
         if running and unused:
             own += f" ({unused} more that this cluster does not call)"
-        self.words = f"yours, {spoken(steps) if rest else 'every step'}: {own}" + \
-            (f"; {spoken(rest)}: the reference's" if rest else "")
+        self.words = f"yours, {self.chapter.in_words(*steps) if rest else 'every lesson'}: {own}" + \
+            ("; the other lessons: the reference's" if rest else "")
 
     def fill_in(self, rest):
         """The reference's functions in place of the steps that have not passed."""
@@ -63,11 +63,7 @@ def why_none(chapter):
     """Why no step of the chapter counts as passed."""
     if learner.edited_since(chapter):
         return "your files were edited since they passed"
-    return "the steps that you graded last were red" if learner.was_graded(chapter) else "no step of yours has passed"
-
-
-def spoken(steps):
-    return ("step " if len(steps) == 1 else "steps ") + " ".join(map(str, steps))
+    return "the lessons that you graded last were red" if learner.was_graded(chapter) else "no lesson of yours has passed"
 
 
 def shares(upto=None):
@@ -91,7 +87,7 @@ def some(taken):
     if not sources:
         graded = sorted((share.chapter for share in taken if learner.was_graded(share.chapter)), key=learner.edited_since)
         raise Trouble(f"{why_none(graded[-1])}: make grade CH={graded[-1].number}" if graded else
-                      "none of your steps has passed yet, so there is nothing of yours to run: make progress")
+                      "none of your lessons has passed yet, so there is nothing of yours to run: make progress")
     return sources
 
 

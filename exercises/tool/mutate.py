@@ -64,7 +64,7 @@ def failures(tests: list[grading.Test], mutant: str, limit_ms: int) -> Generator
             line = ""
             try:
                 for line in suite.stdout:
-                    if failed := re.match(r"FAIL step [^:]*: (.*)", line):
+                    if failed := re.match(r"FAIL lesson [^:]*: (.*)", line):
                         yield by_sentence[failed[1]], "did not end" in suite.stdout.readline()
             except GeneratorExit:
                 suite.terminate()

@@ -150,16 +150,16 @@ TEST("2", 2, more_than_there_is_cannot_be_taken) {{
     "exercises/{chapter}/README.md": '''# Exercise: {name}
 
 `make start CH={number}` lays the files with holes in `exercises/{chapter}/src/`. They are yours: nothing overwrites them.
-`make grade CH={number}` runs the chapter's tests on them, a line a step.
+`make grade CH={number}` runs the chapter's tests on them, a line a lesson.
 
-| step | what you write | read first |
+| lesson | what you write | read first |
 |---|---|---|
-| 1 | taking in | `{name}.h`, invariant 1 |
-| 2 | giving out | `{name}.h`, invariant 2 |
+| {number}.1 | taking in | `{name}.h`, invariant 1 |
+| {number}.2 | giving out | `{name}.h`, invariant 2 |
 
-Stuck? `make hint CH={number} STEP=1` shows the next of a step's three [hints](hints.md).
+Stuck? `make hint CH={number} LESSON=1` shows the next of a lesson's three [hints](hints.md).
 
-## Step 1: taking in
+## Lesson {number}.1: taking in
 
 Questions
 
@@ -173,9 +173,9 @@ The sum may overflow, and a huge amount would look small.
 ''',
     "exercises/{chapter}/hints.md": '''# Hints
 
-Each hint gives away more than the one before. `make hint CH={number} STEP=1` shows them one at a time.
+Each hint gives away more than the one before. `make hint CH={number} LESSON=1` shows them one at a time.
 
-## Step 1: taking in
+## Lesson {number}.1: taking in
 
 <details markdown="1"><summary>Hint 1</summary>
 
@@ -197,7 +197,7 @@ Compare the amount with what is left below the limit, which never overflows. Onl
 
 </details>
 
-## Step 2: giving out
+## Lesson {number}.2: giving out
 
 <details markdown="1"><summary>Hint 1</summary>
 
@@ -268,7 +268,7 @@ DIAGRAM = '''digraph "What comes in below the limit goes out again" {{
 }}
 '''
 
-LESSON = '''# {step}. {title}
+LESSON = '''# Lesson {number}.{step}: {title}
 
 ## The problem
 

@@ -80,7 +80,7 @@ def print_failure(program: Path, scenario: Scenario, failure: Failure, options: 
 def select(options: Options, known: list[Scenario]) -> list[Scenario]:
     if step := step_of(options):
         if step.checkpoint:
-            raise Trouble(f"Step {step.number} ends in a checkpoint, which is not graded.")
+            raise Trouble(f"{step.name.capitalize()} ends in a checkpoint, which is not graded.")
         names = tests_of(step, [scenario.name for scenario in known])
         known = [scenario for scenario in known if scenario.name in names]
     selected = [scenario for scenario in known if options.get("TEST", scenario.name) == scenario.name]
@@ -231,7 +231,7 @@ def take(options: Options) -> int:
         folder.rename(backup)
         print(f"Your files have moved to {backup}/.")
     write_reference(stage, folder, step.number if step else None)
-    print(f"{folder}/ now holds the reference as of stage {stage}" + (f", step {step.number}." if step else "."))
+    print(f"{folder}/ now holds the reference as of {step.name if step else f'stage {stage}'}.")
     return 0
 
 

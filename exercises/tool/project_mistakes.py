@@ -109,6 +109,6 @@ def render_page(stage: int) -> str:
     mistakes = mistakes_of(stage)
     for step in steps_of(stage):
         if own := [mistake for mistake in mistakes if mistake.step == step.number]:
-            parts += [f"## Step {step.number}: {step.title}",
+            parts += [f"## Step {stage}.{step.number}: {step.title}",
                       *(part for mistake in own for part in describe_mistake(mistake))]
     return "\n\n".join(parts) + "\n"

@@ -30,10 +30,14 @@ class Step(NamedTuple):
     checkpoint: Checkpoint | None  # instead of tests
     hints: list[str]
 
+    @property
+    def name(self) -> str:
+        return f"step {self.stage}.{self.number}"
+
 
 def steps_of(stage: int) -> list[Step]:
     steps = []
-    for number, title, body in re.findall(r"^## Step (\d): ([^\n]+)\n(.*?)(?=^## |\Z)", page_of(stage).read_text(),
+    for number, title, body in re.findall(r"^## Step \d\.(\d): ([^\n]+)\n(.*?)(?=^## |\Z)", page_of(stage).read_text(),
                                           re.M | re.S):
         goal = re.search(r"^\*\*(Tests?|Checkpoint):\*\* (.+?)\n\n", body, re.M | re.S)
         names = re.findall(r"`([^`]+)`", goal[2]) if goal else []
@@ -82,7 +86,7 @@ def describe_next(stage: int, verdicts: Verdicts, after: int = 0) -> str:
         return describe_next(stage + 1, {}) + "\n      This stage is optional." * (stage + 1 not in REQUIRED_STAGES)
     lines = []
     for step in left:
-        lines.append(f"stage {stage}, step {step.number}: {step.title}" + " (checkpoint)" * bool(step.checkpoint))
+        lines.append(f"{step.name}: {step.title}" + " (checkpoint)" * bool(step.checkpoint))
         if not step.checkpoint:
             break
     return ("Next: " + "\nthen: ".join(lines) +
@@ -93,13 +97,13 @@ def describe_repair(stage: int, test: str, at_fault: tuple[int, int] | None, ver
     """What to do after `test` has failed. None if its step seems unwritten: no test passes from that step on."""
     if at_fault:
         step = steps_of(at_fault[0])[at_fault[1] - 1]
-        return (f"Next: stage {step.stage}, step {step.number}: {step.title}\n"
+        return (f"Next: {step.name}: {step.title}\n"
                 f"      read {page_of(step.stage)}; for a hint: make hint STAGE={step.stage} STEP={step.number}")
     steps = steps_of(stage)
     first = next(step.number for step in steps if test in tests_of(step, list(verdicts)))
     if not any(verdicts[name] for step in steps[first - 1:] for name in tests_of(step, list(verdicts))):
         return None
-    return f"Next: make `{test}` pass. It belongs to step {first}, but the mistake may be in any step that you wrote."
+    return f"Next: make `{test}` pass. It belongs to step {stage}.{first}, but the mistake may be in any step so far."
 
 
 def load_marks() -> dict[str, Any]:
@@ -132,7 +136,7 @@ def hint(step: Step) -> None:
     marks, key = load_marks(), f"{step.stage}.{step.number}"
     shown = marks.setdefault("hints", {}).get(key, 0)
     number = marks["hints"][key] = min(shown + 1, len(step.hints))
-    print(f"Stage {step.stage}, step {step.number}, hint {number} of {len(step.hints)}:\n\n{step.hints[number - 1]}")
+    print(f"{step.name.capitalize()}, hint {number} of {len(step.hints)}:\n\n{step.hints[number - 1]}")
     if shown >= len(step.hints) and walkthrough_pages(step.stage):
         print(f"\nThat was the last one. The walkthrough explains the step, and this takes its code: "
               f"make project-take STAGE={step.stage} STEP={step.number}")

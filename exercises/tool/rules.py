@@ -10,7 +10,7 @@ import re
 import cfile
 from blocks import excerpt_lines, holes_of
 import layout
-from chapter import FINAL_LESSON, Trouble, read, source_of, with_holes
+from chapter import Trouble, read, source_of, with_holes
 from excerpts import LANGUAGES, SPEC, find
 from pages import lesson_files, lessons_of
 from terminal import MORE, SHELL
@@ -132,8 +132,9 @@ def sections(page):
 
 def check_solution(page):
     """It walks through every function of its step."""
-    if not page.lines or not page.lines[0].startswith(f"# {page.solution}. {WALK}"):
-        page.complain(1, f"the first line is not `# {page.solution}. {WALK}`", mend=False)
+    title = f"# One way to write lesson {page.chapter.split('-')[0]}.{page.solution}"
+    if not page.text.startswith(title):
+        page.complain(1, f"the first line is not `{title}`", mend=False)
     shown = "\n".join(code.text for code in page.codes)
     for hole in holes_of(page.chapter):
         if hole.step == page.solution and not re.search(rf"{re.escape(hole.file)}: *{hole.function}\b", shown):
@@ -180,9 +181,9 @@ def check_sections(page):
                     and known.index(title) != sorted(known, key=SECTIONS.index).index(title))
         page.complain(line, "the sections are not in their order: " + ", ".join(SECTIONS), mend=False)
     first = page.lines[0] if page.lines else ""
-    wanted = "# " if page.path.endswith(("README.md", FINAL_LESSON)) else f"# {page.lesson}. "
+    wanted = "# " if page.path.endswith("README.md") else f"# Lesson {page.chapter.split('-')[0]}.{page.lesson}: "
     if not first.startswith(wanted):
-        page.complain(1, f"the first line is not `# {page.lesson}. Title`", mend=False)
+        page.complain(1, f"the first line is not `{wanted}Title`", mend=False)
     check_contents(page, names)
 
 

@@ -405,7 +405,7 @@ static void show_output(FILE *output, FILE *to) {
 }
 
 static void print_sentence(FILE *out, const char *mark, const struct harness_test *test) {
-    fprintf(out, "%s step %s", mark, test->step);
+    fprintf(out, "%s lesson %.*s", mark, (int)strcspn(test->step, "."), test->step);
     int invariant = harness.report->invariant ? harness.report->invariant : test->invariant;
     if (invariant) fprintf(out, " (invariant %d)", invariant);
     fprintf(out, ": ");

@@ -22,7 +22,7 @@ def first_screen_has_one_button_that_begins_the_course(site):
             assert browser.script("return document.querySelectorAll('h1').length") == 1
             assert browser.script("return document.querySelector('.first').getBoundingClientRect().bottom < 600")
             browser.click(".first")
-            browser.wait("document.querySelector('h1').textContent.startsWith('1.1')", "step 1.1")
+            browser.wait("document.querySelector('h1').textContent.startsWith('Step 1.1')", "step 1.1")
             if complaints := browser.complaints():
                 return complaints
     return []
