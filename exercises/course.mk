@@ -9,7 +9,13 @@ TOOL = { command -v python3 >/dev/null || $(INSTALL_DEPS) lib/deps >&2; } && CC=
 ## learn | make project-take STAGE=2 | continue from the reference solution of that stage (or STEP=); saves a copy of your files
 PROJECT_GOALS := project project-run project-take
 $(PROJECT_GOALS):
-	@$(TOOL)/project.py $@ $(foreach word,STAGE STEP SRC TEST SEED ROUNDS MISTAKE JSON PORT DIR,$(if $(filter command,$(origin $(word))),$(word)="$($(word))"))
+	@$(TOOL)/project.py $@ $(foreach word,STAGE STEP SRC TEST SEED ROUNDS MISTAKE JSON PORT DIR REQUEST TIME AT,$(if $(filter command,$(origin $(word))),$(word)="$($(word))"))
+
+## learn | make film STAGE=6 REQUEST=COMMIT | follow one request through your nodes (TEST=, SEED=, TIME=, NAME=; AT=: debug an event)
+.PHONY: film
+BARE_GOALS += film
+film:
+	@$(TOOL)/project_film.py $(foreach word,NAME STAGE STEP SRC TEST SEED ROUNDS MISTAKE REQUEST TIME AT,$(if $(filter command,$(origin $(word))),$(word)="$($(word))"))
 
 ## learn | make challenge NAME=group-commit | make your database meet a target (without NAME: the list; TEST=, SEED=, MISTAKE=, JSON=1, SRC=)
 ## learn | make hint NAME=group-commit | show the next hint for a challenge

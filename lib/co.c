@@ -15,6 +15,7 @@
 #include "env_impl.h"
 #include "loop_monitor.h"
 #include "mem.h"
+#include "probe.h"
 
 #define SLICE_NS (5 * NS_PER_MS)
 
@@ -112,6 +113,7 @@ static void on_resume(void *arg) {
     struct loop_task outer = loop_task_begin(env, co->name.name, co->name.id);
     if (co->turn != env->core->turns) co->first_ns = env_now_ns(env);
     co->turn = env->core->turns;
+    PROBE(PROBE_RESUME, env->core, co);
     co_stack_before_enter(&co->stack);
     co_context_switch(&co->loop, &co->own);
     co_stack_after_leave(&co->stack);
@@ -171,6 +173,7 @@ enum status co_spawn(struct co_pool *pool, void (*function)(void *arg), void *ar
         .name = {.name = "background_job"},
     };
     co_context_init(&co->own, co->stack.bottom, co->stack.size_bytes, co_main);
+    PROBE(PROBE_SPAWN, pool->env->core, co);
     pool->live++;
     env_post(pool->env, &co->resume);
     if (out != NULL) *out = co;
@@ -201,6 +204,7 @@ static void make_ready(struct co *co) {
 
 void co_wake(struct co *co) {
     assert(co->state != CO_DONE);
+    PROBE(PROBE_POST, co->pool->env->core, co);
     if (co->state == CO_WAITING) {
         make_ready(co);
     } else if (co->state == CO_RUNNING) {

@@ -9,6 +9,7 @@
 #include "env_impl.h"
 #include "file_allocate.h"
 #include "mem.h"
+#include "probe.h"
 
 /* ---- core ----------------------------------------------------------------------------------- */
 
@@ -44,6 +45,7 @@ static void run_tasks(struct env_core *core) {
         if (core->first_task == NULL) core->last_task = NULL;
         task->next = NULL;
         task->queued = false;
+        PROBE(PROBE_TASK, core, task);
         task->callback(task->arg);
     }
 }
@@ -53,6 +55,7 @@ static void run_hooks(struct env_core *core) {
     while (core->hook_cursor != NULL) {
         struct env_turn_hook *hook = core->hook_cursor;
         core->hook_cursor = hook->next;
+        PROBE(PROBE_HOOK, core, hook);
         hook->callback(hook->arg);
     }
 }
@@ -70,6 +73,7 @@ void env_core_run_turn(struct env_core *core) {
 void env_post(struct env *env, struct env_task *task) {
     struct env_core *core = env->core;
     assert(task->callback != NULL);
+    PROBE(PROBE_POST, core, task);
     if (task->queued) return;
     task->queued = true;
     task->next = NULL;

@@ -11,6 +11,7 @@
 #include "env_impl.h"
 #include "env_stream_queue.h"
 #include "mem.h"
+#include "probe.h"
 
 enum {
     INPUT_FIRST_CAPACITY = 16 * 1024,
@@ -162,6 +163,7 @@ static void report_end(struct stream *stream) {
     /* What the owner does to the stream inside its last callback has no effect. */
     if (stream->end_reason == STATUS_CLOSED) refill_output(stream, SIZE_MAX);
     stream->state = STREAM_CLOSED;
+    PROBE(PROBE_CLOSE, stream->env->core, stream);
     if (handler.on_close != NULL) handler.on_close(stream->arg, stream, stream->end_reason);
     drop_input(stream);
     stream->ops->close(stream, stream->end_reason != STATUS_CLOSED);
@@ -173,11 +175,13 @@ static bool deliver_one(struct stream *stream) {
     const struct stream_handler *handler = &stream->handler;
     if (stream->state == STREAM_CONNECTED) {
         stream->state = STREAM_OPEN;
+        PROBE(PROBE_OPEN, stream->env->core, stream);
         if (handler->on_open != NULL) handler->on_open(stream->arg, stream);
         return true;
     }
     if (stream->unannounced && !stream->paused && handler->on_input != NULL) {
         stream->unannounced = false;
+        PROBE(PROBE_INPUT, stream->env->core, stream);
         if (unread(stream) > 0) handler->on_input(stream->arg, stream);
         return true;
     }
@@ -269,6 +273,7 @@ void stream_received(struct stream *stream, size_t len) {
     if (stream_is_closed(stream) || len == 0) return;
     assert(len <= stream->input_capacity - stream->input_end);
     count_received(stream, len);
+    PROBE(PROBE_ARRIVE, stream->env->core, stream);
     stream->filled_up |= stream->input_end == stream->input_capacity;
     keep_within_unread_limit(stream->env->core);
     stream->unannounced = true;
@@ -316,6 +321,7 @@ struct slice stream_input(const struct stream *stream) {
 
 void stream_consume(struct stream *stream, size_t len) {
     assert(len <= unread(stream));
+    PROBE_DATA(PROBE_CONSUME, stream->env->core, stream, NULL, len);
     count_consumed(stream, len);
     if (unread(stream) == 0) {
         stream->unannounced = false;
@@ -342,6 +348,7 @@ void stream_resume(struct stream *stream) {
 }
 
 void stream_write(struct stream *stream, struct slice data) {
+    PROBE_DATA(PROBE_WRITE, stream->env->core, stream, data.data, data.len);
     /* Broken: nobody will read it; on_close is on its way. */
     if (stream_is_closed(stream) || is_broken(stream) || data.len == 0) return;
     if (stream->queue != NULL) {
@@ -359,6 +366,7 @@ void stream_write_buf(struct stream *stream, struct buf *data) {
         stream_write(stream, buf_slice(data));
         return;
     }
+    PROBE_DATA(PROBE_WRITE, stream->env->core, stream, data->data, data->len);
     struct queued_output *added = add_queued(stream);
     added->is_handed_over = true;
     stream->queued_bytes += data->len;

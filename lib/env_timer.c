@@ -6,6 +6,7 @@
 
 #include "env_impl.h"
 #include "mem.h"
+#include "probe.h"
 
 static bool earlier(const struct env_timer *a, const struct env_timer *b) {
     if (a->deadline_ns != b->deadline_ns) return a->deadline_ns < b->deadline_ns;
@@ -68,6 +69,7 @@ void env_timer_start(struct env *env, struct env_timer *timer, uint64_t deadline
     timer->deadline_ns = deadline_ns;
     timer->sequence = env->core->next_sequence++;
     heap_insert(env->core, timer);
+    PROBE(PROBE_ARM, env->core, timer);
 }
 
 void env_timer_stop(struct env_timer *timer) {
@@ -87,6 +89,7 @@ void env_core_fire_timers(struct env_core *core, uint64_t now_ns) {
            core->heap[1]->sequence < first_new) {
         struct env_timer *timer = core->heap[1];
         heap_remove(core, timer);
+        PROBE(PROBE_TIMER, core, timer);
         timer->callback(timer->arg);
     }
 }

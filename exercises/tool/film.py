@@ -1,18 +1,24 @@
-"""A history as a page that one steps through, and as a picture: a lane a node, an event a column.
+"""A history as a page that one steps through, with a lane for each node and a row for each event; and as a wide picture.
 
-A suite of Raft cores that is asked to (CAIRN_FILM=folder) leaves a file NAME.json there, and so does the node of the
-simulated cluster (--film=FILE). A line an event:
-  kind      timeout, deliver, propose, read, sync, crash, start, compact or change; of the cluster elect, follow, put, get, crash,
-            start, cut, heal, lie, stall or check
-  node      in whose lane it happens; says: a sentence about it
+A film is a file with a JSON object on each line. A suite of Raft cores writes one if it is asked to (CAIRN_FILM=folder), and so
+do the node of the simulated cluster (--film=FILE) and film_cluster.py. Each line but the last is an event:
+  kind      message: an arrow. fault, note or end: a sentence across all lanes. round or others: the events `inside`, folded
+            unless `open`. Any other kind is a label in one lane: disk, timer, role and log have styles of their own.
+            Raft's suites write timeout, deliver, propose, read, sync, crash, start, compact and change; the cluster writes elect,
+            follow, put, get, crash, start, cut, heal, lie, stall and check; the examiner (tests/sim/sitting.h) has more.
+  node      in whose lane it happens, counted from 1; of a message, the sender. says: a sentence about it
+  word      its label, if the kind does not tell; detail: more text for the label; at_ns: when it was
+  to, lost, held    of a message: the receiver's lane, and whether the arrow ends before it. A lost disk operation is struck out.
+  fate      a few words in red after the label; mark: a remark that highlights the event; aside: draws it faintly
   from, message, reject, sent    of a delivery: whose message, its type, whether it refuses, the event that sent it
-  ways      the lanes that had a part in it; at_ns: when it was. Only of the cluster
-  word      what stands beside its dot, if the kind does not tell; the examiner (tests/sim/sitting.h) has kinds of its own
-  nodes     what each node then holds: up, role, term, vote, commit, durable, start (of its log), log ([term, value], ...);
-            where the members may change, also who the `voters` are in its eyes. A learner's nodes hold other things:
-            see film_cluster.py
-The last line has the seed, the number of nodes, whether a client has a lane below theirs, and which promise is broken
-("KEPT": none).
+  ways      the lanes that had a part in it
+  nodes     optional: what each node then holds: up, role, term, vote, commit, durable, start (of its log), log ([term, value], ...);
+            where the members may change, also who the `voters` are in its eyes. For a learner's nodes, see film_panels.py.
+  number, handled, stack, own, ran, bytes    of a learner's event: its number for AT= and that of its receipt; its call stack as
+            [function, place, source line], and the position of the frame that names it; the branches that handled it; its first bytes
+The last line has the seed, the number of `nodes`, whether a `client` has a lane after theirs, which promise is `broken` ("KEPT": none),
+`says` and `promise`. It may also have `lanes` (other names for them), a `title`, `opens` ("last"), `origin_ns` (from which times
+count), `debug` (the command that takes AT=), and `shared`: a list to which numbers in `nodes`, `stack` and `ran` refer.
 
 A history of transactions is another kind of film, with a page of its own: see cycle.py. `load` tells them apart.
 
@@ -46,7 +52,7 @@ STYLE = """text{font:12px system-ui,sans-serif;fill:var(--ink,#1f2328)}.lane{str
 .way{stroke:var(--line,#0b5cad);stroke-width:1.6;fill:none}.no{stroke-dasharray:5 4}.head{fill:var(--line,#0b5cad)}
 .dot{fill:var(--paper,#fff);stroke:var(--ink,#1f2328);stroke-width:1.6}.broken .dot{fill:var(--bad,#b3261e);stroke:var(--bad,#b3261e)}
 .broken .number{fill:var(--paper,#fff)}.number{text-anchor:middle;font-weight:600}
-.word{font-family:ui-monospace,Menlo,'DejaVu Sans Mono',monospace;text-anchor:middle;paint-order:stroke;stroke:var(--paper,#fff);stroke-width:4px;stroke-linejoin:round}.beside{text-anchor:start}.name{font-weight:600}.veil{fill:var(--paper,#fff);opacity:.8}"""
+.word{font-family:ui-monospace,Menlo,'DejaVu Sans Mono',monospace;text-anchor:middle;paint-order:stroke;stroke:var(--paper,#fff);stroke-width:4px;stroke-linejoin:round}.beside{text-anchor:start}.name{font-weight:600}"""
 DARK = """@media (prefers-color-scheme:dark){svg{--ink:#e6e9ee;--soft:#7d8794;--line:#79b8ff;--paper:#1b2028;--bad:#ff9a90}}"""
 
 
@@ -55,7 +61,7 @@ class Film:
         self.name, self.events, self.end = name, events, end
         if self.end["broken"] == "OWN_ASSERTION":  # nothing was left that could tell the last event
             self.events.append(dict(self.end, kind="end", nodes=self.after_the_end()))
-        if len(self.events) > EVENTS_MAX:
+        if len(self.events) > EVENTS_MAX and any(map(is_vote, self.events)):
             self.events = with_elections_in_one(self.events)
 
     def after_the_end(self):
@@ -73,10 +79,12 @@ class Film:
 
     @property
     def lanes(self):
-        return [f"node {node}" for node in range(1, self.end["nodes"] + 1)] + ["client"] * self.end.get("client", False)
+        return self.end.get("lanes") or [f"node {node}" for node in range(1, self.end["nodes"] + 1)] + ["client"] * self.end.get("client", False)
 
     @property
     def title(self):
+        if "title" in self.end:
+            return self.end["title"]
         return sentence(self.end["says"]) if self.broken else f"A history of {self.end['nodes']} nodes" + \
             f", seed {self.end['seed']}" * (self.end["seed"] > 0)
 
@@ -178,13 +186,12 @@ def point(place):
 
 
 class Picture:
-    """`left`: where the first event's column begins; names of the lanes stand before it, if there is room. Each event's
-    column is wide enough for its word, so words cannot overlap."""
+    """Time runs to the right. Each event's column is wide enough for its word, so words cannot overlap."""
 
-    def __init__(self, film, left=LEFT):
-        self.film, self.left = film, left
+    def __init__(self, film):
+        self.film = film
         self.lane = LANE if len(film.lanes) <= ROOMY_LANES_MAX else NARROW_LANE
-        self.dots, end = [], left
+        self.dots, end = [], LEFT
         for number, event in enumerate(film.events):
             word = math.ceil(LETTER * len(word_for(event))) + WORD_GAP
             before = after = max(COLUMN, word) // 2
@@ -203,19 +210,18 @@ class Picture:
 
     def lanes(self):
         for node, name in enumerate(self.film.lanes, 1):
-            state, start = "lane", self.left
+            state, start = "lane", LEFT
             for number, event in enumerate([*self.film.events, None]):
                 now = lane_class(event["nodes"], node) if event else None
                 if now != state:
                     x, y = self.place(number, node) if event else (self.width - 8, self.level(node))
                     yield f'<line class="{state}" x1="{start}" y1="{y}" x2="{x}" y2="{y}"/>'
                     state, start = now, x
-            if self.left == LEFT:
-                yield f'<text class="name" x="6" y="{self.level(node) + 4}">{name}</text>'
+            yield f'<text class="name" x="6" y="{self.level(node) + 4}">{name}</text>'
 
     def way(self, number, event):
         """From where the message was sent to its dot, around any other dot that lies between."""
-        x1, y1 = self.place(min(event["sent"], number - 1), event["from"]) if number else (self.left, self.level(event["from"]))
+        x1, y1 = self.place(min(event["sent"], number - 1), event["from"]) if number else (LEFT, self.level(event["from"]))
         x2, y2 = self.place(number, event["node"])
         length = max(math.hypot(x2 - x1, y2 - y1), 1)
         between = [self.place(other, self.film.events[other]["node"]) for other in range(number)]
@@ -268,32 +274,43 @@ class Picture:
         story = " ".join(f"{number}: {event['says']}." for number, event in enumerate(self.film.events, 1))
         return (f'<svg xmlns="http://www.w3.org/2000/svg" width="{self.width}" height="{self.height}" '
                 f'viewBox="0 0 {self.width} {self.height}" {attributes}><title>{html.escape(self.film.title)}</title>'
-                f"<desc>{html.escape(story)}</desc><style>{style}</style>" + "\n".join(self.lanes()) +
-                f'\n<rect class="veil" width="0" height="{self.height}"/>\n' +
+                f"<desc>{html.escape(story)}</desc><style>{style}</style>" + "\n".join(self.lanes()) + "\n" +
                 "\n".join(self.event(number, event) for number, event in enumerate(self.film.events)) + "</svg>\n")
 
 
 # ---- the page ------------------------------------------------------------------------------------
+
+def row_of(event):
+    """The event as film.html draws it."""
+    row = dict(event, says=sentence(event["says"]))
+    if event["kind"] == "deliver":
+        row.update(kind="message", node=event["from"], to=event["node"], word=event["message"], detail="", summary=word_for(event))
+    elif "word" not in event and event["kind"] not in ("fault", "note", "end"):
+        row["word"] = word_for(event)
+    return dict(row, inside=[row_of(each) for each in event["inside"]]) if "inside" in event else row
+
+
+def rows_of(film):
+    rows = [row_of(event) for event in film.events]
+    return [*rows[:-1], dict(rows[-1], broken=True)] if film.broken and rows else rows
+
 
 def page(film, reading):
     """`reading`: pairs of a label and what to read or to type."""
     reading = "".join(f"<dt>{html.escape(label)}</dt><dd><code>{html.escape(text)}</code></dd>" for label, text in reading)
     if isinstance(film, cycle.Cycle):
         return cycle.page(film, reading)
-    picture = Picture(film, left=0)
-    names = "".join(f'<li style="height:{picture.lane}px">{name}</li>' for name in film.lanes)
-    listed = "".join(f'<li><button type="button">{html.escape(told(event))}.</button></li>' for event in film.events)
-    known = json.dumps([{"node": event["node"], "nodes": event["nodes"]} for event in film.events], separators=(",", ":"))
-    verdict = f"<strong>{html.escape(film.title)}.</strong> {html.escape(film.end['promise'])}" if film.broken else "Every invariant held."
+    is_folded = "shared" in film.end or any("inside" in event for event in film.events)
+    listed = "".join(f'<li><button type="button">{html.escape(told(event))}.</button></li>' for event in film.events if not is_folded)
+    data = {"lanes": film.lanes, "events": rows_of(film), **{key: film.end.get(key) for key in ("client", "opens", "origin_ns", "debug", "shared")}}
+    promise = html.escape(film.end.get("promise", ""))
+    verdict = f"<strong>{html.escape(film.title)}.</strong> {promise}" if film.broken else "Every invariant held." * ("title" not in film.end)
     if film.events and film.events[-1]["kind"] == "broken":  # the last event has said the rest
-        verdict = f"<strong>That violates an invariant.</strong> {html.escape(film.end['promise'])}"
-    parts = {"TITLE": html.escape(film.title), "NAMES": names, "EVENTS": listed, "VERDICT": verdict,
-             "PICTURE": picture.drawn(STYLE, 'aria-hidden="true"'), "STATES": known.replace("<", "\\u003c"),
-             "READING": reading}
-    text = read(f"{HERE}/film.html")
-    for name, part in parts.items():
-        text = text.replace(f"<!--{name}-->", part)
-    return text
+        verdict = f"<strong>That violates an invariant.</strong> {promise}"
+    parts = {"TITLE": html.escape(film.title), "LEAD": promise * (is_folded or "title" in film.end), "EVENTS": listed,
+             "VERDICT": verdict * (not is_folded), "READING": reading,
+             "DATA": json.dumps(data, separators=(",", ":")).replace("<", "\\u003c")}
+    return re.sub(r"<!--([A-Z]+)-->", lambda name: parts[name[1]], read(f"{HERE}/film.html"))
 
 
 def save(film, path, reading=()):

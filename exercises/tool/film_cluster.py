@@ -1,123 +1,291 @@
-"""Makes a film's events from the trace of the project's grader, each with a panel for every node.
+"""Makes the events of a film (film.py) from the trace of the project's grader, and from a replay if there is one.
 
-The panels use these kinds of line:
-
-  start, crash   the node's power
-  state          its latest report, as in "role=leader term=3 vote=1 last=9 commit=8 applied=7"
-  log, disk      a line that it has logged, or a disk operation that a power cut has undone
-  links          all links that are now cut, as in "1>2 2>1"
-
-Reports are optional. Without them, a panel still has the node's power, links and log lines.
+The caller chooses what matters. A replication round becomes one event that can be opened, and so does everything
+between two events that matter.
 """
+from __future__ import annotations
+
+import collections
+import json
 import re
-from collections import deque
-from typing import Iterable, Iterator, Sequence
+from dataclasses import dataclass, field
+from typing import Any, Iterator, NamedTuple, Sequence
 
-LINES_SHOWN, LINE_MAX, CHANGES_SHOWN = 4, 160, 300
-FAULT_WORDS = {"crash": "power off", "start": "starts", "cut": "links cut", "heal": "healed", "fault": "fault"}
-Event = tuple[str, int, int, str, str]  # kind, ms, node, topic and text
-Links = set[tuple[int, int]]
-Panel = dict[str, object]
+from film_panels import Line, Panels, changes, logged_text
+from project_events import CLIENT_IDS, Event, Run
+from project_labels import Sources, content_of, duration, fate_of, is_visible, name_of
+from project_record import Frames
 
-
-class Node:
-    def __init__(self, number: int) -> None:
-        self.number, self.up = number, True
-        self.report: dict[str, str] = {}
-        self.lines: deque[tuple[int, int, str]] = deque(maxlen=LINES_SHOWN)  # position in the trace, ms and text
-
-    def observe(self, at: int, kind: str, ms: int, text: str) -> None:
-        if kind in ("start", "crash"):
-            self.up, self.report = kind == "start", {}
-        elif kind == "state":
-            self.report = dict(re.findall(r"(\w+)=(\w+)", text))
-        elif kind in ("log", "disk") and not (self.lines and self.lines[-1][1:] == (ms, text)):
-            self.lines.append((at, ms, text))
-
-    def format_line(self, ms: int, text: str) -> str:
-        text = re.sub(rf"^info +| node={self.number}\b", "", text, count=2)
-        return f"{ms / 1000:.3f} {text if len(text) <= LINE_MAX else text[:LINE_MAX - 1] + '…'}"
-
-    def describe_links(self, cut: Links) -> Iterator[str]:
-        outgoing = {to for sender, to in cut if sender == self.number}
-        incoming = {sender for sender, to in cut if to == self.number}
-        for words, others in (("no link to", outgoing & incoming), ("cannot send to", outgoing - incoming),
-                              ("cannot hear", incoming - outgoing)):
-            if others:
-                yield f"{words} node{'s' * (len(others) > 1)} {', '.join(map(str, sorted(others)))}"
-
-    def panel(self, cut: Links, previous: int) -> Panel:
-        """Lines after the position `previous` are marked as new. A report's zero means "none" or "not reported"."""
-        report = {key: value for key, value in self.report.items() if self.up and (value != "0" or key == "term")}
-        return {"up": self.up, "role": "running" if self.up else "off", **report, "cut": list(self.describe_links(cut)),
-                "lines": [[self.format_line(ms, text), at > previous] for at, ms, text in self.lines]}
+FAULTS = ("crash", "start", "cut", "heal", "fault")
+CHANGES_KEPT, ROUND_EVENTS_MAX, BRANCHES_SHOWN, BYTES_SHOWN = 300, 40, 80, 32
+OTHERS_IN_A_GAP, OTHERS_IN_A_FILM = 150, 1500
+Row = dict[str, Any]
+Position = tuple[int, int, float, int]
 
 
-def panels(events: Sequence[Event], node_count: int, positions: Iterable[int]) -> dict[int, list[Panel]]:
-    """The nodes' panels after the event at each of the positions."""
-    nodes = [Node(number) for number in range(1, node_count + 1)]
-    cut: Links = set()
-    wanted, previous, found = set(positions), -1, {}
-    for at, (kind, ms, node, _, text) in enumerate(events):
-        if kind == "links":
-            cut = {(int(sender), int(to)) for sender, to in re.findall(r"(\d+)>(\d+)", text)}
-        elif 1 <= node <= node_count:
-            nodes[node - 1].observe(at, kind, ms, text)
-        if at in wanted:
-            found[at], previous = [each.panel(cut, previous) for each in nodes], at
+class Exchange(NamedTuple):
+    """A client's request and its outcome, with the positions of their lines in the trace."""
+    sent: int
+    ended: int | None
+    client: int
+    node: int
+    request: str
+    reply: str | None
+    failure: str  # why there is no reply
+
+
+def exchanges_in(trace: Sequence[Line], clients: str = r"\d+") -> list[Exchange]:
+    """`clients` is a pattern for their numbers."""
+    begins = re.compile(rf'client ({clients}) sends "(.*)" to node \d+').fullmatch
+    ends = re.compile(rf'client ({clients}), node \d+: ".*?" -> ("(.*)"|.*) after \d+ ms').fullmatch
+    found: list[Exchange] = []
+    waiting: dict[str, int] = {}
+    for at, (kind, _, node, _, text) in enumerate(trace):
+        if kind == "send" and (sent := begins(text)):
+            waiting[sent[1]] = len(found)
+            found.append(Exchange(at, None, int(sent[1]), node, sent[2], None, ""))
+        elif kind in ("reply", "unknown", "detail"):
+            end = ends(text)
+            if end and end[1] in waiting:
+                index = waiting.pop(end[1])
+                found[index] = found[index]._replace(ended=at, reply=end[3], failure=end[2] * (end[3] is None))
     return found
 
 
-def describe_change(node: int, old: tuple[str, ...], new: tuple[str, ...]) -> tuple[str, str]:
-    """The sentence and the label for a new role, term or vote."""
-    role, term, vote = new
-    if role == "leader" and old[:2] != new[:2]:
-        return f"becomes the leader of term {term}", f"leads t{term}"
-    if role == "candidate" and old[:2] != new[:2]:
-        return f"starts an election in term {term}", f"election t{term}"
-    if vote != "0" and old[1:] != new[1:]:
-        return (f"{'becomes a follower and ' * (old[0] != role)}votes for "
-                f"{'itself' if vote == str(node) else f'node {vote}'} in term {term}", f"votes for {vote}")
-    if old[1] == term and old[2] != vote:
-        return f"is a {role} and has forgotten its vote in term {term}", "forgets vote"
-    return f"becomes a follower in term {term}", f"follows t{term}"
+@dataclass
+class Selection:
+    """What a film shows when it opens."""
+    lines: dict[int, str] = field(default_factory=dict)  # positions in the trace, with their sentences
+    shown: set[Event] = field(default_factory=set)  # alone, or as a part of their round
+    unfolded: set[Event] = field(default_factory=set)  # always alone
+    marks: dict[Event, str] = field(default_factory=dict)
+    needed: set[Event] | None = None  # of a film of one request, which leaves out all other events
 
 
-def changes(events: Sequence[Event]) -> Iterator[tuple[int, dict[str, object]]]:
-    """An event for each report of another role, term or vote, with its position."""
-    last: dict[int, tuple[str, ...]] = {}
-    for at, (kind, _, node, _, text) in enumerate(events):
-        if kind == "state" and (report := re.match(r"role=(\w+) term=(\d+)(?: vote=(\d+))?", text)):
-            old, last[node] = last.get(node, ("follower", "0", "0")), report.groups("0")
-            if old != last[node]:
-                says, word = describe_change(node, old, last[node])
-                yield at, {"kind": "elect", "node": node, "says": f"node {node} {says}", "word": word}
+class Replay:
+    """A run, tied to its trace."""
 
+    def __init__(self, run: Run, sources: Sources, exchanges: list[Exchange]) -> None:
+        self.run, self.sources = run, sources
+        self.listings: dict[tuple[int, ...], list[list[str]]] = {}
+        requests = {(each.line, each.node): each for each in run.events if each.is_request}
+        self.requests = {each.sent: request for each in exchanges
+                         if (request := requests.get((each.sent + 1, CLIENT_IDS + each.client)))}
+        for exchange in (each for each in exchanges if each.sent in self.requests):
+            self.requests[exchange.sent].text = exchange.request
+            if exchange.reply is not None and (reply := run.reply_to(self.requests[exchange.sent])):
+                reply.text = exchange.reply
 
-def request_word(text: str) -> str:
-    """The request that a sentence quotes, without its ONCE prefix."""
-    words = text.partition('"')[2].partition('"')[0].split()
-    return " ".join(words[3:] if words[:1] == ["ONCE"] else words)
+    def code(self, lists: Sequence[Frames], is_path: bool = False) -> list[list[str]]:
+        """Of one stack, or of the paths of one handler. Many events have the same ones."""
+        key = (is_path, *map(id, lists))
+        if key not in self.listings:
+            frames = self.sources.decisions(lists)[:BRANCHES_SHOWN] if is_path else lists[0]
+            self.listings[key] = [[each.function, each.place, self.sources.statement(each)] for each in frames]
+        return self.listings[key]
 
-
-def frames(events: Sequence[Event], node_count: int, history: dict[int, str]) -> list[dict[str, object]]:
-    """The events of film.py. `history` has the sentences of the failure's report, by position. The film adds the
-    changes of role and vote, and the end of the run unless the failure is about the history's last request."""
-    client = node_count + 1
-    broken = next((node for kind, _, node, _, _ in events if kind == "rule"), None)
-    chosen: dict[int, dict[str, object]] = {}
-    last_cut = 1
-    for at, says in sorted(history.items()):
-        kind, _, node, _, text = events[at]
-        if kind in FAULT_WORDS:
-            last_cut = node if kind == "cut" else last_cut  # a repair names no node, and is drawn there
-            chosen[at] = {"kind": kind, "node": node or last_cut, "says": says, "word": FAULT_WORDS[kind]}
+    def row(self, event: Event, client_lane: int) -> Row:
+        row: Row = {"kind": event.kind, "node": min(event.node, client_lane), "at_ns": event.us * 1000,
+                    "number": event.number, "stack": self.code([event.stack]), "fate": fate_of(event)}
+        handler = event
+        if event.kind == "message":
+            has_arrived, is_text = event.fate in ("", "late", "unread"), event.is_request or event.is_reply
+            row.update(to=min(event.peer, client_lane), word=event.word or event.text or content_of(event),
+                       detail=event.text * bool(event.word), lost=event.fate == "lost",
+                       held=event.fate == "held", own=event.stack.index(event.label[0]) if event.label else 0,
+                       says=f"{name_of(event.node)} sends {content_of(event)} to {name_of(event.peer)}" + (
+                           f"; it arrives after {duration(event.delay_us)}" if has_arrived else f"; it is {row['fate'] or 'on its way'}"),
+                       bytes="" if is_text else f"{event.length} bytes: {event.data[:BYTES_SHOWN].hex(' ')}" +
+                       " …" * (event.length > BYTES_SHOWN))
+            handler = event.receipt or event
+            row.update(handled=handler.number * (handler is not event))
+        elif event.kind == "timer":
+            row.update(word=f"timer {event.word}".strip(), says=f"a timer of node {event.node} fires" +
+                       f" after {duration(event.delay_us)}" * (event.delay_us > 0))
         else:
-            chosen[at] = {"kind": kind, "node": node or client, "says": says, "word": request_word(text),
-                          "ways": [client] if node else []}
-    if events and (broken is not None or not chosen or events[max(chosen)][0] in FAULT_WORDS):
-        chosen[len(events) - 1] = {"kind": "end", "node": broken or client, "word": "fails",
-                                   "says": "the grader stops the run"}
-    chosen.update(list(changes(events[:max(chosen, default=0)]))[-CHANGES_SHOWN:])
-    return [dict(chosen[at], at_ns=events[at][1] * 10**6, nodes=nodes)
-            for at, nodes in panels(events, node_count, chosen).items()]
+            row.update(word=re.sub(r" at \d+ of ", " to ", event.text).replace("data/", ""), lost=bool(event.fate),
+                       says=f"on the disk of node {event.node}: {event.text}" + f" ({row['fate']})" * bool(event.fate))
+        row["ran"] = self.code(handler.ran, is_path=True)
+        return row
+
+
+def find_rounds(events: list[Event]) -> dict[Event, Event]:
+    """Leads from each event of a round to the round's first message. A round is a message to all peers in a group,
+    the answers to it, and the disk operations on the way."""
+    peers: dict[tuple[object, ...], list[Event]] = collections.defaultdict(list)
+    for event in (each for each in events if each.is_within_group):
+        peers[event.node, event.us, event.label[:1], event.word].append(event)
+    rounds = {each: sent[0] for sent in peers.values() if len({each.peer for each in sent}) > 1 for each in sent}
+    begun = {(first.node, first.us): first for first in reversed(rounds.values())}
+    sizes = collections.Counter(rounds.values())
+    for event in (each for each in events if each not in rounds):
+        origin = event.origin
+        is_answer = event.is_within_group and origin and origin.node == event.peer and not event.resumes
+        first = begun.get((event.node, event.us)) if event.kind == "disk" else None
+        first = first or (rounds.get(origin) if origin and (is_answer or event.kind == "disk") else None)
+        if first and sizes[first] < ROUND_EVENTS_MAX:
+            rounds[event] = first
+            sizes[first] += 1
+    return rounds
+
+
+def counted(count: int, noun: str) -> str:
+    return f"{count} {noun}{'s' * (count != 1)}"
+
+
+def fold_round(rows: list[Row]) -> Row:
+    messages = [row for row in rows if row["kind"] == "message"] or rows
+    syncs = sum(row["kind"] == "disk" and row["word"].startswith(("sync", "start")) for row in rows)
+    faults = collections.Counter("lost" if row.get("lost") else "held up" for row in messages
+                                 if row.get("lost") or row.get("held"))
+    parts = [counted(len(messages), "message"), *[counted(syncs, "sync")] * (syncs > 0)]
+    words = ", ".join(dict.fromkeys(row["word"] for row in messages))
+    return {"kind": "round", "node": messages[0]["node"], "at_ns": rows[0]["at_ns"], "nodes": rows[-1]["nodes"],
+            "word": messages[0]["word"], "detail": messages[0].get("detail", ""), "inside": rows,
+            "summary": ", ".join(parts), "fate": ", ".join(f"{count} {fate}" for fate, count in faults.items()),
+            "aside": all(row.get("aside") for row in rows),
+            "says": f"a round that node {messages[0]['node']} begins, with {' and '.join(parts)}: {words}"}
+
+
+def fold_others(rows: list[Row], room: int) -> Row:
+    count = sum(len(row.get("inside", [row])) for row in rows)
+    kept = rows if len(rows) <= room else [*rows[:room // 3], {
+        **rows[room // 3], "kind": "note", "node": 0, "inside": [], "stack": [], "ran": [], "number": 0, "fate": "",
+        "says": "the trace has the events that are left out here"}, *rows[len(rows) - room + room // 3:]]
+    return {"kind": "others", "node": 0, "at_ns": rows[0]["at_ns"], "nodes": rows[-1]["nodes"], "inside": kept,
+            "word": counted(count, "other event"), "says": "other events; only the time around those shown is recorded"}
+
+
+class Builder:
+    def __init__(self, trace: Sequence[Line], node_count: int, selection: Selection, replay: Replay | None) -> None:
+        self.trace, self.selection, self.replay, self.client = trace, selection, replay, node_count + 1
+        self.line_us = replay.run.line_us if replay else {}
+        self.logged = {each.line: each for each in replay.run.events if each.kind == "log"} if replay else {}
+        self.rows_of_lines: dict[int, Row] = dict(list(changes(trace))[-CHANGES_KEPT:])
+        self.shown_lines = set(selection.lines)
+        for at, (kind, _, node, _, text) in enumerate(trace):
+            if kind in (*FAULTS, "disk") or at in selection.lines and at not in self.rows_of_lines:
+                says = selection.lines.get(at, text)
+                self.rows_of_lines[at] = {"kind": "fault" if kind in (*FAULTS, "disk") else "note", "node": node,
+                                          "says": f"node {node}: {says}" if kind == "disk" else says}
+            if kind == "log" and (at in self.logged or at in selection.lines):
+                self.rows_of_lines[at] = {"kind": "log", "node": node, "word": logged_text(node, text),
+                                          "says": f"node {node} logs: {logged_text(node, text)}"}
+        clients = re.findall(r"^client (\d+)", "\n".join(trace[at][4] for at in selection.lines), re.M)
+        for exchange in exchanges_in(trace, "|".join(clients)) if clients else []:
+            if {exchange.sent, exchange.ended} & self.shown_lines:
+                self.add_exchange(exchange)
+
+    def add_exchange(self, exchange: Exchange) -> None:
+        """Its arrows come from the trace, unless the replay has them."""
+        client, node = f"client {exchange.client}", f"node {exchange.node}"
+        request = self.replay.requests.get(exchange.sent) if self.replay else None
+        reply = self.replay.run.reply_to(request) if self.replay and request else None
+        self.selection.unfolded.update(filter(None, [request, reply]))
+        self.shown_lines.add(exchange.sent)
+        self.rows_of_lines[exchange.sent] = {} if request else {
+            "kind": "message", "node": self.client, "to": exchange.node, "word": exchange.request,
+            "says": f'{client} sends "{exchange.request}" to {node}'}
+        if exchange.ended is not None:
+            self.shown_lines.add(exchange.ended)
+            self.rows_of_lines[exchange.ended] = {
+                "kind": "timeout", "node": self.client, "word": exchange.failure,
+                "says": f'{client} gets no reply to "{exchange.request}": {exchange.failure}'
+            } if exchange.reply is None else {} if reply else {
+                "kind": "message", "node": exchange.node, "to": self.client, "word": exchange.reply,
+                "says": f'{node} sends "{exchange.reply}" to {client}'}
+
+    def in_order(self) -> list[tuple[Position, int | Event]]:
+        """Lines and events. A node reports at the end of its turn; the report moves before what it did in that turn."""
+        events = [each for each in self.replay.run.events if is_visible(each)] if self.replay else []
+        began = {(each.node, each.us): (each.line, 0, each.order - 0.5) for each in reversed(events)
+                 if each.kind != "timer"}
+        items: list[tuple[Position, int | Event]] = [((each.line, 0, each.order, 0), each) for each in events]
+        for at, (kind, _, node, _, _) in enumerate(self.trace):
+            if at in self.rows_of_lines or kind in ("state", "log", "links"):
+                own = (at, 1, 0.0)
+                items.append(((*min(own, began.get((node, self.line_us.get(at, 0)), own) if kind == "state" else own),
+                               at), at))
+        for log in self.replay.run.logs if self.replay else []:
+            own = (log.line, 0, log.order - 0.5)
+            items.append(((*min(own, began.get((log.node, log.us), own)), len(self.trace)), log))
+        for event in (each for each in events if each.fate == "late" and each.receipt):
+            assert event.receipt
+            items.append(((event.receipt.line, 0, event.receipt.order - 0.75, 0), event.receipt))
+        return sorted(items, key=lambda item: item[0])
+
+    def rows(self) -> Iterator[tuple[Row, Event | None, bool]]:
+        """Each with its event, and whether it is shown."""
+        panels, chosen = Panels(self.client - 1), self.selection
+        for _, item in self.in_order():
+            if isinstance(item, int):
+                panels.observe(self.trace[item])
+                if row := self.rows_of_lines.get(item):
+                    if self.replay and (logged := self.logged.get(item)):
+                        row.update(number=logged.number, stack=self.replay.code([logged.stack]))
+                    us = self.line_us.get(item, self.trace[item][1] * 1000)
+                    yield {**row, "at_ns": us * 1000, "nodes": panels.nodes}, None, item in self.shown_lines
+            elif item.kind == "report":
+                panels.observe_log(item.node, item.text)
+            elif self.replay:
+                event = item.causes[0] if item.kind == "receipt" else item
+                is_shown = event in chosen.shown or event in chosen.unfolded or event in chosen.marks
+                if is_shown or chosen.needed is None:
+                    row = {**self.replay.row(event, self.client), "nodes": panels.nodes,
+                           "mark": chosen.marks.get(item, ""),
+                           "aside": chosen.needed is not None and event not in chosen.needed}
+                    if item is not event:
+                        row.update(at_ns=item.us * 1000, fate=f"arrives, {duration(event.delay_us)} late")
+                    elif event.fate == "late":
+                        row.update(held=True, fate="held up")
+                    yield row, item, is_shown
+
+    def folded(self) -> list[Row]:
+        rounds = find_rounds(self.replay.run.events) if self.replay else {}
+        groups: dict[object, list[tuple[Row, bool]]] = {}
+        for row, event, is_shown in self.rows():
+            is_alone = event not in rounds or event in self.selection.unfolded or event in self.selection.marks
+            groups.setdefault(id(row) if is_alone or not event else rounds[event], []).append((row, is_shown))
+        result: list[Row] = []
+        others: list[Row] = []
+        room = OTHERS_IN_A_FILM
+        for group in [*reversed(groups.values()), [({}, True)]]:  # the last events are the first to get room
+            row = fold_round([row for row, _ in group]) if len(group) > 1 else group[0][0]
+            if not any(is_shown for _, is_shown in group):
+                others.append(row)
+                continue
+            if others and self.selection.needed is None:
+                result.append(fold_others(others[::-1], max(9, min(OTHERS_IN_A_GAP, room))))
+                room -= len(result[-1]["inside"])
+            result, others = [*result, row], []
+        return result[-2::-1]
+
+
+def film_text(rows: list[Row], end: Row) -> str:
+    """The file for film.load. Equal panels and stacks are stored once."""
+    shared: dict[str, int] = {}
+    known: dict[int, int] = {}  # by the identity of a value
+
+    def share(value: object) -> int:
+        if id(value) not in known:
+            known[id(value)] = shared.setdefault(json.dumps(value), len(shared))
+        return known[id(value)]
+
+    def pack(row: Row) -> Row:
+        packed = {key: value for key, value in row.items() if value or key == "node"}
+        packed.update({key: [share(each) for each in packed[key]] for key in ("nodes", "stack", "ran") if key in packed})
+        return {**packed, "inside": [pack(each) for each in row["inside"]]} if "inside" in packed else packed
+
+    lines = [pack(row) for row in rows]
+    lines.append({**end, "shared": [json.loads(text) for text in shared]})
+    return "".join(json.dumps(line, separators=(",", ":")) + "\n" for line in lines)
+
+
+def failure_rows(trace: Sequence[Line], node_count: int, selection: Selection, replay: Replay | None,
+                 title: str) -> list[Row]:
+    """Adds the verdict, in the lane of the node that broke a rule."""
+    rows = Builder(trace, node_count, selection, replay).folded()
+    panels = rows[-1]["nodes"] if rows else Panels(node_count).nodes
+    culprit = next((node for kind, _, node, _, _ in trace if kind == "rule"), 0)
+    at_ns = max([trace[-1][1] * 10**6 if trace else 0, *(row["at_ns"] for row in rows[-1:])])
+    return [*rows, {"kind": "end", "node": culprit, "says": title, "at_ns": at_ns, "nodes": panels}]

@@ -78,7 +78,7 @@ def handout_files() -> Files:
             files[path] = page_for_students(path, files)
         elif path.endswith(".txt"):
             files[path] = MISTAKE_EDITS.sub("", files[path])
-    for name in ("__main__", "project", "challenge"):
+    for name in ("__main__", "project", "project_film", "challenge"):
         add_module(files, name)
     return {**files, "README.md": README, ".gitignore": "/build/\n/data/\n",
             "Makefile": (CLASSROOM / "Makefile").read_text(),

@@ -16,12 +16,13 @@ from typing import Any
 
 import project_run
 import project_steps
-from chapter import DEBUG_COMMAND, Trouble
+from chapter import BUILD, DEBUG_COMMAND, Trouble
 from project_build import REQUIRED_STAGES, STAGES, WORK, build_program, build_support, page_of, write_reference
 from project_explain import explain
 from project_grade import (Failure, Scenario, check_earlier_stages, describe_unchecked, format_rounds, list_scenarios,
                            read_trace, run_scenario, seeds_of)
 from project_mistakes import apply_edits, find_mistake
+from project_replay import add_replay
 from project_steps import SOURCES, Checkpoint, Step, describe_next, describe_repair, steps_of, tests_of
 
 Options = dict[str, str]
@@ -66,13 +67,28 @@ def source_argument(options: Options) -> str:
     return f" SRC={shlex.quote(options['SRC'])}" if "SRC" in options else ""
 
 
+def film_command(options: Options, scenario: Scenario, seed: int, rounds: list[int] | None) -> str:
+    """Repeats one run with `make film`."""
+    owner = f"NAME={options['NAME']}" if "NAME" in options else f"STAGE={scenario.stage}"
+    step = f" STEP={options['STEP']}" if "STEP" in options and options.get("SRC") == "reference" else ""
+    variant = " VARIANT=asan" * (Path(BUILD).name == "asan")
+    return (f"make film {owner}{step} TEST={scenario.name} SEED={seed}" +
+            ("" if rounds is None else f" ROUNDS={format_rounds(rounds)}") + source_argument(options) + variant)
+
+
 def print_failure(program: Path, scenario: Scenario, failure: Failure, options: Options, command: str,
                   page: Path) -> None:
     rounds = "" if failure.rounds is None else format_rounds(failure.rounds)
     again = f"{command} TEST={scenario.name} SEED={failure.seed}"
-    lines = ["", *(textwrap.fill(line, 110) for line in failure.message.splitlines()), "", *failure.history,
-             *failure.evidence, "", f"again: {again}{rounds and f' ROUNDS={rounds}'}{source_argument(options)}",
+    replay = film_command(options, scenario, failure.seed, failure.rounds)
+    messages = [line for title, lines in add_replay(program, scenario, failure, replay).items() if lines
+                for line in ("", f"{title}:", *lines)]
+    shrunk = failure.evidence[:bool(failure.evidence and failure.evidence[0])]  # a remark on the history
+    lines = ["", *(textwrap.fill(line, 110) for line in failure.message.splitlines()), "", *failure.history, *shrunk,
+             *messages, *failure.evidence[len(shrunk):], "",
+             f"again: {again}{rounds and f' ROUNDS={rounds}'}{source_argument(options)}",
              f"debug: {DEBUG_COMMAND} {program} {scenario.name} {failure.seed}{rounds and f' /dev/stdout {rounds}'}",
+             f"event: {replay} AT=number",
              f"trace: {failure.trace}", f"film:  {failure.film}", f"read:  {page}", ""]
     print(textwrap.indent("\n".join(lines), "     "), flush=True)
 
@@ -237,6 +253,9 @@ def take(options: Options) -> int:
 
 def main(command: str, *arguments: str) -> int:
     options = {name: value.strip() for name, _, value in (word.partition("=") for word in arguments) if value.strip()}
+    if command == "project" and {"AT", "REQUEST", "TIME"} & set(options):
+        import project_film  # which imports this module
+        return project_film.main(*arguments)
     try:
         status = {"project": grade, "project-run": run, "project-take": take, "hint": hint}[command](options)
         if command != "hint" and "STAGE" in options and (path := last_stage_file(options)):

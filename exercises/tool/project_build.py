@@ -10,6 +10,7 @@ import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from typing import Sequence
 
 from chapter import BUILD, MAKE, ROOT, Trouble
 from project_snippets import Sources, apply_page
@@ -124,11 +125,8 @@ def check_symbols(source: Path, compiled: Path) -> None:
                           "would share. Make it const, or move it into a struct that node_start allocates.")
 
 
-def compile_folder(folder: Path) -> list[str]:
-    sources = sorted(folder.rglob("*.c"))
-    if not sources:
-        raise Trouble(f"There is no C file in {folder}/. Create {folder}/node.c; {page_of(1)} says how to begin.")
-    command = [*remembered("project/compile"), "-iquote", str(folder)]
+def compile_files(sources: Sequence[Path], flags: Sequence[str], is_checked: bool = True) -> list[str]:
+    command = [*remembered("project/compile"), *flags]
     (WORK / "objects").mkdir(parents=True, exist_ok=True)
 
     def compile_file(source: Path) -> str:
@@ -138,7 +136,8 @@ def compile_folder(folder: Path) -> list[str]:
         if not compiled.exists():
             partial = compiled.with_suffix(f".{os.getpid()}.o")
             run_tool([*command, "-c", str(source), "-o", str(partial)], failure)
-            check_symbols(source, partial)
+            if is_checked:
+                check_symbols(source, partial)
             partial.rename(compiled)
         return str(compiled)
 
@@ -146,13 +145,30 @@ def compile_folder(folder: Path) -> list[str]:
         return list(pool.map(compile_file, sources))
 
 
+def compile_folder(folder: Path) -> list[str]:
+    sources = sorted(folder.rglob("*.c"))
+    if not sources:
+        raise Trouble(f"There is no C file in {folder}/. Create {folder}/node.c; {page_of(1)} says how to begin.")
+    return compile_files(sources, ["-iquote", str(folder)])
+
+
 def build_program(folder: Path, name: str) -> Path:
     """Links the sources in `folder` into the program "grader" or "node"."""
     output = WORK / f"{folder.resolve().name}-{hashlib.sha256(bytes(folder.resolve())).hexdigest()[:6]}"
     objects = compile_folder(folder)
     output.mkdir(exist_ok=True)
+    (output / "folder").write_text(str(folder))
+    return link(folder, objects, remembered(f"project/{name}"), output / name)
+
+
+def folder_of(program: Path) -> Path:
+    """The sources from which build_program made it."""
+    return Path(program.with_name("folder").read_text())
+
+
+def link(folder: Path, objects: list[str], support: list[str], program: Path) -> Path:
     # Only node_start stays global, so that the learner's names cannot collide with the grader's.
-    combined, failure = str(output / f"{name}.o"), f"The files in {folder}/ do not link."
+    combined, failure = f"{program}.o", f"The files in {folder}/ do not link."
     if sys.platform == "darwin":
         run_tool(["ld", "-r", "-exported_symbol", "_node_start", "-o", combined, *objects], failure)
     else:
@@ -160,5 +176,5 @@ def build_program(folder: Path, name: str) -> Path:
         run_tool(["objcopy", "--keep-global-symbol=node_start", combined], failure)
     if not re.search(r" T _?node_start$", run_tool(["nm", combined], failure), re.M):
         raise Trouble(f"No file in {folder}/ defines node_start, which {PROJECT}/host/project.h declares.")
-    run_tool([*remembered("link"), "-o", str(output / name), combined, *remembered(f"project/{name}"), "-lm"], failure)
-    return output / name
+    run_tool([*remembered("link"), "-o", str(program), combined, *support, "-lm"], failure)
+    return program

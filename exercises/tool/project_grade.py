@@ -1,7 +1,6 @@
 """Runs the project's scenarios, and turns the trace of a failure into a report and a film."""
 from __future__ import annotations
 
-import json
 import os
 import re
 import shutil
@@ -12,7 +11,7 @@ from pathlib import Path
 from typing import Iterator, NamedTuple
 
 import film
-import film_cluster
+from film_cluster import FAULTS, Replay, Selection, failure_rows, film_text
 from project_build import page_of, stages_before
 
 CPU_LIMIT_S = 20
@@ -23,7 +22,6 @@ NOT_OWN_CODE = re.compile(r"lib/|chapters/|exercises/project/grader/|.*\?|.*/(sy
 STAGE_WITHOUT_RESTARTS = 3
 TESTS_HELPED_BY_REPORTS = ("late-appends", "late-snapshots")
 TOPIC_ALWAYS_SHOWN = "*"  # see grader.h
-FAULTS = {"crash": "power off", "start": "starts", "cut": "cut off", "heal": "healed", "fault": "disturbed"}
 
 
 class Scenario(NamedTuple):
@@ -128,14 +126,22 @@ def describe(events: list[Event], line: list[int]) -> str:
     return f"nodes {nodes} {'lose power' if events[line[0]].kind == 'crash' else 'start'}"
 
 
-def write_film(path: Path, scenario: Scenario, failure: Failure, events: list[Event], shown: list[list[int]]) -> None:
-    """Writes the format of film.py. The film's title is the first sentence of the message, which must therefore say
-    what is wrong."""
+def save_film(trace: Path, scenario: Scenario, failure: Failure, events: list[Event], selection: Selection,
+              replay: Replay | None = None, command: str = "") -> str:
+    """Sets failure.film, and returns the page with the messages. The two differ for a cycle of transactions, which has
+    a page of its own. The title is the first sentence of the message, which must therefore say what is wrong."""
     title, _, evidence = failure.message.split("\n")[0].partition(". ")
-    frames = film_cluster.frames(events, scenario.nodes, {line[-1]: describe(events, line) for line in shown})
-    end = {"seed": failure.seed, "nodes": scenario.nodes, "client": True, "broken": "WRONG", "node": scenario.nodes + 1,
-           "says": title.rstrip("."), "promise": f"{evidence} Required: {scenario.requirement}.".strip()}
-    path.write_text("".join(json.dumps(line) + "\n" for line in [*frames, end]))
+    end = {"seed": failure.seed, "nodes": scenario.nodes, "client": True, "broken": "WRONG", "says": title.rstrip("."),
+           "promise": f"{evidence} Required: {scenario.requirement}.".strip(), "debug": command, "opens": "last"}
+    texts = [film_text(failure_rows(events, scenario.nodes, selection, replay, title.rstrip(".")), end),
+             *[event.text for event in events if event.kind == "film"][:1]]
+    reading = [("Full trace", str(trace))]
+    for text, name in zip(texts, [f"{trace.stem}-messages", trace.stem][-len(texts):]):
+        path = trace.with_name(f"{name}.json")
+        path.write_text(text)
+        failure.film = film.save(film.load(str(path)), str(path.with_suffix(".html")), reading)
+        reading.append(("The messages of these transactions", failure.film))
+    return reading[1][1]
 
 
 def own_frames(program: Path, events: list[Event]) -> list[str]:
@@ -189,7 +195,7 @@ def last_event(trace: Path) -> Event | None:
 
 def run_seed(program: Path, scenario: Scenario, seed: int, rounds: list[int] | None = None) -> Failure | None:
     trace = program.with_name(f"{scenario.name}.trace")
-    output, frames = trace.with_suffix(".out"), trace.with_suffix(".json")
+    output = trace.with_suffix(".out")
     status = execute(program, scenario, seed, trace, rounds)
     if status is None:
         return Failure(seed, "Clients got no more replies: the program is blocked.", trace=str(trace))
@@ -201,12 +207,9 @@ def run_seed(program: Path, scenario: Scenario, seed: int, rounds: list[int] | N
     message = verdict.text.strip() if verdict else describe_exit(status, output, own_frames(program, events))
     history = [f"{events[line[0]].ms / 1000:8.3f} s  {describe(events, line)}" for line in shown]
     failure = Failure(seed, message, history, str(trace), rounds=rounds)
-    if cycles := [event.text for event in events if event.kind == "film"]:
-        frames.write_text(cycles[0])
+    if any(event.kind == "film" for event in events):
         failure.history = []
-    else:
-        write_film(frames, scenario, failure, events, shown)
-    failure.film = film.save(film.load(str(frames)), str(trace.with_suffix(".html")), [("Full trace", str(trace))])
+    save_film(trace, scenario, failure, events, Selection({line[-1]: describe(events, line) for line in shown}))
     return failure
 
 

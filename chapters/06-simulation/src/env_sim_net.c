@@ -8,6 +8,7 @@
 #include "codec.h"
 #include "env_sim_impl.h"
 #include "mem.h"
+#include "probe.h"
 
 enum { WINDOW_BYTES = 256 * 1024, QUEUE_MS = 10, FINISH_TIMEOUT_S = 5 };
 
@@ -234,6 +235,7 @@ static struct sim_stream *stream_new(struct sim_machine *machine, struct connect
     stream->next = machine->streams;
     if (stream->next) stream->next->prev = stream;
     machine->streams = stream;
+    PROBE_DATA(side ? PROBE_ACCEPT : PROBE_DIAL, &machine->core, stream, connection, 0);
     return stream;
 }
 

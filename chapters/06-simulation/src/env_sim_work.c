@@ -4,6 +4,7 @@
 
 #include "env_sim_impl.h"
 #include "mem.h"
+#include "probe.h"
 
 enum { SETTLE_ROUNDS_MAX = 100000 };
 /* How soon work that waits for a slow disk notices that the disk has recovered. */
@@ -49,6 +50,7 @@ static void on_work_done(void *arg) {
     struct env_work *ended = work->work;
     assert(work->state == WORK_RAN);
     unlink_work(work);
+    PROBE(PROBE_DONE, &work->machine->core, ended);
     mem_free(work);
     ended->done(ended->arg);
 }
@@ -80,6 +82,7 @@ static void on_work_end(void *arg) {
         schedule_work(work, SIM_WORK_RUN, DISK_POLL_NS, on_work_end);
         return;
     }
+    PROBE(PROBE_TASK, &work->machine->core, work->work);
     work->work->run(work->work->arg);
     work->state = WORK_RAN;
     work->machine->lanes_busy[work->lane]--;
@@ -109,6 +112,7 @@ static void start_work(struct sim_machine *machine, enum work_lane lane) {
 void sim_work_submit(struct env *env, enum work_lane lane, struct env_work *work) {
     struct sim_machine *machine = sim_machine_of(env);
     struct sim_work *waiting = MEM_NEW(struct sim_work);
+    PROBE(PROBE_POST, env->core, work);
     waiting->machine = machine;
     waiting->lane = lane;
     waiting->work = work;

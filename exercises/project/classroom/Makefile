@@ -9,22 +9,25 @@ MAKEFLAGS += -j$(shell getconf _NPROCESSORS_ONLN)
 endif
 export MAKE
 .DELETE_ON_ERROR:
-.PHONY: help project project-run challenge hint progress project-objects clean
+.PHONY: help project project-run film challenge hint progress project-objects clean
 
 B     := build$(if $(VARIANT),/$(VARIANT))
 DEPS  := CC="$(CC)" sh exercises/tool/deps.sh
 TOOL  := { command -v python3 >/dev/null || $(DEPS) install lib/deps >&2; } && CAIRN_BUILD=$(B) python3 -B exercises/tool
-GIVEN := $(foreach word,NAME STAGE STEP SRC TEST SEED ROUNDS JSON PORT DIR,$(if $(filter command,$(origin $(word))),$(word)="$($(word))"))
+GIVEN := $(foreach word,NAME STAGE STEP SRC TEST SEED ROUNDS JSON PORT DIR REQUEST TIME AT,$(if $(filter command,$(origin $(word))),$(word)="$($(word))"))
 
 help:
 	@echo 'make project STAGE=1        grade exercises/project/src/ (STEP=, TEST=, SEED=, SRC=, VARIANT=asan)'
 	@echo 'make project-run STAGE=3    run it as real processes, with a prompt (PORT=, DIR=)'
+	@echo 'make film STAGE=3           follow one request through your nodes (REQUEST=, TIME=; AT=: debug an event)'
 	@echo 'make challenge              list the challenges (NAME=group-commit: grade one)'
 	@echo 'make hint STAGE=1 STEP=2    show the next hint (NAME=: for a challenge)'
 	@echo 'make progress               show the steps that you have finished'
 	@echo 'make clean                  remove build/'
 project project-run:
 	@$(TOOL)/project.py $@ $(GIVEN)
+film:
+	@$(TOOL)/project_film.py $(GIVEN)
 challenge:
 	@$(TOOL)/challenge.py $(GIVEN)
 hint progress:

@@ -1,6 +1,7 @@
 /* client.c - blocking clients of the text protocol, and workers that run them concurrently. */
 #include "co.h"
 #include "grader.h"
+#include "recorder.h"
 
 enum { REPLY_BYTES_MAX = 1024 * 1024, RETRY_DELAY_MS = 20, WORKERS_MAX = 256 };
 
@@ -56,6 +57,7 @@ void client_send_bytes(struct client *client, struct slice bytes) {
         buf_clear(&client->input);
         client->stream = env_dial(cluster_client_env(), address->host, address->client_port,
                                   100 * NS_PER_MS, &handler, client);
+        recorder_name_client(client->stream, client->id);
     }
     stream_write(client->stream, bytes);
 }

@@ -1,6 +1,7 @@
 /* cluster.c - the learner's nodes on simulated machines, and the faults that strike them. */
 #include "challenge.h"
 #include "invariants.h"
+#include "recorder.h"
 
 enum power { POWER_ON, POWER_CUT_PENDING, POWER_OFF };
 
@@ -100,6 +101,7 @@ static void *on_start(struct env *env, const void *options, struct error *error)
         env_fault_arm(env, FAULT_CRASH, machine->cut_at);
     else
         machine->power = POWER_ON;
+    recorder_boot(config->id);
     if (status == STATUS_OK) status = node_start(env, config, error);
     if (status != STATUS_OK)
         env_fatal(env, "node_start returned %s: %s", status_name(status), error->message);
@@ -112,7 +114,10 @@ static void on_exit_or_crash(void *arg) {
     struct machine *machine = arg;
     unsigned node = machine->config.id;
     connections_forget(node);
-    if (machine->power == POWER_OFF) return;
+    if (machine->power == POWER_OFF) {
+        recorder_check_writes(node);
+        return;
+    }
     if (!cut_has_struck(node))
         grader_fail(
             "",
@@ -123,6 +128,7 @@ static void on_exit_or_crash(void *arg) {
     cluster_note_fault("crash", node,
                        mem_printf("node %u loses power during a disk operation", node));
     disks_lose_power(node, LOSE_SOME);
+    recorder_check_writes(node);
 }
 
 void cluster_create(unsigned node_count, uint64_t seed, const char *rounds) {

@@ -93,6 +93,10 @@ static void ignore_input(void *arg, struct stream *stream) {
     (void)stream;
 }
 
+bool connections_is_stalled(const struct stream *stream) {
+    return stream->handler.on_input == ignore_input;
+}
+
 void connections_stall(unsigned from, unsigned to) {
     cluster_note_fault("fault", from,
                        mem_printf("what node %u sends to node %u is held back", from, to));

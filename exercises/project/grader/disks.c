@@ -1,6 +1,7 @@
 /* disks.c - remembers each node's file operations until a sync covers them, so that a failure can
  * say what a power cut undid. The simulator does the undoing. */
 #include "moments.h"
+#include "recorder.h"
 
 struct watched_file {
     struct file_ops ops; /* first, so that file->ops leads here */
@@ -44,6 +45,7 @@ static bool is_in_directory(const char *path, const char *dir) {
 }
 
 static void forget(unsigned node, const char *path, bool is_dir) {
+    if (!is_dir) recorder_forget_writes(node, path);
     struct disk *disk = &disks[node];
     size_t kept = 0;
     for (size_t i = 0; i < disk->count; i++) {
@@ -73,15 +75,21 @@ static const struct watched_file *watched(const struct file *file) {
 
 static enum status on_write(struct file *file, uint64_t offset, struct slice data,
                             struct error *error) {
-    return note_write(watched(file), watched(file)->inner->write_at(file, offset, data, error));
+    enum status status = watched(file)->inner->write_at(file, offset, data, error);
+    recorder_write(watched(file)->node, &watched(file)->path, offset, data, status);
+    return note_write(watched(file), status);
 }
 
 static enum status on_truncate(struct file *file, uint64_t size, struct error *error) {
-    return note_write(watched(file), watched(file)->inner->truncate(file, size, error));
+    enum status status = watched(file)->inner->truncate(file, size, error);
+    recorder_disk(watched(file)->node, status, "truncate %s to %" PRIu64 " B", watched(file)->path,
+                  size);
+    return note_write(watched(file), status);
 }
 
 static enum status on_sync(struct file *file, struct error *error) {
-    TRY(watched(file)->inner->sync(file, error));
+    enum status status = watched(file)->inner->sync(file, error);
+    TRY(recorder_disk(watched(file)->node, status, "sync %s", watched(file)->path));
     forget(watched(file)->node, watched(file)->path, false);
     moment_happens(MOMENT_SYNCS, watched(file)->node, 0);
     return STATUS_OK;
@@ -99,6 +107,7 @@ static void on_sync_done(void *arg, enum status status, const struct error *erro
     sync.theirs->error = *error;
     mem_free(arg);
     if (status == STATUS_OK) forget(sync.file->node, sync.file->path, false);
+    recorder_disk(sync.file->node, status, "end of the sync of %s", sync.file->path);
     sync.theirs->done(sync.theirs->arg, status, &sync.theirs->error);
 }
 
@@ -106,6 +115,7 @@ static void on_sync_start(struct file *file, struct file_sync_op *op) {
     struct background_sync *sync = MEM_NEW(struct background_sync);
     *sync = (struct background_sync){{.done = on_sync_done, .arg = sync}, op, watched(file)};
     disks[sync->file->node].syncs_in_background = true;
+    recorder_disk(sync->file->node, STATUS_OK, "start a sync of %s", sync->file->path);
     sync->file->inner->sync_start(file, &sync->op);
     moment_happens(MOMENT_SYNCS, sync->file->node, 0);
 }
@@ -126,6 +136,7 @@ static enum status on_open(struct env *env, const char *path, enum file_mode mod
     file->ops.sync_start = on_sync_start;
     (*out)->ops = &file->ops;
     if (!creates) return STATUS_OK;
+    recorder_disk(node, STATUS_OK, "create %s", path);
     remember(node, file->path, mem_printf("the creation of %s", path));
     moment_happens(MOMENT_CREATES, node, 0);
     return STATUS_OK;
@@ -133,8 +144,8 @@ static enum status on_open(struct env *env, const char *path, enum file_mode mod
 
 static enum status on_rename(struct env *env, const char *from, const char *to,
                              struct error *error) {
-    TRY(inner.file_rename(env, from, to, error));
     unsigned node = cluster_node_of(env);
+    TRY(recorder_disk(node, inner.file_rename(env, from, to, error), "rename %s to %s", from, to));
     struct disk *disk = &disks[node];
     const char *path = mem_strdup(to);
     forget(node, to, false);
@@ -148,14 +159,16 @@ static enum status on_rename(struct env *env, const char *from, const char *to,
 }
 
 static enum status on_remove(struct env *env, const char *path, struct error *error) {
-    TRY(inner.file_remove(env, path, error));
+    TRY(recorder_disk(cluster_node_of(env), inner.file_remove(env, path, error), "remove %s",
+                      path));
     forget(cluster_node_of(env), path, false);
     remember(cluster_node_of(env), mem_strdup(path), mem_printf("the removal of %s", path));
     return STATUS_OK;
 }
 
 static enum status on_dir_sync(struct env *env, const char *path, struct error *error) {
-    TRY(inner.dir_sync(env, path, error));
+    TRY(recorder_disk(cluster_node_of(env), inner.dir_sync(env, path, error), "sync directory %s",
+                      path));
     forget(cluster_node_of(env), path, true);
     return STATUS_OK;
 }

@@ -7,6 +7,7 @@
 
 #include "challenge.h"
 #include "invariants.h"
+#include "recorder.h"
 
 enum { WORD_SHOWN_MAX = 32, TUPLES_SHOWN_MAX = 120, QUOTE_MAX = 400 };
 
@@ -17,6 +18,7 @@ static const struct scenario *const stages[] = {
 static FILE *trace;
 
 void trace_event(const char *kind, unsigned node, const char *topic, const char *text) {
+    recorder_trace(kind, node);
     fprintf(trace, "%s\t%" PRIu64 "\t%u\t%s\t", kind, cluster_now_ms(), node, topic);
     for (const char *end; (end = strchr(text, '\n')); text = end + 1)
         fprintf(trace, "%.*s\v", (int)(end - text), text);
@@ -82,6 +84,7 @@ static int run(const struct scenario *scenario, const char *seed, const char *tr
     }
     /* The code under test may crash at any moment. */
     if (!crash_handlers_install()) setvbuf(trace, NULL, _IOLBF, 0);
+    recorder_start();
     cluster_create(scenario->node_count, strtoull(seed, NULL, 10), rounds);
     scenario->run();
     trace_event("passed", 0, "", scenario->requirement);

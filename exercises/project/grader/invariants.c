@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #include "moments.h"
+#include "recorder.h"
 #include "replicas.h"
 
 enum { STATE_INTERVAL_MS = 20 };
@@ -191,6 +192,7 @@ void report_raft(struct env *env, const struct report *report) {
         report->voted_for != old->voted_for || report->snapshot_index != old->snapshot_index ||
         (replica->is_untraced && cluster_now_ms() >= replica->traced_ms + STATE_INTERVAL_MS))
         trace_state(node);
+    recorder_report(node);
     check_election(&change);
     if (report->term_at) {
         logs_check(&change);

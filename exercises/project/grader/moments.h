@@ -56,6 +56,7 @@ void connections_watch(struct env_ops *ops);
 void connections_forget(unsigned node);
 /* What `from` sends to `to` on their present connections no longer arrives. A trap may call it. */
 void connections_stall(unsigned from, unsigned to);
+bool connections_is_stalled(const struct stream *stream);
 /* `from` sees those connections break, and may dial again. Their bytes are still held back. */
 void connections_time_out(unsigned from, unsigned to);
 /* Delivers or discards those bytes. */

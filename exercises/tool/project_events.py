@@ -1,0 +1,309 @@
+"""Turns the records of a replay into events that know their causes: messages, timers and disk operations.
+
+Nothing here knows the learner's formats. A message is a run of writes to a stream. It is matched with the code that
+handles it by the offsets of stream_consume, since one call of on_input may handle several.
+"""
+from __future__ import annotations
+
+import bisect
+import collections
+from dataclasses import dataclass, field
+from typing import Any, Iterator
+
+from project_record import Frames, Record, Recording
+
+CLIENT_IDS = 100  # as in recorder.c
+GROUP_SIZE = 3
+SHORT_US = 20_000  # a timer this short postpones work, and a message this slow is late
+
+
+@dataclass(eq=False)
+class Event:
+    kind: str  # message, receipt, timer, disk, log, boot or other
+    number: int
+    us: int
+    node: int
+    order: int  # among all events
+    line: int  # the number of trace lines before it
+    stack: Frames = ()  # of a timer: where it was started
+    causes: list[Event] = field(default_factory=list)  # the first is the nearest
+    effects: list[Event] = field(default_factory=list)  # those whose nearest cause it is
+    resumes: Event | None = None  # what the same coroutine did last
+    ran: list[Frames] = field(default_factory=list)  # the basic blocks that handled a receipt or a timer
+    text: str = ""
+    fate: str = ""  # a message is late, held, lost, unread or on its way; a disk operation is undone, torn or failed
+    delay_us: int = 0  # how long a message travelled, or for how long a timer was set
+    # Of a message:
+    peer: int = 0
+    flow: int = 0
+    end: int = 0  # its offset in the flow, plus its length
+    length: int = 0
+    data: bytes = b""  # the first bytes of each write
+    receipt: Event | None = None
+    has_arrived: bool = False
+    label: Frames = ()  # set by project_labels.py: the part of the stack that names it
+    word: str = ""  # a message's type, or a timer's callback
+
+    @property
+    def is_request(self) -> bool:
+        return self.kind == "message" and self.node >= CLIENT_IDS
+
+    @property
+    def is_reply(self) -> bool:
+        return self.kind == "message" and self.peer >= CLIENT_IDS
+
+    @property
+    def is_within_group(self) -> bool:
+        return self.kind == "message" and (self.node - 1) // GROUP_SIZE == (self.peer - 1) // GROUP_SIZE
+
+    @property
+    def origin(self) -> Event | None:
+        """The message or timer that led to it."""
+        cause = next(iter(self.causes), None)
+        while cause and cause.kind not in ("message", "timer"):
+            cause = next(iter(cause.causes), None)
+        return cause
+
+    def ancestors(self, count: int) -> list[Event]:
+        """The chain of nearest causes that ends with it."""
+        chain = [self]
+        while chain[-1].causes and len(chain) < count:
+            chain.append(chain[-1].causes[0])
+        return chain[::-1]
+
+    def descendants(self, count: int) -> list[Event]:
+        found = [self]
+        for event in found:
+            found += event.effects[:count - len(found)]
+        return sorted(found, key=lambda event: event.order)
+
+
+def flows_consumed_first(records: list[Record]) -> set[int]:
+    """Those whose handler consumes a message before it acts on it. Most do so afterwards."""
+    votes: collections.Counter[int] = collections.Counter()
+    flow, kinds = 0, ""
+    for record in records:
+        if record.kind.islower():
+            if flow and "C" in kinds:
+                votes[flow] += (kinds[-1] != "C") - (kinds[0] != "C")
+            flow, kinds = record.object if record.kind == "i" else 0, ""
+        elif record.kind in "CWF" and record.node < CLIENT_IDS:
+            kinds += record.kind
+    return {flow for flow, vote in votes.items() if vote > 0}
+
+
+class Run:
+    """`events` are in the order in which they happened."""
+
+    def __init__(self, recording: Recording) -> None:
+        self.events: list[Event] = []
+        self.line_us: dict[int, int] = {}  # the exact times of the trace lines in the windows
+        self.logs: list[Event] = []  # reported logs; one without a node ends a window
+        self.windows: list[tuple[int, int]] = []
+        self.frames = recording.frames
+        self.flows: dict[int, list[Event]] = collections.defaultdict(list)
+        self.ends: dict[int, list[int]] = collections.defaultdict(list)  # of the messages in `flows`
+        self.closed: set[int] = set()
+        self.consumed_first = flows_consumed_first(recording.records)
+        self.posted: dict[int, list[Event]] = collections.defaultdict(list)
+        self.armed: dict[int, tuple[list[Event], int, Frames]] = {}
+        self.coroutines: dict[int, Event | None] = {}
+        self.in_turn: dict[int, list[Event]] = collections.defaultdict(list)  # what a turn hook may act on
+        self.disk: dict[int, Event] = {}
+        self.syncs: dict[int, Event] = {}  # by node: the background sync that began last
+        self.causes: list[Event] = []
+        self.handled: Event | None = None  # the receipt or timer for which the running code works
+        self.parts: list[Frames] = []  # the stacks of the writes of the latest message
+        self.line = 0
+        self.step = self.last_action = Record("", 0, 0, 0, 0, 0, 0, 0, 0, "")
+        for record in recording.records:
+            self.read(record)
+        for event in self.events:
+            if event.causes:
+                event.causes[0].effects.append(event)
+
+    def add(self, record: Record, kind: str, causes: list[Event], **rest: Any) -> Event:
+        event = Event(kind, record.number, record.us, record.node, len(self.events), self.line,
+                      causes=list(causes), **{"stack": self.frames[record.addresses], **rest})
+        self.events.append(event)
+        if self.step.kind == "c" and record.node == self.step.node:
+            event.resumes, self.coroutines[self.step.object] = self.coroutines.get(self.step.object), event
+        if kind in ("receipt", "timer", "other"):
+            self.in_turn[record.node] = [event, *(each for each in self.in_turn[record.node] if each.us == record.us)]
+        return event
+
+    def messages_in(self, flow: int, start: int, end: int) -> Iterator[Event]:
+        sent = self.flows[flow]
+        for at in range(bisect.bisect_right(self.ends[flow], start), len(sent)):
+            if sent[at].end - sent[at].length >= end:
+                break
+            yield sent[at]
+
+    def receive(self, record: Record, start: int, end: int) -> list[Event]:
+        receipts = []
+        for message in self.messages_in(record.object, start, end):
+            message.receipt = message.receipt or self.add(record, "receipt", [message])
+            receipts.append(message.receipt)
+        return receipts
+
+    def work_for(self, causes: list[Event]) -> None:
+        self.causes, self.handled = causes, next(iter(causes), None)
+        while self.handled and self.handled.kind == "disk":
+            self.handled = next(iter(self.handled.causes), None)
+
+    def read(self, record: Record) -> None:
+        kind = record.kind
+        if kind.islower():
+            self.step = self.last_action = record
+            self.work_for(self.begin_step(record))
+        elif kind == "B":
+            if self.handled and (self.step.kind != "h" or self.last_action is not self.step):
+                self.handled.ran.append(self.frames[record.addresses])
+                if self.step.kind == "t" and self.handled.kind == "timer" and self.handled.ran[0]:
+                    self.handled.word = self.handled.ran[0][0].function
+        elif kind in "CWF":
+            {"C": self.consume, "W": self.write, "F": self.use_disk}[kind](record)
+            self.last_action = record
+        elif kind in "PS":
+            if kind == "S":
+                self.coroutines[record.object], self.posted[record.object] = None, []
+            self.posted[record.object] += [each for each in self.causes if each not in self.posted[record.object]]
+        elif kind == "A":
+            self.armed[record.object] = (self.causes, record.us, self.frames[record.addresses])
+        elif kind == "V":
+            for message in self.messages_in(record.object, record.offset, record.offset + record.length):
+                if not message.has_arrived and message.end <= record.offset + record.length:
+                    message.has_arrived, message.delay_us = True, record.us - message.us
+        elif kind == "U":
+            self.disk[record.object].fate = record.text
+        else:
+            self.note(record)
+
+    def note(self, record: Record) -> None:
+        if record.kind == "T":
+            if record.addresses:
+                self.add(record, "log", self.causes)
+            self.line_us[record.object], self.line = record.us, record.object + 1
+        elif record.kind == "[":
+            self.line = record.object
+            self.windows.append((record.us, record.us))
+            for pending in (self.posted, self.armed, self.coroutines):
+                pending.clear()
+            self.work_for([])
+        elif record.kind in "L]":
+            self.logs.append(Event("report", 0, record.us, record.node, len(self.events), self.line, text=record.text))
+        self.windows[-1] = (self.windows[-1][0], record.us)
+
+    def begin_step(self, record: Record) -> list[Event]:
+        """Returns the causes of what the node does next."""
+        kind, key = record.kind, record.object
+        if kind == "i":
+            return [] if key in self.consumed_first else self.receive(record, record.offset, record.offset + 1)
+        if kind in "rc":
+            causes = self.posted.pop(key, [])
+            if kind == "c" and causes and not self.coroutines.get(key):
+                self.coroutines[key] = causes[0]
+            if kind == "r":
+                self.armed[key] = (causes, record.us, ())  # work on a lane is reported later
+            return causes
+        if kind == "d":
+            return self.armed.pop(key, ([],))[0]
+        if kind == "h":
+            return [each for each in self.in_turn[record.node] if each.us == record.us]
+        if kind == "t":
+            causes, since_us, stack = self.armed.pop(key, ([], 0, ()))
+            delay_us = record.us - since_us if since_us else 0
+            is_periodic = bool(causes) and causes[0].kind == "timer" and causes[0].stack == stack
+            return [self.add(record, "timer", causes if delay_us <= SHORT_US and not is_periodic else [],
+                             stack=stack, delay_us=delay_us)]
+        if kind == "x":
+            self.closed.add(key // 2)
+        return [self.add(record, "boot" if kind == "b" else "other", [])] if record.node else []
+
+    def consume(self, record: Record) -> None:
+        step, after = self.step, record.offset + record.length
+        taken = self.receive(record, record.offset, after)
+        is_next_at_hand = step.kind == "i" and step.object == record.object and after < step.offset + step.length
+        if is_next_at_hand and record.object not in self.consumed_first:
+            self.work_for(self.receive(record, after, after + 1))
+        elif taken:
+            self.work_for(taken)
+        if taken and step.kind == "c":
+            self.coroutines[step.object] = taken[0]  # it now serves this message
+
+    def continues_message(self, record: Record, stack: Frames) -> bool:
+        """A header and its body come from different lines of one call."""
+        sent = self.flows[record.object]
+        if not sent or sent[-1].us != record.us or sent[-1] is not self.events[-1]:
+            return False
+        if record.node >= CLIENT_IDS:
+            return sent[-1].line == self.line
+        is_same_call = stack not in self.parts and stack[1:] == self.parts[0][1:]
+        return self.last_action.kind == "W" and (record.peer >= CLIENT_IDS or is_same_call or not stack)
+
+    def write(self, record: Record) -> None:
+        stack, flow = self.frames[record.addresses], record.object
+        if not self.continues_message(record, stack):
+            causes = self.causes if record.node < CLIENT_IDS else []
+            self.flows[flow].append(self.add(record, "message", causes, peer=record.peer, flow=flow))
+            self.ends[flow].append(0)
+            self.parts = []
+        message = self.flows[flow][-1]
+        message.data += bytes.fromhex(record.text)
+        message.length += record.length
+        message.end = self.ends[flow][-1] = record.offset + record.length
+        self.parts.append(stack)
+
+    def use_disk(self, record: Record) -> None:
+        """What the node does next has waited for the disk."""
+        event = self.add(record, "disk", self.causes, text=record.text, fate="failed" * bool(record.length))
+        self.disk[record.number] = event
+        self.causes = [event, *(each for each in self.causes if each.kind != "disk")]
+        if self.step.kind == "r":
+            self.armed[self.step.object] = (self.causes, record.us, ())
+
+    def settle_fates(self, last_crash_lines: dict[int, int]) -> None:
+        """A message that has not arrived is lost if its connection has ended, and otherwise may still come."""
+        end_us = max(self.windows[-1][1], self.events[-1].us) if self.events else 0
+        for message in (each for each in self.events if each.kind == "message"):
+            arrival_us = message.us + message.delay_us
+            if message.has_arrived:
+                is_watched = any(first <= arrival_us < last - 5 * SHORT_US for first, last in self.windows)
+                is_unread = is_watched and not message.receipt and not message.is_reply
+                message.fate = "unread" if is_unread else "late" * (message.delay_us > SHORT_US)
+            elif message.flow // 2 in self.closed or any(
+                    last_crash_lines.get(node, -1) >= message.line for node in (message.node, message.peer)):
+                message.fate = "lost"
+            else:
+                message.fate = "held" if end_us - message.us > SHORT_US else "on its way"
+
+    def reply_to(self, request: Event) -> Event | None:
+        """A client sends its next request only after the reply, or on a new connection."""
+        return next((each for each in self.flows[request.flow ^ 1] if each.order > request.order), None)
+
+    def follow(self, request: Event) -> tuple[list[Event], set[Event]]:
+        """What a request caused until shortly after its reply, and those events for which the reply waited.
+
+        Batches and queues mix requests, so the second may include events that another request caused."""
+        reply = self.reply_to(request)
+        needed: set[Event] = set()
+        pending = [reply] if reply else []
+        while pending:
+            event = pending.pop()
+            if event not in needed and event.order >= request.order:
+                needed.add(event)
+                pending += [*event.causes[:1], *filter(None, [event.resumes])]
+        needed -= {each for each in needed if each.kind == "message" and each is not reply and each.receipt not in needed}
+        caused = {request}
+        for event in self.events[request.order + 1:]:
+            if event.us > (reply.us + SHORT_US if reply else request.us + 100 * SHORT_US):
+                break
+            # A coroutine belongs to the request that it serves, whoever wakes it.
+            serves_another = event.resumes and event.resumes not in caused and event.kind != "receipt"
+            if event.kind == "receipt" and event.causes[0] not in caused or event.is_reply and event is not reply:
+                continue
+            if event.resumes in caused or not serves_another and any(each in caused for each in event.causes):
+                caused.add(event)
+        for event in [each for each in caused if each.resumes and each.causes and each.causes[0].kind == "timer"]:
+            caused.add(event.causes[0])  # the timeout that woke it
+        return sorted(caused | needed, key=lambda event: event.order), needed

@@ -1,0 +1,176 @@
+"""Names the events of a run in the learner's own words, and describes them as text."""
+from __future__ import annotations
+
+import collections
+import functools
+import re
+from pathlib import Path
+from typing import Iterable, Iterator
+
+from project_events import CLIENT_IDS, Event
+from project_record import Frame, Frames
+
+PROTOCOL_WORDS = "ONCE GET PUT DEL ADD OK VALUE NONE BEGIN COMMIT CREATE INSERT UPDATE SELECT"
+CARRIED_TYPE = re.compile(r"buf\b|slice|message|msg|packet|frame|enum |char \*|uint8_t \*|const void \*")
+NOT_A_DECISION = re.compile(r"[{}]*|break;|(static |enum |void |bool |const |struct |u?int\w* |unsigned |size_t )[\w *]*\(.*[,{}]|default:|case .*:")
+TEXT_MAX, STATEMENT_LINES_MAX = 60, 3
+
+
+class Sources:
+    def __init__(self, folder: Path) -> None:
+        self.lines = {str(path): path.read_text(errors="replace").split("\n") for path in folder.rglob("*.[ch]")}
+        text = re.sub(r"/\*.*?\*/|//[^\n]*", "", "\n".join("\n".join(each) for each in self.lines.values()), flags=re.S)
+        self.calls = collections.Counter(re.findall(r"\b(\w+)\(", "\n".join(re.findall(r"^\s+.*", text, re.M))))
+        functions = re.findall(r"^(\w[^(\n;]*?)\b(\w+)\(([^;{}]*)\)\s*\{", text, re.M)
+        self.carried = {name: [re.findall(r"\w+", each)[-1] for each in parameters.split(",")
+                               if CARRIED_TYPE.search(each)] for _, name, parameters in functions}
+        # Accessors and encoders. They decide nothing.
+        self.helpers = {name for result, name, parameters in functions if self.calls[name] > 1 and (
+            not re.search(r"\b(void|bool|status) $", result) or "struct buf *" in parameters)}
+        # A constant whose name says that it is a size or a time is no type of message.
+        defined = " ".join([*re.findall(r"\benum\b[^{;()]*\{(.*?)\}", text, re.S), *re.findall(r"#define \w+", text)])
+        self.constants = {name for name in re.findall(r"\b[A-Z][A-Z0-9_]{2,}\b", defined)
+                          if not re.search(r"MAX|MIN|BYTES|SIZE|LEN|COUNT|_[NMU]?S$", name)}
+        quoted = " ".join([PROTOCOL_WORDS, *re.findall(r'"((?:[^"\\\n]|\\.)*)"', text)])
+        self.vocabulary = re.compile(f"(?:{'|'.join(sorted(set(re.findall('[A-Z]{2,}', quoted))))})(?![A-Za-z])[ -~]*")
+        self.transport: set[str] = set()  # the functions that only carry messages
+        self.statement = functools.lru_cache(maxsize=None)(self.read_statement)
+        self.constant_at = functools.lru_cache(maxsize=None)(self.find_constant)
+
+    def read_statement(self, frame: Frame) -> str:
+        text = ""
+        for line in self.lines[frame.path][frame.line - 1:frame.line - 1 + STATEMENT_LINES_MAX]:
+            text = f"{text} {line.strip()}".strip()
+            if text.count("(") <= text.count(")"):
+                break
+        return text
+
+    def constants_in(self, text: str) -> list[str]:
+        return [word for word in re.findall(r"\w+", text) if word in self.constants]
+
+    def find_constant(self, frame: Frame) -> str:
+        """`send(peer, message);` names no type, so the statements that built `message` are searched too."""
+        statement = self.statement(frame)
+        if named := self.constants_in(statement):
+            return " or ".join(named[:2]) if "?" in statement else named[0]
+        variables = re.findall(r"[(,] ?&?(\w+)(?=[,)])", statement)
+        for variable in reversed(variables[-2:]):
+            for number in range(frame.line - 1, 0, -1):
+                line = self.lines[frame.path][number - 1]
+                if re.match(r"\S", line):
+                    break
+                if re.search(rf"\b{variable}(\.\w+|->\w+)? = |\(&{variable},", line) and "for (" not in line:
+                    if named := self.constants_in(self.statement(frame._replace(line=number))):
+                        return named[0]
+        return ""
+
+    def passes_on(self, frame: Frame, is_shared: bool) -> bool:
+        """Whether the function only carries a message that its caller has chosen."""
+        carried = self.carried.get(frame.function)
+        if not carried or not (is_shared or self.calls[frame.function] > 1):
+            return False
+        is_passed_whole = any(re.search(rf"[(,] ?&?{name}[,)]", self.statement(frame)) for name in carried)
+        return is_passed_whole or is_shared or not self.constant_at(frame) or len(carried) > 1
+
+    def decisions(self, ran: Iterable[Frames]) -> list[Frame]:
+        """The first lines of the basic blocks, without those that only send, and without one-line helpers."""
+        return [frame for frame in dict.fromkeys(frame for path in ran for frame in path)
+                if frame.function not in self.transport and not NOT_A_DECISION.fullmatch(self.statement(frame))]
+
+
+def printable(sources: Sources, event: Event) -> str:
+    """The text in a message. Among binary fields, it must begin with a word that the program knows."""
+    text = event.data.decode("latin-1")
+    if event.is_request or event.is_reply:
+        text = " ".join(re.findall(r"[ -~]{2,}", text)) or text.strip("\n")
+    else:
+        found = sources.vocabulary.search(text) or re.search(r"[a-z][a-z_ ]{6}[ -~]*", text)
+        text = found[0] if found else ""
+    text = re.sub(r"[^ -~]", "?", re.sub(r"(\S{10})\S{14,}", r"\1…", text).replace("…", "...")).strip()
+    return text if len(text) <= TEXT_MAX else text[:TEXT_MAX - 3] + "..."
+
+
+def label_events(events: list[Event], sources: Sources) -> None:
+    """A message is labelled by the first function above the transport. A transport that queues its messages gives all
+    of them the same stack; those are labelled by the function that handled them."""
+    messages = [each for each in events if each.kind == "message" and not (each.is_request or each.is_reply)]
+    stacks = {each.stack for each in messages if each.stack}
+    shared = set.intersection(*({frame.function for frame in stack} for stack in stacks)) if stacks else set()
+    labels = {}
+    for stack in stacks:
+        at = 0
+        while at + 1 < len(stack) and sources.passes_on(stack[at], at == 0 or (
+                len(stacks) > 2 and stack[at].function in shared)):
+            at += 1
+        labels[stack] = stack[at:]
+        sources.helpers -= {frame.function for frame in stack[at:]}
+        sources.transport.update(frame.function for frame in stack[:min(at, 2)])
+    is_queued = bool(labels) and not any(sources.constant_at(label[0]) for label in labels.values()) and len(
+        {label[0].function for label in labels.values()}) == 1
+    handlers = {each: [frame.function for frame in each.receipt.ran[0]]
+                for each in messages if is_queued and each.receipt and each.receipt.ran}
+    dispatchers = set.intersection(*map(set, handlers.values())) if handlers else set()
+    for event in events:
+        event.label = labels.get(event.stack, event.stack) if event.kind == "message" else event.stack
+        if event.kind == "timer" and not event.word and event.stack:
+            event.word = f"of {event.stack[0].function}"  # which sleeps
+        elif event.kind == "message":
+            event.text = printable(sources, event)
+            if event.is_request or event.is_reply or event.text and not event.is_within_group:
+                continue
+            own = [name for name in handlers.get(event, []) if name not in dispatchers and len(
+                sources.decisions([tuple(frame for frame in event.receipt.ran[0] if frame.function == name)])) > 1
+                if event.receipt]
+            event.word = (f"for {own[0]}" if own else
+                          sources.constant_at(event.label[0]) or event.label[0].function if event.label else "")
+
+
+def name_of(node: int) -> str:
+    return f"client {node - CLIENT_IDS}" if node >= CLIENT_IDS else f"node {node}"
+
+
+def duration(us: int) -> str:
+    return f"{us / 1000:.1f} ms" if us < 100_000 else f"{us / 1000:.0f} ms"
+
+
+def content_of(message: Event) -> str:
+    return " ".join(filter(None, [message.word, message.text and f'"{message.text}"'])) or f"{message.length} B"
+
+
+def fate_of(event: Event) -> str:
+    return {"": "", "late": f"arrives after {duration(event.delay_us)}", "held": "held up", "lost": "lost",
+            "on its way": "", "unread": "arrives, but is not consumed",
+            "failed": "fails", "undone": "undone by a power cut", "torn": "torn by a power cut"}[event.fate]
+
+
+def describe(event: Event) -> str:
+    """One line, as in the trace."""
+    if event.kind == "message":
+        text = f"{name_of(event.node)} -> {name_of(event.peer)}: {content_of(event)}"
+    elif event.kind == "timer":
+        text = f"node {event.node}: timer {event.word}".strip() + f", after {duration(event.delay_us)}" * (
+            event.delay_us > 0)
+    else:
+        text = f"node {event.node}: {event.text}"
+    text += f" [{fate_of(event)}]" * bool(fate_of(event))
+    if event.label and not event.is_reply:
+        callers = "".join(f" < {frame.function}" for frame in event.label[1:3 if event.kind != "disk" else 4])
+        text += f"  {'set in ' * (event.kind == 'timer')}{event.label[0].function} {event.label[0].place}{callers}"
+    return text
+
+
+def is_visible(event: Event) -> bool:
+    """Ticks that do nothing, and the timers of lib/, are left out."""
+    if event.kind == "timer":
+        return bool(event.effects) or any(event.ran) and not 0 < event.delay_us <= 20_000
+    return event.kind in ("message", "disk")
+
+
+def listing(events: Iterable[Event], sources: Sources, starred: Iterable[Event] = ()) -> Iterator[str]:
+    """For the terminal. A source line is shown once."""
+    seen, stars = set(), set(starred)
+    for event in filter(is_visible, events):
+        yield f"{'*' if event in stars else ' '}{event.us / 1e6:9.4f} s  {f'#{event.number}':<8} {describe(event)}"
+        if event.kind == "message" and event.label and not event.is_reply and event.label[0] not in seen:
+            seen.add(event.label[0])
+            yield f"{'':27}{sources.statement(event.label[0])}"

@@ -1,0 +1,154 @@
+"""Replays a run of the project with grader/recorder.c, and reads its records.
+
+The replay is a second program, so grading is not slowed down. It has the probes of lib/probe.h, and the learner's
+files are compiled with -O0, because an optimizer merges the lines of different sends. Its environment controls it:
+
+  CAIRN_RECORD          the file for the records
+  CAIRN_RECORD_WINDOWS  three numbers for each Window. The replay ends with the last one.
+  CAIRN_RECORD_CPU_S    after so much CPU time, the last window begins at once
+  CAIRN_RECORD_AT       the number of an event: recorder_stop_here is called there, and no window opens long before it
+
+A record is a line with the fields of Record. Its kind is one of lib/probe.h, or:
+
+  [ ]  a window begins or ends      b  a node starts         B  the basic blocks that have run since the last B
+  T    line `object` of the trace   F  a disk operation      U  a power cut has undone or torn write number `object`
+  L    a node's reported log: the commit index, the index before the first entry given, and the entries' terms
+  =    defines a list of addresses, to which later records refer by its number
+"""
+from __future__ import annotations
+
+import os
+import re
+import shutil
+import subprocess
+from pathlib import Path
+from typing import NamedTuple, Sequence
+
+from chapter import Trouble
+from project_build import compile_files, folder_of, link, remembered
+
+SIMULATOR = "chapters/06-simulation/src"
+PROBED = ("lib/co.c", "lib/env.c", "lib/env_stream.c", "lib/env_timer.c", f"{SIMULATOR}/env_sim_net.c",
+          f"{SIMULATOR}/env_sim_work.c")
+REPLAY_CPU_LIMIT_S, OUTPUT_LIMIT_BLOCKS = 60, 512 * 1024
+WINDOWS_MAX = 64  # as in recorder.c
+FOREVER_US = 10**15
+
+
+class Window(NamedTuple):
+    from_us: int
+    to_us: int
+    records_max: int
+
+
+class Record(NamedTuple):
+    kind: str
+    number: int  # of the latest event
+    us: int
+    node: int
+    addresses: int
+    peer: int
+    object: int  # an address, or the number of one direction of a connection; number ^ 1 is the other direction
+    offset: int
+    length: int  # of a disk operation: its status
+    text: str  # of a write: its first bytes, in hexadecimal
+
+
+class Frame(NamedTuple):
+    function: str
+    path: str
+    line: int
+
+    @property
+    def place(self) -> str:
+        return f"{os.path.basename(self.path)}:{self.line}"
+
+
+Frames = tuple[Frame, ...]
+
+
+class Recording(NamedTuple):
+    records: list[Record]
+    frames: dict[int, Frames]  # by the number of a list of addresses: those in the learner's files
+    folder: Path
+
+
+def build_replay(program: Path) -> Path:
+    folder = folder_of(program)
+    # With DWARF 5, addr2line 2.40 takes the functions of headers for those of the file that includes them.
+    flags = ["-iquote", str(folder), "-w", "-O0", "-gdwarf-4", "-fsanitize-coverage=trace-pc"]
+    own = compile_files(sorted(folder.rglob("*.c")), flags, is_checked=False)
+    probed = compile_files([Path(name) for name in PROBED], ["-iquote", SIMULATOR, "-w", "-DCAIRN_PROBES"],
+                           is_checked=False)
+    replaced = tuple(f"/obj/{name[:-2]}.o" for name in PROBED)
+    support = [word for word in remembered("project/grader") if not word.endswith(replaced)]
+    return link(folder, own, probed + support, program.with_name("replay"))
+
+
+def merge_windows(windows: Sequence[Window]) -> list[Window]:
+    """In order and without overlap. The last one given stays the last, and keeps its own limit."""
+    *earlier, last = windows
+    merged: list[Window] = []
+    for window in sorted(each for each in earlier if each.from_us < last.from_us):
+        if merged and window.from_us <= merged[-1].to_us:
+            old = merged.pop()
+            window = Window(old.from_us, max(old.to_us, window.to_us), old.records_max + window.records_max)
+        merged.append(window._replace(to_us=min(window.to_us, last.from_us - 1)))
+    return [*merged[1 - WINDOWS_MAX:], last]
+
+
+def symbolize(replay: Path, folder: Path, lists: dict[int, list[int]]) -> dict[int, Frames]:
+    """Without addr2line, all lists are empty."""
+    frames: dict[int, Frame] = {}
+    if shutil.which("addr2line"):
+        symbols = subprocess.check_output(["nm", replay], text=True)
+        origin = int(re.findall(r"^(\w+) T _?node_start$", symbols, re.M)[0], 16)
+        offsets = sorted({each for offsets in lists.values() for each in offsets if 0 < origin + each < 1 << 32})
+        lines = subprocess.run(["addr2line", "-f", "-e", replay], capture_output=True, text=True, errors="replace",
+                               input="".join(f"{origin + each:x}\n" for each in offsets)).stdout.splitlines()
+        # By their ends, because a compiler's cache may have recorded another directory.
+        own = {f"/{path}".replace("//", "/").rpartition("../")[2]: str(path) for path in folder.rglob("*.[ch]")}
+        for offset, function, place in zip(offsets, lines[::2], lines[1::2]):
+            found = re.match(r"(.*):([1-9]\d*)", place)
+            path = found and next((own[end] for end in own if os.path.normpath(found[1]).endswith(end)), None)
+            if found and path:
+                frames[offset] = Frame(function, path, int(found[2]))
+    return {0: (), **{key: tuple(frames[each] for each in offsets if each in frames) for key, offsets in lists.items()}}
+
+
+def check_replay(original: Path, replayed: Path) -> None:
+    """The simulator's hash would also differ for padding that is not initialized, so the traces are compared."""
+    with original.open("rb") as first, replayed.open("rb") as second:
+        for line, again in zip(first, second):
+            if line.startswith(b"frame\t") or not line.endswith(b"\n"):
+                return
+            if line != again and again.endswith(b"\n"):
+                ms = int(line.split(b"\t")[1])
+                raise Trouble(f"The replay differs from the run at {ms / 1000:.3f} s. The program may depend on memory "
+                              "that is freed or not initialized, or on addresses. Try VARIANT=asan.")
+
+
+def record(program: Path, arguments: Sequence[str], trace: Path, windows: Sequence[Window],
+           **variables: int) -> Recording:
+    """`arguments` are the test, the seed and any rounds of the run that wrote `trace`."""
+    replay = build_replay(program)
+    output, replayed = replay.with_suffix(".records"), replay.with_suffix(".trace")
+    output.write_text("")
+    environment = {**os.environ, **{name: str(value) for name, value in variables.items()}, "CAIRN_RECORD": str(output),
+                   "CAIRN_RECORD_WINDOWS": " ".join(str(max(0, n)) for each in merge_windows(windows) for n in each)}
+    limits = f'ulimit -c 0; ulimit -S -t {REPLAY_CPU_LIMIT_S}; ulimit -f {OUTPUT_LIMIT_BLOCKS}; exec "$@"'
+    try:
+        subprocess.run(["sh", "-c", limits, "sh", str(replay), *arguments[:2], str(replayed), *arguments[2:]],
+                       env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
+                       timeout=10 * REPLAY_CPU_LIMIT_S)
+    except subprocess.TimeoutExpired as error:
+        raise Trouble("The replay is blocked.") from error
+    check_replay(trace, replayed)
+    records, lists = [], {}
+    for line in output.read_text(errors="replace").split("\n")[:-1]:
+        row = line.split("\t")
+        if row[0] == "=":
+            lists[int(row[1])] = [int(word) for word in row[2:]]
+        else:
+            records.append(Record._make([row[0], *map(int, row[1:9]), row[9]]))
+    return Recording(records, symbolize(replay, folder_of(program), lists), folder_of(program))
