@@ -240,9 +240,7 @@ class Connection:
         if not parameters:
             return self.run(sql, timeout_s)[-1]
         self.deadline = time.monotonic() + (timeout_s or self.timeout_s)
-        self.send(message(b"P", b"\0" + sql.encode() + b"\0" + struct.pack("!H", 0)) +
-                  bind("", "", parameters) + message(b"D", b"P\0") +
-                  message(b"E", b"\0" + struct.pack("!I", 0)) + message(b"S"))
+        self.send(extended_query(sql, parameters))
         return self._answers(timeout_s)[-1]
 
     def prepare(self, name, sql, timeout_s=None):
@@ -265,6 +263,11 @@ class Connection:
             assert other.recv(1) == b"", "a cancel request is not answered"
 
 
+def extended_query(sql, parameters):
+    return (message(b"P", b"\0" + sql.encode() + b"\0" + struct.pack("!H", 0)) + bind("", "", parameters) +
+            message(b"D", b"P\0") + message(b"E", b"\0" + struct.pack("!I", 0)) + message(b"S"))
+
+
 def bind(portal, statement, parameters):
     body = portal.encode() + b"\0" + statement.encode() + b"\0" + struct.pack("!HH", 0, len(parameters))
     for value in parameters:
@@ -280,17 +283,17 @@ def fields_of(body):
     return {part[:1].decode(): part[1:].decode(errors="replace") for part in body.split(b"\0") if part}
 
 
-def columns_of(body):
+def columns_of(body, decode=bytes.decode):
     names, oids, at = [], [], 2
     for _ in range(struct.unpack_from("!H", body)[0]):
         end = body.index(b"\0", at)
-        names.append(body[at:end].decode())
+        names.append(decode(body[at:end]))
         oids.append(struct.unpack_from("!I", body, end + 7)[0])
         at = end + 19
     return names, oids
 
 
-def row_of(body):
+def row_of(body, decode=bytes.decode):
     row, at = [], 2
     for _ in range(struct.unpack_from("!H", body)[0]):
         size = struct.unpack_from("!i", body, at)[0]
@@ -298,6 +301,6 @@ def row_of(body):
         if size < 0:
             row.append(None)
         else:
-            row.append(body[at:at + size].decode())
+            row.append(decode(body[at:at + size]))
             at += size
     return tuple(row)

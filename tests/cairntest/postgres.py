@@ -16,11 +16,11 @@ def program(name: str) -> str:
 
 
 class Postgres:
-    """Has the user and the database "cairn". The server refuses to run as root, and runs as "postgres" then."""
+    """Has a superuser and the database "cairn". The server refuses to run as root, and runs as "postgres" then."""
 
-    def __init__(self, *settings: str, directory: str = "") -> None:
+    def __init__(self, *settings: str, directory: str = "", superuser: str = "cairn", ctype: str = "C") -> None:
         """Each setting is name=value. fsync is off unless one turns it on. Data in `directory` is used again."""
-        self.directory = directory
+        self.directory, self.superuser, self.ctype = directory, superuser, ctype
         self.flags = [f"--{setting}" for setting in settings]
 
     def __enter__(self) -> "Postgres":
@@ -30,14 +30,15 @@ class Postgres:
         if user:
             shutil.chown(directory, user)
         if is_new:
-            code, text = run_program([program("initdb"), "-D", directory, "-U", "cairn", "-A", "trust", "--no-sync",
-                                      "--locale=C", "--encoding=UTF8"], 300, user=user, cwd=directory)
+            code, text = run_program([program("initdb"), "-D", directory, "-U", self.superuser, "-A", "trust",
+                                      "--no-sync", "--locale=C", f"--lc-ctype={self.ctype}", "--encoding=UTF8"],
+                                     300, user=user, cwd=directory)
             assert code == 0, text
         self.port = free_ports(1)
         self.process = spawn([program("postgres"), "-D", directory, "-k", directory, "-h", "127.0.0.1", "-F",
                               "-p", str(self.port), "-c", "timezone=UTC", *self.flags],
                              user=user, cwd=directory, stderr=subprocess.DEVNULL)
-        with until("PostgreSQL serves", lambda: pgwire.Connection(self.port, database="postgres")) as connection:
+        with until("PostgreSQL serves", lambda: self.connect(database="postgres")) as connection:
             if is_new:
                 connection.query("CREATE DATABASE cairn")
         return self
@@ -46,5 +47,5 @@ class Postgres:
         self.process.send_signal(signal.SIGINT if self.directory else signal.SIGQUIT)
         self.process.wait()
 
-    def connect(self, timeout_s: float = 30.0) -> pgwire.Connection:
-        return pgwire.Connection(self.port, timeout_s=timeout_s)
+    def connect(self, timeout_s: float = 30.0, database: str = "cairn") -> pgwire.Connection:
+        return pgwire.Connection(self.port, timeout_s=timeout_s, user=self.superuser, database=database)

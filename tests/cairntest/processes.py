@@ -134,12 +134,12 @@ def spawn(command, **options):
     return child
 
 
-def run_program(command, deadline_s=60.0, **options):
+def run_program(command, deadline_s=60.0, errors="replace", **options):
     """Runs to the end: (exit status, what it printed on both outputs)."""
     options.setdefault("stdin", subprocess.DEVNULL)
     done = subprocess.run([str(word) for word in command], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                           timeout=deadline_s * SLOW, **options)
-    return done.returncode, done.stdout.decode(errors="replace")
+    return done.returncode, done.stdout.decode(errors=errors)
 
 
 class Node:

@@ -1,7 +1,4 @@
-#!/usr/bin/env python3
 """Moves the leaderships of a running cluster around at random, some ten times a second.
-
-    tests/cairntest/stir.py PORT      until it is killed
 
 With CLUSTER_STIR=1 tests/cluster and tests/sql run beside it. With a small CAIRN_RANGE_SIZE as well, borders and
 leaders never come to rest.
@@ -10,8 +7,6 @@ import os
 import random
 import re
 import subprocess
-import sys
-import threading
 
 CAIRN = os.path.join(os.environ.get("BUILD", os.path.join(os.path.dirname(__file__), "..", "..", "build")), "cairn")
 NEWEST = 30  # most moves go to the youngest ranges: that is where a test is working
@@ -27,7 +22,3 @@ def stir(port, nodes, stopping):
         for among in [ranges] + 4 * [ranges[-NEWEST:]]:
             if among and not stopping.wait(0.05):
                 cairn("transfer", random.choice(among), random.randint(1, nodes))
-
-
-if __name__ == "__main__":
-    stir(int(sys.argv[1]), 3, threading.Event())

@@ -6,9 +6,10 @@ the notices, the tables and the session's state must be PostgreSQL's, and `cairn
 import random
 import re
 
+from answers import ask, contrast
 from cairntest import pgwire
 from cairntest.processes import CAIRN, run_program
-from seeded import ask, describe, main
+from seeded import main
 
 # The bodies of effect(x int). @gate is where a forced retry sets in.
 EFFECTS = {
@@ -227,8 +228,7 @@ class Effects:
     def difference(self, seed):
         case = Case(seed)
         theirs = case.play(self.postgres, self.postgres)[0] + ["intact"]
-        lines = [f"    Cairn:      {describe(ours)}\n    PostgreSQL: {describe(right)}"
-                 for ours, right in zip(self.answers(seed), theirs) if ours != right]
+        lines = [contrast(ours, right) for ours, right in zip(self.answers(seed), theirs) if ours != right]
         return "\n".join([str(case), *lines]) if lines else None
 
 

@@ -1,39 +1,33 @@
 #!/usr/bin/env tests/python
-"""Random queries, asked of Cairn and of PostgreSQL: prints the first that they answer differently, cut down.
-
-    fuzz.py --cairn=PORT --postgres=PORT [--queries=6000] [--seed=N] [--program=build/cairn]
+"""Random queries, asked of Cairn and of PostgreSQL. The first that they answer differently is cut down.
 
 The queries come from random_sql.py; some follow a write, in a transaction that is then rolled back. Rows are compared
-in any order. The queries are shared among nine settings: without indexes, with them, and while one is being built; each
-on one range, on tables that are cut between all rows, and on tables with hash shards. A query counts only if both
-servers have answered it."""
-import argparse
+in any order. Ten consecutive seeds share one of nine settings: without indexes, with them, and while one is being built;
+each on one range, on tables that are cut between all rows, and on tables with hash shards."""
 import itertools
 import random
 import re
 import select
-import subprocess
-import sys
-import time
 
+from answers import Answer, ask, contrast
 from cairntest import pgwire
+from cairntest.processes import CAIRN, run_program
 from generators.random_sql import INDEXES, TABLES, contents, statements, tables
+from seeded import main
 
 QUERIES_A_SEED = 100
+SETTINGS = list(itertools.product(("1 range", "cut", "hash shards"), ("without", "with", "building")))
 BOUNDARIES = set(") , ; SELECT FROM JOIN LEFT RIGHT FULL ON WHERE AND OR GROUP HAVING UNION INTERSECT EXCEPT RETURNING"
                  .split())  # where a stretch of a query may end
 TOO_SLOW = "57014"  # some random queries are, for both
 
 
-def ask(connection, query):
-    """Each statement's rows as a sorted list, or the SQLSTATE."""
-    try:
-        return [sorted(result.rows, key=repr) for result in connection.run(query)]
-    except pgwire.PgError as error:
-        return error.sqlstate
-    finally:
-        if query.startswith("BEGIN"):
-            connection.query("ROLLBACK")
+def try_out(connection, query):
+    """The answer. A write is rolled back."""
+    answer = ask(connection, query)
+    if query.startswith("BEGIN"):
+        connection.query("ROLLBACK")
+    return answer
 
 
 def smaller_ones(query):
@@ -64,16 +58,16 @@ def minimize(postgres, query, is_wrong):
             if smaller in tried or (writes and not smaller.startswith("BEGIN ;")):
                 continue
             tried.add(smaller)
-            expected = ask(postgres, smaller)
-            if isinstance(expected, list) and is_wrong(smaller, expected):
+            expected = try_out(postgres, smaller)
+            if isinstance(expected, Answer) and is_wrong(smaller, expected):
                 query = smaller
                 break
         else:
             return query
 
 
-def cut(options, cairn, indexed):
-    """A range for each row that there may be, and for every few entries of an index. Returns how many."""
+def cut(cairn, indexed):
+    """A range for each row that there may be, and for every few entries of an index."""
     keys = []
     for name in TABLES:
         table = (int(cairn.query(f"SELECT '{name}'::regclass::oid").value) - 16384) // 256  # sql_table_id
@@ -82,9 +76,8 @@ def cut(options, cairn, indexed):
         for index in range(len(INDEXES[name]) if indexed else 0):
             keys += [f"/{table}/{index + 2}/{entry}" for entry in pairs[::2]]
     for key in keys:
-        subprocess.run([options.program, "range", "split", key, f"--port={options.cairn}"], check=True,
-                       stdout=subprocess.DEVNULL)
-    return len(keys)
+        status, text = run_program([CAIRN, "range", "split", key, f"--port={cairn.port}"])
+        assert status == 0, text
 
 
 class Builder:
@@ -93,90 +86,78 @@ class Builder:
     def __init__(self, port):
         self.connection = pgwire.Connection(port)
         self.indexes = itertools.cycle([f"{name} {index}" for name in INDEXES for index in INDEXES[name]])
-        self.begun = 0
+        self.begun, self.busy = 0, False
 
     def keep_busy(self):
-        if self.begun and not select.select([self.connection.socket], [], [], 0)[0]:
+        if self.busy and not select.select([self.connection.socket], [], [], 0)[0]:
             return
         self.wait()
         self.connection.query(f"DROP INDEX IF EXISTS built{self.begun % 4}")
         statement = f"CREATE INDEX built{self.begun % 4} ON {next(self.indexes)}"
         self.connection.send(pgwire.message(b"Q", statement.encode() + b"\0"))
-        self.begun += 1
+        self.begun, self.busy = self.begun + 1, True
 
     def wait(self):
-        if self.begun:
+        if self.busy:
+            self.busy = False
             self.connection._answers(None)
 
 
-def report(cairn, postgres, made, query):
-    print(query + ";\nor, cut down:")
-    query = minimize(postgres, query, lambda smaller, expected: ask(cairn, smaller) not in (expected, TOO_SLOW))
-    print("\n".join(s + ";" for s in made + [query] if not s.startswith(("DROP", "DELETE"))))
-    print("PostgreSQL:", ask(postgres, query))
-    print("Cairn:     ", ask(cairn, query))
+class Queries:
+    def __init__(self, ports, postgres, counts):
+        self.counts, self.setting, self.schema = counts, None, []
+        self.cairn, self.admin, self.postgres = map(pgwire.Connection, (ports[0], ports[0], postgres))
+        self.builder = Builder(ports[0])
+        self.cairn.query("SET statement_timeout = '5s'")
+        # PostgreSQL 15 would plan joins for seconds, and with Memoize it gives some LATERAL joins another row's values.
+        self.postgres.query("SET statement_timeout = '5s'; SET join_collapse_limit = 1; SET from_collapse_limit = 1; "
+                            "SET enable_memoize = off")
 
-
-def compare(options, cairn, postgres, seeds, indexes, layout):
-    """One setting. Ends the program at the first difference."""
-    schema = list(tables(indexes == "with", " WITH (hash_shards = 5)" if layout == "hash shards" else ""))
-    admin, builder = pgwire.Connection(options.cairn), Builder(options.cairn)
-    admin.query(";".join(schema))
-    postgres.query(";".join(tables(False)))
-    if layout == "cut":
-        layout = f"{cut(options, admin, indexes == 'with')} ranges"
-    equal = refused = slow = 0
-    while equal < options.queries / 9:
-        rng = random.Random(seed := next(seeds))
+    def set_up(self, seed, rng):
+        """Creates the tables if the setting has changed, and fills them. Returns the statements that do so."""
+        layout, indexes = setting = SETTINGS[seed // 10 % len(SETTINGS)]
+        self.builder.wait()
+        if setting != self.setting:
+            self.setting = setting
+            self.schema = list(tables(indexes == "with", " WITH (hash_shards = 5)" if layout == "hash shards" else ""))
+            self.admin.query(";".join(self.schema))
+            self.postgres.query(";".join(tables(False)))
+            if layout == "cut":
+                cut(self.admin, indexes == "with")
         rows = list(contents(rng))
-        postgres.query(";".join(rows))
-        if equal > options.queries / 14:  # a planner that knows how small the tables are chooses other plans
-            rows.append("ANALYZE")
+        self.postgres.query(";".join(rows))
+        rows += ["ANALYZE"] * (seed % 10 > 5)  # a planner that knows how small the tables are chooses other plans
         for statement in rows:
-            admin.query(statement)
+            self.admin.query(statement)
+        return [statement for statement in self.schema + rows if not statement.startswith(("DROP", "DELETE"))]
+
+    def difference(self, seed):
+        rng = random.Random(seed)
+        made, building = self.set_up(seed, rng), self.setting[1] == "building"
         for _ in range(QUERIES_A_SEED):
-            query = statements(rng, may_write=indexes != "building")  # a new index would end the transaction
-            expected = ask(postgres, query)
-            if isinstance(expected, str):
-                refused += 1
+            query = statements(rng, may_write=not building)  # a new index would end the transaction
+            expected = try_out(self.postgres, query)
+            if expected.sqlstate:
+                self.counts["refused by PostgreSQL"] += 1
                 continue
-            if indexes == "building":
-                builder.keep_busy()
+            if building:
+                self.builder.keep_busy()
             try:
-                found = ask(cairn, query)
-            except pgwire.Lost as error:
-                sys.exit(f"{query};\nseed {seed}, {indexes} indexes, {layout}: the connection is lost: {error}")
-            equal += found == expected
+                found = try_out(self.cairn, query)
+            except pgwire.Lost:
+                print(f"{query};")
+                raise
+            self.counts["equal"] += found == expected
             if found == TOO_SLOW:
-                slow += 1
-                print(f"seed {seed}, too slow: {query};", flush=True)
-            if found not in (expected, TOO_SLOW) or slow > 10 + equal / 100:
-                report(cairn, postgres, schema + rows, query)
-                sys.exit(f"seed {seed}, {indexes} indexes, {layout}: {str(found)[:200]}")
-    builder.wait()
-    print(f"{indexes} indexes, {layout}: {equal} equal answers; {refused} refused by PostgreSQL, "
-          f"{slow} too slow in Cairn; {builder.begun} indexes built", flush=True)
+                self.counts["too slow"] += 1
+                if self.counts["too slow"] > 10 + self.counts["equal"] / 100:
+                    return f"{query};\nToo many queries time out."
+            elif found != expected:
+                small = minimize(self.postgres, query,
+                                 lambda smaller, right: try_out(self.cairn, smaller) not in (right, TOO_SLOW))
+                return (f"{query};\n{', indexes: '.join(self.setting)}; cut down:\n" + ";\n".join([*made, small]) +
+                        f";\n{contrast(try_out(self.cairn, small), try_out(self.postgres, small))}")
+        return None
 
 
-def main():
-    options = argparse.ArgumentParser(description=__doc__)
-    options.add_argument("--cairn", type=int, required=True)
-    options.add_argument("--postgres", type=int, required=True)
-    options.add_argument("--program", default="build/cairn")
-    options.add_argument("--queries", type=int, default=6000)
-    options.add_argument("--seed", type=int, default=int(time.time()))
-    options = options.parse_args()
-    cairn = pgwire.Connection(options.cairn)
-    postgres = pgwire.Connection(options.postgres, user="postgres", database="postgres")
-    for setting in ("statement_timeout = '5s'", "jit = off", "join_collapse_limit = 1", "from_collapse_limit = 1"):
-        postgres.query(f"SET {setting}")  # it would think about joins for seconds
-    postgres.query("SET enable_memoize = off")  # with it, PostgreSQL 15 gives some LATERAL joins the values of another row
-    cairn.query("SET statement_timeout = '5s'")
-    print(f"seeds from {options.seed} on", flush=True)
-    seeds = itertools.count(options.seed)
-    for layout, indexes in itertools.product(("1 range", "cut", "hash shards"), ("without", "with", "building")):
-        compare(options, cairn, postgres, seeds, indexes, layout)
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+main(Queries, sample=(), nodes=3, ctype="C.UTF-8")

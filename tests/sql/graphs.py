@@ -8,12 +8,10 @@ A step (see random_graphs.py) is SQL or one of these:
     \restore    Dumps Cairn's database with pg_dump, empties it and restores it.
 
 Where Cairn only warns that a DROP breaks a function or trigger, the statement is rolled back and counts as refused."""
-import subprocess
-
+from answers import Failure, ask, contrast, restore
 from cairntest import pgwire
-from cairntest.postgres import program
 from generators.random_graphs import OBJECTS, Graphs, named, parts
-from seeded import EMPTY, Failure, ask, contrast, main, shorten
+from seeded import EMPTY, main, shorten
 
 DEPENDENTS_EXIST = "2BP01"
 
@@ -47,15 +45,6 @@ class Player:
             self.connection.run("ROLLBACK")
         return [(answers,)]
 
-    def restore(self):
-        url = f"--dbname=postgresql://cairn@127.0.0.1:{self.port}/cairn"
-        done = subprocess.run([program("pg_dump"), url], capture_output=True, timeout=300)
-        if done.returncode == 0 and not done.stderr:
-            self.empty()
-            done = subprocess.run([program("psql"), url, "-Xq", "-v", "ON_ERROR_STOP=1"], input=done.stdout,
-                                  capture_output=True, timeout=300)
-        return done.stderr.decode()
-
     def change(self, statement):
         if "DROP" not in statement:
             return ask(self.connection, statement)
@@ -67,7 +56,7 @@ class Player:
 
     def play(self, step):
         commands = {"\\objects": lambda: [(self.objects(),)], "\\answers": self.answers,
-                    "\\restore": self.restore if self.restores else str}
+                    "\\restore": lambda: restore(self.port, self.empty)[1] if self.restores else ""}
         self.log.append((step, commands[step]() if step in commands else self.change(step)))
         return self.log[-1][1]
 

@@ -10,15 +10,14 @@ A statement that Cairn refuses as unsupported (0A000) is made to fail on Postgre
 import collections
 import json
 import re
-import subprocess
 
+from answers import Failure, ask, contrast, describe, restore
 from cairntest import pgwire
-from cairntest.postgres import program
 from generators.random_history import CATALOGS, COLUMNS, Generator
 from generators.random_migrations import BitStrings, Migrations
 from generators.random_routines import Routines
 from generators.random_schemas import Schemas
-from seeded import EMPTY, Failure, ask, contrast, describe, main, shorten
+from seeded import EMPTY, main, shorten
 
 UNSUPPORTED = "0A000"
 PUBLIC = "(SELECT oid FROM pg_namespace WHERE nspname = 'public')"  # a restore gives it another OID
@@ -138,7 +137,8 @@ class Player:
         if step.startswith(("\\feed", "\\restore")) and self.connection.status != "I":
             answer = "not in a transaction block"
         elif step == "\\restore":
-            answer = self.restore()
+            status, messages = restore(self.port, lambda: self.connection.run(EMPTY))
+            answer = messages if status else []
         elif step.startswith("\\feed"):
             answer = self.copy_of(step.split()[1])
         else:
@@ -146,15 +146,6 @@ class Player:
         answer = Failure(blur(step, answer), answer.message) if isinstance(answer, Failure) else answer
         self.log.append((step, answer))
         return answer
-
-    def restore(self):
-        url = f"--dbname=postgresql://cairn@127.0.0.1:{self.port}/cairn"
-        done = subprocess.run([program("pg_dump"), url], capture_output=True, timeout=300)
-        if done.returncode == 0:
-            self.connection.run(EMPTY)
-            done = subprocess.run([program("psql"), url, "-Xq", "-v", "ON_ERROR_STOP=1", "-v", "VERBOSITY=sqlstate"],
-                                  input=done.stdout, capture_output=True, timeout=300)
-        return done.stderr.decode() if done.returncode else []
 
     def copy_of(self, table):
         try:

@@ -19,9 +19,10 @@ import random
 import sys
 import time
 
+from answers import ask, contrast, describe
 from cairntest import pgwire
 from generators import migration_writers
-from seeded import EMPTY, ask, contrast, describe, main, shorten
+from seeded import EMPTY, main, shorten
 
 CONTENTS = "SELECT * FROM parent; SELECT * FROM child"
 RETRY = ("40001", "40P01")

@@ -22,11 +22,12 @@ import sys
 import time
 from typing import NamedTuple
 
+from answers import contrast
 from cairntest.postgres import Postgres
 from cairntest.processes import ROOT
 from generators.mutator import Mutator
 from script_reader import RECONNECT, read, statements
-from side_by_side import Differences, Fault, Pair, contrast, controls_transaction
+from side_by_side import Differences, Fault, Pair, controls_transaction
 
 SAMPLE = {"outer_aggregates": 0, "extremes": 2, "upserts": 1}  # script and seed
 TIMEOUT = "2s"  # a mutant may well run for ever
@@ -72,10 +73,10 @@ class Campaign:
         ours, theirs = pair.run(*step)
         self.counts["statements"] += 1
         self.counts["without an error"] += not ours.sqlstate
-        if step.keep or ours.sqlstate or not theirs or UNDETERMINED.search(step.text):
+        if step.keep or ours.sqlstate or theirs is None or UNDETERMINED.search(step.text):
             return ""
         self.counts["refused by PostgreSQL only" if theirs.sqlstate else "compared"] += 1
-        difference = contrast(step.text, ours, theirs) if not theirs.sqlstate or self.options.accepted else ""
+        difference = contrast(ours, theirs, step.text) if not theirs.sqlstate or self.options.accepted else ""
         return "" if self.differences.allow("mutations", step.text, difference) else difference
 
     def play(self, steps: list[Step], compare: bool, repeat: str) -> list[Step]:
@@ -99,8 +100,8 @@ class Campaign:
                     found.append((step, difference))
                 elif step.keep:
                     ours, theirs = pair.run(*step)
-                    if theirs and not ours.sqlstate and contrast(step.text, ours,
-                                                                 theirs) and not UNDETERMINED.search(step.text):
+                    if (theirs is not None and not ours.sqlstate and contrast(ours, theirs, step.text)
+                            and not UNDETERMINED.search(step.text)):
                         return
                     while found:
                         self.report(repeat, *found.pop(0))

@@ -4,8 +4,9 @@ order, as on PostgreSQL. The data has ties, NULLs, few distinct values, and colu
 import random
 import re
 
+from answers import Failure, ask, contrast
 from cairntest import pgwire
-from seeded import EMPTY, Failure, describe, main
+from seeded import EMPTY, main
 
 STEPS = 100
 INDEXES = ["t (near)", "t (near DESC NULLS LAST)", "t (few)", "t (few, near)", "t (ref)", "t (ref, near DESC)",
@@ -134,13 +135,6 @@ class Generator:
             yield from [make()] if make else self.write()
 
 
-def ask(connection, statement):
-    try:
-        return [(result.tag, result.rows) for result in connection.run(statement)]
-    except pgwire.PgError as error:
-        return Failure(error.sqlstate, error.message)
-
-
 class Plans:
     def __init__(self, ports, postgres, counts):
         self.ports, self.postgres, self.counts = ports, postgres, counts
@@ -155,12 +149,13 @@ class Plans:
         with pgwire.Connection(self.ports[seed % len(self.ports)], timeout_s=120) as cairn:
             cairn.run(EMPTY)
             for statement in Generator(seed).steps():
-                yield statement, ask(cairn, statement)
+                yield statement, ask(cairn, statement, ordered=True)
                 if "WHERE" in statement and not statement.startswith("CREATE"):
                     self.count_plan(cairn, statement)
 
     def answers(self, seed):
-        answers = [answer for _, answer in self.play(seed)]
+        answers = [answer if isinstance(answer, Failure) else [(result.tag, result.rows) for result in answer]
+                   for _, answer in self.play(seed)]
         assert seed != SAMPLE[-1] or all(self.counts[name] for name in PLANS), f"a plan is missing: {self.counts}"
         return answers
 
@@ -168,10 +163,8 @@ class Plans:
         with pgwire.Connection(self.postgres, timeout_s=120) as postgres:
             postgres.run(EMPTY)
             for statement, ours in self.play(seed):
-                theirs = ask(postgres, statement)
-                if ours != theirs:
-                    return (f"  {statement}\n    Cairn:      {describe(ours):.400}\n"
-                            f"    PostgreSQL: {describe(theirs):.400}")
+                if difference := contrast(ours, ask(postgres, statement, ordered=True)):
+                    return f"  {statement}\n  {difference}"
         return None
 
 

@@ -12,7 +12,7 @@ import random
 import re
 import sys
 
-from cairntest import pgwire
+from answers import ask, contrast
 from cairntest.postgres import Postgres
 from cairntest.processes import ROOT
 from side_by_side import Pair
@@ -82,13 +82,6 @@ def cases(rng, prose):
     yield "similarity", "SELECT similarity($1, $2)", (joined(rng, PIECES), joined(rng, PIECES))
 
 
-def ask(session, statement, parameters):
-    try:
-        return session.query(statement, *map(str, parameters)).rows
-    except pgwire.PgError as error:
-        return error.sqlstate
-
-
 def paragraphs(paths):
     for path in paths:
         with open(path, encoding="utf-8", errors="ignore") as file:
@@ -110,11 +103,11 @@ def main():
             session.query("CREATE EXTENSION pg_trgm")
         for turn in range(options.rounds):
             for name, statement, parameters in cases(rng, prose[turn % len(prose)]):
-                ours, theirs = (ask(session, statement, parameters) for session in pair.sessions)
+                ours, theirs = (ask(session, statement, *parameters) for session in pair.sessions)
                 passed += ours == theirs
                 failures[name] += ours != theirs
                 if ours != theirs and failures[name] <= SHOWN_MAX:
-                    print(f"{name}: {parameters!r}\n    Cairn:      {ours!r}\n    PostgreSQL: {theirs!r}")
+                    print(f"{name}: {parameters!r}: {contrast(ours, theirs)}")
     print("".join(f"{name}: {count} differ\n" for name, count in failures.items() if count), end="")
     print(f"{passed} passed, {failures.total()} failed")
     sys.exit(failures.total() > 0)

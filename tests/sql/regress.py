@@ -13,11 +13,12 @@ import re
 import subprocess
 import sys
 
+from answers import contrast
 from cairntest import check
 from cairntest.postgres import Postgres
 from cairntest.processes import ROOT
 from script_reader import COPY_FILE, RECONNECT, Statement, read, statements
-from side_by_side import Differences, Fault, Pair, contrast
+from side_by_side import Differences, Fault, Pair
 
 
 def find_scripts() -> str:
@@ -48,15 +49,15 @@ class Run:
         except Fault as fault:
             return "failed", str(fault)
         if ours.sqlstate:
-            show = self.options.refusals and theirs and not theirs.sqlstate
+            show = self.options.refusals and theirs is not None and not theirs.sqlstate
             return "refused", f"refused: {ours.sqlstate} {ours.message}" if show else ""
         if copy and copy[2].lower() == "to":
             self.written[copy[3]] = "".join(row[0] or "" for row in ours.rows)
         if statement.prefix is not None and len(ours.rows) == 1:
-            variables.update((statement.prefix + name, value or "") for (name, _),
-                             value in zip(ours.columns, ours.rows[0]))
-        assert theirs
-        difference = contrast(text, ours, theirs)
+            variables.update((statement.prefix + name, value or "")
+                             for name, value in zip(ours[0].columns, ours.rows[0]))
+        assert theirs is not None
+        difference = contrast(ours, theirs, text)
         if difference and self.differences.allow(script, text, difference):
             return "differ as documented", f"documented: {difference}" if self.options.documented else ""
         return ("failed" if difference else "agree"), difference

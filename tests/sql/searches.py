@@ -6,8 +6,9 @@ because its own indexes are not the standard."""
 import json
 import random
 
+from answers import ask, contrast
 from cairntest import pgwire
-from seeded import EMPTY, ask, contrast, main
+from seeded import EMPTY, main
 
 LONG = "x" * 140  # terms are cut after 128 bytes
 WORDS = ["flint", "flinty", "slate", "slab", "stone", "grey", "a", "fl", "marl", LONG + "a", LONG + "b", LONG[:128]]
@@ -143,11 +144,7 @@ class Generator:
 
 
 def run(connection, table, statement, parameters):
-    statement = statement.replace("@table", table)
-    if not parameters:
-        return ask(connection, statement)
-    return [(result.tag, result.columns, result.oids, sorted(result.rows, key=repr))
-            for result in [connection.query(statement, *parameters)]]
+    return ask(connection, statement.replace("@table", table), *parameters)
 
 
 class Searches:

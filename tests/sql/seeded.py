@@ -11,49 +11,10 @@ import random
 import sys
 import time
 
-from cairntest import pgwire
 from cairntest.postgres import Postgres
 from cairntest.processes import Cluster
 
 EMPTY = "DROP SCHEMA public CASCADE; CREATE SCHEMA public"
-
-
-def answer_of(results):
-    """Command tags, column names, built-in column types, and rows in a fixed order."""
-    return [(result.tag, result.columns, [oid for oid in result.oids if oid < 16384], sorted(result.rows, key=repr))
-            for result in results]
-
-
-class Failure(str):
-    """An SQLSTATE. The message takes no part in comparisons."""
-
-    def __new__(cls, sqlstate, message):
-        failure = super().__new__(cls, sqlstate)
-        failure.message = message
-        return failure
-
-
-def describe(answer):
-    return f"{answer} {answer.message}" if isinstance(answer, Failure) else str(answer)
-
-
-def ask(connection, statement):
-    """The answer, or a Failure."""
-    try:
-        return answer_of(connection.run(statement))
-    except pgwire.PgError as error:
-        return Failure(error.sqlstate, error.message)
-
-
-def contrast(ours, theirs):
-    """Two answers as text, without the rows that they share."""
-    def rows(answer):
-        return [] if isinstance(answer, str) else [row for result in answer for row in result[-1]]
-
-    def show(answer, other):
-        return [row for row in rows(answer) if row not in rows(other)] or describe(answer)
-
-    return f"    Cairn:      {show(ours, theirs)}\n    PostgreSQL: {show(theirs, ours)}"
 
 
 def shorten(steps, still_differs):
@@ -104,8 +65,9 @@ def compare(campaign, seeds, most, minutes=None):
     return differences == 0
 
 
-def main(campaign_class, sample, nodes=1):
-    """campaign_class(Cairn's ports, PostgreSQL's port, counts) has answers(seed) and difference(seed)."""
+def main(campaign_class, sample, nodes=1, ctype="C"):
+    """campaign_class(Cairn's ports, PostgreSQL's port, counts) has answers(seed) and difference(seed).
+    A campaign without a sample always compares with PostgreSQL, and needs no `answers`."""
     parser = argparse.ArgumentParser(formatter_class=argparse.RawDescriptionHelpFormatter,
                                      description=sys.modules["__main__"].__doc__, epilog=__doc__)
     parser.add_argument("--seed", type=int, help="the first seed (default: a random one)")
@@ -117,10 +79,10 @@ def main(campaign_class, sample, nodes=1):
     parser.add_argument("--record", action="store_true", help="compare the sample, and write its digests")
     options = parser.parse_args()
     path = sys.argv[0].removesuffix(".py") + ".digests"
-    live = options.record or options.seed is not None or options.seeds is not None
+    live = not sample or options.record or options.seed is not None or options.seeds is not None
     flags = [] if options.level is None else [f"--max-feature-level={options.level}"]
     with Cluster(nodes=options.nodes, flags=flags) as cluster, \
-            Postgres("deadlock_timeout=20ms", "jit=off") if live else contextlib.nullcontext() as postgres:
+            Postgres("deadlock_timeout=20ms", "jit=off", ctype=ctype) if live else contextlib.nullcontext() as postgres:
         campaign = campaign_class([node.port for node in cluster.nodes], live and postgres.port, collections.Counter())
         if not live:
             passed = check_sample(campaign, path)
