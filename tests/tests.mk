@@ -52,68 +52,50 @@ test_dirs      := $(notdir $(patsubst %/,%,$(wildcard tests/*/)))
 picked_dirs    := $(if $(CH),$(filter $(CH) $(CH)-%,$(test_dirs)),$(test_dirs))
 picked_suites  := $(filter $(foreach d,$(picked_dirs) $(picked_dirs:%=%/reference) $(picked_dirs:%=%/model),$(patsubst %,$(B)/tests/$(d)/%,$(if $(SUITE),$(SUITE) test_$(SUITE),%))),$(SUITE_BINS))
 tested_dirs    := $(if $(SUITE),$(sort $(foreach s,$(picked_suites:$(B)/tests/%=%),$(firstword $(subst /, ,$(s))))),$(picked_dirs))
-# Unless CH= asks for them, these are left to `make check`, and so are the transcripts of the lessons
-# and the process tests that are marked as slow.
-TOOL_DIRS      := build exam films install mutate project tour
-CHECK_DIRS     := deploy exercises site $(TOOL_DIRS)
-picked_scripts := $(if $(SUITE),,$(wildcard $(patsubst %,tests/%/run,$(filter-out $(SKIP) $(if $(CH),,$(CHECK_DIRS)),$(picked_dirs)))))
-tested_programs := $(if $(filter lessons,$(tested_dirs)),$(SUITE_BINS)) $(sort $(foreach d,$(tested_dirs),$(filter $(UPTO.$(d):%=$(B)/%/node),$(NODE_BINS)))) $(if $(filter-out $(CHAPTERS) lib harness build lint exam exercises films mutate project site,$(tested_dirs)),programs)
 
-# What only these scripts need. Where it cannot be installed they say so.
-picked_deps    := $(wildcard $(picked_scripts:%/run=%/deps))
-install_picked  = $(if $(picked_deps),-@$(INSTALL_DEPS) $(picked_deps))
+# The files tests/*/jobs say which scripts run when (tests/harness/jobs.py).
+# $(call job_files,folders) are those files; $(call job_dirs,files,tiers,condition) the folders that have such a job.
+job_files = $(wildcard $(patsubst %,tests/%/jobs,$(filter-out $(SKIP),$(1))))
+job_dirs  = $(sort $(if $(1),$(shell awk 'index(" $(2) ", " " $$1 " ") $(3) { print FILENAME }' $(1) | cut -d/ -f2)))
+# $(call install_for,folders,tiers). Where a package cannot be installed, the scripts say so.
+deps_of     = $(wildcard $(foreach d,$(1),tests/$(d)/deps $(2:%=tests/$(d)/%-deps)))
+install_for = $(if $(deps_of),-@$(INSTALL_DEPS) $(deps_of))
+CHECK_PARTS = $(filter-out test soak tool,$(sort $(shell awk '/^[a-z]/ { print $$1 }' /dev/null $(wildcard tests/*/jobs))))
+
+picked_jobs     := $(if $(SUITE),,$(call job_files,$(picked_dirs)))
+bare_dirs       := lib $(if $(CH),$(call job_dirs,$(picked_jobs),$(CHECK_PARTS),&& /@bare/))
+tested_programs := $(if $(filter lessons,$(tested_dirs)),$(SUITE_BINS)) $(sort $(foreach d,$(tested_dirs),$(filter $(UPTO.$(d):%=$(B)/%/node),$(NODE_BINS)))) $(if $(filter-out $(CHAPTERS) $(bare_dirs),$(tested_dirs)),programs)
 
 ## test | make test | run the unit, simulation, cluster and SQL tests and the quick page checks (SKIP="cluster sql")
 ## test | make test CH=04 | run the tests of one chapter, or of another folder of tests/ such as lib, sim, sql or cluster
 ## test | make test SUITE=log | run one suite, tests/*/test_log.c
-QUICK.lessons := --still
-QUICK.cluster := --quick
-QUICK.releases := --quick
-test_scripts := $(foreach s,$(picked_scripts),"$(strip $(s) $(if $(CH),,$(QUICK.$(s:tests/%/run=%))))")
 # Limits on time only end a test that hangs, so a busy machine must not reach them.
-RUN_TESTS = CC="$(CC)" CAIRN_TEST_LIMIT=$${CAIRN_TEST_LIMIT:-120000} python3 tests/harness/run_suites.py --build=$(B)
+RUN_TESTS = CC="$(CC)" CAIRN_TEST_LIMIT=$${CAIRN_TEST_LIMIT:-120000} python3 tests/harness/run_suites.py --build=$(B) $(if $(LIST),--list)
 test: $(picked_suites) $(tested_programs)
-	$(install_picked)
-	@$(RUN_TESTS) $(if $(SUITE)$(filter $(CH) $(CH)-%,$(CHAPTERS)),,--progress) $(if $(CH)$(SUITE)$(V),,--brief) $(picked_suites) --scripts $(test_scripts)
+	$(call install_for,$(call job_dirs,$(picked_jobs),test $(if $(CH),$(CHECK_PARTS))))
+	@$(RUN_TESTS) $(if $(SUITE)$(filter $(CH) $(CH)-%,$(CHAPTERS)),,--progress) $(if $(CH)$(SUITE)$(V),,--brief) $(if $(CH),--whole) $(picked_suites) $(picked_jobs)
 
-# The parts of `make check`. Each runs even if an earlier one has failed.
-CHECK.lint        := tests/lint/lint.py tests/lint/selftest
-CHECK.processes   := $(patsubst %,"% --slow",$(wildcard tests/cluster/run))
-CHECK.tools       := $(wildcard $(TOOL_DIRS:%=tests/%/run))
-CHECK.portability := tests/build/portability
-CHECK.sanitizers  := "tests/harness/sanitize $(SAMPLE)"
-CHECK.transcripts := tests/lessons/run
-CHECK.proofs      := "tests/exercises/run PROOFS=$(PROOFS) SAMPLE=$(SAMPLE)"
-CHECK.mutants     := "tests/exercises/mutants MUTANTS=$(MUTANTS) SAMPLE=$(SAMPLE)"
-CHECK.walkthrough := tests/project/walkthrough tests/project/challenges tests/project/classroom
-CHECK.tour        := "tests/tour/tour.py --check"
-CHECK.deploy      := tests/deploy/run
-CHECK.site        := tests/site/run
-CHECK.diagrams    := tests/diagrams/draw
-CHECK_PARTS       := lint processes tools portability sanitizers transcripts proofs mutants walkthrough tour deploy diagrams site
-LINT_ENV           = CC="$(CC)" CPPFLAGS="$(call upto,PKG_CFLAGS,$(TOP)) $(PKG_CFLAGS.tests)"
-check_parts        = $(or $(PART),$(CHECK_PARTS))
-check_deps         = $(wildcard $(if $(filter portability,$(check_parts)),tests/build/portability-deps) $(if $(filter deploy,$(check_parts)),tests/deploy/deps) $(if $(filter deploy processes tools sanitizers,$(check_parts)),tests/cluster/deps))
-check_scripts      = $(foreach p,$(check_parts),$(if $(filter $(p),$(CHECK_PARTS)),$(CHECK.$(p)),$(error PART is one or more of: $(CHECK_PARTS))))
+LINT_ENV    = CC="$(CC)" CPPFLAGS="$(call upto,PKG_CFLAGS,$(TOP)) $(PKG_CFLAGS.tests)"
+all_jobs    = $(wildcard tests/*/jobs)
+check_parts = $(if $(filter-out $(CHECK_PARTS),$(PART)),$(error PART is one or more of: $(CHECK_PARTS)),$(filter-out $(SKIP),$(or $(PART),$(CHECK_PARTS))))
 
-## test | make check | run the slower checks (PART=lint, processes, tools, portability, sanitizers, transcripts, proofs, mutants, walkthrough, tour, deploy, diagrams or site; PROOFS=all, MUTANTS=all, SAMPLE=7)
-check: $(if $(filter processes tools transcripts proofs tour,$(check_parts)),all,headers) $(if $(filter deploy,$(check_parts)),$(FINAL_BINS))
-	@$(INSTALL_DEPS) tests/lint/deps tests/lessons/deps diagrams/deps
-	$(if $(check_deps),-@$(INSTALL_DEPS) $(check_deps))
-	@$(LINT_ENV) CAIRN_SCRIPT_LIMIT=$${CAIRN_SCRIPT_LIMIT:-14400} $(RUN_TESTS) --progress --scripts $(check_scripts)
+## test | make check | run the slower checks (PART=lint: one of those in tests/README.md; SKIP=fuzzing; PROOFS=3, MUTANTS=all, SAMPLE=7, SINCE=commit)
+# Each part runs even if an earlier one has failed.
+check: $(if $(filter check,$(MAKECMDGOALS)),$(if $(call job_dirs,$(all_jobs),$(check_parts),&& !/@bare/),all,headers))
+	-@$(INSTALL_DEPS) $(wildcard diagrams/deps tests/cluster/deps)
+	$(call install_for,$(call job_dirs,$(all_jobs),$(check_parts)),$(check_parts))
+	@$(LINT_ENV) CAIRN_SCRIPT_LIMIT=$${CAIRN_SCRIPT_LIMIT:-14400} $(RUN_TESTS) --progress --tiers="$(check_parts)" $(all_jobs)
 
 ## test | make verdicts | check only transcripts and step proofs; a pass is cached until its files change
 verdicts:
 	@$(MAKE) check PART="proofs transcripts"
 
 ## test | make soak | run the long campaigns, which take hours (CH=sim: those of one folder; MINUTES=60: sized to fit)
-# The files tests/*/soak name the campaigns, and tests/*/soak-deps what only they need.
-soak: picked_deps += $(wildcard $(picked_dirs:%=tests/%/deps) $(picked_dirs:%=tests/%/soak-deps)) \
-                     $(if $(filter site,$(picked_dirs)),exercises/tool/deps final/live/deps)
 soak: $(picked_suites) $(tested_programs)
-	$(install_picked)
-	@CC="$(CC)" CAIRN_TEST_LIMIT=$${CAIRN_TEST_LIMIT:-14400000} CAIRN_SUITE_LIMIT=28800 CAIRN_SCRIPT_LIMIT=28800 \
-	python3 tests/harness/run_suites.py --build=$(B) --progress $(if $(MINUTES),--minutes=$(MINUTES)) --soak $(wildcard $(patsubst %,tests/%/soak,$(filter-out $(SKIP),$(picked_dirs))))
+	$(call install_for,$(call job_dirs,$(call job_files,$(picked_dirs)),soak),soak)
+	$(if $(filter tests/site/jobs,$(picked_jobs)),-@$(INSTALL_DEPS) exercises/tool/deps final/live/deps)
+	@CAIRN_TEST_LIMIT=$${CAIRN_TEST_LIMIT:-14400000}; CAIRN_SUITE_LIMIT=28800 CAIRN_SCRIPT_LIMIT=28800 \
+	$(RUN_TESTS) --progress $(if $(MINUTES),--minutes=$(MINUTES)) --tiers=soak $(call job_files,$(picked_dirs))
 
 ## test | make asan | run the tests under AddressSanitizer and UBSan
 ## test | make tsan | run the tests under ThreadSanitizer
@@ -134,10 +116,10 @@ coverage:
 	CAIRN_TEST_LIMIT=60000 $(MAKE) test VARIANT=cov SKIP="$(SKIP) build exam exercises films install lessons mutate"; status=$$?; \
 	python3 tests/lint/coverage.py build/cov && exit $$status
 
-## test | make lint | check format, layers, names and headers; run clang-tidy, flake8 and mypy on new files (LINT_TIDY=0: no clang-tidy)
-lint: $(foreach l,$(LAYERS),$(GEN_H.$(l))) $(B)/compile_commands.json
+## test | make lint | check format, layers, names and headers; run clang-tidy, flake8 and mypy on new files (SINCE=commit: only on those that have changed; LINT_TIDY=0: no clang-tidy)
+lint: $(foreach l,$(LAYERS),$(GEN_H.$(l))) $(B)/compile_commands.json $(OBJ.14-sql)
 	@$(INSTALL_DEPS) tests/lint/deps
-	@$(LINT_ENV) python3 tests/lint/lint.py
+	@$(LINT_ENV) BUILD=$(B) python3 tests/lint/lint.py $(if $(SINCE),SINCE=$(SINCE))
 
 ## test | make format | run clang-format and wrap long comments (FILES="a.c b.h": only those)
 FILES ?= $(wildcard lib/*.[ch] $(PROJECT)/host/*.[ch] $(PROJECT)/grader/*.[ch] $(PROJECT)/paxos/*.[ch] $(PROJECT)/reference/*/*.[ch] chapters/*/*.[ch] chapters/*/*/*.[ch] chapters/*/extras/*/*.[ch] final/*/*.[ch] final/*/*/*.[ch] tests/*/*.[ch] tests/*/reference/*.[ch] tests/*/model/*.[ch])

@@ -28,6 +28,14 @@ def slow(function):
     return test(function)
 
 
+def soak(variable):
+    """Registers a test that runs only if this environment variable is set, as a line of tests/*/jobs does."""
+    def register(function):
+        function.needs = variable
+        return test(function)
+    return register
+
+
 def say(text):
     print(f"  {text}", flush=True)
 
@@ -145,32 +153,52 @@ def run(tests, after=lambda index, is_last: None):
 
 
 def arguments():
-    """The words of the command line that are no options."""
-    return [word for word in sys.argv[1:] if not word.startswith("-")]
+    """The words of the command line that are neither options nor settings."""
+    return [word for word in sys.argv[1:] if not word.startswith("-") and "=" not in word]
 
 
-def is_picked(function):
-    part, words = function.__module__.removeprefix("test_"), arguments()
-    if ("--quick" if getattr(function, "is_slow", False) else "--slow") in sys.argv:
+def values_of(option):
+    return [word.removeprefix(option) for word in sys.argv if word.startswith(option)]
+
+
+def part_of(function):
+    return function.__module__.removeprefix("test_")
+
+
+def is_asked_for(function):
+    part, words = part_of(function), arguments()
+    if part in values_of("--skip=") or part not in (values_of("--part=") or [part]):
         return False
-    if any(word.startswith("--part=") for word in sys.argv) and f"--part={part}" not in sys.argv:
+    if "--slow" in sys.argv and not hasattr(function, "is_slow"):
         return False
     return not words or any(word == part or word in function.__name__ for word in words)
+
+
+def what_it_needs(function):
+    """What the test lacks to be part of this run, or None."""
+    if hasattr(function, "needs") and not os.environ.get(function.needs):
+        return function.needs
+    return "make check" if hasattr(function, "is_slow") and "--quick" in sys.argv else None
 
 
 def main():
     """Runs the registered tests: all, or those that the command line picks by a part or by any piece of a name.
 
-    --quick leaves out the slow tests, and --slow the others. For run_suites.py, --parts prints the parts that have
-    picked tests, and --part=NAME, which may be repeated, picks only from that one."""
-    picked = rotated(list(filter(is_picked, _tests)))
+    --quick leaves out the slow tests, and --slow the others. --part=NAME picks only from that part, and --skip=NAME
+    from the others; both may be repeated. For run_suites.py, --parts prints the parts that have picked tests."""
+    asked = list(filter(is_asked_for, _tests))
+    picked = rotated([function for function in asked if not what_it_needs(function)])
+    needs = list(filter(None, map(what_it_needs, asked)))
     if "--parts" in sys.argv:
-        print(*dict.fromkeys(function.__module__.removeprefix("test_") for function in picked))
+        print(*dict.fromkeys(map(part_of, picked)))
+    if needs and not (picked and values_of("--part=")):  # the run that listed the parts has counted them
+        print(f"left: {len(needs)} tests need {', '.join(sorted(set(needs)))}")
+    if "--parts" in sys.argv:
         sys.exit(0)
 
     def finish_part(index, is_last):
         module = picked[index].__module__
         if is_last or picked[index + 1].__module__ != module:
-            getattr(sys.modules[module], "finish", lambda: None)()
+            getattr(sys.modules.get(module), "finish", lambda: None)()
 
     run([(function.__name__, function) for function in picked], finish_part)

@@ -17,7 +17,7 @@ import urllib.request
 from pathlib import Path
 
 from cairntest import pgwire
-from cairntest.check import equal, skip, test, within
+from cairntest.check import equal, skip, soak, within
 from cairntest.ports import free_ports
 from cairntest.postgres import Postgres
 from cairntest.processes import ROOT, Cluster, run_program, spawn, temporary_directory, until
@@ -96,6 +96,7 @@ def request(port, path, body=None, **headers):
         return json.loads(response.read() or "null")
 
 
+@soak("CLUSTER_PROGRAMS")
 def mediawiki_installs_edits_and_searches():
     for package in ("php-cli", "php-pgsql", "php-mbstring", "php-xml", "php-intl"):
         install(f"file:/usr/share/doc/{package}", package)
@@ -153,6 +154,7 @@ print("the sum is", squares())
 """
 
 
+@soak("CLUSTER_PROGRAMS")
 def prefect_runs_a_flow():
     programs, home, port = f"{ROOT}/build/prefect/bin", temporary_directory(), free_ports(1)
     if not os.path.isdir(programs):
@@ -177,6 +179,7 @@ def prefect_runs_a_flow():
             equal([], re.findall(r"asyncpg\.exceptions\..*", log.read_text()))
 
 
+@soak("CLUSTER_PROGRAMS")
 def unleash_migrates_and_serves_a_flag():
     home, port = f"{ROOT}/build/{UNLEASH}", free_ports(1)
     admin, client = "*:*.admin", "default:development.client"
@@ -206,6 +209,7 @@ def unleash_migrates_and_serves_a_flag():
             equal([("door", True)], flags())
 
 
+@soak("CLUSTER_PROGRAMS")
 def powerdns_proves_that_a_name_is_missing():
     install("tool:dig", "bind9-dnsutils")
     files, home, port = unpack("pdns-server", "pdns-backend-pgsql"), temporary_directory(), free_ports(1)
@@ -235,10 +239,3 @@ def powerdns_proves_that_a_name_is_missing():
             within(dig("mike.trail.test"), "IN A 192.0.2.1", "IN RRSIG A")
             within(dig("delta.trail.test"), "NXDOMAIN", "alpha.trail.test. 3600 IN NSEC mike.trail.test.", "RRSIG NSEC")
             within(dig("zz.trail.test"), "NXDOMAIN", "zulu.trail.test. 3600 IN NSEC trail.test.")
-
-
-if os.environ.get("CLUSTER_PROGRAMS") == "1":
-    test(mediawiki_installs_edits_and_searches)
-    test(prefect_runs_a_flow)
-    test(unleash_migrates_and_serves_a_flag)
-    test(powerdns_proves_that_a_name_is_missing)

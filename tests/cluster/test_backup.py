@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from cairntest import pgwire
-from cairntest.check import equal, fails, leave_to_soak, say, skip, test, within
+from cairntest.check import equal, fails, say, skip, slow, test, within
 from cairntest.postgres import program
 from cairntest.processes import BUILD, CAIRN, ROOT, Cluster, mount_small, run_program, spawn, temporary_directory, until
 from cairntest.secure import run, secure_cluster
@@ -28,11 +28,6 @@ def cairn(cluster, *words, status=0):
     code, text = cluster.cairn(*words, deadline_s=300)
     equal(status, code, text)
     return text
-
-
-def long_form():
-    if ROUNDS == 1:
-        leave_to_soak("set CLUSTER_BACKUP_ROUNDS above 1")
 
 
 @test
@@ -211,7 +206,7 @@ def interrupt(cluster, condition, *words):
     child.wait()
 
 
-@test
+@slow
 def a_killed_backup_and_a_killed_restore_can_be_run_again():
     def is_closed():
         try:
@@ -224,7 +219,6 @@ def a_killed_backup_and_a_killed_restore_can_be_run_again():
         with contextlib.suppress(FileNotFoundError):  # a segment may be recycled meanwhile
             return any(b"x" * 1000 in Path(path).read_bytes() for path in target[1].segments())
 
-    long_form()
     backups = temporary_directory()
     digest = "SELECT count(*), sum(hashtext(id || v)) FROM t"
     with Cluster(nodes=1) as source, source[1].connect(timeout_s=300) as sql, Cluster() as target:
@@ -264,13 +258,12 @@ def a_killed_backup_and_a_killed_restore_can_be_run_again():
             equal([], restored.query("SHOW HOLDS").rows)
 
 
-@test
+@slow
 def an_upgraded_cluster_is_restored_to_the_middle_of_an_index_build_and_of_a_load():
     def time_of_running_job():
         jobs, now = sql.run(f"SHOW JOBS; {NOW}")
         return any("running" in row for row in jobs.rows) and now.value
 
-    long_form()
     backups = temporary_directory()
     with Cluster(nodes=1, flags=["--max-feature-level=0"]) as source, Cluster(nodes=1) as target:
         cairn(source, "sql", "-c", "CREATE TABLE t AS SELECT md5(i::text) v FROM generate_series(1, 100000) i")
@@ -297,9 +290,8 @@ def an_upgraded_cluster_is_restored_to_the_middle_of_an_index_build_and_of_a_loa
         cairn(target, "check")
 
 
-@test
+@slow
 def a_backup_that_cannot_continue_its_chain_is_full_and_says_why():
-    long_form()
     backups = temporary_directory()
     with Cluster(nodes=1, flags=["--retention=2s"]) as source, source[1].connect() as sql:
         sql.query("CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t VALUES (1, 1), (2, 2)")
@@ -345,9 +337,8 @@ def a_cluster_that_was_reverted_to_a_disk_snapshot_starts_a_new_chain():
             equal("2", sql.query("SELECT sum(id) FROM t").value)
 
 
-@test
+@slow
 def a_full_backup_disk_leaves_the_earlier_backups_intact():
-    long_form()
     backups = mount_small(1) or skip("cannot mount a small file system")
     with Cluster(nodes=1) as source:
         cairn(source, "backup", f"--to={backups}")
@@ -357,9 +348,8 @@ def a_full_backup_disk_leaves_the_earlier_backups_intact():
         cairn(source, "backup", "verify", backups)
 
 
-@test
+@slow
 def a_full_cluster_stops_a_restore_until_there_is_room_and_can_still_be_backed_up():
-    long_form()
     disk = mount_small(250) or skip("cannot mount a small file system")
     cluster = Cluster(nodes=1, logs=temporary_directory())
     cluster[1].data = f"{disk}/n1"

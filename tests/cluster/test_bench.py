@@ -4,7 +4,7 @@ import re
 import sys
 from pathlib import Path
 
-from cairntest.check import equal, slow, test, within
+from cairntest.check import equal, slow, soak, within
 from cairntest.ports import free_ports
 from cairntest.processes import BUILD, ROOT, Cluster, run_program, temporary_directory
 
@@ -184,10 +184,7 @@ def the_backup_feed_and_catalog_benchmarks_run():
     within(script("catalog.py", "20"), "20 tables:")
 
 
+@soak("CLUSTER_BENCH")
 def the_tls_and_tracing_benchmarks_run():
     within(script("tls.py", "--seconds=1", "--rounds=1"), "| Cairn |", "| PostgreSQL |")
     within(script("tracing.py", "--seconds=1", "--rounds=1"), "| off |", "| all, stalled collector |")
-
-
-if os.environ.get("CLUSTER_BENCH"):
-    test(the_tls_and_tracing_benchmarks_run)

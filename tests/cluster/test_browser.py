@@ -4,13 +4,11 @@ import os
 import signal
 
 import made_up
-from cairntest import check
 from cairntest.browser import ENTER, Browser
-from cairntest.check import equal, say, within
+from cairntest.check import equal, say, soak, within
 from cairntest.processes import Cluster
 from test_dashboard import HOSTILE_KEY
 
-test = check.test if os.environ.get("CLUSTER_BROWSER") else lambda function: function
 END, LEFT, ESCAPE = "\ue010", "\ue012", "\ue00c"
 
 
@@ -45,7 +43,7 @@ def assert_fits(browser, width):
     equal(width, browser.script("return Math.max(innerWidth, document.documentElement.scrollWidth)"), "the page's width")
 
 
-@test
+@soak("CLUSTER_BROWSER")
 def splits_and_elections_appear_and_the_page_says_when_its_node_is_gone():
     with Cluster() as cluster, Browser() as browser:
         watcher = cluster[cluster.clock_leader().number % 3 + 1]  # all leaders gather at the clock's
@@ -72,7 +70,7 @@ def splits_and_elections_appear_and_the_page_says_when_its_node_is_gone():
         browser.wait("document.querySelector('#silence').textContent === ''", "the node's return")
 
 
-@test
+@soak("CLUSTER_BROWSER")
 def hostile_text_stays_text_and_fits_a_phone():
     with Cluster(nodes=1) as cluster, Browser(360, 740) as browser:
         home = watch(browser, cluster[1])
@@ -106,7 +104,7 @@ def hostile_text_stays_text_and_fits_a_phone():
         browser.wait("window.refused === 'connect-src'", "a refused request")
 
 
-@test
+@soak("CLUSTER_BROWSER")
 def five_thousand_ranges_on_thirty_nodes_are_found_by_keyboard():
     with Cluster(nodes=1) as cluster, Browser() as browser:
         home = watch(browser, cluster[1])

@@ -18,7 +18,7 @@ import statistics
 import time
 
 from cairntest import pgwire
-from cairntest.check import equal, say, test, within
+from cairntest.check import equal, say, soak, within
 from cairntest.processes import CAIRN, SLOW, Cluster, Node, run_program, until
 from test_dashboard import await_document
 from test_failover import Campaign, Counter, Reader, Writer, longest_pause
@@ -199,6 +199,7 @@ class Churn(Campaign):
                 f"p99 {pauses[len(pauses) * 99 // 100] * 1000:.0f} ms, worst {pauses[-1] * 1000:.0f} ms")
 
 
+@soak("CLUSTER_CHURN_S")
 def nothing_acknowledged_is_lost_while_nodes_come_and_go():
     say(f"CLUSTER_SEED={SEED}")
     with Fleet() as fleet:
@@ -219,7 +220,3 @@ def nothing_acknowledged_is_lost_while_nodes_come_and_go():
         fleet.start().await_whole()
         churn.check_rows()
         churn.tell_pauses()
-
-
-if DURATION_S > 0:
-    test(nothing_acknowledged_is_lost_while_nodes_come_and_go)

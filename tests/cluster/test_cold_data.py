@@ -6,7 +6,7 @@ import base64
 import os
 import random
 
-from cairntest.check import equal, say, test
+from cairntest.check import equal, say, soak
 from cairntest.postgres import Postgres
 from cairntest.processes import Cluster
 
@@ -59,6 +59,7 @@ def compare(node, postgres, statements):
                 equal(expected_row, seen_row, statement[:100])
 
 
+@soak("CLUSTER_COLD_MB")
 def data_ten_times_the_cache_agrees_with_postgresql_across_restarts():
     seed = int(os.environ.get("CAIRN_SEED", "1"))
     rng = random.Random(seed)
@@ -69,7 +70,3 @@ def data_ten_times_the_cache_agrees_with_postgresql_across_restarts():
             cluster.kill_all()
             compare(cluster.start()[1 + number % 3], postgres, one_round(rng, number))
             say(f"round {number + 1} of {ROUNDS} agrees")
-
-
-if MEGABYTES:
-    test(data_ten_times_the_cache_agrees_with_postgresql_across_restarts)

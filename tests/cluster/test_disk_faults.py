@@ -14,7 +14,7 @@ import time
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor, wait
 
-from cairntest.check import equal, leave_to_soak, say, skip, slow, test, within
+from cairntest.check import equal, say, skip, slow, soak, test, within
 from cairntest.processes import ENGINE, SLOW, Cluster, temporary_directory, until
 from test_basic import page
 from test_stall import HERE, Writer, leader_of_everything
@@ -136,7 +136,8 @@ FILES = {
 }
 LEFT_OUT = ("table_allocate_fail", "table_remove_fail",
             "wal_read_hangs_on_a_follower", "wal_read_fails_on_a_follower")
-SAMPLE = ("table_sync_hangs_on_a_leader", "control_file_write_fails_on_a_leader")
+SAMPLE = ("table_sync_hangs_on_a_leader", "control_file_write_fails_on_a_leader",
+          "wal_write_fails_on_a_leader", "wal_sync_fails_on_a_leader", "wal_sync_fails_on_a_follower")
 
 
 def await_failover(cluster, victim):
@@ -185,8 +186,8 @@ def add_cell(name, *arguments):
     def cell():
         check_cell(*arguments)
     cell.__name__ = name
-    if name in SAMPLE or (EVERYTHING and not name.startswith(LEFT_OUT)):
-        slow(cell)
+    if not name.startswith(LEFT_OUT):
+        (slow if name in SAMPLE else soak("CLUSTER_DISK_FAULTS"))(cell)
 
 
 for _file, (_pattern, _workloads) in FILES.items():
@@ -248,10 +249,8 @@ def a_node_exits_when_its_directory_is_deleted_or_replaced():
             within(cluster[1].log_tail(), "fatal", cluster[1].data + folder)
 
 
-@test
+@soak("CLUSTER_DISK_FAULTS")
 def a_write_stall_moves_no_leader():
-    if not EVERYTHING:
-        leave_to_soak("CLUSTER_DISK_FAULTS=1 runs it")
     with faulty_cluster("--min-election-timeout=3s") as cluster, ThreadPoolExecutor() as pool:
         leader = leader_of_everything(cluster)
         inject(leader, "crawl write *.sst")
@@ -271,10 +270,8 @@ def a_write_stall_moves_no_leader():
         equal(leader.number, cluster.leader().number)
 
 
-@test
+@soak("CLUSTER_DISK_FAULTS")
 def an_engine_that_only_refuses_writes_gives_way_and_its_backlog_is_bounded():
-    if not EVERYTHING:
-        leave_to_soak("CLUSTER_DISK_FAULTS=1 runs it")
     with faulty_cluster() as cluster:
         victim = leader_of_everything(cluster)
         inject(victim, "deadlock sync *.sst")  # to the watchdog, the thread looks idle

@@ -4,7 +4,7 @@ import json
 import os
 import pathlib
 
-from cairntest.check import equal, say, test, within
+from cairntest.check import equal, say, soak, test, within
 from cairntest.etcd_tools import Http, b64, etcdctl, kill_leader, leader_port, ports_of
 from cairntest.processes import Cluster, temporary_directory, until
 
@@ -92,6 +92,7 @@ def list_in_pages(http, total):
         key, revision = b64(f"{seen - 1:032}\0"), revision or page["header"]["revision"]
 
 
+@soak("CLUSTER_ETCD_LARGE")
 def the_largest_lease_is_listed_restored_and_revoked_with_more_data_than_cache():
     total = 262144
     # No write of the load is retried, so a busy machine must not cause an election.
@@ -119,10 +120,6 @@ def the_largest_lease_is_listed_restored_and_revoked_with_more_data_than_cache()
     with Cluster(1) as target:
         restore(target, path, 0)
         list_in_pages(Http(target.port), total)
-
-
-if os.environ.get("CLUSTER_ETCD_LARGE"):
-    test(the_largest_lease_is_listed_restored_and_revoked_with_more_data_than_cache)
 
 
 @test

@@ -3,7 +3,7 @@
 import json
 import os
 
-from cairntest.check import equal, test
+from cairntest.check import equal, soak
 from cairntest.etcd_tools import kill_leader
 from cairntest.kubernetes import ApiServer, succeed
 from cairntest.processes import ROOT, Cluster
@@ -13,6 +13,7 @@ MAPS = "/api/v1/namespaces/default/configmaps"
 EVENTS = "/api/v1/namespaces/default/events"
 
 
+@soak("CLUSTER_PROGRAMS")
 def npm_etcd3_keeps_its_watch_lock_and_election_while_the_leader_is_killed():
     home = f"{ROOT}/build/npm-etcd3"
     if not os.path.isdir(f"{home}/node_modules/etcd3"):
@@ -50,6 +51,7 @@ def use_kubernetes(cluster, api):
     api.await_status([410], "GET", f"{MAPS}?limit=1&resourceVersion={start}&resourceVersionMatch=Exact")
 
 
+@soak("CLUSTER_PROGRAMS")
 def kubernetes_loses_no_object_or_event_while_leaders_are_killed():
     for cache in "true", "false":
         with Cluster() as cluster:
@@ -58,8 +60,3 @@ def kubernetes_loses_no_object_or_event_while_leaders_are_killed():
                 use_kubernetes(cluster, api)
             finally:
                 api.process.kill()
-
-
-if os.environ.get("CLUSTER_PROGRAMS"):
-    test(npm_etcd3_keeps_its_watch_lock_and_election_while_the_leader_is_killed)
-    test(kubernetes_loses_no_object_or_event_while_leaders_are_killed)

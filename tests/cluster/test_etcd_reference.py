@@ -7,7 +7,7 @@ import contextlib
 import os
 import random
 
-from cairntest.check import equal, say, test
+from cairntest.check import equal, say, soak
 from cairntest.etcd_tools import Http, b64, ports_of, reference_etcd
 from cairntest.processes import Cluster
 
@@ -151,9 +151,8 @@ def compare_history(seed):
     say(f"seed {seed}: {4 * STEPS} equal answers, up to revision {history.revision}")
 
 
-if os.environ.get("CLUSTER_ETCD_SEEDS"):
-    @test
-    def random_histories_get_the_same_answers_as_from_etcd():
-        first, last = map(int, os.environ["CLUSTER_ETCD_SEEDS"].split("-"))
-        for seed in range(first, last + 1):
-            compare_history(seed)
+@soak("CLUSTER_ETCD_SEEDS")
+def random_histories_get_the_same_answers_as_from_etcd():
+    first, last = map(int, os.environ["CLUSTER_ETCD_SEEDS"].split("-"))
+    for seed in range(first, last + 1):
+        compare_history(seed)

@@ -12,7 +12,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from cairntest import pgwire
-from cairntest.check import equal, say, test, within
+from cairntest.check import equal, say, soak, within
 from cairntest.processes import Cluster, until
 
 ROUNDS = int(os.environ.get("CLUSTER_FAST_PATH_ROUNDS", "0"))
@@ -97,6 +97,7 @@ def campaign(cluster, actions, quota, split_key=None):
     within(cluster.cairn("check", deadline_s=TIMEOUT_S)[1], "no differences found")
 
 
+@soak("CLUSTER_FAST_PATH_ROUNDS")
 def jobs_with_priorities_are_taken_exactly_once():
     """Urgent jobs land inside the spans of the index that are cached as empty."""
     produced, taken = [], []
@@ -138,6 +139,7 @@ def jobs_with_priorities_are_taken_exactly_once():
             equal(set(), set(produced) - set(done) - set(numbers(connection, "SELECT id FROM jobs")), "lost jobs")
 
 
+@soak("CLUSTER_FAST_PATH_ROUNDS")
 def scans_and_lookups_agree_on_rows_that_change():
     """Each group's balances add up to zero. Two groups are hot; the others stay in the row cache."""
     groups, members = 300, 20
@@ -174,6 +176,7 @@ def scans_and_lookups_agree_on_rows_that_change():
                  lambda: f"/101/1/{random.randrange(2)}/{random.randrange(members)}")
 
 
+@soak("CLUSTER_FAST_PATH_ROUNDS")
 def of_concurrent_copies_that_share_a_key_exactly_one_commits():
     names = itertools.count()
 
@@ -209,6 +212,7 @@ def of_concurrent_copies_that_share_a_key_exactly_one_commits():
         campaign(cluster, [race] * 2, {race: 6})
 
 
+@soak("CLUSTER_FAST_PATH_ROUNDS")
 def indexes_that_are_built_under_writers_match_their_table():
     """Writers move unique values between rows and rows between keys, but never make a duplicate."""
     count, names = 4000, itertools.count()
@@ -244,10 +248,3 @@ def indexes_that_are_built_under_writers_match_their_table():
             connection.query("CREATE TABLE t (id int PRIMARY KEY, u int, pad text)")
             copy(connection, "t", ((key, key, padding(600)) for key in range(count)))
         campaign(cluster, [write] * 3 + [build], {write: 50, build: 2})
-
-
-if ROUNDS:
-    test(jobs_with_priorities_are_taken_exactly_once)
-    test(scans_and_lookups_agree_on_rows_that_change)
-    test(of_concurrent_copies_that_share_a_key_exactly_one_commits)
-    test(indexes_that_are_built_under_writers_match_their_table)

@@ -8,7 +8,7 @@ import tempfile
 import time
 
 from cairntest import pgwire
-from cairntest.check import equal, fails, leave_to_soak, say, test, within
+from cairntest.check import equal, fails, say, soak, test, within
 from cairntest.postgres import Postgres, program
 from cairntest.processes import CAIRN, ROOT, Cluster, run_program, spawn, until
 from test_bank import ACCOUNTS, TOTAL, Bank
@@ -300,10 +300,8 @@ def a_feeds_copy_equals_the_bank_at_every_resolved_timestamp_through_kills_and_s
         say(f"{sum(teller.steps for teller in bank.tellers)} transfers, {checks} resolved timestamps, {ROUNDS} kills")
 
 
-@test
+@soak("CLUSTER_FEED_ROUNDS")
 def the_example_mirrors_a_feed_in_postgresql():
-    if ROUNDS == 1:
-        leave_to_soak("set CLUSTER_FEED_ROUNDS")
     with Cluster() as cluster, Postgres() as postgres, postgres.connect() as target:
         bank = Bank(cluster)
         hosts = ",".join(f"127.0.0.1:{node.port}" for node in cluster.nodes)
@@ -326,10 +324,8 @@ def the_example_mirrors_a_feed_in_postgresql():
         mirror.kill()
 
 
-@test
+@soak("CLUSTER_FEED_ROUNDS")
 def a_slow_pg_dump_outlasts_the_retention():
-    if ROUNDS == 1:
-        leave_to_soak("set CLUSTER_FEED_ROUNDS")
     with Cluster(nodes=1, flags=["--retention=2s"]) as cluster, cluster[1].connect() as sql:
         sql.query("CREATE TABLE first AS SELECT repeat('x', 1000) FROM generate_series(1, 1000)")
         sql.query("CREATE TABLE t AS SELECT 1 id, 'before the dump' n")

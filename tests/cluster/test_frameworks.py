@@ -6,7 +6,7 @@ import difflib
 import os
 import shutil
 
-from cairntest.check import equal, skip, test
+from cairntest.check import equal, skip, soak
 from cairntest.postgres import Postgres
 from cairntest.processes import ROOT, Cluster, run_program, temporary_directory
 from test_clients import HERE
@@ -53,32 +53,39 @@ def compare_life_cycles(*command):
         same_lines(expected, life_cycle(command, ports, lambda: (cluster.kill_all(), cluster.start())))
 
 
+@soak("CLUSTER_PROGRAMS")
 def sequelize_gets_what_postgresql_answers():
     compare_life_cycles("node", "use_sequelize.js")
 
 
+@soak("CLUSTER_PROGRAMS")
 def typeorm_gets_what_postgresql_answers():
     compare_life_cycles("node", "use_typeorm.js")
 
 
+@soak("CLUSTER_PROGRAMS")
 def drizzle_gets_what_postgresql_answers():
     compare_life_cycles("node", "use_drizzle.js")
 
 
+@soak("CLUSTER_PROGRAMS")
 def mikro_orm_finds_the_schema_that_it_wrote():
     compare_life_cycles("node", "use_mikro_orm.js")
 
 
+@soak("CLUSTER_PROGRAMS")
 def active_record_gets_what_postgresql_answers():
     install("file:/usr/share/doc/ruby-activerecord", "ruby-activerecord")
     install("file:/usr/share/doc/ruby-pg", "ruby-pg")
     compare_life_cycles("ruby", "use_active_record.rb")
 
 
+@soak("CLUSTER_PROGRAMS")
 def an_asyncpg_pool_gets_what_postgresql_answers():
     compare_life_cycles("/usr/bin/python3", "use_asyncpg.py")
 
 
+@soak("CLUSTER_PROGRAMS")
 def django_runs_its_tests_in_a_database_of_their_own():
     install("python:django", "python3-django")
     manage = ["/usr/bin/python3", f"{copy_project('django')}/manage.py"]
@@ -101,6 +108,7 @@ def find_version_18():
     return path if os.path.isdir(path) else skip("PostgreSQL 18 is not installed; set PG18_BIN")
 
 
+@soak("CLUSTER_PROGRAMS")
 def version_18_tools_load_dump_and_restore():
     tools, archive = find_version_18(), f"{temporary_directory()}/dump"
     with Cluster(nodes=1) as cluster:
@@ -117,14 +125,3 @@ def version_18_tools_load_dump_and_restore():
         run("pg_restore", "--exit-on-error", "-d", "restored", archive)
         equal("100000\n", run("psql", "-XAtc", "SELECT count(*) FROM pgbench_accounts", "restored"))
         same_lines(*(run("pg_dump", "--restrict-key=same", name) for name in ("cairn", "restored")))
-
-
-if os.environ.get("CLUSTER_PROGRAMS") == "1":
-    test(sequelize_gets_what_postgresql_answers)
-    test(typeorm_gets_what_postgresql_answers)
-    test(drizzle_gets_what_postgresql_answers)
-    test(mikro_orm_finds_the_schema_that_it_wrote)
-    test(active_record_gets_what_postgresql_answers)
-    test(an_asyncpg_pool_gets_what_postgresql_answers)
-    test(django_runs_its_tests_in_a_database_of_their_own)
-    test(version_18_tools_load_dump_and_restore)

@@ -11,7 +11,7 @@ import socket
 import struct
 from pathlib import Path
 
-from cairntest.check import equal, fails, leave_to_soak, skip, test, within
+from cairntest.check import equal, fails, skip, soak, test, within
 from cairntest.processes import CAIRN, CAIRND, SLOW, TABLES, Cluster, run_program, spawn, until
 from test_bad_input import MIB, Ballast, disk_full
 from test_basic import metric, page
@@ -113,10 +113,8 @@ def an_uncommitted_write_on_full_disks(cluster, disks):
     equal("committed", query(cluster[2], "SET statement_timeout = '20s'; SELECT body FROM big WHERE id = 1").value)
 
 
-@test
+@soak("CLUSTER_REGIONS")
 def a_broken_link_is_shown_and_a_dead_node_is_not_taken_for_one():
-    if not os.environ.get("CLUSTER_REGIONS"):
-        leave_to_soak("CLUSTER_REGIONS=1 runs it")
     cluster = Cluster()
     rules = Path(cluster.directory, "rules")
     rules.write_text("")

@@ -6,12 +6,12 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from cairntest import pgwire
-from cairntest.check import equal, fails, leave_to_soak, say, test, within
+from cairntest.check import equal, fails, say, slow, soak, test, within
 from cairntest.processes import Cluster, until
 from test_stalls import check_iterations, metric
 
 TIMEOUT_S = 900
-ROWS = int(os.environ.get("CLUSTER_LARGE_ROWS", 0))
+ROWS = int(os.environ.get("CLUSTER_LARGE_ROWS", 200000))
 WIDE = "CREATE TABLE wide (id int PRIMARY KEY, v text)"
 
 
@@ -51,8 +51,6 @@ def a_leader_refuses_more_than_its_own_memory_allows():
 
 
 def crash(victim_leads, acknowledged):
-    if not ROWS:
-        leave_to_soak("CLUSTER_LARGE_ROWS=200000")
     # The test picks its victim in advance, so a busy machine must not move the leaders.
     with Cluster(flags=["--sql-memory=2G", "--min-election-timeout=4s"]) as cluster, ThreadPoolExecutor(1) as pool:
         with cluster[1].connect(timeout_s=TIMEOUT_S) as sql:
@@ -80,21 +78,21 @@ def crash(victim_leads, acknowledged):
             check_iterations(node, 200)
 
 
-@test
+@soak("CLUSTER_LARGE_ROWS")
 def a_leader_killed_while_preparing_does_not_fail_the_commit():
     crash(victim_leads=True, acknowledged=False)
 
 
-@test
+@slow
 def a_leader_killed_after_the_acknowledgement_loses_nothing():
     crash(victim_leads=True, acknowledged=True)
 
 
-@test
+@slow
 def a_gateway_killed_while_preparing_leaves_all_or_nothing():
     crash(victim_leads=False, acknowledged=False)
 
 
-@test
+@soak("CLUSTER_LARGE_ROWS")
 def a_gateway_killed_after_the_acknowledgement_loses_nothing():
     crash(victim_leads=False, acknowledged=True)

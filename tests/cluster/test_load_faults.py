@@ -10,11 +10,11 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 
 from cairntest import pgwire
-from cairntest.check import equal, say, test, within
+from cairntest.check import equal, say, slow, within
 from cairntest.processes import SLOW, Cluster, until
 from test_basic import metric
 
-ROUNDS = int(os.environ.get("CLUSTER_LOAD_ROUNDS", "0"))
+ROUNDS = int(os.environ.get("CLUSTER_LOAD_ROUNDS", "1"))
 SEED = int(os.environ.get("CLUSTER_SEED", random.randrange(10 ** 6)))
 ROWS = 60_000
 TIMEOUT_S = 300 * SLOW
@@ -121,11 +121,8 @@ def one_round(prng):
     shutil.rmtree(cluster.directory)
 
 
+@slow
 def loads_and_index_builds_survive_killed_nodes():
     for seed in range(SEED, SEED + ROUNDS):
         say(f"CLUSTER_SEED={seed}")
         one_round(random.Random(seed))
-
-
-if ROUNDS:
-    test(loads_and_index_builds_survive_killed_nodes)

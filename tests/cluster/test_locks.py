@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from cairntest import pgwire
-from cairntest.check import equal, test
+from cairntest.check import equal, soak, test
 from cairntest.postgres import Postgres
 from cairntest.processes import Cluster, spawn, until
 from test_restore import client
@@ -258,11 +258,10 @@ def all_row_locks_are_exclusive_at_feature_level_0():
             "b: CREATE UNLOGGED TABLE lease () -> 0A000"])
 
 
-if os.environ.get("CLUSTER_LOCKS_REFERENCE"):
-    @test
-    def postgresql_gives_the_expected_answers():
-        with Postgres() as server:
-            sessions = Sessions([server])
-            sessions.observer.query(SCHEMA)
-            for title, lines in scenarios():
-                sessions.play(title, lines)
+@soak("CLUSTER_LOCKS_REFERENCE")
+def postgresql_gives_the_expected_answers():
+    with Postgres() as server:
+        sessions = Sessions([server])
+        sessions.observer.query(SCHEMA)
+        for title, lines in scenarios():
+            sessions.play(title, lines)

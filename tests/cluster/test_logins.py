@@ -4,7 +4,7 @@ import json
 import os
 import signal
 
-from cairntest.check import equal, skip, test, within
+from cairntest.check import equal, skip, soak, test, within
 from cairntest.processes import until
 from cairntest.secure import SecureCluster, run
 from test_clients import HERE, node_modules
@@ -89,6 +89,7 @@ def node_postgres_logs_in():
                                           *cluster.files("app"), NODE_PATH=node_modules()))
 
 
+@soak("CLUSTER_PROGRAMS")
 def jdbc_logs_in():
     install("tool:javac", "default-jdk-headless")
     install(f"file:{JDBC}", "libpostgresql-jdbc-java")
@@ -97,10 +98,6 @@ def jdbc_logs_in():
     run("openssl", "pkcs8", "-topk8", "-nocrypt", "-outform", "DER", "-in", key, "-out", f"{key}.pk8")
     equal("ada\napp\n28P01\n28000\n", run("java", "-cp", JDBC, f"{HERE}/programs/Secure.java", cluster.port,
                                           cluster.ca, certificate, f"{key}.pk8"))
-
-
-if os.environ.get("CLUSTER_PROGRAMS"):
-    test(jdbc_logs_in)
 
 
 @test

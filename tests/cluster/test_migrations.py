@@ -1,11 +1,10 @@
 """Schema changes within transactions, beside other sessions on other nodes. CLUSTER_LOCKS_REFERENCE=1 checks
 migrations.txt against a temporary PostgreSQL."""
-import os
 import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from cairntest.check import equal, slow, test
+from cairntest.check import equal, slow, soak, test
 from cairntest.pgwire import message
 from cairntest.postgres import Postgres
 from cairntest.processes import Cluster, until
@@ -220,10 +219,9 @@ def a_pattern_that_release_0_3_cannot_compile_is_stored_from_level_2_on():
                     equal("0A000" if level < needed else use.split()[0], got.split()[0], use)
 
 
-if os.environ.get("CLUSTER_LOCKS_REFERENCE"):
-    @test
-    def postgresql_gives_the_expected_answers_for_migrations():
-        with Postgres() as server:
-            sessions = Sessions([server])
-            for title, lines in read_scenarios("migrations.txt"):
-                play(sessions, title, lines)
+@soak("CLUSTER_LOCKS_REFERENCE")
+def postgresql_gives_the_expected_answers_for_migrations():
+    with Postgres() as server:
+        sessions = Sessions([server])
+        for title, lines in read_scenarios("migrations.txt"):
+            play(sessions, title, lines)

@@ -6,7 +6,7 @@ import threading
 import time
 
 from cairntest import pgwire
-from cairntest.check import equal, fails, say, test, within
+from cairntest.check import equal, fails, say, soak, test, within
 from cairntest.postgres import Postgres
 from cairntest.processes import ROOT, Cluster, run_program
 
@@ -70,11 +70,10 @@ def expect_conversation(listener, sender, listener_port, sender_port):
           run_drivers(listener_port, sender_port).splitlines())
 
 
-if os.environ.get("CLUSTER_LOCKS_REFERENCE"):
-    @test
-    def postgresql_sends_the_expected_notifications():
-        with Postgres() as postgres, postgres.connect() as listener, postgres.connect() as sender:
-            expect_conversation(listener, sender, postgres.port, postgres.port)
+@soak("CLUSTER_LOCKS_REFERENCE")
+def postgresql_sends_the_expected_notifications():
+    with Postgres() as postgres, postgres.connect() as listener, postgres.connect() as sender:
+        expect_conversation(listener, sender, postgres.port, postgres.port)
 
 
 @test

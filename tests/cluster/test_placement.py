@@ -5,7 +5,7 @@ import threading
 import time
 
 from cairntest import pgwire
-from cairntest.check import equal, say, test, within
+from cairntest.check import equal, say, soak, test, within
 from cairntest.processes import CAIRN, SLOW, Cluster, run_program, until
 
 ROWS = int(os.environ.get("CLUSTER_ROWS", "0"))
@@ -137,6 +137,7 @@ class Writer(threading.Thread):
         equal(str(self.done), self.connection.query("SELECT sum(n) FROM t").value)
 
 
+@soak("CLUSTER_ROWS")
 def ranges_spread_over_nodes_that_join_and_heal_when_one_is_lost_for_good():
     with Cluster(flags=[f"--range-size={ROWS * 3 // 1000}K", "--dead-after=5s"]) as cluster:
         with cluster[1].connect(timeout_s=PATIENCE_S) as connection:
@@ -161,7 +162,3 @@ def ranges_spread_over_nodes_that_join_and_heal_when_one_is_lost_for_good():
         code, text = cluster.cairn("node", "remove", "1")
         equal(0, code, text)
         equal([2, 3, 4, 5], list(nodes_of(cluster)[0]))
-
-
-if ROWS:
-    test(ranges_spread_over_nodes_that_join_and_heal_when_one_is_lost_for_good)

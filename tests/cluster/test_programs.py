@@ -3,7 +3,7 @@ import os
 import shutil
 import tempfile
 
-from cairntest.check import equal, test
+from cairntest.check import equal, soak
 from cairntest.processes import ROOT, Cluster, run_program
 from test_clients import HERE
 
@@ -18,6 +18,7 @@ def install(thing, package):
     equal(0, code, text)
 
 
+@soak("CLUSTER_PROGRAMS")
 def a_shop_on_django_gets_what_postgresql_answers():
     """programs/django.out is what it says on PostgreSQL 15."""
     install("python:django", "python3-django")
@@ -30,6 +31,7 @@ def a_shop_on_django_gets_what_postgresql_answers():
         equal((0, expected), (code, text))
 
 
+@soak("CLUSTER_PROGRAMS")
 def a_program_in_java_gets_what_postgresql_answers():
     """Through JDBC. programs/Java.out is what it says on PostgreSQL 15."""
     install("tool:javac", "default-jdk-headless")
@@ -39,8 +41,3 @@ def a_program_in_java_gets_what_postgresql_answers():
     with Cluster() as cluster:
         code, text = run_program(["java", "-cp", JDBC, f"{HERE}/programs/Java.java", cluster[1].port, "postgres"], 300)
         equal((0, expected), (code, text))
-
-
-if os.environ.get("CLUSTER_PROGRAMS") == "1":
-    test(a_shop_on_django_gets_what_postgresql_answers)
-    test(a_program_in_java_gets_what_postgresql_answers)

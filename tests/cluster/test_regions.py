@@ -5,7 +5,7 @@ import signal
 from pathlib import Path
 
 from cairntest import pgwire
-from cairntest.check import equal, fails, leave_to_soak, test, within
+from cairntest.check import equal, fails, soak, test, within
 from cairntest.processes import CAIRN, CAIRND, SLOW, Cluster, run_program, until
 from test_basic import metric
 
@@ -89,10 +89,8 @@ def partition_asia(cluster, asia):
     cairn(cluster, "cluster", "wait")
 
 
-@test
+@soak("CLUSTER_REGIONS")
 def nine_nodes_survive_a_partition_an_evacuation_and_the_loss_of_their_home_region():
-    if not os.environ.get("CLUSTER_REGIONS"):
-        return leave_to_soak("CLUSTER_REGIONS is not set")
     cluster = Cluster(nodes=9)
     try:
         cairn(cluster, "cluster", "start", "--regions=eu,us,asia", "--nodes=9", "--cache=16M")

@@ -10,7 +10,7 @@ import shutil
 import subprocess
 import time
 
-from cairntest.check import equal, fails, needs_linux, say, test
+from cairntest.check import equal, fails, needs_linux, say, soak
 from cairntest.postgres import Postgres
 from cairntest.processes import SLOW, Cluster, run_program, spawn, temporary_directory
 
@@ -108,6 +108,7 @@ def new_cluster():
     shutil.rmtree(cluster.directory)
 
 
+@soak("CLUSTER_RESTORE_MB")
 def a_dump_restores_into_new_clusters_and_into_postgresql():
     directory = temporary_directory()
     dump = os.path.join(directory, "dump")
@@ -124,7 +125,3 @@ def a_dump_restores_into_new_clusters_and_into_postgresql():
     with Postgres() as postgres:
         timed("pg_restore into PostgreSQL", client("pg_restore", postgres, "--exit-on-error", dump))
         verify(postgres, expected)
-
-
-if MEGABYTES:
-    test(a_dump_restores_into_new_clusters_and_into_postgresql)

@@ -7,7 +7,7 @@ import threading
 import time
 
 from cairntest import pgwire
-from cairntest.check import equal, leave_to_soak, say, skip, test, within
+from cairntest.check import equal, say, skip, slow, test, within
 from cairntest.processes import SLOW, Cluster, until
 from test_basic import page
 
@@ -120,17 +120,13 @@ def a_leader_with_a_stalled_disk_gives_way_and_returns():
     fail_over(STALLED_MS)
 
 
-@test
+@slow
 def a_leader_with_a_slow_disk_gives_way_and_returns():
-    if not os.environ.get("CLUSTER_SLOW_DISKS"):
-        leave_to_soak("CLUSTER_SLOW_DISKS=1 runs it")
     fail_over(SLOW_MS)
 
 
-@test
+@slow
 def a_cluster_in_which_every_disk_is_slow_keeps_committing():
-    if not os.environ.get("CLUSTER_SLOW_DISKS"):
-        leave_to_soak("CLUSTER_SLOW_DISKS=1 runs it")
     with cluster_with_faulty_disks() as cluster:
         leader = leader_of_everything(cluster)
         for node in cluster.nodes:

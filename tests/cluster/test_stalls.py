@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import limit_cases
 from cairntest import pgwire
-from cairntest.check import equal, fails, say, test
+from cairntest.check import equal, fails, say, soak, test
 from cairntest.etcd_tools import Http
 from cairntest.processes import SLOW, Cluster, until
 
@@ -81,12 +81,11 @@ def register(case):
         with watched_node(case.cpu_ms_max) as (_, sql):
             case(sql)
     run.__name__ = f"the_loop_is_not_held_by_{case.__name__}"
-    test(run)
+    (test if case.__name__ in SAMPLE else soak("CLUSTER_LIMITS"))(run)
 
 
 for each in limit_cases.CASES:
-    if os.environ.get("CLUSTER_LIMITS") or each.__name__ in SAMPLE:
-        register(each)
+    register(each)
 
 ENDLESS = {  # each would take seconds at least
     "planning": limit_cases.join_of_64(24),
@@ -136,6 +135,7 @@ def a_suspended_planner_survives_new_statistics_and_the_loss_of_its_table():
                 assert answer.result().value in ("100", "1")
 
 
+@soak("CLUSTER_LIMITS")
 def a_new_leader_restores_a_large_prepare_without_holding_the_loop():
     """The node is killed when a commit of 64 MiB has been prepared in part."""
     with Cluster(1, flags=["--sql-memory=4G"]) as cluster, cluster[1].connect(timeout_s=PATIENCE_S) as sql:
@@ -152,6 +152,7 @@ def a_new_leader_restores_a_large_prepare_without_holding_the_loop():
         check_iterations(node, 100)
 
 
+@soak("CLUSTER_LIMITS")
 def etcd_leases_500000_are_granted_listed_and_loaded_by_a_new_leader():
     with Cluster(1) as cluster:
         node = cluster[1]
@@ -162,8 +163,3 @@ def etcd_leases_500000_are_granted_listed_and_loaded_by_a_new_leader():
         until("the last lease is known",
               lambda: Http(node.port).call("lease/timetolive", ID=500_000).get("grantedTTL") == "86400", PATIENCE_S)
         check_iterations(node, 300)
-
-
-if os.environ.get("CLUSTER_LIMITS"):
-    test(a_new_leader_restores_a_large_prepare_without_holding_the_loop)
-    test(etcd_leases_500000_are_granted_listed_and_loaded_by_a_new_leader)

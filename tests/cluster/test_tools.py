@@ -6,7 +6,7 @@ import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
 from cairntest import pgwire
-from cairntest.check import equal, test, within
+from cairntest.check import equal, soak, test, within
 from cairntest.ports import free_ports, is_listening
 from cairntest.processes import Cluster, spawn, temporary_directory, until
 from test_backup import cairn
@@ -140,6 +140,7 @@ def addresses_and_collations_wait_for_feature_level_2():
         equal("text", sql.query("SELECT pg_typeof(client_addr) FROM pg_stat_activity LIMIT 1").value)
 
 
+@soak("CLUSTER_PROGRAMS")
 def postgres_exporter_scrapes_a_node_without_an_error():
     with Cluster() as cluster:
         port = free_ports(1)
@@ -154,7 +155,3 @@ def postgres_exporter_scrapes_a_node_without_an_error():
             exporter.kill()
         within(metrics, "\npg_up 1\n", "\npg_exporter_last_scrape_error 0\n", "\npg_stat_database_xact_commit{")
         equal([], [line for line in exporter.communicate()[1].splitlines() if "level=error" in line.lower()])
-
-
-if os.environ.get("CLUSTER_PROGRAMS"):
-    test(postgres_exporter_scrapes_a_node_without_an_error)

@@ -7,7 +7,7 @@ import random
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
-from cairntest.check import equal, say, skip, test
+from cairntest.check import equal, say, skip, soak
 from cairntest.processes import ROOT, SLOW, until
 
 ROUNDS = int(os.environ.get("CLUSTER_TPCC_ROUNDS", "0"))
@@ -53,6 +53,7 @@ def kill_in_turn(cluster, generator):
         victim.start().await_serving(TIMEOUT_S)
 
 
+@soak("CLUSTER_TPCC_ROUNDS")
 def tpcc_stays_consistent_while_nodes_are_killed():
     sys.path.append(f"{ROOT}/final/bench")
     import peer_servers
@@ -85,7 +86,3 @@ def tpcc_stays_consistent_while_nodes_are_killed():
             assert {f"Check {number}, warehouse: 1 FAILED" for number in (1, 4, 9)} <= set(failed), failed
     except SystemExit as failure:  # how the benchmark's functions report one
         raise AssertionError(failure) from None
-
-
-if ROUNDS:
-    test(tpcc_stays_consistent_while_nodes_are_killed)

@@ -11,7 +11,7 @@ import subprocess
 import time
 
 from cairntest import collector
-from cairntest.check import equal, fails, leave_to_soak, test, within
+from cairntest.check import equal, fails, skip, soak, test, within
 from cairntest.pgwire import bind, message
 from cairntest.processes import CAIRND, Cluster, run_program, temporary_directory, until
 from test_sessions import exchange, query
@@ -116,11 +116,11 @@ def a_commit_at_the_end_of_a_pipeline_is_traced():
         equal(1, len(named(last_trace(client, lambda spans: named(spans, "wal.fsync")), "COMMIT")))
 
 
-@test
+@soak("CLUSTER_PROGRAMS")
 def opentelemetry_decodes_the_export():
     python = os.environ.get("OTEL_PYTHON")
-    if not python and not (os.environ.get("CLUSTER_PROGRAMS") and shutil.which("micromamba")):
-        leave_to_soak("needs OTEL_PYTHON, or CLUSTER_PROGRAMS=1 and micromamba")
+    if not python and not shutil.which("micromamba"):
+        skip("it needs OTEL_PYTHON or micromamba")
     if not python:
         home = os.path.join(temporary_directory(), "otel")
         equal(0, *run_program(["micromamba", "create", "-yp", home, "-c", "conda-forge", "opentelemetry-proto"], 600))

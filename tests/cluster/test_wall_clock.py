@@ -9,7 +9,7 @@ import time
 from datetime import datetime, timezone
 from pathlib import Path
 
-from cairntest.check import equal, fails, leave_to_soak, needs_linux, say, skip, test, within
+from cairntest.check import equal, fails, needs_linux, say, skip, slow, test, within
 from cairntest.processes import Cluster, temporary_directory, until
 from test_backup import cairn
 
@@ -101,11 +101,6 @@ def step_a_majority(nodes, load_s):
         expect_restore(backups, suggested, count_at(sql, suggested))
 
 
-def long_form():
-    if not os.environ.get("CLUSTER_WALL_CLOCK"):
-        leave_to_soak("set CLUSTER_WALL_CLOCK=1")
-
-
 @test
 def a_single_node_that_was_a_day_ahead_restores_the_right_rows_or_refuses():
     step_a_majority(nodes=1, load_s=0.1)
@@ -129,15 +124,13 @@ def times_before_a_suspend_can_be_read_and_restored():
         assert "has stepped" not in cluster[1].log_text()
 
 
-@test
+@slow
 def two_of_three_nodes_that_were_a_day_ahead_restore_the_right_rows_or_refuse():
-    long_form()
     step_a_majority(nodes=3, load_s=2)
 
 
-@test
+@slow
 def a_wrong_clock_on_the_oracles_leader_is_logged_and_changes_nothing():
-    long_form()
     backups = temporary_directory()
     with cluster_with_movable_clocks(3) as cluster:
         leader = cluster.clock_leader()

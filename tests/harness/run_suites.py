@@ -2,26 +2,25 @@
 """Runs suites and scripts side by side; the last line is "N passed, N failed[, N skipped]".
 
 Suites keep the cores busy. Beside them run the scripts that start clusters and mostly wait, each with ports of its
-own, and one of the other scripts at a time. Those of ALONE wait until all others have ended. So do those of a
-soak, except for the ones with ports of their own when there is a time budget.
-
-run_suites.py --build=DIR [--progress] [--brief] [--minutes=N] [SUITE...] [--scripts SCRIPT...] [--soak FILE...]
-With --progress, it says every 20 seconds how many have ended, and shows the last line of each one that is running.
-With --brief, suites and scripts that pass get no line.
-soak.py describes the files of --soak, and the time budget that --minutes gives them.
+own, and one of the other scripts at a time. Those marked @alone wait until all others have ended. So do those of a
+soak, except for the ones with ports of their own when there is a time budget. The longest jobs start first.
 
 A verdict comes from exit statuses and from the counts that a suite writes into $CAIRN_RESULT, never
 from reading output. A suite that writes no counts, that ran fewer tests than it registered, that
 ran none, or that outlives its limit has failed. So has a script if a sanitizer reports on any program that it starts.
 A script may write the counts as well
 ("total passed failed [skipped]"); one that does not counts as one test. A script may have arguments.
-Of one that passes, only the lines that begin with "skipped: " or "retried: " are shown.
-$CAIRN_UNDER is a command that suites
-are started under: valgrind. A summary of each failure is appended to the file $CAIRN_FAILURES.
+Of one that passes, only the lines that begin with "skipped: " or "retried: " are shown. A line "left: N ..." counts
+tests that belong to a longer run.
+$CAIRN_UNDER is a command that suites are started under: valgrind. A summary of each failure is appended to the file $CAIRN_FAILURES.
 """
+import argparse
+import collections
+import fnmatch
 import glob
 import os
 import queue
+import re
 import resource
 import shlex
 import signal
@@ -34,6 +33,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 sys.dont_write_bytecode = True
 import soak  # noqa: E402
+from jobs import Job, declared  # noqa: E402
 
 SUITE_LIMIT_S = float(os.environ.get("CAIRN_SUITE_LIMIT", "3600"))
 UNDER = shlex.split(os.environ.get("CAIRN_UNDER", ""))
@@ -42,13 +42,6 @@ PROGRESS_S = float(os.environ.get("CAIRN_PROGRESS", "20"))
 SCREEN_LINES, RECALLED_LINES = 40, 12
 OPEN_FILES = 1024
 CORES = os.cpu_count() or 1
-# Scripts that fill every core by themselves.
-ALONE = ("tests/exercises/run", "tests/exercises/mutants", "tests/harness/sanitize", "tests/lessons/run")
-# Scripts that write nothing in build/ and use only the ports of $CLUSTER_PORTS. Those of PARTED run part by part.
-PARTED = ("tests/sql/run", "tests/cluster/run", "tests/releases/run")
-INDEPENDENT = (*PARTED, "tests/sql/histories.py", "tests/sql/interleavings.py", "tests/build/run", "tests/site/run")
-# The longest jobs start first, so that no core is idle at the end.
-LONGEST = ("tests/sql/run", "tests/cluster/run", "/tests/sim/", "/tests/live/", "/model/")
 FIRST_PORT, PORTS_EACH, INDEPENDENT_AT_ONCE = 26000, 600, min(2 * CORES, 10)
 
 
@@ -129,13 +122,17 @@ def judge(status, counts, limit_s, needs_counts):
 class Tally:
     def __init__(self, brief):
         self.brief = brief
-        self.ended = self.passed = self.failed = self.skipped = 0
+        self.passed = self.failed = self.skipped = self.left = 0
         self.failures = []
+        self.seconds = collections.Counter()  # by tier
+
+    def count_left(self, output):
+        self.left += sum(map(int, re.findall(r"(?m)^left: (\d+) ", output)))
 
     def add(self, name, verdict, output, seconds):
         passed, failed, skipped, complaint = verdict
         with PRINTING:
-            self.ended += 1
+            self.count_left(output)
             self.passed += passed
             self.failed += failed
             self.skipped += skipped
@@ -152,12 +149,12 @@ class Tally:
                     if line.startswith(("skipped: ", "retried: ")):
                         print(f"     {line}", flush=True)
 
-    def show_progress(self, jobs, done):
+    def show_progress(self, share_done, done):
         start = time.monotonic()
-        while not done.wait(PROGRESS_S):
+        while not done.wait(PROGRESS_S * (3 if self.brief else 1)):
             with PRINTING:
                 minutes, seconds = divmod(int(time.monotonic() - start), 60)
-                print(f"...  {minutes}:{seconds:02}  {self.ended} of {jobs} suites and scripts done, {self.failed} tests failed")
+                print(f"...  {minutes}:{seconds:02}  about {share_done():.0%} done, {self.failed} tests failed")
                 for program, output in [] if self.brief else list(RUNNING.values()):
                     tail = os.pread(output.fileno(), 400, max(0, os.fstat(output.fileno()).st_size - 400))
                     last = tail.decode(errors="replace").strip().rpartition("\n")[2]
@@ -192,8 +189,12 @@ def take_sanitizer_reports(prefix):
 
 
 class Runner:
-    def __init__(self, build, env, tally, budget):
+    def __init__(self, build, env, tally, budget, jobs):
         self.build, self.env, self.tally, self.budget = build, env, tally, budget
+        self.jobs, self.remaining = jobs, list(jobs)
+
+    def share_done(self):
+        return 1 - expected_s(self.remaining) / expected_s(self.jobs)
 
     def name_of(self, job):
         path = os.path.relpath(job.program, os.path.join(self.build, "tests") if job.is_suite else ".")
@@ -218,6 +219,13 @@ class Runner:
         self.tally.add(self.name_of(job), (0, 0, 1, None), f"skipped: {reason}", seconds)
 
     def one(self, job, more):
+        start = time.monotonic()
+        self.run_and_judge(job, more)
+        with PRINTING:
+            self.remaining.remove(job)
+            self.tally.seconds[job.tier] += time.monotonic() - start
+
+    def run_and_judge(self, job, more):
         limit_s = SUITE_LIMIT_S if job.is_suite else SCRIPT_LIMIT_S
         if not self.budget:
             done = self.attempt(job.sized(1), limit_s, more)
@@ -226,24 +234,54 @@ class Runner:
             if done.status is None:
                 return self.skip(done.job, "it was ended long after its share of MINUTES; run it alone to see if it hangs", done.seconds)
         else:
-            return self.skip(job, f"it takes at least {job.smallest_s:.0f} s, which MINUTES does not leave", 0)
+            return self.skip(job, f"it takes at least {job.seconds:.0f} s, which MINUTES does not leave", 0)
         self.tally.add(self.name_of(done.job), judge(done.status, done.counts, limit_s, job.is_suite), done.output, done.seconds)
 
 
-def parts_of(script, env):
-    """The command lines that together do the work of this one."""
-    if script.split()[0] not in PARTED or "--part=" in script:
-        return [script]
-    listed = subprocess.run([*script.split(), "--parts"], env=env, text=True, stdout=subprocess.PIPE, check=False)
-    return [f"{script} --part={part}" for part in listed.stdout.split()] if listed.returncode == 0 and listed.stdout else [script]
+def parts_of(job, env, tally):
+    """The jobs that together do the work of this one."""
+    if "parts" not in job.flags:
+        return [job]
+    listed = subprocess.run([*job.command.split(), "--parts"], env=env, text=True, stdout=subprocess.PIPE, check=False)
+    parts = listed.stdout.partition("\n")[0].split() if listed.returncode == 0 else []
+    tally.count_left(listed.stdout if parts else "")
+    return [job._replace(command=f"{job.command} --part={part}", seconds=job.seconds / len(parts))
+            for part in parts] or [job]
+
+
+def select(options, env, tally):
+    """The suites of the command line, and the jobs of the chosen tiers in its files, longest first."""
+    suites = {path: Job("test", path, True) for path in options.paths if os.path.basename(path) != "jobs"}
+    chosen = []
+    for path in (path for path in options.paths if path not in suites):
+        jobs = list(declared(path, options.build))
+        runs = [job for job in jobs if job.program.endswith("/run") and job.tier != "soak" and options.whole]
+        chosen += [job._replace(command=job.program, settings="") for job in runs[:1]]
+        for job in (job for job in jobs if job.tier in options.tiers.split() and job not in runs):
+            if job.is_suite and job.tier == "test":
+                matching = fnmatch.filter(suites, job.program)
+                suites.update({path: suites[path]._replace(seconds=job.seconds / len(matching)) for path in matching})
+            else:
+                chosen.append(job)
+    jobs = [*suites.values(), *(part for job in chosen for part in parts_of(job, env, tally))]
+    return sorted((job for job in jobs if re.search(options.only, job.program)), key=lambda job: -job.seconds)
 
 
 def at_once(job):
-    return CORES if job.is_suite else INDEPENDENT_AT_ONCE if job.program in INDEPENDENT else 1
+    return CORES if job.is_suite else INDEPENDENT_AT_ONCE if job.has_ports else 1
 
 
-def run_side_by_side(jobs, alone, one):
+def expected_s(jobs):
+    """How long these jobs usually take: the longest of the three queues, and then those that run alone."""
+    queues = collections.Counter()
+    for job in jobs:
+        queues["alone" if "alone" in job.flags else (job.is_suite, job.has_ports)] += job.seconds / at_once(job)
+    return queues.pop("alone", 0) + max(queues.values(), default=0)
+
+
+def run_side_by_side(jobs, one):
     """Calls one(job, more environment) for each job, in the order that the top of this file describes."""
+    alone = [job for job in jobs if "alone" in job.flags]
     ports = queue.SimpleQueue()
     for first in range(FIRST_PORT, FIRST_PORT + INDEPENDENT_AT_ONCE * PORTS_EACH, PORTS_EACH):
         ports.put(f"{first}-{first + PORTS_EACH - 1}")
@@ -255,7 +293,7 @@ def run_side_by_side(jobs, alone, one):
 
     with ThreadPoolExecutor(CORES) as suites, ThreadPoolExecutor(INDEPENDENT_AT_ONCE) as independent, \
             ThreadPoolExecutor(1) as serial:
-        started = [independent.submit(with_ports, job) if job.program in INDEPENDENT else
+        started = [independent.submit(with_ports, job) if job.has_ports else
                    (suites if job.is_suite else serial).submit(one, job, {}) for job in jobs if job not in alone]
     for future in started:
         future.result()
@@ -263,43 +301,47 @@ def run_side_by_side(jobs, alone, one):
         one(job, {})
 
 
+def parse_arguments():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("paths", nargs="*", help="suites, and files named jobs (see jobs.py)")
+    parser.add_argument("--build", default="build")
+    parser.add_argument("--tiers", default="test", help="the tiers whose jobs run, separated by spaces")
+    parser.add_argument("--whole", action="store_true", help="run each folder's script `run` once, without arguments")
+    parser.add_argument("--only", default="", help="a pattern that the programs of the jobs must match")
+    parser.add_argument("--minutes", type=float, help="the time budget of a soak (see soak.py)")
+    parser.add_argument("--progress", action="store_true", help="report the progress, and what is running")
+    parser.add_argument("--brief", action="store_true", help="print no line for what passes")
+    parser.add_argument("--list", action="store_true", help="only print the jobs")
+    return parser.parse_args()
+
+
 def main():
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     if 0 <= soft < OPEN_FILES:  # macOS starts with 256
         resource.setrlimit(resource.RLIMIT_NOFILE, (min(OPEN_FILES, hard % 2 ** 64), hard))
-    build, minutes, suites, scripts, soaks = "build", None, [], [], []
-    into = suites
-    for argument in sys.argv[1:]:
-        if argument.startswith("--build="):
-            build = argument[len("--build="):]
-        elif argument.startswith("--minutes="):
-            minutes = float(argument[len("--minutes="):])
-        elif argument in ("--scripts", "--soak"):
-            into = scripts if argument == "--scripts" else soaks
-        elif argument not in ("--progress", "--brief"):
-            into.append(argument)
-    env = dict(os.environ, BUILD=os.path.abspath(build))
+    options = parse_arguments()
+    env = dict(os.environ, BUILD=os.path.abspath(options.build))
     env.pop("MAKEFLAGS", None)  # a script that calls make starts afresh
     env.pop("MFLAGS", None)
     env.pop("MAKELEVEL", None)
-    for name in ("PART", "PROOFS", "MUTANTS", "SAMPLE", "MINUTES"):  # the same names mean other things to other targets
+    for name in ("PART", "PROOFS", "MUTANTS", "SAMPLE", "SINCE", "MINUTES"):  # the same names mean other things to other targets
         env.pop(name, None)
     failures_path = env.pop("CAIRN_FAILURES", None)  # nested runs may fail on purpose
-    tally = Tally("--brief" in sys.argv)
-    jobs = [soak.Job(path, True) for path in suites] + [soak.Job(part, False) for script in scripts for part in parts_of(script, env)]
-    jobs.sort(key=lambda job: [*(name in job.program for name in LONGEST), True].index(True))
-    campaigns = [job for path in soaks for job in soak.declared(path, build)]
-    if minutes:  # the longest overrun most, and those that follow can still shrink
-        campaigns.sort(key=lambda job: -job.smallest_s)
-    alone = [job for job in jobs if job.program in ALONE and "--still" not in job.command]
-    alone += [job for job in campaigns if not job.is_suite and not (minutes and job.program in INDEPENDENT)]
-    jobs += campaigns
-    runner = Runner(build, env, tally, soak.Budget(minutes, jobs, at_once) if minutes else None)
+    tally = Tally(options.brief)
+    jobs = select(options, env, tally)
+    if options.list:
+        print(*(f"{job.tier} {job.command} {job.settings}".strip() for job in jobs), sep="\n")
+        return 0
+    jobs = [job._replace(flags=("alone",)) if job.tier == "soak" and not job.is_suite and not (options.minutes and job.has_ports)
+            else job for job in jobs]
+    runner = Runner(options.build, env, tally, options.minutes and soak.Budget(options.minutes, jobs, at_once), jobs)
     done = threading.Event()
-    progress = threading.Thread(target=tally.show_progress, args=(len(jobs), done), daemon=True)
-    if "--progress" in sys.argv:
+    progress = threading.Thread(target=tally.show_progress, args=(runner.share_done, done), daemon=True)
+    if options.progress:
+        if options.tiers != "soak" and expected_s(jobs) > 90:
+            print(f"These tests usually take about {expected_s(jobs) / 60:.0f} minutes on {CORES} cores.", flush=True)
         progress.start()
-    run_side_by_side(jobs, alone, runner.one)
+    run_side_by_side(jobs, runner.one)
     done.set()
     if progress.is_alive():
         progress.join()
@@ -311,6 +353,10 @@ def main():
     if os.environ.get("CAIRN_RESULT"):  # a script of another run has started this one
         with open(os.environ["CAIRN_RESULT"], "w", encoding="utf-8") as file:
             print(tally.passed + tally.failed + tally.skipped, tally.passed, tally.failed, tally.skipped, file=file)
+    if len(options.tiers.split()) > 1:
+        print("seconds by part:", ", ".join(f"{tier} {seconds:.0f}" for tier, seconds in tally.seconds.most_common()))
+    if tally.left and options.tiers == "test":
+        print(f"{tally.left} more tests of real nodes belong to longer runs: `make check` and `make soak`.")
     if tally.passed + tally.failed + tally.skipped == 0:
         print("no test was found")
     print(f"{tally.passed} passed, {tally.failed} failed" + (f", {tally.skipped} skipped" if tally.skipped else ""))

@@ -22,7 +22,9 @@ command=$1
 shift
 CC=${CC:-cc}
 UNPACKED=$(cd "$(dirname "$0")/../.." && pwd)/build/unpacked # tests/python puts it on the PATH
-LLHTTP=${CAIRN_LLHTTP_DIR:-/usr/local/lib/cairn/llhttp}      # see build_llhttp
+LLHTTP=/usr/local/lib/cairn/llhttp                           # see build_llhttp
+[ -d $LLHTTP ] || [ "$(id -u)" -eq 0 ] || LLHTTP=${HOME:-}/.local/lib/cairn/llhttp
+LLHTTP=${CAIRN_LLHTTP_DIR:-$LLHTTP}
 
 manager() {
     for name in apt-get dnf pacman brew; do
@@ -50,6 +52,7 @@ present() {
     tool:gdb) command -v gdb || [ "$(uname)" = Darwin ] ;; # which has lldb, and no gdb to install
     tool:strace) command -v strace || [ "$(uname)" != Linux ] ;;
     header:jemalloc/*) [ "$(uname)" != Linux ] || echo '#include <jemalloc/jemalloc.h>' | "$CC" -E - ;; # used on Linux only
+    tool:libfuzzer) echo 'int LLVMFuzzerTestOneInput(void) { return 0; }' | clang -fsanitize=fuzzer,address -x c - -o /dev/null ;;
     tool:postgres) command -v postgres || ls /usr/lib/postgresql/*/bin/postgres ;;
     unpack:*) PATH=$UNPACKED:$PATH "${1#unpack:}" --version ;; # Debian has a pgbench that only looks for the real one
     tool:*) command -v "${1#tool:}" ;;
@@ -113,6 +116,8 @@ translate() {
     brew:postgresql-client) echo libpq ;;
     *:postgresql-client) echo postgresql ;;
     dnf:postgresql) echo postgresql-contrib postgresql-server ;;
+    dnf:libclang-rt-dev | pacman:libclang-rt-dev) echo compiler-rt ;;
+    brew:libclang-rt-dev) echo llvm ;;
     pacman:clang*) echo clang ;;
     dnf:clang*) echo clang-tools-extra ;;
     brew:clang*) echo llvm ;;
@@ -190,9 +195,9 @@ unpack() (
     if [ -L "$program" ]; then ln -sf "/usr/bin/$(readlink "$program")" "$UNPACKED/$1"; else cp "$program" "$UNPACKED/$1"; fi
 )
 
-# Debian 12 has no libllhttp-dev, but its package node-llhttp has the library's C files. They are compiled into a
-# directory that only Cairn searches, and that outlasts `make clean`. Before version 9, a chunk that is longer than its
-# size is accepted unless LLHTTP_STRICT_MODE is set.
+# Debian 12 and Ubuntu 24.04 have no libllhttp-dev, but their package node-llhttp has the library's C files. They are
+# compiled into a directory that only Cairn searches, and that outlasts `make clean`; that needs no root. Before
+# version 9, a chunk that is longer than its size is accepted unless LLHTTP_STRICT_MODE is set.
 build_llhttp() (
     scratch=$(mktemp -d)
     trap 'rm -rf "$scratch"' EXIT
@@ -203,23 +208,22 @@ build_llhttp() (
     version=$(awk '/^#define LLHTTP_VERSION_/ { printf "%s%s", dot, $3; dot = "." }' llhttp.h)
     printf '%s\n' "copyright=$LLHTTP/copyright" "Name: libllhttp" "Description: built from node-llhttp" "Version: $version" \
         "Cflags: -I$LLHTTP" "Libs: $LLHTTP/libllhttp.a" >libllhttp.pc
-    $sudo env install -d -m 755 "$LLHTTP" && $sudo env install -m 644 llhttp.h libllhttp.a copyright libllhttp.pc "$LLHTTP"
+    env install -d -m 755 "$LLHTTP" && env install -m 644 llhttp.h libllhttp.a copyright libllhttp.pc "$LLHTTP"
 )
 
 apt_has() { LC_ALL=C apt-cache policy "$1" 2>/dev/null | grep -q 'Candidate: [0-9]'; }
+
+# The lines on standard input, without that of llhttp if apt has no package for it.
+installable() { if [ "$(manager)" = apt-get ] && ! apt_has libllhttp-dev; then sed '/^libllhttp /d'; else sed ''; fi; }
 
 # PostgreSQL's server is too large to unpack: it is installed, but without the cluster that its service would start.
 NO_CLUSTER=/etc/postgresql-common/createcluster.d/cairn.conf
 
 # Installs what the lines on standard input name.
 apt_install() (
-    wanted=$(cat)
-    packages='' builds_llhttp=''
+    wanted=$(installable)
+    packages=''
     for package in $(echo "$wanted" | grep -v '^unpack:' | packages_for apt-get); do
-        if [ "$package" = libllhttp-dev ] && ! apt_has "$package"; then
-            builds_llhttp=yes
-            continue
-        fi
         if [ "$package" = postgresql ]; then
             package=$(real_package postgresql)
             trap '$sudo rm -f $NO_CLUSTER' EXIT
@@ -231,7 +235,6 @@ apt_install() (
     done
     # shellcheck disable=SC2086
     [ -z "$packages" ] || $sudo env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $packages
-    [ -z "$builds_llhttp" ] || build_llhttp
     echo "$wanted" | sed -n 's/^unpack://p' | while read -r program package; do unpack "$program" "$package"; done
 )
 
@@ -246,16 +249,15 @@ quietly() {
     [ -z "$said" ] || echo "$said" >&2
 }
 
-install() {
-    wanted=$(missing "$@")
-    [ -n "$wanted" ] || return 0
+# Installs what the lines of $wanted name.
+install_packages() {
     manager=$(manager)
     echo "$wanted" | refuse_old_versions
-    packages=$(echo "$wanted" | packages_for "$manager")
+    packages=$(echo "$wanted" | installable | packages_for "$manager")
     sudo=
     [ "$(id -u)" -eq 0 ] || [ "$manager" = brew ] || sudo=sudo
     if [ -z "$manager" ] || { [ -n "$sudo" ] && ! command -v sudo >/dev/null 2>&1; }; then
-        echo "make deps: cannot install here; please install: $packages" >&2
+        echo "make deps: cannot install here; please install: ${packages:-the development files of llhttp}" >&2
         exit 1
     fi
     echo "installing $packages..."
@@ -271,6 +273,15 @@ install() {
     brew) install_each brew install -q ;;
     esac
     hash -r 2>/dev/null || true
+}
+
+install() {
+    wanted=$(missing "$@")
+    [ -n "$wanted" ] || return 0
+    # Until apt has package lists, it is not known whether llhttp has to be compiled.
+    if [ -n "$(echo "$wanted" | installable)" ] || ! apt_has node-llhttp; then install_packages; fi
+    still=$(missing "$@")
+    [ "$still" = "$(echo "$still" | installable)" ] || { echo "compiling llhttp into $LLHTTP" && quietly build_llhttp; }
     still=$(missing "$@")
     echo "$still" | refuse_old_versions
     [ -z "$still" ] || { printf 'make deps: still missing after the installation:\n%s\n' "$still" >&2; exit 1; }
@@ -297,8 +308,18 @@ variables() {
         echo '#include <iconv.h>' | "$CC" $(pkg-config --silence-errors --cflags libutf8proc) -E - | grep -q libiconv_open; then
         echo "PKG_LIBS.12-values += -liconv"
     fi
+    ! lines "$@" | grep -q '^rocksdb' || rocksdb_variables
     echo "ROCKSDB_STATIC := $(static_rocksdb)"
     echo "QUICK_LINKER := $(quick_linker)"
+}
+
+rocksdb_variables() {
+    # The library's headers give their version only to C++.
+    [ "$(pkg-config --modversion rocksdb)" != 8.10.0 ] || echo "PKG_CFLAGS.02-engines += -DROCKSDB_8_10_0"
+    # A library that was built with jemalloc crashes in a program whose malloc is another: it would get operator new from
+    # jemalloc, and malloc_usable_size from the C library.
+    ! ldd "$(pkg-config --variable=libdir rocksdb)/librocksdb.so" 2>/dev/null | grep -q libjemalloc ||
+        echo "PKG_LIBS.02-engines += -ljemalloc"
 }
 
 # Hundreds of suites are linked, and linked again with a learner's files. These linkers take a third of GNU ld's time.

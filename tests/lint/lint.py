@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Checks what the compiler does not: `make lint`. Any finding ends it with status 1.
 
-    lint.py [CHECK...]       all checks, or those named: format names layers folders plugins extras banned words chapters headings
-                             headers sizes interfaces
+    lint.py [CHECK...]       all checks, or those named: format names layers folders references plugins jobs banned words
+                             chapters headings headers sizes interfaces
                              and, on the files that are not exempt (linters.py): tidy flake8 mypy
+    lint.py SINCE=COMMIT     runs headers, tidy and mypy, which are slow, only on the files that have changed since
     LINT_TIDY=0              leaves out clang-tidy, which is slow
     LINT_FILES="a.c b.h"     looks at these files only
 """
@@ -18,9 +19,12 @@ from concurrent.futures import ThreadPoolExecutor
 
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "..", "exercises", "tool"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "harness"))
 
+import jobs
 import layout
 import linters  # noqa: E402
+import sample
 
 COLUMNS_MAX = 100
 FILE_LINES_MAX = 700
@@ -38,9 +42,6 @@ FOLDER_ORDER = {
 PLUGINS = ("chapters/18-functions", "chapters/19-search")
 PLUGIN_HOSTS = [f"chapters/14-sql/{name}" for name in "session locks background ddl builds pg_catalog".split()]
 PLUGIN_API = "sql_plugin_api.h"
-# For each chapter, the most calls that its other sources may make into its extras/. Never raise one.
-EXTRAS_CALLS_MAX = {"04-raft": 40, "05-persistence": 22, "07-gossip": 20, "08-store": 36, "09-sharding": 54, "10-mvcc": 49,
-                    "11-transactions": 67}
 
 CHAPTERS = sorted(os.path.basename(path) for path in glob.glob("chapters/[0-9][0-9]-*"))
 FOLDERS = {layer: layout.folders(layer) for layer in layout.layers()}
@@ -192,21 +193,28 @@ def check_plugins() -> None:
                 reached += [inner for inner in includes[name] if inner in foreign and inner not in reached]
 
 
-def check_extras():
-    """A reader of a chapter can ignore its extras/ only while the other sources, demo/ aside, rarely call them."""
-    definition = re.compile(r"(?m)^(?!static\b(?! inline))\w[^;(){}=]*?\b(\w+)\([^;{}]*\{")
-    for chapter in CHAPTERS:
-        layer = f"chapters/{chapter}"
-        code = {path: code_only(read(path)) for path in layout.sources(layer, (".c", ".h"))}
-        extras = {name for path in code if "/extras/" in path for name in definition.findall(code[path])}
-        # A function that is passed as a callback counts as called.
-        calls = sum(word in extras for path in code if "/extras/" not in path and "/demo/" not in path
-                    for word in re.findall(r"(?<![\w.])(?<!->)(?<!struct )\w+", code[path]))
-        limit = EXTRAS_CALLS_MAX.get(chapter, 0)
-        if calls > limit:
-            error(f"{layer}/README.md", 1, f"{calls} calls into extras/; at most {limit} (EXTRAS_CALLS_MAX in tests/lint/lint.py)")
-        elif calls < limit:
-            error(f"{layer}/README.md", 1, f"{calls} calls into extras/; lower EXTRAS_CALLS_MAX from {limit} to that")
+def check_references():
+    """Their objects keep that order too. Includes do not show a call of an upper folder that a lower header declares."""
+    for chapter, order in FOLDER_ORDER.items():
+        rank = {f"{chapter}/{name}": place for place, names in enumerate(order) for name in names.split("+")}
+        sources = {f"{os.environ.get('BUILD', 'build')}/obj/{path[:-1]}o": path for path in SOURCES
+                   if path.endswith(".c") and os.path.dirname(path) in rank}
+        listed = subprocess.check_output(["nm", "-APg", *sources], text=True) if sources else ""
+        symbols = [(sources[file[:-1]], name, kind) for file, name, kind, *_ in map(str.split, listed.splitlines())]
+        home = {name: os.path.dirname(path) for path, name, kind in symbols if kind != "U"}
+        for path, name, kind in symbols:
+            if kind == "U" and name in home and rank[home[name]] < rank[os.path.dirname(path)]:
+                error(path, 1, f"refers to {name} in {home[name]}, a folder above this one")
+
+
+def check_jobs():
+    """A script that no line of its folder's file `jobs` names would never run."""
+    for path in glob.glob("tests/*/**/*", recursive=True):
+        if os.path.isfile(path) and (os.access(path, os.X_OK) or linters.has_interpreter(path)):
+            _, folder, name = path.split("/", 2)
+            declared = list(jobs.declared(f"tests/{folder}/jobs")) if os.path.exists(f"tests/{folder}/jobs") else []
+            if not any(word in (path, name) for job in declared for word in job.command.split()):
+                error(path, 1, f"no line of tests/{folder}/jobs names this script (see tests/harness/jobs.py)")
 
 
 def check_names():
@@ -295,7 +303,7 @@ NUMBERED = re.compile(r"\b[Cc]hapters?\s+(\d\d(?:(?:,|,?\s+and|,?\s+or|\s+to)\s+
 FOLDER = re.compile(r"(?<![\w./-])(?:(?:\.\./)*(?:chapters|build|tests|exercises)/)?(\d\d-(?!(?:bit|hour)\b)[a-z]+)(?![\w-])")
 TABLE_ROW = re.compile(r"(?m)^\| (\d\d) \| `([a-z]+)` \|")
 LINK = re.compile(r"\[((?:[^\[\]]|\[[^\]]*\])*)\]\(([^)\s]+)\)")
-OTHERS_READ = (".md", ".c", ".h", ".proto", ".dot", ".py", ".sh", "/run", "/soak", "Makefile", ".mk")
+OTHERS_READ = (".md", ".c", ".h", ".proto", ".dot", ".py", ".sh", "/run", "/jobs", "Makefile", ".mk")
 
 
 def blank(match):
@@ -371,7 +379,7 @@ def check_headers():
         return subprocess.run(command, input=text, text=True, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT)
 
-    headers = [path for path in LOOKED_AT if path.endswith(".h")]
+    headers = [path for path in sample.changed(LOOKED_AT, sys.argv) if path.endswith(".h")]
     for path, result in zip(headers, in_parallel(compile_alone, headers)):
         if result.returncode != 0:
             error(path, 1, "does not compile alone, or not twice:\n" + result.stdout.rstrip())
@@ -421,7 +429,10 @@ def check_format():
         for number, line in enumerate(read(path).splitlines(), 1):
             if len(line) > COLUMNS_MAX:
                 error(path, number, f"{len(line)} columns; at most {COLUMNS_MAX}")
-    for path, lines in zip(LOOKED_AT, in_parallel(difference, LOOKED_AT)):
+    warnings = subprocess.run(["clang-format", "--dry-run", "--ferror-limit=1", *LOOKED_AT], text=True, check=True,
+                              stdin=subprocess.DEVNULL, stderr=subprocess.PIPE).stderr
+    unformatted = sorted(set(re.findall(r"(?m)^(\S+?):\d+:\d+: warning", warnings)))
+    for path, lines in zip(unformatted, in_parallel(difference, unformatted)):
         if lines:
             changed = sum(1 for line in lines if line.startswith("-")) - 1
             shown = "\n".join("    " + line for line in lines[:12]) + ("\n    ..." if len(lines) > 12 else "")
@@ -429,7 +440,7 @@ def check_format():
 
 
 def run_linter(linter, applies, each=in_parallel):
-    files = [path for path in linters.new_files() if (not ONLY or path in ONLY) and applies(path)]
+    files = [path for path in sample.changed(linters.new_files(), sys.argv) if (not ONLY or path in ONLY) and applies(path)]
     for path, findings in zip(files, each(linter, files)):
         if findings:
             error(path, 1, findings)
@@ -446,7 +457,8 @@ def check_tidy():
 
 
 def check_flake8():
-    run_linter(linters.flake8, linters.is_python)
+    files = [path for path in linters.new_files() if (not ONLY or path in ONLY) and linters.is_python(path)]
+    errors.extend(linters.flake8(files).splitlines()[1:] if files else [])
 
 
 def check_mypy():
@@ -456,14 +468,14 @@ def check_mypy():
 
 CHECKS = {
     "names": check_names, "layers": check_layers, "folders": check_folders, "plugins": check_plugins,
-    "extras": check_extras, "banned": check_banned,
+    "references": check_references, "jobs": check_jobs, "banned": check_banned,
     "words": check_words, "chapters": check_chapters, "headings": check_headings, "headers": check_headers, "sizes": check_sizes,
     "interfaces": check_interfaces, "format": check_format, "tidy": check_tidy, "flake8": check_flake8, "mypy": check_mypy,
 }
 
 
 def main():
-    names = sys.argv[1:] or list(CHECKS)
+    names = [word for word in sys.argv[1:] if not word.startswith("SINCE=")] or list(CHECKS)
     unknown = [name for name in names if name not in CHECKS]
     if unknown:
         sys.exit(f"lint: no check named {unknown[0]}; there are: {' '.join(CHECKS)}")

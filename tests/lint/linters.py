@@ -20,6 +20,11 @@ def is_python(path: str) -> bool:
         return re.match(rb"#!.*python", file.readline()) is not None
 
 
+def has_interpreter(path: str) -> bool:
+    with open(path, "rb") as file:
+        return file.read(3) == b"#!/"
+
+
 def source_files() -> set[str]:
     paths = (f"{folder}/{name}" for root in ROOTS for folder, _, names in os.walk(root)
              if not LEARNER_FOLDER.match(folder) for name in names)
@@ -53,8 +58,8 @@ def clang_tidy(path: str) -> str:
     return findings("clang-tidy", "-p", "build", "--quiet", "--header-filter=^$", "--extra-arg=-w", path)
 
 
-def flake8(path: str) -> str:
-    return findings("flake8", "--max-line-length=120", path)
+def flake8(paths: list[str]) -> str:
+    return findings("flake8", "--max-line-length=120", *paths)
 
 
 def mypy(path: str) -> str:

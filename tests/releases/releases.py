@@ -5,27 +5,30 @@ from pathlib import Path
 from typing import Callable, Iterator, Sequence
 
 from cairntest import pgwire, processes
-from cairntest.check import equal, test
+from cairntest.check import equal, soak, test
 from cairntest.etcd_tools import Http, b64
 
 HERE = Path(__file__).resolve().parent
 FIXTURES = HERE / "fixtures"
-# Releases 0.1 to 0.5.
+# Releases 0.1 to 0.6.
 FORMAT_1, LEVEL_0, LEVEL_1, LEVEL_2, LEVEL_3 = "94d2ae3", "58a19f11", "2e202d63", "edba5b5f", "35f7e67b"
-WITH_BACKUPS = {LEVEL_1: "1", LEVEL_2: "2", LEVEL_3: "3"}  # the releases with backups and etcd keys, and their levels
+LEVEL_4 = "9c0c20d7"
+# The releases with backups and etcd keys, and their levels.
+WITH_BACKUPS = {LEVEL_1: "1", LEVEL_2: "2", LEVEL_3: "3", LEVEL_4: "4"}
 NEWEST = "5"  # FEATURE_LEVEL_MAX of this build
 # Name in a fixture: engine and number of nodes. Each has the directories n1, n2, ...
 LAYOUTS = {"rocksdb": ("rocksdb", 1), "lsm": ("lsm", 1), "btree": ("btree", 1), "mem": ("mem", 1),
            "killed": ("rocksdb", 1), "three": ("rocksdb", 3)}
+with_binaries = soak("RELEASES_BINARIES")  # registers a test that builds an old release
 
 
-def for_later_releases(function: Callable[[str, str], None]) -> None:
+def for_later_releases(function: Callable[[str, str], None], register: Callable[..., object] = test) -> None:
     """Registers a test, which takes a release and its feature level, once for each of WITH_BACKUPS."""
     for release, level in WITH_BACKUPS.items():
         def case(release: str = release, level: str = level) -> None:
             function(release, level)
         case.__name__, case.__module__ = function.__name__.replace("level_n", f"level_{level}"), function.__module__
-        test(case)
+        register(case)
 
 
 def cairnd_of(release: str) -> str:

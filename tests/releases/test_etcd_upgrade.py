@@ -1,7 +1,5 @@
 """The etcd API on a cluster that release 58a19f11 created."""
-import os
-
-from cairntest.check import equal, test, within
+from cairntest.check import equal, soak, test, within
 from cairntest.etcd_tools import Http, b64, kill_leader, ports_of
 from cairntest.processes import until
 from releases import LEVEL_0, cairn, cluster_of, expected, run_checks, run_script, unpack
@@ -34,6 +32,7 @@ def the_etcd_api_starts_at_revision_1_beside_the_old_tables():
         upgrade_and_use(cluster)
 
 
+@soak("RELEASES_BINARIES")
 def the_etcd_api_is_refused_during_a_rolling_upgrade_and_works_after_it():
     with cluster_of(LEVEL_0) as cluster:
         for script in "make.sql", "tail.sql":
@@ -43,7 +42,3 @@ def the_etcd_api_is_refused_during_a_rolling_upgrade_and_works_after_it():
             node.release = ""
             expect_refusal(node.start().await_serving())
         upgrade_and_use(cluster)
-
-
-if os.environ.get("RELEASES_BINARIES"):
-    test(the_etcd_api_is_refused_during_a_rolling_upgrade_and_works_after_it)

@@ -2,10 +2,11 @@
 import os
 import shutil
 
-from cairntest.check import equal, test, within
+from cairntest.check import equal, within
 from cairntest.ports import free_ports, is_free
 from cairntest.processes import CAIRN, run_program, temporary_directory
-from releases import FORMAT_1, LAYOUTS, LEVEL_0, cairnd_of, cluster_of, expected, fingerprint, run_checks, unpack
+from releases import (FORMAT_1, LAYOUTS, LEVEL_0, cairnd_of, cluster_of, expected, fingerprint, run_checks, unpack,
+                      with_binaries)
 
 
 def migrate(status, old, new, program=None):
@@ -16,7 +17,7 @@ def migrate(status, old, new, program=None):
     return text
 
 
-@test
+@with_binaries
 def every_layout_migrates_and_the_old_directory_is_untouched():
     for layout, (engine, nodes) in LAYOUTS.items():
         old, new = unpack(FORMAT_1, layout), temporary_directory()
@@ -32,7 +33,7 @@ def every_layout_migrates_and_the_old_directory_is_untouched():
             equal(expected(FORMAT_1), run_checks(FORMAT_1, cluster[nodes]), layout)
 
 
-@test
+@with_binaries
 def a_majority_is_enough_even_if_its_first_node_lags_and_a_minority_is_refused():
     new = temporary_directory() + "/new"
     with cluster_of(FORMAT_1) as old:
@@ -46,7 +47,7 @@ def a_majority_is_enough_even_if_its_first_node_lags_and_a_minority_is_refused()
     within(migrate(0, old.directory, new), '"late": 1 row copied')
 
 
-@test
+@with_binaries
 def tables_with_reserved_names_or_without_columns_migrate():
     new = temporary_directory() + "/new"
     with cluster_of(FORMAT_1, 1) as old, old[1].connect() as connection:
@@ -59,7 +60,7 @@ def tables_with_reserved_names_or_without_columns_migrate():
         equal([("1", "2", "3")], connection.query("SELECT xmin__, xmin_, xmax_ FROM public.pg_class, bare").rows)
 
 
-@test
+@with_binaries
 def mistakes_and_damage_are_reported_and_leave_no_new_directory():
     old, parent = unpack(FORMAT_1, "killed"), temporary_directory()
     new = f"{parent}/new"
@@ -78,7 +79,7 @@ def mistakes_and_damage_are_reported_and_leave_no_new_directory():
     equal([], os.listdir(parent))
 
 
-@test
+@with_binaries
 def an_interrupted_migration_stops_its_nodes_and_leaves_nothing():
     parent = temporary_directory()
     program = temporary_directory() + "/cairnd"

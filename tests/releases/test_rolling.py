@@ -1,11 +1,12 @@
 """Clusters in which this build and the binary of an earlier release run side by side."""
+import functools
 import os
 
 from bank import Bank
-from cairntest.check import equal, fails, say, test, within
+from cairntest.check import equal, fails, say, within
 from cairntest.processes import TABLES, until
 from releases import (LAYOUTS, LEVEL_0, NEWEST, ReleaseNode, cairn, check_keys, cluster_of, expected,
-                      for_later_releases, levels, run_checks, run_script, truncate_log, write_keys)
+                      for_later_releases, levels, run_checks, run_script, truncate_log, with_binaries, write_keys)
 
 ROUNDS = int(os.environ.get("RELEASES_ROUNDS", "1"))
 OLD, NEW = LEVEL_0, ""
@@ -53,7 +54,7 @@ def roll(cluster, bank, releases, after_each=lambda: None):
             after_each()
 
 
-@for_later_releases
+@functools.partial(for_later_releases, register=with_binaries)
 def three_nodes_of_level_n_roll_forward_and_back_and_are_upgraded_without_losing_a_transfer(release, level):
     def change_a_key_and_try_to_upgrade():
         for node in cluster.nodes:
@@ -95,7 +96,7 @@ def three_nodes_of_level_n_roll_forward_and_back_and_are_upgraded_without_losing
         cairn(cluster, 0, "check")
 
 
-@for_later_releases
+@functools.partial(for_later_releases, register=with_binaries)
 def the_binary_of_level_n_reads_what_this_build_wrote_at_that_level(release, level):
     with cluster_of(release, 1) as cluster:
         node = replace(cluster[1], NEW)
@@ -107,7 +108,7 @@ def the_binary_of_level_n_reads_what_this_build_wrote_at_that_level(release, lev
         check_keys(node)
 
 
-@test
+@with_binaries
 def three_nodes_roll_forward_and_back_and_are_upgraded_without_losing_a_transfer():
     def an_old_node_prevents_the_upgrade():
         if any(node.release == OLD for node in cluster.nodes):
@@ -129,7 +130,7 @@ def three_nodes_roll_forward_and_back_and_are_upgraded_without_losing_a_transfer
         say(f"{len(bank.acknowledged)} transfers acknowledged, none lost; {len(bank.unknown)} with an unknown outcome")
 
 
-@test
+@with_binaries
 def snapshots_travel_from_each_release_to_the_other():
     with cluster_of(OLD, flags=["--placed-by-hand", "--leaders-apart"]) as cluster:
         with Bank(cluster) as bank:
@@ -149,7 +150,7 @@ def snapshots_travel_from_each_release_to_the_other():
         bank.audit(cluster[3])
 
 
-@test
+@with_binaries
 def the_old_binary_reads_what_this_build_wrote_at_level_0():
     for engine in sorted({engine for engine, _ in LAYOUTS.values()}):
         with cluster_of(OLD, 1, [f"--engine={engine}"]) as cluster:
@@ -160,7 +161,7 @@ def the_old_binary_reads_what_this_build_wrote_at_level_0():
             equal(expected(OLD), run_checks(OLD, replace(node, OLD)), engine)
 
 
-@test
+@with_binaries
 def founders_of_both_releases_start_at_level_0_and_share_their_tables():
     for first, others in ((NEW, OLD), (OLD, NEW)):
         cluster = cluster_of(others)
@@ -173,7 +174,7 @@ def founders_of_both_releases_start_at_level_0_and_share_their_tables():
             equal([("0", "0")] * 3, [row[1:] for row in levels(cluster)])
 
 
-@test
+@with_binaries
 def a_removed_node_does_not_hold_up_the_upgrade_and_no_old_node_joins_afterwards():
     with cluster_of(OLD, 1) as cluster:
         replace(cluster[1], NEW)
@@ -186,7 +187,7 @@ def a_removed_node_does_not_hold_up_the_upgrade_and_no_old_node_joins_afterwards
         within(late.log_text(), f"the cluster is at feature level {NEWEST}", "newer release")
 
 
-@test
+@with_binaries
 def the_old_binary_refuses_an_upgraded_log_after_its_truncation():
     with cluster_of(OLD, 1) as cluster:
         node = replace(cluster[1], NEW)
@@ -197,7 +198,7 @@ def the_old_binary_refuses_an_upgraded_log_after_its_truncation():
         node.start().await_serving()
 
 
-@test
+@with_binaries
 def old_views_and_foreign_keys_do_not_come_to_depend_on_temporary_objects():
     temporary = "SELECT count(*) FROM pg_namespace WHERE nspname LIKE 'pg_temp%'"
     with cluster_of(OLD, nodes=1) as cluster:

@@ -12,6 +12,15 @@
 
 #include "mem.h"
 
+/* In RocksDB 8.10.0, an iterator that tunes its readahead can return wrong keys from a table whose
+ * index has first keys. With that version, new tables lack them, and older ones are read
+ * untuned. */
+#ifdef ROCKSDB_8_10_0
+#define INDEX_TYPE "kBinarySearch"
+#else
+#define INDEX_TYPE "kBinarySearchWithFirstKey"
+#endif
+
 enum {
     TINY_BUFFER_BYTES = 1024 * 1024,
     WRITE_BUFFER_DEFAULT = 32 * 1024 * 1024,
@@ -175,6 +184,9 @@ static rocksdb_readoptions_t *read_options(const struct engine_snapshot *snapsho
     /* Else a seek may end where nothing shares the prefix of the key sought, whatever comes
      * after. */
     rocksdb_readoptions_set_total_order_seek(options, 1);
+#ifdef ROCKSDB_8_10_0
+    rocksdb_readoptions_set_auto_readahead_size(options, 0); /* see INDEX_TYPE */
+#endif
     if (snapshot != NULL) rocksdb_readoptions_set_snapshot(options, snapshot->handle);
     /* A deadline in 1970 also keeps RocksDB off the disk, and lets the guard see each miss. */
     if (tier == TIER_BLOCK_CACHE && engine_rocksdb_needs_guard())
@@ -383,7 +395,7 @@ static enum status set_table_options(struct engine_rocksdb *engine, size_t cache
     snprintf(text, sizeof(text),
              "block_based_table_factory={block_cache={capacity=%zu;num_shard_bits=%d};"
              "block_size=%d;block_size_deviation=99;"
-             "index_type=kBinarySearchWithFirstKey;index_shortening=kNoShortening;"
+             "index_type=" INDEX_TYPE ";index_shortening=kNoShortening;"
              "filter_policy=bloomfilter:%d:false;prepopulate_block_cache=kFlushOnly}",
              cache_bytes, shard_bits, BLOCK_BYTES, BLOOM_BITS_PER_KEY);
     rocksdb_options_t *options = rocksdb_options_create();

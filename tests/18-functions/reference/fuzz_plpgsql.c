@@ -53,12 +53,6 @@ bool fuzz_plpgsql(struct slice body) {
 }
 
 #ifdef CAIRN_LIBFUZZER
-/* The rows only have to exist. */
-const struct sql_statement_kind routine_do = {0}, routine_create = {0}, routine_alter = {0},
-                                routine_drop = {0}, routine_comment = {0}, trigger_create = {0},
-                                trigger_rename = {0}, trigger_drop = {0}, trigger_comment = {0},
-                                trigger_switch = {0};
-
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     (void)fuzz_plpgsql(slice_of(data, size));
