@@ -69,7 +69,12 @@ enum status error_set(struct error *error, enum status status, const char *forma
     memcpy(error->message, message, sizeof(message));
     error->status = status;
     error->retryable = status_retryable(status);
+    error->cause = CAUSE_NONE;
     return status;
+}
+
+void error_set_cause(struct error *error, enum error_cause cause) {
+    if (error != NULL) error->cause = cause;
 }
 
 enum status error_prefix(struct error *error, const char *format, ...) {

@@ -47,11 +47,24 @@ enum status {
 
 enum { ERROR_MESSAGE_MAX = 256 };
 
+/* Tells failures apart where code must react to them. Code never searches a message. */
+enum error_cause {
+    CAUSE_NONE,
+    CAUSE_REPLACED,       /* the directory is fenced because its cluster was replaced */
+    CAUSE_WRITE_LIMIT,    /* a transaction is too large for its buffer or for a leader */
+    CAUSE_SESSION_MEMORY, /* the budget of a session is spent */
+    CAUSE_SCHEMA_CHANGED, /* a range has refused an outdated descriptor */
+    CAUSE_LOCK_QUEUE,     /* another schema change was ahead in the queue for a table's lock */
+    CAUSE_TABLE_BUSY,     /* a job is changing the table `object_id` */
+    CAUSE_CONSTRAINT      /* a row that the statement itself wrote violates a constraint */
+};
+
 /* What went wrong, for a person. Owned by the caller; a failing function fills it in. */
 struct error {
     enum status status;
     bool retryable; /* the same request may succeed later, unchanged */
     char message[ERROR_MESSAGE_MAX];
+    enum error_cause cause;
 };
 
 /* "NOT_FOUND". Never NULL. */
@@ -65,9 +78,12 @@ enum status status_from_errno(int error_number);
 /* Fills in `error` (which may be NULL) and returns `status`, so that a function can write
  * `return error_set(error, STATUS_IO, "cannot open %s: %s", path, strerror(errno));`
  * Longer messages are cut. `retryable` follows from the status (BUSY, UNAVAILABLE, NOT_LEADER,
- * CONFLICT, DEADLOCK, DEADLINE are); set it afterwards where that is wrong. */
+ * CONFLICT, DEADLOCK, DEADLINE are); set it afterwards where that is wrong. Clears `cause`. */
 enum status error_set(struct error *error, enum status status, const char *format, ...)
     PRINTF_LIKE(3, 4);
+
+/* Adds the cause to an error that is set. `error` may be NULL. */
+void error_set_cause(struct error *error, enum error_cause cause);
 
 /* Puts "prefix: " in front of the message that is there already; returns error->status. */
 enum status error_prefix(struct error *error, const char *format, ...) PRINTF_LIKE(2, 3);

@@ -40,8 +40,10 @@ static enum status report_fence(struct env *env, const char *path, struct error 
     file_close(file);
     TRY(status);
     reason[strcspn(reason, "\n")] = '\0';
-    return error_set(error, STATUS_OUTDATED, "%s (see %s)",
-                     reason[0] ? reason : "the data directory is fenced", path);
+    error_set(error, STATUS_OUTDATED, "%s (see %s)",
+              reason[0] ? reason : "the data directory is fenced", path);
+    if (strcmp(reason, FENCE_REPLACED_REASON) == 0) error_set_cause(error, CAUSE_REPLACED);
+    return STATUS_OUTDATED;
 }
 
 enum status directory_fence_check(struct env *env, const char *dir, struct error *error) {

@@ -8,12 +8,17 @@
 
 #include "env.h"
 
+/* Why the directory of a former member is fenced. Releases have stored this text. */
+#define FENCE_REPLACED_REASON                                                                      \
+    "this node's cluster was replaced by \"cairn recover\". To use this machine again, start it "  \
+    "with an empty directory and --join"
+
 /* `reason` is one line. Durable on return. IO, NO_SPACE. */
 enum status directory_fence_set(struct env *env, const char *dir, const char *reason,
                                 struct error *error) MUST_CHECK;
 /* Durable on return. NOT_FOUND, IO. */
 enum status directory_fence_clear(struct env *env, const char *dir, struct error *error) MUST_CHECK;
-/* OK if there is no fence; OUTDATED with the reason; IO. */
+/* OK if there is no fence; OUTDATED with the reason, and CAUSE_REPLACED for that one; IO. */
 enum status directory_fence_check(struct env *env, const char *dir, struct error *error) MUST_CHECK;
 
 #endif

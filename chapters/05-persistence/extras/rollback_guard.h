@@ -34,11 +34,6 @@ enum {
     METHOD_LOG_MARK = 0x0505      /* nothing -> LogMark */
 };
 
-/* Why the directory of a former member is fenced. */
-#define ROLLBACK_REPLACED_REASON                                                                   \
-    "this node's cluster was replaced by \"cairn recover\". To use this machine again, start it "  \
-    "with an empty directory and --join"
-
 /* Begins a new incarnation, waiting for the disk, and screens the handshakes of `rpc` from now on.
  * Call it before anything is appended to `log`. All arguments are borrowed for the guard's life.
  * CORRUPT: the WAL has lost synced records, or the control file is damaged; IO. */

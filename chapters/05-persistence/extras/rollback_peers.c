@@ -60,7 +60,7 @@ static void on_refused(void *arg, struct slice detail) {
     char address[MEMBER_ADDRESS_MAX];
     if (!evidence || self->cluster_id == 0) return;
     if (evidence->replaced_cluster_id == self->cluster_id) {
-        fence_and_stop(guard, mem_strdup(ROLLBACK_REPLACED_REASON));
+        fence_and_stop(guard, mem_strdup(FENCE_REPLACED_REASON));
     } else if (evidence->missing) {
         (void)verify_own_mark(guard, evidence->witness, evidence->missing);
     } else if (evidence->duplicate_nonce && evidence->duplicate_nonce == own_mark(guard).nonce) {

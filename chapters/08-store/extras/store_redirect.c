@@ -9,7 +9,8 @@ static void discard_result(void *arg, const struct store_result *result) {
 
 void store_redirect_lane_callers(struct store *store) {
     static const struct error moved = {STATUS_NOT_LEADER, true,
-                                       "this node waits for its disk, and does not lead the range"};
+                                       "this node waits for its disk, and does not lead the range",
+                                       CAUSE_NONE};
     struct store_result result = {.status = moved.status, .error = &moved};
     if (store_leads(store, &result.leader) || result.leader == 0) return;
     /* Backwards, because a callback may append operations. */

@@ -153,7 +153,9 @@ void txn_fences_held(struct txn *txn, hlc_timestamp until) {
 
 enum status txn_outdated(struct txn *txn, struct error *error) {
     txn->is_outdated = true;
-    return error_set(error, STATUS_CONFLICT, "%s", status_text(STATUS_OUTDATED));
+    error_set(error, STATUS_CONFLICT, "%s", status_text(STATUS_OUTDATED));
+    error_set_cause(error, CAUSE_SCHEMA_CHANGED);
+    return STATUS_CONFLICT;
 }
 
 bool txn_is_outdated(const struct txn *txn) { return txn->is_outdated; }

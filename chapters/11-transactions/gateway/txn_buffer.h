@@ -13,12 +13,8 @@ size_t txn_buffer_bytes(const struct txn *txn);
 /* Replaces the limit, initially TXN_MAX_BUFFERED_BYTES, and returns the old one. Never suspends. */
 size_t txn_buffer_set_limit(struct txn *txn, size_t limit_bytes);
 
-/* TOO_LARGE if the buffer is over its limit. Never suspends. */
+/* TOO_LARGE, with CAUSE_WRITE_LIMIT, if the buffer is over its limit. Never suspends. */
 enum status txn_buffer_check(const struct txn *txn, struct error *error) MUST_CHECK;
-
-/* Whether an error message reports a transaction that is too large for its buffer or for a leader,
- * as opposed to an oversized key or value. */
-bool txn_buffer_is_full_message(const char *message);
 
 /* Like txn_rollback_to, but only for keys with this prefix, and their memory is freed. Yields to
  * other coroutines. TOO_LARGE: the remaining writes do not fit, and the caller must roll back. */

@@ -5,6 +5,7 @@
  * and no coordinator's log. Where answers are missing, PROBE asks for them. */
 #include <stdlib.h>
 
+#include "leader_budget.h"
 #include "leader_commands.h"
 #include "mem.h"
 #include "rpc.h"
@@ -61,6 +62,7 @@ static enum status explain(struct txn *txn, const struct txn_round_part *refusal
     if (refusal != NULL) return txn_conclude(txn, refusal->outcome, 0, refusal->failed_key, error);
     if (failure->status != STATUS_OK && failure->status != STATUS_UNKNOWN_OUTCOME) {
         *error = *failure;
+        if (leader_budget_refused(failure)) error->cause = CAUSE_WRITE_LIMIT;
         return failure->status;
     }
     return txn_conclude(txn, CAIRN__TXN_OUTCOME__TXN_ABANDONED, 0, SLICE_EMPTY, error);

@@ -81,7 +81,10 @@ static void log_add(struct write_set *set, struct write_entry *entry) {
 enum status write_set_check_room(const struct write_set *set, size_t more_bytes,
                                  struct error *error) {
     if (set->bytes + more_bytes <= set->limit_bytes) return STATUS_OK;
-    return error_set(error, STATUS_TOO_LARGE, WRITE_SET_FULL " of %zu bytes", set->limit_bytes);
+    error_set(error, STATUS_TOO_LARGE, "the transaction's writes are over its limit of %zu bytes",
+              set->limit_bytes);
+    error_set_cause(error, CAUSE_WRITE_LIMIT);
+    return STATUS_TOO_LARGE;
 }
 
 enum status write_set_add(struct write_set *set, struct slice key, struct slice value, bool deleted,

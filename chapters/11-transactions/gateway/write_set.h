@@ -48,8 +48,7 @@ size_t write_set_cost_bytes(size_t key_len, size_t value_len);
 
 void write_set_init(struct write_set *set, uint64_t seed, size_t limit_bytes);
 void write_set_deinit(struct write_set *set);
-/* TOO_LARGE if that much more would exceed limit_bytes; the message begins with WRITE_SET_FULL. */
-#define WRITE_SET_FULL "the transaction's writes are over its limit"
+/* TOO_LARGE if that much more would exceed limit_bytes, with CAUSE_WRITE_LIMIT. */
 enum status write_set_check_room(const struct write_set *set, size_t more_bytes,
                                  struct error *error) MUST_CHECK;
 /* TOO_LARGE: over limit_bytes, nothing changed. Copies. must_be_absent is inherited by later

@@ -2,6 +2,7 @@
 #include "leader_budget.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "leader_internal.h"
 #include "txn.h"
@@ -10,6 +11,9 @@
 /* Bulk loads exceed the default limit a little, and small parts are rounded up. */
 enum { LARGE_BYTES = TXN_MAX_BUFFERED_BYTES + TXN_MAX_BUFFERED_BYTES / 4 };
 enum { DECISIONS_MAX = TXN_PIECES_AT_ONCE + 1, SMALL_PART_BYTES = 16 * 1024 };
+
+/* Gateways of feature level 4 recognize the refusal by this text, so it must not change. */
+#define LEADER_BUDGET_FULL "a leader has no memory left for large transactions"
 
 /* NULL if no budget applies to the part. */
 static const struct leader_budget *budget_of(const struct evaluation *evaluation,
@@ -25,6 +29,10 @@ enum status leader_admit_prepare(const struct evaluation *evaluation, const Cair
         return STATUS_OK;
     return error_set(error, STATUS_TOO_LARGE, LEADER_BUDGET_FULL "; its limit is %" PRIu64 " bytes",
                      budget->limit_bytes);
+}
+
+bool leader_budget_refused(const struct error *received) {
+    return received->status == STATUS_TOO_LARGE && strstr(received->message, LEADER_BUDGET_FULL);
 }
 
 enum status leader_admit_decide(struct evaluation *evaluation, const Cairn__TxnDecide *decide,

@@ -17,10 +17,11 @@ struct leader_budget {
     uint64_t restore_after_ns; /* see leader_may_restore */
 };
 
-/* evaluate, before a vote. TOO_LARGE, with a message that contains LEADER_BUDGET_FULL. */
-#define LEADER_BUDGET_FULL "a leader has no memory left for large transactions"
+/* evaluate, before a vote. TOO_LARGE. */
 enum status leader_admit_prepare(const struct evaluation *evaluation, const Cairn__TxnCommit *part,
                                  struct error *error) MUST_CHECK;
+/* On the gateway: is this such a refusal? */
+bool leader_budget_refused(const struct error *received);
 /* declare. BUSY while the node is carrying out several decisions of large transactions. A gateway
  * sends only a few at a time, but once it is dead every part is resolved on its own. */
 enum status leader_admit_decide(struct evaluation *evaluation, const Cairn__TxnDecide *decide,

@@ -18,6 +18,8 @@ void sql_error_clear(struct sql_error *error) {
     error->context[0] = 0;
     error->table[0] = error->column[0] = error->constraint[0] = 0;
     error->row = 0;
+    error->key_bytes = 0;
+    sql_error_set_cause(error, CAUSE_NONE, 0);
 }
 
 /* A message that was cut must not end within a character: clients expect UTF-8. */
@@ -121,9 +123,16 @@ void sql_error_context(struct sql_error *error, const char *format, ...) {
     va_end(args);
 }
 
+void sql_error_set_cause(struct sql_error *error, enum error_cause cause, uint64_t object_id) {
+    if (error == NULL) return;
+    error->cause = cause;
+    error->object_id = object_id;
+}
+
 void sql_error_blame(struct sql_error *error, const char *table, const char *column,
                      const char *constraint) {
     if (!error) return;
+    error->cause = CAUSE_CONSTRAINT;
     (void)snprintf(error->table, sizeof(error->table), "%s", table);
     (void)snprintf(error->column, sizeof(error->column), "%s", column);
     (void)snprintf(error->constraint, sizeof(error->constraint), "%s", constraint);
@@ -192,15 +201,15 @@ static const char *hint_of(enum status status) {
 
 enum status sql_error_from(struct sql_error *error, const struct error *lower) {
     const char *text = lower->message[0] != 0 ? lower->message : status_text(lower->status);
-    if (strcmp(text, status_text(STATUS_OUTDATED)) == 0) {
+    if (lower->status == STATUS_OUTDATED || lower->cause == CAUSE_SCHEMA_CHANGED) {
         (void)sql_error_set(error, SQLSTATE_SERIALIZATION_FAILURE,
                             "could not serialize access due to a concurrent schema change");
         sql_error_detail(error, "The definition or the privileges of a table that this "
                                 "transaction uses have changed.");
-        sql_error_hint(error, "The transaction might succeed if retried.");
-        return lower->status;
+    } else {
+        (void)sql_error_set(error, sqlstate_of(lower->status), "%s", text);
     }
-    (void)sql_error_set(error, sqlstate_of(lower->status), "%s", text);
+    sql_error_set_cause(error, lower->cause, 0);
     const char *hint = hint_of(lower->status);
     if (hint != NULL) sql_error_hint(error, "%s", hint);
     return lower->status;
@@ -237,6 +246,7 @@ enum status sql_budget_check(const struct budget *budget, uint64_t more_bytes,
     sql_error_detail(error, "The %s needs more than its limit of %" PRIu64 " bytes.", spent->name,
                      spent->limit_bytes);
     if (spent->advice != NULL) sql_error_hint(error, "%s", spent->advice);
+    sql_error_set_cause(error, spent->cause, 0);
     return STATUS_INVALID;
 }
 

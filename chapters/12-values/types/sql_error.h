@@ -29,6 +29,9 @@ struct sql_error {
     char context[SQL_MESSAGE_MAX];
     /* What a row has violated, for programs that would otherwise parse the message; or "". */
     char table[SQL_CULPRIT_MAX], column[SQL_CULPRIT_MAX], constraint[SQL_CULPRIT_MAX];
+    enum error_cause cause;
+    int key_bytes;      /* the detail begins with "Key (a)=(1)", of this length; or 0 */
+    uint64_t object_id; /* that the cause is about; or 0 */
 };
 
 /* SQLSTATEs by their condition names in PostgreSQL's appendix A. */
@@ -104,7 +107,7 @@ struct sql_error {
 /* Empties it. A `struct sql_error` starts out zero-filled or cleared. */
 void sql_error_clear(struct sql_error *error);
 
-/* Fills in code and message (cut at a character boundary), clears detail, hint and position.
+/* Fills in code and message (cut at a character boundary), and clears all other fields.
  * `error` may be NULL. Returns STATUS_INVALID, so that a function can write
  * `return sql_error_set(error, SQLSTATE_DIVISION_BY_ZERO, "division by zero");` */
 enum status sql_error_set(struct sql_error *error, const char *sqlstate, const char *format, ...)
@@ -116,6 +119,8 @@ enum status sql_error_set_at(struct sql_error *error, int position, const char *
 void sql_error_detail(struct sql_error *error, const char *format, ...) PRINTF_LIKE(2, 3);
 void sql_error_hint(struct sql_error *error, const char *format, ...) PRINTF_LIKE(2, 3);
 void sql_error_context(struct sql_error *error, const char *format, ...) PRINTF_LIKE(2, 3);
+void sql_error_set_cause(struct sql_error *error, enum error_cause cause, uint64_t object_id);
+/* Also sets CAUSE_CONSTRAINT. */
 void sql_error_blame(struct sql_error *error, const char *table, const char *column,
                      const char *constraint);
 /* Sets the position if there is none yet: the innermost expression knows best. */
@@ -125,8 +130,8 @@ void sql_error_locate(struct sql_error *error, int position);
  * under the character. Appends whole lines. */
 void sql_error_print(const struct sql_error *error, struct slice statement, struct buf *out);
 
-/* Translates what a layer below answered: the SQLSTATE of its status, message as it is (or the
- * status's text if it is empty). Returns lower->status. */
+/* Translates what a layer below answered: the SQLSTATE of its status, cause and message as they
+ * are (or the status's text if it is empty). Returns lower->status. */
 enum status sql_error_from(struct sql_error *error, const struct error *lower);
 /* The same for a bare status. Returns `status`. */
 enum status sql_error_from_status(struct sql_error *error, enum status status);

@@ -3,6 +3,7 @@
 
 #include "mvcc_commands.h"
 #include "sql_entry.h"
+#include "sql_row_rules.h"
 #include "sql_row_writer.h"
 #include "txn_bulk.h"
 
@@ -22,17 +23,10 @@ struct backfill {
 /* "Key (a)=(1) already exists." is said of a row that is refused; here it is said of two. */
 static enum status duplicate_error(const struct backfill *fill, struct slice key,
                                    struct sql_error *error) {
-    struct sql_error of_row = {0};
     struct slice value = SLICE_EMPTY;
     for (uint32_t i = 0; i < fill->count; i++)
         if (slice_equal(fill->keys[i], key)) value = fill->values[i];
-    (void)sql_duplicate_key_error(NULL, fill->table, key, value, &of_row);
-    char *end = strstr(of_row.detail, " already exists.");
-    (void)sql_error_set(error, SQLSTATE_UNIQUE_VIOLATION, "could not create unique index \"%s\"",
-                        fill->table->indexes[fill->index].name);
-    if (end != NULL) *end = '\0';
-    sql_error_detail(error, "%s is duplicated.", of_row.detail);
-    return STATUS_INVALID;
+    return alter_say_of_old(error, sql_duplicate_key_error(NULL, fill->table, key, value, error));
 }
 
 static enum status make_entries(struct backfill *fill, const struct sql_batch *rows,

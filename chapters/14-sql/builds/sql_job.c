@@ -30,10 +30,10 @@ enum { STORED_SETTINGS_BYTES_MAX = 64 * 1024, SLICE_BYTES_MAX = 16 << 20 };
 #define PAUSE_MIN_NS (1 * NS_PER_MS)
 #define PAUSE_MAX_NS (500 * NS_PER_MS)
 
-static const struct sql_job_kind *const kinds[] = {&sql_job_create_index, &sql_job_alter_table,
-                                                   &sql_job_reindex};
-
-static const struct sql_job_kind *find_kind(const char *name) {
+static const struct sql_job_kind *find_kind(const struct sql_server *server, const char *name) {
+    const struct sql_job_kinds *jobs = &server->upcalls->jobs;
+    const struct sql_job_kind *const kinds[] = {jobs->create_index, jobs->alter_table,
+                                                jobs->reindex};
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
         if (strcmp(kinds[i]->name, name) == 0) return kinds[i];
     }
@@ -42,8 +42,9 @@ static const struct sql_job_kind *find_kind(const char *name) {
 
 bool sql_job_builds(const struct sql_job_slice *slice, const struct sql_job_kind *kind,
                     const struct sql_index *index) {
-    if (kind == &sql_job_create_index) return index->id == slice->object_id;
-    if (kind == &sql_job_reindex) return index->replaces != 0;
+    const struct sql_job_kinds *jobs = &slice->context->upcalls->jobs;
+    if (kind == jobs->create_index) return index->id == slice->object_id;
+    if (kind == jobs->reindex) return index->replaces != 0;
     return sql_index_is_new_unique(index);
 }
 
@@ -221,8 +222,8 @@ static enum status walk_on(struct worker *worker, struct sql_job_slice *slice, J
         buf_append_slice(&walk.next, rpc_slice(job->next));
         buf_append_slice(&walk.end, rpc_slice(job->end));
     }
-    const struct sql_job_kind *kind = find_kind(job->kind);
-    if (kind == &sql_job_create_index && !begun && worker->sample == NULL)
+    const struct sql_job_kind *kind = find_kind(worker->server, job->kind);
+    if (kind == context->upcalls->jobs.create_index && !begun && worker->sample == NULL)
         worker->sample = sql_bulk_sample_new(worker->server, slice->table);
     struct visitor visitor = {kind->pass(slice->table, job->pass), slice, worker->sample, walk.rows,
                               kind};
@@ -279,7 +280,7 @@ static enum status lock_tables(struct sql_job_slice *slice, bool undoes, struct 
 
 static enum status advance(struct worker *worker, struct sql_job_slice *slice, JobDescriptor *job,
                            struct sql_error *error) {
-    const struct sql_job_kind *kind = find_kind(job->kind);
+    const struct sql_job_kind *kind = find_kind(worker->server, job->kind);
     bool failed = is_undoing(worker);
     slice->object_id = job->object_id;
     TRY(sql_catalog_view_read_id(&slice->context->catalog, job->table_id, &slice->table, error));
@@ -444,7 +445,8 @@ enum status sql_job_run(struct sql_context *context, const struct sql_job_kind *
     job.role = context->catalog.creator;
     job.time_zone = (char *)(uintptr_t)sql_setting(context, "TimeZone");
     struct buf settings = BUF_INIT;
-    if (kind == &sql_job_alter_table) context->upcalls->settings.export(context, &settings);
+    if (kind == context->upcalls->jobs.alter_table)
+        context->upcalls->settings.export(context, &settings);
     if (settings.len <= STORED_SETTINGS_BYTES_MAX &&
         feature_enabled(context->server->options.features, FEATURE_LEVEL_3))
         job.settings = rpc_bytes(buf_slice(&settings));

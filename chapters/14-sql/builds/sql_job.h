@@ -41,7 +41,7 @@ struct sql_job_kind {
     enum status (*undo)(struct sql_job_slice *slice, struct sql_error *error);
 };
 
-/* Each in the file of what it builds. */
+/* Each in the file of what it builds. This folder knows them only through sql_upcalls.h. */
 extern const struct sql_job_kind sql_job_create_index, sql_job_alter_table, sql_job_reindex;
 
 /* Is this one of the indexes that the job fills? */

@@ -63,7 +63,8 @@ bool sql_sorted_build_applies(const struct sql_sorted_build *build,
     enum { TERMS_A_ROW = 32 }; /* a guess */
     if (job->pass != 0) return false;
     if (!feature_enabled(slice->context->server->options.features, FEATURE_LEVEL_2)) return false;
-    if (kind == &sql_job_alter_table && changes_rows(slice->table)) return false;
+    if (kind == slice->context->upcalls->jobs.alter_table && changes_rows(slice->table))
+        return false;
     for (uint32_t i = 1; i < slice->table->index_count; i++) {
         const struct sql_index *index = &slice->table->indexes[i];
         uint64_t least_rows = sizes_of(slice->context)->unsorted_rows;

@@ -225,17 +225,6 @@ enum status sql_alter_refuse_busy(const struct sql_table *table, struct sql_erro
     (void)sql_error_set(error, SQLSTATE_SERIALIZATION_FAILURE, "table \"%s\" is being altered",
                         table->name);
     sql_error_hint(error, "Try again when SHOW JOBS says that the change has ended.");
+    sql_error_set_cause(error, CAUSE_TABLE_BUSY, table->id);
     return STATUS_CONFLICT;
-}
-
-uint64_t sql_catalog_busy_table(const struct sql_catalog_view *view,
-                                const struct sql_error *error) {
-    for (size_t i = view->used.count; i-- > 0;) {
-        const struct sql_table *table = sql_catalog_pinned_at(&view->used, i);
-        struct sql_error refusal;
-        if (sql_alter_refuse_busy(table, &refusal) != STATUS_OK &&
-            strcmp(refusal.message, error->message) == 0)
-            return table->id;
-    }
-    return 0;
 }

@@ -259,6 +259,7 @@ static enum status embed(struct collector *c, struct sql_table *table, uint64_t 
         return STATUS_OK;
     TRY(sql_catalog_read_uncached(c->view->txn, id, c->arena, &object, c->error));
     if (sql_kind(object.kind)->rank <= sql_kind(table->kind)->rank) return STATUS_NOT_FOUND;
+    assert(object.kind == AST_TYPE || object.kind == AST_FUNCTION); /* a new kind needs a case */
     if (object.kind == AST_TYPE)
         *SQL_EDIT(struct sql_enum, table->enums[table->enum_count++]) = object.enums[0];
     else

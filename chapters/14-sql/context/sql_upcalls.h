@@ -11,9 +11,11 @@
 #include "txn.h"
 
 struct sql_context;
+struct sql_job_kind;
 struct sql_prepared;
 struct sql_server;
 struct sql_setting_undo;
+struct system_schema;
 
 struct sql_transaction_upcalls {
     struct txn *(*begin)(struct sql_context *context); /* call sql_transaction instead */
@@ -67,6 +69,7 @@ struct sql_lock_upcalls {
     enum status (*for_change)(struct sql_context *context, const struct sql_table *table,
                               enum ast_table_lock mode, struct sql_error *error);
     void (*job)(struct sql_context *context, uint64_t table_id); /* sql_table_locks_enter_job */
+    void (*forget_waits)(struct sql_context *context);           /* sql_locks_forget_waits */
 };
 
 struct sql_node_upcalls {
@@ -77,6 +80,11 @@ struct sql_node_upcalls {
     void (*wake_sweeper)(struct sql_server *server); /* sql_sweep_wake */
 };
 
+/* The kinds of jobs (sql_job.h), which ddl/ defines. */
+struct sql_job_kinds {
+    const struct sql_job_kind *create_index, *alter_table, *reindex;
+};
+
 struct sql_upcalls {
     struct sql_transaction_upcalls transaction;
     struct sql_settings_upcalls settings;
@@ -84,6 +92,9 @@ struct sql_upcalls {
     struct sql_activity_upcalls activity;
     struct sql_node_upcalls node;
     struct sql_lock_upcalls lock;
+    struct sql_job_kinds jobs;
+    /* The system tables about locks and about the session (sql_system_internal.h). */
+    const struct system_schema *locks_tables, *session_tables;
 };
 
 #endif

@@ -64,19 +64,11 @@ void ddl_notice_skip(struct ddl *ddl, const char *sqlstate, const char *what, co
     ddl_notice(ddl, sqlstate, "%s \"%s\" %s, skipping", what, name, why);
 }
 
-static enum status require_level(struct ddl *ddl, uint32_t level, const char *feature) {
+enum status ddl_require_level(struct ddl *ddl, uint32_t level, const char *feature) {
     struct error lower;
     enum status status =
         feature_require(ddl->context->server->options.features, level, feature, &lower);
     return status == STATUS_OK ? STATUS_OK : sql_error_from(ddl->error, &lower);
-}
-
-enum status ddl_require_level_2(struct ddl *ddl, const char *feature) {
-    return require_level(ddl, FEATURE_LEVEL_2, feature);
-}
-
-enum status ddl_require_level_3(struct ddl *ddl, const char *feature) {
-    return require_level(ddl, FEATURE_LEVEL_3, feature);
 }
 
 static bool has_foreign_key(const struct ast_create_table *table) {

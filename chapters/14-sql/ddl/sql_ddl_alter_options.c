@@ -26,7 +26,7 @@ static enum status save_options(struct alter *alter, const struct sql_table_colu
     struct sql_table_column *columns =
         arena_dup(alter->ddl->arena, changed.columns, changed.column_count * sizeof(*columns));
     if (options.count > 0 || options.has_statistics_target)
-        TRY(ddl_require_level_2(alter->ddl, "a planner option on a column"));
+        TRY(ddl_require_level(alter->ddl, FEATURE_LEVEL_2, "a planner option on a column"));
     columns[column - changed.columns].options = options;
     changed.columns = columns;
     return alter_save(alter, &changed);
@@ -96,7 +96,7 @@ enum status alter_index_options(struct alter *alter, uint32_t place) {
     struct sql_table changed = *alter->table;
     struct sql_index *indexes =
         arena_dup(ddl->arena, changed.indexes, changed.index_count * sizeof(*indexes));
-    TRY(ddl_require_level_3(ddl, "a storage parameter of an index"));
+    TRY(ddl_require_level(ddl, FEATURE_LEVEL_3, "a storage parameter of an index"));
     TRY(ddl_lock(ddl, alter->table, AST_LOCK_SHARE_UPDATE_EXCLUSIVE));
     TRY(sql_index_set_options(ddl->arena, &alter->action->parameters, &indexes[place], ddl->error));
     changed.indexes = indexes;

@@ -51,10 +51,7 @@ enum status ddl_create_type(struct ddl *ddl) {
     const struct ast_enum *create = ddl->statement->enumeration;
     struct slice *values = ARENA_ARRAY(ddl->arena, struct slice, create->label_count);
     struct sql_enum type = {.values = values};
-    struct error lower;
-    if (feature_require(ddl->context->server->options.features, FEATURE_LEVEL_1, "CREATE TYPE",
-                        &lower) != STATUS_OK)
-        return sql_error_set(ddl->error, SQLSTATE_FEATURE_NOT_SUPPORTED, "%s", lower.message);
+    TRY(ddl_require_level(ddl, FEATURE_LEVEL_1, "CREATE TYPE"));
     TRY(check_type_name(ddl, &create->name, &type));
     for (size_t i = 0; i < create->label_count; i++)
         TRY(insert_label(ddl, &type, values, type.count, create->labels[i]));

@@ -4,6 +4,7 @@
 #ifndef CAIRN_SQL_DDL_OBJECT_H
 #define CAIRN_SQL_DDL_OBJECT_H
 
+#include "feature_level.h"
 #include "sql_ddl.h"
 #include "sql_dependencies.h"
 #include "sql_expansion.h"
@@ -21,8 +22,7 @@ struct ddl {
 };
 
 /* 0A000 below that feature level. */
-enum status ddl_require_level_2(struct ddl *ddl, const char *feature) MUST_CHECK;
-enum status ddl_require_level_3(struct ddl *ddl, const char *feature) MUST_CHECK;
+enum status ddl_require_level(struct ddl *ddl, uint32_t level, const char *feature) MUST_CHECK;
 /* sql_lock_for_change */
 enum status ddl_lock(struct ddl *ddl, const struct sql_table *table,
                      enum ast_table_lock mode) MUST_CHECK;

@@ -182,7 +182,7 @@ enum status ddl_reindex(struct ddl *ddl) {
                              : of_schema           ? "SCHEMA"
                                                    : "DATABASE");
     }
-    if (reindex->concurrently) TRY(ddl_require_level_2(ddl, "REINDEX CONCURRENTLY"));
+    if (reindex->concurrently) TRY(ddl_require_level(ddl, FEATURE_LEVEL_2, "REINDEX CONCURRENTLY"));
     if (reindex->scope == AST_REINDEX_RELATION) return rebuild_relation(ddl, reindex);
     TRY(of_schema ? check_schema(ddl, name) : check_database(ddl, name));
     return rebuild_all(ddl, of_schema ? name : NULL);

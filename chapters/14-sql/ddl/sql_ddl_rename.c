@@ -48,10 +48,7 @@ static enum status edit_texts(struct ddl *ddl, const struct sql_graph *graph,
         *revision->texts.items[i].text = binding.edited;
         revision->must_store = true;
     }
-    if (!revision->must_store) return STATUS_OK;
-    /* The session waits only for the job of a table that was read through its view. */
-    TRY(sql_catalog_view_read_id(ddl->catalog, old->id, &old, ddl->error));
-    return sql_alter_refuse_busy(old, ddl->error);
+    return revision->must_store ? sql_alter_refuse_busy(old, ddl->error) : STATUS_OK;
 }
 
 /* The table's own name, or with `index` >= 0 that of an index. */

@@ -75,11 +75,14 @@ static enum status fail(const struct sql_row_rules *rules, uint32_t row,
     return STATUS_INVALID;
 }
 
+static enum status refuse_old_null(const char *table, const char *column, struct sql_error *error) {
+    return sql_error_set(error, SQLSTATE_NOT_NULL_VIOLATION,
+                         "column \"%s\" of relation \"%s\" contains null values", column, table);
+}
+
 enum status sql_refuse_old_null(const struct sql_table *table,
                                 const struct sql_table_column *column, struct sql_error *error) {
-    return sql_error_set(error, SQLSTATE_NOT_NULL_VIOLATION,
-                         "column \"%s\" of relation \"%s\" contains null values", column->name,
-                         table->name);
+    return refuse_old_null(table->name, column->name, error);
 }
 
 enum status sql_refuse_old_row(const struct sql_table *table, const struct sql_table_check *check,
@@ -173,21 +176,17 @@ enum status sql_row_rules_check(struct sql_row_rules *rules, struct sql_eval_con
 }
 
 enum status alter_say_of_old(struct sql_error *error, enum status status) {
+    if (status != STATUS_INVALID || error->cause != CAUSE_CONSTRAINT) return status;
     const struct sql_error row = *error;
-    if (status != STATUS_INVALID) return status;
     if (strcmp(row.sqlstate, SQLSTATE_UNIQUE_VIOLATION) == 0) {
-        (void)sql_error_set(error, row.sqlstate, "could not create unique index %s",
-                            strchr(row.message, '"'));
-        const char *end = strstr(row.detail, " already exists.");
-        if (end != NULL)
-            sql_error_detail(error, "%.*s is duplicated.", (int)(end - row.detail), row.detail);
+        (void)sql_error_set(error, row.sqlstate, "could not create unique index \"%s\"",
+                            row.constraint);
+        if (row.key_bytes > 0)
+            sql_error_detail(error, "%.*s is duplicated.", row.key_bytes, row.detail);
+    } else if (strcmp(row.sqlstate, SQLSTATE_NOT_NULL_VIOLATION) == 0) {
+        (void)refuse_old_null(row.table, row.column, error);
     }
-    if (strcmp(row.sqlstate, SQLSTATE_NOT_NULL_VIOLATION) == 0) {
-        const char *column = strstr(row.message, "column ");
-        const char *end = strstr(row.message, " violates");
-        if (column != NULL && end != NULL)
-            (void)sql_error_set(error, row.sqlstate, "%.*s contains null values",
-                                (int)(end - column), column);
-    }
+    sql_error_blame(error, row.table, row.column, row.constraint);
+    error->cause = CAUSE_NONE;
     return status;
 }

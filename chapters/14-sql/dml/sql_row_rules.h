@@ -32,7 +32,7 @@ enum status sql_refuse_old_null(const struct sql_table *table,
                                 const struct sql_table_column *column, struct sql_error *error);
 enum status sql_refuse_old_row(const struct sql_table *table, const struct sql_table_check *check,
                                struct sql_error *error);
-/* Rewords the error of a new row as one of the rows that were there. Returns `status`. */
+/* Rewords a new row's CAUSE_CONSTRAINT as an error of the existing rows. Returns `status`. */
 enum status alter_say_of_old(struct sql_error *error, enum status status) MUST_CHECK;
 
 /* Before a row that was read at `read_at` is replaced or deleted: 27000 if a function has written

@@ -321,6 +321,7 @@ enum status sql_duplicate_key_error(const struct sql_clock *clock, const struct 
     sql_error_blame(error, table->name, "", index->name);
     sql_error_detail(error, "Key (%.*s)=(%.*s) already exists.", (int)names.len,
                      (const char *)names.data, (int)values.len, (const char *)values.data);
+    error->key_bytes = (int)(strlen("Key ()=()") + names.len + values.len);
     buf_deinit(&names);
     buf_deinit(&values);
     return STATUS_INVALID;

@@ -28,9 +28,9 @@ void sql_write_limit_refund(struct sql_context *context) {
 }
 
 void sql_write_limit_advise(const struct sql_context *context, struct sql_error *error) {
-    bool fills_session = strcmp(error->hint, context->memory.advice) == 0 &&
+    bool fills_session = error->cause == CAUSE_SESSION_MEMORY &&
                          context->written_bytes > context->memory.limit_bytes / 2;
-    if (!fills_session && !txn_buffer_is_full_message(error->message)) return;
+    if (!fills_session && error->cause != CAUSE_WRITE_LIMIT) return;
     sql_error_hint(error,
                    "Split the work into smaller transactions%s. COPY into an empty table has no "
                    "limit, nor has CREATE INDEX outside a transaction block.",

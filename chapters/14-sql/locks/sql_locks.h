@@ -34,4 +34,10 @@ unsigned sql_lock_conflicts(uint32_t mode);
 bool sql_locks_hold_against(const Cairn__SessionLocks *locks, uint64_t table_id, uint32_t mode,
                             bool replicated);
 
+/* sql_system_locks.c: pg_locks and SQL_ASK_BLOCKERS, whose findings last for a statement. */
+extern const struct system_schema system_locks;
+enum status system_blocking_pids(struct sql_context *context, uint32_t pid, struct arena *arena,
+                                 struct sql_datum *out, struct sql_error *error) MUST_CHECK;
+void sql_locks_forget_waits(struct sql_context *context);
+
 #endif

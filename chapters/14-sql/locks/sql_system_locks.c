@@ -124,7 +124,7 @@ struct sql_lock_waits {
     uint64_t expires_ns;
 };
 
-void system_forget_lock_waits(struct sql_context *context) {
+void sql_locks_forget_waits(struct sql_context *context) {
     if (!context->frame.lock_waits) return;
     arena_deinit(&context->frame.lock_waits->arena);
     mem_free(context->frame.lock_waits);
@@ -135,7 +135,7 @@ static enum status collect_lock_waits(struct sql_context *context, struct sql_er
     struct env *env = context->server->options.env;
     struct sql_lock_waits *waits = context->frame.lock_waits;
     if (waits && env_now_ns(env) < waits->expires_ns) return STATUS_OK;
-    system_forget_lock_waits(context);
+    sql_locks_forget_waits(context);
     waits = context->frame.lock_waits = MEM_NEW(struct sql_lock_waits);
     arena_init_from(&waits->arena, &context->memory);
     TRY(sql_locks_collect(context, true, &waits->arena, &waits->locks, error));

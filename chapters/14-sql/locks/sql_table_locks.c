@@ -306,10 +306,10 @@ static enum status catch_up_with_table(struct sql_context *context, const struct
     arena_deinit(&arena);
     if (status != STATUS_NOT_FOUND) TRY(status);
     if (status == STATUS_NOT_FOUND || stored.version > table->version) {
-        sql_session_of(context)->table_locks.outdated = true;
         sql_catalog_forget(context->server->catalog, table);
         (void)sql_error_set(error, SQLSTATE_SERIALIZATION_FAILURE, "table \"%s\" has changed",
                             table->name);
+        sql_error_set_cause(error, CAUSE_LOCK_QUEUE, table->id);
         return STATUS_CONFLICT;
     }
     status = txn_catch_up(context->txn, now, &lower);
@@ -395,8 +395,9 @@ static enum status acquire_in_any_order(struct sql_session *session,
     if (status != STATUS_WOULD_BLOCK) return status;
     locks->reorders_left--;
     locks->first_id = request->lock.table_id;
-    locks->outdated = true;
-    return sql_error_from_status(error, STATUS_CONFLICT);
+    (void)sql_error_from_status(error, STATUS_CONFLICT);
+    sql_error_set_cause(error, CAUSE_LOCK_QUEUE, locks->first_id);
+    return STATUS_CONFLICT;
 }
 
 /* SHARE ROW EXCLUSIVE would keep writers out too. But it admits SELECT FOR UPDATE, and the UPDATE

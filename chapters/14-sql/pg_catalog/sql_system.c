@@ -14,12 +14,6 @@
 #include "sql_parser.h"
 #include "sql_system_globals.h"
 
-static const struct system_schema *const system_schemas[] = {
-    &system_relations,      &system_sequences, &system_depend,     &system_types,
-    &system_server,         &system_globals,   &system_enums,      &system_extensions,
-    &system_standard_empty, &system_activity,  &system_locks,      &system_privileges,
-    &system_views,          &system_standard,  &system_statistics, &system_session};
-
 /* ---- descriptors ----------------------------------------------------------------------------- */
 
 struct shape {
@@ -153,7 +147,12 @@ static void make_shape(struct sql_system_shapes *shapes, const struct system_sch
 }
 
 /* Not at their first use: a deeply nested statement may have too little stack left for that. */
-struct sql_system_shapes *sql_system_shapes_new(void) {
+struct sql_system_shapes *sql_system_shapes_new(const struct sql_upcalls *upcalls) {
+    const struct system_schema *const system_schemas[] = {
+        &system_relations,      &system_sequences, &system_depend,        &system_types,
+        &system_server,         &system_globals,   &system_enums,         &system_extensions,
+        &system_standard_empty, &system_activity,  upcalls->locks_tables, &system_privileges,
+        &system_views,          &system_standard,  &system_statistics,    upcalls->session_tables};
     struct sql_system_shapes *shapes = MEM_NEW(struct sql_system_shapes);
     size_t count = 0;
     for (size_t s = 0; s < ARRAY_LEN(system_schemas); s++)

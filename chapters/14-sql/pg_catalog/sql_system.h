@@ -19,7 +19,7 @@
 /* Their descriptors, made when first needed; one per node. */
 struct sql_system_shapes;
 
-struct sql_system_shapes *sql_system_shapes_new(void);
+struct sql_system_shapes *sql_system_shapes_new(const struct sql_upcalls *upcalls);
 void sql_system_shapes_free(struct sql_system_shapes *shapes);
 /* A table of the system, else one of the session's catalog; fit for struct sql_catalog: context is
  * a struct sql_context. */

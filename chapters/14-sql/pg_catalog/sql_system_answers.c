@@ -426,8 +426,6 @@ enum status sql_system_answer(struct sql_context *context, enum sql_question ask
     if (asked == SQL_ASK_EXTENSION) return answer_field(system_extension_field, args, out);
     if (asked == SQL_ASK_PATH) return list_path(context, args, arena, out, error);
     if (asked == SQL_ASK_TEMP_SCHEMA) return find_temporary_schema(context, out, error);
-    if (asked == SQL_ASK_BLOCKERS)
-        return system_blocking_pids(context, (uint32_t)args[0].integer, arena, out, error);
     if (asked == SQL_ASK_TO_CANCEL || asked == SQL_ASK_TO_TERMINATE)
         return system_signal_backend(context, asked, args, arg_count, &out->boolean, error);
     if (asked == SQL_ASK_PRIVILEGE || asked == SQL_ASK_MEMBERSHIP)

@@ -44,20 +44,11 @@ extern const struct system_schema system_relations, system_sequences, system_dep
 extern const struct system_schema system_enums, system_extensions, system_standard_empty,
     system_statistics;
 
-/* session/sql_system_session.c */
-extern const struct system_schema system_session;
-
 /* SQL_ASK_EXTENSION. NULL after the last row. */
 const char *system_extension_field(size_t row, size_t column);
 /* SQL_ASK_LAST_VALUE; `relation` may be NULL. May suspend. */
 enum status system_last_value(struct sql_context *context, const struct system_relation *relation,
                               struct sql_datum *out, struct sql_error *error) MUST_CHECK;
-
-/* sql_system_locks.c: pg_locks and SQL_ASK_BLOCKERS. */
-extern const struct system_schema system_locks;
-void system_forget_lock_waits(struct sql_context *context);
-enum status system_blocking_pids(struct sql_context *context, uint32_t pid, struct arena *arena,
-                                 struct sql_datum *out, struct sql_error *error) MUST_CHECK;
 
 /* sql_system_activity.c: pg_stat_activity, and SQL_ASK_TO_CANCEL and SQL_ASK_TO_TERMINATE. */
 extern const struct system_schema system_activity;

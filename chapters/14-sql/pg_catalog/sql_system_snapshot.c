@@ -349,6 +349,6 @@ void sql_system_forget(struct sql_context *context) {
         context->frame.system = system->older;
         sql_system_release(system);
     }
-    system_forget_lock_waits(context);
+    context->upcalls->lock.forget_waits(context);
     context->identity.validated = false;
 }

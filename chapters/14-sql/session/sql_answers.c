@@ -6,6 +6,7 @@
 #include "sql_advisory.h"
 #include "sql_catalog_enum.h"
 #include "sql_history.h"
+#include "sql_locks.h"
 #include "sql_offload.h"
 #include "sql_settings.h"
 #include "sql_system.h"
@@ -59,6 +60,9 @@ static enum status answer(void *arg, enum sql_question asked, const struct sql_d
     if (asked == SQL_ASK_SNAPSHOT)
         return sql_history_snapshot(&session->context, arena, out, error);
     if (asked == SQL_ASK_TO_LOCK) return sql_advisory_ask(session, args, arg_count, out, error);
+    if (asked == SQL_ASK_BLOCKERS)
+        return system_blocking_pids(&session->context, (uint32_t)args[0].integer, arena, out,
+                                    error);
     if (asked == SQL_ASK_TO_SLEEP) return sql_activity_sleep(session, args[0].float8, error);
     if (asked == SQL_ASK_TO_RESET) return reset_statements(&session->context, arena, error);
     return sql_system_answer(&session->context, asked, args, arg_count, arena, out, error);

@@ -53,7 +53,7 @@ struct sql_server *sql_server_new(const struct sql_server_options *options) {
     sql_spill_space_init(server->spill, options->env, options->spill_dir, options->spill_bytes);
     server->catalog = sql_catalog_cache_new(options->env, options->retention_ns);
     server->zones = sql_zones_read(options->env);
-    server->system = sql_system_shapes_new();
+    server->system = sql_system_shapes_new(server->upcalls);
     env_random(options->env, "sql", &server->prng);
     server->statements = metrics_counter(options->metrics, "cairn_sql_statements_total",
                                          "SQL statements executed, including failed ones.");
@@ -150,6 +150,7 @@ struct sql_session *sql_session_new(struct sql_server *server, const char *user,
                                         .arg = session};
     budget_init(&context->memory, "session", server->options.memory_bytes / 2, &server->memory);
     context->memory.advice = "Close prepared statements and portals that are no longer needed.";
+    context->memory.cause = CAUSE_SESSION_MEMORY;
     context->memory.pace = &context->pace;
     sql_catalog_view_init(&context->catalog, server->catalog);
     sql_roles_log_in(context, SQL_ROLE_ADMINISTRATOR);

@@ -16,7 +16,6 @@ struct sql_table_locks {
     struct sql_table_lock *items; /* oldest first; mem_free */
     size_t count, capacity;
     const struct sql_table_request *wanted; /* that it waits for; or NULL */
-    bool outdated; /* the statement has locked a table whose descriptor has changed meanwhile */
     /* For a statement that may release its locks and start again, to take them in another order. */
     unsigned reorders_left;
     size_t count_before; /* locks of earlier statements */
@@ -57,6 +56,7 @@ struct sql_session {
 _Static_assert(offsetof(struct sql_session, context) == 0, "sql_session_of is a cast");
 
 extern const struct sql_upcalls sql_session_upcalls;
+extern const struct system_schema system_session; /* sql_system_session.c */
 /* Answers the functions that ask about the session or the catalog (sql_object.h). */
 struct sql_objects sql_session_objects(struct sql_session *session);
 /* Completes a connection that is SQL_UNRESOLVED, unless the statement needs no database. */

@@ -37,9 +37,7 @@
 #include "txn_history.h"
 #include "txn_locks.h"
 
-enum { ATTEMPTS_MAX = 30, REPLANS_MAX = 8, RESTARTS_MAX = 30 };
-/* Attempts that only found another schema change ahead of them are counted separately. */
-enum { QUEUED_ATTEMPTS_MAX = 1000 };
+enum { ATTEMPTS_MAX = 30, REPLANS_MAX = 8, RESTARTS_MAX = 30, QUEUED_ATTEMPTS_MAX = 1000 };
 #define PAUSE_MIN_NS (1 * NS_PER_MS)
 #define PAUSE_MAX_NS (64 * NS_PER_MS)
 
@@ -470,63 +468,110 @@ static enum status undo_attempt(struct sql_session *session,
     return sql_undo_attempt(session, start, scope, error);
 }
 
+/* What follows a failed attempt. */
+enum next_step {
+    STEP_STOP,
+    STEP_RESTART, /* the statement, with a new snapshot and the locks that it has */
+    STEP_REPLAN,  /* the statement, with current descriptors */
+    STEP_REPEAT   /* the transaction, of which this is the first statement */
+};
+
+struct retries {
+    enum next_step on_conflict; /* STOP, REPLAN or REPEAT, by its place in the transaction */
+    unsigned restarts;          /* since the last other step */
+    unsigned conflicts;
+    unsigned queued; /* attempts that only found another schema change ahead of them */
+};
+
+/* A node learns of another node's schema change only when a range refuses a statement, however long
+ * ago the change was, or when it has waited for that change's lock. Applications at READ COMMITTED
+ * do not expect to retry for that. */
+static enum next_step step_on_conflict(const struct sql_context *context,
+                                       const struct sql_execution_request *request) {
+    const struct ast_statement *statement = request->prepared->statement;
+    if (is_resumed(request)) return STEP_STOP;
+    if (context->txn == NULL || context->statements_done == 0)
+        return context->gave_out ? STEP_STOP : STEP_REPEAT;
+    bool replans =
+        sql_statement_is(statement, SQL_REPLANS | SQL_DDL) || statement->kind == AST_COPY;
+    return replans && txn_isolation_level(context->txn) == TXN_READ_COMMITTED ? STEP_REPLAN
+                                                                              : STEP_STOP;
+}
+
 static bool may_restart(const struct sql_context *context, const struct ast_statement *statement) {
     return context->txn && !context->cannot_repeat && !context->catalog.changed &&
            (sql_statement_is(statement, SQL_REPLANS) || statement->kind == AST_DECLARE);
 }
 
-/* A statement that may have missed a row (sql_moves.h) runs again with a new snapshot. Any error of
- * such an attempt may be false. */
-static enum status attempt_and_restart(struct sql_session *session,
-                                       const struct sql_execution_request *request,
-                                       const struct sql_savepoint *start, bool *suspended,
-                                       char *tag, struct sql_error *error) {
+static bool was_queued(const struct sql_error *error) {
+    return error->cause == CAUSE_TABLE_BUSY || error->cause == CAUSE_LOCK_QUEUE;
+}
+
+/* All decisions on retries are made here. It may replace the attempt's status and error. */
+static enum next_step choose_step(struct sql_context *context,
+                                  const struct ast_statement *statement, struct retries *retries,
+                                  enum status *status, struct sql_error *error) {
+    /* Any error of an attempt that may have missed a row (sql_moves.h) may be false. */
+    bool missed =
+        context->must_restart && (*status == STATUS_CONFLICT || *status == STATUS_INVALID);
+    context->must_restart = false;
+    if (missed && may_restart(context, statement) && retries->restarts++ < RESTARTS_MAX)
+        return STEP_RESTART;
+    retries->restarts = 0;
+    *status = sql_statement_confirm(context, *status, error);
+    if (*status != STATUS_CONFLICT || context->cannot_repeat) return STEP_STOP;
+    if (!was_queued(error) || ++retries->queued > QUEUED_ATTEMPTS_MAX) retries->conflicts++;
+    if (retries->on_conflict == STEP_REPEAT && retries->conflicts < ATTEMPTS_MAX &&
+        !context->gave_out && !sql_copy_has_received(context))
+        return STEP_REPEAT;
+    if (retries->on_conflict == STEP_REPLAN && retries->conflicts <= REPLANS_MAX &&
+        !context->frame.copy && (was_queued(error) || sql_catalog_view_resume(&context->catalog)))
+        return STEP_REPLAN;
+    return STEP_STOP;
+}
+
+/* Waits for the job that was in the way, or backs off after a lost conflict. */
+static enum status wait_before(struct sql_session *session, enum next_step step,
+                               const struct retries *retries, struct sql_error *error) {
     struct sql_context *context = &session->context;
+    if (step != STEP_RESTART && error->cause == CAUSE_TABLE_BUSY)
+        return sql_table_locks_await_job(session, error->object_id, error);
+    bool backs_off = step == STEP_REPEAT && !was_queued(error);
+    sql_error_clear(error);
+    if (!backs_off) return STATUS_OK;
+    uint64_t pause_ns = backoff_pause_ns(&context->server->prng, PAUSE_MIN_NS, PAUSE_MAX_NS,
+                                         retries->conflicts - 1);
+    if (co_sleep(context->server->options.env, pause_ns) != STATUS_OK || context->cancel.cancelled)
+        return sql_error_from_status(error, STATUS_CANCELLED);
+    return STATUS_OK;
+}
+
+static enum status run_attempts(struct sql_session *session,
+                                const struct sql_execution_request *request, bool *suspended,
+                                char *tag, struct sql_error *error) {
+    static const enum sql_undo_scope undoes[] = {[STEP_RESTART] = SQL_UNDO_KEEP_LOCKS,
+                                                 [STEP_REPLAN] = SQL_UNDO_STATEMENT,
+                                                 [STEP_REPEAT] = SQL_UNDO_TRANSACTION};
+    struct sql_context *context = &session->context;
+    struct retries retries = {.on_conflict = step_on_conflict(context, request)};
+    context->retried = false;
     context->cannot_repeat = is_resumed(request);
-    session->table_locks.outdated = false;
-    for (unsigned restarts = 0;; restarts++) {
+    sql_table_locks_begin_statement(&session->table_locks, retries.on_conflict != STEP_STOP);
+    sql_undo_begin_statement(session);
+    for (struct sql_savepoint start = sql_undo_mark(session);;) {
         enum status status = attempt(session, request, suspended, tag, error);
-        bool again = context->must_restart && restarts < RESTARTS_MAX &&
-                     (status == STATUS_CONFLICT || status == STATUS_INVALID);
-        context->must_restart = false;
-        if (!again || !may_restart(context, request->prepared->statement))
-            return sql_statement_confirm(context, status, error);
-        sql_error_clear(error);
-        TRY(undo_attempt(session, request, start, SQL_UNDO_KEEP_LOCKS, error));
-    }
-}
-
-static bool may_replan(const struct sql_session *session, const struct ast_statement *statement) {
-    return txn_isolation_level(session->context.txn) == TXN_READ_COMMITTED &&
-           (sql_statement_is(statement, SQL_REPLANS | SQL_DDL) || statement->kind == AST_COPY);
-}
-
-/* A node learns of another node's schema change only when a range refuses a statement, however long
- * ago the change was, or when it has waited for that change's lock. Applications at READ COMMITTED
- * do not expect to retry for that. */
-static enum status attempt_and_replan(struct sql_session *session,
-                                      const struct sql_execution_request *request, bool *suspended,
-                                      char *tag, struct sql_error *error) {
-    struct sql_context *context = &session->context;
-    const struct sql_savepoint start = sql_undo_mark(session);
-    for (unsigned replans = 0, queued = 0;;) {
-        enum status status = attempt_and_restart(session, request, &start, suspended, tag, error);
-        if (status != STATUS_CONFLICT || replans == REPLANS_MAX || context->cannot_repeat ||
-            context->frame.copy)
-            return status;
-        uint64_t busy_id = sql_catalog_busy_table(&context->catalog, error);
-        bool behind = busy_id != 0 || session->table_locks.outdated;
-        if (!behind && !sql_catalog_view_resume(&context->catalog)) return status;
-        if (!behind || ++queued > QUEUED_ATTEMPTS_MAX) replans++;
-        TRY(undo_attempt(session, request, &start, SQL_UNDO_STATEMENT, error));
-        if (busy_id != 0) TRY(sql_table_locks_await_job(session, busy_id, error));
+        enum next_step step =
+            choose_step(context, request->prepared->statement, &retries, &status, error);
+        if (step == STEP_STOP) return status;
+        TRY(undo_attempt(session, request, &start, undoes[step], error));
+        TRY(wait_before(session, step, &retries, error));
+        if (step == STEP_REPEAT) start = sql_undo_mark(session);
     }
 }
 
 static enum status execute(struct sql_session *session, const struct sql_execution_request *request,
                            bool *suspended, char *tag, struct sql_error *error) {
     struct sql_context *context = &session->context;
-    enum status status = STATUS_OK;
     *suspended = false;
     if (sql_statement_is(request->prepared->statement, SQL_CONTROL)) {
         TRY(sql_history_enter(session, request, error));
@@ -539,36 +584,7 @@ static enum status execute(struct sql_session *session, const struct sql_executi
     /* A script of many short statements may never wait. */
     if (co_should_yield() && !pace_step(&context->pace, PACE_STEPS))
         return sql_pace_check(&context->pace, error);
-    bool resumed = is_resumed(request);
-    bool first = (context->txn == NULL || context->statements_done == 0) && !resumed;
-    context->retried = false;
-    bool replans = !first && !resumed && may_replan(session, request->prepared->statement);
-    sql_table_locks_begin_statement(&session->table_locks,
-                                    replans || (first && !context->gave_out));
-    sql_undo_begin_statement(session);
-    for (unsigned attempts = 0, queued = 0; attempts < ATTEMPTS_MAX;) {
-        if (replans) {
-            status = attempt_and_replan(session, request, suspended, tag, error);
-            break;
-        }
-        const struct sql_savepoint start = sql_undo_mark(session);
-        status = attempt_and_restart(session, request, &start, suspended, tag, error);
-        if (status != STATUS_CONFLICT || !first || context->gave_out) break;
-        if (context->cannot_repeat || sql_copy_has_received(context)) break;
-        uint64_t busy_id = sql_catalog_busy_table(&context->catalog, error);
-        bool behind = busy_id != 0 || session->table_locks.outdated;
-        TRY(undo_attempt(session, request, &start, SQL_UNDO_TRANSACTION, error));
-        if (behind && ++queued <= QUEUED_ATTEMPTS_MAX) {
-            if (busy_id != 0) TRY(sql_table_locks_await_job(session, busy_id, error));
-            continue;
-        }
-        struct env *env = context->server->options.env;
-        uint64_t pause_ns =
-            backoff_pause_ns(&context->server->prng, PAUSE_MIN_NS, PAUSE_MAX_NS, attempts++);
-        if (co_sleep(env, pause_ns) != STATUS_OK || context->cancel.cancelled) {
-            return sql_error_from_status(error, STATUS_CANCELLED);
-        }
-    }
+    enum status status = run_attempts(session, request, suspended, tag, error);
     context->gave_out = context->txn != NULL;
     if (status == STATUS_OK && context->txn != NULL) context->statements_done++;
     return status;

@@ -1,5 +1,7 @@
 /* sql_upcalls.c - the session layer as the lower folders see it (sql_upcalls.h). */
 #include "sql_activity_service.h"
+#include "sql_job.h"
+#include "sql_locks.h"
 #include "sql_portal.h"
 #include "sql_savepoint.h"
 #include "sql_settings.h"
@@ -87,5 +89,9 @@ const struct sql_upcalls sql_session_upcalls = {
     .query = {bind_query, refuse_use},
     .activity = {sql_activity_list, sql_activity_signal, sleep_for, sql_activity_statements},
     .node = {open_context, close_context, sql_sweep_wake},
-    .lock = {sql_table_locks_take, sql_table_locks_for_change, sql_table_locks_enter_job},
+    .lock = {sql_table_locks_take, sql_table_locks_for_change, sql_table_locks_enter_job,
+             sql_locks_forget_waits},
+    .jobs = {&sql_job_create_index, &sql_job_alter_table, &sql_job_reindex},
+    .locks_tables = &system_locks,
+    .session_tables = &system_session,
 };

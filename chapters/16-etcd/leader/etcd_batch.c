@@ -107,7 +107,8 @@ static void finish_failed(struct etcd_leader *leader, const struct error *error)
 
 /* What is left of the batch had no effect, and returns to the head of the queue. */
 static void requeue_rest(struct etcd_leader *leader) {
-    static const struct error moved = {STATUS_NOT_LEADER, true, "the etcd span has another leader"};
+    static const struct error moved = {STATUS_NOT_LEADER, true, "the etcd span has another leader",
+                                       CAUSE_NONE};
     struct etcd_pending *pending, *next;
     DL_FOREACH_SAFE(leader->batch, pending, next) {
         if (!leader->active) etcd_pending_finish(leader, &leader->batch, pending, &moved);
@@ -153,8 +154,10 @@ static bool may_return_values(const struct etcd_request *request) {
 
 /* The reply to a write must not be dropped, so back-pressure has to act before the write does. */
 static const struct error *find_refusal(const struct etcd_pending *pending, uint64_t now_ns) {
-    static const struct error late = {STATUS_DEADLINE, true, "the request timed out in the queue"};
-    static const struct error busy = {STATUS_BUSY, true, "too many replies are waiting to be sent"};
+    static const struct error late = {STATUS_DEADLINE, true, "the request timed out in the queue",
+                                      CAUSE_NONE};
+    static const struct error busy = {STATUS_BUSY, true, "too many replies are waiting to be sent",
+                                      CAUSE_NONE};
     if (pending->caller.deadline_ns <= now_ns) return &late;
     bool must_wait = may_return_values(&pending->request) && request_is_congested(&pending->caller);
     return must_wait ? &busy : NULL;

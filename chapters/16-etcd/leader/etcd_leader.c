@@ -87,8 +87,9 @@ static void add_poll(struct etcd_leader *leader, struct etcd_pending *poll) {
 
 static const struct error *refusal(const struct etcd_leader *leader) {
     static const struct error wrong_range = {STATUS_WRONG_RANGE, false,
-                                             "the range does not hold the etcd span"};
-    static const struct error busy = {STATUS_BUSY, true, "too many etcd requests are queued"};
+                                             "the range does not hold the etcd span", CAUSE_NONE};
+    static const struct error busy = {STATUS_BUSY, true, "too many etcd requests are queued",
+                                      CAUSE_NONE};
     if (!leader->active) return &wrong_range;
     return leader->pending_bytes > PENDING_MAX_BYTES ? &busy : leader->damage;
 }
@@ -206,7 +207,8 @@ void etcd_leader_advance(struct etcd_leader *leader, const struct etcd_state *st
 
 /* The store answers the batch in flight. The next leader continues the purge. */
 static void deactivate(struct etcd_leader *leader) {
-    static const struct error moved = {STATUS_NOT_LEADER, true, "the etcd span has another leader"};
+    static const struct error moved = {STATUS_NOT_LEADER, true, "the etcd span has another leader",
+                                       CAUSE_NONE};
     env_timer_stop(&leader->poll_timer);
     env_timer_stop(&leader->purge_timer);
     env_timer_stop(&leader->load_timer);

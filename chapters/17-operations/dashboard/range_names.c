@@ -136,7 +136,8 @@ static bool start_reader(struct range_names *names) {
 }
 
 static void on_call(void *arg, struct rpc_call *call, struct slice payload) {
-    static const struct error busy = {STATUS_BUSY, true, "too many requests for table names"};
+    static const struct error busy = {STATUS_BUSY, true, "too many requests for table names",
+                                      CAUSE_NONE};
     struct range_names *names = arg;
     (void)payload;
     if (names->call_count < CALLS_MAX && start_reader(names))

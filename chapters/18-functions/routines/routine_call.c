@@ -267,6 +267,9 @@ enum status routine_run(struct pl_frame *frame) {
     else
         call.status = run_on_new_stack(&call);
     session->depth--;
+    /* The row was the function's, and not that of the statement which called it. */
+    if (call.status != STATUS_OK && frame->error->cause == CAUSE_CONSTRAINT)
+        frame->error->cause = CAUSE_NONE;
     return call.status;
 }
 

@@ -322,7 +322,7 @@ static enum status create_function(struct ddl *ddl) {
     const struct ast_function *tree = tree_of(ddl);
     RoutineDescriptor routine = ROUTINE_DESCRIPTOR__INIT;
     const struct sql_table *existing;
-    TRY(ddl_require_level_3(ddl, "CREATE FUNCTION"));
+    TRY(ddl_require_level(ddl, FEATURE_LEVEL_3, "CREATE FUNCTION"));
     if (!tree->language || !tree->body)
         return sql_error_set(ddl->error, INVALID_DEFINITION, "no %s specified",
                              tree->language ? "function body" : "language");

@@ -268,7 +268,7 @@ static enum status create_trigger(struct ddl *ddl) {
     TriggerDescriptor trigger = TRIGGER_DESCRIPTOR__INIT;
     struct sql_table table = {0};
     struct new_trigger made = {ddl, &table, &trigger};
-    TRY(ddl_require_level_3(ddl, "CREATE TRIGGER"));
+    TRY(ddl_require_level(ddl, FEATURE_LEVEL_3, "CREATE TRIGGER"));
     TRY(open_table(ddl, &table));
     trigger.name = routine_text(ddl, tree->name);
     trigger.enabled = routine_text(ddl, "O");

@@ -188,7 +188,7 @@ static const char *detect_engine(const struct survivor *survivor) {
 static bool went_back(const struct survivor *survivor) {
     struct error fence;
     if (directory_fence_check(survivor->env, survivor->dir, &fence) != STATUS_OK &&
-        !strstr(fence.message, ROLLBACK_REPLACED_REASON))
+        fence.cause != CAUSE_REPLACED)
         return true;
     return rollback_guard_suspects(survivor->env, survivor->log, survivor->dir);
 }

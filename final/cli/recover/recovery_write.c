@@ -210,8 +210,8 @@ static enum status switch_to_target(const struct target *target, struct error *e
         TRY(rollback_guard_lock_out(target->env, target->dir, old_cluster_id, error));
     for (size_t i = 0; i < recovery->survivor_count; i++)
         if (directory_fence_check(target->env, recovery->survivors[i].dir, NULL) == STATUS_OK)
-            TRY(directory_fence_set(target->env, recovery->survivors[i].dir,
-                                    ROLLBACK_REPLACED_REASON, error));
+            TRY(directory_fence_set(target->env, recovery->survivors[i].dir, FENCE_REPLACED_REASON,
+                                    error));
     return directory_fence_clear(target->env, target->dir, error);
 }
 
