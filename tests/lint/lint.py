@@ -265,6 +265,11 @@ EXEMPT.update(time=("final/client/client_socket.c", "final/cli/cli_cert.c"),
 EXEMPT["fsync"] += ("final/cli/cli_feed.c",)
 
 
+SEARCH_IN_MESSAGE = re.compile(
+    r"\b(str(n?(case)?cmp|(case)?str|r?chr)|mem(mem|cmp)|sscanf)\s*\([^;]*(->|\.)(message|detail|hint)\b")
+READ_MESSAGES_OF_RELEASES = ("chapters/03-rpc/src/redirect.c", "chapters/11-transactions/leader/leader_budget.c")
+
+
 def check_banned():
     call = re.compile(r"(?<![\w.>])(" + "|".join({**UNSAFE, **OURS_ONLY}) + r")\s*\(")
     libuv = re.compile(r"\buv_\w+")
@@ -282,6 +287,8 @@ def check_banned():
                 error(path, number, f"{libuv.search(line).group()}: libuv belongs to lib/env_uv*")
             if ours and unpack.search(line) and path not in ("lib/message.c", "final/live/browser/protobuf_c.c"):
                 error(path, number, f"{unpack.search(line).group(1)}: message_unpack does it within a budget")
+            if ours and SEARCH_IN_MESSAGE.search(line) and path not in READ_MESSAGES_OF_RELEASES:
+                error(path, number, "a message is for people: give the error a cause (lib/status.h)")
 
 
 def check_words():
