@@ -1,4 +1,4 @@
-# The core of the build: compiling, linking and starting the programs. `make help` lists the targets.
+# The core of the build: compiling, linking and starting the programs. `make help ALL=1` lists the targets.
 # The other rules are in the files named *.mk, beside what they serve (FRAGMENTS, below).
 #
 # A chapter needs no entry here: it is a directory chapters/NN-name, its sources are the *.c and
@@ -25,7 +25,7 @@ SHELL := /bin/sh
 .SECONDARY:
 .DEFAULT_GOAL := all
 
-# ---- settings; `make help` names those of each target --------------------------------------------
+# ---- settings; `make help ALL=1` names those of each target --------------------------------------
 
 ifneq ($(filter default undefined,$(origin CC)),)
 CC := cc
@@ -269,7 +269,7 @@ $(call remember,$(B)/lists/learner,$(LEARNER))
 LEARNERS   := $(wildcard exercises/*/src/*.c exercises/*/hunt/*.c)
 path        = $(subst /, ,$(1))
 flags_of    = $(or $(COMPILE.$(call folders,$(1))),$(COMPILE.$(word 1,$(path))/$(word 2,$(path))),$(COMPILE.$(word 1,$(path))))
-command_of  = $(if $(filter-out $(PROJECT)/%,$(filter exercises/%,$(1))),\
+command_of  = $(if $(filter-out $(PROJECT)/% exercises/warmup/%,$(filter exercises/%,$(1))),\
   $(filter-out -Werror,$(COMPILE.$(patsubst chapters/final,final,$(if $(filter test_%,$(notdir $(1))),tests,chapters)/$(patsubst exam,$(TOP),$(word 2,$(path)))))) $(LEARNER) -c $(1),\
   $(flags_of) -c -o $(call object,$(1)) $(1))
 entry       = {"directory":"$(CURDIR)"$(comma)"file":"$(1)"$(comma)"command":"$(strip $(command_of))"}
@@ -337,12 +337,40 @@ doctor:
 clean:
 	rm -rf build
 
-## build | make help | show this list
-# It is made from the comments "## group | command | description" above the rules.
+define MAIN_COMMANDS
+Part one: build a small database
+  make warmup                   lose a write to a power cut, and fix it
+  make project STAGE=1 STEP=2   grade step 1.2; without STEP, the whole stage
+  make hint STAGE=1 STEP=2      show its next hint
+  make project-run STAGE=1      run your database, with a prompt
+  make film STAGE=3             watch a request go through your nodes
+Part two: learn how the real one does it
+  make start CH=01              create the files of a chapter's exercise
+  make grade CH=01 LESSON=2     grade lesson 01.2; without LESSON, the chapter
+  make hint CH=01 LESSON=2      show its next hint
+  make solution CH=01 LESSON=2  show its solution
+  make node CH=01               run the chapter's node (MINE=1: with your code)
+Challenges: make yours do it
+  make challenge                list them; NAME=group-commit grades one
+At any time
+  make progress                 show where you are, and what comes next
+  make site                     serve the course and the manual as a website
+  make run                      start the finished database, with a SQL prompt
+  make test                     run the test suites
+
+make help ALL=1 lists all commands and their options.
+endef
+
+## build | make help | show the main commands (ALL=1: this list)
+# The full list is made from the comments "## group | command | description" above the rules.
 HELP_GROUPS := learn:Taking the course,teach:Teaching a class,run:Running the database,test:Testing,bench:Benchmarks,author:Writing chapters,build:Building
 help:
+ifeq ($(ALL),)
+	@:$(info $(MAIN_COMMANDS))
+else
 	@echo '$(HELP_GROUPS)' | tr , '\n' | while IFS=: read -r group title; do \
 	  echo "$$title"; \
 	  awk -F ' [|] ' -v tag="## $$group" '$$1 == tag { printf "  %-27s  %s\n", $$2, $$3 }' exercises/course.mk Makefile $(FRAGMENTS) $(QUIC_RULES); \
 	  echo; done
 	@echo 'Any target takes V=1 (show the commands), CC=clang, WERROR=1 (warnings are errors) and VARIANT=asan, tsan or cov.'
+endif

@@ -3,6 +3,10 @@
 # Without Python, it is installed first.
 TOOL = { command -v python3 >/dev/null || $(INSTALL_DEPS) lib/deps >&2; } && CC="$(CC)" CAIRN_BUILD=$(B) python3 -B exercises/tool
 
+## learn | make warmup | the first five minutes: lose a write to a power cut, and fix it
+warmup:
+	@$(TOOL)/warmup.py
+
 ## learn | make project STAGE=1 | grade the database that you write from an empty file (STEP=, TEST=, SEED=, MISTAKE=, JSON=1, SRC=folder or reference)
 ## learn | make hint STAGE=1 STEP=2 | show the next hint for a step of the project
 ## learn | make project-run STAGE=3 | run your database as real processes, with a prompt (PORT=, DIR=, SRC=)
@@ -28,13 +32,13 @@ challenge:
 ## learn | make grade CH=04 JSON=1 | print the result as JSON (SEED=4100,5200: use other random inputs)
 ## learn | make hint CH=01 LESSON=2 | show the next hint
 ## learn | make solution CH=01 LESSON=2 | show the lesson's solution (APPLY=1: insert it and save a copy of your code)
-## learn | make progress | show the steps that you have finished, and the next one
+## learn | make progress | show where you are in the course, and what comes next
 ## learn | make debug CH=01 TEST=name | run one test on your files under gdb or lldb (TRACE=1: have gdb print calls, results and state)
 ## learn | make update CH=01 | merge a newer version of the exercise into your files
 ## learn | make reset CH=01 | restart an exercise; asks first and saves a copy of your files
 ## learn | make hunt CH=01 | write a test that finds a planted bug (AFRESH=1: plant another)
 ## learn | make timeline SEED=7 | draw a Raft history to step through (STORY=: your own; CH=06: a whole cluster)
-## learn | make exam | grade the exam: log, Raft, ranges and transactions (PART=2: one part; SEED=7)
+## teach | make exam | grade the exam: log, Raft, ranges and transactions (PART=2: one part; SEED=7)
 ## author | make new-chapter CH=90 NAME=tally | create a small working chapter; see exercises/AUTHORING.md
 ## author | make lessons CH=01 | regenerate the excerpts, transcripts and tables of its pages (LESSON=2, PAGE=README.md)
 ## author | make mutants | check that the tests catch the bugs in exercises/*/mutants (CH=01, NAME=torn; AFRESH=1: no cache)
@@ -63,5 +67,5 @@ site:
 	@$(MAKE) -s $(if $(LIVE),build/live/cluster.js,$(B)/live/record)
 	@CAIRN_BUILD=$(B) python3 -B exercises/tool/book.py --port=$(if $(filter file,$(origin PORT)),8000,$(PORT)) $(if $(filter 0,$(SERVE)),--no-serve) $(if $(LIVE),--live) --repo-url="$(REPO_URL)"
 
-.PHONY: $(EXERCISES) $(PROJECT_GOALS) challenge handout autograder model site
-BARE_GOALS += $(EXERCISES) $(PROJECT_GOALS) challenge handout autograder site
+.PHONY: $(EXERCISES) $(PROJECT_GOALS) warmup challenge handout autograder model site
+BARE_GOALS += $(EXERCISES) $(PROJECT_GOALS) warmup challenge handout autograder site

@@ -10,6 +10,7 @@ $(eval $(call compile_dir,$(PROJECT)/grader,lib,$(addprefix -iquote ,$(PROJECT)/
 $(foreach d,$(wildcard $(PROJECT)/reference/[1-9]-*),\
   $(eval $(call compile_dir,$(d),lib,-DSTAGE=7 $(addprefix -iquote ,$(PROJECT)/host $(wildcard $(PROJECT)/reference/[1-7]-*)))))
 COMPILE.$(PROJECT)/src := $(CC) $(BASE) $(PROJECT_FLAGS) -iquote $(PROJECT)/host $(QUOTE.lib) $(PKG_CFLAGS.lib)
+COMPILE.exercises/warmup := $(COMPILE.$(PROJECT)/src)
 $(call remember,$(B)/lists/project/compile,$(COMPILE.$(PROJECT)/src))
 $(call remember,$(B)/lists/project/grader,$(PROJECT_GRADER) $(PKG_LIBS.lib))
 $(call remember,$(B)/lists/project/node,$(PROJECT_NODE) $(PKG_LIBS.lib))

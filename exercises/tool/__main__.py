@@ -19,16 +19,13 @@ def main(arguments):
     command = arguments[0] if arguments else ""
     strange = [argument for argument in arguments[1:] if "=" not in argument]
     if strange:
-        raise Trouble(f"{strange[0]!r}: options are written as NAME=value; `make help` lists them")
+        raise Trouble(f"{strange[0]!r}: options are written as NAME=value; `make help ALL=1` lists them")
     given = dict(argument.split("=", 1) for argument in arguments[1:])
     if "LESSON" in given and "STAGE" not in given:
         given["STEP"] = given["LESSON"]  # its older name, which the tools use
     if command == "progress":
-        import challenge
-        import project_steps
-        project_steps.progress()
-        learner.progress()
-        challenge.progress()
+        import progress
+        progress.main()
         return 0
     if command == "hint" and "NAME" in given and "CH" not in given and "STAGE" not in given:
         import challenge

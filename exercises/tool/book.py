@@ -20,6 +20,7 @@ from pathlib import Path
 import book_check
 import book_nav
 import book_page
+import book_place
 import book_search
 import book_snippets
 import book_sources
@@ -187,17 +188,6 @@ class Book:
 
     # ---- the order of pages --------------------------------------------------------------------------
 
-    def with_place(self, page, text):
-        """A lesson says under its heading where in the course it stands: search finds pages without their menu."""
-        parts = page.split("/")
-        if parts[0] != "chapters" or len(parts) != 3 or not re.match(r"\d+-", parts[-1]):
-            return text
-        chapter = book_nav.chapter_title(title_of(f"chapters/{parts[1]}/README.md")).partition(":")[0]
-        numbers = [book_nav.numbers_of(name)[0] for name in self.pages if re.match(rf"chapters/{parts[1]}/\d+-", name)]
-        heading, _, rest = text.partition("\n")
-        return (f'{heading}\n\n<p class="crumb">Chapter <a href="index.html">{chapter}</a>, '
-                f"lesson {parts[-1].split('-')[0]} of {max(numbers)}</p>\n\n{rest}")
-
     def manual_groups(self):
         """The README's table of documentation: the name and the pages of each group, in order."""
         section = read("README.md").partition("\n## Documentation\n")[2].partition("\n## ")[0]
@@ -224,17 +214,18 @@ class Book:
 
     def assemble(self):
         shutil.rmtree(self.docs, ignore_errors=True)
+        places = dict(book_nav.places(self.navigation()))
         for page in self.pages:
-            text = book_snippets.with_snippets(read(page)) if "/walkthrough/" in page else self.with_place(page, read(page))
+            text = book_snippets.with_snippets(read(page)) if "/walkthrough/" in page else read(page)
             if self.repo_url:
                 text = text.replace("You need a clone of Cairn", f"You need a clone of Cairn (`git clone {self.repo_url}`)")
             if page == "README.md":
                 self.write(page, COVER + book_page.Page(self, page).convert(without_introduction(text)))
             else:
-                self.write(page, book_page.Page(self, page).convert(text))
-        self.write("diagrams/README.md", book_page.Page(self, "diagrams/README.md").convert(self.gallery()))
+                self.write(page, book_place.with_place(page, places[page], book_page.Page(self, page).convert(text)))
+        self.made[book_nav.GALLERY] = book_page.Page(self, book_nav.GALLERY).convert(self.gallery())
         for page, text in self.made.items():
-            self.write(page, text)
+            self.write(page, book_place.with_place(page, places.get(page, "Source code"), text) if page.endswith(".md") else text)
         for path in self.linked_sources:
             self.write(path + ".html", "")
         self.write(book_sources.FRAME + ".md", book_sources.FRAME_TEXT)

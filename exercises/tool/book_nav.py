@@ -4,12 +4,14 @@ import re
 from collections.abc import Callable, Iterator
 from typing import Union
 
+from challenge_files import all_challenges
+
 # As in mkdocs.yml: a page that its section's title links to, a titled page, or a titled section.
 Entry = Union[str, dict[str, "str | list[Entry]"]]
 
 PROJECT = "exercises/project/"
-GUIDES = ["chapters/README.md", "exercises/README.md", "exercises/TEACHING.md", "exercises/FILMS.md",
-          "chapters/glossary.md"]
+GUIDES = ["chapters/README.md", "exercises/README.md", "exercises/FILMS.md", "chapters/glossary.md",
+          "exercises/TEACHING.md", "exercises/exam/README.md"]
 GALLERY = "diagrams/README.md"
 LAST_PAGE = "final/real-applications.md"
 SPELLINGS = {"wal": "WAL", "rpc": "RPC", "mvcc": "MVCC", "sql": "SQL", "postgres": "PostgreSQL", "etcd": "etcd"}
@@ -42,21 +44,22 @@ class Navigation:
 
     def stage(self, page: str) -> Entry:
         number = numbers_of(page)[0]
-        return {self.title_of(page): [{"The task": page}, *self.titled(rf"{PROJECT}walkthrough/{number}-.*"),
+        return {self.title_of(page): [{f"Stage {number}: the task": page},
+                                      *self.titled(rf"{PROJECT}walkthrough/{number}-.*"),
                                       *self.titled(rf"{PROJECT}\D*{number}\D.*")]}
 
     def challenges(self) -> Entry:
         entries = self.titled(f"{PROJECT}challenges/README.md", "Overview")
-        for page in self.take(f"{PROJECT}challenges/.*/README.md"):
-            folder = os.path.dirname(page)
-            entries.append({self.title_of(page).removeprefix("Challenge: "): [
-                {"The task": page}, *self.titled(f"{folder}/mistakes.md", "Shortcuts that fail"),
-                *self.titled(f"{folder}/solution.md", "Our solution")]})
+        for each in all_challenges():
+            entries.append({each.title: [*self.titled(str(each.page), f"{each.title}: the task"),
+                                         *self.titled(f"{each.folder}/mistakes.md", "Shortcuts that fail"),
+                                         *self.titled(f"{each.folder}/solution.md", "Our solution")]})
         return {"Challenges: make yours do it": entries}
 
     def part_one(self) -> list[Entry]:
         stages = self.take(rf"{PROJECT}\d-[^/]*")
-        return [*self.titled(f"{PROJECT}README.md", "Overview"), *self.titled(f"{PROJECT}walkthrough/README.md"),
+        return [*self.titled("exercises/warmup/README.md"), *self.titled(f"{PROJECT}README.md", "Overview"),
+                *self.titled(f"{PROJECT}walkthrough/README.md"),
                 *map(self.stage, stages), *self.titled(f"{PROJECT}(?!AUTHORING|challenges/).*")]
 
     def chapter(self, name: str) -> Entry:
@@ -74,7 +77,7 @@ class Navigation:
         final: list[Entry] = [*self.take("final/README.md"), *self.titled("final/(?!docs/).*"),
                               *self.titled("exercises/final/README.md", "Exercise"),
                               *self.titled("exercises/final/hints.md", "Hints"), *last]
-        return [*map(self.chapter, names), {"The complete database": final}, *self.titled("exercises/exam/.*")]
+        return [*map(self.chapter, names), {"The complete database": final}]
 
     def tree(self, manual: list[tuple[str, list[str]]]) -> list[Entry]:
         """`manual` has the name and the pages of each group. Pages that fit nowhere else come last."""

@@ -11,8 +11,8 @@ INDEX = "assets/search_index.js"
 HEADING = re.compile(r'<h[1-3] id="([^"]*)">(.*?)</h[1-3]>', re.S)
 UNSEARCHED = re.compile(r'<a class="headerlink".*?</a>|<p class="crumb">.*?</p>|<div class="cairn-live".*?</div>'
                         r'|<summary>What the tests check</summary>.*?</details>', re.S)
-SOLUTION = re.compile(r"/solutions/|/hints\.md$")
-LESSON = re.compile(r"^chapters/[^/]+/\d+-|/walkthrough/\d")
+KINDS = {"solution": r"/solutions/|/hints\.md$", "lesson": r"^chapters/[^/]+/\d+-|/walkthrough/\d",
+         "manual": r"^final/docs/"}
 
 
 def address_of(page: str) -> str:
@@ -33,7 +33,7 @@ def sections_of(markup: str) -> list[tuple[str, str, str]]:
 
 
 def entry(page: str, title: str, place: str, markup: str) -> dict[str, object]:
-    kind = "solution" if SOLUTION.search(page) else "lesson" if LESSON.search(page) else "page"
+    kind = next((kind for kind, pattern in KINDS.items() if re.search(pattern, page)), "page")
     return {"address": address_of(page), "title": title, "place": place, "kind": kind, "sections": sections_of(markup)}
 
 

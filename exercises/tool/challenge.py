@@ -192,14 +192,6 @@ def hint(name: str) -> None:
     save_marks(marks)
 
 
-def progress() -> None:
-    bests = load_marks().get("challenges", {})
-    for each in (each for each in all_challenges() if each.name in bests):
-        best = bests[each.name]
-        print(f"  {each.name:<16} best {show(best['figure'])} {each.unit}   {describe_targets(each, best['figure'])}"
-              + "   edited since" * (best["files"] != fingerprint()))
-
-
 def main(*arguments: str) -> int:
     options = {name: value.strip() for name, _, value in (word.partition("=") for word in arguments) if value.strip()}
     try:

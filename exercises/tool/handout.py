@@ -20,7 +20,7 @@ from project_build import PROJECT, STAGES
 Files = dict[str, str]  # the text of each path
 TOOL, CLASSROOM = Path("exercises/tool"), PROJECT / "classroom"
 COPIED = ["LICENSE", "lib/*.[ch]", "chapters/06-simulation/src/*.[ch]", "chapters/06-simulation/extras/*.[ch]",
-          f"{TOOL}/film.html", f"{TOOL}/cycle.html",
+          f"{TOOL}/film.html", f"{TOOL}/cycle.html", "exercises/warmup/README.md", "exercises/warmup/given/*",
           *(f"{PROJECT}/{pattern}" for pattern in (
               "flags.mk", "grader/*.[ch]", "host/*.[ch]", "README.md", "PROTOCOL.md", "[1-9]-*.md", "mistakes/[1-9]*",
               "challenges/README.md", "challenges/*/README.md", "challenges/*/mistakes.md", "challenges/*/*.json"))]
@@ -41,8 +41,10 @@ LINK = re.compile(r"\[([^\[\]]+)\]\((?!\w+:)([^()\s#]+)[^()\s]*\)")
 README = f"""# Build a distributed database
 
 This is part one of the Cairn course. You write a database in C, and a grader tests it with power cuts and partitions.
-Read the [overview]({PROJECT}/README.md), and then [stage 1]({PROJECT}/1-wal.md).
+Begin with [the first five minutes](exercises/warmup/README.md).
+Then read the [overview]({PROJECT}/README.md) and [stage 1]({PROJECT}/1-wal.md).
 
+    make warmup                      # lose a write to a power cut, and fix it
     mkdir -p {PROJECT}/src   # your files go here
     make project STAGE=1             # grade them
     make help                        # the other commands
@@ -78,7 +80,7 @@ def handout_files() -> Files:
             files[path] = page_for_students(path, files)
         elif path.endswith(".txt"):
             files[path] = MISTAKE_EDITS.sub("", files[path])
-    for name in ("__main__", "project", "project_film", "challenge"):
+    for name in ("__main__", "project", "project_film", "challenge", "progress"):
         add_module(files, name)
     return {**files, "README.md": README, ".gitignore": "/build/\n/data/\n",
             "Makefile": (CLASSROOM / "Makefile").read_text(),

@@ -321,22 +321,3 @@ def what_next(chapter):
     if chapter.name in ("00-start", "06-simulation"):  # a cluster calls none of their functions
         return f"every lesson has passed; make node CH={chapter.number} MINE=1 runs it"
     return f"every lesson has passed; make node CH={chapter.number} MINE=1 and make run MINE=1 run it"
-
-
-def progress():
-    for name in with_holes():
-        chapter = Chapter(name)
-        if not os.path.isdir(chapter.learner):
-            print(f"  {name:<16} not started: make start CH={chapter.number}")
-            continue
-        marks, valid = load_marks(chapter), passed_steps(chapter)
-        words = []
-        for step in chapter.steps:
-            state = "done" if step in valid else "open"
-            words.append(f"{step} {state}{' (seen)' if step in marks.get('seen', []) else ''}")
-        taken = set(marks.get("seen", [])) - unwritten_steps(chapter)
-        following = next((step for step in chapter.steps if step not in valid and step not in taken), None)
-        edited = edited_since(chapter)
-        print(f"  {name:<16} {'   '.join(words)}"
-              + ("   edited since the last run of make grade" if edited else "")
-              + (f"   next: {chapter.in_words(following)}" if following and not edited else ""))

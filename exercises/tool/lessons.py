@@ -46,7 +46,7 @@ def goals_of(page):
     programs += [path for path in re.findall(r"\bbuild/(tests/[\w/-]+)", commands) if os.path.exists(f"{path}.c")]
     if GRADES.search(commands):
         programs += [f"tests/{suite}" for name in used if name in with_holes() for suite in Chapter(name).suites]
-    project = ["project-objects"] if re.search(r"\bmake\b.* (project|challenge)", commands) else []
+    project = ["project-objects"] if re.search(r"\bmake\b.* (project|challenge|warmup)", commands) else []
     return [f"{BUILD}/{program}" for program in programs] + ["programs"] * far + project
 
 

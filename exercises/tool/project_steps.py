@@ -141,22 +141,3 @@ def hint(step: Step) -> None:
         print(f"\nThat was the last one. The walkthrough explains the step, and this takes its code: "
               f"make project-take STAGE={step.stage} STEP={step.number}")
     save_marks(marks)
-
-
-def progress() -> None:
-    """Shows the latest verdicts of each stage that has been graded."""
-    graded = load_marks().get("stages", {})
-    if not graded:
-        print(f"  {'project':<16} not graded yet: make project STAGE=1")
-    for stage in STAGES:
-        if str(stage) not in graded:
-            continue
-        verdicts = graded[str(stage)]["tests"]
-        done, left = steps_done(stage, verdicts), steps_left(stage, verdicts)
-        words = [f"{step.number} {'done' if step.number in done else 'open'}" for step in steps_of(stage)]
-        if graded[str(stage)]["files"] != fingerprint():
-            words.append("edited since")
-        if stage == max(map(int, graded)) and (left or stage + 1 in STAGES):
-            following = f"{stage + 1} or {stage + 2}" if stage == REQUIRED_STAGES[-1] else stage + 1
-            words.append(f"next: step {left[0].number}" if left else f"next: stage {following}")
-        print(f"  {f'project stage {stage}':<16} {'   '.join(words)}")

@@ -8,6 +8,16 @@ from cairntest.browser import Browser
 TOO_WIDE = """return [...document.querySelectorAll('.cover *, article *')]
     .filter((element) => element.getBoundingClientRect().right > 391 && !element.closest('pre, .out'))
     .slice(0, 1).map((element) => element.outerHTML.slice(0, 100))"""
+# The classes of text in boxes of code whose contrast is below the 4.5 to 1 of WCAG 2.
+LOW_CONTRAST = """const channels = (colour) => colour.match(/[\\d.]+/g).map(Number);
+    const luminance = (rgb) => [0.2126, 0.7152, 0.0722].reduce((sum, weight, i) =>
+        sum + weight * (rgb[i] <= 10 ? rgb[i] / 3294 : (rgb[i] / 269 + 0.0521) ** 2.4), 0.05);
+    return [...new Set([...document.querySelectorAll('pre > code span')].flatMap((element) => {
+        const style = getComputedStyle(element), text = channels(style.color), alpha = (text[3] ?? 1) * style.opacity;
+        const back = channels(getComputedStyle(element.closest('code')).backgroundColor);
+        const ratio = luminance(back.map((value, i) => value + alpha * (text[i] - value))) / luminance(back);
+        return Math.max(ratio, 1 / ratio) < 4.5 ? [element.className] : [];
+    }))]"""
 
 
 def pages(site):
@@ -22,7 +32,7 @@ def first_screen_has_one_button_that_begins_the_course(site):
             assert browser.script("return document.querySelectorAll('h1').length") == 1
             assert browser.script("return document.querySelector('.first').getBoundingClientRect().bottom < 600")
             browser.click(".first")
-            browser.wait("document.querySelector('h1').textContent.startsWith('Step 1.1')", "step 1.1")
+            browser.wait("document.querySelector('h1').textContent.startsWith('The first five')", "the first page")
             if complaints := browser.complaints():
                 return complaints
     return []
@@ -53,6 +63,8 @@ def search_ranks_phrases_first_and_solutions_last(site):
         assert all("write skew" in result.lower().replace("-", " ") for result in results[:5]), results[:5]
         solutions = ["Solutions" in result or "Hints" in result for result in results_for(browser, "keep_asking")]
         assert any(solutions) and not all(solutions) and solutions == sorted(solutions), solutions
+        for query in "backup", "--max-connections", "40001":
+            assert results_for(browser, query)[0].startswith("Manual"), query
         assert results_for(browser, "<img src=x> (zzzz[") == []
         results_for(browser, "memtable")
         browser.click(".search li a")
@@ -60,5 +72,25 @@ def search_ranks_phrases_first_and_solutions_last(site):
         return browser.complaints()
 
 
+def the_menu_shows_the_current_page(site):
+    with Browser(1280, 720) as browser:
+        browser.open(os.path.join(site, "chapters", "19-search", "1-an-inverted-index.html"))
+        browser.wait("document.querySelector('.md-sidebar--primary a.md-nav__link--active')"
+                     ".getBoundingClientRect().bottom < innerHeight", "the lesson in the menu")
+        return browser.complaints()
+
+
+def code_has_enough_contrast_in_both_themes(site):
+    found = []
+    with Browser() as browser:
+        for page in "chapters/01-wal/3-recovery.html", "exercises/project/walkthrough/1-4-log.html":
+            browser.open(os.path.join(site, page))
+            for scheme in "default", "slate":
+                browser.script(f"document.body.dataset.mdColorScheme = '{scheme}'")
+                found += [f"{page}, {scheme}: {each}" for each in browser.script(LOW_CONTRAST)]
+    return found
+
+
 TESTS = [first_screen_has_one_button_that_begins_the_course, every_page_fits_a_phone,
-         search_ranks_phrases_first_and_solutions_last]
+         search_ranks_phrases_first_and_solutions_last, the_menu_shows_the_current_page,
+         code_has_enough_contrast_in_both_themes]

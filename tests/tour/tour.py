@@ -2,7 +2,7 @@
 """`make tour`: runs the chapters' nodes through one story, and prints what each can do or survive.
 
     tour.py [NAME...]    all systems, or those whose names begin with one of these: 04 final
-    tour.py --check      also compares the result with the table in chapters/README.md
+    tour.py --check      also compares the result with the table in tests/tour/README.md
 
 A cell is "yes" if every answer was right, and "no" if an answer was wrong or a final refusal. After any other answer,
 such as "no leader", the step is repeated. A step that never gets a clear answer ends the tour with an error, so a slow
@@ -15,7 +15,7 @@ from collections.abc import Callable
 
 from systems import MISSING, SYSTEMS, System
 
-GUIDE = "chapters/README.md"
+EXPECTED = "tests/tour/README.md"
 STEP_LIMIT_S = 300
 # The keys are digits, which sort alike as text and as integers. A split at BOUNDARY separates the two accounts.
 STONE, PEBBLE, ALICE, BOUNDARY, BOB, BROKEN = 1, 2, 3, 5, 7, 8
@@ -186,11 +186,11 @@ def print_table(rows: list[list[str]]) -> None:
         print("  ".join(cell.ljust(width) for cell, width in zip(row, widths)).rstrip())
 
 
-def guide_table() -> list[list[str]]:
-    """The table of nodes in the guide, without links and emphasis."""
-    with open(GUIDE, encoding="utf-8") as file:
+def expected_table() -> list[list[str]]:
+    """The table of nodes, without its emphasis."""
+    with open(EXPECTED, encoding="utf-8") as file:
         table = re.search(r"^\| node \|.*\n(^\|.*\n)+", file.read(), re.MULTILINE)
-    lines = re.sub(r"\]\(.*?\)|[\[*]", "", table[0] if table else "").splitlines()
+    lines = re.sub(r"\*", "", table[0] if table else "").splitlines()
     return [[cell.strip() for cell in line.strip("|").split("|")] for line in lines if "---" not in line]
 
 
@@ -202,8 +202,8 @@ def main(arguments: list[str]) -> int:
         return 2
     rows = [HEADER, *map(visit, names)]
     print_table(rows)
-    if check and rows != guide_table():
-        print(f"\nFAIL the table of nodes in {GUIDE} differs from this run", file=sys.stderr)
+    if check and rows != expected_table():
+        print(f"\nFAIL the table of nodes in {EXPECTED} differs from this run", file=sys.stderr)
         return 1
     return 0
 

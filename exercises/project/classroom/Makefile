@@ -9,7 +9,7 @@ MAKEFLAGS += -j$(shell getconf _NPROCESSORS_ONLN)
 endif
 export MAKE
 .DELETE_ON_ERROR:
-.PHONY: help project project-run film challenge hint progress project-objects clean
+.PHONY: help warmup project project-run film challenge hint progress project-objects clean
 
 B     := build$(if $(VARIANT),/$(VARIANT))
 DEPS  := CC="$(CC)" sh exercises/tool/deps.sh
@@ -17,17 +17,20 @@ TOOL  := { command -v python3 >/dev/null || $(DEPS) install lib/deps >&2; } && C
 GIVEN := $(foreach word,NAME STAGE STEP SRC TEST SEED ROUNDS JSON PORT DIR REQUEST TIME AT,$(if $(filter command,$(origin $(word))),$(word)="$($(word))"))
 
 help:
+	@echo 'make warmup                 the first five minutes: lose a write to a power cut, and fix it'
 	@echo 'make project STAGE=1        grade exercises/project/src/ (STEP=, TEST=, SEED=, SRC=, VARIANT=asan)'
 	@echo 'make project-run STAGE=3    run it as real processes, with a prompt (PORT=, DIR=)'
 	@echo 'make film STAGE=3           follow one request through your nodes (REQUEST=, TIME=; AT=: debug an event)'
 	@echo 'make challenge              list the challenges (NAME=group-commit: grade one)'
 	@echo 'make hint STAGE=1 STEP=2    show the next hint (NAME=: for a challenge)'
-	@echo 'make progress               show the steps that you have finished'
+	@echo 'make progress               show where you are, and what comes next'
 	@echo 'make clean                  remove build/'
 project project-run:
 	@$(TOOL)/project.py $@ $(GIVEN)
 film:
 	@$(TOOL)/project_film.py $(GIVEN)
+warmup:
+	@$(TOOL)/warmup.py
 challenge:
 	@$(TOOL)/challenge.py $(GIVEN)
 hint progress:

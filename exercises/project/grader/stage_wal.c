@@ -130,6 +130,34 @@ void scenario_power_cuts(unsigned rounds) {
 
 static void power_cuts(void) { scenario_power_cuts(40); }
 
+/* The next two are the tests of `make warmup`. */
+
+static void lost_write(void) {
+    struct client *client = client_when_ready();
+    client->topic = "stone";
+    client_expect(client, "PUT stone granite", "OK");
+    client_expect(client, "GET stone", "VALUE granite");
+    cluster_crash(1);
+    cluster_start(1);
+    client_reconnect(client, 1);
+    client_expect_retrying(client, "GET stone", "VALUE granite");
+}
+
+static void torn_write(void) {
+    struct client *client = client_when_ready();
+    client->topic = "stone";
+    client_expect(client, "PUT stone granite", "OK");
+    const char *value = grader_unique_value(PROJECT_VALUE_MAX);
+    struct key key = {"stone", "VALUE granite", mem_printf("VALUE %s", value)};
+    cluster_crash_after(1, 1);
+    if (reply_matches(client_ask(client, mem_printf("PUT stone %s", value)), "OK"))
+        key = (struct key){key.name, key.in_doubt, NULL};
+    cluster_crash(1);
+    cluster_start(1);
+    client_reconnect(client, 1);
+    verify_key(client, &key);
+}
+
 const struct scenario wal_scenarios[] = {
     {"first-reply", 1, 1, first_reply, "the node accepts connections and answers GET with NONE"},
     {"malformed", 1, 1, malformed, "a malformed request gets ERROR, and the connection stays open"},
@@ -139,4 +167,6 @@ const struct scenario wal_scenarios[] = {
      "a power cut during a write or recovery loses nothing acknowledged"},
     {"word-limits", 1, 1, scenario_word_limits,
      "keys and values may have any length and character that is allowed"},
+    {"lost-write", 1, 0, lost_write, "an acknowledged write survives a power cut"},
+    {"torn-write", 1, 0, torn_write, "an interrupted write happens completely or not at all"},
     {0}};

@@ -40,6 +40,13 @@
     }
   }
 
+  function showCurrentPageInMenu() {
+    const menu = document.querySelector(".md-sidebar--primary .md-sidebar__scrollwrap");
+    const link = [...menu?.querySelectorAll("a.md-nav__link--active") ?? []].findLast((each) => each.offsetParent);
+    if (!link || menu.scrollHeight <= menu.clientHeight) return;
+    menu.scrollTop += link.getBoundingClientRect().top - menu.getBoundingClientRect().top - menu.clientHeight / 2;
+  }
+
   addEventListener("message", ({ source, data }) => {
     for (const film of document.querySelectorAll(".film iframe")) if (source === film.contentWindow) film.style.height = `${data.filmHeight + 1}px`;
   });
@@ -48,6 +55,7 @@
   addEventListener("resize", () => { if (fittedWidth !== innerWidth) fitTables(); fittedWidth = innerWidth; });
   addEventListener("toggle", fitTables, true); // a table in a fold has no width until the fold opens
   addEventListener("load", fitTables);
+  addEventListener("load", showCurrentPageInMenu);
   mark();
   if (isLesson) {
     let due = 0;

@@ -1,11 +1,12 @@
 /* search.js - searches the index of book_search.py, which is loaded when the dialog first opens.
  *
- * A page matches if one of its sections has every word of the query. Pages that have the words as a phrase come first,
- * and solutions last. */
+ * A page matches if one of its sections has every word of the query. The manual comes first for a flag, a SQLSTATE or one of
+ * its titles. Then come the pages that have the words as a phrase, and solutions are last. */
 (() => {
   "use strict";
   const assets = new URL(".", document.currentScript.src);
   const RESULTS_MAX = 30, QUERY_MAX = 100, EXCERPT_BEFORE = 60, EXCERPT_LENGTH = 190;
+  const FLAG_OR_SQLSTATE = /^\s*(--[a-z]|(sqlstate\s+)?(?=[a-z]{0,2}\d)[0-9a-z]{5}\s*$)/i;
 
   function make(tag, properties, ...children) {
     const element = Object.assign(document.createElement(tag), properties);
@@ -17,18 +18,19 @@
   function patternsOf(query) {
     const stems = (query.match(/[\p{L}\p{N}]+/gu) ?? []).map((word) => word.replace(/(?<=.{3})s$/i, ""));
     const pattern = (source) => new RegExp(`(?<![a-z0-9])${source}[a-z]*`, "gi");
-    return { words: stems.map(pattern), phrase: pattern(stems.join("[a-z]{0,3}[^a-z0-9]{1,2}")) };
+    return { words: stems.map(pattern), phrase: pattern(stems.join("[a-z]{0,3}[^a-z0-9]{1,2}")), isLookUp: FLAG_OR_SQLSTATE.test(query) };
   }
 
   const count = (text, pattern) => text.match(pattern)?.length ?? 0;
 
-  function matchOf(page, { words, phrase }) {
+  function matchOf(page, { words, phrase, isLookUp }) {
     const sections = page.sections.filter(([, heading, text]) => words.every((word) => `${heading} ${text}`.search(word) >= 0));
     if (!sections.length) return null;
     const scores = sections.map(([, heading, text]) => 5 * count(heading, phrase) + count(text, phrase));
     const total = scores.reduce((sum, score) => sum + score);
     const score = Math.log2(1 + (total || sections.length)) + 4 * Math.sign(count(page.title, phrase)) + (page.kind === "lesson" ? 1.5 : 0);
-    const tier = (page.kind === "solution" ? 2 : 0) + (total ? 0 : 1);
+    const isReference = page.kind === "manual" && total && (isLookUp || count(page.title, phrase));
+    const tier = isReference ? -1 : (page.kind === "solution" ? 2 : 0) + (total ? 0 : 1);
     return { page, tier, score, section: sections[scores.indexOf(Math.max(...scores))], marked: total ? phrase : words[0] };
   }
 
