@@ -43,7 +43,8 @@ def hours() -> list[list[str]]:
     low, high = map(sum, zip(*(course.stage_hours(each.stage) for each in course.SUBJECTS if each.stage)))
     route = [5 * round(int(word) / 5) for word in re.findall(r"\| (\d+) to (\d+) \|", course.GUIDE.read_text())[-1]]
     return [[f"{low} to {high} hours, or a", "third if you type along"],
-            [f"{route[0]} to {route[1]} hours on", "the short route"], ["optional challenges,", "each after its chapter"]]
+            [f"{route[0]} to {route[1]} hours on", "the short route"],
+            ["optional challenges,", "each after its chapter"]]
 
 
 def captions(subject: Any) -> list[str]:
@@ -60,8 +61,8 @@ def captions(subject: Any) -> list[str]:
 
 
 def main() -> None:
-    print("// Drawn by diagrams/gen_course-map.py; do not edit.\n"
-          'digraph "The map of the course" {\n    layout=neato; inputscale=72; splines=line; pad=0.1; outputorder=nodesfirst')
+    print('// Drawn by diagrams/gen_course-map.py; do not edit.\ndigraph "The map of the course" {\n'
+          '    layout=neato; inputscale=72; splines=line; pad=0.1; outputorder=nodesfirst')
     for column, (part, lines) in enumerate(zip(course.PARTS, hours())):
         text(f"part{column}", column, 20, f"{column + 1}. {part}",
              [f'<FONT POINT-SIZE="10">{each}</FONT>' for each in lines])

@@ -122,7 +122,7 @@ lint: $(foreach l,$(LAYERS),$(GEN_H.$(l))) $(B)/compile_commands.json $(OBJ.14-s
 	@$(LINT_ENV) BUILD=$(B) python3 tests/lint/lint.py $(if $(SINCE),SINCE=$(SINCE))
 
 ## test | make format | run clang-format and wrap long comments (FILES="a.c b.h": only those)
-FILES ?= $(wildcard lib/*.[ch] $(PROJECT)/host/*.[ch] $(PROJECT)/grader/*.[ch] $(PROJECT)/paxos/*.[ch] $(PROJECT)/reference/*/*.[ch] chapters/*/*.[ch] chapters/*/*/*.[ch] chapters/*/extras/*/*.[ch] final/*/*.[ch] final/*/*/*.[ch] tests/*/*.[ch] tests/*/reference/*.[ch] tests/*/model/*.[ch])
+FILES ?= $(wildcard lib/*.[ch] $(PROJECT)/host/*.[ch] $(PROJECT)/grader/*.[ch] $(PROJECT)/paxos/*.[ch] exercises/warmup/given/*.[ch] $(PROJECT)/reference/*/*.[ch] chapters/*/*.[ch] chapters/*/*/*.[ch] chapters/*/extras/*/*.[ch] final/*/*.[ch] final/*/*/*.[ch] tests/*/*.[ch] tests/*/reference/*.[ch] tests/*/model/*.[ch])
 format:
 	@python3 tests/lint/wrap.py $(filter %.c %.h,$(FILES))
 	@$(if $(filter %.c %.h,$(FILES)),clang-format -i $(filter %.c %.h,$(FILES)))

@@ -6,6 +6,7 @@ PROJECT_GRADER := $(call object,$(wildcard $(PROJECT)/grader/*.c $(PROJECT_SIM:=
 PROJECT_NODE   := $(call object,$(PROJECT)/host/process.c) $(OBJ.lib)
 $(eval $(call compile_dir,$(PROJECT)/host,lib))
 $(eval $(call compile_dir,$(PROJECT)/paxos,lib,-iquote $(PROJECT)/host))
+$(eval $(call compile_dir,exercises/warmup/given,lib,-iquote $(PROJECT)/host))
 $(eval $(call compile_dir,$(PROJECT)/grader,lib,$(addprefix -iquote ,$(PROJECT)/host $(PROJECT_SIM))))
 $(foreach d,$(wildcard $(PROJECT)/reference/[1-9]-*),\
   $(eval $(call compile_dir,$(d),lib,-DSTAGE=7 $(addprefix -iquote ,$(PROJECT)/host $(wildcard $(PROJECT)/reference/[1-7]-*)))))

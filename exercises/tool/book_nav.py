@@ -23,8 +23,8 @@ def numbers_of(page: str) -> list[int]:
 
 
 def chapter_title(heading: str) -> str:
-    """Turns "08 store: commands on one range" into "8. Store: commands on one range"."""
-    match = re.fullmatch(r"0?(\d+) ([^:]+)(.*)", heading)
+    """Turns "08 store: commands on one range" into "08. Store: commands on one range"."""
+    match = re.fullmatch(r"(\d+) ([^:]+)(.*)", heading)
     return f"{match[1]}. {SPELLINGS.get(match[2], match[2].capitalize())}{match[3]}" if match else heading
 
 
@@ -91,7 +91,7 @@ class Navigation:
 
 
 def places(entries: list[Entry], trail: tuple[str, ...] = ()) -> Iterator[tuple[str, str]]:
-    """Each page with the sections around it, such as "Part two, 4. Raft"."""
+    """Each page with the sections around it, such as "Part two, 04. Raft"."""
     for entry in entries:
         for title, target in {"": entry}.items() if isinstance(entry, str) else entry.items():
             if isinstance(target, str):

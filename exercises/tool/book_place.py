@@ -1,4 +1,4 @@
-"""The line below each page's title that says where the page lies on the map of the course, with the map in miniature."""
+"""The line below a page's title that says where it lies on the map of the course, with the map in miniature."""
 from __future__ import annotations
 
 import html

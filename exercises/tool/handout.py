@@ -28,6 +28,7 @@ COPIED = ["LICENSE", "lib/*.[ch]", "chapters/06-simulation/src/*.[ch]", "chapter
 OMITTED = re.compile("|".join([
     r"(?s:<!-- not in the handout -->.*?<!-- end of omission -->\n*)",
     r"(?s:\n## For teachers\n.*)",
+    r"(?<=Next: step 1\.1), \S+",
     r"\s\[Walkthrough\]\(\S+\)\.",
     r", or a third of that to type along with the walkthrough",
     r"\s(?:Each|Its) command plants [^.]*\.",

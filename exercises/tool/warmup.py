@@ -24,8 +24,8 @@ The store replied OK while the write was only in memory. In
 Then run `make warmup` again."""
 TORN = """\
 That line made your writes durable. The second test is meant to fail: the power
-failed during a write, and only a part of it reached the disk. You will solve
-that in stage 1, in a database of your own."""
+failed during a write, and the parts that did not reach the disk read as zeros.
+You will solve that in stage 1, in a database of your own."""
 
 
 def copy_missing_files() -> None:

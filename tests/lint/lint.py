@@ -49,7 +49,8 @@ CODE_DIRS = [*(folder for folders in FOLDERS.values() for folder in folders),
              *sorted(path for path in glob.glob("tests/*") + glob.glob("tests/*/reference") + glob.glob("tests/*/model") if os.path.isdir(path))]
 # The project is a separate program: its headers may have the names of a chapter's.
 PROJECT_REFERENCE = sorted(glob.glob("exercises/project/reference/[1-9]-*"))
-PROJECT_DIRS = ["exercises/project/host", "exercises/project/grader", "exercises/project/paxos", *PROJECT_REFERENCE]
+PROJECT_DIRS = ["exercises/project/host", "exercises/project/grader", "exercises/project/paxos", "exercises/warmup/given",
+                *PROJECT_REFERENCE]
 SOURCES = sorted(path for d in CODE_DIRS + PROJECT_DIRS for path in glob.glob(d + "/*.[ch]"))
 ONLY = os.environ.get("LINT_FILES", "").split()
 LOOKED_AT = [path for path in SOURCES if not ONLY or path in ONLY]

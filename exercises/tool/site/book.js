@@ -40,11 +40,16 @@
     }
   }
 
+  /* The theme limits the menu's height some time after the page has loaded. */
   function showCurrentPageInMenu() {
     const menu = document.querySelector(".md-sidebar--primary .md-sidebar__scrollwrap");
     const link = [...menu?.querySelectorAll("a.md-nav__link--active") ?? []].findLast((each) => each.offsetParent);
-    if (!link || menu.scrollHeight <= menu.clientHeight) return;
-    menu.scrollTop += link.getBoundingClientRect().top - menu.getBoundingClientRect().top - menu.clientHeight / 2;
+    if (!link) return;
+    new ResizeObserver((_, observer) => {
+      if (!menu.style.height) return;
+      menu.scrollTop += link.getBoundingClientRect().top - menu.getBoundingClientRect().top - menu.clientHeight / 2;
+      observer.disconnect();
+    }).observe(menu);
   }
 
   addEventListener("message", ({ source, data }) => {
@@ -55,7 +60,7 @@
   addEventListener("resize", () => { if (fittedWidth !== innerWidth) fitTables(); fittedWidth = innerWidth; });
   addEventListener("toggle", fitTables, true); // a table in a fold has no width until the fold opens
   addEventListener("load", fitTables);
-  addEventListener("load", showCurrentPageInMenu);
+  showCurrentPageInMenu();
   mark();
   if (isLesson) {
     let due = 0;
