@@ -17,7 +17,7 @@ from course_map import SUBJECTS, Subject, is_on_main_path, subject_of_chapter
 from project_build import REQUIRED_STAGES, page_of, walkthrough_pages
 
 PASSED, OPEN, TAKEN, EDITED = "#", ".", "s", "~"
-WIDTHS = (14, 9, 30, 27)  # of the columns
+WIDTHS = (13, 9, 30, 28)  # of the columns
 NO_BREAK = "\N{NO-BREAK SPACE}"
 
 
