@@ -169,7 +169,7 @@ def block_scenario(page, _):
 
 def block_film(page, mutant):
     events = fold("The film as text; you can step through it on the website", lesson_films.as_list(page.chapter, mutant))
-    return [lesson_films.introduction(page.chapter, mutant), "", *events]
+    return [lesson_films.introduction(page.chapter, mutant), "", *lesson_films.picture(page.chapter, mutant), *events]
 
 
 def block_lessons(page, _):

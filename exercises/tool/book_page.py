@@ -210,7 +210,7 @@ class Page:
         """The film's page, in a frame, takes the place of its list of events."""
         folder, name = os.path.dirname(self.path), f"film-{match[1]}.html"
         self.book.made[f"{folder}/{name}"] = lesson_films.framed_page(os.path.basename(folder), match[1])
-        return f'{match[2]}\n\n```rendered\n<div class="film"><iframe src="{name}" title="A film of the failure" loading="lazy"></iframe></div>\n```'
+        return f'{match[2]}\n\n```rendered\n<div class="film"><iframe src="{name}" title="A film" loading="lazy"></iframe></div>\n```'
 
     def convert(self, text):
         text = lesson_films.BLOCK.sub(self.film, SCENARIO.sub(self.cluster, text))

@@ -1,6 +1,7 @@
 """The films that lessons show: `<!-- table: film MUTANT -->` names exercises/NN-name/films/MUTANT.json.
 
-That file is the failing history which the grader found for the mutant. `make soak CH=films` records it again.
+That file is the failing history which the grader found for the mutant, or a run of tests/films/stories.py.
+GitHub shows the still picture beside it. `make soak CH=films` records both again.
 """
 from __future__ import annotations
 
@@ -34,8 +35,17 @@ def load(chapter: str, mutant: str) -> film.Film | cycle.Cycle:
 
 
 def introduction(chapter: str, mutant: str) -> str:
+    found = load(chapter, mutant)
+    if "title" in found.end:  # a scripted run
+        return f"**A film: {found.title[0].lower()}{found.title[1:]}.** {found.end['promise']}".strip()
     bug = read(f"{ROOT}/exercises/{chapter}/mutants/{mutant}.patch").partition("\n")[0]
     return f"**A film of a bug.** The grader found this failure in a solution that {bug[0].lower()}{bug[1:]}"
+
+
+def picture(chapter: str, mutant: str) -> list[str]:
+    found = load(chapter, mutant)
+    title = found.title.replace("\u00a0", " ")
+    return [] if isinstance(found, cycle.Cycle) else [f"![{title}](../../exercises/{chapter}/films/{mutant}.svg)", ""]
 
 
 def as_list(chapter: str, mutant: str) -> list[str]:
@@ -43,8 +53,11 @@ def as_list(chapter: str, mutant: str) -> list[str]:
     lines = [f"{number}. {film.sentence(event['says'])}." for number, event in enumerate(found.events, 1)]
     if isinstance(found, cycle.Cycle):
         lines[:0] = ["In this test every key holds a list, and a transaction writes by appending its own name.", ""]
-    return [line.replace("\u00a0", " ") for line in [*lines, "", f"{found.title}."]]
+        lines += ["", f"{found.title}."]
+    return [line.replace("\u00a0", " ") for line in lines]
 
 
 def framed_page(chapter: str, mutant: str) -> str:
-    return film.page(load(chapter, mutant), []).replace("</html>", IN_A_FRAME + "</html>")
+    found = load(chapter, mutant)
+    told = "<style>h1, .lead { display: none }</style>" * ("title" in found.end)  # by the introduction
+    return film.page(found, []).replace("</html>", IN_A_FRAME + told + "</html>")

@@ -5,7 +5,7 @@ A recording is a list of frames for each step, beginning with the setup. A frame
   wait         the simulated milliseconds since the frame before it
   line         a command of the scenario, which takes no time
   answer, log  new text in the terminal, and in the nodes' logs
-  sent         new messages between nodes, as [from, to, milliseconds on the way, bytes]
+  sent         new messages between nodes, as [from, to, milliseconds on the way, bytes], and a label if it has one
   nodes        the nodes whose state has changed, as in live_state.c
   state        the other fields of that state that have changed; `held` has some messages behind a cut link
 """
@@ -20,7 +20,7 @@ from overlay import build
 
 Frame = dict[str, Any]
 PROGRAM = "live/record"
-NODE_FIELDS = ("id", "up", "zone", "role", "term", "commit")
+NODE_FIELDS = ("id", "up", "zone", "role", "term", "commit", "timeout")
 ENTRIES_SHOWN, HELD_SHOWN = 5, 8
 
 
@@ -37,8 +37,8 @@ class Differ:
                   "entries": [entry[:2] for entry in node.get("entries", [])[-ENTRIES_SHOWN:]]}
                  for node in state["nodes"]]
         messages = sorted(message for message in state["messages"] if message[1] and message[2])
-        in_flight = {number: [sender, to, round(arrives - sent), size]
-                     for number, sender, to, sent, arrives, size in messages if arrives >= 0}
+        in_flight = {number: [sender, to, round(arrives - sent), size] + [label] * bool(label)
+                     for number, sender, to, sent, arrives, size, label in messages if arrives >= 0}
         fields = {name: state[name] for name in ("leader", "asking", "cut", "table")}
         fields["held"] = [message for message in messages if message[0] not in in_flight][:HELD_SHOWN]
         frame = {"nodes": [node for node in nodes if node not in self.nodes],

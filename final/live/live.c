@@ -29,6 +29,7 @@ bool live_is_asking(const struct live *live) {
 static bool look(void *arg) {
     struct live *live = arg;
     live_view_look(live);
+    live_labels_look(live);
     for (size_t i = 0; i < LIVE_SESSIONS; i++)
         live_session_look(live, &live->sessions[i]);
     live_errand_look(live);
@@ -45,12 +46,12 @@ void live_run(struct live *live, uint64_t duration_ns) {
 
 /* ---- beginning and end ----------------------------------------------------------------------- */
 
-/* What the command `cluster` may say. All but the first two are flags of cairnd. */
+/* What the command `cluster` may say. All but nodes, zones and awake are flags of cairnd. */
 struct plan {
     uint64_t nodes;     /* 0: the founders alone */
     struct slice zones; /* a letter for each node */
     uint64_t retention_s, range_load_per_s;
-    bool leaders_apart, placed_by_hand;
+    bool leaders_apart, placed_by_hand, awake;
 };
 
 static bool has_leader(void *arg) {
@@ -79,6 +80,7 @@ static void open_cluster(struct live *live, uint64_t seed, const struct plan *pl
         options->range_load_per_s = plan->range_load_per_s;
         options->leaders_apart = plan->leaders_apart;
         options->placed_by_hand = plan->placed_by_hand;
+        options->awake = plan->awake;
         if (id <= LIVE_FOUNDERS && sim_start(live->cluster.sim, id, &error) != STATUS_OK)
             buf_printf(live_log(live), "node %" PRIu64 " cannot start: %s\n", id, error.message);
     }
@@ -376,7 +378,8 @@ static enum status do_draw(struct live *live, const char *rest, struct error *er
 /* ---- looking --------------------------------------------------------------------------------- */
 
 static enum status do_show(struct live *live, const char *rest, struct error *error) {
-    static const char *const views[] = {"ranges", "votes", "gossip", "messages"}; /* as SHOW_* */
+    /* In the order of SHOW_*. */
+    static const char *const views[] = {"ranges", "votes", "gossip", "messages", "raft"};
     for (unsigned i = 0; i < ARRAY_LEN(views); i++) {
         if (strcmp(rest, views[i]) != 0) continue;
         live->shown |= 1U << i;
@@ -384,7 +387,7 @@ static enum status do_show(struct live *live, const char *rest, struct error *er
         live_view_look(live);
         return STATUS_OK;
     }
-    return error_set(error, STATUS_INVALID, "show ranges, votes, gossip or messages");
+    return error_set(error, STATUS_INVALID, "show ranges, votes, gossip, messages or raft");
 }
 
 static enum status look_inside(struct live *live, const char *rest,
@@ -430,6 +433,7 @@ static bool parse_flag(struct slice value, struct plan *plan) {
         return parse_number(value, NUMBER_MAX, &plan->range_load_per_s);
     if (is_word(name, "leaders-apart")) return plan->leaders_apart = true;
     if (is_word(name, "placed-by-hand")) return plan->placed_by_hand = true;
+    if (is_word(name, "awake")) return plan->awake = true;
     if (!is_word(name, "zones")) return false;
     plan->zones = value;
     for (size_t i = 0; i < value.len; i++)
@@ -444,7 +448,7 @@ static enum status do_cluster(struct live *live, const char *rest, struct error 
         if (!parse_flag(take_word(&rest), &plan))
             return error_set(error, STATUS_INVALID,
                              "cluster nodes=4 zones=aabc retention=SECONDS range-load=COUNT "
-                             "leaders-apart placed-by-hand, or some of these");
+                             "leaders-apart placed-by-hand awake, or some of these");
     close_cluster(live);
     open_cluster(live, seed, &plan);
     return STATUS_OK;

@@ -11,13 +11,15 @@
   const still = matchMedia("(prefers-reduced-motion: reduce)");
   const SEED = 7;
   const STATEMENT = /^(sql|pipe|repeat \d+) +([^\s@]+)(?:@(\S+))? *(.*)$/; // how, who, at which node, what
-  const TYPED_COMMAND = /^((crash|start|cut|heal|stop|run|skew|split|merge|move|transfer|draw|versions|keys|cache)\b(?!.*;)|(sql|pipe|repeat) |show (ranges|votes|gossip|messages)$)/;
+  const TYPED_COMMAND = /^((crash|start|cut|heal|stop|run|skew|split|merge|move|transfer|draw|versions|keys|cache)\b(?!.*;)|(sql|pipe|repeat) |show (ranges|votes|gossip|messages|raft)$)/;
   const HELP = `SQL goes to the node you chose. As another client: sql bob@2 BEGIN;
 crash 2 · start 2 · cut 1 3 · cut 1 · heal
-show ranges · show gossip · versions 1 · split /101/1/5
+show raft · show ranges · show gossip · versions 1 · split /101/1/5
 SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
   const STONES = 5; // shown of each log: the newest
   const PACE = 1 / 3, SLOW_PACE = 1 / 25; // virtual time for each moment that passes here
+  const LABEL_PACE = 1 / 160; // while a message with a label is on its way, so that it can be read
+  const TIMEOUT_MAX_MS = 500; // of an election: a full bar
   const PATIENCE_MS = 1200; // for an answer; then time runs as on a real machine
   const HURRY_AFTER_MS = 4000, HURRIED_PACE = 3; // and then faster
   const REST_AFTER_MS = 60000; // without a touch: then the cluster's time stands still
@@ -75,6 +77,7 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
       this.step = 1;
       this.pending = []; // the lines of that step that are still to come
       this.ids = this.steps[0].lines.some((line) => /^cluster .*nodes=4/.test(line)) ? [1, 2, 3, 4] : [1, 2, 3];
+      this.labelled = this.steps[0].lines.some((line) => /^show (raft|votes)$/.test(line));
       this.slot = slots++;
       this.node = 1;
       this.history = [];
@@ -96,9 +99,11 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
       this.svg = make("svg", { class: "wires", "aria-hidden": "true" });
       this.links = make("div", { class: "links" }, this.svg, ...links.map((link) => this.drawLink(link)));
       this.story = make("p", { class: "story", role: "status" }, "The nodes are starting …");
-      this.pace = make("button", { class: "quiet", type: "button", "aria-pressed": "false", onclick: () => this.toggleSlow() }, "Slow motion");
+      this.pace = make("button", { class: "pace", type: "button", "aria-pressed": "false", onclick: () => this.toggleSlow() }, "Slow motion");
       this.table = make("table", { class: "view", hidden: true });
-      this.stage = make("div", { class: "stage" }, make("div", { class: "caption" }, this.story, this.pace), nodes, this.links, this.table);
+      const key = make("p", { class: "key" }, "A stone is a log entry, coloured by its term and hollow until it is committed. The flag marks the leader. ",
+        this.labelled ? "Time slows down for labelled messages." : "Dots are messages.");
+      this.stage = make("div", { class: "stage" }, make("div", { class: "caption" }, this.story, this.pace), nodes, this.links, this.table, key);
       this.say = make("p", {});
       this.go = make("button", { class: "go", type: "button", onclick: () => this.nextStep() }, "…");
       this.hint = make("div", { class: "try" }, this.say, this.go);
@@ -114,13 +119,14 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
         make("span", { class: "mark", "aria-hidden": "true" }, "=>"), this.input, this.stop);
       this.terminal = make("div", { class: "terminal" }, this.out, line);
       this.log = make("pre", { class: "log", tabindex: "0" });
-      const details = make("details", { class: "said", open: !this.root.closest(".cover") }, make("summary", { class: "what" }, "The nodes' logs"), this.log);
+      const details = make("details", { class: "said" }, make("summary", { class: "what" }, "The nodes' logs"), this.log);
       const board = make("div", { class: "board" }, this.stage, make("div", { class: "desk" }, this.hint, this.terminal));
       this.root.replaceChildren(board, details, this.drawDashboard());
       this.root.classList.add("drawn");
+      this.root.classList.toggle("labelled", this.labelled);
       this.root.dataset.nodes = this.ids.length;
       this.offer();
-      this.print("Type SQL here, or press the line above.", "note");
+      this.print("Type SQL here, or press the button above.", "note");
       this.root.addEventListener("pointerdown", () => this.touch());
       this.root.addEventListener("keydown", () => this.touch());
       new ResizeObserver(() => this.placeWires()).observe(this.links);
@@ -136,7 +142,8 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
       pile.facts = make("span", { class: "facts" }, "\u00a0");
       pile.power = make("button", { type: "button", onclick: () => this.power(id) }, "Crash");
       pile.zone = make("span", { class: "zone" });
-      pile.item = make("div", { "data-node": id, role: "listitem" }, pile.svg, make("strong", {}, `Node ${id}`), pile.zone, pile.role, pile.facts, pile.power);
+      pile.timer = make("span", { class: "timer", hidden: !this.steps[0].lines.includes("show raft") }, "election timer");
+      pile.item = make("div", { "data-node": id, role: "listitem" }, pile.svg, make("strong", {}, `Node ${id}`), pile.zone, pile.role, pile.facts, pile.timer, pile.power);
       this.piles[id] = pile;
       return pile.item;
     }
@@ -250,7 +257,11 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
 
     paceAt(now) {
       const waited = this.asking ? now - this.askedAt : 0;
-      return this.slow ? SLOW_PACE : waited > HURRY_AFTER_MS ? HURRIED_PACE : waited > PATIENCE_MS ? 1 : PACE;
+      if ([...this.flying.values()].some((each) => each.label)) {
+        this.askedAt = now;
+        return LABEL_PACE;
+      }
+      return this.slow ? SLOW_PACE : waited > HURRY_AFTER_MS ? HURRIED_PACE : waited > PATIENCE_MS && !this.labelled ? 1 : PACE;
     }
 
     onFrame(now) {
@@ -301,7 +312,9 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
       const cutOff = leads && this.state.leader !== node.id;
       pile.item.dataset.state = !node.up ? "off" : leads ? "leader" : /candidate/.test(node.role || "") ? "candidate" : "follower";
       const role = !node.up ? "off" : !node.role ? (this.ids.length > 3 ? "no replica" : "starting") : cutOff ? "old leader" : node.role;
-      const facts = node.role ? `term ${node.term} · ${node.commit}\u00a0agreed` : "\u00a0";
+      const facts = node.role ? `term ${node.term}\ncommit index\u00a0${node.commit}` : "";
+      pile.timer.style.visibility = "timeout" in node ? "" : "hidden";
+      pile.timer.style.setProperty("--left", `${Math.min(100, 100 * node.timeout / TIMEOUT_MAX_MS)}%`);
       if (pile.role.textContent !== role) pile.role.textContent = role;
       if (pile.facts.textContent !== facts) pile.facts.textContent = facts;
       const power = node.up ? "Crash" : "Start";
@@ -359,20 +372,24 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
       wire.button.setAttribute("aria-pressed", String(cut));
     }
 
-    /* A dot takes as long as its message, but at normal pace no less than one can see. Behind a cut it waits. */
+    /* A dot takes as long as its message, but at normal pace no less than one can see. Behind a cut it waits. A label moves in
+     * simulated time, so that it arrives when its message takes effect. */
     showMessages(now) {
       if (still.matches) return;
-      for (const [number, from, to, sent, arrives, bytes] of this.state.messages) {
+      for (const [number, from, to, sent, arrives, bytes, name] of this.state.messages) {
         if (!from || !to || this.flying.has(number)) continue;
         const wire = this.wires[`${Math.min(from, to)}${Math.max(from, to)}`];
-        const dot = make("circle", { r: bytes > 160 ? 4.5 : 2.5, class: "message" });
+        const label = arrives > this.state.ms && name, back = from > to;
+        const dot = make("g", { class: label ? "message label" : "message" }, make("circle", { r: label || bytes > 160 ? 4.5 : 2.5 }));
+        if (label) dot.append(make("text", { y: back ? 19 : -9 }, back ? `← ${label}` : `${label} →`));
+        dot.classList.toggle("no", /: no$|rejected/.test(label));
         wire.dots.append(dot);
         const took = arrives < 0 ? 600 : Math.max((arrives - sent) / (this.slow ? SLOW_PACE : PACE), 280);
-        this.flying.set(number, { wire, dot, back: from > to, born: now, took, held: arrives < 0 });
+        this.flying.set(number, { wire, dot, back, label, born: label ? this.state.ms : now, took, arrives, held: arrives < 0 });
       }
       const held = new Set(this.state.messages.filter((each) => each[4] < 0).map((each) => each[0]));
       for (const [number, each] of this.flying) {
-        let way = (now - each.born) / each.took;
+        let way = each.label ? (this.state.ms - each.born) / (each.arrives - each.born) : (now - each.born) / each.took;
         if (each.held && held.has(number)) way = Math.min(way, 0.36);
         if (way >= 1 || !each.wire.curve) {
           each.dot.remove();
@@ -380,8 +397,7 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
           continue;
         }
         const [x, y] = this.pointOn(each.wire.curve, each.back ? 1 - way : way);
-        each.dot.setAttribute("cx", x);
-        each.dot.setAttribute("cy", y);
+        each.dot.setAttribute("transform", `translate(${x} ${y})`);
       }
     }
 
@@ -406,7 +422,7 @@ SHOW TABLES · SHOW COLUMNS FROM stones · EXPLAIN SELECT …`;
       if (nodes.length > 3 || this.state.table.some(([row]) => row.startsWith("range"))) words = `Each stack of stones is a node's log of range 16. ${leads ? `Node ${leader} leads it` : "It has no leader"}.`;
       else if (up.length < 2) words = `${up.length ? "One node is not a majority" : "All nodes are off"}: nothing can be committed.`;
       else if (alone) words = `Node ${leader} has lost contact with its followers. Their election timeouts will expire.`;
-      else if (!leads && seeking) words = `No leader. Node ${seeking.id} is requesting votes.`;
+      else if (!leads && seeking) words = `No leader. Node ${seeking.id} is requesting ${seeking.role === "candidate" ? "votes" : "pre-votes"}.`;
       else if (!leads) words = "No leader. A follower starts an election when its timeout expires.";
       else words = `Node ${leader} leads${off ? `; ${off} ${up.length === 1 ? "are" : "is"} off, and two of three are a majority` : cut.length ? ", and a majority hears it" : ": every write goes through it to the others"}.`;
       this.tell(words);

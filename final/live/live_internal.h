@@ -4,7 +4,8 @@
  *   live_terminal.c   what is said, and what a scenario expects to be said
  *   live_session.c    the clients that speak SQL
  *   live_errand.c     what an operator asks for: splits, merges, moves, tickets
- *   live_view.c       `show`: ranges, votes and gossip, as news and as a table
+ *   live_view.c       `show`: ranges, votes, gossip and Raft's roles, as news and as a table
+ *   live_labels.c     `show`: the names of messages on the network
  *   live_inside.c     a look into one node: its engine, its directory of ranges
  *   live_state.c      all of it as JSON, for the page */
 #ifndef CAIRN_LIVE_INTERNAL_H
@@ -19,7 +20,20 @@
 enum { LIVE_FOUNDERS = 3, LIVE_NODES_MAX = 4, LIVE_SESSIONS = 6, LIVE_NAME_MAX = 16 };
 
 /* What `show` has turned on. */
-enum { SHOW_RANGES = 1, SHOW_VOTES = 2, SHOW_GOSSIP = 4, SHOW_MESSAGES = 8 };
+enum { SHOW_RANGES = 1, SHOW_VOTES = 2, SHOW_GOSSIP = 4, SHOW_MESSAGES = 8, SHOW_RAFT = 16 };
+enum { SHOW_LABELS = SHOW_VOTES | SHOW_RAFT, LIVE_LABELS = 32 };
+
+struct live_label {
+    uint64_t number, from, to; /* as in its sim_message */
+    uint64_t request_id;       /* of a request for a range's vote; otherwise 0 */
+    char text[32];
+};
+
+struct live_labels {
+    struct live_label ring[LIVE_LABELS]; /* the latest */
+    uint64_t count;
+    uint64_t decoded, newest; /* the highest message number before this event, and in it */
+};
 
 struct live_terminal {
     struct buf text, log; /* for the caller of live.h */
@@ -72,6 +86,7 @@ struct live {
     struct live_session *foreground; /* whose answer the last line waits for; or NULL */
     struct live_errand errand;
     struct live_browser browser;
+    struct live_labels labels;
     unsigned shown;
     struct buf facts, old_facts; /* of what is shown, a line each */
 };
@@ -127,6 +142,12 @@ void live_errand_draw(struct live *live, uint64_t node);
 void live_errand_look(struct live *live);
 void live_errand_stop(struct live_errand *errand);
 void live_errand_deinit(struct live_errand *errand);
+
+/* ---- live_labels.c --------------------------------------------------------------------------- */
+
+void live_labels_look(struct live *live);
+/* Of the sim_message with that number; "" if it has none. */
+const char *live_label_of(const struct live *live, uint64_t number);
 
 /* ---- live_view.c, live_inside.c -------------------------------------------------------------- */
 

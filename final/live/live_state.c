@@ -2,6 +2,7 @@
 #include <inttypes.h>
 
 #include "live_internal.h"
+#include "raft_internal.h"
 
 enum { ENTRIES_SHOWN = 8, MESSAGES_SHOWN = 48 };
 
@@ -24,6 +25,16 @@ static void append_entries(const struct raft *raft, uint64_t last, struct buf *o
     buf_append_byte(out, ']');
 }
 
+/* The time until its election timeout, in steps of 10 ms. A leader or a sleeping node has none. */
+static void append_timeout(const struct live *live, const struct raft *raft, uint64_t machine,
+                           struct buf *out) {
+    uint64_t now_ns = env_now_ns(sim_env(live->cluster.sim, machine));
+    if (raft_status(raft).role == RAFT_LEADER || raft_status(raft).asleep) return;
+    uint64_t left_ns =
+        raft->election_deadline_ns > now_ns ? raft->election_deadline_ns - now_ns : 0;
+    buf_printf(out, ",\"timeout\":%" PRIu64, left_ns / (10 * NS_PER_MS) * 10);
+}
+
 static void append_node(const struct live *live, uint64_t id, struct buf *out) {
     const struct raft *raft = sim_cluster_raft(&live->cluster, live_machine(id));
     const char *zone = live->cluster.options[live_machine(id)].locality.zone;
@@ -37,6 +48,7 @@ static void append_node(const struct live *live, uint64_t id, struct buf *out) {
                    raft_role_name(status.role), status.term, status.vote, status.leader,
                    status.commit, status.applied, status.last_index);
         append_entries(raft, status.last_index, out);
+        if (live->shown & SHOW_RAFT) append_timeout(live, raft, live_machine(id), out);
     }
     buf_append_byte(out, '}');
 }
@@ -47,15 +59,16 @@ struct message_list {
     unsigned count;
 };
 
-/* [number, from, to, sent, arrives, bytes]; arrives -1: held behind a cut; node 0: the terminal. */
+/* [number, from, to, sent, arrives, bytes, label]; arrives -1: held behind a cut; node 0: the
+ * terminal. */
 static void append_message(void *arg, const struct sim_message *message) {
     struct message_list *list = arg;
     if (list->count == MESSAGES_SHOWN) return;
-    buf_printf(list->out, "%s[%" PRIu64 ",%" PRIu64 ",%" PRIu64 ",%.3f,%.3f,%zu]",
+    buf_printf(list->out, "%s[%" PRIu64 ",%" PRIu64 ",%" PRIu64 ",%.3f,%.3f,%zu,\"%s\"]",
                list->count++ > 0 ? "," : "", message->number, live_node_on(message->from),
                live_node_on(message->to), ms_since_start(list->live, message->sent_ns),
                message->arrives_ns ? ms_since_start(list->live, message->arrives_ns) : -1.0,
-               message->size_bytes);
+               message->size_bytes, live_label_of(list->live, message->number));
 }
 
 void live_state(const struct live *live, struct buf *out) {

@@ -12,6 +12,7 @@
 #define EXPECTATION_LIMIT_NS (60 * NS_PER_S)
 #define ANYTHING "..."
 #define FROM_THE_LOG "log:"
+#define NO_ZONES "no time zones" /* true of every simulated machine, and left out of the log */
 enum { HEARD_MAX_BYTES = 256 * 1024 };
 
 struct slice live_take_line(struct slice *text) {
@@ -45,6 +46,7 @@ void live_say(struct live *live, const char *name, struct slice text) {
 
 void live_terminal_log(void *arg, struct slice line) {
     struct live_terminal *terminal = arg;
+    if (memmem(line.data, line.len, NO_ZONES, strlen(NO_ZONES))) return;
     buf_append_slice(&terminal->log, line);
     while (line.len > 0 && line.data[0] != ' ') /* its time */
         line = slice_from(line, 1);

@@ -1,4 +1,4 @@
-/* live_view.c - what `show` shows: the ranges, their votes, and what gossip believes.
+/* live_view.c - what `show` shows: the ranges, their votes, Raft's roles, and what gossip believes.
  *
  * Each is a list of facts, a sentence a line, made anew after every event from what the nodes have
  * in memory. The terminal says those that are new. So a state that lasts for one round trip, such
@@ -115,6 +115,27 @@ static void state_vote(const struct group *group, struct buf *out) {
                                       : "has nothing undecided");
 }
 
+/* In range 16, and in the words of the playground of 04-raft. */
+static void state_role(const struct live *live, uint64_t node, struct buf *out) {
+    const struct raft *raft = sim_cluster_raft(&live->cluster, live_machine(node));
+    if (!raft) return;
+    struct raft_status status = raft_status(raft);
+    buf_printf(out, "node %" PRIu64 " ", node);
+    if (status.role == RAFT_LEADER)
+        buf_append_string(out, "has a majority of votes, and leads");
+    else if (status.role == RAFT_CANDIDATE)
+        buf_append_string(out, "starts an election, and votes for itself");
+    else if (status.role != RAFT_FOLLOWER)
+        buf_append_string(out, "times out, and starts a pre-vote");
+    else if (status.leader != 0)
+        buf_printf(out, "follows node %" PRIu64, status.leader);
+    else if (status.vote != 0 && status.vote != node)
+        buf_printf(out, "has voted for node %" PRIu64, status.vote);
+    else
+        buf_append_string(out, "knows no leader");
+    buf_printf(out, " in term %" PRIu64 "\n", status.term);
+}
+
 /* NULL: the node is off, or has not heard of the other. */
 static const struct node_entry *belief(const struct live *live, uint64_t node, uint64_t other) {
     const struct cairn_node *believer = live_node(live, node);
@@ -157,6 +178,8 @@ void live_view_look(struct live *live) {
     }
     for (uint64_t id = 1; (live->shown & SHOW_GOSSIP) && id <= live->node_count; id++)
         state_beliefs(live, id, &live->facts);
+    for (uint64_t id = 1; (live->shown & SHOW_RAFT) && id <= live->node_count; id++)
+        state_role(live, id, &live->facts);
     struct slice facts = buf_slice(&live->facts), old = buf_slice(&live->old_facts);
     if (slice_equal(facts, old)) return;
     while (facts.len > 0) {

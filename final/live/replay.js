@@ -12,8 +12,11 @@
       const button = (name, onclick) => make("button", { class: name.toLowerCase(), type: "button", onclick }, name);
       this.toggle = button("Play", () => this.setMode(this.mode === "paused" ? "play" : "paused"));
       this.place = make("span", {});
+      this.lastStep = this.steps.findLastIndex((step) => step.lines.length) + 1; // the end
+      this.slider = make("input", { type: "range", min: 1, max: this.lastStep, value: 1, "aria-label": "Step", oninput: () => this.seek(Number(this.slider.value)) });
+      const back = button("Back", () => this.seek(this.position ? this.step : this.step - 1));
       this.hint.before(make("div", { class: "controls", role: "group", "aria-label": "Playback" },
-        this.toggle, button("Step", () => this.nextStep()), button("Restart", () => this.rewind()), this.place));
+        this.toggle, back, button("Step", () => this.nextStep()), this.place, this.slider));
       this.root.classList.add("recorded");
       this.out.replaceChildren();
       this.watching.remove();
@@ -39,12 +42,20 @@
       for (const line of this.steps[0].lines) if (line.startsWith("sql ")) this.print(line.replace(/^sql \S+ /, ""), "note");
       this.lines = [];
       this.state = { nodes: [] };
+      this.ms = this.budgetMs = 0; // simulated time: of the last frame, and since then
       this.clock = this.askedAt = this.messageCount = 0; // the clock stands still during a pause
       this.undrawn = { sent: [], log: "" };
       this.apply(this.recording[0][0]);
       this.redraw();
       this.beginStep(1);
       this.setMode("paused");
+    }
+
+    /* To the beginning of that step. */
+    seek(step) {
+      this.rewind();
+      while (this.ready && this.step < step) this.advance(Infinity);
+      this.clearMessages();
     }
 
     clearMessages() {
@@ -59,6 +70,7 @@
       this.ended = step > count || !this.steps[step].lines.length;
       this.readUntil = this.ended ? 0 : this.clock + this.steps[step].say.length * READING_MS_PER_LETTER;
       this.place.textContent = this.ended ? "The end" : `Step ${step} of ${count}`;
+      this.slider.value = step;
       this.play(false);
       if (step <= count) this.offer();
       if (this.ended || this.mode === "step") this.setMode("paused");
@@ -98,28 +110,31 @@
       for (this.budgetMs += ms; frames[this.position]?.wait <= this.budgetMs; this.position++) {
         this.budgetMs -= frames[this.position].wait;
         this.apply(frames[this.position]);
+        if (ms < Infinity && frames[this.position].sent?.some(([, , , , label]) => label)) this.budgetMs = 0; // time slows down from here
       }
+      if (this.position === frames.length) this.budgetMs = 0;
       this.redraw();
       if (this.position === frames.length) this.beginStep(this.step + 1);
     }
 
     /* Most frames are not drawn one by one: a step that is skipped can have thousands. */
-    apply({ line, state, nodes = [], sent = [], answer, log = "" }) {
+    apply({ wait = 0, line, state, nodes = [], sent = [], answer, log = "" }) {
       if (line) {
         this.redraw(); // a node that crashes keeps the stones that were last drawn
         this.echo(line);
         this.askedAt = this.clock;
       }
+      this.ms += wait;
       Object.assign(this.state, state);
       for (const node of nodes) this.state.nodes[node.id - 1] = node;
-      this.undrawn.sent.push(...sent);
+      for (const [from, to, ms, bytes, label] of sent) this.undrawn.sent.push([-++this.messageCount, from, to, this.ms, this.ms + ms, bytes, label]);
       this.undrawn.log += log;
       if (answer) this.redraw(answer);
     }
 
     redraw(answer) {
-      const dots = this.undrawn.sent.slice(-NEW_DOTS_MAX).map(([from, to, ms, bytes]) => [-++this.messageCount, from, to, 0, ms, bytes]);
-      this.state.messages = [...this.state.held, ...dots];
+      this.state.ms = this.ms + (this.budgetMs < Infinity ? this.budgetMs : 0);
+      this.state.messages = [...this.state.held, ...this.undrawn.sent.slice(-NEW_DOTS_MAX)];
       this.show(answer, this.undrawn.log, this.clock);
       this.undrawn = { sent: [], log: "" };
     }

@@ -67,7 +67,7 @@ static void open_replicas(struct cairn_node *node) {
                                       .transport_arg = node->peers,
                                       .heartbeat_interval_ns = node->options.heartbeat_interval_ns,
                                       .election_timeout_ns = node->options.election_timeout_ns,
-                                      .sleep_after_ns = SLEEP_AFTER_NS,
+                                      .sleep_after_ns = node->options.awake ? 0 : SLEEP_AFTER_NS,
                                       .flush_log_bytes = node->options.flush_log_bytes,
                                       .keep_log_bytes = node->options.keep_log_bytes,
                                       .writes_per_turn = node->options.writes_per_turn};

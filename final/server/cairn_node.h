@@ -90,6 +90,7 @@ struct cairn_node_options {
     /* engine.h: how often the in-memory engine plays a slow disk in simulation. */
     unsigned engine_would_block_percent, engine_busy_percent;
     bool without_rollback_guard; /* for simulation (sim_cluster.h); the same on all nodes */
+    bool awake;                  /* for simulation: idle Raft groups keep sending heartbeats */
     size_t combined_writes;      /* the capacity in engine_combining.h */
 };
 

@@ -242,6 +242,19 @@ static void tell_word(struct chance *chance, const char *word) {
     case 'r':
         deliver(chance, a, b, RAFT_MESSAGE_APPEND_REPLY, false);
         break;
+    case 'V':
+        deliver(chance, a, b, RAFT_MESSAGE_VOTE, true);
+        break;
+    case 'b':
+        deliver(chance, a, b, RAFT_MESSAGE_VOTE_REPLY, false);
+        break;
+    case 'n':
+        deliver(chance, a, b, RAFT_MESSAGE_SNAPSHOT, false);
+        break;
+    case 'q':
+    case 'k':
+        perform(chance, (struct act){.kind = word[0] == 'q' ? ACT_READ : ACT_COMPACT, .node = a});
+        break;
     case 'c':
         perform(chance, (struct act){.kind = ACT_CRASH, .node = a});
         perform(chance, (struct act){.kind = ACT_START, .node = a});
@@ -370,7 +383,7 @@ struct finding search_story(const char *story) {
     *shared = (struct finding){0};
     for (const char *word = story; *word; word += strcspn(word, " "), word += strspn(word, " "))
         for (size_t i = 0; i < strcspn(word, " "); i++)
-            assert_true(i == 0 ? strchr("eEaArcptsvm", word[i]) != NULL
+            assert_true(i == 0 ? strchr("eEaArcptsvVbnqkm", word[i]) != NULL
                                : word[i] > '0' && word[i] <= '0' + STAGE_NODES_MAX);
     run_apart(play_story, story);
     return *shared;

@@ -27,7 +27,9 @@ struct finding search_seeds(uint64_t first, uint64_t count, const struct search_
 /* What somebody wants to show. e123 is an election of node 1 by nodes 2 and 3, p1 a proposal, a12
  * an append from node 1 to node 2, r21 the answer, t1 a timeout, c1 a power failure and a new
  * start, s2 the end of a write. In capitals a disk is slow: that of who wins (E) or of who gets
- * (A). v12 is node 1's request for the vote of node 2, and the answer. With m1145 node 1 is asked
+ * (A). v12 is node 1's request for the vote of node 2, and the answer. V12 is the request alone,
+ * to a slow disk, and b21 the answer. q1 is a read, k1 a compaction of the log, and n12 a snapshot
+ * from node 1 to node 2. With m1145 node 1 is asked
  * to make nodes 1, 4 and 5 the voters; in a story with such a word, nodes 4 and 5 begin as
  * learners. */
 struct finding search_story(const char *story);

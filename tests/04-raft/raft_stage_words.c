@@ -121,6 +121,34 @@ static void tell_message(const struct raft_message *message, struct buf *out) {
     }
 }
 
+/* The few words on its arrow. */
+static void label_message(const struct raft_message *message, struct buf *out) {
+    enum raft_message_type type = message->type;
+    if (type == RAFT_MESSAGE_VOTE) {
+        buf_printf(out, "vote? term %" PRIu64, message->term);
+    } else if (type == RAFT_MESSAGE_VOTE_REPLY) {
+        buf_printf(out, "%s, term %" PRIu64, message->reject ? "no" : "yes", message->term);
+    } else if (type == RAFT_MESSAGE_APPEND) {
+        if (message->entry_count > 0)
+            buf_printf(out, "append %" PRIu64, message->log_index + message->entry_count);
+        else
+            buf_append_string(out, "heartbeat");
+        if (message->log_index > 0)
+            buf_printf(out, ", prev %" PRIu64 " t%" PRIu64, message->log_index, message->log_term);
+    } else if (type == RAFT_MESSAGE_APPEND_REPLY && !message->reject) {
+        if (message->match_index == message->log_index)
+            buf_append_string(out, "ok");
+        else
+            buf_printf(out, "stored %" PRIu64, message->match_index);
+    } else if (type == RAFT_MESSAGE_APPEND_REPLY && message->hint_index > 0) {
+        buf_printf(out, "no, hint %" PRIu64 " t%" PRIu64, message->hint_index, message->hint_term);
+    } else if (type == RAFT_MESSAGE_APPEND_REPLY) {
+        buf_printf(out, "no, term %" PRIu64, message->term);
+    } else {
+        buf_append_string(out, raft_message_name(type));
+    }
+}
+
 /* ---- acts ----------------------------------------------------------------------------------- */
 
 /* What of a node's memory was not on its disk. */
@@ -299,10 +327,13 @@ static void write_step(const struct stage *stage, const struct act *act, struct 
                                         "crash",   "start",   "compact", "change"};
     buf_printf(out, "{\"kind\":\"%s\",\"node\":%" PRIu64 ",\"says\":\"%.*s\"", kinds[act->kind],
                act->node, (int)sentence->len, (const char *)sentence->data);
-    if (stage->arrived.from > 0)
-        buf_printf(out, ",\"from\":%" PRIu64 ",\"message\":\"%s\",\"reject\":%s,\"sent\":%zu",
+    if (stage->arrived.from > 0) {
+        buf_append_string(out, ",\"label\":\"");
+        label_message(&stage->arrived, out);
+        buf_printf(out, "\",\"from\":%" PRIu64 ",\"message\":\"%s\",\"reject\":%s,\"sent\":%zu",
                    stage->arrived.from, raft_message_name(stage->arrived.type),
                    stage->arrived.reject ? "true" : "false", stage->sent_at);
+    }
     buf_append_string(out, ",\"nodes\":[");
     for (size_t i = 1; i <= stage->setting.nodes; i++) {
         if (i > 1) buf_append_string(out, ",");

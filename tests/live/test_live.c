@@ -259,6 +259,39 @@ TEST("1", 0, time_stops_at_the_event_that_was_expected) {
     live_free(live);
 }
 
+/* Runs until a message with this label is on the network. */
+static void expect_label(struct live *live, const char *quoted_label) {
+    for (int ms = 0; !state_has(live, quoted_label); ms++) {
+        if (ms == 5000) fail_msg("no message has the label %s", quoted_label);
+        live_run(live, NS_PER_MS);
+    }
+}
+
+TEST("1", 0, messages_of_an_election_are_labelled) {
+    struct live *live = live_new(SEED);
+    say(live, "show raft");
+    say(live, "crash leader");
+    expect_label(live, "\"pre-vote?\"");
+    expect_label(live, "\"vote?\"");
+    expect_label(live, "\"vote: yes\"");
+    expect_label(live, "\"append ");
+    expect_label(live, "\"stored ");
+    live_free(live);
+}
+
+TEST("1", 0, messages_of_two_phase_commit_are_labelled) {
+    struct live *live = with_stones();
+    answer(live, "split /101/1/2");
+    answer(live, "transfer 16 1");
+    answer(live, "transfer 17 2");
+    say(live, "show votes");
+    say(live, "sql 3 UPDATE stones SET name = 'flint' &");
+    expect_label(live, "\"PREPARE\"");
+    expect_label(live, "\"vote: yes\"");
+    expect_label(live, "\"DECIDE commit\"");
+    live_free(live);
+}
+
 TEST("1", 0, table_has_a_row_for_each_range_with_its_leader) {
     struct live *live = with_stones();
     assert_true(state_has(live, "\"table\":[]"));

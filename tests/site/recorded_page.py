@@ -7,6 +7,7 @@ from cairntest.browser import ENTER, Browser
 
 WIDGET = "document.querySelector('.cairn-live')"
 PLACE = "document.querySelector('.controls span').textContent"
+LABELS = "[...document.querySelectorAll('.message text')].map((text) => text.textContent.replace(/ →|← /, ''))"
 ELECTIONS = "chapters/04-raft/1-elections.html"
 
 
@@ -24,13 +25,17 @@ def recording_plays_pauses_steps_and_restarts(site):
         browser.script("for (const _ of [1, 2]) document.querySelector('.controls .play').click()")
         browser.script("return new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))")
         assert browser.script(roles) == before, "it plays during a pause"
-        browser.type(".controls .step", ENTER)
-        browser.wait(f"{PLACE} === 'Step 2 of 2' && {WIDGET}.dataset.mode === 'paused'", "the end of the first step")
+        for step in (2, 3):
+            browser.type(".controls .step", ENTER)
+            browser.wait(f"{PLACE} === 'Step {step} of 3' && {WIDGET}.dataset.mode === 'paused'", "the end of a step")
         after = browser.script(roles)
         assert after[before.index("leader")] == "off" and "leader" in after, after
-        browser.type(".controls .restart", ENTER)
+        assert "has voted for node" in browser.terminal()
+        browser.type(".controls .back", ENTER)
         assert browser.script(roles) == before and "crash" not in browser.terminal()
         browser.type(".controls .play", ENTER)
+        for label in ("vote?", "vote: yes"):
+            browser.wait(f"{LABELS}.includes('{label}')", f"a message with the label {label}")
         browser.wait(f"{PLACE} === 'The end'", "the end")
         assert sorted(browser.script(roles)) == sorted(before)
         return browser.complaints()

@@ -119,6 +119,7 @@ struct sim_message {
     uint64_t from, to;
     uint64_t sent_ns, arrives_ns; /* arrives_ns 0: held */
     size_t size_bytes;
+    struct slice data; /* borrowed for the visit */
 };
 /* In no particular order. `visit` changes nothing. */
 void sim_each_message(const struct sim *sim,

@@ -208,7 +208,8 @@ static void visit_segment(const struct sim_segment *segment, uint64_t arrives_ns
                                   .to = ends[segment->to].machine->id,
                                   .sent_ns = segment->sent_ns,
                                   .arrives_ns = arrives_ns,
-                                  .size_bytes = segment->data.len};
+                                  .size_bytes = segment->data.len,
+                                  .data = buf_slice(&segment->data)};
     visit(arg, &message);
 }
 

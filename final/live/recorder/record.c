@@ -37,9 +37,10 @@ static enum status print_frame(struct live *live, struct error *error) {
 
 /* Records at least `duration_ms`, and continues while a line waits. */
 static enum status record_for(struct live *live, int duration_ms, struct error *error) {
-    for (int ms = 0; ms < duration_ms || live_is_asking(live); ms += FRAME_MS) {
+    int frame_ms = live->shown & SHOW_LABELS ? 1 : FRAME_MS; /* no label may fall between frames */
+    for (int ms = 0; ms < duration_ms || live_is_asking(live); ms += frame_ms) {
         if (ms > ANSWER_LIMIT_MS) return error_set(error, STATUS_INVALID, "there is no answer");
-        live_run(live, FRAME_MS * NS_PER_MS);
+        live_run(live, (uint64_t)frame_ms * NS_PER_MS);
         TRY(print_frame(live, error));
     }
     return STATUS_OK;
