@@ -30,6 +30,18 @@ static enum status validate_prefix(const struct txn *txn, struct slice prefix, h
     return status;
 }
 
+enum status txn_has_marker_since(struct txn *txn, struct slice prefix, hlc_timestamp after,
+                                 bool *found, struct error *error) {
+    struct buf none = BUF_INIT;
+    enum status status = txn_peek(txn, prefix, &none, error);
+    buf_deinit(&none);
+    if (status != STATUS_NOT_FOUND) TRY(status);
+    status = after == 0 ? STATUS_CONFLICT
+                        : validate_prefix(txn, prefix, after, txn->read_timestamp, error);
+    *found = status == STATUS_CONFLICT;
+    return *found ? STATUS_OK : status;
+}
+
 bool txn_has_locked_newer(const struct txn *txn) {
     return txn->isolation == TXN_READ_COMMITTED && txn->read_timestamp != 0 &&
            txn->lock_log.newest > txn->read_timestamp;

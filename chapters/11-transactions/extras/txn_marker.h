@@ -24,4 +24,9 @@ bool txn_has_locked_newer(const struct txn *txn);
 enum status txn_find_marker(struct txn *txn, struct slice prefix, hlc_timestamp *checked,
                             bool *found, struct error *error) MUST_CHECK;
 
+/* For a new transaction, which gets its read timestamp here: was a marker committed under the
+ * prefix between `after` and that? Also true if `after` is 0, or too long ago to tell. */
+enum status txn_has_marker_since(struct txn *txn, struct slice prefix, hlc_timestamp after,
+                                 bool *found, struct error *error) MUST_CHECK;
+
 #endif

@@ -1,6 +1,8 @@
 /* sql_enum.c - see sql_enum.h. */
 #include "sql_enum.h"
 
+#include <stdlib.h>
+
 #include "sql_array.h"
 #include "sql_format.h"
 
@@ -68,18 +70,42 @@ struct sql_typed sql_enum_input_type(struct sql_typed type) {
     return SQL_TYPED(sql_type_is_enum(type.type) ? SQL_TEXT : SQL_ARRAY(SQL_TEXT));
 }
 
+static enum status refuse_label(const struct sql_enum *enumeration, struct slice label,
+                                struct sql_error *error) {
+    const char *name = enumeration->name;
+    const char *quote = name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_")] ? "\"" : "";
+    return sql_error_set(error, SQLSTATE_INVALID_TEXT_REPRESENTATION,
+                         "invalid input value for enum %s%s%s: \"%.*s\"", quote, name, quote,
+                         sql_shown_bytes(label), (const char *)label.data);
+}
+
+static int compare_sort_keys(const void *a, const void *b) {
+    return slice_compare(sort_key(*(const struct slice *)a), sort_key(*(const struct slice *)b));
+}
+
+enum status sql_enum_renew(struct arena *arena, const struct sql_enum *enumeration,
+                           struct sql_datum *value, struct sql_error *error) {
+    struct sql_array array;
+    if (value->is_null) return STATUS_OK;
+    if (sql_type_is_array(value->type)) {
+        TRY(sql_array_open(arena, value, &array, error));
+        for (uint32_t i = 0; i < array.count; i++)
+            TRY(sql_enum_renew(arena, enumeration, &array.elements[i], error));
+        return sql_array_close(arena, &array, value, error);
+    }
+    const struct slice *current = bsearch(&value->text, enumeration->values, enumeration->count,
+                                          sizeof(*current), compare_sort_keys);
+    if (!current) return refuse_label(enumeration, sql_enum_label(value->text), error);
+    value->text = *current;
+    return STATUS_OK;
+}
+
 static enum status convert_label(const struct sql_enum *enumeration, struct sql_datum *value,
                                  struct sql_error *error) {
     value->type = enumeration->type;
     if (value->is_null) return STATUS_OK;
     int index = sql_enum_find(enumeration, value->text);
-    if (index < 0) {
-        const char *name = enumeration->name;
-        const char *quote = name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789_")] ? "\"" : "";
-        return sql_error_set(error, SQLSTATE_INVALID_TEXT_REPRESENTATION,
-                             "invalid input value for enum %s%s%s: \"%.*s\"", quote, name, quote,
-                             sql_shown_bytes(value->text), (const char *)value->text.data);
-    }
+    if (index < 0) return refuse_label(enumeration, value->text, error);
     value->text = enumeration->values[index];
     return STATUS_OK;
 }

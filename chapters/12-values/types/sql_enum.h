@@ -38,6 +38,10 @@ struct slice sql_enum_between(struct arena *arena, struct slice low, struct slic
                               struct slice label);
 /* The same sort key with another label. */
 struct slice sql_enum_relabel(struct arena *arena, struct slice value, struct slice label);
+/* Gives a value, or an array of values, the labels that their sort keys have in this definition.
+ * 22P02 if it lacks a key, and then *value is unchanged. */
+enum status sql_enum_renew(struct arena *arena, const struct sql_enum *enumeration,
+                           struct sql_datum *value, struct sql_error *error) MUST_CHECK;
 
 /* Input takes two steps. It is parsed as this type: text or text[] for enums, else `type`. */
 struct sql_typed sql_enum_input_type(struct sql_typed type);

@@ -6,6 +6,7 @@
 
 #include "sql_binder_internal.h"
 #include "sql_expect.h"
+#include "sql_routine.h"
 
 static enum status bind_copied_query(struct binder *binder, const struct ast_statement *query,
                                      struct bound_statement *out) {
@@ -103,12 +104,15 @@ enum status bind_check_count(struct binder *binder, size_t count, const char *wh
 }
 
 void bind_require(struct binder *binder, const struct sql_table *table, uint32_t privileges) {
+    const struct sql_variables *variables = binder->build->variables;
+    bool named = !binder->build->stored_text && !(variables && variables->is_stored);
     for (uint32_t i = binder->access_count; i > 0; i--) {
         struct bound_access *known = &binder->accesses[i - 1];
         if (known->table != table || known->view != binder->view) continue;
         known->privileges |= privileges;
+        known->named |= named;
         return;
     }
-    struct bound_access access = {table, binder->view, privileges};
+    struct bound_access access = {table, binder->view, privileges, named};
     BIND_APPEND(binder, binder->accesses, binder->access_count, access);
 }

@@ -248,6 +248,7 @@ struct bound_access {
     const struct sql_table *table;
     const struct sql_table *view; /* whose query names the table; NULL: the statement does */
     uint32_t privileges;          /* enum sql_privilege */
+    bool named; /* by a client's text, and not only by a stored one: its schema needs USAGE */
 };
 
 struct bound_statement {

@@ -84,7 +84,7 @@ enum status sql_bind_stored(struct sql_build *build, const struct sql_catalog *c
                             const struct sql_table *table, const struct sql_text *text,
                             struct sql_error *error) {
     struct text_variables variables = {
-        {SQL_NAME_IS_COLUMN, bind_variable, list_fields}, table, build->arena};
+        {SQL_NAME_IS_COLUMN, bind_variable, list_fields, true}, table, build->arena};
     struct sql_build own = *build;
     struct binder binder = {.build = &own,
                             .arena = own.arena,

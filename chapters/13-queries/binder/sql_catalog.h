@@ -77,6 +77,8 @@ struct sql_foreign_key {
     uint64_t parent_id; /* the table that they refer to; 0: the one that is being made */
     enum ast_reference_action on_update, on_delete;
     bool deferrable, deferred;
+    /* It is newer than that table's `references_disabled`, which therefore does not apply to it. */
+    bool enabled_on_child, enabled_on_parent;
     enum sql_schema_state state;
     bool not_valid;      /* rule 7 */
     const char *comment; /* NULL: none */
@@ -220,6 +222,13 @@ static inline bool sql_has_rows(const struct sql_table *table) {
 /* Under which number the rows lie: TRUNCATE gives a table another one. */
 static inline uint64_t sql_table_storage(const struct sql_table *table) {
     return table->storage_id != 0 ? table->storage_id : table->id;
+}
+
+/* The enum type of a column or of its elements; NULL if it has another type. */
+static inline const struct sql_enum *sql_table_enum_of(const struct sql_table *table,
+                                                       uint32_t place) {
+    struct sql_enum_key key = {.type = sql_type_enum(table->columns[place].type.type)};
+    return key.type ? sql_enum_search(table->enums, table->enum_count, key) : NULL;
 }
 
 static inline bool sql_table_has_inverted(const struct sql_table *table) {

@@ -58,6 +58,7 @@ struct sql_variables {
                         struct sql_error *error);
     /* False unless `name` is a record that has fields. */
     bool (*fields)(struct sql_variables *variables, const char *name, struct ast_names *out);
+    bool is_stored; /* the body's names were bound when the function was created */
 };
 
 enum status sql_bind_type(struct sql_build *build, const struct ast_type *type,

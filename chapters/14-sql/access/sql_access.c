@@ -2,17 +2,20 @@
 #include "sql_access.h"
 
 #include "sql_catalog_codec.h"
+#include "sql_catalog_expiry.h"
 #include "sql_catalog_store.h"
 #include "sql_parts.h"
 #include "sql_path.h"
 #include "sql_routine.h"
 #include "txn_history.h"
+#include "txn_locks.h"
 
 enum { CACHE_SLOTS = 256 };
 
 /* What the current role may do with a table or a sequence. */
 struct sql_table_rights {
-    uint64_t table_id;
+    uint64_t table_id, version;
+    hlc_timestamp read_at;
     uint32_t held;
     bool uses_schema;
 };
@@ -55,6 +58,8 @@ static enum status read_schema_acl(struct sql_context *context, struct txn *txn,
         *out = (struct sql_acl){.is_explicit = true, .grants = &all, .grant_count = 1};
         return STATUS_OK;
     }
+    *out = (struct sql_acl){0}; /* nobody may use the temporary schema of another session */
+    if (sql_path_is_of_other_session(context, schema)) return STATUS_OK;
     *out = (struct sql_acl){.is_explicit = true, .grants = &usage, .grant_count = 1};
     enum status status = read_stored_schema_acl(context, txn, schema, arena, out, error);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
@@ -79,28 +84,45 @@ enum status sql_access_check_schema(struct sql_context *context, const struct sq
     return status;
 }
 
+static enum status read_user_schema(struct sql_context *context, struct sql_error *error) {
+    struct sql_identity *identity = &context->identity;
+    bool is_private = identity->changed_globals || context->catalog.outdates == SQL_SCOPE_CLUSTER;
+    TRY(sql_globals_refresh(context, SQL_GLOBALS_MAX_AGE_NS, error));
+    TRY(sql_catalog_poll(context->server, &context->request, SQL_GLOBALS_MAX_AGE_NS, error));
+    const struct sql_role_set *roles = sql_roles_current(context);
+    if (!is_private && sql_catalog_is_current(&context->catalog, identity->rights.user_schema_at))
+        return STATUS_OK;
+
+    struct txn *txn =
+        is_private ? context->txn : txn_begin(context->server->options.txns, &context->request);
+    struct arena arena = {0};
+    struct sql_acl acl;
+    enum status status = read_stored_schema_acl(context, txn, identity->name, &arena, &acl, error);
+    identity->rights.has_user_schema =
+        status == STATUS_OK && (sql_acl_held(&acl, AST_ON_SCHEMA, roles) & SQL_PRIVILEGE_USAGE);
+    if (status == STATUS_NOT_FOUND) status = STATUS_OK;
+    identity->rights.user_schema_at =
+        is_private || status != STATUS_OK ? 0 : txn_read_timestamp(txn);
+    if (!is_private) txn_free(txn);
+    arena_deinit(&arena);
+    return status;
+}
+
 enum status sql_access_find_user_schema(struct sql_context *context, struct sql_error *error) {
     struct sql_identity *identity = &context->identity;
     if (identity->role == SQL_ROLE_ADMINISTRATOR) return STATUS_OK;
-    TRY(sql_globals_refresh(context, SQL_GLOBALS_MAX_AGE_NS, error));
-    const struct sql_role_set *roles = sql_roles_current(context);
-    if (identity->rights.knows_user_schema) return STATUS_OK;
-
-    bool is_private = identity->changed_globals;
-    struct txn *txn =
-        is_private ? context->txn : txn_begin(context->server->options.txns, &context->request);
-    struct sql_acl acl;
-    enum status status =
-        read_stored_schema_acl(context, txn, identity->name, &identity->rights.arena, &acl, error);
-    if (!is_private) txn_free(txn);
-    if (status != STATUS_NOT_FOUND) TRY(status);
-    identity->rights.knows_user_schema = true;
-    bool usable =
-        status == STATUS_OK && (sql_acl_held(&acl, AST_ON_SCHEMA, roles) & SQL_PRIVILEGE_USAGE);
-    if (usable == identity->has_user_schema) return STATUS_OK;
-    identity->has_user_schema = usable;
-    sql_path_changed(context, sql_setting(context, "search_path"));
+    TRY(read_user_schema(context, error));
+    if (identity->has_user_schema == identity->rights.has_user_schema) return STATUS_OK;
+    identity->has_user_schema = identity->rights.has_user_schema;
+    sql_path_follow_role(context);
     return STATUS_OK;
+}
+
+enum status sql_access_check_session(const struct sql_context *context,
+                                     const struct sql_table *table, struct sql_error *error) {
+    if (!sql_path_is_of_other_session(context, table->schema)) return STATUS_OK;
+    return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                         "cannot access temporary tables of other sessions");
 }
 
 enum status sql_access_check_database(struct sql_context *context, uint32_t privilege,
@@ -148,23 +170,35 @@ static enum status read_rights(struct sql_context *context, struct txn *txn, str
     enum status status = sql_catalog_read_uncached(txn, rights->table_id, arena, &table, error);
     if (status != STATUS_NOT_FOUND) TRY(status);
     TRY(read_schema_acl(context, txn, table.schema, arena, &schema, error));
+    rights->version = table.version;
+    rights->read_at = txn_read_timestamp(txn);
     rights->uses_schema = sql_acl_held(&schema, AST_ON_SCHEMA, roles) & SQL_PRIVILEGE_USAGE;
     rights->held = sql_acl_held(&table.acl, sql_acl_target(&table), roles);
     return table.owner_id != 0 ? add_identity_right(txn, &table, roles, arena, &rights->held, error)
                                : STATUS_OK;
 }
 
-/* `own_changes`: a transaction that has changed the catalog goes by its own view of it. */
-static enum status find_rights(struct sql_context *context, uint64_t table_id, bool own_changes,
-                               struct sql_table_rights *out, struct sql_error *error) {
+/* Must the transaction go by its own view of the object, because it has changed that or a grant? */
+static bool has_own_view(const struct sql_context *context, uint64_t id) {
+    return context->txn && context->catalog.changed &&
+           (context->identity.changed_globals || sql_catalog_was_written(&context->catalog, id, 0));
+}
+
+/* `own_changes`: see has_own_view. The result is at least as new as `version` of the descriptor. */
+static enum status find_rights(struct sql_context *context, uint64_t table_id, uint64_t version,
+                               bool own_changes, struct sql_table_rights *out,
+                               struct sql_error *error) {
+    TRY(sql_catalog_poll(context->server, &context->request, SQL_GLOBALS_MAX_AGE_NS, error));
     struct sql_rights *cache = &context->identity.rights;
     (void)sql_roles_current(context); /* empties a cache that is out of date */
     if (!cache->tables)
         cache->tables = ARENA_ARRAY(&cache->arena, struct sql_table_rights, CACHE_SLOTS);
     struct sql_table_rights *slot = &cache->tables[table_id % CACHE_SLOTS];
-    bool is_private = own_changes && context->txn && context->catalog.changed;
+    bool is_private = own_changes && has_own_view(context, table_id);
     *out = *slot;
-    if (!is_private && slot->table_id == table_id) return STATUS_OK;
+    if (!is_private && slot->table_id == table_id && slot->version >= version &&
+        sql_catalog_is_current(&context->catalog, slot->read_at))
+        return STATUS_OK;
 
     struct arena arena = {0};
     struct txn *txn =
@@ -186,7 +220,7 @@ static enum status check_current(struct sql_context *context, enum ast_relation_
     for (int attempt = 0; attempt < 2; attempt++) {
         struct sql_table_rights rights;
         TRY(sql_globals_refresh(context, attempt == 0 ? SQL_GLOBALS_MAX_AGE_NS : 0, error));
-        TRY(find_rights(context, id, by_id, &rights, error));
+        TRY(find_rights(context, id, 0, by_id, &rights, error));
         if ((rights.held & privileges) && (by_id || rights.uses_schema)) return STATUS_OK;
     }
     return deny(sql_kind(kind)->name, name, error);
@@ -217,13 +251,19 @@ enum status sql_access_check_calls(struct sql_context *context, const struct sql
     return STATUS_OK;
 }
 
+static enum status read_present(struct sql_context *context, uint64_t id, struct arena *arena,
+                                struct sql_table *out, struct sql_error *error) {
+    struct txn *txn = txn_begin(context->server->options.txns, &context->request);
+    enum status status = sql_catalog_read_uncached(txn, id, arena, out, error);
+    txn_free(txn);
+    return status;
+}
+
 enum status sql_access_check_unchanged(struct sql_context *context, const struct sql_table *object,
                                        struct sql_error *error) {
     struct arena arena = {0};
     struct sql_table present = {0};
-    struct txn *txn = txn_begin(context->server->options.txns, &context->request);
-    enum status status = sql_catalog_read_uncached(txn, object->id, &arena, &present, error);
-    txn_free(txn);
+    enum status status = read_present(context, object->id, &arena, &present, error);
     arena_deinit(&arena);
     if (status != STATUS_NOT_FOUND) TRY(status);
     if (status == STATUS_OK && present.version == object->version) return STATUS_OK;
@@ -240,20 +280,36 @@ static enum status check_usage(struct sql_context *context, const struct sql_tab
     if (strcmp(table->schema, "public") == 0)
         return sql_access_check_schema(context, sql_roles_current(context), "public",
                                        SQL_PRIVILEGE_USAGE, error);
-    TRY(find_rights(context, table->id, true, &rights, error));
+    TRY(find_rights(context, table->id, table->version, true, &rights, error));
     return rights.uses_schema ? STATUS_OK : deny("schema", table->schema, error);
 }
 
+/* Above READ COMMITTED the plan's descriptors are as old as the snapshot. Every GRANT and REVOKE
+ * since then has replaced the version of the globals. */
+static bool may_miss_revoke(const struct sql_context *context, const struct sql_table *table) {
+    return context->identity.globals->version != context->identity.version_at_begin &&
+           txn_isolation_level(context->txn) != TXN_READ_COMMITTED &&
+           !has_own_view(context, table->id);
+}
+
 /* The tables of a view are read with the privileges of the view's owner. */
-static uint32_t held_as_planned(struct sql_context *context, const struct bound_access *access) {
+static enum status held_as_planned(struct sql_context *context, const struct bound_access *access,
+                                   uint32_t *held, struct sql_error *error) {
+    const struct sql_table *table = access->table;
+    struct sql_table present = {0};
     struct arena arena = {0};
+    enum status status = STATUS_OK;
+    if (may_miss_revoke(context, table)) {
+        status = read_present(context, table->id, &arena, &present, error);
+        if (status == STATUS_OK) table = &present;
+    }
     const struct sql_role_set *roles =
         access->view
             ? sql_roles_in_session(context, sql_acl_owner(&access->view->acl), true, &arena)
             : sql_roles_current(context);
-    uint32_t held = sql_acl_held(&access->table->acl, sql_acl_target(access->table), roles);
+    *held = sql_acl_held(&table->acl, sql_acl_target(table), roles);
     arena_deinit(&arena);
-    return held;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* the snapshot outlives a DROP */
 }
 
 /* In the past a view may have had another query, which its present grants do not cover. So the
@@ -261,8 +317,8 @@ static uint32_t held_as_planned(struct sql_context *context, const struct bound_
 static enum status held_now(struct sql_context *context, const struct bound_access *access,
                             uint32_t *held, struct sql_error *error) {
     struct sql_table_rights rights;
-    TRY(find_rights(context, access->table->id, false, &rights, error));
-    *held = rights.uses_schema ? rights.held : 0;
+    TRY(find_rights(context, access->table->id, 0, false, &rights, error));
+    *held = rights.uses_schema || access->table->kind == AST_FUNCTION ? rights.held : 0;
     return STATUS_OK;
 }
 
@@ -280,7 +336,9 @@ static enum status check_view_owners(struct sql_context *context,
         const RoleDescriptor *owner =
             sql_role_by_oid(context->identity.globals, access->view->acl.owner);
         if (owner && (owner->attributes & SQL_SUPERUSER)) continue;
-        if (is_system || (access->privileges & ~held_as_planned(context, access)))
+        uint32_t held = 0;
+        if (!is_system) TRY(held_as_planned(context, access, &held, error));
+        if (is_system || (access->privileges & ~held))
             return deny(sql_kind(access->table->kind)->name, sql_object_name(access->table), error);
     }
     return STATUS_OK;
@@ -299,6 +357,8 @@ enum status sql_access_check_query(struct sql_context *context, const struct bou
         if (!sql_system_is(object) && (object->kind == AST_VIEW || object->kind == AST_FUNCTION))
             TRY(sql_access_check_unchanged(context, object, error));
     }
+    for (uint32_t i = 0; runs && i < bound->access_count; i++)
+        TRY(sql_access_check_session(context, bound->accesses[i].table, error));
     if (sql_role_has(context, SQL_SUPERUSER)) {
         /* A historical read changes nothing, and its view's owner may have been dropped. */
         if (!runs || txn_is_historical(context->txn)) return STATUS_OK;
@@ -311,12 +371,10 @@ enum status sql_access_check_query(struct sql_context *context, const struct bou
         const struct bound_access *access = &bound->accesses[i];
         uint32_t held;
         if (sql_system_is(access->table)) continue;
-        if (!access->view) TRY(check_usage(context, access->table, error));
+        if (access->named) TRY(check_usage(context, access->table, error));
         if (!runs) continue;
-        if (txn_is_historical(context->txn))
-            TRY(held_now(context, access, &held, error));
-        else
-            held = held_as_planned(context, access);
+        TRY((txn_is_historical(context->txn) ? held_now : held_as_planned)(context, access, &held,
+                                                                           error));
         if (access->privileges & ~held)
             return deny(sql_kind(access->table->kind)->name, sql_object_name(access->table), error);
         context->identity.hides_rows |= !(held & SQL_PRIVILEGE_SELECT);
@@ -326,9 +384,15 @@ enum status sql_access_check_query(struct sql_context *context, const struct bou
 
 /* ---- other sessions -------------------------------------------------------------------------- */
 
-bool sql_access_may_observe(struct sql_context *context, uint32_t role) {
+bool sql_access_may_observe_all(struct sql_context *context) {
     const struct sql_role_set *roles = sql_roles_current(context);
-    return sql_roles_include(roles, SQL_ROLE_MONITOR) || sql_roles_include(roles, role);
+    return sql_roles_include(roles, SQL_ROLE_MONITOR) ||
+           sql_roles_include(roles, SQL_ROLE_READ_ALL_STATS);
+}
+
+bool sql_access_may_observe(struct sql_context *context, uint32_t role) {
+    return sql_access_may_observe_all(context) ||
+           sql_roles_include(sql_roles_current(context), role);
 }
 
 enum status sql_access_check_signal(struct sql_context *context, uint32_t role,

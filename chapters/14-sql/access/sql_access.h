@@ -1,12 +1,16 @@
 /* sql_access.h - privilege checks, made at every execution. A refusal is 42501.
  *
  * A query is checked against the descriptors that it was planned with. REVOKE raises the table's
- * fence, so a plan with the old grants fails at its first range, on any node.
+ * fence, so a plan with the old grants fails at its first range, on any node. A transaction whose
+ * snapshot is older than the REVOKE is checked against the current grants.
  *
  * No fence protects a schema, a sequence function, a call in a table's expression, a feed or a
  * historical read. For these a session reads the current descriptors and caches the result. Every
- * change of a grant or an owner replaces the version of the globals, which empties that cache
- * within SQL_GLOBALS_MAX_AGE_NS.
+ * change of a grant or an owner replaces the version of the globals, and other changes are found
+ * by sql_catalog_expiry.h. Either outdates that cache within SQL_GLOBALS_MAX_AGE_NS.
+ *
+ * USAGE on a schema is needed where a client's text names an object in it, and never where a stored
+ * definition is bound again.
  *
  * Statements that the system runs for itself, such as foreign-key checks, are not checked. The
  * functions that a foreign key's action calls have the privileges of the referencing table's owner.
@@ -31,9 +35,9 @@ struct sql_rule_check {
 /* The rules of the statement table. Superusers are subject to sql_rule_query only. */
 typedef enum status sql_rule(struct sql_rule_check *check);
 sql_rule sql_rule_anyone; /* the statement needs no privilege, or makes its own checks */
-sql_rule sql_rule_query, sql_rule_create_schema, sql_rule_create_index, sql_rule_sequence,
-    sql_rule_alter_table, sql_rule_alter_type, sql_rule_annotation, sql_rule_drop,
-    sql_rule_drop_index, sql_rule_reindex, sql_rule_refresh, sql_rule_feed;
+sql_rule sql_rule_query, sql_rule_create_schema, sql_rule_create_table, sql_rule_create_index,
+    sql_rule_sequence, sql_rule_alter_table, sql_rule_alter_type, sql_rule_annotation,
+    sql_rule_drop, sql_rule_drop_index, sql_rule_reindex, sql_rule_refresh, sql_rule_feed;
 
 /* Before a bound statement runs. Without a rule it is for superusers only. DDL is checked against
  * the current roles, and other statements against the cached ones first. */
@@ -58,6 +62,11 @@ enum status sql_access_check_calls(struct sql_context *context, const struct sql
 enum status sql_access_check_unchanged(struct sql_context *context, const struct sql_table *object,
                                        struct sql_error *error) MUST_CHECK;
 
+/* 0A000 for a temporary object of another session, whatever the role. Never suspends. */
+enum status sql_access_check_session(const struct sql_context *context,
+                                     const struct sql_table *table,
+                                     struct sql_error *error) MUST_CHECK;
+
 /* Is it for superusers only? */
 bool sql_access_is_secret(const struct sql_table *system_table);
 /* Before a client's statement is bound: puts "$user" in the default search path if the current role
@@ -67,6 +76,9 @@ enum status sql_access_find_user_schema(struct sql_context *context,
 
 /* The following are for DDL, and use the session's transaction. */
 
+/* USAGE on the schemas of the functions that a client's expression (may be NULL) names. */
+enum status sql_access_check_names(struct sql_context *context, const struct ast_expr *expr,
+                                   struct sql_error *error) MUST_CHECK;
 /* Any of the privileges. */
 enum status sql_access_check_table(struct sql_context *context, const struct sql_table *table,
                                    uint32_t privileges, struct sql_error *error) MUST_CHECK;
@@ -82,6 +94,7 @@ enum status sql_access_schema_acl(struct sql_context *context, const char *schem
 
 /* May the session see what this role does, such as statement texts and jobs? */
 bool sql_access_may_observe(struct sql_context *context, uint32_t role);
+bool sql_access_may_observe_all(struct sql_context *context);
 /* May it cancel or terminate this role's sessions? */
 enum status sql_access_check_signal(struct sql_context *context, uint32_t role,
                                     struct sql_error *error) MUST_CHECK;

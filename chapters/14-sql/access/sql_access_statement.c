@@ -3,8 +3,10 @@
  * An object that does not exist passes: the statement itself reports it. CREATE on a schema is
  * checked where the schema is chosen (ddl_choose_schema). */
 #include "sql_access.h"
+#include "sql_ast_walk.h"
 #include "sql_catalog_store.h"
 #include "sql_path.h"
+#include "sql_routine.h"
 #include "txn_history.h"
 
 enum requirement {
@@ -71,11 +73,52 @@ static enum status check_drop(struct sql_rule_check *check, enum ast_relation_ki
     return STATUS_OK;
 }
 
+static enum status check_call_name(void *arg, const struct ast_expr *node) {
+    struct sql_rule_check *check = arg;
+    const struct sql_objects *objects = &check->context->objects;
+    const struct sql_table *function;
+    if (node->kind != AST_CALL) return STATUS_OK;
+    enum status status =
+        objects->find_routine(objects->context, node->schema,
+                              sql_routine_key(&check->arena, node->name), &function, check->error);
+    if (status != STATUS_OK) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return sql_access_check_schema(check->context, check->roles, function->schema,
+                                   SQL_PRIVILEGE_USAGE, check->error);
+}
+
+enum status sql_access_check_names(struct sql_context *context, const struct ast_expr *expr,
+                                   struct sql_error *error) {
+    struct sql_rule_check check = {
+        .context = context, .error = error, .roles = sql_roles_current(context)};
+    if (check.roles->superuser) return STATUS_OK;
+    arena_init_from(&check.arena, &context->memory);
+    enum status status = ast_expr_walk(expr, check_call_name, &check);
+    arena_deinit(&check.arena);
+    return status;
+}
+
+static enum status check_definitions(struct sql_rule_check *check,
+                                     const struct ast_create_table *table) {
+    for (size_t i = 0; table && i < table->column_count; i++)
+        TRY(ast_expr_walk(table->columns[i].default_value, check_call_name, check));
+    for (size_t i = 0; table && i < table->constraint_count; i++)
+        TRY(ast_expr_walk(table->constraints[i].check, check_call_name, check));
+    return STATUS_OK;
+}
+
+enum status sql_rule_create_table(struct sql_rule_check *check) {
+    return check_definitions(check, check->statement->create_table);
+}
+
 enum status sql_rule_alter_table(struct sql_rule_check *check) {
     const struct ast_alter_table *alter = check->statement->alter_table;
     if (alter->kind == AST_SCHEMA) {
         TRY(check_schema_owner(check, alter->relation.name));
         return sql_rule_create_schema(check);
+    }
+    for (size_t i = 0; i < alter->action_count; i++) {
+        TRY(check_definitions(check, alter->actions[i].add));
+        TRY(ast_expr_walk(alter->actions[i].column.default_value, check_call_name, check));
     }
     return check_owner(check, &alter->relation,
                        alter->actions[0].kind == AST_RENAME_TABLE && alter->actions[0].new_name
@@ -87,6 +130,7 @@ enum status sql_rule_alter_table(struct sql_rule_check *check) {
 enum status sql_rule_create_index(struct sql_rule_check *check) {
     const struct sql_table *table = check->bound->create_index->table;
     TRY(require_owner(check, &table->acl, sql_kind(table->kind)->name, table->name));
+    TRY(sql_access_check_query(check->context, check->bound, false, check->error));
     return check_owner(check, &(struct ast_relation){.schema = table->schema, .name = table->name},
                        OWNER_WITH_CREATE);
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <strings.h>
 
+#include "feature_level.h"
 #include "sql_text.h"
 
 /* No role has this OID, so a session that acts as it has no privileges. */
@@ -38,6 +39,9 @@ enum status sql_role_find(const struct sql_context *context, const char *name,
         *out = sql_role_by_oid(identity->globals, identity->session_role);
     else
         *out = find_named(context, name);
+    if (*out && (*out)->oid == SQL_ROLE_READ_ALL_STATS)
+        return sql_build_require_level(&(struct sql_build){.objects = &context->objects},
+                                       FEATURE_LEVEL_5, name, 0, error);
     if (*out) return STATUS_OK;
     (void)sql_error_set(error, SQLSTATE_UNDEFINED_OBJECT, "role \"%s\" does not exist", name);
     return STATUS_INVALID;
@@ -142,8 +146,7 @@ void sql_roles_settings_changed(struct sql_context *context, const char *authori
     identity->role = has_role ? role_of_setting(context, "role", role) : identity->session_role;
     copy_name(identity->session_name, authorization ? authorization : context->user);
     copy_name(identity->name, has_role ? role : identity->session_name);
-    identity->has_user_schema = identity->rights.knows_user_schema = false;
-    context->catalog.creator = identity->role == SQL_ROLE_ADMINISTRATOR ? 0 : identity->role;
+    identity->has_user_schema = false; /* until sql_access_find_user_schema */
 }
 
 enum status sql_settings_check_privilege(const struct sql_context *context, const char *name,

@@ -21,6 +21,11 @@ enum status sql_role_find_user(const struct sql_context *context, const char *na
 /* NULL if there is no such role. */
 const char *sql_role_name(const struct sql_context *context, uint32_t oid);
 
+/* The current role as an object or a job stores its owner: 0 stands for the administrator. */
+static inline uint32_t sql_roles_stored_owner(const struct sql_context *context) {
+    return context->identity.role == SQL_ROLE_ADMINISTRATOR ? 0 : context->identity.role;
+}
+
 /* Does the current role have the attribute, or is it a superuser? */
 bool sql_role_has(const struct sql_context *context, enum sql_role_attribute attribute);
 /* sql_roles_of, in the session's database. */

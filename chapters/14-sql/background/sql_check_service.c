@@ -2,6 +2,7 @@
 #include "sql_check_service.h"
 
 #include "co.h"
+#include "feature_level.h"
 #include "mem.h"
 #include "sql_catalog_store.h"
 #include "sql_check.h"
@@ -25,15 +26,18 @@ struct sql_check_service {
 };
 
 static void add_indexes(Cairn__CheckedIndexes *list, const struct sql_table *table,
-                        struct arena *arena) {
-    for (uint32_t i = 1; i < table->index_count; i++) {
+                        bool checks_labels, struct arena *arena) {
+    bool has_labels = false;
+    for (uint32_t c = 0; checks_labels && sql_has_rows(table) && c < table->column_count; c++)
+        has_labels |= sql_table_enum_of(table, c) != NULL;
+    for (uint32_t i = has_labels ? 0 : 1; i < table->index_count; i++) {
         if (table->indexes[i].state != SQL_PUBLIC) continue;
         Cairn__CheckedIndex *index = ARENA_NEW(arena, Cairn__CheckedIndex);
         cairn__checked_index__init(index);
         index->table_id = table->id;
         index->index_id = table->indexes[i].id;
         index->table_name = arena_printf(arena, "%s.%s", table->schema, table->name);
-        index->index_name = arena_strdup(arena, table->indexes[i].name);
+        index->index_name = arena_strdup(arena, i > 0 ? table->indexes[i].name : "");
         ARENA_GROW(arena, list->indexes, list->n_indexes);
         list->indexes[list->n_indexes++] = index;
     }
@@ -45,7 +49,8 @@ static enum status list_indexes(struct sql_check_service *service, struct sql_ca
     struct sql_catalog_tables tables;
     TRY(sql_catalog_read_cluster(catalog, arena, &tables, error));
     for (size_t i = 0; i < tables.count; i++)
-        add_indexes(&list, tables.items[i], arena);
+        add_indexes(&list, tables.items[i],
+                    feature_enabled(service->sql->options.features, FEATURE_LEVEL_5), arena);
     rpc_reply_message(service->call, &list.base);
     return STATUS_OK;
 }

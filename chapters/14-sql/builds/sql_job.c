@@ -2,6 +2,7 @@
 #include "sql_job.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "cluster_time.h"
@@ -13,6 +14,7 @@
 #include "sql_bulk.h"
 #include "sql_changes.h"
 #include "sql_database.h"
+#include "sql_path.h"
 #include "sql_row_entries.h"
 #include "sql_row_writer.h"
 #include "sql_sorted_build.h"
@@ -249,11 +251,21 @@ static enum status work(struct worker *worker, struct sql_job_slice *slice, JobD
     struct sql_context *context = slice->context;
     const JobDescriptor before = *job;
     JobDescriptor *stored = NULL;
+    if (sql_path_temporary_node(slice->table->schema) != 0) /* it acts for the table's session */
+        (void)snprintf(context->path.temporary, sizeof context->path.temporary, "%s",
+                       slice->table->schema);
     TRY(sql_database_enter_job(context, job->role, error));
     context->upcalls->settings.import(context, worker->adopted ? rpc_slice(job->settings)
                                                                : worker->settings);
     TRY(context->upcalls->settings.set(context, "TimeZone", job->time_zone, error));
-    TRY(walk_on(worker, slice, job, error));
+    enum status status = walk_on(worker, slice, job, error);
+    /* The job would wait for itself. */
+    if (status != STATUS_OK && error->cause == CAUSE_TABLE_BUSY &&
+        error->object_id == job->table_id)
+        return sql_error_set(error, "55006",
+                             "a function cannot change table \"%s\" while it is being altered",
+                             slice->table->name);
+    TRY(status);
     if (txn_has_writes(context->txn)) return STATUS_OK;
     context->upcalls->transaction.rollback(context);
     TRY(load(worker, slice, 0, &stored, error));
@@ -307,6 +319,15 @@ static enum status advance(struct worker *worker, struct sql_job_slice *slice, J
     return kind->undo(slice, error);
 }
 
+/* A slice may have run stored code, so it commits as a client's transaction does. If a writer has
+ * taken a key meanwhile, the next attempt finds out whether that is a duplicate. */
+static enum status commit_slice(struct sql_context *context, struct sql_error *error) {
+    enum status status = context->upcalls->transaction.commit(context, error);
+    bool taken =
+        status == STATUS_INVALID && strcmp(error->sqlstate, SQLSTATE_UNIQUE_VIOLATION) == 0;
+    return taken ? sql_error_from_status(error, STATUS_CONFLICT) : status;
+}
+
 /* Advances the job, unless somebody else has finished it. */
 static enum status step(struct worker *worker, struct sql_job_slice *slice,
                         struct sql_error *error) {
@@ -328,10 +349,9 @@ static enum status step(struct worker *worker, struct sql_job_slice *slice,
         job->finished |= status == STATUS_NOT_FOUND; /* dropped meanwhile */
         JobDescriptor *locked;                       /* so that slices cannot starve CANCEL JOB */
         TRY(load(worker, slice, TXN_FOR_UPDATE, &locked, error));
-        status = write_job(worker->server, context->txn, job, &lower);
-        if (status == STATUS_OK) status = txn_commit(context->txn, &lower);
-        if (status != STATUS_OK) return sql_error_from(error, &lower);
-        sql_changes_commit(context);
+        if (write_job(worker->server, context->txn, job, &lower) != STATUS_OK)
+            return sql_error_from(error, &lower);
+        TRY(commit_slice(context, error));
     }
     if (job->finished) worker->outcome = job->sqlstate[0] == '\0' ? JOB_DONE : JOB_TAKEN_BACK;
     if (worker->outcome != JOB_TAKEN_BACK) return STATUS_OK;
@@ -442,7 +462,7 @@ enum status sql_job_run(struct sql_context *context, const struct sql_job_kind *
     job.table_id = table_id;
     job.object_id = object_id;
     job.user = context->identity.name;
-    job.role = context->catalog.creator;
+    job.role = sql_roles_stored_owner(context);
     job.time_zone = (char *)(uintptr_t)sql_setting(context, "TimeZone");
     struct buf settings = BUF_INIT;
     if (kind == context->upcalls->jobs.alter_table)

@@ -1,5 +1,6 @@
 /* sql_catalog_change.c - creates, changes and drops descriptors and their names. */
 #include "codec.h"
+#include "feature_level.h"
 #include "sql_catalog_codec.h"
 #include "sql_catalog_internal.h"
 #include "sql_dependencies.h"
@@ -7,17 +8,37 @@
 #include "txn_locks.h"
 #include "txn_marker.h"
 
-static enum status increment_last_id(struct txn *txn, uint64_t *id, struct sql_error *error) {
+/* Raises *last to the value of a counter. */
+static enum status read_counter(struct txn *txn, struct slice key, unsigned flags, uint64_t *last,
+                                struct sql_error *error) {
     struct buf value = BUF_INIT;
     struct error lower;
-    enum status status = txn_get(txn, SQL_CATALOG_LAST_ID_KEY, TXN_FOR_UPDATE, &value, &lower);
+    enum status status = txn_get(txn, key, flags, &value, &lower);
     struct reader reader = reader_of(buf_slice(&value));
-    *id = (status == STATUS_OK ? get_u64le(&reader) : SQL_RESERVED_ID_MAX) + 1;
-    buf_clear(&value);
-    put_u64le(&value, *id);
-    if (status == STATUS_OK || status == STATUS_NOT_FOUND)
-        status = txn_put(txn, SQL_CATALOG_LAST_ID_KEY, buf_slice(&value), &lower);
+    uint64_t stored = status == STATUS_OK ? get_u64le(&reader) : 0;
+    if (stored > *last) *last = stored;
     buf_deinit(&value);
+    return status == STATUS_OK || status == STATUS_NOT_FOUND ? STATUS_OK
+                                                             : sql_error_from(error, &lower);
+}
+
+static enum status increment_counter(struct txn *txn, bool of_storage, uint64_t *id,
+                                     struct sql_error *error) {
+    struct slice key = of_storage ? SQL_CATALOG_LAST_STORAGE_KEY : SQL_CATALOG_LAST_ID_KEY;
+    uint8_t value[sizeof(*id)];
+    struct error lower;
+    *id = of_storage ? SQL_STORAGE_ID_MIN : SQL_RESERVED_ID_MAX;
+    TRY(read_counter(txn, key, TXN_FOR_UPDATE, id, error));
+    if (of_storage && *id == SQL_STORAGE_ID_MIN) /* older releases let the other one go beyond it */
+        TRY(read_counter(txn, SQL_CATALOG_LAST_ID_KEY, TXN_KEEP, id, error));
+    if (*id >= (of_storage ? SQL_STORAGE_ID_LIMIT - 1 : SQL_CATALOG_ID_MAX)) {
+        (void)sql_error_set(error, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                            "the cluster has used up its object IDs");
+        sql_error_hint(error, "Move the data to a new cluster with pg_dump.");
+        return STATUS_INVALID;
+    }
+    store_u64le(value, ++*id);
+    enum status status = txn_put(txn, key, slice_of(value, sizeof(value)), &lower);
     return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
 }
 
@@ -35,6 +56,7 @@ enum status sql_catalog_write_name(struct sql_catalog_view *view, const char *sc
                                    struct sql_error *error) {
     struct buf key = BUF_INIT;
     struct buf value = BUF_INIT;
+    TRY(catalog_note_change(view, schema, name, error));
     catalog_evict_name(view, schema, name);
     catalog_put_name_key(&key, view->database_id, schema, name);
     if (what != NULL) {
@@ -105,6 +127,11 @@ static enum status watch_id(struct txn *txn, uint64_t kind, uint64_t id, struct 
     return status == STATUS_OK ? STATUS_OK : sql_error_from(error, &lower);
 }
 
+bool sql_catalog_was_written(const struct sql_catalog_view *view, uint64_t id,
+                             txn_savepoint_id since) {
+    return txn_has_written_since(view->txn, SQL_CATALOG_KEY(KEY_TABLE, id), since);
+}
+
 enum status sql_catalog_watch(struct sql_catalog_view *view, uint64_t id, struct sql_error *error) {
     TRY(watch_id(view->txn, KEY_TABLE, id, error));
     return watch_id(view->txn, KEY_DEPENDENTS, id, error);
@@ -124,17 +151,31 @@ static enum status write_table(struct sql_catalog_view *view, const struct sql_t
 
 /* In a transaction of its own: what was written under an id may stay for a while if the one that
  * wanted it ends without a commit. */
-enum status sql_catalog_new_id(struct sql_catalog_view *view, uint64_t *id,
-                               struct sql_error *error) {
+static enum status draw_id(struct sql_catalog_view *view, bool of_storage, uint64_t *id,
+                           struct sql_error *error) {
     uint8_t prefix[TABLE_PREFIX_BYTES];
     struct txn *txn = txn_begin_beside(view->txn);
     view->changed = true;
-    enum status status = increment_last_id(txn, id, error);
+    enum status status = increment_counter(txn, of_storage, id, error);
     if (status == STATUS_OK) status = sql_catalog_commit_beside(txn, error);
     txn_free(txn);
     if (status == STATUS_OK)
         txn_own(view->txn, catalog_table_prefix(&(struct sql_table){.id = *id}, prefix));
     return status;
+}
+
+enum status sql_catalog_new_id(struct sql_catalog_view *view, uint64_t *id,
+                               struct sql_error *error) {
+    TRY(draw_id(view, false, id, error));
+    view->newest_id = *id;
+    return STATUS_OK;
+}
+
+enum status sql_catalog_new_storage_id(struct sql_catalog_view *view, uint64_t *id,
+                                       struct sql_error *error) {
+    if (!feature_enabled(view->features, FEATURE_LEVEL_5))
+        return sql_catalog_new_id(view, id, error);
+    return draw_id(view, true, id, error);
 }
 
 enum status sql_catalog_commit_beside(struct txn *txn, struct sql_error *error) {
@@ -151,7 +192,6 @@ enum status sql_catalog_create_table(struct sql_catalog_view *view, struct sql_t
     table->version = 1;
     table->database_id = view->database_id;
     table->unicode = view->unicode;
-    if (table->acl.owner == 0) table->acl.owner = view->creator;
     struct sql_catalog_name name = {.table_id = table->id};
     TRY(sql_catalog_write_name(view, table->schema, table->name, &name, error));
     TRY(sql_catalog_name_indexes(view, table, error));
@@ -168,7 +208,15 @@ enum status sql_catalog_amend_table(struct sql_catalog_view *view, const struct 
                                     struct sql_error *error) {
     struct sql_table changed = *table;
     changed.version++;
+    TRY(catalog_note_change(view, table->schema, table->name, error));
     return write_table(view, &changed, error);
+}
+
+enum status sql_catalog_drop_storage(struct sql_catalog_view *view, const struct sql_table *table,
+                                     struct sql_error *error) {
+    catalog_raise_fence(view, table);
+    return sql_catalog_note_dropped(view, (struct sql_catalog_name){sql_table_storage(table), 0},
+                                    error);
 }
 
 enum status sql_catalog_new_storage(struct sql_catalog_view *view, const struct sql_table *table,
@@ -177,24 +225,20 @@ enum status sql_catalog_new_storage(struct sql_catalog_view *view, const struct 
     changed.version++;
     changed.rows = 0;
     if (table->rows > 0) TRY(sql_catalog_write_statistics(view->txn, table->id, NULL, error));
-    TRY(sql_catalog_new_id(view, &changed.storage_id, error));
-    catalog_raise_fence(view, table);
-    TRY(sql_catalog_note_dropped(view, (struct sql_catalog_name){sql_table_storage(table), 0},
-                                 error));
+    TRY(sql_catalog_new_storage_id(view, &changed.storage_id, error));
+    TRY(sql_catalog_drop_storage(view, table, error));
     return write_table(view, &changed, error);
 }
 
 enum status sql_catalog_drop_table(struct sql_catalog_view *view, const struct sql_table *table,
                                    struct sql_error *error) {
-    catalog_raise_fence(view, table);
     TRY(write_by_id(view, KEY_TABLE, table->id, NULL, error));
     if (sql_placement_is_special(table))
         TRY(sql_placement_write(view->txn, &(struct sql_table){.id = table->id}, error));
     TRY(sql_catalog_write_name(view, table->schema, table->name, NULL, error));
     TRY(sql_catalog_unname_indexes(view, table, error));
     TRY(sql_catalog_write_statistics(view->txn, table->id, NULL, error));
-    return sql_catalog_note_dropped(view, (struct sql_catalog_name){sql_table_storage(table), 0},
-                                    error);
+    return sql_catalog_drop_storage(view, table, error);
 }
 
 enum status sql_catalog_write_statistics(struct txn *txn, uint64_t id,

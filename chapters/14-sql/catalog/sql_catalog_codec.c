@@ -177,6 +177,8 @@ static ForeignKeyDescriptor *pack_foreign_key(const struct sql_foreign_key *key,
     wire->on_delete = key->on_delete;
     wire->deferrable = key->deferrable;
     wire->deferred = key->deferred;
+    wire->enabled_on_child = key->enabled_on_child;
+    wire->enabled_on_parent = key->enabled_on_parent;
     wire->write_only = key->state == SQL_WRITE_ONLY;
     wire->not_valid = key->not_valid;
     wire->comment = text_of(key->comment);
@@ -470,6 +472,8 @@ static bool copy_foreign_keys(const TableDescriptor *wire, struct arena *arena,
                                            .on_delete = (enum ast_reference_action)from->on_delete,
                                            .deferrable = from->deferrable,
                                            .deferred = from->deferred,
+                                           .enabled_on_child = from->enabled_on_child,
+                                           .enabled_on_parent = from->enabled_on_parent,
                                            .not_valid = from->not_valid,
                                            .comment = text_or_null(from->comment, arena),
                                            .state = state_of(from->write_only)};

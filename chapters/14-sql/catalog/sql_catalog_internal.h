@@ -8,6 +8,22 @@
 /* What the keys of all its rows begin with. */
 enum { TABLE_PREFIX_BYTES = 8 };
 
+/* See sql_catalog_expiry.h. */
+struct catalog_expiry {
+    hlc_timestamp changed_at; /* no change that the node knows of is later */
+    hlc_timestamp polled_at;  /* it knows of all changes up to here; 0: it has not looked yet */
+    uint64_t polled_ns;
+};
+
+struct sql_catalog_cache {
+    struct sql_catalog_entry *ids, *names; /* two hash tables of the same entries */
+    hlc_timestamp changed_at;              /* when this node last made or noticed a schema change */
+    struct buf key;                        /* scratch */
+    struct env *env;
+    uint64_t idle_max_ns; /* an entry that was not confirmed for so long is read again */
+    struct catalog_expiry expiry;
+};
+
 /* Each appends a key, or a prefix of keys. */
 void catalog_put_names_prefix(struct buf *out, uint64_t database_id);
 void catalog_put_name_key(struct buf *out, uint64_t database_id, const char *schema,
@@ -28,5 +44,12 @@ void catalog_forget_older(struct sql_catalog_cache *cache, const struct sql_tabl
 /* Decodes a value of KEY_STATISTICS. Only its ID, columns and row count may be used. CORRUPT. */
 enum status catalog_decode_statistics(struct slice bytes, struct arena *arena,
                                       struct sql_table *out, struct sql_error *error) MUST_CHECK;
+
+/* sql_catalog_expiry.c: a name was not found; a name or its descriptor was written; the view's
+ * transaction has ended. */
+void catalog_note_miss(const struct sql_catalog_view *view, const char *schema, const char *name);
+enum status catalog_note_change(struct sql_catalog_view *view, const char *schema, const char *name,
+                                struct sql_error *error) MUST_CHECK;
+void catalog_expire(struct sql_catalog_view *view);
 
 #endif

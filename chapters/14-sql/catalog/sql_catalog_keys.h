@@ -21,6 +21,7 @@ enum restore_phase {
     X(KEY_STATISTICS, 5, RESTORE_CATALOG)    /* id: its copy with newer statistics */              \
     X(KEY_PLACEMENT, 6, RESTORE_CATALOG)     /* id: sql_placement.h */                             \
     X(KEY_DEPENDENTS, 7, RESTORE_CATALOG)    /* id | n: a marker for a new dependent object */     \
+    X(KEY_LAST_STORAGE, 8, RESTORE_CATALOG)  /* the last storage ID; feature level 5 */            \
     X(KEY_JOB, 10, RESTORE_FINISH)           /* id: sql_job.h */                                   \
     X(KEY_ADVISORY, 11, RESTORE_NEVER)       /* class | key: an advisory or table lock */          \
     X(KEY_SCOPED_NAME, 20, RESTORE_CATALOG)  /* database | schema | name: unless database 0 */     \
@@ -41,6 +42,12 @@ enum { SQL_CATALOG_TABLE_ID = 0 };
 /* Its value is the last table ID given out, u64le; without it, SQL_RESERVED_ID_MAX. */
 #define SQL_CATALOG_LAST_ID_KEY SQL_CATALOG_PREFIX(KEY_LAST_ID)
 enum { SQL_RESERVED_ID_MAX = 100 };
+/* Of descriptors, databases and roles: the OIDs of the next one would not fit 32 bits. */
+enum { SQL_CATALOG_ID_MAX = (1 << 24) - 65 };
+/* Likewise for the IDs of replaced storage. They lie above all others, and below the limit. */
+#define SQL_CATALOG_LAST_STORAGE_KEY SQL_CATALOG_PREFIX(KEY_LAST_STORAGE)
+#define SQL_STORAGE_ID_MIN (UINT64_C(1) << 24)
+#define SQL_STORAGE_ID_LIMIT (UINT64_C(1) << 56)
 
 enum { SQL_CATALOG_PREFIX_BYTES = 16, SQL_CATALOG_KEY_BYTES = 24 };
 

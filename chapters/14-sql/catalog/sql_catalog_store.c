@@ -9,20 +9,13 @@
 #include "mem.h"
 #include "sql_catalog_codec.h"
 #include "sql_catalog_entry.h"
+#include "sql_catalog_expiry.h"
 #include "sql_catalog_internal.h"
 #include "txn_history.h"
 #include "txn_locks.h"
 
 /* Half of the shortest default retention, that of a node with little disk space. */
 #define IDLE_MAX_NS (30 * NS_PER_S)
-
-struct sql_catalog_cache {
-    struct sql_catalog_entry *ids, *names; /* two hash tables of the same entries */
-    hlc_timestamp changed_at;              /* when this node last made or noticed a schema change */
-    struct buf key;                        /* scratch */
-    struct env *env;
-    uint64_t idle_max_ns; /* an entry that was not confirmed for so long is read again */
-};
 
 /* ---- keys ------------------------------------------------------------------------------------ */
 
@@ -242,6 +235,7 @@ bool sql_catalog_view_resume(struct sql_catalog_view *view) {
 
 void sql_catalog_view_end(struct sql_catalog_view *view) {
     catalog_learn(view);
+    catalog_expire(view);
     sql_catalog_pins_release(&view->used);
     view->txn = NULL;
 }
@@ -281,6 +275,8 @@ enum status sql_catalog_view_verify(struct sql_catalog_view *view,
 }
 
 bool sql_catalog_view_reuse(struct sql_catalog_view *view, const struct sql_catalog_pins *pins) {
+    if (pins->missed && (view->outdates || !sql_catalog_is_current(view, pins->missed_at)))
+        return false;
     for (size_t i = 0; i < pins->count; i++) {
         if (!catalog_entry_is_usable(view, pins->entries[i])) return false;
         if (pins->entries[i]->state == ENTRY_SUPERSEDED || is_idle(view, pins->entries[i]))
@@ -315,6 +311,7 @@ static enum status read_name(struct sql_catalog_view *view, const char *schema, 
     catalog_put_name_key(&key, view->database_id, schema, name);
     enum status status = read_row(view, buf_slice(&key), peek, &value, error);
     if (status == STATUS_OK) *out = catalog_decode_name(buf_slice(&value));
+    if (status == STATUS_NOT_FOUND) catalog_note_miss(view, schema, name);
     buf_deinit(&key);
     buf_deinit(&value);
     return status;

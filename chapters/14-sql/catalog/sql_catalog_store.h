@@ -142,10 +142,13 @@ enum status sql_catalog_refresh(struct sql_catalog_cache *cache, struct txn *txn
 enum status sql_catalog_write_name(struct sql_catalog_view *view, const char *schema,
                                    const char *name, const struct sql_catalog_name *what,
                                    struct sql_error *error) MUST_CHECK;
-/* For a table that will be described after what belongs to it, or for storage. The transaction owns
- * what will lie there (txn_own). */
+/* For a table that will be described after what belongs to it. The transaction owns what will lie
+ * there (txn_own). No ID is ever given out twice: 54000 after SQL_CATALOG_ID_MAX. */
 enum status sql_catalog_new_id(struct sql_catalog_view *view, uint64_t *id,
                                struct sql_error *error) MUST_CHECK;
+/* The same for other storage of an existing table, from a counter of its own. */
+enum status sql_catalog_new_storage_id(struct sql_catalog_view *view, uint64_t *id,
+                                       struct sql_error *error) MUST_CHECK;
 /* Stores a new table: gives it version 1, and an id unless it has one; the name must be free
  * (42P07: checked by the caller with sql_catalog_read_name). The rest is as the binder made it.
  * 42P07 if an index's name is taken. */
@@ -159,6 +162,9 @@ enum status sql_catalog_change_table(struct sql_catalog_view *view, const struct
  * correct for reads and writes, because other nodes may use it indefinitely. */
 enum status sql_catalog_amend_table(struct sql_catalog_view *view, const struct sql_table *table,
                                     struct sql_error *error) MUST_CHECK;
+/* Has the transaction written or deleted the descriptor since the savepoint? Never suspends. */
+bool sql_catalog_was_written(const struct sql_catalog_view *view, uint64_t id,
+                             txn_savepoint_id since);
 /* Lets the commit fail if the object's descriptor is written after the read timestamp, or that of
  * anything that depends on it: a view, a default, an owned sequence or a column of its type. So a
  * statement need not validate a listing of the catalog. Nodes of release 0.4 write no markers, so
@@ -193,6 +199,9 @@ enum status sql_catalog_unname_indexes(struct sql_catalog_view *view, const stru
                                        struct sql_error *error) MUST_CHECK;
 /* Commits what a transaction has done for another one. EXISTS: `error` is left alone. */
 enum status sql_catalog_commit_beside(struct txn *txn, struct sql_error *error) MUST_CHECK;
+/* Raises the fence of the table's present storage, and notes that its rows are to be deleted. */
+enum status sql_catalog_drop_storage(struct sql_catalog_view *view, const struct sql_table *table,
+                                     struct sql_error *error) MUST_CHECK;
 /* The table has no rows any more, whatever others write there until the commit. */
 enum status sql_catalog_new_storage(struct sql_catalog_view *view, const struct sql_table *table,
                                     struct sql_error *error) MUST_CHECK;

@@ -151,6 +151,7 @@ static void add_predefined_roles(struct sql_globals *globals) {
     } predefined[] = {
         {SQL_ROLE_ADMINISTRATOR, SQL_ADMINISTRATOR},
         {SQL_ROLE_MONITOR, "pg_monitor"},
+        {SQL_ROLE_READ_ALL_STATS, "pg_read_all_stats"},
         {SQL_ROLE_SIGNAL_BACKEND, "pg_signal_backend"},
         {SQL_ROLE_DATABASE_OWNER, "pg_database_owner"},
         {SQL_ROLE_READ_ALL_DATA, "pg_read_all_data"},

@@ -2,6 +2,7 @@
  * be in another region. The limit on the snapshot's age still holds: if this falls behind,
  * statements validate the snapshot themselves. */
 #include "co.h"
+#include "sql_catalog_expiry.h"
 #include "sql_globals.h"
 
 #define PREFETCH_FOR_NS (60 * NS_PER_S)
@@ -17,6 +18,7 @@ static void run_prefetcher(void *arg) {
         struct sql_error error = {0};
         enum status status = sql_globals_get(server, &request, 0, &globals, &error);
         sql_globals_release(globals);
+        if (status == STATUS_OK) status = sql_catalog_poll(server, &request, 0, &error);
         if (status != STATUS_OK) break;
     }
     server->globals.prefetcher = NULL;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "codec.h"
 #include "mem.h"
 #include "sql_catalog_store.h"
 
@@ -43,8 +44,18 @@ void sql_path_changed(struct sql_context *context, const char *value) {
         if (name[0] != '\0') path->names[count++] = name;
     }
     path->names[count] = NULL;
-    path->version++;
+    path->hash = 0;
+    path->names_role = false;
+    for (size_t i = 0; i < count; i++) {
+        path->hash = checksum64(slice_of_string(path->names[i]), path->hash + 1);
+        path->names_role |= path->names[i] == context->identity.name;
+    }
     context->catalog.path = path->names;
+}
+
+void sql_path_follow_role(struct sql_context *context) {
+    if (context->path.names_role || context->identity.has_user_schema)
+        sql_path_changed(context, sql_setting(context, "search_path"));
 }
 
 enum status sql_path_has_schema(struct sql_context *context, const char *name, bool *exists,
@@ -73,6 +84,10 @@ unsigned sql_path_temporary_node(const char *schema) {
     size_t length = strcspn(TEMPORARY_PREFIX, "%");
     if (strncmp(schema, TEMPORARY_PREFIX, length) != 0) return 0;
     return (unsigned)strtoul(schema + length, NULL, 10);
+}
+
+bool sql_path_is_of_other_session(const struct sql_context *context, const char *schema) {
+    return sql_path_temporary_node(schema) != 0 && strcmp(schema, context->path.temporary) != 0;
 }
 
 bool sql_path_is_abandoned(struct sql_context *const *contexts, unsigned node, const char *schema) {

@@ -89,6 +89,7 @@ struct sql_context {
     /* The functions and triggers that it runs. */
     const struct sql_running *running; /* the innermost; may be NULL */
     unsigned borrowed_roles;           /* calls of sql_inner_become under way */
+    unsigned restrictions;             /* those of them that are restricted (sql_inner.h) */
     uint64_t writes_begun; /* counts the session's INSERTs, UPDATEs and DELETEs, nested or not */
     uint64_t epoch;        /* rises with each statement but a nested query, and with each setting */
     /* The innermost refresh that has called them; may be NULL. */

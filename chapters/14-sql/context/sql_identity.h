@@ -3,6 +3,7 @@
 #define CAIRN_SQL_IDENTITY_H
 
 #include "arena.h"
+#include "hlc.h"
 #include "sql_ast.h"
 
 /* The superuser that always exists. It has no password until ALTER ROLE sets one. */
@@ -31,7 +32,8 @@ struct sql_rights {
     uint32_t role;
     const struct sql_role_set *roles; /* NULL: nothing was derived yet */
     struct sql_table_rights *tables;  /* a direct-mapped cache, or NULL */
-    bool knows_user_schema;           /* has_user_schema is up to date */
+    bool has_user_schema;             /* it may use a schema of its own name, */
+    hlc_timestamp user_schema_at;     /* as of this time; 0: not known */
 };
 
 /* Embedded in a context. */
@@ -45,8 +47,9 @@ struct sql_identity {
     bool changed_globals;        /* in this transaction */
     bool defers_globals_lock;    /* until its commit; then `followed_version` is set */
     uint64_t followed_version;   /* of the globals that others have committed */
+    uint64_t version_at_begin;   /* of the globals: one that precedes the transaction's snapshot */
     bool validated;              /* `globals`, during the running statement */
-    bool has_user_schema;        /* the current role may use a schema of its own name */
+    bool has_user_schema;        /* the default search path includes "$user" */
     bool hides_rows;             /* this transaction writes a table that it may not read */
     bool
         applies_defaults; /* stored settings, whose privileges were checked when they were stored */

@@ -12,11 +12,16 @@
 
 /* ---- catalog/ -------------------------------------------------------------------------------- */
 
+/* Who is concerned by a name, or by a change of the catalog. */
+enum sql_name_scope { SQL_SCOPE_NONE, SQL_SCOPE_SESSION, SQL_SCOPE_CLUSTER };
+
 /* Keeps descriptors alive, for as long as a plan needs them. Embedded in its owner; zero-filled is
  * empty. */
 struct sql_catalog_pins {
     struct sql_catalog_entry **entries;
     size_t count, capacity;
+    enum sql_name_scope missed; /* the widest of the names that were sought and not found, */
+    hlc_timestamp missed_at;    /* and when the first of them was */
 };
 
 /* Embedded in its owner. */
@@ -32,7 +37,10 @@ struct sql_catalog_view {
     bool shares_temporary; /* a permanent object may depend on a temporary one of this session */
     uint64_t database_id;  /* in which names are resolved and objects created */
     bool unicode;          /* its LC_CTYPE is C.UTF-8 rather than C */
-    uint32_t creator;      /* the owner of new objects that name none */
+    const struct feature_gate *features; /* NULL: all are enabled */
+    uint64_t newest_id;                  /* the last descriptor ID that it drew; 0: reported */
+    enum sql_name_scope outdates;        /* what this transaction's changes make stale */
+    hlc_timestamp changed_at;            /* the end of the session's last such transaction */
 };
 
 enum { SQL_PATH_MAX = 16 };
@@ -41,7 +49,8 @@ enum { SQL_PATH_MAX = 16 };
 struct sql_path {
     char *text; /* the setting, cut into names */
     const char *names[SQL_PATH_MAX + 2];
-    unsigned version;   /* counts its changes: after one a name may mean another table */
+    uint64_t hash;      /* of `names`: with another one a name may mean another table */
+    bool names_role;    /* "$user" is among them */
     char temporary[48]; /* the schema of the session's temporary tables; "": it has had none */
     struct sql_context *next_temporary; /* sessions of the node that have one */
 };
@@ -77,6 +86,7 @@ struct sql_session_sequences {
     struct sql_sequence_definition *definitions; /* made by this transaction, the latest first */
     uint32_t last_oid, last_oid_before;          /* for lastval(); 0: none */
     uint64_t statement;                          /* counts the session's attempts */
+    uint64_t read_in;                            /* the last of them that read a sequence's row */
     struct sql_sequences functions;
 };
 

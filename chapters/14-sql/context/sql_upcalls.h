@@ -43,7 +43,7 @@ struct sql_settings_upcalls {
 };
 
 struct sql_query_upcalls {
-    /* sql_prepared_bind: for the queries that DDL and foreign keys run. */
+    /* sql_prepared_bind: for the query of CREATE VIEW or CREATE TABLE AS. */
     enum status (*bind)(struct sql_context *context, struct sql_prepared *prepared,
                         struct sql_error *error);
     /* sql_portals_refuse_use: 55006 if an open cursor or a deferred key needs the table. */

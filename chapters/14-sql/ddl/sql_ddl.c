@@ -23,6 +23,15 @@ struct sql_build *ddl_build(struct ddl *ddl) {
     return build;
 }
 
+static void warn_of_ids(struct ddl *ddl) {
+    uint64_t used = ddl->catalog->newest_id;
+    ddl->catalog->newest_id = 0;
+    if (used <= SQL_CATALOG_ID_MAX / 2) return;
+    sql_notice(ddl->context, SQL_WARNING, "01000",
+               arena_printf(ddl->arena, "the cluster can create only %llu more objects",
+                            (unsigned long long)(SQL_CATALOG_ID_MAX - used)));
+}
+
 enum status sql_ddl_execute(struct sql_context *context, ddl_statement *run,
                             const struct sql_execution_request *request, struct arena *arena,
                             char *tag, struct sql_error *error) {
@@ -43,6 +52,7 @@ enum status sql_ddl_execute(struct sql_context *context, ddl_statement *run,
         if (strcmp(error->sqlstate, "42710") == 0) status = STATUS_OK;
     }
     status = sql_references_settle(context, status, error);
+    if (status == STATUS_OK) warn_of_ids(&ddl);
     context->catalog.pins = NULL;
     sql_catalog_pins_release(&pins);
     return status;

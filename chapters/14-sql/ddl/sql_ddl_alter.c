@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "mem.h"
+#include "sql_access.h"
 #include "sql_binder.h"
 #include "sql_ddl_alter.h"
 #include "sql_index_ddl.h"
@@ -27,35 +28,55 @@ static bool leave_to_job(struct alter *alter) {
     return alter->mode == ALTER_BY_JOB;
 }
 
-/* Is there a row for which the condition holds? */
-static enum status find_row(struct alter *alter, struct ast_expr *condition, bool *found) {
+enum status alter_check_unchanged(struct ddl *ddl, const struct sql_table *table,
+                                  txn_savepoint_id since) {
+    bool changed = sql_catalog_was_written(ddl->catalog, table->id, since);
+    for (uint32_t k = 0; k < table->foreign_key_count; k++)
+        changed |= sql_catalog_was_written(ddl->catalog, table->foreign_keys[k].parent_id, since);
+    if (!changed) return STATUS_OK;
+    return sql_error_set(ddl->error, "55006",
+                         "a function cannot change table \"%s\", or a table that it references, "
+                         "while it is being altered",
+                         table->name);
+}
+
+/* Is there a row for which the condition holds? `role` evaluates it; 0: the caller. */
+static enum status find_row(struct alter *alter, struct ast_expr *condition, uint32_t role,
+                            bool *found) {
     struct ddl *ddl = alter->ddl;
     struct ast_expr one = {.kind = AST_INTEGER, .depth = 1, .integer = 1};
-    struct ast_statement query = {.kind = AST_SELECT,
-                                  .select = tree_select(ddl->arena, alter->table, NULL)};
-    struct sql_inner inner = {.arena = ddl->arena, .statement = &query};
+    struct ast_statement query = {.kind = AST_SELECT, .select = tree_select(ddl->arena, 0, NULL)};
+    struct sql_inner inner = {.arena = ddl->arena,
+                              .statement = &query,
+                              .tables = {alter->table},
+                              .role = role,
+                              .restricted = role != 0};
+    txn_savepoint_id since = txn_savepoint(ddl->catalog->txn);
     query.select->targets = &(struct ast_target){.value = &one};
     query.select->target_count = 1;
     query.select->where = condition;
     query.select->limit = &one;
     TRY(sql_inner_run(ddl->context, &inner, ddl->error));
     *found = inner.first != NULL;
-    return STATUS_OK;
+    return alter_check_unchanged(ddl, alter->table, since);
 }
 
 static enum status check_not_null(struct alter *alter, const struct sql_table_column *column) {
     bool found;
     struct ast_expr *value = tree_column(alter->ddl->arena, column->name);
-    TRY(find_row(alter, tree_node(alter->ddl->arena, AST_IS_NULL, &value, 1), &found));
+    TRY(find_row(alter, tree_node(alter->ddl->arena, AST_IS_NULL, &value, 1), 0, &found));
     return found ? sql_refuse_old_null(alter->table, column, alter->ddl->error) : STATUS_OK;
 }
 
-enum status alter_check_condition(struct alter *alter, const struct sql_table_check *check) {
+enum status alter_check_condition(struct alter *alter, const struct sql_table_check *check,
+                                  bool is_stored) {
+    uint32_t owner = sql_acl_owner(&alter->table->acl);
+    bool as_owner = is_stored && owner != alter->ddl->context->identity.role;
     bool found;
     struct ast_expr *condition;
     struct arena *arena = alter->ddl->arena;
     TRY(sql_parse_expression(arena, slice_of_string(check->text), &condition, alter->ddl->error));
-    TRY(find_row(alter, tree_node(arena, AST_NOT, &condition, 1), &found));
+    TRY(find_row(alter, tree_node(arena, AST_NOT, &condition, 1), as_owner ? owner : 0, &found));
     return found ? sql_refuse_old_row(alter->table, check, alter->ddl->error) : STATUS_OK;
 }
 
@@ -74,7 +95,7 @@ static enum status check_rows(struct alter *alter, const struct sql_table *befor
     for (uint32_t i = 0; i < table->check_count; i++) {
         bool is_new = sql_table_find_check(before, table->checks[i].name) < 0;
         if (is_new && !table->checks[i].not_valid && !leave_to_job(alter))
-            TRY(alter_check_condition(alter, &table->checks[i]));
+            TRY(alter_check_condition(alter, &table->checks[i], false));
     }
     return STATUS_OK;
 }
@@ -138,7 +159,9 @@ static enum status fill_missing(struct alter *alter, struct sql_table_column *co
     if (*each_row) return STATUS_OK;
     struct sql_eval_context eval =
         sql_run_eval_context(ddl->context, &(struct sql_execution_request){0}, ddl->arena);
+    txn_savepoint_id since = txn_savepoint(ddl->catalog->txn);
     TRY(sql_expr_eval_datum(value, &eval, &missing, ddl->error));
+    TRY(alter_check_unchanged(ddl, alter->table, since));
     if (!missing.is_null) column->missing = arena_dup(ddl->arena, &missing, sizeof(missing));
     return STATUS_OK;
 }
@@ -308,6 +331,7 @@ enum status ddl_alter_table(struct ddl *ddl) {
     }
     if (first->kind == AST_RENAME_TABLE)
         return ddl_rename(ddl, before, first->new_schema, first->new_name);
+    TRY(sql_access_check_session(ddl->context, before, ddl->error));
     if (before->kind == AST_MATERIALIZED_VIEW) TRY(check_materialized(ddl, before));
     TRY(ddl_lock(ddl, before, strongest_lock(statement)));
     TRY(sql_alter_refuse_busy(before, ddl->error));

@@ -36,9 +36,14 @@ static inline const struct sql_table_column *alter_find_column(const struct alte
 bool alter_has_constraint(const struct sql_table *table, const char *name);
 /* 42710 if the table has a constraint of this name. */
 enum status alter_refuse_taken(struct alter *alter, const char *name) MUST_CHECK;
-/* 23514 if a row breaks the rule. */
-enum status alter_check_condition(struct alter *alter,
-                                  const struct sql_table_check *check) MUST_CHECK;
+/* 23514 if a row breaks the rule. One that the statement has written runs as the caller; one that
+ * `is_stored` runs as the table's owner. */
+enum status alter_check_condition(struct alter *alter, const struct sql_table_check *check,
+                                  bool is_stored) MUST_CHECK;
+/* After stored code has run: 55006 if it has changed the table or a parent of it since the
+ * savepoint. The caller would go on to store its older copy. */
+enum status alter_check_unchanged(struct ddl *ddl, const struct sql_table *table,
+                                  txn_savepoint_id since) MUST_CHECK;
 
 /* ---- sql_ddl_rewrite.c ----------------------------------------------------------------------- */
 

@@ -68,7 +68,7 @@ static enum status validate_check(struct alter *alter, int number,
         arena_dup(alter->ddl->arena, changed.checks, changed.check_count * sizeof(*checks));
     if (!checks[number].not_valid) return STATUS_OK;
     alter->ddl->context->frame.loose_reads = has_check(committed, &checks[number]);
-    enum status status = alter_check_condition(alter, &checks[number]);
+    enum status status = alter_check_condition(alter, &checks[number], true);
     alter->ddl->context->frame.loose_reads = false;
     TRY(status);
     checks[number].not_valid = false;

@@ -168,6 +168,7 @@ static enum status conform(void *arg, const struct sql_batch *rows, struct sql_e
     ddl.arena = &page;
     txn_savepoint_id read_at = txn_savepoint(sql_transaction(slice->context));
     enum status status = fill_and_check(&ddl, table, rows, &rules);
+    if (status == STATUS_OK) status = alter_check_unchanged(&ddl, table, read_at);
     if (status == STATUS_OK) status = write_filled(&ddl, table, rows, &rules.rows, read_at);
     for (uint32_t i = 0; i < table->index_count && status == STATUS_OK; i++) {
         if (sql_index_is_new_unique(&table->indexes[i]))

@@ -197,7 +197,7 @@ enum status alter_end_types(struct alter *alter, const struct sql_table *before)
     TRY(alter_rewrite(alter, after, alter->conversions));
     for (uint32_t i = 0; i < after->check_count; i++) {
         if (!after->checks[i].not_valid && uses_converted(alter, after->checks[i].bound))
-            TRY(alter_check_condition(alter, &after->checks[i]));
+            TRY(alter_check_condition(alter, &after->checks[i], true));
     }
     return check_foreign_keys(alter);
 }

@@ -1,8 +1,7 @@
 /* sql_ddl_enum.c - CREATE TYPE and ALTER TYPE ... ADD VALUE and RENAME VALUE. */
 #include "feature_level.h"
-#include "mem.h"
 #include "sql_ddl_alter.h"
-#include "sql_tree.h"
+#include "sql_roles.h"
 
 #define DUPLICATE_OBJECT "42710"
 
@@ -60,6 +59,7 @@ enum status ddl_create_type(struct ddl *ddl) {
     type.type = (enum sql_type)sql_table_oid(descriptor.id);
     descriptor.enums = &type;
     descriptor.enum_count = 1;
+    descriptor.acl.owner = sql_roles_stored_owner(ddl->context);
     return sql_catalog_create_table(ddl->catalog, &descriptor, ddl->error);
 }
 
@@ -82,46 +82,16 @@ static enum status change_definition(struct ddl *ddl, struct sql_enum *type) {
     return STATUS_OK;
 }
 
-/* array_replace(column::text[], 'old', 'new')::type[] */
-static struct ast_expr *relabel_array(struct ddl *ddl, const struct sql_enum *type,
-                                      const char *column) {
-    struct arena *arena = ddl->arena;
-    struct ast_type from = {.name = "text", .array = true};
-    struct ast_type to = {.schema = type->schema, .name = type->name, .array = true};
-    struct ast_expr *args[] = {tree_cast(arena, tree_column(arena, column), from),
-                               tree_string(arena, ddl->statement->enumeration->old_label),
-                               tree_string(arena, ddl->statement->enumeration->new_label)};
-    struct ast_expr *call = tree_node(arena, AST_CALL, args, ARRAY_LEN(args));
-    call->name = "array_replace";
-    return tree_cast(arena, call, to);
-}
-
-/* CASE column::text WHEN 'old' THEN 'new' ELSE column END */
-static struct ast_expr *relabel_value(struct ddl *ddl, const char *column) {
-    struct arena *arena = ddl->arena;
-    struct ast_expr *args[] = {tree_string(arena, ddl->statement->enumeration->old_label),
-                               tree_string(arena, ddl->statement->enumeration->new_label)};
-    struct ast_expr *choice = tree_node(arena, AST_CASE, args, ARRAY_LEN(args));
-    choice->else_result = tree_column(arena, column);
-    choice->operand = tree_cast(arena, choice->else_result, (struct ast_type){.name = "text"});
-    return choice;
-}
-
-static enum status relabel_rows(struct ddl *ddl, const struct sql_enum *type, uint64_t id) {
+/* Storing a value gives it its current label (sql_row_rules.h), so a plain copy is enough. It runs
+ * none of the table's code. */
+static enum status relabel_rows(struct ddl *ddl, uint64_t id) {
     const struct sql_table *table;
     TRY(sql_catalog_view_read_id(ddl->catalog, id, &table, ddl->error));
     struct alter alter = {.ddl = ddl, .table = table};
-    struct ast_expr **values = ARENA_ARRAY(ddl->arena, struct ast_expr *, table->column_count);
-    for (uint32_t i = 0; i < table->column_count; i++) {
-        const struct sql_table_column *column = &table->columns[i];
-        if (column->type.type == type->type) values[i] = relabel_value(ddl, column->name);
-        if (column->type.type == SQL_ARRAY(type->type))
-            values[i] = relabel_array(ddl, type, column->name);
-    }
     TRY(ddl_lock(ddl, table, AST_LOCK_ACCESS_EXCLUSIVE)); /* PostgreSQL rewrites no rows */
     TRY(sql_alter_refuse_busy(table, ddl->error));
     TRY(ddl_refuse_use(ddl, table, "ALTER TABLE"));
-    return alter_rewrite(&alter, table, values);
+    return alter_rewrite(&alter, table, NULL);
 }
 
 enum status ddl_alter_type(struct ddl *ddl) {
@@ -148,7 +118,7 @@ enum status ddl_alter_type(struct ddl *ddl) {
         const struct sql_table *table = graph.nodes[i].table;
         struct sql_enum_key key = {.type = type.type};
         if (sql_has_rows(table) && sql_enum_search(table->enums, table->enum_count, key))
-            TRY(relabel_rows(ddl, &type, table->id));
+            TRY(relabel_rows(ddl, table->id));
     }
     return STATUS_OK;
 }

@@ -65,7 +65,8 @@ enum status ddl_keep_readers(struct ddl *ddl, const struct sql_graph *graph,
 enum status ddl_tell_parents(struct ddl *ddl, const struct sql_table *before,
                              const struct sql_table *after) MUST_CHECK;
 /* Checks each foreign key that `before` lacks. 42P16 if it links a temporary and a permanent table;
- * 42501 unless the session has REFERENCES on the parent. */
+ * 42501 unless the session has REFERENCES on the parent. Exempts it from an earlier DISABLE TRIGGER
+ * ALL on either table. */
 enum status ddl_check_references(struct ddl *ddl, const struct sql_table *before,
                                  const struct sql_table *after) MUST_CHECK;
 /* 42804 if the key's types cannot be compared. Unless it is NOT VALID:

@@ -68,6 +68,19 @@ static enum status give_up_on(struct ddl *ddl, struct query_reader *reader, cons
     return ddl_store(ddl, reader->copy);
 }
 
+/* Nothing can be proven of a query that does not bind. Its aliases still keep the old names. */
+static enum status keep_unbound(struct ddl *ddl, struct query_reader *reader,
+                                const struct sql_table *before, const struct sql_table *after) {
+    for (uint32_t i = 0; reader->old.is_unclear && i < before->column_count; i++) {
+        const struct sql_table_column *now = sql_table_public_column(after, before->columns[i].id);
+        if (now && strcmp(now->name, before->columns[i].name) != 0)
+            return ddl_lose_meaning(ddl, reader->copy, &reader->query);
+    }
+    if (!reader->old.edited) return STATUS_OK;
+    *reader->query.text = reader->old.edited;
+    return ddl_store(ddl, reader->copy);
+}
+
 enum status ddl_keep_readers(struct ddl *ddl, const struct sql_graph *graph,
                              const struct sql_table *before, const struct sql_table *after,
                              const char *retyped) {
@@ -85,7 +98,10 @@ enum status ddl_keep_readers(struct ddl *ddl, const struct sql_graph *graph,
                                       .old = {before, .changes = &changes}};
         if (!find_query(ddl, reader.copy, &reader.query)) continue;
         TRY(ddl_bind_text(ddl, reader.copy, &reader.query, &reader.old));
-        if (reader.old.meaning != 0) readers[count++] = reader;
+        if (reader.old.meaning != 0)
+            readers[count++] = reader;
+        else
+            TRY(keep_unbound(ddl, &reader, before, after));
     }
     /* A query cannot be bound until the views that it reads have been edited. */
     for (bool progress = true; progress;) {

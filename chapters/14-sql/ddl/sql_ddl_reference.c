@@ -34,7 +34,7 @@ static enum status list_child(struct ddl *ddl, uint64_t parent_id, uint64_t chil
 enum status ddl_check_references(struct ddl *ddl, const struct sql_table *before,
                                  const struct sql_table *after) {
     for (uint32_t i = 0; i < after->foreign_key_count; i++) {
-        const struct sql_foreign_key *key = &after->foreign_keys[i];
+        struct sql_foreign_key *key = SQL_EDIT(struct sql_foreign_key, after->foreign_keys[i]);
         struct sql_table parent = {0};
         if (key->parent_id == 0 || (before && sql_table_find_foreign_key(before, key->name) >= 0))
             continue;
@@ -53,6 +53,10 @@ enum status ddl_check_references(struct ddl *ddl, const struct sql_table *before
             TRY(sql_access_check_table(ddl->context, &parent, SQL_PRIVILEGE_REFERENCES,
                                        ddl->error));
         TRY(ddl_lock(ddl, &parent, AST_LOCK_SHARE_ROW_EXCLUSIVE));
+        key->enabled_on_child = after->references_disabled;
+        key->enabled_on_parent = parent.references_disabled;
+        if (key->enabled_on_child || key->enabled_on_parent)
+            TRY(ddl_require_level(ddl, FEATURE_LEVEL_5, "a foreign key after DISABLE TRIGGER ALL"));
     }
     return STATUS_OK;
 }

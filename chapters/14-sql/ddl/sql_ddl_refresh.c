@@ -25,7 +25,7 @@ static enum status find_table(void *arg, const char *schema, const char *name,
     bool is_query = strcmp(name, "query") == 0;
     if (schema != NULL || (!is_query && strcmp(name, "stored") != 0))
         return sql_system_find_table(context, schema, name, out, error);
-    TRY(sql_system_find_table(context, refresh->view->schema, refresh->view->name, out, error));
+    TRY(sql_catalog_view_read_id(&context->catalog, refresh->view->id, out, error));
     struct sql_table *part = arena_dup(refresh->ddl->arena, *out, sizeof(*part));
     part->kind = is_query ? AST_VIEW : AST_TABLE;
     part->unpopulated = false;
@@ -41,29 +41,29 @@ static enum status bind_and_run(struct refresh *refresh, const char *text,
     struct sql_catalog catalog = {.context = refresh, .find_table = find_table};
     struct ast_script script;
     TRY(sql_parse(ddl->arena, slice_of_string(text), &script, ddl->error));
-    TRY(sql_bind(ddl_build(ddl), &catalog, script.statements[0], &inner->bound, ddl->error));
+    struct sql_build *build = ddl_build(ddl);
+    build->stored_text = true;
+    TRY(sql_bind(build, &catalog, script.statements[0], &inner->bound, ddl->error));
     return sql_inner_run(ddl->context, inner, ddl->error);
 }
 
-/* Runs as the owner, whose functions must not get the privileges of whoever refreshes. Nor may they
- * mislead that session later, by a setting or a temporary table. Alone, it does not validate its
- * reads: a view of a busy table is out of date when it commits anyway. */
+/* Runs as the owner, whose functions must not get the privileges of whoever refreshes. Alone, it
+ * does not validate its reads: a view of a busy table is out of date when it commits anyway. */
 static enum status run(struct ddl *ddl, const struct sql_table *view, const char *text,
                        bool is_emptied, uint64_t *rows) {
     struct sql_context *context = ddl->context;
     struct refresh refresh = {ddl, view};
     struct sql_refreshing refreshing = {context->refreshing, is_emptied ? view->id : 0};
-    struct sql_inner inner = {.arena = ddl->arena, .checks_privileges = true, .unvalidated = true};
-    struct sql_identity caller;
-    const struct sql_setting_undo *settings = context->upcalls->settings.mark(context);
-    TRY(sql_inner_become(context, sql_acl_owner(&view->acl), &caller, ddl->error));
+    struct sql_inner inner = {.arena = ddl->arena,
+                              .checks_privileges = true,
+                              .role = sql_acl_owner(&view->acl),
+                              .restricted = true,
+                              .unvalidated = true};
     context->refreshing = &refreshing;
     context->frame.loose_reads = ddl->alone;
     enum status status = bind_and_run(&refresh, text, &inner);
     context->frame.loose_reads = false;
     context->refreshing = refreshing.outer;
-    sql_inner_return(context, &caller);
-    context->upcalls->settings.go_back(context, settings);
     if (status != STATUS_OK) ddl->error->position = 0;
     *rows = inner.rows;
     return status;

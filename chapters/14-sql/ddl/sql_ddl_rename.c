@@ -44,6 +44,7 @@ static enum status edit_texts(struct ddl *ddl, const struct sql_graph *graph,
         struct ddl_binding binding = {.changes = graph};
         TRY(ddl_bind_text(ddl, old, &revision->texts.items[i], &binding));
         revision->meanings[i] = binding.meaning;
+        if (binding.is_unclear) TRY(ddl_lose_meaning(ddl, old, &revision->texts.items[i]));
         if (!binding.edited) continue;
         *revision->texts.items[i].text = binding.edited;
         revision->must_store = true;
@@ -137,8 +138,10 @@ static enum status begin_schema_rename(struct ddl *ddl, const struct sql_table *
                              "cannot rename a temporary schema");
     TRY(ddl_check_schema_name(ddl, name));
     TRY(ddl_find_all(ddl, schema->name, &validated));
-    /* A new version of the globals makes sessions look for "$user" again. */
-    if (!feature_enabled(ddl->context->server->options.features, FEATURE_LEVEL_1)) return STATUS_OK;
+    /* Nodes of release 0.6 look for "$user" again only after a change of the globals. */
+    const struct feature_gate *features = ddl->context->server->options.features;
+    if (!feature_enabled(features, FEATURE_LEVEL_1) || feature_enabled(features, FEATURE_LEVEL_5))
+        return STATUS_OK;
     return sql_globals_begin_change(ddl->context, ddl->error);
 }
 

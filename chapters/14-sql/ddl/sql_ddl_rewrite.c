@@ -1,7 +1,7 @@
 /* sql_ddl_rewrite.c - ALTER TABLE where the rows have other keys or other values afterwards: they
  * are copied to new storage, which holds any number of them (sql_load.h).
  *
- * Meanwhile the old ones are a table of their own, under a name that nobody else sees. */
+ * The copy reads the old rows through the old descriptor, which is no longer in the catalog. */
 #include "feature_level.h"
 #include "row_codec.h"
 #include "sql_bulk.h"
@@ -27,21 +27,6 @@ static void make_bare(struct sql_table *table) {
     table->kind = AST_TABLE;
     table->query = NULL;
     table->unpopulated = false;
-}
-
-/* The rows as they are, by nothing but their key. */
-static enum status set_aside(struct alter *alter, struct sql_table *old) {
-    struct ddl *ddl = alter->ddl;
-    struct sql_index *rows = arena_dup(ddl->arena, &alter->table->indexes[0], sizeof *rows);
-    *old = *alter->table;
-    rows->name = old->key_name = NULL;
-    old->name = arena_printf(ddl->arena, "........old %u........", sql_table_oid(old->id));
-    old->storage_id = sql_table_storage(old);
-    old->id = 0;
-    old->indexes = rows;
-    old->index_count = 1;
-    make_bare(old);
-    return sql_catalog_create_table(ddl->catalog, old, ddl->error);
 }
 
 static bool has_column(const struct sql_table *table, uint32_t id) {
@@ -74,14 +59,13 @@ static enum status copy_rows(struct alter *alter, const struct sql_table *old,
                              struct ast_expr *const *values, bool sorts) {
     struct ddl *ddl = alter->ddl;
     const struct sql_table *table = alter->table;
-    struct ast_select *rows = tree_select(ddl->arena, old, table->name);
-    struct ast_insert insert = {.relation = {.schema = table->schema, .name = table->name},
-                                .source = rows};
+    struct ast_select *rows = tree_select(ddl->arena, 1, table->name);
+    struct ast_insert insert = {.relation = tree_table(0), .source = rows};
     struct ast_statement statement = {.kind = AST_INSERT, .insert = &insert};
     struct sql_inner inner = {.arena = ddl->arena,
                               .statement = &statement,
-                              .checks_privileges =
-                                  values != NULL && ddl->statement->kind == AST_ALTER_TABLE};
+                              .tables = {table, old},
+                              .checks_privileges = values != NULL};
     insert.columns.items = ARENA_ARRAY(ddl->arena, const char *, table->column_count);
     insert.columns.positions = ARENA_ARRAY(ddl->arena, int, table->column_count);
     rows->targets = ARENA_ARRAY(ddl->arena, struct ast_target, table->column_count);
@@ -101,25 +85,24 @@ static enum status copy_rows(struct alter *alter, const struct sql_table *old,
 static enum status rewrite(struct alter *alter, const struct sql_table *after,
                            struct ast_expr *const *values, bool sorts) {
     struct ddl *ddl = alter->ddl;
-    struct sql_table old;
+    struct sql_table old = *alter->table;
     struct sql_table changed = *after;
     struct sql_table_column *columns =
         arena_dup(ddl->arena, after->columns, after->column_count * sizeof *columns);
-    TRY(set_aside(alter, &old));
-    TRY(sql_catalog_new_id(ddl->catalog, &changed.storage_id, ddl->error));
+    old.index_count = 1;
+    make_bare(&old);
+    TRY(sql_catalog_new_storage_id(ddl->catalog, &changed.storage_id, ddl->error));
     TRY(sql_placement_forget_spread(ddl->catalog->txn, &changed, ddl->error));
-    for (uint32_t i = 0; i < after->column_count; i++) {
-        /* Generated values are kept, unless they may spell an enum label that is renamed. */
-        bool computed = columns[i].generation == AST_STORED && values && !values[i] &&
-                        ddl->statement->kind != AST_ALTER_TABLE;
-        if (!computed && has_column(&old, columns[i].id)) columns[i].generation = AST_DEFAULTED;
-    }
+    for (uint32_t i = 0; i < after->column_count; i++) /* generated values are kept */
+        if (has_column(&old, columns[i].id)) columns[i].generation = AST_DEFAULTED;
     struct sql_table bare = changed;
     bare.columns = columns;
     make_bare(&bare);
     TRY(alter_save(alter, &bare));
+    txn_savepoint_id since = txn_savepoint(ddl->catalog->txn);
     TRY(copy_rows(alter, &old, values, sorts));
-    TRY(sql_catalog_drop_table(ddl->catalog, &old, ddl->error));
+    TRY(alter_check_unchanged(ddl, after, since));
+    TRY(sql_catalog_drop_storage(ddl->catalog, &old, ddl->error));
     return alter_save(alter, &changed);
 }
 

@@ -30,6 +30,7 @@ struct sql_table ddl_rowless(enum ast_relation_kind kind, const char *schema, co
 static enum status make_schema(struct ddl *ddl, const char *name) {
     struct sql_table schema = ddl_rowless(AST_SCHEMA, "", name);
     TRY(ddl_keep_role(ddl, ddl->context->identity.role));
+    schema.acl.owner = sql_roles_stored_owner(ddl->context);
     return sql_catalog_create_table(ddl->catalog, &schema, ddl->error);
 }
 
@@ -67,7 +68,8 @@ static enum status choose_schema(struct ddl *ddl, const struct ast_relation *rel
 enum status ddl_choose_schema(struct ddl *ddl, const struct ast_relation *relation, bool temporary,
                               const char **out) {
     TRY(choose_schema(ddl, relation, temporary, out));
-    if (ddl->context->refreshing && sql_path_temporary_node(*out) != 0)
+    *out = arena_strdup(ddl->arena, *out); /* stored code may change the path */
+    if (ddl->context->restrictions > 0 && sql_path_temporary_node(*out) != 0)
         return sql_error_set(ddl->error, SQLSTATE_INSUFFICIENT_PRIVILEGE,
                              "cannot create temporary table within security-restricted operation");
     TRY(sql_access_check_schema(ddl->context, sql_roles_current(ddl->context), *out,
@@ -84,7 +86,8 @@ static enum status make_owned_schema(struct ddl *ddl, const struct ast_create_sc
     }
     TRY(ddl_keep_role(ddl, context->identity.role));
     TRY(ddl_create_object(ddl, &schema));
-    /* A new version of the globals makes a role's sessions look for "$user" again. */
+    /* Nodes of release 0.6 look for "$user" again only after a change of the globals. */
+    if (feature_enabled(context->server->options.features, FEATURE_LEVEL_5)) return STATUS_OK;
     const struct sql_globals *globals = context->identity.globals;
     const RoleDescriptor *namesake = globals ? sql_role_by_name(globals, create->name) : NULL;
     if (!namesake || namesake->oid == SQL_ROLE_ADMINISTRATOR) return STATUS_OK;

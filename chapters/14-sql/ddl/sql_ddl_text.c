@@ -7,6 +7,7 @@
 #include "sql_array.h"
 #include "sql_datetime.h"
 #include "sql_lexer.h"
+#include "sql_parser.h"
 #include "sql_system.h"
 
 struct editor {
@@ -15,7 +16,7 @@ struct editor {
     const struct sql_mention *mentions, *mentions_end;
     const struct sql_table *before, *after; /* the object that select_change has found */
     struct sql_token *tokens;               /* the last is TOKEN_END */
-    size_t at;
+    size_t token_count, at;
     const uint8_t *copied; /* the text is in `out` up to here */
     struct buf out;
     struct sql_error *error;
@@ -224,20 +225,69 @@ static enum status edit_token(struct editor *editor) {
     return sql_arena_check(editor->arena, editor->error);
 }
 
-static enum status edit(struct editor *editor, const struct sql_text *text) {
+static enum status tokenize(struct editor *editor, const char *text) {
     struct sql_lexer lexer;
-    size_t count = 0;
-    sql_lexer_init(&lexer, editor->arena, slice_of_string(*text->text));
+    sql_lexer_init(&lexer, editor->arena, slice_of_string(text));
     do {
-        ARENA_GROW(editor->arena, editor->tokens, count);
-        TRY(sql_lexer_next(&lexer, &editor->tokens[count], editor->error));
-    } while (editor->tokens[count++].kind != TOKEN_END);
+        ARENA_GROW(editor->arena, editor->tokens, editor->token_count);
+        TRY(sql_lexer_next(&lexer, &editor->tokens[editor->token_count], editor->error));
+    } while (editor->tokens[editor->token_count++].kind != TOKEN_END);
+    return STATUS_OK;
+}
+
+static enum status edit(struct editor *editor, const struct sql_text *text) {
     editor->copied = (const uint8_t *)*text->text;
-    count -= text->form == SQL_TEXT_BODY; /* RETURN takes no alias at its end */
+    /* RETURN takes no alias at its end. */
+    size_t count = editor->token_count - (text->form == SQL_TEXT_BODY);
     while (editor->at < count)
         TRY(edit_token(editor));
     buf_append_string(&editor->out, (const char *)editor->copied);
     return STATUS_OK;
+}
+
+/* ---- texts that cannot be bound -------------------------------------------------------------- */
+
+/* Without the binder, the type of a string is unknown. */
+static bool may_spell_change(const char *string, const struct sql_table *before,
+                             const struct sql_table *after) {
+    for (uint32_t i = 0; before->kind == AST_TYPE && i < before->enums->count; i++) {
+        struct slice label = sql_enum_label(before->enums->values[i]);
+        if (sql_enum_find(after->enums, label) < 0 &&
+            memmem(string, strlen(string), label.data, label.len))
+            return true;
+    }
+    bool moves =
+        strcmp(before->schema, after->schema) != 0 || strcmp(before->name, after->name) != 0;
+    return moves && strstr(string, sql_object_name(before));
+}
+
+/* Then schema.name could be a column of that alias or table. */
+static bool is_range_name(const struct editor *editor, const char *schema) {
+    for (const struct sql_token *token = editor->tokens; token->kind != TOKEN_END; token++)
+        if (is_name(token, schema) && token[1].self != '.') return true;
+    return false;
+}
+
+/* Finds schema.name of a changed object among the tokens. False if it cannot tell. */
+static bool find_mentions(struct editor *editor, const struct sql_graph_node *node,
+                          struct sql_build *build) {
+    const struct sql_table *object = node->table;
+    for (const struct sql_token *token = editor->tokens; token->kind != TOKEN_END; token++) {
+        if (token->kind == TOKEN_STRING &&
+            may_spell_change(arena_string(editor->arena, token->value), object, node->changed))
+            return false;
+        if (!is_name(token, object->schema) || token[1].self != '.' ||
+            !is_name(&token[2], sql_object_name(object)) || token[3].self == '.')
+            continue;
+        if ((token[3].self == '(') != (object->kind == AST_FUNCTION)) continue;
+        if (object->kind != AST_FUNCTION && is_range_name(editor, object->schema)) return false;
+        bool has_alias = token[3].keyword == KW_AS || token[3].kind == TOKEN_IDENTIFIER;
+        sql_build_mention(build, (struct sql_mention){sql_is_relation(object) ? SQL_MENTION_FROM
+                                                                              : SQL_MENTION_NAME,
+                                                      token->position, object->id,
+                                                      .name = has_alias ? NULL : object->name});
+    }
+    return true;
 }
 
 /* ---- binding --------------------------------------------------------------------------------- */
@@ -265,20 +315,33 @@ static enum status bind_and_edit(struct ddl *ddl, const struct sql_table *table,
     build->arena = editor->arena;
     build->expansions = found;
     enum status status = sql_bind_stored(build, &catalog, table, text, ddl->error);
-    if (status != STATUS_OK && sql_is_among(slice_of(ddl->error->sqlstate, 2), " 0A 22 3F 42 ")) {
+    bool binds = status == STATUS_OK;
+    if (!binds && !sql_is_among(slice_of(ddl->error->sqlstate, 2), " 0A 22 3F 42 ")) return status;
+    if (!binds) {
         sql_error_clear(ddl->error);
-        return STATUS_OK;
+        *found = (struct sql_expansions){0};
     }
-    TRY(status);
     for (size_t i = 0; i < found->mention_count; i++) {
         const uint64_t *id = &found->mentions[i].id;
         if (*id != 0) found->meaning = checksum64(slice_of(id, sizeof(*id)), found->meaning);
     }
-    binding->meaning = found->meaning | 1;
-    if (!binding->changes || found->mention_count == 0) return STATUS_OK;
+    binding->meaning = binds ? found->meaning | 1 : 0;
+    if (!binding->changes) return STATUS_OK;
+    TRY(tokenize(editor, *text->text));
+    for (size_t i = 0; !binds && i < binding->changes->count; i++) {
+        const struct sql_graph_node *node = &binding->changes->nodes[i];
+        binding->is_unclear |= node->changed && !find_mentions(editor, node, build);
+    }
+    if (binding->is_unclear || found->mention_count == 0) return STATUS_OK;
     editor->mentions = found->mentions;
     editor->mentions_end = found->mentions + found->mention_count;
     TRY(edit(editor, text));
+    if (!binds && (text->form == SQL_TEXT_QUERY || text->form == SQL_TEXT_BODY)) {
+        struct ast_script script; /* an alias that is a keyword was not recognized as one */
+        binding->is_unclear = sql_parse(editor->arena, buf_slice(&editor->out), &script,
+                                        &(struct sql_error){0}) != STATUS_OK;
+        if (binding->is_unclear) return STATUS_OK;
+    }
     if (!slice_equal(buf_slice(&editor->out), slice_of_string(*text->text)))
         binding->edited = arena_string(ddl->arena, buf_slice(&editor->out));
     return STATUS_OK;

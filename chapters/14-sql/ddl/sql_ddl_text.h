@@ -6,7 +6,10 @@
  *   FROM public.person   becomes   FROM public.member person(id, nick)
  *
  * The rest of the query stays as it is, so no name in it can be captured, and USING and NATURAL
- * join the same columns. The caller proves that by binding the new text and comparing meanings. */
+ * join the same columns. The caller proves that by binding the new text and comparing meanings.
+ *
+ * If a text cannot be bound, say because a function is missing, its qualified names are edited all
+ * the same. */
 #ifndef CAIRN_SQL_DDL_TEXT_H
 #define CAIRN_SQL_DDL_TEXT_H
 
@@ -18,6 +21,7 @@ struct ddl_binding {
 
     uint64_t meaning;   /* a hash of what the names stand for; 0: the text cannot be bound */
     const char *edited; /* NULL: it needs no change */
+    bool is_unclear;    /* it cannot be bound, and may name a changed object in an unknown way */
 };
 
 /* Fills in the second half of `binding`. May suspend. */

@@ -84,6 +84,7 @@ enum status ddl_truncate(struct ddl *ddl) {
     for (size_t i = 0; i < truncation.count; i++) {
         const struct sql_table *table = truncation.tables[i];
         TRY(sql_access_check_table(ddl->context, table, SQL_PRIVILEGE_TRUNCATE, ddl->error));
+        TRY(sql_access_check_session(ddl->context, table, ddl->error));
         TRY(ddl_lock(ddl, table, AST_LOCK_ACCESS_EXCLUSIVE));
         TRY(ddl_refuse_use(ddl, table, "TRUNCATE"));
         struct sql_table emptied = *table;

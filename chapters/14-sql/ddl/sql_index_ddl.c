@@ -12,7 +12,6 @@
 #include "sql_ddl.h"
 #include "sql_inner.h"
 #include "sql_job.h"
-#include "sql_lexer.h"
 
 static enum status check_concurrently(const struct sql_context *context, bool concurrently,
                                       bool last, const char *command, struct sql_error *error) {
@@ -68,10 +67,10 @@ static enum status check_calls(struct sql_context *context, const struct bound_s
             status = sql_access_check_call(context, used->routines[0], &refusal);
     }
     if (status == STATUS_OK) return STATUS_OK;
-    struct sql_inner any = {
-        .arena = arena,
-        .text = arena_printf(arena, "SELECT 1 FROM %s LIMIT 1",
-                             sql_quote_qualified(arena, table->schema, table->name))};
+    struct ast_expr one = {.kind = AST_INTEGER, .depth = 1, .integer = 1};
+    struct ast_statement query = {.kind = AST_SELECT, .select = tree_select(arena, 0, NULL)};
+    struct sql_inner any = {.arena = arena, .statement = &query, .tables = {table}};
+    query.select->limit = &one;
     TRY(sql_inner_run(context, &any, error));
     if (any.rows == 0) return STATUS_OK;
     *error = refusal;

@@ -82,7 +82,9 @@ static enum status read_begin(struct sql_copy_reader *reader, struct sql_error *
     if (input.failed) return too_short(reader, error);
     if (!slice_equal(begin, signature))
         return malformed(error, "COPY file signature not recognized");
-    if (flags != 0) return malformed(error, "unrecognized critical flags in COPY file header");
+    /* Readers must ignore the lower sixteen. */
+    if (flags >> 16 != 0)
+        return malformed(error, "unrecognized critical flags in COPY file header");
     reader->at = reader->input.len - input.len;
     reader->begun = true;
     return STATUS_OK;
@@ -96,7 +98,10 @@ static enum status next_binary(struct sql_copy_reader *reader, struct arena *are
     uint16_t count = get_u16be(&input);
     if (input.failed && reader->complete && reader->at == reader->input.len)
         return STATUS_NOT_FOUND;
-    if (!input.failed && count == UINT16_MAX) return STATUS_NOT_FOUND;
+    if (!input.failed && count == UINT16_MAX) {
+        if (input.len > 0) return malformed(error, "received copy data after EOF marker");
+        return reader->complete ? STATUS_NOT_FOUND : STATUS_WOULD_BLOCK;
+    }
     if (!input.failed && count != expected) {
         return sql_error_set(error, "22P04", "row field count is %d, expected %u", (int16_t)count,
                              expected);

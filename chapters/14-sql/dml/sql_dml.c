@@ -335,7 +335,7 @@ enum status dml_write(struct dml_statement *statement, const struct sql_plan *pl
         TRY(sql_plugins_inverted(context->server, &dml.inverted, error));
     prepare(&dml, statement, plan);
     enum status status = STATUS_OK;
-    if (!context->is_replica && !plan->write.table->references_disabled)
+    if (!context->is_replica)
         status = sql_references_new(context, plan->write.table, plan, &dml.references, error);
     context->frame.load = &dml.load;
     if (status == STATUS_OK) status = write_rows(&dml, plan, error);

@@ -9,6 +9,7 @@
 #include "sql_dml.h"
 #include "sql_gather.h"
 #include "sql_parser.h"
+#include "sql_path.h"
 #include "sql_references.h"
 #include "sql_run.h"
 #include "sql_system.h"
@@ -58,34 +59,59 @@ static bool filters_rows(const struct sql_plan *plan) {
     return plan->kind == SQL_PLAN_FILTER || filters_rows(plan->left);
 }
 
+struct inner_catalog {
+    struct sql_context *context;
+    const struct sql_inner *inner;
+};
+
+static enum status find_table(void *arg, const char *schema, const char *name,
+                              const struct sql_table **out, struct sql_error *error) {
+    const struct inner_catalog *catalog = arg;
+    int number = tree_table_number(name);
+    if (number < 0) return sql_system_find_table(catalog->context, schema, name, out, error);
+    *out = catalog->inner->tables[number];
+    return STATUS_OK;
+}
+
+static enum status bind_tree(struct sql_context *context, struct sql_prepared *prepared,
+                             const struct sql_inner *inner, struct sql_error *error) {
+    struct sql_catalog catalog = {&(struct inner_catalog){context, inner}, find_table};
+    struct ast_script script;
+    if (inner->text)
+        TRY(sql_parse(&prepared->syntax, slice_of_string(inner->text), &script, error));
+    prepared->statement = inner->text ? script.statements[0] : inner->statement;
+    prepared->build = (struct sql_build){
+        .arena = &prepared->arena,
+        .clock = &context->clock,
+        .unicode = context->catalog.unicode,
+        .objects = &context->objects,
+        .sees_write_only = inner->sees_write_only,
+        .param_count = inner->value_count,
+        .param_types = ARENA_ARRAY(&prepared->arena, enum sql_type, (size_t)inner->value_count + 1),
+        .params_fixed = true};
+    for (uint32_t i = 0; i < inner->value_count; i++)
+        prepared->build.param_types[i] = inner->values[i].type;
+    context->catalog.pins = &prepared->pins;
+    enum status status =
+        sql_bind(&prepared->build, &catalog, prepared->statement, &prepared->bound, error);
+    context->catalog.pins = NULL;
+    return status;
+}
+
 static enum status prepare(struct sql_context *context, struct sql_prepared *prepared,
                            const struct sql_inner *inner, struct sql_error *error) {
-    struct ast_script script;
-    if (inner->bound != NULL) {
-        prepared->bound = inner->bound;
-        TRY(sql_plan_statement(&prepared->arena, inner->bound, &prepared->plan, error));
-        prepared->plan = sql_gather(&prepared->arena, inner->bound, prepared->plan);
-        return STATUS_OK;
-    }
-    prepared->statement = inner->statement;
-    if (inner->statement == NULL) {
-        TRY(sql_parse(&prepared->syntax, slice_of_string(inner->text), &script, error));
-        prepared->statement = script.statements[0];
-    }
-    return context->upcalls->query.bind(context, prepared, error);
+    prepared->bound = inner->bound;
+    if (!inner->bound) TRY(bind_tree(context, prepared, inner, error));
+    TRY(sql_plan_statement(&prepared->arena, prepared->bound, &prepared->plan, error));
+    prepared->plan = sql_gather(&prepared->arena, prepared->bound, prepared->plan);
+    return STATUS_OK;
 }
 
 static enum status run(struct sql_context *context, struct sql_prepared *prepared,
                        struct sql_inner *inner, struct sql_error *error) {
     struct sql_run *returned = NULL;
-    uint32_t *oids = ARENA_ARRAY(&prepared->syntax, uint32_t, inner->value_count);
     struct sql_execution_request request = {
         .prepared = prepared, .values = inner->values, .memory = inner->arena->budget};
-    for (uint32_t i = 0; i < inner->value_count; i++)
-        oids[i] = sql_type_oid(inner->values[i].type);
-    prepared->sees_write_only = inner->sees_write_only;
-    prepared->type_oids = oids;
-    prepared->type_count = inner->value_count;
     TRY(prepare(context, prepared, inner, error));
     inner->by_predicate &= filters_rows(prepared->plan);
     context->frame.keeps_reads = !inner->by_predicate && !inner->unvalidated;
@@ -110,6 +136,8 @@ enum status sql_inner_become(struct sql_context *context, uint32_t role,
     identity->rights = identity->spare_rights; /* derived again if they are another role's */
     identity->spare_rights = (struct sql_rights){0};
     (void)snprintf(identity->name, sizeof identity->name, "%s", name ? name : "");
+    identity->has_user_schema = false; /* until sql_access_find_user_schema */
+    sql_path_follow_role(context);
     return STATUS_OK;
 }
 
@@ -121,16 +149,22 @@ void sql_inner_return(struct sql_context *context, const struct sql_identity *ca
     context->borrowed_roles--;
     identity->rights = caller->rights;
     memcpy(identity->name, caller->name, sizeof identity->name);
+    identity->has_user_schema = caller->has_user_schema;
+    sql_path_follow_role(context);
 }
 
 static enum status run_as_role(struct sql_context *context, struct sql_prepared *prepared,
                                struct sql_inner *inner, struct sql_error *error) {
-    if (inner->role == 0 || inner->role == context->identity.role)
+    if (inner->role == 0 || (inner->role == context->identity.role && !inner->restricted))
         return run(context, prepared, inner, error);
     struct sql_identity caller;
+    const struct sql_setting_undo *settings = context->upcalls->settings.mark(context);
     TRY(sql_inner_become(context, inner->role, &caller, error));
+    context->restrictions += inner->restricted;
     enum status status = run(context, prepared, inner, error);
+    context->restrictions -= inner->restricted;
     sql_inner_return(context, &caller);
+    if (inner->restricted) context->upcalls->settings.go_back(context, settings);
     return status;
 }
 

@@ -3,11 +3,16 @@
  *
  * What ALTER TABLE does to rows, and what a foreign key asks of the other table, is said most
  * plainly in SQL; and it gets a plan that knows the indexes. What such a statement reads must still
- * be true at the commit, whatever the isolation level. */
+ * be true at the commit, whatever the isolation level.
+ *
+ * Stored code and other sessions can give a name to another object at any time. So such a statement
+ * is bound to descriptors that its caller has just fetched by ID, and from which it has taken the
+ * columns. */
 #ifndef CAIRN_SQL_INNER_H
 #define CAIRN_SQL_INNER_H
 
 #include "sql_context.h"
+#include "sql_tree.h"
 
 struct bound_statement;
 
@@ -15,13 +20,17 @@ struct sql_inner {
     /* One of these three. A bound statement is not planned yet, and its caller pins its tables. */
     struct bound_statement *bound;
     const struct ast_statement *statement;
-    const char *text;
-    const struct sql_datum *values; /* of $1... */
+    const char *text;                                /* only for released exercise files */
+    const struct sql_table *tables[TREE_TABLES_MAX]; /* see tree_table; the caller pins them */
+    const struct sql_datum *values;                  /* of $1... */
     uint32_t value_count;
     struct arena *arena;
     bool sees_write_only;   /* columns (sql_catalog.h) */
     bool checks_privileges; /* it contains SQL of the client's */
     uint32_t role; /* its current_user, whose privileges functions have; 0: the session's */
+    /* It maintains a table of `role`, whose code must not mislead the session later: it can create
+     * no temporary object, and the settings that it changes are restored. */
+    bool restricted;
     /* The caller can validate its WHERE clause as a predicate (txn_predicate.h). This stays true,
      * and the reads are not validated, if the plan reads more rows than match. */
     bool by_predicate;

@@ -16,9 +16,8 @@ struct sql_prepared {
     const struct ast_statement *statement; /* NULL: the text holds none */
     const uint32_t *type_oids;             /* as declared, or first inferred */
     uint32_t type_count;
-    uint64_t query_id;    /* sql_normalize_hash; 0 before the first execution */
-    bool simple;          /* of a simple query: it can have no parameters */
-    bool sees_write_only; /* as of sql_build */
+    uint64_t query_id; /* sql_normalize_hash; 0 before the first execution */
+    bool simple;       /* of a simple query: it can have no parameters */
 
     /* For pg_prepared_statements and pg_cursors. */
     struct slice source; /* as the client sent it */
@@ -34,7 +33,7 @@ struct sql_prepared {
     struct sql_catalog_pins pins;
     bool
         bound_for_all; /* also for other transactions: not to a catalog that this one has changed */
-    unsigned path_version;
+    uint64_t settings_hash;            /* of those settings on which the binding depends */
     struct sql_expansions *expansions; /* as of sql_build */
     struct sql_variables *variables;   /* likewise */
     struct sql_build build;

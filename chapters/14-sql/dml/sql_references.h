@@ -62,7 +62,7 @@ void sql_references_reset_mode(struct sql_context *context, uint64_t child_id, c
 bool sql_references_wait(const struct sql_context *context, uint64_t table_id);
 /* Do they link the same columns to the same parent? */
 bool sql_references_same_key(const struct sql_foreign_key *a, const struct sql_foreign_key *b);
-/* The column with this ID, which a foreign key names. */
+/* The column with this ID, which a foreign key names; NULL if the table lacks it. */
 const struct sql_table_column *sql_references_column(const struct sql_table *table, uint32_t id);
 /* 23503 if any row of `child` violates the key. */
 enum status sql_references_validate(struct sql_context *context, const struct sql_table *child,

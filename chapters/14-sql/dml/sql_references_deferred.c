@@ -64,14 +64,9 @@ static enum status check_pending(struct sql_context *context, const struct key_m
                                  struct sql_error *error) {
     for (struct sql_references *at = *deferred_behind(context, context->deferral.checked); at;
          at = at->next) {
-        struct sql_catalog_pins *outer = context->catalog.pins;
-        enum status status = STATUS_OK;
-        context->catalog.pins = &at->pins;
-        for (size_t i = 0; i < at->count && status == STATUS_OK; i++)
+        for (size_t i = 0; i < at->count; i++)
             if (applies_to(which, &at->items[i]) && is_pending(context, at, &at->items[i]))
-                status = references_settle_late(context, at->items[i], error);
-        context->catalog.pins = outer;
-        TRY(status);
+                TRY(references_settle_item(context, &at->items[i], error));
     }
     return STATUS_OK;
 }

@@ -1,9 +1,11 @@
-/* sql_references_internal.h - what sql_references.c and sql_references_deferred.c share. */
+/* sql_references_internal.h - what the files sql_references*.c share. */
 #ifndef CAIRN_SQL_REFERENCES_INTERNAL_H
 #define CAIRN_SQL_REFERENCES_INTERNAL_H
 
 #include "sql_references.h"
 #include "sql_row_store.h"
+
+enum { CHILD, PARENT }; /* places in sql_inner.tables */
 
 /* One foreign key, seen from one of its sides. */
 struct reference {
@@ -30,13 +32,19 @@ struct sql_references {
     struct reference *items;
     size_t count;
     struct sql_queued_work work;  /* in place of items; or zero-filled */
+    uint32_t role;                /* that queued the work, and runs it */
     const struct key_mode *modes; /* once it is deferred: those set until then, newest first */
 };
 
 void references_free_list(struct sql_references **list);
-/* Checks a deferred key. May suspend. 23503. */
-enum status references_settle_late(struct sql_context *context, struct reference item,
+/* Checks the noted keys, or runs the action (sql_references_settle.c). May suspend. 23503. */
+enum status references_settle_item(struct sql_context *context, const struct reference *item,
                                    struct sql_error *error) MUST_CHECK;
+
+static inline enum ast_reference_action references_action(const struct reference *item) {
+    if (!item->from_parent) return AST_NO_ACTION;
+    return item->updated ? item->key->on_update : item->key->on_delete;
+}
 
 bool references_is_deferred(const struct sql_context *context, const struct reference *item);
 /* Appends to the transaction's list, which takes ownership. */

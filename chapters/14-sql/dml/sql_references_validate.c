@@ -1,23 +1,18 @@
 /* sql_references_validate.c - checks a foreign key against all rows of a table. */
 #include "sql_inner.h"
-#include "sql_references.h"
+#include "sql_references_internal.h"
 #include "sql_tree.h"
 
 const struct sql_table_column *sql_references_column(const struct sql_table *table, uint32_t id) {
-    uint32_t place = 0;
-    while (table->columns[place].id != id)
-        place++;
-    return &table->columns[place];
+    for (uint32_t place = 0; place < table->column_count; place++)
+        if (table->columns[place].id == id) return &table->columns[place];
+    return NULL;
 }
 
 static struct ast_expr *column_of(struct arena *arena, const char *alias, const char *name) {
     struct ast_expr *column = tree_column(arena, name);
     column->table = alias;
     return column;
-}
-
-static struct ast_expr *all_of(struct arena *arena, struct ast_expr **conditions, size_t count) {
-    return count == 1 ? conditions[0] : tree_node(arena, AST_AND, conditions, count);
 }
 
 /* p.key = c.key */
@@ -38,7 +33,7 @@ static struct ast_select *orphan_query(struct arena *arena, const struct sql_tab
                                        const struct sql_table *parent,
                                        const struct sql_foreign_key *key) {
     size_t count = key->column_count;
-    struct ast_select *orphans = tree_select(arena, child, "c");
+    struct ast_select *orphans = tree_select(arena, CHILD, "c");
     struct ast_expr **conditions = ARENA_ARRAY(arena, struct ast_expr *, count + 1);
     struct ast_expr **equalities = ARENA_ARRAY(arena, struct ast_expr *, count);
     orphans->targets = ARENA_ARRAY(arena, struct ast_target, count);
@@ -52,10 +47,10 @@ static struct ast_select *orphan_query(struct arena *arena, const struct sql_tab
             equality(arena, column, sql_references_column(parent, key->parent_column_ids[i]));
     }
     struct ast_expr *exists = tree_node(arena, AST_EXISTS, NULL, 0);
-    exists->query = tree_select(arena, parent, "p");
-    exists->query->where = all_of(arena, equalities, count);
+    exists->query = tree_select(arena, PARENT, "p");
+    exists->query->where = tree_and(arena, equalities, count);
     conditions[count] = tree_node(arena, AST_NOT, &exists, 1);
-    orphans->where = all_of(arena, conditions, count + 1);
+    orphans->where = tree_and(arena, conditions, count + 1);
     orphans->limit = tree_node(arena, AST_INTEGER, NULL, 0);
     orphans->limit->integer = 1;
     return orphans;
@@ -69,7 +64,8 @@ enum status sql_references_validate(struct sql_context *context, const struct sq
     arena_init_from(&arena, memory);
     struct ast_statement query = {.kind = AST_SELECT,
                                   .select = orphan_query(&arena, child, parent, key)};
-    struct sql_inner inner = {.arena = &arena, .statement = &query, .sees_write_only = true};
+    struct sql_inner inner = {
+        .arena = &arena, .statement = &query, .tables = {child, parent}, .sees_write_only = true};
     enum status status = sql_inner_run(context, &inner, error);
     if (status == STATUS_OK && inner.first != NULL)
         status =

@@ -154,11 +154,32 @@ static enum status generate(struct sql_row_rules *rules, uint32_t column,
     return sql_expr_eval(rules->generated[column], &context, &rules->rows, out, error);
 }
 
+/* A value carries its label, which may have been renamed while a variable held the value. */
+static enum status renew_labels(struct sql_row_rules *rules, uint32_t column, struct arena *arena,
+                                struct sql_error *error) {
+    const struct sql_enum *type = sql_table_enum_of(rules->table, column);
+    struct sql_column *values = &rules->rows.columns[column], renewed;
+    if (!type || rules->generated[column]) return STATUS_OK;
+    sql_column_init(&renewed, arena, rules->table->columns[column].type.type,
+                    rules->rows.row_count);
+    for (uint32_t i = 0; i < sql_batch_rows(&rules->rows); i++) {
+        uint32_t row = sql_selected(rules->rows.selection, i);
+        struct sql_datum value = sql_column_get(values, row);
+        value.type = renewed.type;
+        TRY(sql_enum_renew(arena, type, &value, error));
+        sql_column_set(&renewed, row, &value);
+    }
+    *values = renewed;
+    return STATUS_OK;
+}
+
 enum status sql_row_rules_check(struct sql_row_rules *rules, struct sql_eval_context *context,
                                 struct sql_error *error) {
     const struct sql_table *table = rules->table;
     const struct sql_column **truths =
         ARENA_ARRAY(context->arena, const struct sql_column *, table->check_count);
+    for (uint32_t c = 0; table->enum_count > 0 && c < table->column_count; c++)
+        TRY(renew_labels(rules, c, context->arena, error));
     for (uint32_t c = 0; c < table->column_count; c++) {
         const struct sql_column *value;
         if (rules->generated[c] == NULL) continue;

@@ -22,8 +22,8 @@ void sql_row_rules_init(struct sql_row_rules *rules, struct arena *arena,
  * batch's places[c]; NULL: the visible ones are there in order. */
 void sql_row_rules_take(struct sql_row_rules *rules, const struct sql_batch *rows,
                         const uint32_t *places);
-/* Puts generated columns into rules->rows and looks at every row: 23502, 23514, with the row as
- * detail. Results live in context->arena. */
+/* Puts current enum labels and generated columns into rules->rows, and looks at every row: 23502,
+ * 23514, with the row as detail. Results live in context->arena. */
 enum status sql_row_rules_check(struct sql_row_rules *rules, struct sql_eval_context *context,
                                 struct sql_error *error) MUST_CHECK;
 

@@ -20,25 +20,33 @@ struct ast_expr *tree_column(struct arena *arena, const char *name) {
     return node;
 }
 
-struct ast_expr *tree_string(struct arena *arena, const char *text) {
-    struct ast_expr *node = tree_node(arena, AST_STRING, NULL, 0);
-    node->text = slice_of_string(text);
-    return node;
-}
-
 struct ast_expr *tree_cast(struct arena *arena, struct ast_expr *value, struct ast_type type) {
     struct ast_expr *node = tree_node(arena, AST_CAST, &value, 1);
     node->type = arena_dup(arena, &type, sizeof(type));
     return node;
 }
 
-struct ast_select *tree_select(struct arena *arena, const struct sql_table *table,
-                               const char *alias) {
+struct ast_expr *tree_and(struct arena *arena, struct ast_expr *const *conditions, size_t count) {
+    return count == 1 ? conditions[0] : tree_node(arena, AST_AND, conditions, count);
+}
+
+/* These are recognized by their addresses, so no text of a client can spell them. */
+static const char table_names[TREE_TABLES_MAX][3] = {"$0", "$1"};
+
+struct ast_relation tree_table(unsigned number) {
+    return (struct ast_relation){.name = table_names[number]};
+}
+
+int tree_table_number(const char *name) {
+    for (int i = 0; i < TREE_TABLES_MAX; i++)
+        if (name == table_names[i]) return i;
+    return -1;
+}
+
+struct ast_select *tree_select(struct arena *arena, unsigned table, const char *alias) {
     struct ast_select *select = ARENA_NEW(arena, struct ast_select);
-    struct ast_from from = {.kind = AST_FROM_TABLE,
-                            .depth = 1,
-                            .alias = alias,
-                            .relation = {.schema = table->schema, .name = table->name}};
+    struct ast_from from = {
+        .kind = AST_FROM_TABLE, .depth = 1, .alias = alias, .relation = tree_table(table)};
     select->from = ARENA_ARRAY(arena, struct ast_from *, 1);
     select->from[0] = arena_dup(arena, &from, sizeof(from));
     select->from_count = 1;

@@ -8,14 +8,20 @@
 #include "arena.h"
 #include "sql_catalog.h"
 
+enum { TREE_TABLES_MAX = 2 };
+
 /* A node with `count` arguments. The array is copied. */
 struct ast_expr *tree_node(struct arena *arena, enum ast_expr_kind kind,
                            struct ast_expr *const *args, size_t count);
 struct ast_expr *tree_column(struct arena *arena, const char *name);
-struct ast_expr *tree_string(struct arena *arena, const char *text);
 struct ast_expr *tree_cast(struct arena *arena, struct ast_expr *value, struct ast_type type);
-/* SELECT FROM table AS alias. The alias may be NULL. */
-struct ast_select *tree_select(struct arena *arena, const struct sql_table *table,
-                               const char *alias);
+/* The conjunction of at least one condition. */
+struct ast_expr *tree_and(struct arena *arena, struct ast_expr *const *conditions, size_t count);
+/* Stands for sql_inner.tables[number]. It is never looked up in the catalog. */
+struct ast_relation tree_table(unsigned number);
+/* The reverse; -1 for any other name. */
+int tree_table_number(const char *name);
+/* SELECT FROM that table AS alias. The alias may be NULL. */
+struct ast_select *tree_select(struct arena *arena, unsigned table, const char *alias);
 
 #endif

@@ -63,7 +63,7 @@ static void list_statements(struct system_rows *rows) {
                                                          &list, rows->error);
     for (size_t i = 0; i < list.n_statements && rows->status == STATUS_OK; i++) {
         const Cairn__StatementStats *row = list.statements[i];
-        bool visible = sql_access_may_observe(context, row->role);
+        bool visible = row->role == context->identity.role || sql_access_may_observe_all(context);
         if (row->calls == 0) continue; /* the rest of a portal whose entry was dropped */
         ROW(rows, number(row->role), number(sql_database_oid(row->database_id)),
             number_or_null(visible ? (int64_t)row->query_id : 0),

@@ -4,8 +4,10 @@
 #include <stdlib.h>
 
 #include "co.h"
+#include "sql_array.h"
 #include "sql_row_entries.h"
 #include "sql_shards.h"
+#include "sql_walk.h"
 
 enum { ROW_RESERVE_BYTES = 16 << 20 }; /* for the terms of the next row */
 
@@ -181,10 +183,49 @@ static enum status compare_page(struct comparison *check, struct txn_cursor *cur
     }
 }
 
+static enum status compare_labels(void *arg, const struct sql_batch *rows,
+                                  struct sql_error *error) {
+    struct comparison *check = arg;
+    for (uint32_t c = 0; c < rows->column_count; c++) {
+        const struct sql_enum *type = sql_table_enum_of(check->table, c);
+        for (uint32_t r = 0; type && r < rows->row_count; r++) {
+            struct sql_datum value = sql_column_get(&rows->columns[c], r);
+            struct sql_array members = {0};
+            if (!value.is_null)
+                TRY(sql_array_members(check->arena, &value, type->type, &members, error));
+            for (uint32_t i = 0; i < members.count; i++) {
+                struct sql_datum stored = members.elements[i], current = stored;
+                if (!stored.is_null &&
+                    (sql_enum_renew(check->arena, type, &current, NULL) != STATUS_OK ||
+                     !slice_equal(current.text, stored.text)))
+                    count_mismatch(check, sql_enum_label(stored.text));
+            }
+        }
+    }
+    return sql_arena_check(check->arena, error) == STATUS_OK ? STATUS_OK : STATUS_TOO_LARGE;
+}
+
+static enum status check_labels(struct comparison *check, struct sql_error *error) {
+    struct sql_check_page *page = check->page;
+    struct sql_walk walk = {.table = check->table};
+    uint64_t storage_id;
+    uint32_t index_id;
+    if (row_key_read_prefix(page->start, &storage_id, &index_id) &&
+        storage_id == sql_table_storage(check->table))
+        buf_append_slice(&walk.next, page->start);
+    enum status status = sql_walk_rows(&walk, check->txn, TXN_LOOSE, page->limit,
+                                       check->arena->budget, compare_labels, check, error);
+    page->scanned = walk.rows;
+    if (!walk.done) page->next = arena_dup_slice(check->arena, buf_slice(&walk.next));
+    sql_walk_deinit(&walk);
+    return status;
+}
+
 enum status sql_check_page(struct txn *txn, const struct sql_table *table,
                            struct sql_check_page *page, struct arena *arena,
                            struct sql_error *error) {
     struct comparison check = {.txn = txn, .table = table, .page = page, .arena = arena};
+    if (page->index_id == SQL_PRIMARY_INDEX_ID) return check_labels(&check, error);
     for (uint32_t i = 1; i < table->index_count; i++)
         if (table->indexes[i].id == page->index_id && table->indexes[i].state == SQL_PUBLIC)
             check.index = i;

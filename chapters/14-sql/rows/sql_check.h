@@ -8,6 +8,9 @@
  * So rows are hashed into buckets, and both passes add up the checksums of each bucket's entries.
  * Only buckets whose sums differ, through damage or a concurrent write, need the lookups.
  *
+ * The primary index is the rows themselves. Its one pass counts the enum values whose labels their
+ * type lacks, and reports the first such label in place of a key.
+ *
  * Runs on a coroutine and may suspend it. */
 #ifndef CAIRN_SQL_CHECK_H
 #define CAIRN_SQL_CHECK_H

@@ -246,6 +246,7 @@ enum status sql_sequence_alter(struct sql_context *context, uint64_t id,
 enum status sql_sequence_read_latest(struct sql_context *context, uint64_t id,
                                      struct sql_sequence *out, struct sql_error *error) {
     struct txn *own = sql_transaction(context);
+    context->sequences.read_in = context->sequences.statement;
     if (!txn_is_historical(own) && own_definition(context, id) == NULL) {
         struct txn *txn = txn_begin(context->server->options.txns, &context->request);
         enum status status = sql_sequence_read(txn, id, 0, out, error);
@@ -290,6 +291,9 @@ static enum status find_sequence(struct sql_context *context, uint32_t oid, uint
         status = sql_error_set(error, SQLSTATE_WRONG_OBJECT_TYPE, "\"%s\" is not a sequence",
                                table->name);
     } else if (status == STATUS_OK) {
+        status = sql_access_check_session(context, table, error);
+    }
+    if (status == STATUS_OK) {
         snprintf((*out)->name, sizeof(*out)->name, "%s", table->name);
     }
     context->catalog.pins = outer;
@@ -555,7 +559,10 @@ static enum status set(void *arg, uint32_t oid, int64_t value, bool is_called,
     TRY(check_write(context, mine->id, "setval()", error));
     struct setting setting = {value, is_called};
     note_change(context, mine);
-    context->cannot_repeat |= mine->before.drawn; /* that nextval would see this value */
+    TRY(sql_statement_check(context, error)); /* a cached name may mean another sequence by now */
+    /* A retry would compute its value from the one that is stored here. */
+    context->cannot_repeat |=
+        mine->before.drawn || context->sequences.read_in == context->sequences.statement;
     TRY(change_now(context, mine, put, &setting, error));
     mine->kept = 0;
     mine->known |= is_called;

@@ -11,6 +11,7 @@
 #include "codec.h"
 #include "mem.h"
 #include "sql_access.h"
+#include "sql_catalog_expiry.h"
 #include "sql_catalog_store.h"
 #include "sql_client_text.h"
 #include "sql_database.h"
@@ -36,7 +37,6 @@ static enum status declare_parameters(const struct sql_session *session,
                                 .objects = &session->context.objects,
                                 .expansions = prepared->expansions,
                                 .variables = prepared->variables,
-                                .sees_write_only = prepared->sees_write_only,
                                 .param_count = count,
                                 .params_fixed = prepared->simple};
     build->param_types = ARENA_ARRAY(&prepared->arena, enum sql_type, (size_t)count + 1);
@@ -249,12 +249,16 @@ enum status sql_prepared_bind(struct sql_session *session, struct sql_prepared *
     if (prepared->statement == NULL) return STATUS_OK;
     TRY(sql_session_resolve(session, prepared->statement, error));
     sql_transaction(context);
-    if (prepared->bound_for_all && prepared->path_version == context->path.version &&
+    /* Some indexes serve only the default styles. */
+    uint64_t settings_hash = context->path.hash + sql_has_default_styles(&context->clock);
+    if (prepared->pins.missed == SQL_SCOPE_CLUSTER)
+        TRY(sql_catalog_poll(context->server, &context->request, SQL_GLOBALS_MAX_AGE_NS, error));
+    if (prepared->bound_for_all && prepared->settings_hash == settings_hash &&
         sql_catalog_view_reuse(&context->catalog, &prepared->pins))
         return STATUS_OK;
     leave_to_portals(session, prepared);
     unbind(prepared);
-    prepared->path_version = context->path.version;
+    prepared->settings_hash = settings_hash;
     TRY(bind_or_catch_up(session, prepared, error));
     if (prepared->told == NULL || prepared->describes_anew) {
         remember(prepared);

@@ -210,10 +210,7 @@ static void changed(struct sql_session *session, int i) {
             *quantities[q].field = sql_setting_quantity(value);
     if (sql_settings_is_role(name)) role_changed(session);
     if (strcmp(name, "DateStyle") == 0 || strcmp(name, "IntervalStyle") == 0) {
-        bool was_default = sql_has_default_styles(&context->clock);
         sql_setting_apply_style(value, &context->clock);
-        /* Plans are made again, because some indexes serve only the default styles. */
-        context->path.version += was_default != sql_has_default_styles(&context->clock);
     }
     if (strcmp(name, "session_replication_role") == 0)
         context->is_replica = strcmp(value, "replica") == 0;

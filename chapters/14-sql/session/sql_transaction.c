@@ -37,6 +37,8 @@ struct txn *sql_transaction_begin(struct sql_session *session) {
         txn_enable_lock_modes(context->txn);
     sql_modes_apply(session);
     context->statements_done = 0;
+    const struct sql_globals *globals = context->server->globals.snapshot;
+    context->identity.version_at_begin = globals ? globals->version : 0;
     sql_catalog_view_begin(&context->catalog, context->txn);
     return context->txn;
 }

@@ -185,7 +185,8 @@ static enum status take_plan(struct pl_frame *frame, const struct pl_query *quer
     free_plan(plan);
     *out = plan = MEM_NEW(struct pl_plan);
     plan->variables =
-        (struct sql_variables){frame->function->program.conflict, bind_variable, list_fields};
+        (struct sql_variables){frame->function->program.conflict, bind_variable, list_fields,
+                               frame->function->program.routine->bound_body};
     plan->query = query;
     plan->epoch = frame->context ? frame->context->epoch : 0;
     plan->frame = frame;
@@ -206,7 +207,7 @@ static void put_back(struct pl_plan *plan) {
 enum status pl_bind(struct pl_frame *frame, const struct pl_query *query, struct sql_build *build,
                     struct bound_statement **out) {
     struct sql_catalog catalog = {.context = frame->context, .find_table = sql_system_find_table};
-    struct pl_plan plan = {{frame->function->program.conflict, bind_variable, list_fields},
+    struct pl_plan plan = {{frame->function->program.conflict, bind_variable, list_fields, false},
                            .query = query,
                            .frame = frame};
     arena_init_from(&plan.arena, frame->scratch.budget);

@@ -5,6 +5,7 @@
 #include "mem.h"
 #include "routine_call.h"
 #include "sql_acl.h"
+#include "sql_path.h"
 #include "sql_plugin_api.h"
 #include "trigger.h"
 
@@ -193,14 +194,15 @@ static const char *specific_name(struct sql_system *system, const struct sql_tab
 }
 
 /* information_schema shows a function to the roles that own it or may call it, and its source text
- * only to the former. */
+ * only to the former. Likewise for a table's triggers, for which SELECT is not enough. */
 static bool is_shown(struct system_rows *rows, const struct sql_table *descriptor, bool *owned) {
     struct sql_context *context = rows->system->context;
     if (rows->status == STATUS_OK) rows->status = system_read_globals(context, rows->error);
     if (rows->status != STATUS_OK) return false;
     const struct sql_role_set *roles = sql_roles_current(context);
     *owned = sql_roles_include(roles, sql_acl_owner(&descriptor->acl));
-    return *owned || sql_acl_held(&descriptor->acl, sql_acl_target(descriptor), roles) != 0;
+    uint32_t held = sql_acl_held(&descriptor->acl, sql_acl_target(descriptor), roles);
+    return *owned || (held & ~(uint32_t)SQL_PRIVILEGE_SELECT) != 0;
 }
 
 static void add_standard_function(struct system_rows *rows, const struct sql_table *descriptor) {
@@ -256,6 +258,10 @@ static void add_standard_trigger(struct system_rows *rows, const struct sql_tabl
                                  uint32_t place) {
     const TriggerDescriptor *trigger = table->triggers[place];
     const char *database = rows->system->context->database;
+    bool owned;
+    if (!is_shown(rows, table, &owned) ||
+        sql_path_is_of_other_session(rows->system->context, table->schema))
+        return;
     for (size_t e = 0; e < ARRAY_LEN(events); e++) {
         int64_t order = 1;
         if (!(trigger->events & events[e].event)) continue;
@@ -264,7 +270,7 @@ static void add_standard_trigger(struct system_rows *rows, const struct sql_tabl
                      (table->triggers[i]->events & events[e].event);
         ROW(rows, text(database), text(table->schema), text(trigger->name), text(events[e].name),
             text(database), text(table->schema), text(table->name), number(order),
-            text(condition_of(rows->system, table, trigger)),
+            text(owned ? condition_of(rows->system, table, trigger) : NULL),
             text(call_of(rows->system, table, trigger)), text("ROW"),
             text(trigger->before ? "BEFORE" : "AFTER"));
     }

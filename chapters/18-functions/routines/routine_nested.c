@@ -126,6 +126,7 @@ enum status routine_nested_begin(struct routine_nested *nested, struct sql_conte
     if (is_volatile) txn_move_statement(context->txn, 0);
     sql_statement_go_on(context);
     TRY(check_kind(nested, error));
+    TRY(sql_access_find_user_schema(context, error));
     TRY(sql_prepared_bind(sql_session_of(context), prepared, error));
     if (is_volatile && prepared->bound) TRY(check_not_loading(context, prepared->bound, error));
     return authorize(nested, error);

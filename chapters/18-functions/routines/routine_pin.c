@@ -6,6 +6,7 @@
 #include "routine_call.h"
 #include "routine_statements.h"
 #include "sql_datetime.h"
+#include "sql_parser.h"
 
 static bool tracks_uses(const struct ddl *ddl) {
     return feature_enabled(ddl->context->server->options.features, FEATURE_LEVEL_4);
@@ -38,6 +39,9 @@ enum status routine_pin_default(struct ddl *ddl, RoutineDescriptor *routine, Rou
                                       .type = SQL_TYPED(sql_routine_type(arg->type_oid)),
                                       .default_text = arg->default_text};
     struct sql_expr *ignored;
+    struct ast_expr *written;
+    TRY(sql_parse_expression(ddl->arena, slice_of_string(arg->default_text), &written, ddl->error));
+    TRY(sql_access_check_names(ddl->context, written, ddl->error));
     enum status status = sql_bind_default(build, &column, &ignored, ddl->error);
     if (status == STATUS_OK)
         return write_out(ddl, arg->default_text, build, &arg->default_text, &routine->uses,

@@ -320,14 +320,43 @@ static enum status drop_trigger(struct ddl *ddl) {
     return save_table(ddl, &table);
 }
 
+/* Ends the exemption of the keys that were added after the last DISABLE TRIGGER ALL on the table
+ * `id`. Returns whether `child` had any. */
+static bool disable_later_keys(struct ddl *ddl, struct sql_table *child, uint64_t id) {
+    struct sql_foreign_key *keys =
+        arena_dup(ddl->arena, child->foreign_keys, child->foreign_key_count * sizeof(*keys));
+    bool changed = false;
+    child->foreign_keys = keys;
+    for (struct sql_foreign_key *key = keys; key < keys + child->foreign_key_count; key++) {
+        changed |= key->parent_id == id && key->enabled_on_parent;
+        key->enabled_on_child &= child->id != id;
+        key->enabled_on_parent &= key->parent_id != id;
+    }
+    return changed;
+}
+
+static enum status disable_all_keys(struct ddl *ddl, struct sql_table *table) {
+    (void)disable_later_keys(ddl, table, table->id);
+    for (uint32_t i = 0; i < table->referrer_count; i++) {
+        struct sql_table child = {0};
+        if (table->referrers[i] == table->id) continue;
+        TRY(sql_catalog_read_uncached(ddl->catalog->txn, table->referrers[i], ddl->arena, &child,
+                                      ddl->error));
+        if (disable_later_keys(ddl, &child, table->id))
+            TRY(sql_catalog_change_table(ddl->catalog, &child, ddl->error));
+    }
+    return STATUS_OK;
+}
+
 /* PostgreSQL enforces foreign keys with triggers, so ALL includes them. */
 static enum status switch_references(struct ddl *ddl, bool disable, struct sql_table *table) {
     disable &= table->foreign_key_count + table->referrer_count > 0;
-    if (disable == table->references_disabled) return STATUS_OK;
+    if (!disable && !table->references_disabled) return STATUS_OK;
     if (!sql_role_has(ddl->context, SQL_SUPERUSER))
         return sql_error_set(ddl->error, SQLSTATE_INSUFFICIENT_PRIVILEGE,
                              "must be superuser to disable or enable foreign keys");
     table->references_disabled = disable;
+    if (disable) TRY(disable_all_keys(ddl, table));
     return sql_build_require_level(ddl_build(ddl), FEATURE_LEVEL_4, "disabling foreign keys", 0,
                                    ddl->error);
 }
@@ -351,7 +380,7 @@ static enum status switch_triggers(struct ddl *ddl) {
     bool was_disabled = table.references_disabled;
     for (size_t i = 0; i < tree->switch_count; i++)
         TRY(apply_switch(ddl, &tree->switches[i], &table));
-    bool changed = table.trigger_count > 0 || table.references_disabled != was_disabled;
+    bool changed = table.trigger_count > 0 || table.references_disabled || was_disabled;
     return changed ? save_table(ddl, &table) : STATUS_OK;
 }
 

@@ -23,6 +23,9 @@ static const char *const advice[CHECK_FINDING_KINDS] = {
     [CHECK_INDEX_DIFFERS] =
         ("An index differs from its table: repair any replicas first and check again. If it still\n"
          "differs, rebuild the index with REINDEX."),
+    [CHECK_UNKNOWN_LABEL] =
+        ("A value has a label that was renamed: UPDATE the table and set its enum columns to\n"
+         "themselves, which stores the current labels."),
     [CHECK_UNCHECKED] = "The check is incomplete: see cairn status, then run it again."};
 
 struct check_run {

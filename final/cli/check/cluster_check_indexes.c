@@ -59,8 +59,10 @@ static enum status check_next_page(struct index_walk *walk, struct pass *pass, s
     }
     TRY(status);
     const Cairn__IndexCheckReply *reply = call.reply;
+    bool of_labels = pass->request.index_id == SQL_PRIMARY_INDEX_ID;
     if (pass->mismatches == 0 && reply->mismatches > 0)
-        pass->first_mismatch = check_key_text(rpc_slice(reply->first_mismatch), &walk->arena);
+        pass->first_mismatch = (of_labels ? check_printable : check_key_text)(
+            rpc_slice(reply->first_mismatch), &walk->arena);
     pass->mismatches += reply->mismatches;
     if (reply->n_sums == SQL_CHECK_BUCKETS) {
         pass->buckets->count = SQL_CHECK_BUCKETS;
@@ -78,8 +80,10 @@ static enum status check_next_page(struct index_walk *walk, struct pass *pass, s
 }
 
 static const char *describe(const Cairn__CheckedIndex *index, struct arena *arena) {
-    const char *text =
-        arena_printf(arena, "index \"%s\" of table \"%s\"", index->index_name, index->table_name);
+    const char *text = index->index_id == SQL_PRIMARY_INDEX_ID
+                           ? arena_printf(arena, "table \"%s\"", index->table_name)
+                           : arena_printf(arena, "index \"%s\" of table \"%s\"", index->index_name,
+                                          index->table_name);
     return check_printable(slice_of_string(text), arena);
 }
 
@@ -99,7 +103,12 @@ static enum status run_pass(struct index_walk *walk, const Cairn__CheckedIndex *
         arena_deinit(&arena);
     } while (status == STATUS_OK && pass.next.len > 0);
     buf_deinit(&pass.next);
-    if (pass.mismatches > 0)
+    if (pass.mismatches > 0 && index->index_id == SQL_PRIMARY_INDEX_ID)
+        check_report(walk->check, CHECK_UNKNOWN_LABEL,
+                     "%s: values with a label that their enum type lacks: %" PRIu64
+                     ", the first \"%s\"",
+                     describe(index, &walk->arena), pass.mismatches, pass.first_mismatch);
+    else if (pass.mismatches > 0)
         check_report(walk->check, CHECK_INDEX_DIFFERS, "%s: %s: %" PRIu64 ", the first at %s",
                      describe(index, &walk->arena),
                      scans_index ? "entries without a matching row"
@@ -111,6 +120,7 @@ static enum status run_pass(struct index_walk *walk, const Cairn__CheckedIndex *
 static enum status run_passes(struct index_walk *walk, const Cairn__CheckedIndex *index,
                               struct buckets *buckets, struct error *error) {
     TRY(run_pass(walk, index, false, buckets, error));
+    if (index->index_id == SQL_PRIMARY_INDEX_ID) return STATUS_OK;
     memset(buckets->skipped, true, buckets->count);
     TRY(run_pass(walk, index, true, buckets, error));
     bool all_agree = true;
@@ -127,7 +137,7 @@ static void check_index(struct index_walk *walk, const Cairn__CheckedIndex *inde
     enum status status = run_passes(walk, index, buckets, &error);
     mem_free(buckets);
     if (status == STATUS_OK)
-        walk->check->totals.indexes++;
+        walk->check->totals.indexes += index->index_id != SQL_PRIMARY_INDEX_ID;
     else if (status != STATUS_NOT_FOUND) /* else it was dropped meanwhile */
         check_report(walk->check, CHECK_UNCHECKED, "%s: not checked: %s",
                      describe(index, &walk->arena),

@@ -122,11 +122,12 @@ static void put_range(struct target *target, size_t i) {
 
 /* ---- table IDs ------------------------------------------------------------------------------ */
 
-static enum status find_highest_table(struct engine *engine, uint64_t *out, struct error *error) {
+static enum status find_highest_table(struct engine *engine, uint64_t below, uint64_t *out,
+                                      struct error *error) {
     uint8_t limit[sizeof(*out)];
     struct buf upper = BUF_INIT, key = BUF_INIT;
     hlc_timestamp timestamp;
-    store_u64be(limit, UINT32_MAX);
+    store_u64be(limit, below);
     mvcc_encode_prefix(&upper, slice_of(limit, sizeof(limit)));
     struct engine_iterator *it =
         engine_iterator_new(engine, &(struct engine_iterator_options){.upper = buf_slice(&upper)});
@@ -141,22 +142,29 @@ static enum status find_highest_table(struct engine *engine, uint64_t *out, stru
 }
 
 /* Rows may survive without their CREATE TABLE. A new table must not get their ID and show them. */
-static enum status reserve_table_ids(struct target *target, struct error *error) {
+static enum status raise_counter(struct target *target, struct slice key, uint64_t initial,
+                                 uint64_t below, struct error *error) {
     struct mvcc_points points;
     struct mvcc_version last = {0};
     uint64_t highest;
     uint8_t value[sizeof(highest)];
-    TRY(find_highest_table(target->engine, &highest, error));
+    TRY(find_highest_table(target->engine, below, &highest, error));
     mvcc_points_init(&points, &(struct store_reader){.engine = target->engine});
-    enum status status = mvcc_points_read(&points, SQL_CATALOG_LAST_ID_KEY, HLC_MAX, &last, error);
+    enum status status = mvcc_points_read(&points, key, HLC_MAX, &last, error);
     struct reader reader = reader_of(last.value);
-    if (status == STATUS_OK && highest > (last.found ? get_u64le(&reader) : SQL_RESERVED_ID_MAX)) {
+    if (status == STATUS_OK && highest > (last.found ? get_u64le(&reader) : initial)) {
         store_u64le(value, highest);
-        mvcc_write_put(&target->batch, SQL_CATALOG_LAST_ID_KEY, target->bound,
-                       slice_of(value, sizeof(value)));
+        mvcc_write_put(&target->batch, key, target->bound, slice_of(value, sizeof(value)));
     }
     mvcc_points_deinit(&points);
     return status;
+}
+
+static enum status reserve_table_ids(struct target *target, struct error *error) {
+    TRY(raise_counter(target, SQL_CATALOG_LAST_ID_KEY, SQL_RESERVED_ID_MAX, SQL_STORAGE_ID_MIN,
+                      error));
+    return raise_counter(target, SQL_CATALOG_LAST_STORAGE_KEY, SQL_STORAGE_ID_MIN,
+                         SQL_STORAGE_ID_LIMIT, error);
 }
 
 /* ---- the directory -------------------------------------------------------------------------- */
