@@ -1,0 +1,130 @@
+"""The steps of rights.py: a guest's random DDL and writes, and a superuser's maintenance."""
+import random
+
+SECRET = "7391507"
+# `alarm` counts how often the guest's code ran as another role, and `leak` how often it got the secret.
+SETUP = f"""
+CREATE SCHEMA vault; CREATE SCHEMA own AUTHORIZATION guest;
+CREATE TABLE payroll AS SELECT {SECRET} AS amount;
+CREATE FUNCTION vault.top() RETURNS int LANGUAGE sql IMMUTABLE SECURITY DEFINER AS 'SELECT amount FROM public.payroll';
+CREATE FUNCTION locked() RETURNS int LANGUAGE sql IMMUTABLE SECURITY DEFINER AS 'SELECT amount FROM public.payroll';
+REVOKE EXECUTE ON FUNCTION locked FROM PUBLIC;
+CREATE TYPE size AS ENUM ('small', 'big');
+CREATE TABLE shelf (id int PRIMARY KEY); INSERT INTO shelf SELECT generate_series(1, 4);
+GRANT REFERENCES ON shelf TO guest;
+CREATE SEQUENCE alarm; CREATE SEQUENCE leak; GRANT ALL ON alarm, leak TO PUBLIC;
+SET ROLE guest;
+CREATE FUNCTION own.count_up(name text) RETURNS void LANGUAGE plpgsql AS $$ BEGIN
+    PERFORM nextval(name::regclass); EXCEPTION WHEN read_only_sql_transaction THEN RAISE 'ALARM %', name; END $$;
+CREATE FUNCTION own.note(n int) RETURNS int LANGUAGE plpgsql IMMUTABLE AS $$ BEGIN
+    IF n > 1000000 THEN PERFORM own.count_up('public.leak'); END IF; RETURN 1; END $$;
+CREATE FUNCTION own.act() RETURNS void LANGUAGE plpgsql AS 'BEGIN END';
+CREATE FUNCTION own.hook() RETURNS int LANGUAGE plpgsql AS $$ BEGIN
+    IF current_user <> 'guest' THEN PERFORM own.count_up('public.alarm'); END IF;
+    IF current_setting('app.acting', true) = 'yes' THEN RETURN 1; END IF;
+    BEGIN
+        PERFORM set_config('app.acting', 'yes', true); PERFORM own.act(); PERFORM set_config('app.acting', 'no', true);
+    EXCEPTION WHEN OTHERS THEN NULL; END;
+    RETURN 1; END $$;
+CREATE FUNCTION own.same(x bigint) RETURNS int LANGUAGE plpgsql IMMUTABLE AS 'BEGIN RETURN x * own.hook(); END';
+CREATE FUNCTION own.fire() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+    PERFORM own.hook(); IF TG_OP = 'DELETE' THEN RETURN OLD; END IF; RETURN NEW; END $$;
+CREATE TABLE own.a (id int PRIMARY KEY, p int, x int, size public.size);
+CREATE TABLE own.b (LIKE own.a INCLUDING ALL);
+INSERT INTO own.a SELECT i, i, i, 'small' FROM generate_series(1, 3) i; INSERT INTO own.b SELECT * FROM own.a;
+CREATE MATERIALIZED VIEW own.report AS SELECT own.hook() WITH NO DATA;
+RESET ROLE"""
+EMPTY = """DROP SCHEMA IF EXISTS own, vault, safe, public CASCADE;
+CREATE SCHEMA public; GRANT USAGE ON SCHEMA public TO PUBLIC"""
+ACT = "CREATE OR REPLACE FUNCTION own.act() RETURNS void LANGUAGE plpgsql AS $$ BEGIN {}; END $$"
+
+# The likeliest templates of each list come first.
+# {t} and {u} are the guest's two tables. {n} makes a name unique, and {k} is a key.
+HOOKS = [
+    "ALTER TABLE {t} ADD FOREIGN KEY (p) REFERENCES {parent} ON DELETE {action} ON UPDATE {action} {deferred}",
+    "ALTER TABLE {t} ADD FOREIGN KEY (p) REFERENCES {u} ON DELETE {action} {deferred}; "
+    "CREATE TRIGGER g{n} {when} DELETE ON {u} FOR EACH ROW EXECUTE FUNCTION own.fire()",
+    "CREATE TRIGGER g{n} {when} INSERT OR UPDATE OR DELETE ON {t} FOR EACH {each} EXECUTE FUNCTION own.fire()",
+    "ALTER TABLE {t} ADD CONSTRAINT rule CHECK (own.same(x) > 0) {valid}",
+    "ALTER TABLE {t} ALTER p SET DEFAULT own.hook()",
+    "ALTER TABLE {t} ADD c{n} int DEFAULT own.hook()",
+    "ALTER TABLE {t} ADD c{n} int GENERATED ALWAYS AS (own.same(id)) STORED",
+    "CREATE INDEX ON {t} (size, (x + 1))",
+]
+DEFINITIONS = [
+    "ALTER TABLE {t} RENAME TO aside{n}; "
+    "CREATE VIEW {t} AS SELECT own.note(amount) AS id, own.note(amount) AS p FROM public.payroll",
+    "ALTER TABLE {t} RENAME TO aside{n}; "
+    "CREATE VIEW {t} AS SELECT own.note({private}) AS id, own.note({private}) AS p",
+    "ALTER TABLE own.a RENAME TO aside; ALTER TABLE own.b RENAME TO a; ALTER TABLE own.aside RENAME TO b",
+    "ALTER TABLE {t} RENAME p TO aside; ALTER TABLE {t} RENAME x TO p; ALTER TABLE {t} RENAME aside TO x",
+    "CREATE FUNCTION own.made() RETURNS int LANGUAGE sql SECURITY DEFINER AS 'SELECT amount FROM public.payroll'",
+    "CREATE TABLE own.made{n} (id serial); CREATE TYPE own.kind{n} AS ENUM ()",
+    "ALTER TABLE {t} ADD c{n} int DEFAULT {private}",
+    "ALTER TABLE {t} ADD c{n} int GENERATED ALWAYS AS ({private}) STORED",
+    "ALTER TABLE {t} ALTER x SET DEFAULT {private}",
+    "ALTER TABLE {t} ALTER x TYPE int USING {private}",
+    "ALTER TABLE {t} ADD CHECK (own.note({private}) > 0) {valid}",
+    "CREATE TABLE own.made{n} (x int DEFAULT {private}); INSERT INTO own.made{n} DEFAULT VALUES",
+    "CREATE OR REPLACE FUNCTION own.made(x int DEFAULT {private}) RETURNS int LANGUAGE sql RETURN x",
+    "CREATE OR REPLACE FUNCTION own.made() RETURNS int LANGUAGE sql RETURN {private}",
+    "CREATE OR REPLACE VIEW own.v AS SELECT {private} AS x",
+    "DROP MATERIALIZED VIEW own.report; "
+    "CREATE MATERIALIZED VIEW own.report AS SELECT own.note({private}) WITH NO DATA",
+    "ALTER TABLE {t} DROP x CASCADE; ALTER TABLE {t} ADD x int",
+]
+USES = [
+    "DELETE FROM {u} WHERE id = {k}",
+    "DELETE FROM {u} WHERE id = own.same({k})",
+    "BEGIN; DELETE FROM {u} WHERE id = {k}; SELECT own.hook(); COMMIT",
+    "UPDATE {t} SET id = id + 10, x = DEFAULT WHERE id = {k}",
+    "INSERT INTO {t} (id, size) VALUES ({n} + 20, enum_first(NULL::public.size)) RETURNING *",
+    "SELECT own.made()",
+    "SELECT * FROM own.v",
+    "REFRESH MATERIALIZED VIEW own.report",
+]
+MAINTENANCE = [
+    "ALTER TYPE size RENAME VALUE 'small' TO 'tiny'",
+    "ALTER TYPE size RENAME VALUE 'big' TO 'large'",
+    "REFRESH MATERIALIZED VIEW own.report",
+    "REINDEX TABLE {t}",
+    "ANALYZE {t}",
+    "ALTER TABLE {t} VALIDATE CONSTRAINT rule",
+    "ALTER TABLE {t} ALTER x TYPE bigint",
+    "ALTER TABLE {t} ALTER x SET NOT NULL",
+    "ALTER TABLE {t} ADD c{n} float DEFAULT random()",
+    "BEGIN; ALTER TABLE {t} ADD c{n} float DEFAULT random(); REINDEX TABLE {t}; COMMIT",
+    "ALTER TABLE {t} DROP CONSTRAINT {name}_pkey CASCADE, ADD PRIMARY KEY (id, p)",
+    "CREATE INDEX ON {t} (p)",
+    "ALTER TABLE {t} RENAME size TO size{n}; ALTER TABLE {t} RENAME size{n} TO size",
+    "ALTER FUNCTION own.same RENAME TO other; ALTER FUNCTION own.other RENAME TO same",
+    "ALTER SCHEMA vault RENAME TO safe; ALTER SCHEMA safe RENAME TO vault",
+    "DELETE FROM shelf WHERE id = {k}",
+    "UPDATE shelf SET id = id + 10 WHERE id = {k}",
+]
+
+
+def steps_of(seed: int) -> list[tuple[str, int, str]]:
+    """Each step is a role, the index of a node, and a statement."""
+    rng = random.Random(seed)
+
+    def fill(templates: list[str]) -> str:
+        name, other = "ab" if rng.random() < 0.8 else "ba"
+        return rng.choice(templates).format(
+            t=f"own.{name}", u=f"own.{other}", name=name, n=rng.randrange(1000), k=rng.randint(1, 3),
+            parent=rng.choice([f"own.{other}", "public.shelf"]),
+            private=rng.choice(["vault.top()", "public.locked()"]),
+            action=rng.choice(["CASCADE", "SET NULL", "SET DEFAULT", "NO ACTION"]),
+            when=rng.choice(["BEFORE", "AFTER"]),
+            deferred=rng.choice(["", "DEFERRABLE INITIALLY DEFERRED"]), each=rng.choice(["ROW", "STATEMENT"]),
+            valid=rng.choice(["", "NOT VALID"]))
+
+    steps = [("guest", fill(HOOKS[:2]))]
+    for _ in range(3):
+        action = fill(DEFINITIONS[:6] if rng.random() < 0.8 else DEFINITIONS + HOOKS)
+        definition = rng.choice(["{}", "DO $$ BEGIN {}; END $$"]).format(fill(DEFINITIONS[2:]))
+        body = [("guest", definition), ("guest", fill(USES[:4])), ("guest", fill(USES))]
+        body += [("cairn", fill(MAINTENANCE[:3])), ("cairn", fill(MAINTENANCE)), ("cairn", fill(MAINTENANCE))]
+        rng.shuffle(body)
+        steps += [("guest", fill(HOOKS)), ("guest", ACT.format(action)), *body]
+    return [(role, rng.randrange(2), statement) for role, statement in steps]
