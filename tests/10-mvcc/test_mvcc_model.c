@@ -306,6 +306,8 @@ static enum status collect_and_rehearse(struct evaluation *evaluation, struct er
     TRY(mvcc_collect_evaluate(evaluation, error));
     note("a dry run of the same command, which must not access the latches");
     assert_ok(mvcc_collect_evaluate(&rehearsal, error), error);
+    note("the dry run has passed; now the deletions that the real run chose are applied and "
+         "checked");
     write_batch_deinit(&batch);
     buf_deinit(&reply);
     return STATUS_OK;

@@ -148,11 +148,19 @@ TEST("3.2", 2, a_range_that_has_asked_only_its_parent_needs_more_than_a_yes) {
         fail_msg("A range and its parent are prepared, and the other participants have not been "
                  "probed.\n"
                  "It sends DECIDE anyway.");
-    if (decisions_after_parent_says(OUTCOME(FORGOTTEN)) > 0)
-        fail_msg("A range learns that the outcome is forgotten, and sends DECIDE anyway.");
     if (decisions_after_parent_says(OUTCOME(COMMITTED)) == 0 ||
         decisions_after_parent_says(OUTCOME(ABANDONED)) == 0)
         fail_msg("A range's parent knows the outcome, and the range sends no DECIDE.");
+    stage_close();
+}
+
+TEST("3.2", 2, a_forgotten_outcome_is_not_decided_again) {
+    open_two_ranges(false);
+    spoil_network(MESSAGE_ARRIVES, 0);
+    if (decisions_after_parent_says(OUTCOME(FORGOTTEN)) > 0)
+        fail_msg("A PROBE is answered with FORGOTTEN, so the transaction may have committed or "
+                 "aborted.\n"
+                 "txn_round_resolve sends DECIDE anyway.");
     stage_close();
 }
 

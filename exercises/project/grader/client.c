@@ -112,6 +112,7 @@ const char *client_receive(struct client *client, const char *request) {
         outcome = grader_quote(reply);
     } else {
         outcome = client->stream ? "timeout" : "connection refused or closed";
+        client->was_refused = !client->stream && client->input.len == 0;
         if (client->input.len > 0) outcome = "a reply without a newline";
         client_reconnect(client, client->node);
     }
@@ -138,7 +139,12 @@ const char *client_retry(struct client *client, const char *request) {
         const char *reply = client_ask(client, request);
         if (!reply_is_unknown(reply)) return reply;
         if (since_ms < cluster_changed_ms()) since_ms = cluster_changed_ms();
-        if (cluster_now_ms() - since_ms > PROGRESS_TIMEOUT_MS)
+        bool is_overdue = cluster_now_ms() - since_ms > PROGRESS_TIMEOUT_MS;
+        if (is_overdue && !reply && client->was_refused && cluster_size() == 1)
+            grader_fail(client->topic,
+                        "Client %u tried for %d s, and the node refused or closed its connections.",
+                        client->id, PROGRESS_TIMEOUT_MS / 1000);
+        if (is_overdue)
             grader_fail(
                 client->topic,
                 "Client %u retried %s for %d s, and no node served it. The last attempt got %s.",

@@ -116,6 +116,7 @@ struct client {
     const char *topic; /* of its next requests */
     bool quiet;        /* a report shows its requests only if the run ends with them */
     bool is_binary;    /* it speaks the protocol of pg_client.h */
+    bool was_refused;  /* its last request without a reply found the connection closed */
     size_t awaited_bytes;
     struct stream *stream;
     struct buf input;
