@@ -173,11 +173,12 @@ def list_challenges(options: Options) -> int:
     if options.get("JSON") == "1":
         print(json.dumps([{**asdict(each), "best": bests.get(each.name)} for each in all_challenges()], indent=2))
         return 0
-    print(f"{'NAME':<16}{'stage':<7}{'chapter':<9}goal")
+    width = max(len(each.name) for each in all_challenges()) + 2
+    print(f"{'NAME':<{width}}{'stage':<7}{'chapter':<9}goal")
     for each in all_challenges():
         chapters = ", ".join(chapter[:2] for chapter in each.chapters)
         best = f" ({describe_targets(each, bests[each.name])})" if each.name in bests else ""
-        print(f"{each.name:<16}{each.stage:<7}{chapters:<9}{each.goal}{best}")
+        print(f"{each.name:<{width}}{each.stage:<7}{chapters:<9}{each.goal}{best}")
     print(f"\nRead {FOLDER}/NAME/README.md, and grade your program with: make challenge NAME=...")
     return 0
 

@@ -43,6 +43,7 @@ class Challenge:
     goal: str
     unit: str
     targets: list[float]  # falling, since lower is better
+    costs_per: str = "request"  # what a row of the score's table counts
     builds_on: list[str] = field(default_factory=list)  # whose solutions come before its own
     measured: dict[str, Any] = field(default_factory=dict)  # generated: the scores of "reference" and "solution"
 

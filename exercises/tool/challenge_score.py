@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import math
 import re
+import statistics
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -27,10 +28,10 @@ class Score:
                 self.phases.setdefault(label, []).append(cost)
 
     def summary(self) -> dict[str, Any] | None:
-        """The mean figure, and for each phase the cost of one request. None if nothing was measured."""
+        """The median figure, and for each phase the cost of one request. None if nothing was measured."""
         if not self.figures:
             return None
-        return {"figure": rounded(sum(self.figures) / len(self.figures)),
+        return {"figure": rounded(statistics.median(self.figures)),
                 "costs": {label: summarize(runs) for label, runs in self.phases.items()}}
 
 
@@ -87,5 +88,5 @@ def render(challenge: Challenge, summary: dict[str, Any], owner: str, counts: bo
     """`counts` is false if a test has failed."""
     return "\n".join(["", f"{challenge.title}: {challenge.unit} (lower is better)", "",
                       *ladder(challenge, summary["figure"], owner, counts), "",
-                      "Where the cost went (syncs, and messages and bytes between nodes, are per request)", "",
+                      f"Where the cost went (syncs, and messages and bytes between nodes, are per {challenge.costs_per})", "",
                       *cost_table(challenge, summary["costs"], owner), ""])

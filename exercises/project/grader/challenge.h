@@ -24,6 +24,12 @@ void challenge_register(struct challenge *challenge);
 const struct challenge *challenge_first(void);
 /* The figure of this run; lower is better. One scenario of a challenge calls it, once. */
 void challenge_score(double figure);
+/* For nine nodes. Calls `check` three times, each time with another node of every group switched
+ * off, and with a client of a node that is on. */
+void challenge_with_nodes_down(void (*check)(struct client *client));
+/* Calls `request` several times, and fails if it takes longer than the limit in most of them. */
+void challenge_require_prompt(struct client *client, void (*request)(struct client *client),
+                              unsigned limit_ms);
 
 /* costs.c */
 
@@ -38,7 +44,7 @@ void costs_charge(struct costs costs);
 /* Each sync of the node takes at least so long, also after a restart. 0 repairs the disk. */
 void cluster_slow_disk(unsigned node, unsigned ms);
 
-/* Replaces the operations that sync or shrink files. It must precede disks_watch. */
+/* Replaces the operations that change files. It must precede disks_watch. */
 void costs_watch(struct env_ops *ops);
 void costs_after_event(void);
 
@@ -49,6 +55,8 @@ void costs_after_event(void);
 struct cost {
     uint64_t requests, syncs, messages, bytes, disk_peak_bytes, elapsed_ns;
     uint64_t latency_mean_ns, latency_median_ns, latency_max_ns;
+    uint64_t written_bytes;                         /* to files */
+    uint64_t received_bytes[PROJECT_NODES_MAX + 1]; /* by node, from other nodes */
 };
 
 /* Begins a phase, which is one row of the score's table. Give each kind of request its own. */
@@ -58,6 +66,7 @@ void meter_request(uint64_t began_ns);
 struct cost meter_stop(void);
 
 void meter_note_sync(void);
+void meter_note_write(size_t bytes);
 /* Called before files shrink. */
 void meter_note_disk(void);
 void meter_note_messages(void);

@@ -38,6 +38,12 @@ static void lone_client(void) {
     load_require_prompt("write, 1 client", load, LONE_LIMIT_US);
 }
 
+static void few_clients(void) {
+    struct load load = busy_group();
+    load_require_near_plain(load, 1);
+    load_require_near_plain_in_outages(load);
+}
+
 /* One node syncs late, so that the others are ahead of it, and the third may have no part at
  * all. */
 static void cut_rounds(void) {
@@ -65,9 +71,17 @@ static void cut_rounds(void) {
     workers_stop();
 }
 
+static void open_rounds(void) {
+    busy_group();
+    overlap_on_shared_keys();
+    overlap_with_power_cuts();
+}
+
 static const struct scenario scenarios[] = {
     {"shared-rounds", 3, 3, shared_rounds, "64 clients write, and each reply comes within 500 ms"},
     {"lone-client", 3, 1, lone_client, "a client that writes alone waits 7 ms on average at most"},
+    {"few-clients", 3, 2, few_clients, "nobody waits much longer than before, also in an outage"},
+    {"open-rounds", 3, 4, open_rounds, "writes of one key count once, and show only when durable"},
     {"cut-rounds", 3, 8, cut_rounds, "after a power cut, any two nodes have all that was told"},
     {0}};
 

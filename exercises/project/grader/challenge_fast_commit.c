@@ -4,6 +4,7 @@
 #include "transaction.h"
 
 enum { KEYS = 4, ATTEMPTS_MAX = 1000, ROUNDS = 30, ANSWER_MAX_MS = 500 };
+enum { MEAN_MAX_MS = 200, READ_MEAN_MAX_MS = 200, BUSY_CLIENTS = 4 };
 
 /* Clients are close to their gateways, so that the figure is the cluster's own time. */
 static struct client *set_up(void) {
@@ -98,6 +99,8 @@ static void require_prompt(const struct client *client, uint64_t began_ns, const
                     client->id, ANSWER_MAX_MS, goal);
 }
 
+static uint64_t reading_ms; /* the sum over the measured transactions */
+
 /* Reading the keys back at once stops a design from leaving its work to later readers. */
 static void measured_step(struct client *client, void *arg) {
     (void)arg;
@@ -113,6 +116,7 @@ static void measured_step(struct client *client, void *arg) {
     began_ns = cluster_now_ns();
     read_batch(client, batch);
     require_prompt(client, began_ns, "read what it had just committed");
+    reading_ms += (cluster_now_ns() - began_ns) / NS_PER_MS;
 }
 
 static void commit_latency(void) {
@@ -127,7 +131,26 @@ static void commit_latency(void) {
         workers_add(cluster_random(1, cluster_size()), measured_step, NULL);
     client_sleep(20000);
     workers_stop();
-    challenge_score((double)meter_stop().latency_mean_ns / NS_PER_MS);
+    struct cost cost = meter_stop();
+    if (reading_ms > cost.requests * READ_MEAN_MAX_MS)
+        grader_fail(TOPIC_NONE,
+                    "Readers wait much longer than with the plain reference. Reading back took "
+                    "%" PRIu64 " ms on average, and the limit is %d ms.",
+                    reading_ms / cost.requests, READ_MEAN_MAX_MS);
+    challenge_score((double)cost.latency_mean_ns / NS_PER_MS);
+}
+
+static void write_new_keys(struct client *client) {
+    transaction_write(client, new_batch()->keys, KEYS, "0");
+}
+
+static void require_prompt_commits(struct client *client) {
+    challenge_require_prompt(client, write_new_keys, MEAN_MAX_MS);
+}
+
+static void degraded_commits(void) {
+    set_up();
+    challenge_with_nodes_down(require_prompt_commits);
 }
 
 /* One commit, with the links between its gateway and one group cut in one direction. */
@@ -156,6 +179,16 @@ static void receive_outcome(const struct round *round) {
     end_attempt(round->batch, round->attempt, reply);
 }
 
+/* Its commits are under way when the fault strikes. */
+static void busy_step(struct client *client, void *arg) {
+    (void)arg;
+    struct batch *batch = new_batch();
+    client_sleep(cluster_random(0, 20));
+    try_write(client, batch);
+    try_write(client, batch);
+    read_batch(client, batch);
+}
+
 static void run_rounds(void (*commit)(struct round *round)) {
     struct client *client = set_up();
     for (unsigned i = 0; i < ROUNDS; i++) {
@@ -169,11 +202,16 @@ static void run_rounds(void (*commit)(struct round *round)) {
         round.gateway = client->node;
         round.attempt = begin_attempt(client, round.batch, i % 3 == 0);
         if (!round.attempt) continue;
+        for (unsigned busy = 0; busy < BUSY_CLIENTS && i % 4 == 3; busy++)
+            workers_add(other_node(round.gateway), busy_step, NULL);
+        workers_finish_step();
+        client_sleep(30);
         commit(&round);
         client_reconnect(client, other_node(round.gateway));
         read_batch(client, round.batch);
         cluster_heal();
         cluster_start_all();
+        workers_stop();
         client_sleep(2000);
         read_batch(client, round.batch);
     }
@@ -260,6 +298,67 @@ static void commit_order(void) {
     }
 }
 
+static void set_held(unsigned gateway, unsigned group, bool is_held) {
+    for (unsigned node = 1; node <= cluster_size(); node++) {
+        if (cluster_group_of(node) != group) continue;
+        if (is_held)
+            connections_stall(gateway, node);
+        else
+            connections_release(gateway, node, true);
+    }
+}
+
+/* Several commits of one key have got everything but the group's part. A reader overtakes them all,
+ * and they then finish one by one, each at a later timestamp. */
+static void queue_commits(const char *key, unsigned group) {
+    enum { WRITERS = 2 * GROUP_SIZE };
+    struct client *writers[WRITERS], *reader = client_new(group * GROUP_SIZE);
+    const char *value;
+    reader->topic = key;
+    for (unsigned i = 0; i < WRITERS; i++) {
+        writers[i] = client_new((group * GROUP_SIZE + i) % cluster_size() + 1);
+        writers[i]->topic = key;
+        transaction_write(writers[i], &key, 1, "old");
+    }
+    transaction_read(reader, &key, 1, &value);
+    for (unsigned i = 0; i < WRITERS; i++)
+        if (transaction_expect(writers[i], "BEGIN", "OK"))
+            transaction_expect(writers[i], mem_printf("PUT %s %u", key, i), "OK");
+    for (unsigned i = 0; i < WRITERS; i++) {
+        set_held(writers[i]->node, group, true);
+        client_send(writers[i], "COMMIT\n");
+    }
+    client_sleep(40);
+    client_send(reader, mem_printf("BEGIN READ ONLY\nGET %s\n", key));
+    client_sleep(60);
+    for (unsigned i = 0; i < WRITERS; i++) {
+        set_held(writers[i]->node, group, false);
+        client_sleep(60);
+    }
+    bool is_known = true;
+    for (unsigned i = 0; i < WRITERS; i++)
+        is_known &= !reply_is_unknown(client_receive(writers[i], "COMMIT"));
+    client_reconnect(reader, reader->node);
+    transaction_read(reader, &key, 1, &value);
+    const char *newest = client_retry(reader, mem_printf("GET %s", key));
+    if (is_known && !reply_matches(newest, mem_printf("VALUE %s", value)))
+        grader_fail(
+            key,
+            "Client %u missed a transaction that had been acknowledged before its BEGIN. It "
+            "read %s=%s, but a plain GET then got %s, and nobody wrote in between.",
+            reader->id, key, value, grader_quote(newest));
+}
+
+/* One of the three groups holds the key. */
+static void queued_commits(void) {
+    set_up();
+    for (unsigned i = 0; i < 2; i++) {
+        const struct batch *batch = new_batch();
+        for (unsigned round = 0; round < KEYS * GROUPS; round++)
+            if (cluster_round()) queue_commits(batch->keys[round / GROUPS], round % GROUPS + 1);
+    }
+}
+
 static unsigned commits;
 
 static void write_step(struct client *client, void *arg) {
@@ -301,11 +400,13 @@ static void blind_swarm(void) {
 
 static const struct scenario scenarios[] = {
     {"commit-latency", 9, 3, commit_latency, "a commit is prompt, and so is the next reader"},
+    {"degraded-commits", 9, 1, degraded_commits, "a commit is prompt while nodes are down"},
     {"reply-and-die", 9, 2, reply_and_die, "an acknowledged commit survives its coordinator"},
     {"lost-replies", 9, 2, lost_replies, "a coordinator that hears nothing guesses no outcome"},
     {"overtaken-commit", 9, 4, overtaken_commit,
      "a commit is atomic when a reader gets to a group before it"},
     {"commit-order", 9, 1, commit_order, "commits in different groups keep their order in time"},
+    {"queued-commits", 9, 1, queued_commits, "a new reader sees the last of several late commits"},
     {"crossing-commits", 9, 3, crossing_commits, "commits on the same keys make progress"},
     {"blind-swarm", 9, 6, blind_swarm,
      "transactions that only write are atomic when faults strike at the worst moment"},

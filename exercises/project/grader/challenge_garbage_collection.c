@@ -1,18 +1,9 @@
-/* challenge_garbage_collection.c - disk space under a steady load, and transactions that outlive
- * whatever a design retains for them. */
-#include "challenge.h"
-#include "transaction.h"
+/* challenge_garbage_collection.c - disk space under a steady load. */
+#include "retention.h"
 
-enum { WRITERS = 24, DOCUMENTS = 5, DOCUMENT_BYTES = 1000, TRANSACTIONS = 300, PERIOD_MS = 250 };
-enum { REWRITES = DOCUMENTS + TRANSACTIONS / 3, LATE_MAX_MS = 2000, READER_MS = 10000, KEYS = 8 };
-
-static const struct costs costs = {.message_min_us = 400, .message_max_us = 600, .sync_us = 500};
-
-/* The first letters cover the alphabet, so that the keys fall into several groups. */
-static const char *new_key(void) {
-    static unsigned count;
-    return mem_printf("%c%u-%u", (char)cluster_random('a', 'z'), cluster_random(0, 99), ++count);
-}
+enum { WRITERS = 24, DOCUMENTS = 5, TRANSACTIONS = 300, PERIOD_MS = 250 };
+enum { REWRITES = DOCUMENTS + TRANSACTIONS / 3, LATE_MAX_MS = 2000 };
+enum { MEAN_MAX_MS = 45, WRITTEN_MAX_KB = 30 };
 
 /* Rewrite r goes to document r % DOCUMENTS, so a value shows how far its writer had come. */
 static struct writer {
@@ -22,8 +13,9 @@ static struct writer {
 } writers[WRITERS];
 
 static void run_transaction(struct client *client, struct writer *writer) {
-    const char *job = new_key(), *requests[5] = {"BEGIN", mem_printf("PUT %s waiting", job),
-                                                 mem_printf("DEL %s", writer->job)};
+    const char *job = retention_new_key(),
+               *requests[5] = {"BEGIN", mem_printf("PUT %s waiting", job),
+                               mem_printf("DEL %s", writer->job)};
     size_t count = 3;
     bool rewrites = ++writer->transactions % 3 == 0;
     if (rewrites) {
@@ -99,21 +91,15 @@ static void run_report(struct client *client) {
     client_expect(client, "COMMIT", "OK");
 }
 
-static void expect_key(struct client *client, const char *key, const char *value) {
-    client->topic = key;
-    client_expect_retrying(client, mem_printf("GET %s", key),
-                           value ? mem_printf("VALUE %s", value) : "NONE");
-}
-
 static void load_documents(struct client *client) {
     for (struct writer *writer = writers; writer < writers + WRITERS; writer++) {
         for (; writer->rewrites < DOCUMENTS; writer->rewrites++) {
             const char **key = &writer->documents[writer->rewrites];
-            *key = new_key();
+            *key = retention_new_key();
             writer->values[writer->rewrites] = grader_unique_value(DOCUMENT_BYTES);
             transaction_write(client, key, 1, writer->values[writer->rewrites]);
         }
-        writer->job = new_key();
+        writer->job = retention_new_key();
     }
 }
 
@@ -133,9 +119,24 @@ static void abandon_snapshot(struct client *client) {
     }
 }
 
+/* Returns the peak size of the files, which must not have been bought with time or with writes. */
+static uint64_t end_phase(void) {
+    struct cost cost = meter_stop();
+    if (cost.latency_mean_ns > MEAN_MAX_MS * NS_PER_MS)
+        grader_fail(TOPIC_NONE,
+                    "Transactions take much longer than with the plain reference. The mean was "
+                    "%.0f ms, and the limit is %d ms.",
+                    (double)cost.latency_mean_ns / NS_PER_MS, MEAN_MAX_MS);
+    if (cost.written_bytes > cost.requests * WRITTEN_MAX_KB * 1000)
+        grader_fail(TOPIC_NONE,
+                    "The nodes rewrite their files too often. They wrote %" PRIu64 " kB in %" PRIu64
+                    " transactions, and the limit is %d kB for each.",
+                    cost.written_bytes / 1000, cost.requests, WRITTEN_MAX_KB);
+    return cost.disk_peak_bytes;
+}
+
 static void steady_load(void) {
-    costs_charge(costs);
-    struct client *client = transaction_first_client();
+    struct client *client = retention_first_client();
     load_documents(client);
     abandon_snapshot(client);
     for (unsigned i = 0; i < WRITERS; i++)
@@ -144,13 +145,13 @@ static void steady_load(void) {
 
     meter_start("first 50 s");
     client_sleep(50000);
-    uint64_t peak = meter_stop().disk_peak_bytes;
+    uint64_t peak = end_phase();
     meter_start("with a long reader");
     run_report(client);
-    uint64_t with_reader = meter_stop().disk_peak_bytes;
+    uint64_t with_reader = end_phase();
     meter_start("afterwards");
     workers_stop();
-    uint64_t afterwards = meter_stop().disk_peak_bytes;
+    uint64_t afterwards = end_phase();
     if (with_reader > peak) peak = with_reader;
     if (afterwards > peak) peak = afterwards;
 
@@ -159,158 +160,66 @@ static void steady_load(void) {
     client_reconnect(client, 1);
     for (const struct writer *writer = writers; writer < writers + WRITERS; writer++) {
         for (unsigned r = REWRITES - DOCUMENTS; r < REWRITES; r++)
-            expect_key(client, writer->documents[r % DOCUMENTS], writer->values[r]);
-        expect_key(client, writer->job, "waiting");
+            retention_expect_key(client, writer->documents[r % DOCUMENTS], writer->values[r]);
+        retention_expect_key(client, writer->job, "waiting");
     }
     challenge_score((double)peak / 1000);
 }
 
-/* Time passes, transactions commit and logs are compacted, whichever of these starts a collection.
- * It never uses the node `avoided`, unless a request fails. */
-static void churn(unsigned avoided, unsigned seconds) {
-    static const char *keys[KEYS];
-    struct client *client = client_new(avoided % cluster_size() + 1);
-    client->topic = "other keys";
-    uint64_t end_ms = cluster_now_ms() + UINT64_C(1000) * seconds;
+static const char *overwritten_keys[KEYS];
+
+static void overwrite_keys(struct client *client) {
+    transaction_write(client, overwritten_keys, KEYS, grader_unique_value(DOCUMENT_BYTES));
+}
+
+static void overwrite_two_keys(struct client *client) {
+    transaction_write(client, overwritten_keys, 2, "small");
+}
+
+static uint64_t running_disk_bytes(void) {
+    uint64_t bytes = 0;
+    for (unsigned node = 1; node <= cluster_size(); node++)
+        if (cluster_is_up(node)) bytes += cluster_disk_bytes(node);
+    return bytes;
+}
+
+/* Two replicas of everything would take twice the bytes that are written. */
+static void require_collection(struct client *client) {
+    enum { SECONDS = 150, BYTES = SECONDS * KEYS * DOCUMENT_BYTES };
+    challenge_require_prompt(client, overwrite_two_keys, MEAN_MAX_MS);
+    uint64_t before = running_disk_bytes();
+    for (unsigned i = 0; i < SECONDS; i++) {
+        overwrite_keys(client);
+        client_sleep(1000);
+    }
+    if (running_disk_bytes() > before + BYTES * 7 / 4)
+        grader_fail(TOPIC_NONE,
+                    "Old versions are not collected while a node is down. Overwriting %d kB of "
+                    "values for %d s made the files grow by %" PRIu64 " kB.",
+                    KEYS * DOCUMENT_BYTES / 1000, SECONDS, (running_disk_bytes() - before) / 1000);
+}
+
+static void degraded_load(void) {
+    retention_first_client();
     for (unsigned i = 0; i < KEYS; i++)
-        if (!keys[i]) keys[i] = new_key();
-    while (cluster_now_ms() < end_ms) {
-        transaction_write(client, keys, KEYS, grader_unique_value(DOCUMENT_BYTES));
-        client_sleep(100 * seconds);
-    }
-    client_reconnect(client, 1);
-}
-
-/* Young or old, and with a gateway that is well, paused or cut off. True if it must survive. */
-static bool let_transaction_age(const struct client *client, unsigned round) {
-    unsigned seconds = round % 2 ? cluster_random(40, 70) : cluster_random(4, 6);
-    if (round % 3 == 1) cluster_pause(client->node, 1000 * seconds);
-    if (round % 3 == 2) cluster_isolate(client->node);
-    churn(client->node, seconds);
-    if (round % 3 == 2) cluster_heal();
-    return round % 6 == 0;
-}
-
-static void delete_key(struct client *client, const char *key) {
-    for (uint64_t began_ms = cluster_now_ms();;) {
-        if (transaction_expect(client, "BEGIN", "OK") &&
-            transaction_expect(client, mem_printf("DEL %s", key), "OK") &&
-            transaction_expect(client, "COMMIT", "OK"))
-            return;
-        transaction_back_off(client, began_ms, "delete a key");
-    }
-}
-
-/* The reader has read one key, so it has not yet been to every group. */
-static void old_reader(void) {
-    costs_charge(costs);
-    struct client *writer = transaction_first_client();
-    for (unsigned round = 0; round < 6; round++) {
-        if (!cluster_round()) continue;
-        const char *keys[KEYS];
-        for (unsigned i = 0; i < KEYS; i++)
-            keys[i] = new_key();
-        struct client *reader = client_new(cluster_random(1, cluster_size()));
-        writer->topic = reader->topic = keys[0];
-        writer->quiet = true;
-        transaction_write(writer, keys, KEYS, "old");
-        if (!transaction_expect(reader, "BEGIN READ ONLY", "OK") ||
-            !transaction_expect(reader, mem_printf("GET %s", keys[0]), "VALUE old"))
-            continue;
-        transaction_write(writer, keys, KEYS, "new");
-        for (unsigned i = 0; i < KEYS; i += 2)
-            delete_key(writer, keys[i]);
-        trace_event("note", writer->node, keys[0],
-                    "another client has overwritten all the keys, and deleted half of them");
-        bool must_survive = let_transaction_age(reader, round);
-        for (unsigned i = KEYS; i-- > 0;) {
-            const char *request = mem_printf("GET %s", keys[i]);
-            if (must_survive)
-                client_expect(reader, request, "VALUE old");
-            else if (!transaction_expect(reader, request, "VALUE old"))
-                break;
-        }
-        writer->quiet = false;
-        for (unsigned i = 0; i < KEYS; i++)
-            expect_key(writer, keys[i], i % 2 ? "new" : NULL);
-        client_reconnect(reader, 1);
-        client_sleep(TRANSACTION_TIMEOUT_MS);
-    }
-}
-
-struct skew {
-    const char *deleted, *created;
-    bool has_deleted;
-};
-
-/* In a worker, because a design with locks makes it wait. */
-static void delete_step(struct client *client, void *arg) {
-    struct skew *skew = arg;
-    client->topic = skew->deleted;
-    if (!transaction_expect(client, "BEGIN", "OK")) return;
-    const char *value = transaction_get(client, skew->created);
-    skew->has_deleted = value && !*value &&
-                        transaction_expect(client, mem_printf("DEL %s", skew->deleted), "OK") &&
-                        transaction_expect(client, "COMMIT", "OK");
-}
-
-/* Write skew, where the only evidence of the conflict is a tombstone. */
-static void old_writer(void) {
-    costs_charge(costs);
-    struct client *client = transaction_first_client();
-    for (unsigned round = 0; round < 6; round++) {
-        if (!cluster_round()) continue;
-        struct skew skew = {.deleted = new_key()};
-        skew.created = new_key();
-        client_reconnect(client, cluster_random(1, cluster_size()));
-        client->topic = skew.deleted;
-        transaction_write(client, &skew.deleted, 1, "1");
-        if (!transaction_expect(client, "BEGIN", "OK") ||
-            !transaction_expect(client, mem_printf("GET %s", skew.deleted), "VALUE 1"))
-            continue;
-        workers_add(cluster_random(1, cluster_size()), delete_step, &skew);
-        workers_stop();
-        let_transaction_age(client, round);
-        if (transaction_expect(client, mem_printf("PUT %s 1", skew.created), "OK") &&
-            transaction_expect(client, "COMMIT", "OK") && skew.has_deleted)
-            grader_fail(skew.deleted,
-                        "Clients committed two transactions that exclude each other. One found "
-                        "key %s absent and deleted key %s. The other had read the deleted key "
-                        "long before, and created the absent one.",
-                        skew.created, skew.deleted);
-        client_sleep(TRANSACTION_TIMEOUT_MS);
-    }
-}
-
-static void crash_and_wait(struct client *client) {
-    cluster_crash(client->node);
-    client->timeout_ms = 100;
-    churn(client->node, cluster_random(25, 45));
-}
-
-static void pause_and_wait(struct client *client) {
-    unsigned seconds = cluster_random(25, 45);
-    cluster_pause(client->node, 1000 * seconds);
-    churn(client->node, seconds);
-}
-
-static void old_locks(void) {
-    costs_charge(costs);
-    scenario_interrupt_commits(crash_and_wait);
-}
-
-static void old_coordinator(void) {
-    costs_charge(costs);
-    scenario_interrupt_commits(pause_and_wait);
+        overwritten_keys[i] = retention_new_key();
+    challenge_with_nodes_down(require_collection);
 }
 
 static const struct scenario scenarios[] = {
     {"steady-load", 9, 2, steady_load, "writers keep their pace, and a long reader its snapshot"},
-    {"old-reader", 9, 2, old_reader, "an old snapshot gives its own values, or is aborted"},
-    {"old-writer", 9, 1, old_writer, "an old transaction still conflicts with a deletion"},
-    {"old-locks", 9, 1, old_locks, "a transfer is atomic although nobody looks at it for long"},
-    {"old-coordinator", 9, 1, old_coordinator,
+    {"degraded-load", 9, 1, degraded_load, "commits and collection go on while nodes are down"},
+    {"young-snapshots", 9, 2, scenario_young_snapshots, "many transactions each keep a snapshot"},
+    {"cold-data", 9, 1, scenario_cold_data, "old values and replies to ONCE are not garbage"},
+    {"old-reader", 9, 2, scenario_old_reader,
+     "an old snapshot gives its own values, or is aborted"},
+    {"old-writer", 9, 2, scenario_old_writer, "an old transaction still conflicts with a deletion"},
+    {"old-locks", 9, 1, scenario_old_locks,
+     "a transfer is atomic although nobody looks at it for long"},
+    {"old-coordinator", 9, 1, scenario_old_coordinator,
      "a coordinator that wakes up late reports no wrong outcome"},
+    {"old-commits", 9, 2, scenario_old_commits,
+     "a commit is atomic after a long outage of a group"},
     {0}};
 
 CHALLENGE("garbage-collection", scenarios)

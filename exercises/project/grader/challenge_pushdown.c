@@ -1,9 +1,9 @@
 /* challenge_pushdown.c - the bytes that selective statements move between nodes, and the cases in
  * which a row that was left behind matters after all. */
-#include "challenge.h"
-#include "sql_client.h"
+#include "scans.h"
 
 enum { CUSTOMERS_MAX = 200, ORDERS_MAX = 1000, CUSTOMERS_PER_CITY = 4, ANSWER_MAX_MS = 1000 };
+enum { MEAN_MAX_MS = 80 };
 
 /* The model. A row's ID is its position. */
 static struct customer {
@@ -40,8 +40,8 @@ static const char *new_customer(unsigned id, unsigned note_bytes) {
 }
 
 static struct client *create_shop(unsigned customer_rows, unsigned note_bytes) {
-    enum { ROWS_PER_INSERT = 10 };
-    costs_charge((struct costs){.message_min_us = 400, .message_max_us = 600, .sync_us = 500});
+    unsigned rows_per_insert = note_bytes > 300 ? 4 : 10;
+    costs_charge(SCAN_COSTS);
     struct client *client = transaction_first_client();
     customer_count = customer_rows;
     amounts = 5 * customer_rows;
@@ -53,11 +53,12 @@ static struct client *create_shop(unsigned customer_rows, unsigned note_bytes) {
                "OK");
     for (unsigned row = 0; row < 6 * customer_rows;) {
         const char *table = row < customer_rows ? "customers" : "orders", *values = "";
-        for (unsigned i = 0; i < ROWS_PER_INSERT; i++, row++)
+        for (unsigned i = 0; i < rows_per_insert; i++, row++)
             values = mem_printf("%s,%s", values,
                                 row < customer_rows ? new_customer(row, note_bytes)
                                                     : new_order(note_bytes));
-        sql_expect(client, mem_printf("INSERT INTO %s VALUES %s", table, values + 1), "OK 10");
+        sql_expect(client, mem_printf("INSERT INTO %s VALUES %s", table, values + 1),
+                   mem_printf("OK %u", rows_per_insert));
     }
     client->topic = "";
     return client;
@@ -138,6 +139,12 @@ static void run_statement(struct client *client, struct statement statement) {
     sql_check(client, statement.text, client_ask(client, statement.text), statement.reply);
 }
 
+static void require_prompt(const struct client *client, const char *statement, uint64_t began_ns) {
+    if (cluster_now_ns() - began_ns > ANSWER_MAX_MS * NS_PER_MS)
+        grader_fail("", "Client %u waited more than %d ms for a statement. It was %s.", client->id,
+                    ANSWER_MAX_MS, grader_quote(statement));
+}
+
 static struct cost run_phase(struct client *client, const char *label,
                              struct statement (*draw)(void)) {
     meter_start(label);
@@ -146,11 +153,16 @@ static struct cost run_phase(struct client *client, const char *label,
         uint64_t began_ns = cluster_now_ns();
         sql_expect(client, statement.text, statement.reply);
         meter_request(began_ns);
-        if (cluster_now_ns() - began_ns > ANSWER_MAX_MS * NS_PER_MS)
-            grader_fail("", "Client %u waited more than %d ms for a statement. It was %s.",
-                        client->id, ANSWER_MAX_MS, grader_quote(statement.text));
+        require_prompt(client, statement.text, began_ns);
     }
-    return meter_stop();
+    struct cost cost = meter_stop();
+    if (cost.latency_mean_ns > MEAN_MAX_MS * NS_PER_MS)
+        grader_fail(
+            TOPIC_NONE,
+            "Statements take much longer than with the plain reference. The mean for %s was "
+            "%.0f ms, and the limit is %d ms.",
+            label, (double)cost.latency_mean_ns / NS_PER_MS, MEAN_MAX_MS);
+    return cost;
 }
 
 static void selective_statements(void) {
@@ -166,6 +178,47 @@ static void selective_statements(void) {
         requests += phases[i].requests;
     }
     challenge_score((double)bytes / (double)requests / 1000);
+}
+
+/* Replication and forwarding give a node less than half of the rows, or none if tables are not
+ * split. So it does not matter when a copy would be made, or whether in memory or on disk. */
+static void no_copies(void) {
+    enum { NOTE_BYTES = 900 };
+    meter_start("load 540 kB, and query each node");
+    struct client *client = create_shop(CUSTOMERS_MAX / 2, NOTE_BYTES);
+    client_sleep(2000);
+    for (unsigned i = 0; i < 2 * cluster_size(); i++) {
+        client_reconnect(client, i % cluster_size() + 1);
+        run_statement(client, select_amounts());
+    }
+    struct cost cost = meter_stop();
+    uint64_t least = UINT64_MAX, table_bytes = (uint64_t)order_count * NOTE_BYTES;
+    for (unsigned node = 1; node <= cluster_size(); node++)
+        if (cost.received_bytes[node] < least) least = cost.received_bytes[node];
+    if (least > table_bytes / 10 * 9)
+        grader_fail(TOPIC_NONE,
+                    "Every node has received a copy of the table. The orders have %" PRIu64
+                    " kB, and no node got less than %" PRIu64 " kB from the others while they were "
+                    "inserted and queried. Send the query to the data, not the data to every node.",
+                    table_bytes / 1000, least / 1000);
+}
+
+static void try_join(struct client *client) {
+    struct statement statement = select_city();
+    const char *reply = transaction_ask(client, statement.text);
+    if (reply)
+        sql_check(client, statement.text, reply, statement.reply);
+    else
+        client_sleep(ANSWER_MAX_MS); /* a refusal counts as slow */
+}
+
+static void require_prompt_joins(struct client *client) {
+    challenge_require_prompt(client, try_join, MEAN_MAX_MS);
+}
+
+static void degraded_scans(void) {
+    create_shop(10, 10);
+    challenge_with_nodes_down(require_prompt_joins);
 }
 
 /* Rows move into and out of filters, by committed writes and by the transaction's own. */
@@ -202,7 +255,9 @@ static void check_large_join(struct client *client, unsigned customer_limit, uns
                    customer_limit ? mem_printf("customers.id < %u", customer_limit) : "",
                    customer_limit && amount_max ? " AND " : "",
                    amount_max ? mem_printf("amount <= %u", amount_max) : "");
+    uint64_t began_ns = cluster_now_ns();
     const char *reply = client_retry(client, query);
+    require_prompt(client, query, began_ns);
     for (const char *at = reply; *at; at++)
         got += *at == '(';
     if (strncmp(reply, "ROWS", 4) == 0 && got != expected)
@@ -223,6 +278,15 @@ static void large_results(void) {
         check_large_join(client, 0, amounts / divisor);
         check_large_join(client, customer_count / divisor, amounts / divisor);
     }
+    /* No row of these may be lost either, and the UPDATE must keep the notes. */
+    sql_expect(client, "UPDATE orders SET amount = amount + 1 WHERE amount > 0",
+               mem_printf("OK %u", order_count));
+    struct buf rows = BUF_INIT;
+    for (unsigned id = 0; id < order_count; id++)
+        buf_printf(&rows, " (%u,'%s')", orders[id].amount + 1, orders[id].note);
+    buf_append_byte(&rows, 0);
+    sql_expect(client, "SELECT amount, note FROM orders WHERE amount > 1",
+               mem_printf("ROWS%s", (const char *)rows.data));
 }
 
 /* Does all but COMMIT of a transaction that moves the only token from one row to another. */
@@ -283,9 +347,10 @@ static void moving_token(void) {
     sql_expect(client, "SELECT amount FROM orders WHERE amount = 0", "ROWS (0)");
 }
 
-/* Finds nothing, and then writes what the other racer's query would have found. */
+/* Runs a query, and then changes what the other racer's query would have found. */
 struct racer {
     const char *query, *write;
+    const char *rows; /* that the query finds; NULL: none */
     uint64_t commit_ms;
     bool has_committed;
 };
@@ -294,7 +359,7 @@ static void race_step(struct client *client, void *arg) {
     struct racer *racer = arg;
     client->topic = racer->query;
     if (!transaction_expect(client, "BEGIN", "OK")) return;
-    if (!reply_matches(transaction_ask(client, racer->query), "ROWS") ||
+    if (!reply_matches(transaction_ask(client, racer->query), racer->rows ? racer->rows : "ROWS") ||
         !transaction_expect(client, racer->write, "OK 1"))
         return;
     if (cluster_now_ms() < racer->commit_ms)
@@ -303,13 +368,13 @@ static void race_step(struct client *client, void *arg) {
 }
 
 /* The write creates a match: by a new row, or by changing one that either table's filter, or the
- * join, has rejected. */
+ * join, has rejected. Or it removes one of two matches. */
 static struct racer new_racer(unsigned round, unsigned side) {
     unsigned own = 2 * round + side, mark = amounts + 1 + round;
     const char *join = "SELECT amount FROM customers JOIN orders ON customers.id = customer WHERE";
     const char *query = mem_printf("SELECT id FROM orders WHERE amount = %u", mark);
     const char *insert = mem_printf("INSERT INTO orders VALUES (%u, 0, %u, '')", 1000 + own, mark);
-    switch (round % 5) {
+    switch (round % 6) {
     case 0:
         return (struct racer){query, .write = insert};
     case 1:
@@ -323,6 +388,10 @@ static struct racer new_racer(unsigned round, unsigned side) {
         return (struct racer){mem_printf("%s city = '%u'", join, mark),
                               .write = mem_printf("UPDATE customers SET city = '%u' WHERE id = %u",
                                                   mark, orders[own].customer)};
+    case 4:
+        return (struct racer){mem_printf("SELECT amount FROM orders WHERE amount = %u", mark),
+                              mem_printf("UPDATE orders SET amount = 0 WHERE id = %u", own),
+                              .rows = mem_printf("ROWS (%u) (%u)", mark, mark)};
     default:
         return (struct racer){
             mem_printf("%s name = '%u'", join, mark),
@@ -332,11 +401,16 @@ static struct racer new_racer(unsigned round, unsigned side) {
 
 static void rejected_rows(void) {
     struct client *client = create_shop(10, 10);
-    for (unsigned round = 0; round < 20; round++) {
+    for (unsigned round = 0; round < 24; round++) {
         unsigned mark = amounts + 1 + round;
         sql_expect(client,
                    mem_printf("INSERT INTO customers VALUES (%u, '', '%u', '')", mark, mark),
                    "OK 1");
+        if (round % 6 == 4)
+            sql_expect(client,
+                       mem_printf("UPDATE orders SET amount = %u WHERE id = %u OR id = %u", mark,
+                                  2 * round, 2 * round + 1),
+                       "OK 2");
         client_sleep(500);
         struct racer racers[] = {new_racer(round, 0), new_racer(round, 1)};
         for (size_t i = 0; i < ARRAY_LEN(racers); i++) {
@@ -346,8 +420,8 @@ static void rejected_rows(void) {
         workers_stop();
         if (racers[0].has_committed && racers[1].has_committed)
             grader_fail(racers[0].query,
-                        "Clients committed two transactions that exclude each other. Both found "
-                        "no row with %s. One then ran %s and the other %s.",
+                        "Clients committed two transactions that exclude each other. Both had "
+                        "the same result for %s. One then ran %s and the other %s.",
                         grader_quote(racers[0].query), grader_quote(racers[0].write),
                         grader_quote(racers[1].write));
     }
@@ -356,10 +430,15 @@ static void rejected_rows(void) {
 static const struct scenario scenarios[] = {
     {"selective-statements", 9, 2, selective_statements,
      "filters, joins and updates on large tables are right and prompt"},
+    {"no-copies", 9, 1, no_copies, "a table is not copied to every node"},
+    {"degraded-scans", 9, 1, degraded_scans, "a join is prompt while nodes are down"},
+    {"edge-values", 9, 1, scenario_edge_values, "filters and joins are right for extreme values"},
     {"changing-rows", 9, 3, changing_rows,
      "a filter sees the current version of each row, and the transaction's own writes"},
-    {"large-results", 9, 1, large_results, "a join whose filter matches many rows loses none"},
+    {"large-results", 9, 1, large_results, "a filter that matches many rows loses none"},
     {"moving-token", 9, 3, moving_token, "all groups filter at the same snapshot"},
+    {"held-scans", 9, 2, scenario_held_scans, "a statement is atomic when any message is late"},
+    {"stale-scans", 9, 1, scenario_stale_scans, "no cache or stale replica changes an answer"},
     {"rejected-rows", 9, 2, rejected_rows, "a row that a filter has rejected still counts as read"},
     {0}};
 

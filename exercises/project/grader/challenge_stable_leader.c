@@ -105,7 +105,11 @@ static void quick_failover(void) {
     for (unsigned round = 0; round < 4; round++) {
         if (!cluster_round()) continue;
         unsigned leader = begin_round();
+        /* Every other leader has been idle. */
+        writes.are_on = round % 2 == 0;
+        if (!writes.are_on) client_sleep(FAULT_MS);
         cluster_crash(leader);
+        writes.are_on = true;
         await_write(FAILOVER_LIMIT_MS, "The other nodes took too long to replace their leader.");
         cluster_start(leader);
         client_sleep(RECOVERY_MS);
@@ -137,6 +141,52 @@ static void false_alarms(void) {
                     rate, IDLE_MESSAGES_PER_S);
 }
 
+/* The pause begins with a reply, so no request is left that could cause a sync. */
+static void busy_pauses(void) {
+    struct cell *cell = cell_new();
+    add_writers();
+    for (unsigned round = 0; round < 4; round++) {
+        if (!cluster_round()) continue;
+        struct client *client = client_new(begin_round());
+        writes.are_on = false;
+        for (unsigned i = 0; i < 5; i++)
+            cell_retry(cell_write, client, cell, 0);
+        cluster_pause(writes.leader, HICCUP_MS);
+        client_sleep(5);
+        meter_start("a busy leader pauses");
+        client_sleep(HICCUP_MS - 5);
+        if (meter_stop().syncs >= 2 && load_fastest_node() != writes.leader)
+            grader_fail(TOPIC_NONE,
+                        "A pause of %d ms has deposed a leader that was busy. The other nodes "
+                        "synced meanwhile, and node %u no longer answers soonest.",
+                        HICCUP_MS, writes.leader);
+    }
+}
+
+/* Without writes, the follower's log stays up to date, so its log does not stop it from winning. */
+static void idle_faults(void) {
+    costs_charge(GROUP_COSTS);
+    for (unsigned round = 0; round < 4; round++) {
+        if (!cluster_round()) continue;
+        writes.leader = load_fastest_node();
+        client_sleep(FAULT_MS);
+        meter_start("idle, with a follower cut off");
+        disturb(&faults[round % 2]);
+        if (meter_stop().syncs > 0)
+            grader_fail(TOPIC_NONE,
+                        "An idle group synced when %s, which has probably caused an election. The "
+                        "leader could reach a majority all the time.",
+                        round % 2 ? "one link failed" : "a follower left and returned");
+    }
+}
+
+static void prompt_writes(void) {
+    costs_charge(GROUP_COSTS);
+    struct load load = {load_fastest_node(), 8, .pause_us = 2000};
+    load_require_near_plain(load, 1);
+    load_require_near_plain_in_outages(load);
+}
+
 /* The two nodes that remain need each other: one has the higher term, the other the longer log. */
 static void stranded_candidate(void) {
     add_writers();
@@ -161,6 +211,9 @@ static const struct scenario scenarios[] = {
     {"disturbances", 3, 4, disturbances, "clients write while nodes leave and return"},
     {"quick-failover", 3, 2, quick_failover, "writes go on within 1.5 s of the leader's crash"},
     {"false-alarms", 3, 2, false_alarms, "an idle group is quiet, and sits out pauses of 100 ms"},
+    {"busy-pauses", 3, 1, busy_pauses, "a busy group sits out pauses of 100 ms too"},
+    {"idle-faults", 3, 1, idle_faults, "a follower that is cut off does not disturb an idle group"},
+    {"prompt-writes", 3, 1, prompt_writes, "nobody waits much longer than before"},
     {"stranded-candidate", 3, 2, stranded_candidate,
      "a node with a higher term and one with a longer log elect a leader"},
     {0}};

@@ -122,6 +122,12 @@ static void on_work_submit(struct env *env, enum work_lane lane, struct env_work
     inner.work_submit(env, lane, &work->work);
 }
 
+static enum status on_write(struct file *file, uint64_t offset, struct slice data,
+                            struct error *error) {
+    meter_note_write(data.len);
+    return inner_file->write_at(file, offset, data, error);
+}
+
 static enum status on_truncate(struct file *file, uint64_t size, struct error *error) {
     meter_note_disk();
     return inner_file->truncate(file, size, error);
@@ -135,6 +141,7 @@ static enum status on_open(struct env *env, const char *path, enum file_mode mod
     ops = *inner_file;
     ops.sync = on_sync;
     ops.sync_start = on_sync_start;
+    ops.write_at = on_write;
     ops.truncate = on_truncate;
     (*out)->ops = &ops;
     return STATUS_OK;

@@ -7,6 +7,7 @@
 
 enum { CELLS_MAX = 64, PADDING_MAX = 60, LARGE_PADDING_MAX = 600 };
 enum { RETRY_DELAY_MS = 5, IDLE_CLIENTS = 8, PROBES = 5 };
+enum { SLACK_MS = 10, LONG_PAUSE_MS = 400, FAILOVER_LIMIT_MS = 1500, SETTLE_MS = 2000 };
 
 struct cell {
     const char *key, *padding;
@@ -22,6 +23,9 @@ static struct {
     struct cell *cells[CELLS_MAX];
     unsigned cell_count, replies;
     bool is_held;
+    struct waits {
+        uint64_t count, total_ns;
+    } reads, writes;
 } load;
 
 struct cell *cell_new(void) {
@@ -149,6 +153,9 @@ static void request_step(struct client *client, void *cell) {
                load.settings.limit_ms);
     meter_request(began_ns);
     load.replies++;
+    struct waits *waits = cell ? &load.writes : &load.reads;
+    waits->count++;
+    waits->total_ns += cluster_now_ns() - began_ns;
 }
 
 static void repeater_step(struct client *client, void *arg) {
@@ -206,4 +213,64 @@ void load_require_prompt(const char *label, struct load settings, unsigned limit
                     "A client that is alone waits too long. Its requests took %.2f ms on average, "
                     "and the limit is %g ms.",
                     (double)cost.latency_mean_ns / NS_PER_MS, limit_us / 1000.0);
+}
+
+static void check_waits(struct waits waits, const char *kind, unsigned limit_ms) {
+    if (waits.total_ns <= waits.count * limit_ms * NS_PER_MS) return;
+    grader_fail(TOPIC_NONE,
+                "Clients wait much longer than with the plain reference. With %u writing and %u "
+                "reading, a %s took %.1f ms on average, and the limit is %u ms.",
+                load.settings.writers, load.settings.readers, kind,
+                (double)waits.total_ns / (double)waits.count / NS_PER_MS, limit_ms);
+}
+
+static void run_within_limit(struct load settings, unsigned sync_ms) {
+    unsigned clients = settings.writers + settings.readers;
+    load.reads = load.writes = (struct waits){0};
+    load_start(settings);
+    load_await(30 + 5 * clients);
+    workers_stop();
+    check_waits(load.writes, "write", SLACK_MS + clients * sync_ms);
+    check_waits(load.reads, "read", SLACK_MS + clients * sync_ms);
+}
+
+void load_require_near_plain(struct load settings, unsigned sync_ms) {
+    run_within_limit(settings, sync_ms);
+    while (settings.writers + settings.readers > 2) {
+        settings.writers = (settings.writers + 1) / 2;
+        settings.readers = (settings.readers + 1) / 2;
+        run_within_limit(settings, sync_ms);
+    }
+    settings.pause_us = LONG_PAUSE_MS * 1000;
+    run_within_limit(settings, sync_ms);
+}
+
+static void require_failover(struct load settings, bool is_busy) {
+    settings.node = load_fastest_node();
+    settings.limit_ms = 0;
+    if (is_busy) load_start(settings);
+    client_sleep(is_busy ? 100 : SETTLE_MS);
+    cluster_crash(settings.node);
+    struct client *client = client_new(settings.node % GROUP_SIZE + 1);
+    client->timeout_ms = 200;
+    cell_retry(cell_write, client, cell_new(), FAILOVER_LIMIT_MS);
+    workers_stop();
+    cluster_start_all();
+    client_sleep(SETTLE_MS);
+}
+
+/* A node that is off refuses connections, and one that is cut off is only silent. */
+void load_require_near_plain_in_outages(struct load settings) {
+    for (unsigned node = 1; node <= GROUP_SIZE; node++) {
+        if (!cluster_round()) continue;
+        (cluster_seed() % 2 ? cluster_crash : cluster_isolate)(node);
+        client_sleep(SETTLE_MS);
+        settings.node = load_fastest_node();
+        load_require_near_plain(settings, 1);
+        cluster_heal();
+        cluster_start_all();
+        client_sleep(SETTLE_MS);
+    }
+    for (unsigned is_busy = 0; is_busy < 2; is_busy++)
+        if (cluster_round()) require_failover(settings, is_busy);
 }

@@ -42,6 +42,19 @@ void load_audit(void);
 struct cost load_measure(const char *label, struct load load, unsigned replies);
 /* Measures a load of one client beside idle connections, and fails if it is slow on average. */
 void load_require_prompt(const char *label, struct load load, unsigned limit_us);
+/* Runs the load with all its clients, with fewer, and with few that pause for long. Fails if reads
+ * or writes take on average 10 ms more than one sync for each client, the plain reference's time. */
+void load_require_near_plain(struct load load, unsigned sync_ms);
+/* For three nodes: the same with each node down in turn, and writes go on within 1.5 s of the
+ * leader's crash, whether it was idle or had this load. */
+void load_require_near_plain_in_outages(struct load load);
+
+/* overlap.c */
+
+/* Cuts the power as soon as a reply has shown a write, to its client or to another. */
+void overlap_with_power_cuts(void);
+/* Many clients write the same keys at once, with ONCE and two copies of each request. */
+void overlap_on_shared_keys(void);
 
 /* The prices of the challenges with three nodes. */
 #define GROUP_COSTS ((struct costs){.message_min_us = 200, .message_max_us = 300, .sync_us = 1000})

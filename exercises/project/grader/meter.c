@@ -26,6 +26,8 @@ void meter_request(uint64_t began_ns) {
 
 void meter_note_sync(void) { meter.cost.syncs++; }
 
+void meter_note_write(size_t bytes) { meter.cost.written_bytes += bytes; }
+
 /* It reads below the layer that injects faults, so a node may be off or losing power. */
 void meter_note_disk(void) {
     if (!meter.label) return;
@@ -42,6 +44,7 @@ static void count_message(void *arg, const struct sim_message *message) {
         return;
     meter.cost.messages++;
     meter.cost.bytes += message->size_bytes;
+    meter.cost.received_bytes[message->to] += message->size_bytes;
 }
 
 void meter_note_messages(void) {
