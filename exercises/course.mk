@@ -48,9 +48,9 @@ $(EXERCISES):
 	@$(TOOL) $@ $(foreach word,CH STEP TEST APPLY STACK TRACE LESSON PAGE NAME AFRESH MUTANTS SEED JSON STORY PART,$(if $($(word)),$(word)="$($(word))")) $(if $(filter command,$(origin STAGE)),STAGE="$(STAGE)") $(if $(filter timeline,$@),NODES=$(NODES)) $(if $(filter exam,$@),PORT=$(PORT))
 
 ## teach | make handout | export part one without its solutions (DIR=)
-## teach | make autograder STAGE=3 | pack a Gradescope autograder (NAME=: challenges; POINTS=, SEED=, DIR=)
+## teach | make autograder STAGE=3 | pack a Gradescope autograder (NAME=: challenges; CH=: chapters; POINTS=, WEIGHTS=, SEED=, DIR=)
 handout autograder:
-	@$(TOOL)/handout.py $@ $(foreach word,STAGE NAME POINTS SEED DIR,$(if $(filter command,$(origin $(word))),$(word)="$($(word))"))
+	@$(TOOL)/$(if $(filter handout,$@),handout,assignment).py $(foreach word,STAGE NAME CH POINTS WEIGHTS SEED DIR,$(if $(filter command,$(origin $(word))),$(word)="$($(word))"))
 
 ## learn | make model | drop a rule of the transaction protocol and show the shortest failing history (WITHOUT=one-ticket)
 # The test's own output is indented by six columns; the rest comes from the harness.

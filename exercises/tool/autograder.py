@@ -1,4 +1,4 @@
-"""Grades one submission, and writes Gradescope's results.json. handout.py packs it, with the assignment's settings.
+"""Grades one submission, and writes Gradescope's results.json. assignment.py packs it, with the settings.
 
     autograder.py ASSIGNMENT.json SUBMISSION RESULTS.json
 """
@@ -6,45 +6,52 @@ from __future__ import annotations
 
 import json
 import os
-import shutil
 import signal
 import subprocess
 import sys
+import time
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from project_build import PROJECT, WORK
+from chapter import Chapter, Trouble
+from project_build import WORK
+from submission import copy_sources
 
 Json = dict[str, Any]
-SOURCES = WORK / "submission"
+EXERCISES = WORK / "submission"  # stands in for exercises/
+SOURCES = EXERCISES / "project" / "src"
 SHARE_BY_TARGETS_MET = (0, 0.6, 0.8, 1)
-TIME_LIMIT_S = 540  # for one stage or challenge
+TIME_LIMIT_S = 2200  # for everything; Gradescope allows at most 40 minutes
 OUTPUT_MAX = 20000  # characters for one test
 
 
-def copy_sources(submission: Path) -> None:
-    """A student may submit the files, their folder, or the whole handout. Archives from macOS add hidden files."""
-    folder = next((path for path in submission.rglob(f"{PROJECT}/src") if "__MACOSX" not in path.parts), submission)
-    shutil.rmtree(SOURCES, ignore_errors=True)
-    for path in folder.rglob("[!.]*"):
-        if path.is_file() and not path.is_symlink():
-            copy = SOURCES / path.relative_to(folder)
-            copy.parent.mkdir(parents=True, exist_ok=True)
-            shutil.copyfile(path, copy)
-
-
-def run_grader(script: str, *arguments: str) -> Json:
-    command = [sys.executable, "-B", str(Path(__file__).with_name(script)), *arguments, f"SRC={SOURCES}", "JSON=1"]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, start_new_session=True) as process:
+def run_grader(script: str, *arguments: str, seconds: float) -> Json:
+    """Returns the report, which has at least `error`. `script` is a file of the tool, or "" for its main program."""
+    command = [sys.executable, "-B", str(Path(__file__).parent / script), *arguments, "JSON=1"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, errors="replace",
+                          env={**os.environ, "CAIRN_EXERCISES": str(EXERCISES)}, start_new_session=True) as process:
         try:
-            return json.loads(process.communicate(timeout=TIME_LIMIT_S)[0])
+            output, errors = process.communicate(timeout=seconds)
         except subprocess.TimeoutExpired:
-            os.killpg(process.pid, signal.SIGKILL)
-            return {"error": f"The tests did not finish within {TIME_LIMIT_S} seconds."}
+            return {"error": f"This did not finish within {seconds:.0f} seconds.", "timed_out": True}
+        finally:
+            if process.returncode is None:
+                os.killpg(process.pid, signal.SIGKILL)
+    try:
+        return json.loads(output)
+    except ValueError:
+        return {"error": errors[-OUTPUT_MAX:].strip() or f"The grader ended with status {process.returncode}."}
 
 
 def entry(name: str, points: float, share: float, output: str) -> Json:
     return {"name": name, "score": round(points * share, 2), "max_score": points, "output": output[:OUTPUT_MAX]}
+
+
+def divide(points: int, weights: list[int]) -> list[float]:
+    """In hundredths that add up exactly."""
+    ends = [100 * points * sum(weights[:count]) // sum(weights) for count in range(len(weights) + 1)]
+    return [(end - start) / 100 for start, end in zip(ends, ends[1:])]
 
 
 def describe_test(test: Json, command: str) -> str:
@@ -55,44 +62,96 @@ def describe_test(test: Json, command: str) -> str:
     return "\n".join(lines)
 
 
-def stage_entries(stage: int, report: Json, points: int) -> list[Json]:
-    """The tests share the points equally, in hundredths that add up exactly."""
-    if report["error"]:
-        return [entry(f"Stage {stage}", points, 0, report["error"])]
-    hundredths, extra = divmod(points * 100, len(report["tests"]))
-    return [entry(f"Stage {stage}: {test['name']}", (hundredths + (at < extra)) / 100, test["passed"],
-                  describe_test(test, f"make project STAGE={stage}")) for at, test in enumerate(report["tests"])]
+@dataclass
+class Grading:
+    """Grades what is in EXERCISES. Each part gets an equal share of the time that is left."""
+    points: int
+    seeds: str  # as in SEED=
+    parts_left: int
+    deadline: float
 
+    def next_seconds(self) -> float:
+        self.parts_left -= 1
+        return (self.deadline - time.monotonic()) / (self.parts_left + 1)
 
-def failures_of(report: Json) -> list[str]:
-    if report["error"]:
-        return [report["error"]]
-    return [describe_test(test, f"make challenge NAME={report['challenge']}")
-            for test in report["tests"] if not test["passed"]]
+    def run_stage(self, stage: str, seconds: float, *arguments: str) -> Json:
+        return run_grader("project.py", "project", f"STAGE={stage}", f"SRC={SOURCES}", f"SEED={self.seeds}", *arguments,
+                          seconds=seconds)
 
+    def stage(self, stage: str, weights: dict[str, int]) -> list[Json]:
+        """If the stage takes too long, each test runs alone, so that a slow one costs only its own points."""
+        seconds = self.next_seconds() / 2
+        whole = self.run_stage(stage, seconds)
+        if whole["error"] and not whole.get("timed_out"):
+            return [entry(f"Stage {stage}", self.points, 0, whole["error"])]
+        entries = []
+        for name, points in zip(weights, divide(self.points, list(weights.values()))):
+            report = self.run_stage(stage, seconds / len(weights), f"TEST={name}") if whole["error"] else whole
+            test = next((test for test in report.get("tests", []) if test["name"] == name), None)
+            entries.append(entry(f"Stage {stage}: {name}", points, bool(test and test["passed"]),
+                                 describe_test(test, f"make project STAGE={stage}") if test else report["error"]))
+        return entries
 
-def grade(assignment: Json) -> Json:
-    points, seeds = assignment["points"], "SEED=" + ",".join(map(str, assignment["seeds"]))
-    tests: list[Json] = []
-    leaderboard = []
-    for stage in assignment["stages"]:
-        tests += stage_entries(stage, run_grader("project.py", "project", f"STAGE={stage}", seeds), points)
-    for name in assignment["challenges"]:
-        report = run_grader("challenge.py", f"NAME={name}", seeds)
-        if failures := failures_of(report):
-            tests.append(entry(f"Challenge: {name}", points, 0, "\n\n".join(failures)))
-            continue
+    def challenge(self, name: str) -> Json:
+        """The entry has `leaderboard` if its figure counts."""
+        report = run_grader("challenge.py", f"NAME={name}", f"SRC={SOURCES}", f"SEED={self.seeds}",
+                            seconds=self.next_seconds())
+        command = f"make challenge NAME={name}"
+        failures = [describe_test(test, command) for test in report.get("tests", []) if not test["passed"]]
+        if report["error"] or failures:
+            return entry(f"Challenge: {name}", self.points, 0, report["error"] or "\n\n".join(failures))
         figure, unit, met = report["figure"], report["unit"], report["targets_met"]
-        tests.append(entry(f"Challenge: {name}", points, SHARE_BY_TARGETS_MET[met],
-                           f"{figure:g} {unit} meets {met} of the targets {report['targets']}."))
-        leaderboard.append({"name": f"{name} ({unit})", "value": figure, "order": "asc"})
+        output = (f"{figure:g} {unit} meets {met} of the targets {report['targets']}.\n"
+                  f"again: {command} SEED={self.seeds}")
+        return {**entry(f"Challenge: {name}", self.points, SHARE_BY_TARGETS_MET[met], output),
+                "leaderboard": {"name": f"{name} ({unit})", "value": figure, "order": "asc"}}
+
+    def lessons(self, chapter: Chapter, lessons: list[int]) -> list[Json]:
+        """A lesson counts only if all its tests pass, since an empty function may pass some."""
+        entries = []
+        for lesson, points in zip(lessons, divide(self.points, [1] * len(lessons))):
+            options = [f"CH={chapter.number}", f"LESSON={lesson}", f"SEED={self.seeds}"]
+            report = run_grader("", "grade", *options, seconds=self.next_seconds())
+            failures = [f"FAIL {test['name']}\n{test['failure']['message']}"
+                        for test in report.get("tests", []) if not test["passed"]]
+            verdict = report["error"] or f"{len(report['tests']) - len(failures)} of {len(report['tests'])} tests passed."
+            entries.append(entry(f"Lesson {chapter.number}.{lesson}", points, bool(report.get("passed")),
+                                 "\n\n".join([f"{verdict}\nagain: make grade {' '.join(options)}", *failures])))
+        return entries
+
+
+def start_grading(assignment: Json) -> Grading:
+    parts = len(assignment["stages"]) + len(assignment["challenges"]) + sum(map(len, assignment["chapters"].values()))
+    return Grading(assignment["points"], ",".join(map(str, assignment["seeds"])), parts,
+                   time.monotonic() + assignment["seconds"])
+
+
+def grade(assignment: Json, upload: Path) -> Json:
+    grading, tests = start_grading(assignment), []
+    try:
+        if assignment["stages"] or assignment["challenges"]:
+            copy_sources(upload, SOURCES)
+    except Trouble as trouble:
+        parts = len(assignment["stages"]) + len(assignment["challenges"])
+        tests.append(entry("Project", parts * grading.points, 0, str(trouble)))
+    else:
+        for stage, weights in assignment["stages"].items():
+            tests += grading.stage(stage, weights)
+        tests += map(grading.challenge, assignment["challenges"])
+    for name, lessons in assignment["chapters"].items():
+        chapter = Chapter(name)
+        try:
+            copy_sources(upload, EXERCISES / name / "src", chapter)
+            tests += grading.lessons(chapter, lessons)
+        except Trouble as trouble:
+            tests.append(entry(f"Chapter {chapter.number}", grading.points, 0, str(trouble)))
+    leaderboard = [test.pop("leaderboard") for test in tests if "leaderboard" in test]
     return {"score": round(sum(test["score"] for test in tests), 2), "tests": tests, "leaderboard": leaderboard}
 
 
-def main(assignment: Path, submission: Path, results: Path) -> None:
-    copy_sources(submission)
+def main(assignment: Path, upload: Path, results: Path) -> None:
     results.parent.mkdir(exist_ok=True)
-    results.write_text(json.dumps(grade(json.loads(assignment.read_text())), indent=1) + "\n")
+    results.write_text(json.dumps(grade(json.loads(assignment.read_text()), upload), indent=1) + "\n")
 
 
 if __name__ == "__main__":

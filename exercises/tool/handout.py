@@ -1,21 +1,18 @@
-"""`make handout` and `make autograder`: part one without its solutions. See exercises/TEACHING.md.
+"""`make handout`: part one without its solutions. See exercises/TEACHING.md.
 
 Files keep their paths, so the grader's messages and the links between pages hold in the handout too.
 """
 from __future__ import annotations
 
-import json
 import os
 import re
 import shutil
 import sys
-import zipfile
 from pathlib import Path
 
-from challenge_files import find_challenge
 from chapter import BUILD, Trouble
-from project import Options, number
-from project_build import PROJECT, STAGES
+from project import Options
+from project_build import PROJECT
 
 Files = dict[str, str]  # the text of each path
 TOOL, CLASSROOM = Path("exercises/tool"), PROJECT / "classroom"
@@ -84,6 +81,7 @@ def handout_files() -> Files:
     for name in ("__main__", "project", "project_film", "challenge", "progress"):
         add_module(files, name)
     return {**files, "README.md": README, ".gitignore": "/build/\n/data/\n",
+            ".gitattributes": Path(".gitattributes").read_text(),
             "Makefile": (CLASSROOM / "Makefile").read_text(),
             "lib/deps": re.sub(r"tool:protoc.*\n", "", Path("lib/deps").read_text()),
             f"{TOOL}/deps.sh": Path("tests/lint/deps.sh").read_text()}
@@ -102,35 +100,10 @@ def export_handout(options: Options) -> None:
     print(f"The handout is in {folder}/: {len(files)} files, {sum(map(len, files.values())) / 1e6:.1f} MB.")
 
 
-def export_autograder(options: Options) -> None:
-    def listed(name: str) -> list[str]:
-        return list(dict.fromkeys(options.get(name, "").replace(",", " ").split()))
-
-    stages = [number("STAGE", word, 1, len(STAGES)) for word in listed("STAGE")]
-    challenges = [find_challenge(name).name for name in listed("NAME")]
-    if not stages and not challenges:
-        raise Trouble("Name the stages or challenges to grade: make autograder STAGE=1,2 NAME=group-commit")
-    points = number("POINTS", options.get("POINTS", "100"), 1, 10000)
-    seeds = [number("SEED", word, 0, 10**18) for word in listed("SEED")] or [1]
-    files = handout_files()
-    add_module(files, "autograder")
-    files["assignment.json"] = json.dumps({"stages": stages, "challenges": challenges, "points": points,
-                                           "seeds": seeds})
-    files.update({name: (CLASSROOM / name).read_text() for name in ("setup.sh", "run_autograder")})
-    output = Path(options.get("DIR", BUILD)).expanduser() / "autograder.zip"
-    output.parent.mkdir(parents=True, exist_ok=True)
-    with zipfile.ZipFile(output, "w") as archive:
-        for path, text in files.items():
-            entry = zipfile.ZipInfo(path)
-            entry.external_attr = (0o100755 if text.startswith("#!") else 0o100644) << 16
-            archive.writestr(entry, text, zipfile.ZIP_DEFLATED)
-    print(f"Upload {output} to an assignment of {points * (len(stages) + len(challenges))} points.")
-
-
-def main(command: str, *arguments: str) -> None:
+def main(*arguments: str) -> None:
     options = {name: value.strip() for name, _, value in (word.partition("=") for word in arguments) if value.strip()}
     try:
-        {"handout": export_handout, "autograder": export_autograder}[command](options)
+        export_handout(options)
     except (Trouble, OSError) as error:
         sys.exit(str(error))
 

@@ -146,7 +146,8 @@ def compile_files(sources: Sequence[Path], flags: Sequence[str], is_checked: boo
 
 
 def compile_folder(folder: Path) -> list[str]:
-    sources = sorted(folder.rglob("*.c"))
+    sources = sorted(path for path in folder.rglob("*.c")
+                     if not any(part.startswith(".") for part in path.relative_to(folder).parts))
     if not sources:
         raise Trouble(f"There is no C file in {folder}/. Create {folder}/node.c; {page_of(1)} says how to begin.")
     return compile_files(sources, ["-iquote", str(folder)])

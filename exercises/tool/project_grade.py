@@ -17,6 +17,7 @@ from project_build import page_of, stages_before
 CPU_LIMIT_S = 20
 OUTPUT_LIMIT_BLOCKS = 512 * 1024
 EVENT_BYTES_MAX = 4200
+TRACE_BYTES_READ, OUTPUT_BYTES_READ = 32_000_000, 64_000  # from the end; an endless loop can fill either file
 REQUESTS_SHOWN, FAULTS_SHOWN, FRAMES_SHOWN = 8, 10, 6
 NOT_OWN_CODE = re.compile(r"lib/|chapters/|exercises/project/grader/|.*\?|.*/(sysdeps|nptl|stdlib|assert|csu)/")
 STAGE_WITHOUT_RESTARTS = 3
@@ -58,8 +59,16 @@ def list_scenarios(program: Path, with_ungraded: bool = False) -> list[Scenario]
             if with_ungraded or seeds != "0"]
 
 
+def read_end(path: Path, size: int) -> str:
+    """The whole lines among a file's last bytes."""
+    with path.open("rb") as file:
+        start = file.seek(max(0, path.stat().st_size - size))
+        text = file.read().decode(errors="replace")
+    return text.partition("\n")[2] if start else text
+
+
 def read_trace(path: Path) -> list[Event]:
-    return parse_trace(path.read_text(errors="replace"))
+    return parse_trace(read_end(path, TRACE_BYTES_READ))
 
 
 def parse_trace(text: str) -> list[Event]:
@@ -160,11 +169,13 @@ def own_frames(program: Path, events: list[Event]) -> list[str]:
 def describe_exit(status: int, output: Path, frames: list[str]) -> str:
     if status == -signal.SIGXCPU:
         cause = f"used {CPU_LIMIT_S} s of CPU time. Look for an endless loop or a storm of messages"
+    elif status == -signal.SIGXFSZ:
+        cause = f"printed or logged more than {OUTPUT_LIMIT_BLOCKS // 2048} MB. Look for an endless loop"
     elif status < 0:
         cause = f"crashed ({signal.strsignal(-status)}). VARIANT=asan finds memory errors"
     else:
         cause = f"exited with status {status}"
-    text = output.read_text(errors="replace")
+    text = read_end(output, OUTPUT_BYTES_READ)
     report = text.find("ERROR: AddressSanitizer")
     lines = text[report:].splitlines()[:25] if report >= 0 else text.splitlines()[-5:]
     return "\n".join([f"Clients got no more replies: the program {cause}.", *lines, *frames[:FRAMES_SHOWN]])
@@ -188,9 +199,7 @@ def format_rounds(rounds: list[int]) -> str:
 
 
 def last_event(trace: Path) -> Event | None:
-    with trace.open("rb") as file:
-        file.seek(max(0, trace.stat().st_size - 2 * EVENT_BYTES_MAX))
-        return next(reversed(parse_trace(file.read().decode(errors="replace").partition("\n")[2])), None)
+    return next(reversed(parse_trace(read_end(trace, 2 * EVENT_BYTES_MAX))), None)
 
 
 def run_seed(program: Path, scenario: Scenario, seed: int, rounds: list[int] | None = None) -> Failure | None:

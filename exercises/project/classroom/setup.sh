@@ -2,4 +2,5 @@
 # Gradescope runs this once, when it builds the image. It installs the libraries and compiles the grader.
 set -eu
 command -v "${MAKE:=make}" >/dev/null || { apt-get update && apt-get install -y make; }
-"$MAKE" -C "${AUTOGRADER:-/autograder}/source" project-objects
+cd "${AUTOGRADER:-/autograder}/source"
+xargs "$MAKE" <goals
