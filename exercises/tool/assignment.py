@@ -23,7 +23,7 @@ WEIGHTS = {"first-reply": 1, "malformed": 1, "commands": 3, "power-cuts": 20,
            "group-loss": 60, "forwarding": 3, "gateway-restarts": 3}
 CPU_MAX_S = TIME_LIMIT_S // 8  # of the reference: there is half a core, and a student's program may be slower
 COURSE = ["Makefile", "LICENSE", "lib", "chapters", "final", "tests", "exercises", "diagrams"]
-NOT_OF_THE_COURSE = re.compile(r"exercises/[^/]+/(src|saved)/|(.*/)?(\.|__pycache__|node_modules)|tests/releases/fixtures/")
+NOT_PACKED = re.compile(r"exercises/[^/]+/(src|saved)/|(.*/)?(\.|__pycache__|node_modules)|tests/releases/fixtures/")
 
 
 def listed(options: Options, name: str) -> list[str]:
@@ -128,7 +128,7 @@ def archive_files(assignment: Json) -> dict[str, bytes]:
     if assignment["chapters"]:
         paths = (path for name in COURSE for path in [Path(name), *sorted(Path(name).rglob("*"))])
         files = {str(path): path.read_bytes() for path in paths
-                 if path.is_file() and not NOT_OF_THE_COURSE.match(str(path))}
+                 if path.is_file() and not NOT_PACKED.match(str(path))}
     else:
         texts.update(handout_files())
         add_module(texts, "autograder")

@@ -112,9 +112,9 @@ class Grading:
         for lesson, points in zip(lessons, divide(self.points, [1] * len(lessons))):
             options = [f"CH={chapter.number}", f"LESSON={lesson}", f"SEED={self.seeds}"]
             report = run_grader("", "grade", *options, seconds=self.next_seconds())
-            failures = [f"FAIL {test['name']}\n{test['failure']['message']}"
-                        for test in report.get("tests", []) if not test["passed"]]
-            verdict = report["error"] or f"{len(report['tests']) - len(failures)} of {len(report['tests'])} tests passed."
+            tests = report.get("tests", [])
+            failures = [f"FAIL {test['name']}\n{test['failure']['message']}" for test in tests if not test["passed"]]
+            verdict = report["error"] or f"{len(tests) - len(failures)} of {len(tests)} tests passed."
             entries.append(entry(f"Lesson {chapter.number}.{lesson}", points, bool(report.get("passed")),
                                  "\n\n".join([f"{verdict}\nagain: make grade {' '.join(options)}", *failures])))
         return entries
