@@ -185,6 +185,8 @@ class Investigation:
 def add_replay(program: Path, scenario: Scenario, failure: Failure, command: str) -> dict[str, list[str]]:
     """Rewrites the trace and the film, and returns sections for the report. `command` repeats the run as a film."""
     case, path = Investigation(scenario, failure), Path(failure.trace)
+    if not case.trace or "printed or logged more than" in failure.message:  # the run was killed, and its trace cut off
+        return {}
     try:
         replay = replay_of(program, arguments_of(scenario, failure.seed, failure.rounds), path, case.trace,
                            case.exchanges, case.windows(), CAIRN_RECORD_CPU_S=STALLED_CPU_S * case.is_stall)
