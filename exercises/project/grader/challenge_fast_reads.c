@@ -166,7 +166,7 @@ static void cut_follower(void) {
     cell_read(client_new(play.a), play.cell);
 }
 
-/* A read that arrives after the write must not share the answer to one that was forwarded before. */
+/* A read after the write must not share the answer to one that was forwarded before it. */
 static void late_answer(void) {
     play.reads = true;
     connections_stall(play.leader, play.a);

@@ -43,7 +43,7 @@ struct cost load_measure(const char *label, struct load load, unsigned replies);
 /* Measures a load of one client beside idle connections, and fails if it is slow on average. */
 void load_require_prompt(const char *label, struct load load, unsigned limit_us);
 /* Runs the load with all its clients, with fewer, and with few that pause for long. Fails if reads
- * or writes take on average 10 ms more than one sync for each client, the plain reference's time. */
+ * or writes take on average 10 ms more than one sync for each client, as the reference needs. */
 void load_require_near_plain(struct load load, unsigned sync_ms);
 /* For three nodes: the same with each node down in turn, and writes go on within 1.5 s of the
  * leader's crash, whether it was idle or had this load. */
