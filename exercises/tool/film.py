@@ -285,6 +285,8 @@ def row_of(event):
     row = dict(event, says=sentence(event["says"]))
     if event["kind"] == "deliver":
         row.update(kind="message", node=event["from"], to=event["node"], word=event["message"], detail="", summary=word_for(event))
+    elif event["kind"] == "message":
+        row.setdefault("word", "")  # an empty request has none
     elif "word" not in event and event["kind"] not in ("fault", "note", "end"):
         row["word"] = word_for(event)
     return dict(row, inside=[row_of(each) for each in event["inside"]]) if "inside" in event else row
