@@ -18,6 +18,7 @@ import lesson_films
 import metric_list
 import reading_list
 import scenario
+import walkthrough_films
 from chapter import BUILD, Chapter, Trouble, named, read
 from overlay import build
 from pages import lessons_of
@@ -172,6 +173,10 @@ def block_film(page, mutant):
     return [lesson_films.introduction(page.chapter, mutant), "", *lesson_films.picture(page.chapter, mutant), *events]
 
 
+def block_run(page, arguments):
+    return walkthrough_films.block(page.path, arguments)
+
+
 def block_lessons(page, _):
     lessons = lessons_of(page.chapter)
     rows = []
@@ -235,7 +240,7 @@ def block_metrics(_, __):
 
 BLOCKS = {"time": block_time, "holes": block_holes, "tests": block_tests, "lessons": block_lessons,
           "route": block_route, "reading": block_reading, "flags": block_flags,
-          "metrics": block_metrics, "scenario": block_scenario, "film": block_film}
+          "metrics": block_metrics, "scenario": block_scenario, "film": block_film, "run": block_run}
 
 
 def edits(page):

@@ -10,6 +10,7 @@ import re
 
 import lesson_films
 import scenario
+import walkthrough_films
 
 FENCE = re.compile(r"^( *)(`{3,}|~{3,}) *([\w+-]*)(.*)$")
 EXCERPT = re.compile(r"\s*<!-- code: ([^: ]+):.*-->\s*$")
@@ -212,7 +213,15 @@ class Page:
         self.book.made[f"{folder}/{name}"] = lesson_films.framed_page(os.path.basename(folder), match[1])
         return f'{match[2]}\n\n```rendered\n<div class="film"><iframe src="{name}" title="A film" loading="lazy"></iframe></div>\n```'
 
+    def run(self, match):
+        """Likewise for the still picture of a run."""
+        name = f"film-{match[1]}.html"
+        self.book.made[f"{os.path.dirname(self.path)}/{name}"] = walkthrough_films.framed_page(match[1])
+        return (f'```rendered\n<div class="film"><iframe src="{name}" title="A film of the run" loading="lazy"></iframe></div>\n```\n\n'
+                f"To record this run yourself: `{walkthrough_films.command_of(match[2])}`")
+
     def convert(self, text):
+        text = walkthrough_films.BLOCK.sub(self.run, text)
         text = lesson_films.BLOCK.sub(self.film, SCENARIO.sub(self.cluster, text))
         return "\n".join(piece if is_fence else self.linked(piece) for is_fence, piece in normalized(text)) + "\n"
 

@@ -16,7 +16,7 @@ from typing import Any
 from challenge_files import BASE_STAGE, FOLDER, Challenge, all_challenges, find_challenge, solved, write_sources
 from challenge_score import Score, describe_targets, render, show
 from chapter import Trouble
-from project import Options, number, print_failure
+from project import Options, number, print_failure, source_argument
 from project_build import WORK, build_program, build_support, page_of
 from project_explain import explain
 from project_grade import Scenario, list_scenarios, run_scenario, seeds_of
@@ -153,6 +153,8 @@ def grade(challenge: Challenge, options: Options) -> int:
     if summary:
         owner = {"reference": "this run", "solution": "our solution"}.get(options.get("SRC", ""), "yours")
         grading.say(render(challenge, summary, owner, grading.all_passed()))
+        grading.say(f"To see where a typical request's time goes: make film NAME={challenge.name}"
+                    f"{source_argument(options)}\n")
     grading.say(describe_outcome(grading, figure))
     # Other seeds give other figures, so only the default ones compete.
     if figure is not None and grading.all_passed() and not {"SRC", "TEST", "SEED"} & set(options):

@@ -17,7 +17,7 @@ from project_labels import Sources, content_of, duration, fate_of, is_visible, n
 from project_record import Frames
 
 FAULTS = ("crash", "start", "cut", "heal", "fault")
-CHANGES_KEPT, ROUND_EVENTS_MAX, BRANCHES_SHOWN, BYTES_SHOWN = 300, 40, 80, 32
+CHANGES_KEPT, ROUND_EVENTS_MAX, BRANCHES_SHOWN, BYTES_SHOWN = 300, 16, 80, 32
 OTHERS_IN_A_GAP, OTHERS_IN_A_FILM = 150, 1500
 Row = dict[str, Any]
 Position = tuple[int, int, float, int]
@@ -37,7 +37,7 @@ class Exchange(NamedTuple):
 def exchanges_in(trace: Sequence[Line], clients: str = r"\d+") -> list[Exchange]:
     """`clients` is a pattern for their numbers."""
     begins = re.compile(rf'client ({clients}) sends "(.*)" to node \d+').fullmatch
-    ends = re.compile(rf'client ({clients}), node \d+: ".*?" -> ("(.*)"|.*) after \d+ ms').fullmatch
+    ends = re.compile(rf'client ({clients}), node \d+: ".*?" -> (.*?)( after \d+ ms)?').fullmatch
     found: list[Exchange] = []
     waiting: dict[str, int] = {}
     for at, (kind, _, node, _, text) in enumerate(trace):
@@ -48,7 +48,9 @@ def exchanges_in(trace: Sequence[Line], clients: str = r"\d+") -> list[Exchange]
             end = ends(text)
             if end and end[1] in waiting:
                 index = waiting.pop(end[1])
-                found[index] = found[index]._replace(ended=at, reply=end[3], failure=end[2] * (end[3] is None))
+                is_quoted = end[2].startswith('"') and end[3]  # the client of stage 9 describes its replies instead
+                reply = end[2][1:-1] if is_quoted else None if end[3] or kind == "unknown" else end[2]
+                found[index] = found[index]._replace(ended=at, reply=reply, failure=end[2] * (reply is None))
     return found
 
 
@@ -62,6 +64,12 @@ class Selection:
     needed: set[Event] | None = None  # of a film of one request, which leaves out all other events
 
 
+def sync_of(write: Event) -> Event | None:
+    """The sync that directly follows a write. The two share a row."""
+    sync = next(iter(write.effects), None) if write.kind == "disk" and write.text.startswith("write") else None
+    return sync if sync and not sync.fate and sync.text == f"sync {write.text.rpartition(' of ')[2]}" else None
+
+
 class Replay:
     """A run, tied to its trace."""
 
@@ -73,7 +81,7 @@ class Replay:
                          if (request := requests.get((each.sent + 1, CLIENT_IDS + each.client)))}
         for exchange in (each for each in exchanges if each.sent in self.requests):
             self.requests[exchange.sent].text = exchange.request
-            if exchange.reply is not None and (reply := run.reply_to(self.requests[exchange.sent])):
+            if exchange.reply is not None and (reply := run.reply_to(self.requests[exchange.sent])) and not reply.word:
                 reply.text = exchange.reply
 
     def code(self, lists: Sequence[Frames], is_path: bool = False) -> list[list[str]]:
@@ -86,15 +94,18 @@ class Replay:
 
     def row(self, event: Event, client_lane: int) -> Row:
         row: Row = {"kind": event.kind, "node": min(event.node, client_lane), "at_ns": event.us * 1000,
-                    "number": event.number, "stack": self.code([event.stack]), "fate": fate_of(event)}
+                    "number": event.number, "stack": self.code([event.stack]), "fate": fate_of(event),
+                    "summary": f"{event.repeats} times" * (event.repeats > 1)}
         handler = event
         if event.kind == "message":
-            has_arrived, is_text = event.fate in ("", "late", "unread"), event.is_request or event.is_reply
+            is_text = event.is_request or event.is_reply
+            outcome = f"arrives after {duration(event.delay_us)}" if event.has_arrived else (
+                f"is {row['fate'] or 'on its way'}")
             row.update(to=min(event.peer, client_lane), word=event.word or event.text or content_of(event),
                        detail=event.text * bool(event.word), lost=event.fate == "lost",
-                       held=event.fate == "held", own=event.stack.index(event.label[0]) if event.label else 0,
-                       says=f"{name_of(event.node)} sends {content_of(event)} to {name_of(event.peer)}" + (
-                           f"; it arrives after {duration(event.delay_us)}" if has_arrived else f"; it is {row['fate'] or 'on its way'}"),
+                       held=event.fate == "held",
+                       own=event.stack.index(event.label[0]) if event.label else 0,
+                       says=f"{name_of(event.node)} sends {content_of(event)} to {name_of(event.peer)}; it {outcome}",
                        bytes="" if is_text else f"{event.length} bytes: {event.data[:BYTES_SHOWN].hex(' ')}" +
                        " …" * (event.length > BYTES_SHOWN))
             handler = event.receipt or event
@@ -103,8 +114,9 @@ class Replay:
             row.update(word=f"timer {event.word}".strip(), says=f"a timer of node {event.node} fires" +
                        f" after {duration(event.delay_us)}" * (event.delay_us > 0))
         else:
-            row.update(word=re.sub(r" at \d+ of ", " to ", event.text).replace("data/", ""), lost=bool(event.fate),
-                       says=f"on the disk of node {event.node}: {event.text}" + f" ({row['fate']})" * bool(event.fate))
+            text = event.text + ", sync" * bool(sync_of(event))
+            row.update(word=re.sub(r" at \d+ of ", " to ", text).replace("data/", ""), lost=bool(event.fate),
+                       says=f"on the disk of node {event.node}: {text}" + f" ({row['fate']})" * bool(event.fate))
         row["ran"] = self.code(handler.ran, is_path=True)
         return row
 
@@ -135,7 +147,7 @@ def counted(count: int, noun: str) -> str:
 
 def fold_round(rows: list[Row]) -> Row:
     messages = [row for row in rows if row["kind"] == "message"] or rows
-    syncs = sum(row["kind"] == "disk" and row["word"].startswith(("sync", "start")) for row in rows)
+    syncs = sum(row["kind"] == "disk" and bool(re.search(r"(^|, |start a )sync", row["word"])) for row in rows)
     faults = collections.Counter("lost" if row.get("lost") else "held up" for row in messages
                                  if row.get("lost") or row.get("held"))
     parts = [counted(len(messages), "message"), *[counted(syncs, "sync")] * (syncs > 0)]
@@ -197,7 +209,8 @@ class Builder:
 
     def in_order(self) -> list[tuple[Position, int | Event]]:
         """Lines and events. A node reports at the end of its turn; the report moves before what it did in that turn."""
-        events = [each for each in self.replay.run.events if is_visible(each)] if self.replay else []
+        events = [each for each in self.replay.run.events if is_visible(each) and not (
+            each.causes and sync_of(each.causes[0]) is each)] if self.replay else []
         began = {(each.node, each.us): (each.line, 0, each.order - 0.5) for each in reversed(events)
                  if each.kind != "timer"}
         items: list[tuple[Position, int | Event]] = [((each.line, 0, each.order, 0), each) for each in events]
@@ -242,14 +255,18 @@ class Builder:
 
     def folded(self) -> list[Row]:
         rounds = find_rounds(self.replay.run.events) if self.replay else {}
+        # A round is either folded as a whole, or not at all.
+        opened = {rounds.get(each) for each in (*self.selection.unfolded, *self.selection.marks)}
         groups: dict[object, list[tuple[Row, bool]]] = {}
         for row, event, is_shown in self.rows():
-            is_alone = event not in rounds or event in self.selection.unfolded or event in self.selection.marks
-            groups.setdefault(id(row) if is_alone or not event else rounds[event], []).append((row, is_shown))
+            first = rounds.get(event) if event else None
+            is_shown |= bool(first) and first in opened
+            groups.setdefault(id(row) if not first or first in opened else first, []).append((row, is_shown))
         result: list[Row] = []
         others: list[Row] = []
         room = OTHERS_IN_A_FILM
-        for group in [*reversed(groups.values()), [({}, True)]]:  # the last events are the first to get room
+        start: list[tuple[Row, bool]] = [({}, True)]
+        for group in [*reversed(groups.values()), start]:  # the last events are the first to get room
             row = fold_round([row for row, _ in group]) if len(group) > 1 else group[0][0]
             if not any(is_shown for _, is_shown in group):
                 others.append(row)
@@ -273,7 +290,8 @@ def film_text(rows: list[Row], end: Row) -> str:
 
     def pack(row: Row) -> Row:
         packed = {key: value for key, value in row.items() if value or key == "node"}
-        packed.update({key: [share(each) for each in packed[key]] for key in ("nodes", "stack", "ran") if key in packed})
+        packed.update({key: [share(each) for each in packed[key]]
+                       for key in ("nodes", "stack", "ran") if key in packed})
         return {**packed, "inside": [pack(each) for each in row["inside"]]} if "inside" in packed else packed
 
     lines = [pack(row) for row in rows]

@@ -46,7 +46,8 @@ class Panels:
             self.update(node, reported, up=kind == "start", role="running" if kind == "start" else "off")
         elif kind == "state" and self.nodes[node - 1]["up"]:
             report = dict(re.findall(r"(\w+)=(\w+)", text))  # a zero means "none" or "not reported"
-            self.update(node, list(report), **{key: word for key, word in report.items() if word != "0" or key == "term"})
+            self.update(node, list(report),
+                        **{key: word for key, word in report.items() if word != "0" or key == "term"})
         elif kind == "log":
             logged = f"{ms / 1000:.3f} {logged_text(node, text)}"
             self.update(node, lines=[*self.nodes[node - 1]["lines"], logged][-LINES_SHOWN:])

@@ -31,8 +31,8 @@ def label(x: float, y: float, text: str, classes: str, rounding: int = 0) -> str
     text = text if len(text) <= LETTERS_MAX else text[:LETTERS_MAX - 1] + "…"
     half = len(text) * LETTER / 2 + 4
     x = min(max(x, EDGE + half), WIDTH - EDGE - half)
-    return (f'<g class="{classes}"><rect x="{x - half:.0f}" y="{y}" width="{2 * half:.0f}" height="17" rx="{rounding}"/>'
-            f'<text x="{x:.0f}" y="{y + 13}">{html.escape(text)}</text></g>')
+    return (f'<g class="{classes}"><rect x="{x - half:.0f}" y="{y}" width="{2 * half:.0f}" height="17" '
+            f'rx="{rounding}"/><text x="{x:.0f}" y="{y + 13}">{html.escape(text)}</text></g>')
 
 
 def band(y: float, text: str, classes: str) -> tuple[str, int]:
@@ -58,6 +58,7 @@ def draw_row(row: Row, places: dict[int, float], y: float) -> tuple[str, int]:
     x, fate = places[row["node"]], row.get("fate", "")
     detail = f' "{textwrap.shorten(row["detail"], 26, placeholder="…")}"' if row.get("detail") else ""
     text = f"{row['word']}{detail}" + f": {fate}" * bool(fate)
+    text += f" ({row['summary']})" if row.get("summary") and row["kind"] != "round" else ""
     if row["kind"] == "message":
         return (label((x + places[row["to"]]) / 2, y + 2, text, "bold" + " bad" * bool(fate)) +
                 arrow(x, places[row["to"]], y + 24, row), 33)
@@ -83,6 +84,8 @@ def still(shot: film.Film) -> str:
                   f'y2="{y + above + height}"/>' for lane, x in places.items()] + [remark + markup]
         y += above + height
     story = " ".join(f"{row['says']}." for row in rows)
-    return (f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" height="{y + EDGE}" viewBox="0 0 {WIDTH} {y + EDGE}" '
-            f'role="img"><title>{html.escape(shot.title)}</title><desc>{html.escape(story)}</desc>'
-            f'<style>{STYLE}{film.DARK}</style><rect width="{WIDTH}" height="{y + EDGE}"/>\n' + "\n".join(parts) + "</svg>\n")
+    return (f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" height="{y + EDGE}" '
+            f'viewBox="0 0 {WIDTH} {y + EDGE}" role="img">'
+            f'<title>{html.escape(shot.title)}</title><desc>{html.escape(story)}</desc>'
+            f'<style>{STYLE}{film.DARK}</style><rect width="{WIDTH}" height="{y + EDGE}"/>\n' +
+            "\n".join(parts) + "</svg>\n")

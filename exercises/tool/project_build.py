@@ -145,9 +145,14 @@ def compile_files(sources: Sequence[Path], flags: Sequence[str], is_checked: boo
         return list(pool.map(compile_file, sources))
 
 
+def files_in(folder: Path, pattern: str) -> list[Path]:
+    """Without those that are hidden."""
+    return sorted(path for path in folder.rglob(pattern)
+                  if not any(part.startswith(".") for part in path.relative_to(folder).parts))
+
+
 def compile_folder(folder: Path) -> list[str]:
-    sources = sorted(path for path in folder.rglob("*.c")
-                     if not any(part.startswith(".") for part in path.relative_to(folder).parts))
+    sources = files_in(folder, "*.c")
     if not sources:
         raise Trouble(f"There is no C file in {folder}/. Create {folder}/node.c; {page_of(1)} says how to begin.")
     return compile_files(sources, ["-iquote", str(folder)])

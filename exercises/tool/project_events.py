@@ -41,6 +41,7 @@ class Event:
     data: bytes = b""  # the first bytes of each write
     receipt: Event | None = None
     has_arrived: bool = False
+    repeats: int = 1  # set by project_stalls.py: how many such events it stands for
     label: Frames = ()  # set by project_labels.py: the part of the stack that names it
     word: str = ""  # a message's type, or a timer's callback
 
@@ -108,9 +109,9 @@ class Run:
         self.posted: dict[int, list[Event]] = collections.defaultdict(list)
         self.armed: dict[int, tuple[list[Event], int, Frames]] = {}
         self.coroutines: dict[int, Event | None] = {}
+        self.sleepers: dict[int, Event | None] = {}  # by timer: what the coroutine that set it was doing
         self.in_turn: dict[int, list[Event]] = collections.defaultdict(list)  # what a turn hook may act on
         self.disk: dict[int, Event] = {}
-        self.syncs: dict[int, Event] = {}  # by node: the background sync that began last
         self.causes: list[Event] = []
         self.handled: Event | None = None  # the receipt or timer for which the running code works
         self.parts: list[Frames] = []  # the stacks of the writes of the latest message
@@ -123,8 +124,9 @@ class Run:
                 event.causes[0].effects.append(event)
 
     def add(self, record: Record, kind: str, causes: list[Event], **rest: Any) -> Event:
+        rest.setdefault("stack", self.frames[record.addresses])
         event = Event(kind, record.number, record.us, record.node, len(self.events), self.line,
-                      causes=list(causes), **{"stack": self.frames[record.addresses], **rest})
+                      causes=list(causes), **rest)
         self.events.append(event)
         if self.step.kind == "c" and record.node == self.step.node:
             event.resumes, self.coroutines[self.step.object] = self.coroutines.get(self.step.object), event
@@ -170,6 +172,7 @@ class Run:
             self.posted[record.object] += [each for each in self.causes if each not in self.posted[record.object]]
         elif kind == "A":
             self.armed[record.object] = (self.causes, record.us, self.frames[record.addresses])
+            self.sleepers[record.object] = self.causes[0] if self.step.kind == "c" and self.causes else None
         elif kind == "V":
             for message in self.messages_in(record.object, record.offset, record.offset + record.length):
                 if not message.has_arrived and message.end <= record.offset + record.length:
@@ -187,8 +190,8 @@ class Run:
         elif record.kind == "[":
             self.line = record.object
             self.windows.append((record.us, record.us))
-            for pending in (self.posted, self.armed, self.coroutines):
-                pending.clear()
+            self.posted.clear()
+            self.armed, self.coroutines = {}, {}
             self.work_for([])
         elif record.kind in "L]":
             self.logs.append(Event("report", 0, record.us, record.node, len(self.events), self.line, text=record.text))
@@ -207,15 +210,17 @@ class Run:
                 self.armed[key] = (causes, record.us, ())  # work on a lane is reported later
             return causes
         if kind == "d":
-            return self.armed.pop(key, ([],))[0]
+            return self.armed.pop(key)[0] if key in self.armed else []
         if kind == "h":
             return [each for each in self.in_turn[record.node] if each.us == record.us]
         if kind == "t":
             causes, since_us, stack = self.armed.pop(key, ([], 0, ()))
             delay_us = record.us - since_us if since_us else 0
             is_periodic = bool(causes) and causes[0].kind == "timer" and causes[0].stack == stack
-            return [self.add(record, "timer", causes if delay_us <= SHORT_US and not is_periodic else [],
-                             stack=stack, delay_us=delay_us)]
+            timer = self.add(record, "timer", causes if delay_us <= SHORT_US and not is_periodic else [],
+                             stack=stack, delay_us=delay_us)
+            timer.resumes = self.sleepers.pop(key, None)
+            return [timer]
         if kind == "x":
             self.closed.add(key // 2)
         return [self.add(record, "boot" if kind == "b" else "other", [])] if record.node else []
@@ -293,7 +298,8 @@ class Run:
             if event not in needed and event.order >= request.order:
                 needed.add(event)
                 pending += [*event.causes[:1], *filter(None, [event.resumes])]
-        needed -= {each for each in needed if each.kind == "message" and each is not reply and each.receipt not in needed}
+        needed -= {each for each in needed
+                   if each.kind == "message" and each is not reply and each.receipt not in needed}
         caused = {request}
         for event in self.events[request.order + 1:]:
             if event.us > (reply.us + SHORT_US if reply else request.us + 100 * SHORT_US):
@@ -304,6 +310,4 @@ class Run:
                 continue
             if event.resumes in caused or not serves_another and any(each in caused for each in event.causes):
                 caused.add(event)
-        for event in [each for each in caused if each.resumes and each.causes and each.causes[0].kind == "timer"]:
-            caused.add(event.causes[0])  # the timeout that woke it
         return sorted(caused | needed, key=lambda event: event.order), needed

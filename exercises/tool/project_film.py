@@ -7,6 +7,7 @@ import re
 import shutil
 import sys
 from pathlib import Path
+from typing import NoReturn
 
 import challenge
 import film
@@ -19,13 +20,13 @@ from project import Options, number
 from project_build import build_support, page_of
 from project_events import Event
 from project_explain import explain
-from project_grade import Event as Line, Failure, Scenario, list_scenarios, read_trace, run_seed
+from project_grade import Event as Line, Failure, Scenario, list_scenarios, read_trace, run_scenario, run_seed, seeds_of
 from project_labels import describe, duration, is_visible, listing
 from project_record import FOREVER_US, Window, build_replay
-from project_replay import MARGIN_US, RECORDS_LAST, arguments_of, replay_of, write_trace
+from project_replay import MARGIN_US, RECORDS_LAST, arguments_of, replay_of, show_causes_of_changes, write_trace
 
 TYPICAL_AMONG = 10  # without TEST=, the first test with so many such requests is taken
-MOMENT_BEFORE_US, MOMENT_AFTER_US, MOMENT_EVENTS = 5_000, 1_000_000, 150
+MOMENT_BEFORE_US, MOMENT_AFTER_US, MOMENT_EVENTS = 5_000, 1_000_000, 400
 LINES_SHOWN = 120
 
 
@@ -73,7 +74,7 @@ class Subject:
         return replay_of(self.program, arguments_of(self.test, self.seed, self.rounds), self.path, self.trace,
                          exchanges_in(self.trace), [window])
 
-    def save(self, name: str, replay: Replay, selection: Selection, end: Row) -> None:
+    def save(self, name: str, replay: Replay, selection: Selection, end: Row) -> str:
         path = self.path.with_name(f"{self.test.name}-{name}.json")
         rows = Builder(self.trace, self.test.nodes, selection, replay).folded()
         if not rows:
@@ -83,6 +84,7 @@ class Subject:
         write_trace(self.path, self.trace, replay.run)
         page = film.save(film.load(str(path)), str(path.with_suffix(".html")), [("Full trace", str(self.path))])
         print(f"\ndebug: {self.command()} AT=number\ntrace: {self.path}\nfilm:  {page}")
+        return page
 
 
 def time_of(options: Options) -> int:
@@ -132,16 +134,17 @@ def choose_request(subject: Subject) -> Exchange:
 def summarize(request: Event, reply: Event | None, needed: set[Event]) -> str:
     if not reply:
         return "It got no reply."
-    waits = [counted(sum(each.kind == "message" and not (each.is_request or each.is_reply) for each in needed),
-                     "message") + " between nodes",
-             counted(sum(each.kind == "disk" and each.text.startswith(("sync", "end of")) for each in needed), "sync")]
-    if timers := [each for each in needed if each.kind == "timer"]:
-        waits.append(f"{counted(len(timers), 'timer')} ({duration(sum(each.delay_us for each in timers))})")
-    return (f"The reply took {duration(reply.us + reply.delay_us - request.us)}. It waited for "
-            f"{', '.join(waits[:-1])} and {waits[-1]}.")
+    messages = sum(each.kind == "message" and not (each.is_request or each.is_reply) for each in needed)
+    syncs = sum(each.kind == "disk" and each.text.startswith(("sync", "end of")) for each in needed)
+    timers = [each.delay_us for each in needed if each.kind == "timer"]
+    waits = [text for count, text in ((messages, f"{counted(messages, 'message')} between nodes"),
+                                      (syncs, counted(syncs, "sync")),
+                                      (timers, f"{counted(len(timers), 'timer')} ({duration(sum(timers))})")) if count]
+    return (f"The reply took {duration(reply.us + reply.delay_us - request.us)}. It waited for " +
+            (" and ".join(filter(None, [", ".join(waits[:-1]), *waits[-1:]])) or "no other node and no sync") + ".")
 
 
-def follow_request(subject: Subject) -> None:
+def follow_request(subject: Subject) -> str:
     exchange, trace = choose_request(subject), subject.trace
     end_ms = trace[exchange.ended].ms if exchange.ended else trace[-1].ms
     replay = subject.replay(Window(trace[exchange.sent].ms * 1000 - MARGIN_US, end_ms * 1000 + 2 * MARGIN_US,
@@ -160,26 +163,29 @@ def follow_request(subject: Subject) -> None:
     faults = {at: line.text for at, line in enumerate(trace[:exchange.ended])
               if at > exchange.sent and line.kind in FAULTS}
     selection = Selection({exchange.sent: "", **faults}, set(caused), needed=needed or set(caused))
-    subject.save("request", replay, selection, {"title": title, "promise": summary, "origin_ns": request.us * 1000})
+    return subject.save("request", replay, selection,
+                        {"title": title, "promise": summary, "origin_ns": request.us * 1000})
 
 
-def show_moment(subject: Subject) -> None:
+def show_moment(subject: Subject) -> str:
     at_us = time_of(subject.options)
     subject.run(subject.tests[0])
     if subject.trace and at_us // 1000 > subject.trace[-1].ms:
         raise Trouble(f"This run lasts from 1.000 s to {subject.trace[-1].ms / 1000:.3f} s.")
-    replay = subject.replay(Window(at_us - MOMENT_BEFORE_US, max(at_us, 10**6) + MOMENT_AFTER_US, RECORDS_LAST // 4))
+    replay = subject.replay(Window(at_us - MOMENT_BEFORE_US, max(at_us, 10**6) + MOMENT_AFTER_US, RECORDS_LAST // 6))
     events = [each for each in replay.run.events if is_visible(each)][:MOMENT_EVENTS]
     last_line = events[-1].line if len(events) == MOMENT_EVENTS else len(subject.trace)
     changed = dict(changes(subject.trace))
     lines = {at: subject.trace[at].text for at in replay.run.line_us if at < last_line and
              (at in changed or subject.trace[at].kind in (*FAULTS, "disk", "log"))}
     print("\n".join(list(listing(events, replay.sources))[:LINES_SHOWN // 3]))
-    subject.save("moment", replay, Selection(lines, set(events)),
-                 {"title": f"Test {subject.test.name} from {at_us / 1e6:.3f} s on", "promise": ""})
+    selection = Selection(lines, set(events))
+    show_causes_of_changes(selection, replay.run, subject.trace, changed.keys() & lines.keys())
+    return subject.save("moment", replay, selection,
+                        {"title": f"Test {subject.test.name} from {at_us / 1e6:.3f} s on", "promise": ""})
 
 
-def debug(subject: Subject) -> None:
+def debug(subject: Subject) -> NoReturn:
     """A first replay finds out in which function to stop."""
     at = number("AT", subject.options["AT"].lstrip("#"), 1, 10**15)
     subject.test = subject.tests[0]
@@ -188,7 +194,7 @@ def debug(subject: Subject) -> None:
         raise Trouble(f"AT= needs {DEBUGGER}, which is not installed.")
     try:
         run = replay_of(subject.program, arguments, Path(os.devnull), [], [],
-                        [Window(0, FOREVER_US, RECORDS_LAST // 3)], CAIRN_RECORD_AT=at).run
+                        [Window(0, FOREVER_US, RECORDS_LAST // 2)], CAIRN_RECORD_AT=at).run
     except Trouble as trouble:
         raise Trouble(f"This run has no event {at}. {trouble}") from trouble
     event = next((each for each in run.events if each.number == at and each.kind != "other"), None)
@@ -197,13 +203,14 @@ def debug(subject: Subject) -> None:
             raise Trouble(f"No node reads request {at}.")
         event, at = event.receipt, event.receipt.number
     if not event:
-        raise Trouble(f"This run has no event {at}. Take the number from a report, a trace or a film of the same files.")
+        raise Trouble(f"This run has no event {at}. Take the number from a report or film of the same program.")
     print(f"#{at} at {event.us / 1e6:.4f} s: " + (f"node {event.node} reads this: {describe(event.causes[0])}"
                                                   if event.kind == "receipt" else describe(event)), flush=True)
     frames = event.label if event.kind in ("message", "disk", "log") else ()
     if DEBUGGER == "gdb":
         steps = ["set print frame-info short-location", "break recorder_stop_here", "run", "skip -gfile recorder.c",
-                 "set print frame-info auto", *([f"frame function {frames[0].function}"] if frames else ["up", "finish"])]
+                 "set print frame-info auto",
+                 *([f"frame function {frames[0].function}"] if frames else ["up", "finish"])]
         command = ["gdb", "-q", "-iex", "set debuginfod enabled off", *(f"-ex={each}" for each in steps), "--args"]
     else:
         command = ["lldb", "-o", "b recorder_stop_here", "-o", "run", "-o", "bt", "--"]
@@ -211,19 +218,29 @@ def debug(subject: Subject) -> None:
                {**os.environ, "CAIRN_RECORD_AT": str(at)})
 
 
-def make_film(options: Options) -> None:
+def show_failure(subject: Subject) -> str | None:
+    """Without SEED=, it tries the test's usual seeds."""
+    options, test = subject.options, subject.tests[0]
+    seeds = [subject.seed] if {"SEED", "ROUNDS"} & set(options) else seeds_of(test, [subject.seed])
+    failure = run_scenario(subject.program, test, seeds, subject.rounds)
+    if not failure:
+        return None
+    failure = explain(subject.program, test, failure)
+    command = project.film_command(options, test, 0, None).partition(" TEST=")[0]
+    project.print_failure(subject.program, test, failure, options, command, page_of(test.stage))
+    return failure.film
+
+
+def make_film(options: Options) -> str:
+    """Returns the path of its page."""
     subject = Subject(options)
     if "AT" in options:
-        return debug(subject)
+        debug(subject)
     if "REQUEST" in options:
         return follow_request(subject)
     if "TIME" in options:
         return show_moment(subject)
-    if "TEST" in options and (failure := subject.run(subject.tests[0])):
-        failure = explain(subject.program, subject.test, failure)
-        return project.print_failure(subject.program, subject.test, failure, options,
-                                     subject.command().partition(" TEST=")[0], page_of(subject.test.stage))
-    follow_request(subject)
+    return ("TEST" in options and show_failure(subject)) or follow_request(subject)
 
 
 def main(*arguments: str) -> int:

@@ -7,20 +7,25 @@ import re
 from pathlib import Path
 from typing import Iterable, Iterator
 
+from project_build import files_in
 from project_events import CLIENT_IDS, Event
 from project_record import Frame, Frames
 
 PROTOCOL_WORDS = "ONCE GET PUT DEL ADD OK VALUE NONE BEGIN COMMIT CREATE INSERT UPDATE SELECT"
 CARRIED_TYPE = re.compile(r"buf\b|slice|message|msg|packet|frame|enum |char \*|uint8_t \*|const void \*")
-NOT_A_DECISION = re.compile(r"[{}]*|break;|(static |enum |void |bool |const |struct |u?int\w* |unsigned |size_t )[\w *]*\(.*[,{}]|default:|case .*:")
+NOT_A_DECISION = re.compile(r"[{}]*|break;|default:|case .*:|"
+                            r"(static |enum |void |bool |const |struct |u?int\w* |unsigned |size_t )[\w *]*\(.*[,{}]")
+POSTGRES_TYPES = {"R": "Authentication", "S": "ParameterStatus", "K": "BackendKeyData", "T": "RowDescription",
+                  "D": "DataRow", "C": "CommandComplete", "I": "EmptyQueryResponse", "E": "ErrorResponse",
+                  "N": "NoticeResponse", "Z": "ReadyForQuery"}
 TEXT_MAX, STATEMENT_LINES_MAX = 60, 3
 
 
 class Sources:
     def __init__(self, folder: Path) -> None:
-        self.lines = {str(path): path.read_text(errors="replace").split("\n") for path in folder.rglob("*.[ch]")}
+        self.lines = {str(path): path.read_text(errors="replace").split("\n") for path in files_in(folder, "*.[ch]")}
         text = re.sub(r"/\*.*?\*/|//[^\n]*", "", "\n".join("\n".join(each) for each in self.lines.values()), flags=re.S)
-        self.calls = collections.Counter(re.findall(r"\b(\w+)\(", "\n".join(re.findall(r"^\s+.*", text, re.M))))
+        self.calls = collections.Counter(re.findall(r"\b(\w+)\(", "\n".join(re.findall(r"^[ \t].*", text, re.M))))
         functions = re.findall(r"^(\w[^(\n;]*?)\b(\w+)\(([^;{}]*)\)\s*\{", text, re.M)
         self.carried = {name: [re.findall(r"\w+", each)[-1] for each in parameters.split(",")
                                if CARRIED_TYPE.search(each)] for _, name, parameters in functions}
@@ -64,18 +69,42 @@ class Sources:
                         return named[0]
         return ""
 
+    def passes_whole(self, frame: Frame) -> bool:
+        return any(re.search(rf"[(,] ?&?{name}[,)]", self.statement(frame))
+                   for name in self.carried.get(frame.function, []))
+
     def passes_on(self, frame: Frame, is_shared: bool) -> bool:
         """Whether the function only carries a message that its caller has chosen."""
-        carried = self.carried.get(frame.function)
-        if not carried or not (is_shared or self.calls[frame.function] > 1):
+        if not self.carried.get(frame.function) or not (is_shared or self.calls[frame.function] > 1):
             return False
-        is_passed_whole = any(re.search(rf"[(,] ?&?{name}[,)]", self.statement(frame)) for name in carried)
-        return is_passed_whole or is_shared or not self.constant_at(frame) or len(carried) > 1
+        return is_shared or self.passes_whole(frame) or not (self.constant_at(frame) or '"' in self.statement(frame))
+
+    def find_label(self, stack: Frames, shared: set[str]) -> Frames:
+        """`shared` has the functions through which all messages pass."""
+        at = 0
+        while at + 1 < len(stack) and self.passes_on(stack[at], at == 0 or stack[at].function in shared):
+            at += 1
+        self.transport.update(frame.function for frame in stack[:min(at, 2)])
+        self.helpers -= {frame.function for frame in stack[at:]}
+        # A command in text may be handed down through many functions. The one that wrote it says the most.
+        author = next((up for up in range(at, len(stack)) if not self.passes_whole(stack[up])), at)
+        return stack[author if '"' in self.statement(stack[author]) else at:]
 
     def decisions(self, ran: Iterable[Frames]) -> list[Frame]:
         """The first lines of the basic blocks, without those that only send, and without one-line helpers."""
         return [frame for frame in dict.fromkeys(frame for path in ran for frame in path)
                 if frame.function not in self.transport and not NOT_A_DECISION.fullmatch(self.statement(frame))]
+
+
+def postgres_messages(data: bytes) -> str:
+    """The types in a reply of stage 9, as far as they can be decoded."""
+    names = []
+    while len(data) >= 5 and chr(data[0]) in POSTGRES_TYPES and 4 <= int.from_bytes(data[1:5], "big") < 1 << 20:
+        end = 1 + int.from_bytes(data[1:5], "big")
+        code = re.search(rb"\0C(\w{5})\0", data[:end]) if data[:1] == b"E" else None
+        names.append(POSTGRES_TYPES[chr(data[0])] + (f" {code[1].decode()}" if code else ""))
+        data = data[end:]
+    return ", ".join(dict.fromkeys(names))
 
 
 def printable(sources: Sources, event: Event) -> str:
@@ -95,34 +124,31 @@ def label_events(events: list[Event], sources: Sources) -> None:
     of them the same stack; those are labelled by the function that handled them."""
     messages = [each for each in events if each.kind == "message" and not (each.is_request or each.is_reply)]
     stacks = {each.stack for each in messages if each.stack}
-    shared = set.intersection(*({frame.function for frame in stack} for stack in stacks)) if stacks else set()
-    labels = {}
-    for stack in stacks:
-        at = 0
-        while at + 1 < len(stack) and sources.passes_on(stack[at], at == 0 or (
-                len(stacks) > 2 and stack[at].function in shared)):
-            at += 1
-        labels[stack] = stack[at:]
-        sources.helpers -= {frame.function for frame in stack[at:]}
-        sources.transport.update(frame.function for frame in stack[:min(at, 2)])
+    shared = set.intersection(*({frame.function for frame in each} for each in stacks)) if len(stacks) > 2 else set()
+    labels = {stack: sources.find_label(stack, shared) for stack in stacks}
     is_queued = bool(labels) and not any(sources.constant_at(label[0]) for label in labels.values()) and len(
         {label[0].function for label in labels.values()}) == 1
-    handlers = {each: [frame.function for frame in each.receipt.ran[0]]
-                for each in messages if is_queued and each.receipt and each.receipt.ran}
-    dispatchers = set.intersection(*map(set, handlers.values())) if handlers else set()
+    # Those that run for all messages choose the handler.
+    paths = {each.receipt.ran[0] for each in messages if is_queued and each.receipt and each.receipt.ran}
+    dispatchers = set.intersection(*({frame.function for frame in path} for path in paths)) if paths else set()
+    broadcasts = {labels.get(one.stack, ())[:1] for one, two in zip(messages, messages[1:])
+                  if (one.node, one.us, one.stack) == (two.node, two.us, two.stack) and one.peer != two.peer}
     for event in events:
         event.label = labels.get(event.stack, event.stack) if event.kind == "message" else event.stack
         if event.kind == "timer" and not event.word and event.stack:
             event.word = f"of {event.stack[0].function}"  # which sleeps
         elif event.kind == "message":
-            event.text = printable(sources, event)
-            if event.is_request or event.is_reply or event.text and not event.is_within_group:
-                continue
-            own = [name for name in handlers.get(event, []) if name not in dispatchers and len(
-                sources.decisions([tuple(frame for frame in event.receipt.ran[0] if frame.function == name)])) > 1
-                if event.receipt]
-            event.word = (f"for {own[0]}" if own else
-                          sources.constant_at(event.label[0]) or event.label[0].function if event.label else "")
+            event.word = postgres_messages(event.data) if event.is_reply else ""
+            event.text = "" if event.word else printable(sources, event)
+            is_call = not event.is_within_group or event.resumes and event.label[:1] not in broadcasts
+            if event.is_request or event.is_reply or event.text and is_call:
+                continue  # its text says more
+            if event.receipt and is_queued:
+                branches = collections.Counter(frame.function for frame in sources.decisions(event.receipt.ran[:1]))
+                event.word = next((f"for {name}" for name, count in branches.items()
+                                   if count > 1 and name not in dispatchers and name not in sources.helpers), "")
+            if event.label and not event.word:
+                event.word = sources.constant_at(event.label[0]) or event.label[0].function
 
 
 def name_of(node: int) -> str:
@@ -152,7 +178,7 @@ def describe(event: Event) -> str:
             event.delay_us > 0)
     else:
         text = f"node {event.node}: {event.text}"
-    text += f" [{fate_of(event)}]" * bool(fate_of(event))
+    text += f" [{fate_of(event)}]" * bool(fate_of(event)) + f" [{event.repeats} times]" * (event.repeats > 1)
     if event.label and not event.is_reply:
         callers = "".join(f" < {frame.function}" for frame in event.label[1:3 if event.kind != "disk" else 4])
         text += f"  {'set in ' * (event.kind == 'timer')}{event.label[0].function} {event.label[0].place}{callers}"

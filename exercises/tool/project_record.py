@@ -25,7 +25,7 @@ from pathlib import Path
 from typing import NamedTuple, Sequence
 
 from chapter import Trouble
-from project_build import compile_files, folder_of, link, remembered
+from project_build import compile_files, files_in, folder_of, link, remembered
 
 SIMULATOR = "chapters/06-simulation/src"
 PROBED = ("lib/co.c", "lib/env.c", "lib/env_stream.c", "lib/env_timer.c", f"{SIMULATOR}/env_sim_net.c",
@@ -77,7 +77,7 @@ def build_replay(program: Path) -> Path:
     folder = folder_of(program)
     # With DWARF 5, addr2line 2.40 takes the functions of headers for those of the file that includes them.
     flags = ["-iquote", str(folder), "-w", "-O0", "-gdwarf-4", "-fsanitize-coverage=trace-pc"]
-    own = compile_files(sorted(folder.rglob("*.c")), flags, is_checked=False)
+    own = compile_files(files_in(folder, "*.c"), flags, is_checked=False)
     probed = compile_files([Path(name) for name in PROBED], ["-iquote", SIMULATOR, "-w", "-DCAIRN_PROBES"],
                            is_checked=False)
     replaced = tuple(f"/obj/{name[:-2]}.o" for name in PROBED)
@@ -107,12 +107,13 @@ def symbolize(replay: Path, folder: Path, lists: dict[int, list[int]]) -> dict[i
         lines = subprocess.run(["addr2line", "-f", "-e", replay], capture_output=True, text=True, errors="replace",
                                input="".join(f"{origin + each:x}\n" for each in offsets)).stdout.splitlines()
         # By their ends, because a compiler's cache may have recorded another directory.
-        own = {f"/{path}".replace("//", "/").rpartition("../")[2]: str(path) for path in folder.rglob("*.[ch]")}
+        own = {f"/{path}".replace("//", "/").rpartition("../")[2]: str(path)
+               for path in files_in(folder, "*.[ch]")}
         for offset, function, place in zip(offsets, lines[::2], lines[1::2]):
-            found = re.match(r"(.*):([1-9]\d*)", place)
-            path = found and next((own[end] for end in own if os.path.normpath(found[1]).endswith(end)), None)
-            if found and path:
-                frames[offset] = Frame(function, path, int(found[2]))
+            if found := re.match(r"(.*):([1-9]\d*)", place):
+                name = os.path.normpath(found[1])
+                if path := next((own[end] for end in own if name.endswith(end)), ""):
+                    frames[offset] = Frame(function, path, int(found[2]))
     return {0: (), **{key: tuple(frames[each] for each in offsets if each in frames) for key, offsets in lists.items()}}
 
 

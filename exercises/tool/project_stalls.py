@@ -39,7 +39,7 @@ def find_storm(events: list[Event]) -> Finding | None:
     for message in messages:
         if cycle := cycle_of(message):
             cycles[key_of(message)].append(cycle)
-    same = max(cycles.values(), key=len, default=[])
+    same: list[list[Event]] = max(cycles.values(), key=len, default=[])
     if len(same) < STORM_REPEATS_MIN or sum(map(len, cycles.values())) < len(messages) / 2:
         return None
     cycle = same[len(same) // 2]
@@ -58,11 +58,13 @@ def unanswered_in(story: list[Event]) -> list[Event]:
 
 def without_repeats(story: list[Event]) -> list[Event]:
     """Only the first of the events that are alike."""
-    firsts: dict[Hashable, Event] = {}
+    alike: dict[Hashable, list[Event]] = collections.defaultdict(list)
     for event in story:
         if is_visible(event) and (event.kind != "disk" or event.fate):
-            firsts.setdefault(key_of(event), event)
-    kept = list(firsts.values())
+            alike[key_of(event), event.text].append(event)
+    for first, *others in alike.values():
+        first.repeats = 1 + len(others)
+    kept = [events[0] for events in alike.values()]
     return kept if len(kept) <= STORY_LINES_MAX else kept[:STORY_LINES_MAX // 2] + kept[-STORY_LINES_MAX // 2:]
 
 
@@ -88,7 +90,8 @@ def find_timer_stories(events: list[Event]) -> Iterator[Finding]:
         nodes = ", ".join(map(str, sorted({story[0].node for story in stories})))
         shown = without_repeats(stories[len(stories) // 2])
         times = "once" if len(stories) == 1 else f"{len(stories)} times"
-        yield Finding(f"A timer starts this {times}, on node{'s' * (',' in nodes)} {nodes}", shown, unanswered_in(shown))
+        yield Finding(f"A timer starts this {times}, on node{'s' * (',' in nodes)} {nodes}",
+                      shown, unanswered_in(shown))
 
 
 def find_causes(run: Run, attempts: list[Event]) -> list[Finding]:

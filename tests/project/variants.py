@@ -73,3 +73,28 @@ CORRECT = {
     "8-range-partitioning": (("router.c", PLACEMENT, "(unsigned)(*key - 'a') * SHARDS_MAX / 26 % SHARDS_MAX"),),
     "8-slow-moves": (("mover.c", "moved || co_sleep", "co_sleep"), ("mover.c", "(200 *", "(2000 *")),
 }
+
+# Messages wait in a queue for a timer, so all of them are written from one line.
+QUEUED_TRANSPORT = (
+    ("transport.c", "struct stream *outgoing[PROJECT_NODES_MAX + 1];",
+     """struct stream *outgoing[PROJECT_NODES_MAX + 1];
+    struct buf queues[PROJECT_NODES_MAX + 1];
+    struct env_timer timer;"""),
+    ("transport.c", "enum status transport_start(", """static void flush(void *arg) {
+    struct transport *transport = arg;
+    for (unsigned to = 1; to <= PROJECT_NODES_MAX; to++) {
+        struct stream *stream = transport->outgoing[to];
+        if (stream) stream_write(stream, buf_slice(&transport->queues[to]));
+        buf_clear(&transport->queues[to]);
+    }
+}
+
+enum status transport_start("""),
+    ("transport.c", "node->transport->node = node;", """node->transport->node = node;
+    env_timer_init(&node->transport->timer, flush, node->transport);"""),
+    ("transport.c", "stream_write(transport->outgoing[to], slice_of(",
+     "buf_append_slice(&transport->queues[to], slice_of("),
+    ("transport.c", "stream_write(transport->outgoing[to], buf_slice(message));",
+     """buf_append_slice(&transport->queues[to], buf_slice(message));
+        if (!env_timer_started(&transport->timer))
+            env_timer_start(node->env, &transport->timer, env_deadline_ns(node->env, NS_PER_MS));"""))

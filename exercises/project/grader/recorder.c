@@ -13,7 +13,8 @@
 #include "probe.h"
 #include "replicas.h"
 
-enum { ADDRESSES_MAX = 200, FRAMES_MAX = 32, BYTES_SHOWN = 96, ENTRIES_SHOWN = 10 };
+enum { ADDRESSES_MAX = 200, FRAMES_MAX = 32, ENTRIES_SHOWN = 8 };
+enum { BYTES_SHOWN = 96, REPLY_BYTES_SHOWN = 1024 };
 enum { WINDOWS_MAX = 64, EVENTS_AROUND_STOP = 2000, CLOCK_INTERVAL = 1024 };
 enum { BLOCK_SLOTS = 1 << 16, ENDLESS_LOOP_BLOCKS = 100 * 1000 * 1000 };
 enum { CLIENT_IDS = 100 }; /* client n is numbered CLIENT_IDS + n */
@@ -39,8 +40,7 @@ struct owner {
 };
 
 struct record {
-    int kind;
-    unsigned node, addresses, peer;
+    unsigned kind, node, addresses, peer;
     uint64_t object, offset, length;
     const char *text;
 };
@@ -227,8 +227,9 @@ static void record_write(const struct stream *stream, const uint8_t *data, size_
     count_event(true);
     flow->written += len;
     if (!recorder.is_open) return;
-    char hex[2 * BYTES_SHOWN + 1] = "";
-    for (size_t i = 0; i < len && i < BYTES_SHOWN; i++) {
+    char hex[2 * REPLY_BYTES_SHOWN + 1] = "";
+    size_t shown = flow->reverse->sender >= CLIENT_IDS ? REPLY_BYTES_SHOWN : BYTES_SHOWN;
+    for (size_t i = 0; i < len && i < shown; i++) {
         hex[2 * i] = "0123456789abcdef"[data[i] / 16];
         hex[2 * i + 1] = "0123456789abcdef"[data[i] % 16];
     }
