@@ -73,6 +73,13 @@ def steps_left(stage: int, verdicts: Verdicts) -> list[Step]:
             or any(verdicts.get(test) is False for test in tests_of(step, list(verdicts)))]
 
 
+def describe_pages(step: Step) -> str:
+    """The handout has no walkthrough."""
+    walkthrough = walkthrough_pages(step.stage)[step.number - 1:step.number]
+    return (f"\n      read {page_of(step.stage)}; for a hint: make hint STAGE={step.stage} STEP={step.number}" +
+            "".join(f"\n      or type along: {page}" for page in walkthrough))
+
+
 def describe_next(stage: int, verdicts: Verdicts, after: int = 0) -> str:
     """Names the first open step above `after`. The grader cannot tell which checkpoints a learner has reached, so it
     names them all, up to the next step with tests."""
@@ -89,16 +96,14 @@ def describe_next(stage: int, verdicts: Verdicts, after: int = 0) -> str:
         lines.append(f"{step.name}: {step.title}" + " (checkpoint)" * bool(step.checkpoint))
         if not step.checkpoint:
             break
-    return ("Next: " + "\nthen: ".join(lines) +
-            f"\n      read {page_of(stage)}; for a hint: make hint STAGE={stage} STEP={left[0].number}")
+    return "Next: " + "\nthen: ".join(lines) + describe_pages(left[0])
 
 
 def describe_repair(stage: int, test: str, at_fault: tuple[int, int] | None, verdicts: Verdicts) -> str | None:
     """What to do after `test` has failed. None if its step seems unwritten: no test passes from that step on."""
     if at_fault:
         step = steps_of(at_fault[0])[at_fault[1] - 1]
-        return (f"Next: {step.name}: {step.title}\n"
-                f"      read {page_of(step.stage)}; for a hint: make hint STAGE={step.stage} STEP={step.number}")
+        return f"Next: {step.name}: {step.title}" + describe_pages(step)
     steps = steps_of(stage)
     first = next(step.number for step in steps if test in tests_of(step, list(verdicts)))
     if not any(verdicts[name] for step in steps[first - 1:] for name in tests_of(step, list(verdicts))):
