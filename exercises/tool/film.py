@@ -17,7 +17,7 @@ do the node of the simulated cluster (--film=FILE) and film_cluster.py. Each lin
   number, handled, stack, own, ran, bytes    of a learner's event: its number for AT= and that of its receipt; its call stack as
             [function, place, source line], and the position of the frame that names it; the branches that handled it; its first bytes
 The last line has the seed, the number of `nodes`, whether a `client` has a lane after theirs, which promise is `broken` ("KEPT": none),
-`says` and `promise`. It may also have `lanes` (other names for them), a `title`, `opens` ("last"), `origin_ns` (from which times
+`says` and `promise`. It may also have `lanes` (other names for them), a `title`, `opens` ("last": at its last mark, or else its end), `origin_ns` (from which times
 count), `debug` (the command that takes AT=), and `shared`: a list to which numbers in `nodes`, `stack` and `ran` refer.
 
 A history of transactions is another kind of film, with a page of its own: see cycle.py. `load` tells them apart.

@@ -158,7 +158,7 @@ def follow_request(subject: Subject) -> str:
     print(f"{title}, in test {subject.test.name} with seed {subject.seed}.\n{summary}\n")
     # The terminal has room for only what the reply waited for; the film also has the rest.
     lines = list(listing([each for each in caused if (each in needed or not needed) and
-                          not each.text.startswith("write ")], replay.sources))
+                          not each.text.startswith("write ")], replay.sources, with_delays=True))
     print("\n".join(lines[:LINES_SHOWN] + ["..."] * (len(lines) > LINES_SHOWN)))
     faults = {at: line.text for at, line in enumerate(trace[:exchange.ended])
               if at > exchange.sent and line.kind in FAULTS}
@@ -201,7 +201,8 @@ def debug(subject: Subject) -> NoReturn:
     if event and event.is_request:
         if not event.receipt:
             raise Trouble(f"No node reads request {at}.")
-        event, at = event.receipt, event.receipt.number
+        at = event.receipt.number
+        event = event.receipt
     if not event:
         raise Trouble(f"This run has no event {at}. Take the number from a report or film of the same program.")
     print(f"#{at} at {event.us / 1e6:.4f} s: " + (f"node {event.node} reads this: {describe(event.causes[0])}"

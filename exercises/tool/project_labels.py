@@ -192,11 +192,12 @@ def is_visible(event: Event) -> bool:
     return event.kind in ("message", "disk")
 
 
-def listing(events: Iterable[Event], sources: Sources, starred: Iterable[Event] = ()) -> Iterator[str]:
+def listing(events: Iterable[Event], sources: Sources, with_delays: bool = False) -> Iterator[str]:
     """For the terminal. A source line is shown once."""
-    seen, stars = set(), set(starred)
+    seen = set()
     for event in filter(is_visible, events):
-        yield f"{'*' if event in stars else ' '}{event.us / 1e6:9.4f} s  {f'#{event.number}':<8} {describe(event)}"
+        delay = f"  (+{duration(event.delay_us)})" * (with_delays and event.has_arrived)
+        yield f"{event.us / 1e6:10.4f} s  {f'#{event.number}':<8} {describe(event)}{delay}"
         if event.kind == "message" and event.label and not event.is_reply and event.label[0] not in seen:
             seen.add(event.label[0])
             yield f"{'':27}{sources.statement(event.label[0])}"
