@@ -37,7 +37,10 @@ static void set_accepted_peer(struct uv_stream *stream) {
     char host[48] = "unknown";
     memset(&address, 0, sizeof(address));
     if (uv_tcp_getpeername(&stream->tcp, (struct sockaddr *)&address, &len) == 0) {
-        uv_ip_name((const struct sockaddr *)&address, host, sizeof(host));
+        if (address.ss_family == AF_INET6)
+            uv_ip6_name((const struct sockaddr_in6 *)&address, host, sizeof(host));
+        else
+            uv_ip4_name((const struct sockaddr_in *)&address, host, sizeof(host));
     }
     stream_set_peer(&stream->base, host, address_port(&address));
 }

@@ -45,11 +45,6 @@ def skip(reason):
     raise SkipTest(reason)
 
 
-def leave_to_soak(how):
-    """Skips a test that belongs to `make soak`, and says how to run it."""
-    skip(f"left to make soak: {how}")
-
-
 def needs_linux(what):
     """Skips a test on other systems."""
     if sys.platform != "linux":
