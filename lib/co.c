@@ -1,6 +1,6 @@
 /* co.c - coroutines: their states, their stacks, and how they get on and off the loop.
  *
- * A coroutine is resumed by a task of env, so that it always runs from the loop's own stack and at
+ * A coroutine is resumed by the run queue, so that it always runs from the loop's own stack and at
  * most one runs at a time. The switch itself is in co_switch.c; what sanitizers and valgrind must
  * be told about stacks is in co_stack.c. */
 #include "co.h"
@@ -16,8 +16,10 @@
 #include "loop_monitor.h"
 #include "mem.h"
 #include "probe.h"
+#include "run_queue.h"
 
 #define SLICE_NS (5 * NS_PER_MS)
+#define BACKLOG_SLICE_NS NS_PER_MS /* while others wait in the run queue */
 
 enum co_state { CO_READY, CO_RUNNING, CO_WAITING, CO_DONE };
 
@@ -29,7 +31,8 @@ struct co {
     bool cancelled;      /* ever */
     void (*function)(void *arg);
     void *arg;
-    struct env_task resume;
+    struct run_item resume;
+    struct run_account account; /* `resume` points to it, or to its joiner's */
     struct co_stack stack;
     struct co_context own;
     struct co_context loop;
@@ -64,6 +67,17 @@ void co_set_name(const char *name, uint64_t id) {
     if (running == NULL) return;
     running->name = (struct loop_task){name, id};
     loop_task_begin(running->pool->env, name, id);
+}
+
+void co_begin_request(void) {
+    if (running != NULL) running->account = (struct run_account){.is_metered = true};
+}
+
+bool co_set_urgent(bool is_urgent) {
+    if (running == NULL) return false;
+    bool was_urgent = running->resume.account->is_urgent;
+    running->resume.account->is_urgent = is_urgent;
+    return was_urgent;
 }
 
 bool co_stack_low(void) {
@@ -168,14 +182,14 @@ enum status co_spawn(struct co_pool *pool, void (*function)(void *arg), void *ar
         .state = CO_READY,
         .function = function,
         .arg = arg,
-        .resume = {.callback = on_resume, .arg = co},
+        .resume = {.env = pool->env, .callback = on_resume, .arg = co, .account = &co->account},
         .stack = co->stack,
         .name = {.name = "background_job"},
     };
     co_context_init(&co->own, co->stack.bottom, co->stack.size_bytes, co_main);
     PROBE(PROBE_SPAWN, pool->env->core, co);
     pool->live++;
-    env_post(pool->env, &co->resume);
+    run_queue_post(&co->resume);
     if (out != NULL) *out = co;
     return STATUS_OK;
 }
@@ -199,7 +213,7 @@ enum status co_await(void) {
 
 static void make_ready(struct co *co) {
     co->state = CO_READY;
-    env_post(co->pool->env, &co->resume);
+    run_queue_post(&co->resume);
 }
 
 void co_wake(struct co *co) {
@@ -227,6 +241,7 @@ void co_join(struct co *child) {
     bool cancelled = false;
     co->joined = child;
     child->joiner = co;
+    if (!child->account.is_urgent) child->resume.account = co->resume.account;
     while (co->joined != NULL)
         cancelled |= co_await() != STATUS_OK;
     co->cancel_pending |= cancelled;
@@ -236,7 +251,7 @@ void co_finish(struct co *co) {
     assert(running == NULL);
     while (co->state != CO_DONE) {
         if (co->joined != NULL) co_finish(co->joined);
-        env_unpost(co->pool->env, &co->resume);
+        run_queue_unpost(&co->resume);
         co->cancelled = true;
         co->cancel_pending = true;
         co->state = CO_READY;
@@ -278,5 +293,8 @@ enum status co_yield(void) {
 
 bool co_should_yield(void) {
     const struct co *co = running;
-    return co != NULL && env_now_ns(co->pool->env) - co->first_ns >= SLICE_NS;
+    if (co == NULL) return false;
+    uint64_t ran_ns = env_now_ns(co->pool->env) - co->first_ns;
+    return ran_ns >= SLICE_NS ||
+           (ran_ns >= BACKLOG_SLICE_NS && run_queue_has_backlog(co->pool->env));
 }

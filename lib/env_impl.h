@@ -12,6 +12,7 @@
 #include "env.h"
 #include "env_datagram.h"
 #include "places.h"
+#include "run_queue.h"
 
 /* ---- the core: timers, tasks, hooks --------------------------------------------------------- */
 
@@ -30,6 +31,7 @@ struct env_core {
     uint64_t turns; /* that have begun */
     struct env_task *first_task;
     struct env_task *last_task;
+    struct run_queue run_queue;
 
     struct env_turn_hook *hooks;       /* in order */
     struct env_turn_hook *hook_cursor; /* the next to run, so that hooks may be removed meanwhile */

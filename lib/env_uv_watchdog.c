@@ -4,12 +4,15 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "env_uv.h"
 #include "env_uv_impl.h"
 #include "mem.h"
 
@@ -21,7 +24,8 @@ enum {
     PROGRESS_BYTES = 4096, /* read or written between two samples */
     THREADS_MAX = 32,
     PINS_MAX = 4,
-    PROC_TEXT_BYTES = 256
+    PROC_TEXT_BYTES = 256,
+    DESCRIPTORS_MAX = 1 << 20
 };
 
 struct thread_role {
@@ -69,6 +73,8 @@ static struct {
     atomic_bool stopping, terminating, hangs, is_flushing;
     atomic_bool failure_claimed, failure_published;
     struct error failure;
+    _Atomic uint64_t hang_limit_samples; /* of the loop; 0: none */
+    _Atomic uint64_t silent_samples;     /* since the loop's last report */
 } watchdog;
 
 /* ---- what Linux says about a thread ---------------------------------------------------------- */
@@ -143,6 +149,26 @@ static void take_pending_signals(void) {
     pthread_sigmask(SIG_SETMASK, &before, NULL);
 }
 
+/* A thread that hangs in the kernel outlives exit, and keeps all descriptors open. So the sockets
+ * are shut down first. */
+static void exit_if_loop_hangs(void) {
+    char text[PROC_TEXT_BYTES];
+    uint64_t limit = watchdog.hang_limit_samples;
+    if (limit == 0 || ++watchdog.silent_samples <= limit + SAMPLES_PER_S / 2) return;
+    if (strtol(read_proc(watchdog.threads[0].own.id, "status", "TracerPid:", text), NULL, 10)) {
+        watchdog.silent_samples = 0;
+        return;
+    }
+    size_t count = env_uv_descriptor_limit();
+    for (int socket = STDERR_FILENO + 1; (size_t)socket < count && socket < DESCRIPTORS_MAX;
+         socket++)
+        shutdown(socket, SHUT_RDWR);
+    env_fatal(watchdog.env,
+              "the event loop has hung for %" PRIu64
+              " s; exiting, so that clients move to other nodes (--hang-timeout)",
+              limit / SAMPLES_PER_S);
+}
+
 static void run_watchdog(void *arg) {
     (void)arg;
     unsigned shutdown_samples = 0;
@@ -150,6 +176,7 @@ static void run_watchdog(void *arg) {
     while (!watchdog.stopping) {
         if (uv_cond_timedwait(&watchdog.wake, &watchdog.mutex, NS_PER_S / SAMPLES_PER_S) == 0)
             continue;
+        exit_if_loop_hangs();
         bool hangs = false;
         for (size_t i = 0; i < watchdog.thread_count; i++)
             hangs |= sample_thread(&watchdog.threads[i]);
@@ -196,6 +223,7 @@ static bool is_in_place(const struct pin *pin) {
 static void send_report(void *arg) {
     struct env *env = arg;
     watchdog.threads[0].own.job++;
+    watchdog.silent_samples = 0;
     for (size_t i = 0; i < watchdog.pin_count; i++)
         if (!is_in_place(&watchdog.pins[i]))
             env_fatal(env, "%s was deleted or replaced while in use", watchdog.pins[i].path);
@@ -251,7 +279,12 @@ void env_uv_watchdog_start(struct env *env, void (*report)(void *arg, const stru
         env_fatal(env, "cannot start the watchdog");
 }
 
+void env_uv_watchdog_limit_hang(uint64_t limit_ns) {
+    watchdog.hang_limit_samples = limit_ns / (NS_PER_S / SAMPLES_PER_S);
+}
+
 void env_uv_watchdog_leave_loop(void) {
+    watchdog.hang_limit_samples = 0;
     env_timer_stop(&watchdog.timer);
     watchdog.threads[0].role = &shutdown_role;
 }

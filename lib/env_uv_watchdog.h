@@ -8,7 +8,9 @@
  * Invariants
  *  1. Time is counted in samples, so a process that was paused has not seen a hung disk.
  *  2. The watchdog's own thread never touches the disk. It logs each hang, also one of the loop.
- *  3. After SIGINT or SIGTERM, a hang that prevents the shutdown ends the process with status 1. */
+ *  3. After SIGINT or SIGTERM, a hang that prevents the shutdown ends the process with status 1.
+ *  4. So does a loop that stands still for longer than its limit, whether it is blocked or
+ *     computes, unless a debugger is attached. */
 #ifndef CAIRN_ENV_UV_WATCHDOG_H
 #define CAIRN_ENV_UV_WATCHDOG_H
 
@@ -23,6 +25,8 @@ void env_uv_watchdog_start(struct env *env, void (*report)(void *arg, const stru
  * files would still accept writes and syncs, but a restart would not find them. Up to four
  * paths. */
 void env_uv_watchdog_pin(const char *dir, const char *name);
+/* Sets the limit of invariant 4. At first it is 0, which means none. */
+void env_uv_watchdog_limit_hang(uint64_t limit_ns);
 /* Call this when env_run has returned. The main thread may then wait for other threads. */
 void env_uv_watchdog_leave_loop(void);
 /* Before env_uv_free. */

@@ -17,7 +17,7 @@ struct task_time {
 
 struct loop_monitor {
     struct env *env;
-    struct histogram *elapsed, *cpu;
+    struct histogram *elapsed, *cpu, *wait;
     struct counter *longest_cpu_ms;
 
     struct loop_task current; /* no name: no iteration has begun */
@@ -45,6 +45,8 @@ struct loop_monitor *loop_monitor_new(struct env *env, struct metrics *metrics,
                                         "Elapsed time of an iteration of the event loop.");
     monitor->cpu = metrics_duration(metrics, "cairn_loop_iteration_cpu_seconds",
                                     "Processor time of an iteration of the event loop.");
+    monitor->wait = metrics_duration(metrics, "cairn_loop_wait_seconds",
+                                     "Time that a client's work waited in the loop's run queue.");
     monitor->longest_cpu_ms =
         metrics_gauge(metrics, "cairn_loop_longest_iteration_cpu_milliseconds",
                       "The most processor time that one iteration has used since the start.");
@@ -91,6 +93,10 @@ struct loop_task loop_task_begin(struct env *env, const char *name, uint64_t id)
 
 void loop_task_end(struct env *env, struct loop_task outer) {
     if (outer.name != NULL) loop_task_begin(env, outer.name, outer.id);
+}
+
+void loop_note_wait(struct env *env, uint64_t waited_ns) {
+    if (env->core->monitor != NULL) histogram_record(env->core->monitor->wait, waited_ns);
 }
 
 /* The processor's clock costs a system call, so it is read only once in CPU_SAMPLE_NS of work. The

@@ -37,6 +37,8 @@ struct loop_task loop_task_begin(struct env *env, const char *name, uint64_t id)
 /* Goes back to the task that loop_task_begin returned. */
 void loop_task_end(struct env *env, struct loop_task outer);
 
+/* For run_queue.c: work is about to run, after waiting so long for a later turn. */
+void loop_note_wait(struct env *env, uint64_t waited_ns);
 /* For implementations of env: the loop is about to wait for input. */
 void loop_iteration_end(struct env *env);
 

@@ -80,8 +80,12 @@ spec:
             periodSeconds: 2
             failureThreshold: 300
           # Not /health: a restart does not help a node that has lost its quorum.
+          # Not a TCP probe: the kernel accepts connections for a node whose event loop hangs.
           livenessProbe:
-            tcpSocket: {port: cairn}
+            httpGet: {port: cairn, path: /health/live, scheme: HTTPS}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
           readinessProbe:
             httpGet: {port: cairn, path: /health, scheme: HTTPS}
             periodSeconds: 2

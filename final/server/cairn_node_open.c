@@ -34,6 +34,10 @@ static void find_segment(void *found, const char *name) {
     if (strstr(name, ".seg") != NULL) *(bool *)found = true;
 }
 
+bool cairn_node_is_alone(const struct cairn_node *node) {
+    return node->peers == NULL || peers_count(node->peers) == 0;
+}
+
 void cairn_node_report_disk(void *arg, const struct disk_report *report) {
     struct cairn_node *node = arg;
     struct error error;

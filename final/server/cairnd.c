@@ -53,6 +53,7 @@ struct process {
     struct env *env;
     struct cairn_node *node;
     struct otlp_exporter *exporter; /* NULL: tracing is off */
+    uint64_t hang_timeout_ns;
 };
 
 /* Exits if the file is unusable. NULL without the flag. */
@@ -106,8 +107,15 @@ static struct env *open_env(const struct cairnd_flags *flags) {
     return env_uv_new(&log);
 }
 
-static void watch_disk(const struct process *process, const char *data_dir) {
-    env_uv_watchdog_start(process->env, cairn_node_report_disk, process->node);
+/* The clients of a cluster's only node have nowhere else to go, and its disk may yet recover. */
+static void on_disk_report(void *arg, const struct disk_report *report) {
+    const struct process *process = arg;
+    env_uv_watchdog_limit_hang(cairn_node_is_alone(process->node) ? 0 : process->hang_timeout_ns);
+    cairn_node_report_disk(process->node, report);
+}
+
+static void watch_disk(struct process *process, const char *data_dir) {
+    env_uv_watchdog_start(process->env, on_disk_report, process);
     env_uv_watchdog_pin(data_dir, "LOCK");
     env_uv_watchdog_pin(data_dir, "log");
     env_uv_watchdog_pin(data_dir, "engine/LOCK");
@@ -160,7 +168,7 @@ int main(int argc, char **argv) {
     handle_early_signals();
     cairnd_flags_parse(argc, argv, &flags);
     size_memory(&flags.node);
-    struct process process = {.env = open_env(&flags)};
+    struct process process = {.env = open_env(&flags), .hang_timeout_ns = flags.hang_timeout_ns};
     struct simulated_network *network = simulate_network(process.env, &flags);
     flags.node.cpu_ns = env_uv_cpu_ns;
     flags.node.descriptor_limit = env_uv_descriptor_limit();

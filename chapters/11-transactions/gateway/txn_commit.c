@@ -8,6 +8,7 @@
 #include "leader_commands.h"
 #include "retry.h"
 #include "rpc.h"
+#include "run_queue.h"
 #include "txn_internal.h"
 
 #define RETRY_PAUSE_MIN_NS (20 * NS_PER_MS)
@@ -310,7 +311,9 @@ enum status txn_commit(struct txn *txn, struct error *error) {
     if (error == NULL) error = &local;
     enum status status = txn_enter(txn, error);
     if (status == STATUS_OK) {
+        bool was_urgent = co_set_urgent(true); /* others wait for its locks and latches */
         if (txn_has_writes(txn)) status = commit_writes(txn, error);
+        co_set_urgent(was_urgent);
         status = txn_leave(txn, status);
     }
     if (status == STATUS_OK) txn_fences_held(txn, txn->commit_timestamp);

@@ -3,6 +3,7 @@
 #include "pg_connection.h"
 
 #include "co.h"
+#include "run_queue.h"
 
 enum {
     OUT_BYTES = 16 * 1024,    /* so much output is handed to the stream at a time */
@@ -127,6 +128,7 @@ static enum status await_input(struct pg_connection *connection, size_t have, si
     }
     pg_count_memory(connection);
     connection->awaiting = PG_AWAIT_INPUT;
+    if (connection->copy == PG_NO_COPY) co_begin_request();
     /* CANCELLED: a cancel request that came between two statements has nothing to end. */
     if (connection->stream && !connection->ending && !stopped(connection) &&
         pg_unread(connection) <= have)

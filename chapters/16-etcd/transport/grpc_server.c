@@ -3,13 +3,14 @@
 #include "grpc_server_internal.h"
 #include "mem.h"
 
+/* About 200 small calls. A client that has sent more goes to the back of the run queue. */
+enum { READ_SLICE_BYTES = 16 * 1024 };
+
 static struct grpc_connection *connection_at(struct place *place) {
     return CONTAINER_OF(place, struct grpc_connection, place);
 }
 
-void grpc_connection_wake(struct grpc_connection *connection) {
-    env_post(connection->server->options.env, &connection->task);
-}
+void grpc_connection_wake(struct grpc_connection *connection) { run_queue_post(&connection->task); }
 
 static void connection_fail(struct grpc_connection *connection) {
     connection->server->buffered_bytes -= connection->buffered_bytes;
@@ -43,7 +44,7 @@ static void connection_free(struct grpc_connection *connection) {
     nghttp2_session_del(connection->session);
     stream_close(connection->socket);
     env_timer_stop(&connection->keep_alive);
-    env_unpost(server->options.env, &connection->task);
+    run_queue_unpost(&connection->task);
     place_leave(&connection->place);
     server->open_connections->value = server->connections.count;
     mem_free(connection);
@@ -65,6 +66,10 @@ static void connection_write(struct grpc_connection *connection) {
 static void connection_read(struct grpc_connection *connection) {
     struct slice input = stream_input(connection->socket);
     if (connection->failed || input.len == 0 || !stream_writable(connection->socket)) return;
+    if (input.len > READ_SLICE_BYTES) {
+        input.len = READ_SLICE_BYTES;
+        grpc_connection_wake(connection);
+    }
     if (nghttp2_session_mem_recv(connection->session, input.data, input.len) < 0)
         connection_fail(connection);
     stream_consume(connection->socket, input.len);
@@ -136,7 +141,8 @@ static void on_accept(void *arg, struct stream *socket) {
     struct grpc_connection *connection = MEM_NEW(struct grpc_connection);
     connection->server = server;
     connection->socket = socket;
-    connection->task = (struct env_task){.callback = connection_run, .arg = connection};
+    connection->task = (struct run_item){
+        .env = server->options.env, .callback = connection_run, .arg = connection};
     open_session(connection);
     stream_set_handler(socket, &handler, connection);
     env_timer_init(&connection->keep_alive, on_keep_alive, connection);

@@ -9,6 +9,7 @@
 #include "grpc_http2.h"
 #include "grpc_server.h"
 #include "places.h"
+#include "run_queue.h"
 
 struct grpc_server {
     struct grpc_server_options options;
@@ -27,7 +28,7 @@ struct grpc_connection {
     nghttp2_session *session;
     struct place place;
     struct places waiting, ready; /* every stream is in one of them */
-    struct env_task task;
+    struct run_item task;
     struct env_timer keep_alive;
     unsigned silent_periods;
     size_t buffered_bytes;

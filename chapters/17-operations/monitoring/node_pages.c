@@ -95,6 +95,13 @@ static unsigned write_storage_health(void *arg, struct buf *body) {
     return write_verdict(arg, storage_trouble, body);
 }
 
+/* That it answers at all shows that the event loop runs. */
+static unsigned write_liveness(void *arg, struct buf *body) {
+    (void)arg;
+    buf_append_string(body, "{\"health\":\"true\",\"reason\":\"\"}\n");
+    return 200;
+}
+
 /* ---- /metrics ------------------------------------------------------------------------------- */
 
 static void put_gauge(struct buf *out, const char *name, const char *help, uint64_t value) {
@@ -248,6 +255,8 @@ void node_pages_add(struct http_pages *http, struct node_pages *pages) {
                    &(struct http_page){"/health", "application/json", write_health, pages, NULL});
     http_pages_add(http, &(struct http_page){"/health/storage", "application/json",
                                              write_storage_health, pages, NULL});
+    http_pages_add(
+        http, &(struct http_page){"/health/live", "application/json", write_liveness, pages, NULL});
     http_pages_add(http, &(struct http_page){"/metrics", "text/plain; version=0.0.4", write_metrics,
                                              pages, NULL});
 }

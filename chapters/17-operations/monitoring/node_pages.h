@@ -4,10 +4,12 @@
  *   GET /health/storage
  *                  the same, but also 503 while the disk is full, damaged or stalled, or the etcd
  *                  alarm is raised: for alerts
+ *   GET /health/live
+ *                  200 as long as the event loop runs: for a supervisor that restarts the node
  *   GET /metrics   everything that is counted or measured, in Prometheus's text format 0.0.4
  *
- * All are made of the same NodeStatus (node_status.proto) that `cairn status` asks for, so that
- * they tell the same story. */
+ * The others are made of the same NodeStatus (node_status.proto) that `cairn status` asks for, so
+ * that they tell the same story. */
 #ifndef CAIRN_NODE_PAGES_H
 #define CAIRN_NODE_PAGES_H
 

@@ -25,6 +25,7 @@ static const struct access_rule rules[] = {
     {METHOD("Auth/Authenticate"), .right = RIGHT_NONE},
 
     {"/health", .right = RIGHT_NONE},
+    {"/health/live", .right = RIGHT_NONE},
     {"/health/storage", .right = RIGHT_MONITOR},
     {"/metrics", .right = RIGHT_MONITOR},
     {"/cluster.json", .right = RIGHT_MONITOR},

@@ -43,7 +43,7 @@ static const char roles[] = "CREATE USER boss SUPERUSER PASSWORD 'secret-b';"
 static const struct {
     const char *letters, *entrances;
 } expected[] = {
-    {"-0123456urwmMsAN", " /health Authenticate "},
+    {"-0123456urwmMsAN", " /health /health/live Authenticate "},
     {"urwmMsAN", " MemberList Status Alarm /version "},
     {"urwmsA", " SQL "},
     {"rwsAN", " Range Watch LeaseTimeToLive LeaseLeases "},
