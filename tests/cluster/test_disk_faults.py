@@ -1,4 +1,4 @@
-"""Each kind of disk operation, on each kind of file, hangs or fails on a leader or a follower.
+"""Each kind of disk operation, on each kind of file, hangs, fails or is slow on a leader or a follower.
 
 CLUSTER_DISK_FAULTS=1 runs the whole matrix. The deadlines only end a test that hangs; the times are printed."""
 import contextlib
@@ -7,16 +7,16 @@ import itertools
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import threading
 import time
 import urllib.request
-from concurrent.futures import ThreadPoolExecutor, wait
+from concurrent.futures import ThreadPoolExecutor
 
 from cairntest.check import equal, say, skip, slow, soak, test, within
 from cairntest.processes import ENGINE, SLOW, Cluster, temporary_directory, until
-from test_basic import page
 from test_stall import HERE, Writer, leader_of_everything
 
 EVERYTHING = os.environ.get("CLUSTER_DISK_FAULTS")
@@ -137,7 +137,8 @@ FILES = {
 LEFT_OUT = ("table_allocate_fail", "table_remove_fail",
             "wal_read_hangs_on_a_follower", "wal_read_fails_on_a_follower")
 SAMPLE = ("table_sync_hangs_on_a_leader", "control_file_write_fails_on_a_leader",
-          "wal_write_fails_on_a_leader", "wal_sync_fails_on_a_leader", "wal_sync_fails_on_a_follower")
+          "wal_write_fails_on_a_leader", "wal_sync_fails_on_a_leader", "wal_sync_fails_on_a_follower",
+          "table_write_crawls_on_a_leader_with_a_node_down")
 
 
 def await_failover(cluster, victim):
@@ -146,7 +147,7 @@ def await_failover(cluster, victim):
         nodes, _, groups = text.partition("\n\n")
         leaders = set(re.findall(r"(?m)^ *(?:\d+|clock) +\| +(\S+) ", groups))
         return ("no other may fail" in text and leaders and not leaders & {"-", str(victim.number)} and
-                re.search(rf":{victim.port} +\| (down|damaged|disk stalled) ", nodes))
+                re.search(rf":{victim.port} +\| (down|damaged|disk stalled|lagging) ", nodes))
     until("cairn status does not count on the node", is_written_off, 60, every_s=0.5)
 
 
@@ -182,9 +183,36 @@ def check_cell(fault, workload, role):
         equal(set(), acknowledged - {int(row[0]) for row in stored.rows})
 
 
-def add_cell(name, *arguments):
+def check_slow_cell(fault, state, role, is_third_down):
+    """Commits go on. `state` is what cairn status comes to say of the node, if the fault has one."""
+    with faulty_cluster("--cache=32M") as cluster:
+        leader = leader_of_everything(cluster)
+        other = cluster[leader.number % 3 + 1]
+        victim, healthy = (leader, other) if role == "leader" else (other, leader)
+        if is_third_down:
+            cluster[other.number % 3 + 1].kill()
+        inject(victim, fault)
+        value = os.urandom(10000).hex()
+
+        def is_named():
+            with contextlib.suppress(Exception):
+                run(healthy, f"INSERT INTO bulk SELECT '{value}' FROM generate_series(1, 100)")
+            return re.search(rf":{victim.port} +\| {state} ", cluster.cairn("status")[1])
+        if state:
+            until(f"the node is {state}", is_named, 180, every_s=0.01)
+            within(victim.log_text(), state)
+        if state == "lagging" or (state and not is_third_down):
+            await_failover(cluster, victim)
+        for row in range(3):
+            until("a commit", lambda row=row: run(healthy, f"INSERT INTO t VALUES ({row}) ON CONFLICT DO NOTHING"), 90)
+        assert is_hit(victim)
+        os.remove(f"{victim.data}.fault")
+        until("the node recovers", lambda: re.search(rf":{victim.port} +\| up ", cluster.cairn("status")[1]), 90, every_s=0.5)
+
+
+def add_cell(name, check, *arguments):
     def cell():
-        check_cell(*arguments)
+        check(*arguments)
     cell.__name__ = name
     if not name.startswith(LEFT_OUT):
         (slow if name in SAMPLE else soak("CLUSTER_DISK_FAULTS"))(cell)
@@ -192,8 +220,13 @@ def add_cell(name, *arguments):
 
 for _file, (_pattern, _workloads) in FILES.items():
     for _operation, _mode, _role in itertools.product(_workloads, ("hang", "fail"), ("leader", "follower")):
-        add_cell(f"{_file}_{_operation}_{_mode}s_on_a_{_role}",
+        add_cell(f"{_file}_{_operation}_{_mode}s_on_a_{_role}", check_cell,
                  f"{_mode} {_operation} {_pattern}", _workloads[_operation], _role)
+
+for _file, _operation, _state in (("table", "write", "lagging"), ("wal", "sync", "disk stalled"), ("wal", "write", None)):
+    for _role, _down in itertools.product(("leader", "follower"), ("", "_with_a_node_down")):
+        add_cell(f"{_file}_{_operation}_crawls_on_a_{_role}{_down}", check_slow_cell,
+                 f"crawl {_operation} {FILES[_file][0]}", _state, _role, bool(_down))
 
 
 # ---- beyond the matrix -------------------------------------------------------------------------------
@@ -232,6 +265,21 @@ def a_node_whose_disk_hangs_can_be_stopped():
             within(cluster[1].log_text(), f"thread={thread}", "a disk operation hangs")
 
 
+@slow
+def a_node_whose_loop_hangs_lets_its_clients_go_unless_it_was_suspended_or_is_alone():
+    with faulty_cluster("--hang-timeout=3s") as cluster, faulty_cluster("--hang-timeout=1s", nodes=1) as alone:
+        cluster[2].process.send_signal(signal.SIGSTOP)
+        with cluster[1].connect():
+            for node in (alone[1], cluster[1]):
+                inject(node, "hang stat *")
+            equal(1, cluster[1].await_end())
+        within(cluster[1].log_tail(), "the event loop has hung for 3 s")
+        cluster[2].process.send_signal(signal.SIGCONT)
+        os.remove(f"{alone[1].data}.fault")
+        for node in (cluster[2], alone[1]):
+            until("a commit", lambda node=node: run(node, "INSERT INTO bulk VALUES ('')"))
+
+
 @test
 def a_node_exits_when_its_directory_is_deleted_or_replaced():
     def replace(path):
@@ -250,34 +298,14 @@ def a_node_exits_when_its_directory_is_deleted_or_replaced():
 
 
 @soak("CLUSTER_DISK_FAULTS")
-def a_write_stall_moves_no_leader():
-    with faulty_cluster("--min-election-timeout=3s") as cluster, ThreadPoolExecutor() as pool:
-        leader = leader_of_everything(cluster)
-        inject(leader, "crawl write *.sst")
-        value, stalled_polls = os.urandom(6000).hex() + "x" * 8000, 0
-        for _ in range(200):
-            insert = pool.submit(run, leader, f"INSERT INTO bulk SELECT '{value}' FROM generate_series(1, 100)")
-            stalled_polls = 0
-            while wait([insert], 0.5).not_done:
-                stalled_polls += "\ncairn_raft_unapplied_entries 0\n" not in page(leader, "/metrics")[-1]
-            if "a sync of the WAL is overdue" in leader.log_text():
-                skip("this machine's own disk has stalled")
-            insert.result()
-            if stalled_polls >= 20:
-                break
-        assert stalled_polls >= 20, "the engine never refused writes for 10 s"
-        equal([], re.findall(COMPLAINT, leader.log_text()))
-        equal(leader.number, cluster.leader().number)
-
-
-@soak("CLUSTER_DISK_FAULTS")
-def an_engine_that_only_refuses_writes_gives_way_and_its_backlog_is_bounded():
-    with faulty_cluster() as cluster:
+def an_engine_that_only_refuses_writes_gives_way_and_its_memory_is_bounded():
+    with faulty_cluster("--cache=32M") as cluster:
         victim = leader_of_everything(cluster)
         inject(victim, "deadlock sync *.sst")  # to the watchdog, the thread looks idle
         for _ in range(160):
             until("a large write", lambda: not fill_log(victim, cluster[victim.number % 3 + 1]), 120)
         await_failover(cluster, victim)
         within(victim.log_text(), "disk stalled: the engine accepts no writes")
-        logged_mib = float(cluster.status()[victim.number]["log"].split()[0])
-        assert logged_mib < 260, f"it has accepted {logged_mib} of 305 MiB"
+        with open(f"/proc/{victim.process.pid}/status") as status:
+            resident_mib = int(re.search(r"RssAnon:\s+(\d+)", status.read())[1]) // 1024
+        assert resident_mib < 300, f"it holds {resident_mib} MiB after 305 MiB of writes"

@@ -1,5 +1,5 @@
 /* replica_hand_over.c - a node gives leaderships away: all when it is about to stop or its disk is
- * full, damaged or stalled, one when it is asked to.
+ * full, damaged or slow, one when it is asked to.
  *
  * If it just stopped, the others would notice only when their patience ends, and nobody writes for
  * that long. If it led with a full disk, nobody would write at all, though the others have room. */
@@ -89,7 +89,8 @@ enum storage_state replica_set_storage_state(const struct replica_set *set) {
     if (replica_set_is_stalled(set)) return STORAGE_STALLED;
     /* An engine that waits for space looks as if it hung. */
     if (engine_writable(engine) != STATUS_OK) return STORAGE_LOW;
-    return set->disk.hang ? STORAGE_STALLED : STORAGE_OK;
+    if (set->disk.hang) return STORAGE_STALLED;
+    return replica_set_lags(set) ? STORAGE_LAGGING : STORAGE_OK;
 }
 
 const char *storage_state_name(enum storage_state state) {
@@ -97,13 +98,15 @@ const char *storage_state_name(enum storage_state state) {
                                         [STORAGE_LOW] = "low on disk",
                                         [STORAGE_DAMAGED] = "damaged",
                                         [STORAGE_FULL] = "disk full",
-                                        [STORAGE_STALLED] = "disk stalled"};
+                                        [STORAGE_STALLED] = "disk stalled",
+                                        [STORAGE_LAGGING] = "lagging"};
     return (size_t)state < ARRAY_LEN(names) ? names[state] : "unknown";
 }
 
 /* When all disks become slow together, the leader may notice first. */
 bool replica_set_can_lead(const struct replica_set *set) {
-    return replica_set_storage_state(set) == STORAGE_OK && !replica_set_sync_is_slow(set);
+    return replica_set_storage_state(set) == STORAGE_OK && !replica_set_sync_is_slow(set) &&
+           !replica_set_may_lag(set);
 }
 
 static void log_storage_change(struct replica_set *set, enum storage_state state) {
@@ -111,7 +114,13 @@ static void log_storage_change(struct replica_set *set, enum storage_state state
     enum storage_state before = set->logged_storage;
     if (state == before) return;
     set->logged_storage = state;
-    if (state == STORAGE_OK)
+    if (state == STORAGE_OK && before == STORAGE_LAGGING)
+        log_info(log, "replica", "the engine keeps up again");
+    else if (state == STORAGE_LAGGING)
+        log_warn(log, "replica",
+                 "lagging: the engine applies committed entries too slowly; this node leads only "
+                 "where no other can");
+    else if (state == STORAGE_OK)
         log_info(log, "replica", "the disk %s again",
                  before == STORAGE_STALLED ? "responds" : "has room");
     else if (state == STORAGE_STALLED && set->disk.hang)
@@ -154,7 +163,8 @@ static bool has_majority_without_us(const struct replica *replica) {
 }
 
 static uint64_t give_way_pause_ns(enum storage_state state, uint64_t tries) {
-    if (state == STORAGE_STALLED) return STALLED_PAUSE_NS << (tries < 4 ? tries : 4);
+    if (state == STORAGE_STALLED || state == STORAGE_LAGGING)
+        return STALLED_PAUSE_NS << (tries < 4 ? tries : 4);
     return GIVE_WAY_PAUSE_NS << (tries < 6 ? tries : 6);
 }
 
@@ -175,17 +185,22 @@ void replica_set_give_way(struct replica_set *set) {
         return;
     }
     if (set->give_way_tries > 0 && now_ns < set->give_way_due_ns) return;
+    /* If only the engine is slow, this node still counts towards a majority. */
+    bool cannot_log =
+        state == STORAGE_STALLED && (replica_set_is_stalled(set) || !replica_set_lags(set));
     uint64_t given = 0;
     for (struct replica *replica = set->replicas; replica != NULL; replica = replica->next) {
         if (raft_status(replica->raft).role != RAFT_LEADER) continue;
-        if (state == STORAGE_STALLED && !has_majority_without_us(replica)) continue;
+        if (cannot_log && !has_majority_without_us(replica)) continue;
         struct raft_event event = {.type = RAFT_EVENT_TRANSFER,
                                    .node = next_heir(replica, set->give_way_tries)};
         if (event.node != 0 && replica_step(replica, &event, NULL) == STATUS_OK) given++;
     }
     if (given == 0) return;
     set->give_way_due_ns = now_ns + give_way_pause_ns(state, set->give_way_tries++);
-    const char *trouble = state == STORAGE_DAMAGED ? "damaged" : "full";
+    const char *trouble = state == STORAGE_DAMAGED   ? "damaged"
+                          : state == STORAGE_LAGGING ? "slow"
+                                                     : "full";
     log_warn(env_log(set->env), "replica", "the disk is %s: asks others to lead groups=%" PRIu64,
              state == STORAGE_STALLED ? "stalled" : trouble, given);
 }

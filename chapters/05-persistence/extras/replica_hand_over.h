@@ -27,11 +27,13 @@ enum storage_state {
     STORAGE_LOW,     /* it accepts writes as a follower, but not as a leader */
     STORAGE_DAMAGED, /* a read has failed (engine_damage) */
     STORAGE_FULL,    /* it accepts no writes */
-    STORAGE_STALLED  /* a sync of the WAL has taken 500 ms or more within the last 2 s */
+    STORAGE_STALLED, /* a sync of the WAL has taken 500 ms or more within the last 2 s */
+    STORAGE_LAGGING  /* the engine does not keep up with the log (replica_lag.h) */
 };
-/* The first that applies of FULL, DAMAGED, STALLED, LOW and OK. */
+/* The first that applies of FULL, DAMAGED, STALLED, LOW, LAGGING and OK. */
 enum storage_state replica_set_storage_state(const struct replica_set *set);
-/* "ok", "low on disk", "damaged", "disk full", "disk stalled"; "unknown" for any other number. */
+/* "ok", "low on disk", "damaged", "disk full", "disk stalled", "lagging"; "unknown" for any other
+ * number. */
 const char *storage_state_name(enum storage_state state);
 
 /* ---- for the replica set --------------------------------------------------------------------- */

@@ -19,7 +19,7 @@
 /* Checks that have found the same sync in flight. */
 enum { CHECKS_DECLINE = 2, CHECKS_STALLED = 5, CHECKS_HUNG = 100 };
 
-enum { REPORTS_STUCK = 16, UNAPPLIED_BYTES_MAX = 128 * 1024 * 1024 };
+enum { REPORTS_STUCK = 16 };
 
 /* Leaderless terms before elections back off, and how often the wait is then doubled. */
 enum { BACKOFF_AFTER_TERMS = 3, BACKOFF_DOUBLINGS_MAX = 5 };
@@ -129,8 +129,6 @@ void replica_stall_deinit(struct replica_set *set) {
  * check-quorum makes it step down. */
 bool replica_stall_ignores(const struct replica *replica, const struct raft_message *message) {
     const struct replica_set *set = replica->set;
-    if (set->disk.hang && set->batch_pending && message->entry_count > 0)
-        return set->cached_bytes > UNAPPLIED_BYTES_MAX;
     if (set->disk.checks < CHECKS_HUNG || message->type != RAFT_MESSAGE_APPEND_REPLY) return false;
     struct raft_status status = raft_status(replica->raft);
     return status.commit > status.persisted;

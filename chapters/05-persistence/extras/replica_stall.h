@@ -44,8 +44,7 @@ bool replica_set_sync_is_slow(const struct replica_set *set);
 bool replica_set_sync_is_overdue(const struct replica_set *set);
 /* That holds now, or did a moment ago. */
 bool replica_set_is_stalled(const struct replica_set *set);
-/* True: the message is dropped, so that a leader whose disk hangs steps down, and a follower does
- * not fill its memory with entries that it cannot apply. */
+/* True: the message is dropped, so that a leader whose disk hangs steps down. */
 bool replica_stall_ignores(const struct replica *replica, const struct raft_message *message);
 /* For an update that persists nothing: its replies to appends do not wait for a slow disk. */
 void replica_stall_reply_early(const struct replica *replica, struct raft_update *update);

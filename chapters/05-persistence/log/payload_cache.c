@@ -62,9 +62,8 @@ bool payload_cache_get(const struct payload_cache *cache, uint64_t index, struct
     return true;
 }
 
-void payload_cache_trim(struct payload_cache *cache, uint64_t applied, uint64_t limit_bytes) {
-    while (*cache->node_bytes > limit_bytes && cache->first < cache->end &&
-           cache->first <= applied) {
+void payload_cache_trim(struct payload_cache *cache, uint64_t last, uint64_t limit_bytes) {
+    while (*cache->node_bytes > limit_bytes && cache->first < cache->end && cache->first <= last) {
         drop(cache, cache->first++);
     }
 }

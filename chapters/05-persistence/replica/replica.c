@@ -264,6 +264,7 @@ static bool can_take(struct replica *replica, const struct raft_message *message
         return message->to_replica > replica->id;
     if (replica->awaits_snapshot && !replica_empty_may_hear(message)) return false;
     if (replica_stall_ignores(replica, message)) return false;
+    if (replica_lag_refuses(replica, message)) return false;
     if (replica_links_ignores(replica, message)) return false;
     size_t bytes = largest_entry(message);
     if (bytes > 0 && has_room(replica->set, bytes, true) != STATUS_OK &&
@@ -332,6 +333,7 @@ static void flush_timer_fired(void *arg) {
     replica_set_write_unborn(set);
     replica_set_look_for_garbage(set);
     replica_set_maybe_flush(set);
+    replica_lag_check(set);
     replica_set_give_way(set);
     replica_set_repeat_farewells(set);
     env_timer_start(set->env, &set->flush_timer, env_next_period_ns(set->env, NS_PER_S));
@@ -397,6 +399,7 @@ struct replica_set *replica_set_new(const struct replica_set_options *options) {
     env_timer_init(&set->install_timer, replica_snapshot_install_step, set);
     replica_watch_init(set);
     replica_stall_init(set);
+    replica_lag_init(set);
     log_store_on_synced(options->log, replica_on_synced, set);
     set->flushed_log_end = log_store_end(options->log);
     replica_set_redo_erasures(set);
@@ -483,6 +486,7 @@ void replica_set_free(struct replica_set *set) {
     replica_set_drop_farewells(set);
     replica_watch_deinit(set);
     replica_stall_deinit(set);
+    replica_lag_deinit(set);
     mem_free(set->flush);
     mem_free(set->erased);
     write_batch_deinit(&set->unborn);

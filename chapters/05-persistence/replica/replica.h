@@ -94,7 +94,10 @@ struct replica_options {
     size_t more_count;
     const struct state_machine_ops *machine;
     void *machine_arg;
-    bool wakes_first; /* when thousands must wake, they all need this one; at most one of a set */
+    /* All other groups need this one; at most one of a set. It wakes first, and as a leader it goes
+     * on while the engine refuses writes. So its state machine must not read back what it
+     * writes. */
+    bool wakes_first;
     /* Asked at every chunk. False: not now. Other keys are replaced along with the group's own.
      * NULL: every snapshot is taken that has none. */
     bool (*takes_snapshot)(void *arg, const struct snapshot_offer *offer);

@@ -274,6 +274,26 @@ static enum status write_portion(struct replica_set *set, struct error *error) {
     return status;
 }
 
+/* The timestamp oracle keeps its state in memory, and the log has its entries. So its writes can
+ * wait in the batch, and count as applied meanwhile. */
+static void serve_without_engine(struct replica *replica) {
+    if (replica->wakes_first && raft_status(replica->raft).role == RAFT_LEADER) {
+        int entries = APPLY_ENTRIES_PER_TURN;
+        collect(replica, &entries);
+        applied(replica);
+    }
+    if (replica->collected == replica->applied) replica_release_barriers(replica);
+}
+
+/* A batch that the engine refuses does not hold up reads that need nothing from it. */
+static void serve_while_refused(struct replica_set *set) {
+    for (struct replica *each = set->applying; each != NULL; each = each->next_applying)
+        serve_without_engine(each);
+    for (struct replica *each = set->due; each != NULL; each = each->next_due)
+        serve_without_engine(each);
+    if (set->touched != NULL) env_post(set->env, &set->again_task);
+}
+
 /* True: all of it is in the engine. */
 static bool write_turn_batch(struct replica_set *set) {
     struct error error;
@@ -286,6 +306,7 @@ static bool write_turn_batch(struct replica_set *set) {
     if (set->batch_pending) {
         uint64_t pause_ns = !refused ? 0 : set->engine_full ? 200 * NS_PER_MS : 10 * NS_PER_MS;
         env_timer_start(set->env, &set->retry_timer, env_now_ns(set->env) + pause_ns);
+        if (status == STATUS_BUSY) serve_while_refused(set);
         return false;
     }
     write_batch_clear(set->batch);
@@ -295,7 +316,7 @@ static bool write_turn_batch(struct replica_set *set) {
 
 void replica_turn_apply(void *arg) {
     struct replica_set *set = arg;
-    if (!set->batch_pending) collect_due(set);
+    if (!set->batch_pending && replica_lag_may_apply(set)) collect_due(set);
     if (set->batch->bytes.len > 0 && !write_turn_batch(set)) return;
     while (set->applying != NULL) {
         struct replica *replica = set->applying;
@@ -305,7 +326,7 @@ void replica_turn_apply(void *arg) {
         if (may_apply_to(replica) > replica->collected) replica_note_due(replica);
     }
     /* Answers may have stepped the core: their updates belong to this turn, too. */
-    if (set->touched != NULL || set->due != NULL) env_post(set->env, &set->again_task);
+    if (set->touched != NULL || replica_lag_may_apply(set)) env_post(set->env, &set->again_task);
 }
 
 /* ---- flush and compaction -------------------------------------------------------------------- */

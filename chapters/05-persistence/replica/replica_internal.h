@@ -10,6 +10,7 @@
 #include "write_batch.h"
 
 /* From extras/, which no lesson teaches. */
+#include "replica_lag.h"
 #include "replica_pace.h"
 #include "replica_sleep.h"
 #include "replica_stall.h"
@@ -113,6 +114,7 @@ struct replica {
     uint64_t collected, collected_term; /* and the turn's batch, which may wait for the engine */
     uint64_t commit;
     uint64_t apply_limit; /* see replica_limit_apply */
+    uint64_t lag_mark;    /* see replica_lag.c */
     bool leads;           /* announced to the state machine */
     uint64_t leads_term;
 
@@ -188,6 +190,7 @@ struct replica_set {
     struct node_pace pace;
     struct urgent_quota urgent;
     struct disk_watch disk;
+    struct apply_lag lag;
     struct demolition *demolitions; /* of groups that are being destroyed */
     struct write_batch unborn;      /* see replica_set_erase_unborn; not in the engine yet */
     /* Groups whose erasure is in the engine's memory; the flush under way covers the first ones. */

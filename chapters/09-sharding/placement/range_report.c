@@ -103,6 +103,8 @@ Cairn__RangeReports *range_reports_make(const struct range_service *service,
     if (wish->after == 0 && clock) page->clock = report_clock(service->ranges, clock, arena);
     if (has_level(service->ranges, FEATURE_LEVEL_1))
         page->storage = replica_set_storage_state(service->ranges->options.replicas);
+    if (page->storage == STORAGE_LAGGING && !has_level(service->ranges, FEATURE_LEVEL_5))
+        page->storage = STORAGE_STALLED;
     if (has_level(service->ranges, FEATURE_LEVEL_3)) {
         if (page->clock && service->clock)
             page->clock->commands_per_s = cluster_clock_requests_per_s(service->clock);

@@ -69,6 +69,7 @@ static const char *storage_trouble(const NodeStatus *status, struct arena *arena
     if (status->storage == STORAGE_FULL) return "the disk is full";
     if (status->storage == STORAGE_DAMAGED) return "the storage is damaged";
     if (status->storage == STORAGE_STALLED) return "the disk is stalled";
+    if (status->storage == STORAGE_LAGGING) return "the engine lags behind the log";
     if (status->etcd_alarm) return "the etcd alarm NOSPACE is raised";
     return node_trouble(status, arena);
 }
@@ -192,7 +193,8 @@ static void put_storage(const NodeStatus *status, struct buf *out) {
     put_gauge(out, "cairn_disk_free_bytes", "Free space on the disk of the data directory.",
               status->disk_free_bytes);
     put_gauge(out, "cairn_storage_state",
-              "0: ok, 1: low on disk, 2: damaged, 3: disk full, 4: disk stalled.", status->storage);
+              "0: ok, 1: low on disk, 2: damaged, 3: disk full, 4: disk stalled, 5: lagging.",
+              status->storage);
     put_seconds(out, "cairn_wal_sync_age_seconds",
                 "Age of the log sync in flight; 0 if there is none.", (int64_t)status->sync_age_ms);
 }

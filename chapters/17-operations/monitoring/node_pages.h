@@ -2,7 +2,7 @@
  *
  *   GET /health    200 while clients can be served here, else 503 and why: for load balancers
  *   GET /health/storage
- *                  the same, but also 503 while the disk is full, damaged or stalled, or the etcd
+ *                  the same, but also 503 while the disk is full, damaged or slow, or the etcd
  *                  alarm is raised: for alerts
  *   GET /health/live
  *                  200 as long as the event loop runs: for a supervisor that restarts the node

@@ -38,6 +38,10 @@ static void check_disk(const NodeStatus *status, struct warnings *out) {
     else if (status->storage == STORAGE_STALLED)
         add(out, arena_printf(out->arena, "the disk of node %" PRIu64 " is slow or hangs",
                               status->node_id));
+    else if (status->storage == STORAGE_LAGGING)
+        add(out,
+            arena_printf(out->arena, "node %" PRIu64 " lags: its engine applies writes too slowly",
+                         status->node_id));
 }
 
 static void check_sessions(const NodeStatus *status, struct warnings *out) {

@@ -31,7 +31,7 @@ groups:
         labels: {severity: critical}
         annotations: {summary: "The disk of {{ $labels.instance }} is damaged or full. Run cairn status."}
       - alert: CairnDiskStalled
-        expr: cairn_storage_state == 4
+        expr: cairn_storage_state >= 4
         for: 30s
         labels: {severity: critical}
         annotations: {summary: "The disk of {{ $labels.instance }} hangs or is very slow. Run cairn status."}
