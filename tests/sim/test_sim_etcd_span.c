@@ -1,4 +1,5 @@
 /* The etcd span among the other ranges of a simulated cluster. */
+#include "etcd_gateway.h"
 #include "etcd_layout.h"
 #include "etcd_request.h"
 #include "kv.pb-c.h"
@@ -367,6 +368,30 @@ TEST("1", 0, a_burst_of_reads_may_exceed_the_output_limit_between_nodes) {
         const Etcdserverpb__RangeResponse *response = local_call_take(calls[i]);
         assert_non_null(response);
         assert_int_equal(LARGE_VALUE_BYTES, response->kvs[0]->value.len);
+        local_call_free(calls[i]);
+    }
+    finish();
+}
+
+TEST("1", 0, a_gateway_sends_a_burst_of_writes_in_portions_and_answers_all_even_if_it_stops) {
+    enum { WRITES = 1000 };
+    uint64_t gateway = start_with_large_value();
+    struct etcd_server *server = cairn_node_etcd(sim_node(cluster.sim, gateway))->context;
+    struct local_call *calls[WRITES];
+    Etcdserverpb__PutRequest request = ETCDSERVERPB__PUT_REQUEST__INIT;
+    request.key = rpc_bytes(SLICE_LITERAL("a"));
+    for (size_t i = 0; i < WRITES; i++)
+        calls[i] = open_call(gateway, "KV/Put", &request);
+    assert_int_equal(256, server->writes.count);
+    assert_true(sim_run_until(cluster.sim, local_call_finished, calls[WRITES - 1], NS_PER_S));
+    assert_int_equal(1 + WRITES, version_at(gateway, 0, false));
+    for (size_t i = 0; i < WRITES; i++) {
+        local_call_free(calls[i]);
+        calls[i] = open_call(gateway, "KV/Put", &request);
+    }
+    sim_crash(cluster.sim, gateway, LOSE_NONE);
+    for (size_t i = 0; i < WRITES; i++) {
+        assert_true(local_call_finished(calls[i]));
         local_call_free(calls[i]);
     }
     finish();

@@ -4,6 +4,8 @@
  * An etcd member never shows a client less than it has acknowledged, so if the replica is behind
  * this gateway's replies, the leader is asked, and if it is silent, the remaining replicas. A
  * status request describes a replica, and takes it as it is. */
+#include <utlist.h>
+
 #include "etcd_gateway.h"
 #include "mem.h"
 
@@ -15,6 +17,9 @@
 #define LEADER_SILENCE_NS NS_PER_S
 
 enum { FORWARD_MAX_BYTES = 256 * 1024 * 1024, FORWARD_OVERHEAD_BYTES = 2048 };
+/* The leader takes in all that has arrived in one turn, and the gateway all replies. So a gateway
+ * sends only so many writes at a time, however many clients it has. */
+enum { WINDOW_WRITES = 256, WINDOW_BYTES = 4 * 1024 * 1024 };
 
 struct etcd_forward {
     struct etcd_server *server;
@@ -25,7 +30,8 @@ struct etcd_forward {
     void *arg;
     struct kv_call call;
     size_t replicas_tried;
-    int64_t min_revision; /* a replica below it is stale */
+    int64_t min_revision;             /* a replica below it is stale */
+    struct etcd_forward *prev, *next; /* a write that waits for the window */
 };
 
 static void complete(struct etcd_forward *forward, struct etcd_reply reply) {
@@ -74,13 +80,20 @@ static uint64_t deadline_within(const struct etcd_forward *forward, uint64_t tim
 static void ask_next_replica(struct etcd_forward *forward, enum status status,
                              const struct error *error);
 
+static void advance_window(struct etcd_server *server, enum status status);
+
 static void on_leader_reply(struct kv_call *call, enum status status, struct slice reply,
                             const struct error *error) {
     struct etcd_forward *forward = call->arg;
     struct etcd_server *server = forward->server;
+    if (forward->route == ETCD_ROUTE_WRITE) {
+        server->writes.count--;
+        server->writes.bytes -= forward->payload.len;
+    }
     if (forward->route != ETCD_ROUTE_REPLICA) {
         complete(forward,
                  status == STATUS_OK ? etcd_reply_parse(reply) : reply_of_status(status, error));
+        advance_window(server, status);
     } else if (status == STATUS_OK && etcd_reply_parse(reply).revision >= forward->min_revision) {
         complete(forward, etcd_reply_parse(reply));
     } else { /* silent, or deposed without knowing it */
@@ -99,6 +112,26 @@ static void ask_leader(struct etcd_forward *forward, uint64_t timeout_ns) {
                                      .done = on_leader_reply,
                                      .arg = forward};
     kv_start(forward->server->sources.kv, &forward->call);
+}
+
+/* After a call that ended with `status`. If the router is being freed, nothing more can be sent. */
+static void advance_window(struct etcd_server *server, enum status status) {
+    struct etcd_write_window *window = &server->writes;
+    if (window->is_advancing) return;
+    window->is_advancing = true;
+    while (window->waiting && window->count < WINDOW_WRITES && window->bytes < WINDOW_BYTES) {
+        struct etcd_forward *forward = window->waiting;
+        DL_DELETE(window->waiting, forward);
+        if (status == STATUS_CANCELLED || env_now_ns(server->env) >= forward->deadline_ns) {
+            complete(forward,
+                     etcd_reply_of_error(status == STATUS_CANCELLED ? ETCD_STOPPED : ETCD_TIMEOUT));
+            continue;
+        }
+        window->count++;
+        window->bytes += forward->payload.len;
+        ask_leader(forward, UINT64_MAX);
+    }
+    window->is_advancing = false;
 }
 
 /* ---- to any replica ------------------------------------------------------------------------- */
@@ -228,8 +261,12 @@ void etcd_forward_start(struct etcd_forward *forward, uint64_t deadline_ns,
         complete(forward, refusal);
     } else if (forward->route == ETCD_ROUTE_REPLICA) {
         ask_first_replica(forward);
+    } else if (forward->route == ETCD_ROUTE_WRITE) {
+        etcd_server_isolate_span(server);
+        forward->deadline_ns = deadline_within(forward, timeout_of(forward));
+        DL_APPEND(server->writes.waiting, forward);
+        advance_window(server, STATUS_OK);
     } else {
-        if (forward->route == ETCD_ROUTE_WRITE) etcd_server_isolate_span(server);
         ask_leader(forward, timeout_of(forward));
     }
 }

@@ -21,6 +21,13 @@ struct etcd_restart {
     bool stopped;
 };
 
+/* This gateway's writes that are at the leader, and those that wait for room (etcd_forward.c). */
+struct etcd_write_window {
+    size_t count, bytes;
+    struct etcd_forward *waiting;
+    bool is_advancing;
+};
+
 struct etcd_feed;
 struct etcd_defragment;
 
@@ -34,6 +41,7 @@ struct etcd_server {
     uint64_t leader_silent_until_ns; /* see etcd_forward.c */
     struct etcd_restart restart;
     size_t forward_bytes;
+    struct etcd_write_window writes;
     struct etcd_read_budget read_budget;
     struct arena parse_arena;
     struct etcd_feed *feed;
