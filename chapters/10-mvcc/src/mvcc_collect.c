@@ -213,8 +213,10 @@ static void visit_key(struct walk *walk) {
 static enum status walk_slice(struct walk *walk, Cairn__KvCollectReply *reply,
                               struct error *error) {
     (void)engine_iterator_seek_first(walk->it);
-    while (engine_iterator_valid(walk->it) && !walk->corrupt && walk->moves < SLICE_MOVES)
+    while (engine_iterator_valid(walk->it) && !walk->corrupt && walk->moves < SLICE_MOVES) {
         visit_key(walk);
+        reply->visited++;
+    }
     if (walk->corrupt)
         return error_set(error, STATUS_CORRUPT, "the engine holds a malformed version");
     reply->more = engine_iterator_valid(walk->it);

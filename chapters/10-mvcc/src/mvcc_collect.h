@@ -27,6 +27,7 @@
 #include "status.h"
 #include "store.h"
 
+struct commit_ages;
 struct mvcc_store;
 
 /* The rule. `hidden`: the key has a newer version that is not above the threshold either. */
@@ -59,7 +60,7 @@ enum status mvcc_collect_evaluate(struct evaluation *evaluation, struct error *e
 
 /* ---- the collector -------------------------------------------------------------------------- */
 
-/* Walks over the range in slices, again and again, while this node leads and there were commits. */
+/* Walks over the range in slices while this node leads, whenever its garbage is worth it. */
 struct mvcc_collector;
 
 #define DEFAULT_RETENTION_NS (600 * NS_PER_S)
@@ -68,7 +69,8 @@ struct mvcc_collector;
 struct mvcc_collector_options {
     struct env *env;
     struct mvcc_store *mvcc;
-    struct engine *engine; /* asked whether its disk runs short */
+    struct engine *engine;    /* asked whether its disk runs short */
+    struct commit_ages *ages; /* shared by the collectors of a node */
     struct metrics *metrics;
     uint64_t retention_ns; /* how long a snapshot can be read; 0: ten minutes */
     /* The highest threshold that GC holds allow; 0: not known now. Ignored while the disk is nearly

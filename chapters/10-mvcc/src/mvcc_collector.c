@@ -1,9 +1,13 @@
 /* mvcc_collector.c - when old versions are collected, and up to where.
  *
- * A snapshot is taken at the last commit, which on a quiet night may be hours old. So how far the
- * threshold may rise is not asked of the clock: every tick notes the last commit, and what was the
- * last one thirty ticks ago is older than any snapshot of the retention. Followers take notes, too,
- * because they may lead soon. */
+ * The threshold may rise to a commit that is older than the retention. The wall clock is not asked
+ * which those are: every tick notes the range's last commit (commit_ages.h). Followers take notes,
+ * too, because they may lead soon.
+ *
+ * A walk costs as much as the range is large, however little it finds. So the collector sets a goal
+ * only when enough was written since the last one, or when a little has waited for long. It walks
+ * once the threshold may reach a goal. A disk that runs short needs no goal. */
+#include "commit_ages.h"
 #include "mem.h"
 #include "mvcc_commands.h"
 #include "rpc.h"
@@ -12,19 +16,32 @@
 #define SHORT_PAUSE_NS (2 * NS_PER_MS)
 #define SLICE_SPACING_NS (10 * NS_PER_MS) /* between any two slices on a node */
 #define SLICE_LIMIT_NS (10 * NS_PER_S)
+#define TICK_MAX_NS (20 * NS_PER_S) /* how soon a disk that runs short is noticed */
+#define PATIENCE_MAX_NS (NS_PER_S * 24 * 3600)
 
-enum { RETENTION_TICKS = 30 };
+enum { PATIENCE_FACTOR = 30 };    /* times the retention: how long a little garbage waits */
+enum { SMALL_RANGE_KEYS = 4096 }; /* a walk takes a slice or two */
+
+/* Commits up to which the range should be collected. */
+struct gc_goals {
+    hlc_timestamp by_period[COMMIT_AGE_PERIODS + 4]; /* a ring that outlasts the retention */
+    hlc_timestamp first, newest;
+    uint64_t put_bytes;  /* the store's count at the newest */
+    uint64_t covered_ns; /* when the newest last covered all commits */
+};
 
 enum collector_state { COLLECTOR_RESTS, COLLECTOR_PAUSES, COLLECTOR_CALLS, COLLECTOR_FREED };
 
 struct mvcc_collector {
     struct mvcc_collector_options options;
     struct env_timer tick, slice;
-    /* The last commit applied here at the last ticks, newest first; 0: before the start. */
-    hlc_timestamp last_commits[RETENTION_TICKS + 1];
+    struct gc_goals goals;
     enum collector_state state;
     hlc_timestamp collected; /* up to here everything was, by walks of this node */
-    hlc_timestamp goal;      /* of this walk */
+    uint64_t range_keys;     /* that the last walk left untouched; 0 before the first */
+    uint64_t walked_ns;      /* when it ended */
+    hlc_timestamp threshold; /* of this walk */
+    uint64_t kept_keys;      /* likewise */
     struct buf start;        /* of its next slice */
     struct counter *keys, *walks;
 };
@@ -67,11 +84,15 @@ static void answered(void *arg, const struct store_result *result) {
         &cairn__kv_collect_reply__descriptor, result->reply, &arena);
     buf_clear(&collector->start);
     if (reply != NULL) counter_add(collector->keys, reply->keys);
+    if (reply != NULL && reply->visited > reply->keys)
+        collector->kept_keys += reply->visited - reply->keys;
     if (reply != NULL && reply->more) {
         buf_append_slice(&collector->start, rpc_slice(reply->resume_key));
         schedule_slice(collector, disk_is_short(collector) ? SHORT_PAUSE_NS : SLICE_PAUSE_NS);
     } else {
-        collector->collected = collector->goal;
+        collector->collected = collector->threshold;
+        collector->range_keys = collector->kept_keys;
+        collector->walked_ns = env_now_ns(env);
         counter_add(collector->walks, 1);
     }
     arena_deinit(&arena);
@@ -92,18 +113,53 @@ static void take_slice(void *arg) {
     buf_deinit(&payload);
 }
 
-/* How many ticks ago the last commit must have been that the threshold may reach. */
-static uint64_t ticks_to_keep(const struct mvcc_collector *collector) {
+static uint64_t least(uint64_t a, uint64_t b) { return a < b ? a : b; }
+
+/* A version takes at least some 32 bytes, so this is at most one for every sixteen keys. */
+static bool is_worth_a_walk(const struct mvcc_collector *collector, uint64_t written_bytes) {
+    return collector->range_keys <= SMALL_RANGE_KEYS || written_bytes >= 2 * collector->range_keys;
+}
+
+/* The first tick sets one in any case, for what was written before this node had the range. */
+static void set_goal(struct mvcc_collector *collector, hlc_timestamp applied) {
+    struct gc_goals *goals = &collector->goals;
     uint64_t retention_ns = collector->options.retention_ns;
-    if (retention_ns <= SHORT_RETENTION_NS || !disk_is_short(collector)) return RETENTION_TICKS;
-    return SHORT_RETENTION_NS * RETENTION_TICKS / retention_ns + 1;
+    uint64_t now_ns = env_now_ns(collector->options.env);
+    uint64_t put_bytes = store_churn(collector->options.mvcc->store).put_bytes;
+    uint64_t patience_ns = least(retention_ns, PATIENCE_MAX_NS / PATIENCE_FACTOR) * PATIENCE_FACTOR;
+    if (applied > goals->newest) {
+        if (!is_worth_a_walk(collector, put_bytes - goals->put_bytes) &&
+            now_ns - goals->covered_ns < patience_ns)
+            return;
+        uint64_t period = now_ns / (retention_ns / COMMIT_AGE_PERIODS);
+        goals->by_period[period % ARRAY_LEN(goals->by_period)] = goals->newest = applied;
+        if (goals->first == 0) goals->first = applied;
+        goals->put_bytes = put_bytes;
+    }
+    goals->covered_ns = now_ns;
+}
+
+/* Nothing is known of the garbage before the first goal. Waiting for that goal would not do, because
+ * the node may be restarted earlier. So there are a few walks on the way to it. */
+static bool is_walk_due(const struct mvcc_collector *collector, hlc_timestamp threshold) {
+    if (threshold <= collector->collected) return false;
+    if (collector->range_keys <= SMALL_RANGE_KEYS || disk_is_short(collector)) return true;
+    uint64_t rested_ns = env_now_ns(collector->options.env) - collector->walked_ns;
+    if (collector->collected < collector->goals.first &&
+        rested_ns >= collector->options.retention_ns / 4)
+        return true;
+    for (size_t i = 0; i < ARRAY_LEN(collector->goals.by_period); i++) {
+        hlc_timestamp goal = collector->goals.by_period[i];
+        if (goal > collector->collected && goal <= threshold) return true;
+    }
+    return false;
 }
 
 /* Long intervals end on whole seconds, so that the ticks of thousands of ranges share a few turns
  * of the loop. */
 static void start_tick(struct mvcc_collector *collector) {
     struct env *env = collector->options.env;
-    uint64_t interval_ns = collector->options.retention_ns / RETENTION_TICKS;
+    uint64_t interval_ns = least(collector->options.retention_ns / COMMIT_AGE_PERIODS, TICK_MAX_NS);
     uint64_t due_ns = env_deadline_ns(env, interval_ns);
     if (interval_ns >= 10 * NS_PER_S) due_ns += NS_PER_S - due_ns % NS_PER_S;
     env_timer_start(env, &collector->tick, due_ns);
@@ -112,19 +168,20 @@ static void start_tick(struct mvcc_collector *collector) {
 static void on_tick(void *arg) {
     struct mvcc_collector *collector = arg;
     const struct mvcc_collector_options *options = &collector->options;
-    hlc_timestamp *commits = collector->last_commits;
-    memmove(commits + 1, commits, sizeof collector->last_commits - sizeof commits[0]);
-    commits[0] = store_applied_timestamp(options->mvcc->store);
+    hlc_timestamp applied = store_applied_timestamp(options->mvcc->store);
+    commit_ages_note(options->ages, options->env, applied, options->retention_ns);
+    set_goal(collector, applied);
     start_tick(collector);
     if (collector->state != COLLECTOR_RESTS || !store_leads(options->mvcc->store, NULL)) return;
-    hlc_timestamp goal = commits[ticks_to_keep(collector)];
-    if (goal <= collector->collected) return; /* nothing was written since the last walk */
-    if (options->hold_limit != NULL && !disk_is_short(collector)) {
-        hlc_timestamp limit = options->hold_limit(options->hold_limit_arg);
-        if (limit <= collector->collected) return;
-        if (limit < goal) goal = limit;
-    }
-    collector->goal = options->mvcc->threshold.allowed = goal;
+    uint64_t age_ns = options->retention_ns;
+    if (disk_is_short(collector)) age_ns = least(age_ns, SHORT_RETENTION_NS);
+    hlc_timestamp threshold =
+        least(applied, commit_ages_older_than(options->ages, options->env, age_ns));
+    if (is_walk_due(collector, threshold) && options->hold_limit && !disk_is_short(collector))
+        threshold = least(threshold, options->hold_limit(options->hold_limit_arg));
+    if (!is_walk_due(collector, threshold)) return;
+    collector->threshold = options->mvcc->threshold.allowed = threshold;
+    collector->kept_keys = 0;
     buf_clear(&collector->start);
     schedule_slice(collector, 0);
 }

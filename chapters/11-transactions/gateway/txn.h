@@ -218,5 +218,7 @@ enum status txn_scan_next(struct txn_cursor *cursor, const struct txn_row **rows
 void txn_scan_close(struct txn_cursor *cursor);
 /* Raises the page_rows of the following requests. */
 void txn_scan_grow(struct txn_cursor *cursor, uint32_t page_rows);
+/* Replaces the program of the following requests; copied. Pages that were read ahead stay. */
+void txn_scan_set_program(struct txn_cursor *cursor, struct slice program);
 
 #endif

@@ -95,6 +95,11 @@ void txn_scan_grow(struct txn_cursor *cursor, uint32_t page_rows) {
     buf_clear(&cursor->ahead.middle);
 }
 
+void txn_scan_set_program(struct txn_cursor *cursor, struct slice program) {
+    buf_clear(&cursor->program);
+    buf_append_slice(&cursor->program, program);
+}
+
 void txn_scan_close(struct txn_cursor *cursor) {
     if (cursor == NULL) return;
     assert(cursor->txn->cursors > 0);

@@ -38,6 +38,7 @@ static void *open(void *arg, const struct range_descriptor *range) {
     struct mvcc_collector_options collector = {.env = parts->env,
                                                .mvcc = &data->mvcc,
                                                .engine = parts->engine,
+                                               .ages = &parts->ages,
                                                .metrics = parts->metrics,
                                                .retention_ns = parts->retention_ns,
                                                .hold_limit = parts->hold_limit,

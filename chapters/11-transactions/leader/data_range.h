@@ -3,6 +3,7 @@
 #ifndef CAIRN_DATA_RANGE_H
 #define CAIRN_DATA_RANGE_H
 
+#include "commit_ages.h"
 #include "leader_budget.h"
 #include "ranges.h"
 
@@ -23,6 +24,7 @@ struct data_range_parts {
     hlc_timestamp (*hold_limit)(void *arg); /* mvcc_collect.h; may be NULL */
     void *hold_limit_arg;
     struct leader_budget budget;
+    struct commit_ages ages;
     uint64_t next_gc_slice_ns; /* zeroed */
 };
 

@@ -1,4 +1,4 @@
-/* sql_analyzer.c - the coroutine that acts on the counts of changed rows (sql_changes.h). */
+/* sql_analyzer.c - the coroutines that act on the counts of changed rows (sql_changes.h). */
 #include "sql_analyzer.h"
 
 #include "mem.h"
@@ -11,34 +11,48 @@ enum { INTERVAL_FACTOR = 10 }; /* between two analyses of a table, times what th
 #define SLICE_LIMIT_NS (10 * NS_PER_S)
 #define POLL_MAX_NS (10 * NS_PER_S) /* also the delay of an ANALYZE on another node */
 
-struct sql_analyzer {
-    struct sql_server *server;
-    struct co *co;
-    struct sql_changes changes;
+/* A table is large if it may have so many rows, or if its analysis has taken so long. */
+enum { LARGE_ROWS = 100000 };
+#define SMALL_LIMIT_NS (3 * NS_PER_S)
+
+/* Analyzes one table after the other. */
+struct worker {
+    struct sql_analyzer *analyzer;
+    struct co *co; /* NULL: it is not running */
+    bool takes_large;
+    uint64_t began_ns;      /* with the table at hand */
     struct request request; /* of the slice of work at hand, */
     uint64_t since_ns;      /* which began then */
-    uint64_t refreshed_at;  /* progress() before the last refresh */
+};
+
+struct sql_analyzer {
+    struct sql_server *server;
+    struct worker small, large; /* the first always runs, and starts the second */
+    struct sql_changes changes;
+    uint64_t refreshed_at; /* progress() before the last refresh */
     struct counter *analyzed;
 };
 
 /* ---- one table ------------------------------------------------------------------------------- */
 
-static void begin_slice(struct sql_analyzer *analyzer) {
-    analyzer->since_ns = env_now_ns(analyzer->server->options.env);
-    analyzer->request = request_init(analyzer->since_ns + SLICE_LIMIT_NS);
-    analyzer->request.priority = PRIORITY_LOW;
+static void begin_slice(struct worker *worker) {
+    worker->since_ns = env_now_ns(worker->analyzer->server->options.env);
+    worker->request = request_init(worker->since_ns + SLICE_LIMIT_NS);
+    worker->request.priority = PRIORITY_LOW;
 }
 
-static struct txn *begin_transaction(struct sql_analyzer *analyzer) {
-    begin_slice(analyzer);
-    return txn_begin(analyzer->server->options.txns, &analyzer->request);
+static struct txn *begin_transaction(struct worker *worker) {
+    begin_slice(worker);
+    return txn_begin(worker->analyzer->server->options.txns, &worker->request);
 }
 
 static enum status rest_between_slices(void *arg) {
-    struct sql_analyzer *analyzer = arg;
-    struct env *env = analyzer->server->options.env;
-    TRY(co_sleep(env, REST_FACTOR * (env_now_ns(env) - analyzer->since_ns)));
-    begin_slice(analyzer);
+    struct worker *worker = arg;
+    struct env *env = worker->analyzer->server->options.env;
+    if (!worker->takes_large && env_now_ns(env) - worker->began_ns > SMALL_LIMIT_NS)
+        return STATUS_DEADLINE;
+    TRY(co_sleep(env, REST_FACTOR * (env_now_ns(env) - worker->since_ns)));
+    begin_slice(worker);
     return STATUS_OK;
 }
 
@@ -52,44 +66,84 @@ static enum status publish(struct txn *txn, const struct sql_table *table, struc
     return txn_commit(txn, NULL);
 }
 
-static enum status analyze_into(struct sql_analyzer *analyzer, uint64_t id, struct arena *arena) {
+static enum status analyze_into(struct worker *worker, uint64_t id, struct arena *arena) {
     struct sql_error error;
     struct sql_table table = {0};
-    struct txn *txn = begin_transaction(analyzer);
+    struct txn *txn = begin_transaction(worker);
     enum status status = sql_catalog_read_uncached(txn, id, arena, &table, &error);
     txn_free(txn);
     TRY(status);
-    TRY(sql_analyze_rows(analyzer->server, &analyzer->request, &table, arena, &error));
+    TRY(sql_analyze_rows(worker->analyzer->server, &worker->request, &table, arena, &error));
     if (table.rows == 0) return STATUS_NOT_FOUND;
-    txn = begin_transaction(analyzer);
+    txn = begin_transaction(worker);
     status = publish(txn, &table, arena, &error);
     txn_free(txn);
     return status;
 }
 
-/* After a failure the changes count again, and the table waits anew. */
-static void analyze_changed(struct sql_analyzer *analyzer, struct sql_table_changes changes) {
-    struct pace pace = {.ask = rest_between_slices, .arg = analyzer};
+/* The changes count until the statistics are stored. After a failure the table waits anew. */
+static void analyze_changed(struct worker *worker, struct sql_table_changes changes) {
+    struct sql_analyzer *analyzer = worker->analyzer;
+    struct pace pace = {.ask = rest_between_slices, .arg = worker};
     struct budget memory;
     struct arena arena;
     struct env *env = analyzer->server->options.env;
-    uint64_t began_ns = env_now_ns(env);
+    worker->began_ns = env_now_ns(env);
     budget_init(&memory, "analysis", 0, &analyzer->server->memory);
     memory.pace = &pace;
     arena_init_from(&arena, &memory);
-    enum status status = analyze_into(analyzer, changes.table_id, &arena);
+    enum status status = analyze_into(worker, changes.table_id, &arena);
     arena_deinit(&arena);
     budget_deinit(&memory);
-    if (status == STATUS_OK) {
-        counter_add(analyzer->analyzed, 1);
-        sql_changes_of(&analyzer->changes, changes.table_id)->not_before_ns =
-            env_deadline_ns(env, INTERVAL_FACTOR * (env_now_ns(env) - began_ns));
-    } else if (status != STATUS_NOT_FOUND) {
-        sql_changes_add(&analyzer->changes, changes);
+    struct sql_table_changes *table = sql_changes_of(&analyzer->changes, changes.table_id);
+    table->is_being_analyzed = false;
+    table->is_large = pace.status == STATUS_DEADLINE;
+    if (!table->is_large) table->due_ns = 0;
+    if (status == STATUS_OK || status == STATUS_NOT_FOUND)
+        table->rows -= changes.rows < table->rows ? changes.rows : table->rows;
+    if (status != STATUS_OK) return;
+    counter_add(analyzer->analyzed, 1);
+    table->not_before_ns =
+        env_deadline_ns(env, INTERVAL_FACTOR * (env_now_ns(env) - worker->began_ns));
+}
+
+/* ---- the coroutines -------------------------------------------------------------------------- */
+
+/* Of the worker's tables, the one that has been due for longest; NULL: none is due. */
+static struct sql_table_changes *find_due(const struct worker *worker) {
+    const struct sql_server_options *options = &worker->analyzer->server->options;
+    struct sql_changes *changes = &worker->analyzer->changes;
+    struct sql_table_changes *first = NULL;
+    uint64_t now_ns = env_now_ns(options->env);
+    for (size_t i = 0; i < changes->count; i++) {
+        struct sql_table_changes *table = &changes->tables[i];
+        if (table->rows == 0 || table->rows < table->enough_rows || table->is_being_analyzed)
+            continue;
+        if (table->due_ns == 0) table->due_ns = now_ns + options->analyze_after_ns;
+        bool is_large = table->is_large || sql_changes_rows_at_most(table) >= LARGE_ROWS;
+        if (is_large == worker->takes_large && now_ns >= table->due_ns &&
+            now_ns >= table->not_before_ns && (first == NULL || table->due_ns < first->due_ns))
+            first = table;
+    }
+    return first;
+}
+
+/* Only those that are due now, so that it ends however often tables change. */
+static void analyze_due(struct worker *worker) {
+    uint64_t start_ns = env_now_ns(worker->analyzer->server->options.env);
+    while (!co_cancelled(worker->co)) {
+        struct sql_table_changes *table = find_due(worker);
+        if (table == NULL || table->due_ns > start_ns) return;
+        table->is_being_analyzed = true;
+        analyze_changed(worker, *table);
     }
 }
 
-/* ---- the coroutine --------------------------------------------------------------------------- */
+static void run_large(void *arg) {
+    struct worker *worker = arg;
+    analyze_due(worker);
+    worker->co = NULL;
+}
 
 /* Changes whenever there may be new statistics. */
 static uint64_t progress(const struct sql_analyzer *analyzer) {
@@ -104,7 +158,7 @@ static void refresh_cache(struct sql_analyzer *analyzer) {
     struct sql_error error;
     uint64_t now = progress(analyzer);
     if (now == analyzer->refreshed_at) return;
-    struct txn *txn = begin_transaction(analyzer);
+    struct txn *txn = begin_transaction(&analyzer->small);
     if (sql_catalog_refresh(analyzer->server->catalog, txn, &error) == STATUS_OK)
         analyzer->refreshed_at = now;
     txn_free(txn);
@@ -112,22 +166,17 @@ static void refresh_cache(struct sql_analyzer *analyzer) {
 
 static void analyzer_run(void *arg) {
     struct sql_analyzer *analyzer = arg;
-    struct sql_changes *changes = &analyzer->changes;
-    struct env *env = analyzer->server->options.env;
-    uint64_t wait_ns = analyzer->server->options.analyze_after_ns;
-    uint64_t poll_ns = wait_ns / LOOKS_PER_WAIT;
+    const struct sql_server_options *options = &analyzer->server->options;
+    struct worker *large = &analyzer->large;
+    uint64_t poll_ns = options->analyze_after_ns / LOOKS_PER_WAIT;
     if (poll_ns > POLL_MAX_NS) poll_ns = POLL_MAX_NS;
-    while (co_sleep(env, poll_ns) == STATUS_OK) {
-        for (size_t i = changes->count; i-- > 0;) { /* sessions only append or overwrite */
-            struct sql_table_changes table = changes->tables[i];
-            if (table.rows == 0 || table.rows < table.enough_rows) continue;
-            if (table.due_ns == 0) changes->tables[i].due_ns = env_deadline_ns(env, wait_ns);
-            uint64_t now_ns = env_now_ns(env);
-            if (now_ns < changes->tables[i].due_ns || now_ns < table.not_before_ns) continue;
-            changes->tables[i] = changes->tables[--changes->count];
-            analyze_changed(analyzer, table);
-            if (co_cancelled(analyzer->co)) return;
-        }
+    while (co_sleep(options->env, poll_ns) == STATUS_OK) {
+        if (large->co == NULL && find_due(large) != NULL &&
+            co_spawn(options->coroutines, run_large, large, &large->co) != STATUS_OK)
+            large->co = NULL; /* the next look tries again */
+        analyze_due(&analyzer->small);
+        if (co_cancelled(analyzer->small.co)) return;
+        sql_changes_save(analyzer->server);
         refresh_cache(analyzer);
     }
 }
@@ -136,20 +185,26 @@ void sql_analyzer_start(struct sql_server *server) {
     if (!server->options.coroutines || server->options.analyze_after_ns == 0) return;
     struct sql_analyzer *analyzer = MEM_NEW(struct sql_analyzer);
     analyzer->server = server;
+    analyzer->small.analyzer = analyzer->large.analyzer = analyzer;
+    analyzer->large.takes_large = true;
     analyzer->analyzed =
         metrics_counter(server->options.metrics, "cairn_sql_analyzed_tables_total",
                         "Tables that this node analyzed because they had changed.");
-    if (co_spawn(server->options.coroutines, analyzer_run, analyzer, &analyzer->co) != STATUS_OK) {
+    if (co_spawn(server->options.coroutines, analyzer_run, analyzer, &analyzer->small.co) !=
+        STATUS_OK) {
         mem_free(analyzer);
         return;
     }
     server->analyzer = analyzer;
     server->changes = &analyzer->changes;
+    sql_changes_load(server);
 }
 
 void sql_analyzer_stop(struct sql_server *server) {
     if (!server->analyzer) return;
-    co_finish(server->analyzer->co);
+    co_finish(server->analyzer->small.co);
+    if (server->analyzer->large.co != NULL) co_finish(server->analyzer->large.co);
+    sql_changes_save(server);
     mem_free(server->analyzer->changes.tables);
     mem_free(server->analyzer);
     server->analyzer = NULL;

@@ -53,6 +53,7 @@ struct sql_server_options {
      * unless its client says less or more by SET statement_memory. Above: 53200. */
     uint64_t memory_bytes;
     bool large_transactions;   /* their limit follows that memory; false: it is 64 MiB */
+    const char *hint_dir;      /* for the counts of sql_changes.h; borrowed. NULL: none are saved */
     const char *spill_dir;     /* for temporary files; copied. NULL: nothing spills */
     uint64_t spill_bytes;      /* of all temporary files together; 0: 16 GiB. Above: 53400 */
     uint64_t analyze_after_ns; /* a table has changed much (sql_analyzer.h); 0: never */

@@ -60,6 +60,7 @@ struct sql_path {
 struct sql_changes {
     struct sql_table_changes *tables; /* mem_free */
     size_t count, capacity;
+    uint64_t saved_checksum; /* of a node's: what sql_changes_save wrote last */
 };
 
 /* ---- rows/ and dml/ -------------------------------------------------------------------------- */

@@ -6,6 +6,7 @@
 #include "sql_changes.h"
 #include "sql_examples.h"
 #include "sql_roles.h"
+#include "sql_sampler.h"
 #include "sql_shards.h"
 #include "sql_system.h"
 #include "sql_walk.h"
@@ -19,14 +20,22 @@ static enum status take_rows(void *arg, const struct sql_batch *rows, struct sql
     return sql_arena_check(sample->arena, error);
 }
 
-/* No snapshot is held for long: parts of the table may be from different moments. */
-static enum status read_table(struct txn_manager *txns, const struct request *request,
-                              const struct sql_table *table, struct sql_sample *sample,
-                              struct sql_error *error) {
+/* No snapshot is held for long: parts of the table may be from different moments. The first
+ * rows fill the sample, so they all travel. The ranges sample the rest. */
+static enum status read_table(const struct sql_server_options *options,
+                              const struct request *request, const struct sql_table *table,
+                              struct sql_sample *sample, struct sql_error *error) {
     struct sql_walk walk = {.table = table};
     enum status status = STATUS_OK;
+    bool ranges_sample = feature_enabled(options->features, FEATURE_LEVEL_5);
     while (status == STATUS_OK && !walk.done) {
-        struct txn *txn = txn_begin(txns, request);
+        if (ranges_sample && sample->rows >= SLICE_ROWS) {
+            status = sql_sampler_read(&walk, options, request, sample, error);
+            ranges_sample = status != STATUS_UNSUPPORTED;
+            if (!ranges_sample) status = STATUS_OK;
+            continue;
+        }
+        struct txn *txn = txn_begin(options->txns, request);
         status = sql_walk_bound(&walk, txn, error);
         if (status == STATUS_OK)
             status = sql_walk_rows(&walk, txn, 0, SLICE_ROWS, sample->arena->budget, take_rows,
@@ -47,7 +56,7 @@ enum status sql_analyze_rows(const struct sql_server *server, const struct reque
         arena_dup(arena, table->columns, sizeof(*columns) * table->column_count);
     sql_sample_init(&sample, arena, table->column_count, table->id);
     if (feature_enabled(server->options.features, FEATURE_LEVEL_4)) sql_examples_enable(&sample);
-    TRY(read_table(server->options.txns, request, table, &sample, error));
+    TRY(read_table(&server->options, request, table, &sample, error));
     for (uint32_t c = 0; c < table->column_count && pace_step(arena_pace(arena), PACE_STEPS); c++)
         columns[c].statistics = sql_sample_column(&sample, c);
     table->columns = columns;

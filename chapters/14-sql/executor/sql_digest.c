@@ -6,6 +6,7 @@
 #include "sql_expect.h"
 #include "sql_fingerprint.h"
 #include "sql_program.h"
+#include "sql_sampler.h"
 
 enum {
     MEMORY_BYTES = 64 * 1024 * 1024,
@@ -111,6 +112,7 @@ static enum status run(struct digest *digest, const struct sql_plan *plan,
 }
 
 static enum status digest_page(struct slice program, struct mvcc_feed *feed, struct error *error) {
+    if (sql_sampler_digest(program, feed)) return STATUS_OK;
     struct digest *digest = MEM_NEW(struct digest);
     digest->feed = feed;
     digest->pace = (struct pace){.ask = on_pace, .arg = digest};

@@ -46,6 +46,18 @@ static enum status decode(struct page_reader *reader, const struct sql_table *ta
     return sql_arena_check(&reader->page, error);
 }
 
+enum status sql_walk_decode(const struct sql_table *table, const struct txn_row *rows, size_t count,
+                            struct budget *memory, sql_visit_rows visit, void *arg,
+                            struct sql_error *error) {
+    struct page_reader reader;
+    struct sql_batch batch;
+    reader_init(&reader, table, memory);
+    enum status status = decode(&reader, table, rows, count, &batch, error);
+    if (status == STATUS_OK) status = visit(arg, &batch, error);
+    reader_deinit(&reader);
+    return status;
+}
+
 static enum status walk_pages(struct sql_walk *walk, struct txn_cursor *cursor,
                               struct page_reader *reader, sql_visit_rows visit, void *arg,
                               struct buf *next, uint64_t *visited, struct sql_error *error) {
