@@ -2,6 +2,7 @@
 
 The crashes run in `make soak`, with CLUSTER_LARGE_ROWS narrow rows."""
 import os
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -48,6 +49,60 @@ def a_leader_refuses_more_than_its_own_memory_allows():
             within(fails("54000", lambda: insert(sql, 90), "a leader has no memory").fields["H"], "--sql-memory")
             insert(sql, 1)
             equal("200", sql.query("SELECT count(*) FROM wide").value)
+
+
+def beside_a_writer(level, rows, other_write, statements):
+    """Runs the statements while another session repeats its write, whose %d is a counter."""
+    stop = threading.Event()
+
+    def write(node):
+        count = 0
+        with node.connect(timeout_s=TIMEOUT_S) as other:
+            other.query("SET default_transaction_isolation = 'read committed'")
+            while not stop.wait(0.02):
+                count += 1
+                other.query(other_write % count)
+        return count
+    with Cluster(1, flags=["--sql-memory=1G"]) as cluster, ThreadPoolExecutor(1) as pool:
+        with cluster[1].connect(timeout_s=TIMEOUT_S) as sql:
+            sql.run("CREATE TABLE t (id int PRIMARY KEY, filled int, hits int);"
+                    f"INSERT INTO t SELECT g, 0, 0 FROM generate_series(1, {rows}) g")
+            sql.query(f"SET default_transaction_isolation = '{level}'")
+            writer = pool.submit(write, cluster[1])
+            try:
+                for statement in statements:
+                    sql.query(statement)
+            finally:
+                stop.set()
+            writes = writer.result()
+            equal(str(rows), sql.query("SELECT count(*) FROM t WHERE id > 0 AND filled = 1").value)
+            equal(str(writes), sql.query("SELECT sum(hits) FROM t").value)
+            assert metric(cluster[1], "cairn_sql_retries_total") < 8
+
+
+FILL = "UPDATE t SET filled = filled + 1"
+HIT = "UPDATE t SET hits = hits + 1 WHERE id = 120000 - %d"
+INSERT = "INSERT INTO t VALUES (-%d, 0, 1)"
+
+
+@slow
+def a_write_beyond_the_lock_limits_finishes_beside_a_writer():
+    beside_a_writer("read committed", 120000, HIT, [FILL])
+    beside_a_writer("read committed", 120000, HIT, ["BEGIN", "SELECT 1 FROM t LIMIT 1", FILL, "COMMIT"])
+    beside_a_writer("serializable", 120000, HIT, ["BEGIN", f"DO $$ BEGIN {FILL}; EXCEPTION WHEN OTHERS THEN NULL; END $$", "COMMIT"])
+
+
+@test
+def a_serializable_write_finishes_beside_inserts_or_is_told_to_lock_the_table():
+    beside_a_writer("serializable", 10000, INSERT, [FILL])
+    with Cluster(1) as cluster, cluster[1].connect(timeout_s=TIMEOUT_S) as sql, cluster[1].connect() as other:
+        sql.query("CREATE TABLE t AS SELECT 0 AS filled FROM generate_series(1, 10000)")
+        sql.run(f"BEGIN; SELECT 1 FROM t LIMIT 1; {FILL}")
+        other.query("INSERT INTO t VALUES (0)")
+        within(fails("40001", lambda: sql.query("COMMIT")).fields["H"], "LOCK TABLE")
+        sql.run("BEGIN; SELECT 1 FROM t LIMIT 1")
+        other.query("ALTER TABLE t RENAME filled TO other")
+        assert "H" not in fails("40001", lambda: sql.query("UPDATE t SET filled = 2")).fields
 
 
 def crash(victim_leads, acknowledged):

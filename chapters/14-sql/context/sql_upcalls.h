@@ -70,6 +70,10 @@ struct sql_lock_upcalls {
                               enum ast_table_lock mode, struct sql_error *error);
     void (*job)(struct sql_context *context, uint64_t table_id); /* sql_table_locks_enter_job */
     void (*forget_waits)(struct sql_context *context);           /* sql_locks_forget_waits */
+    /* The statement is about to update or delete so many more rows. CONFLICT: it will be repeated
+     * with a table lock (sql_escalation.h). */
+    enum status (*note_rows)(struct sql_context *context, const struct sql_table *table,
+                             uint64_t rows, struct sql_error *error);
 };
 
 struct sql_node_upcalls {

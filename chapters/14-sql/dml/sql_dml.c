@@ -50,13 +50,17 @@ static enum status check_calls(const struct dml *dml, struct sql_error *error) {
     return STATUS_OK;
 }
 
-static enum status for_each_batch(struct dml *dml, take_batch take, struct sql_error *error) {
+static enum status for_each_batch(struct dml *dml, take_batch take, bool locks_rows,
+                                  struct sql_error *error) {
     struct sql_eval_context eval = sql_run_eval_context(dml->context, dml->request, &dml->scratch);
     eval.subqueries = sql_run_subqueries(dml->run);
     for (bool first = true;; first = false) {
         const struct sql_batch *batch;
         TRY(sql_run_next(dml->run, 0, &batch, error));
         if (sql_batch_rows(batch) == 0) return STATUS_OK;
+        if (locks_rows)
+            TRY(dml->context->upcalls->lock.note_rows(dml->context, dml->plan->table,
+                                                      sql_batch_rows(batch), error));
         arena_reset(&dml->scratch);
         sql_returning_begin(&dml->returning, &dml->scratch, batch);
         if (first) TRY(check_calls(dml, error));
@@ -303,7 +307,8 @@ static enum status write_rows(struct dml *dml, const struct sql_plan *plan,
                                                       : delete_batch;
     struct sql_profile *profile = dml->request->profile;
     uint64_t start_ns = profile ? profile->now_ns(profile->arg) : 0;
-    TRY(for_each_batch(dml, take, error));
+    bool locks_rows = plan->kind != SQL_PLAN_INSERT || plan->write.conflict != NULL;
+    TRY(for_each_batch(dml, take, locks_rows, error));
     TRY(sql_row_writer_flush(&dml->writer, error));
     if (!profile) return STATUS_OK;
     struct sql_measure *measure = sql_profile_of(profile, plan);

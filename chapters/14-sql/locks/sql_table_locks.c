@@ -17,6 +17,7 @@
 #include "txn_locks.h"
 
 #define REORDER_NS (SQL_DEADLOCK_SEARCH_NS / 5)
+#define ESCALATION_WAIT_NS (5 * NS_PER_S)
 #define PAUSE_MIN_NS (2 * NS_PER_MS)
 #define PAUSE_MAX_NS (100 * NS_PER_MS)
 
@@ -32,7 +33,7 @@ struct sql_table_request {
     const struct sql_table *table;
     struct sql_table_lock lock;
     bool nowait, claimed, waited;
-    bool may_reorder;      /* the wait ends with WOULD_BLOCK after REORDER_NS */
+    uint64_t give_up_ns;   /* the wait ends with WOULD_BLOCK after so long; 0: never */
     bool spares_writers;   /* do not break the locks of a node that does not answer */
     uint64_t job_table_id; /* not 0: it waits for the job on this table, and `table` is NULL */
     /* Set by a caller that will check the descriptor if a lock was announced since the node's last
@@ -208,7 +209,7 @@ static enum status retry_until_granted(struct sql_session *session,
     for (unsigned attempts = 0;; attempts++) {
         if (context->lock_timeout_ns > 0 && env_now_ns(env) - start_ns >= context->lock_timeout_ns)
             return sql_error_set(error, "55P03", "canceling statement due to lock timeout");
-        if (request->may_reorder && env_now_ns(env) - start_ns >= REORDER_NS)
+        if (request->give_up_ns > 0 && env_now_ns(env) - start_ns >= request->give_up_ns)
             return STATUS_WOULD_BLOCK;
         if (env_now_ns(env) >= search_ns) {
             TRY(sql_locks_check_deadlock(session, error));
@@ -390,7 +391,8 @@ static enum status acquire_in_any_order(struct sql_session *session,
         TRY(acquire_or_withdraw(session, &first, error));
     }
     for (size_t i = locks->count_before; locks->reorders_left > 0 && i < locks->count; i++)
-        request->may_reorder |= locks->items[i].replicated && !session->context.cannot_repeat;
+        if (locks->items[i].replicated && !session->context.cannot_repeat)
+            request->give_up_ns = REORDER_NS;
     enum status status = acquire_or_withdraw(session, request, error);
     if (status != STATUS_WOULD_BLOCK) return status;
     locks->reorders_left--;
@@ -435,6 +437,38 @@ enum status sql_table_locks_for_change(struct sql_context *context, const struct
     TRY(watch_rows(context->txn, table, error));
     held->watched = true;
     return STATUS_OK;
+}
+
+bool sql_table_locks_may_exclude_writers(struct sql_context *context,
+                                         const struct sql_table *table) {
+    struct sql_table_lock wanted = {table->id, AST_LOCK_EXCLUSIVE, .replicated = true};
+    return feature_enabled(context->server->options.features, FEATURE_LEVEL_2) &&
+           sql_advisory_has_room_for_claim(context->server) && !is_private(context, table) &&
+           !find_covering(&sql_session_of(context)->table_locks, &wanted);
+}
+
+/* Writers may be waiting for the rows of this transaction's earlier statements. Then it gives up
+ * before a search for deadlocks is likely to end one of them. */
+enum status sql_table_locks_exclude_writers(struct sql_context *context,
+                                            const struct sql_table *table,
+                                            struct sql_error *error) {
+    struct sql_session *session = sql_session_of(context);
+    struct sql_table_request request = {
+        .table = table,
+        .lock = {.table_id = table->id, .mode = AST_LOCK_EXCLUSIVE, .replicated = true},
+        .give_up_ns = ESCALATION_WAIT_NS,
+        .spares_writers = true};
+    sql_transaction(context);
+    if (!sql_table_locks_may_exclude_writers(context, table)) return STATUS_OK;
+    for (size_t i = 0; i < session->table_locks.count; i++) {
+        const struct sql_table_lock *held = &session->table_locks.items[i];
+        if (held->table_id == table->id && held->mode > AST_LOCK_ACCESS_SHARE)
+            request.give_up_ns = REORDER_NS;
+    }
+    enum status status = acquire_or_withdraw(session, &request, error);
+    if (status == STATUS_CANCELLED || status == STATUS_CONFLICT) return status;
+    sql_error_clear(error);
+    return sql_table_locks_catch_up(context, error);
 }
 
 /* Its ID is no table's, but pg_locks shows it as the table's OID. */

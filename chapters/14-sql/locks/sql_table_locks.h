@@ -39,6 +39,14 @@ enum status sql_table_locks_take(struct sql_context *context, const struct sql_t
 enum status sql_table_locks_for_change(struct sql_context *context, const struct sql_table *table,
                                        enum ast_table_lock mode,
                                        struct sql_error *error) MUST_CHECK;
+/* For sql_escalation.h. False if no other session can write the table, or no claim can be made. */
+bool sql_table_locks_may_exclude_writers(struct sql_context *context,
+                                         const struct sql_table *table);
+/* Takes the EXCLUSIVE lock and moves the snapshot past the writers that it has waited for. OK also
+ * if it gives up the lock, after a few seconds or a deadlock. */
+enum status sql_table_locks_exclude_writers(struct sql_context *context,
+                                            const struct sql_table *table,
+                                            struct sql_error *error) MUST_CHECK;
 /* A job holds no lock between its steps, so others wait for it by polling the descriptor. Each step
  * only registers as a holder, for deadlock detection and pg_blocking_pids. */
 void sql_table_locks_enter_job(struct sql_context *context, uint64_t table_id);

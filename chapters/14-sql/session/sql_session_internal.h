@@ -6,6 +6,7 @@
 #include "mem.h"
 #include "sql_activity.h"
 #include "sql_context.h"
+#include "sql_escalation.h"
 #include "sql_session.h"
 #include "time_zone.h"
 
@@ -39,6 +40,7 @@ struct sql_session {
     uint64_t advisory_owner; /* names the session in its advisory locks; 0: it had none */
     const struct advisory_lock *advisory_wanted; /* that it waits for; or NULL */
     struct sql_table_locks table_locks;
+    struct sql_escalation escalation;
     struct sql_activity activity;
 
     struct sql_prepared_entry *prepared; /* an array */

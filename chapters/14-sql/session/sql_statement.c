@@ -44,11 +44,11 @@ enum { ATTEMPTS_MAX = 30, REPLANS_MAX = 8, RESTARTS_MAX = 30, QUEUED_ATTEMPTS_MA
 /* ---- limits ---------------------------------------------------------------------------------- */
 
 /* The pace of a statement (budget.h): others run, and then it goes on if its client still waits.
- * Time spent on work does not count against the time to find a leader. */
+ * Time spent on work, or in the run queue, does not count against the time to find a leader. */
 static enum status give_way(void *arg) {
     struct sql_session *session = arg;
-    sql_statement_go_on(&session->context);
     enum status status = co_self() == NULL ? STATUS_OK : co_yield();
+    sql_statement_go_on(&session->context);
     enum status wanted =
         request_check(&session->context.request, env_now_ns(session->context.server->options.env));
     return wanted == STATUS_OK ? status : wanted;
@@ -558,11 +558,19 @@ static enum status run_attempts(struct sql_session *session,
     context->cannot_repeat = is_resumed(request);
     sql_table_locks_begin_statement(&session->table_locks, retries.on_conflict != STEP_STOP);
     sql_undo_begin_statement(session);
+    const struct ast_statement *statement = request->prepared->statement;
+    bool commits = context->state == TRANSACTION_IDLE && request->last;
+    sql_escalation_begin_statement(context, retries.on_conflict != STEP_STOP && !commits &&
+                                                !sql_statement_is(statement, SQL_DDL) &&
+                                                statement->kind != AST_COPY);
     for (struct sql_savepoint start = sql_undo_mark(session);;) {
         enum status status = attempt(session, request, suspended, tag, error);
-        enum next_step step =
-            choose_step(context, request->prepared->statement, &retries, &status, error);
+        enum next_step step = choose_step(context, statement, &retries, &status, error);
         if (step == STEP_STOP) return status;
+        if (sql_escalation_begin_attempt(context, retries.conflicts + retries.restarts) &&
+            step == STEP_RESTART)
+            /* writers that wait for its rows would keep the table lock from it */
+            step = STEP_REPLAN;
         TRY(undo_attempt(session, request, &start, undoes[step], error));
         TRY(wait_before(session, step, &retries, error));
         if (step == STEP_REPEAT) start = sql_undo_mark(session);
@@ -585,6 +593,7 @@ static enum status execute(struct sql_session *session, const struct sql_executi
     if (co_should_yield() && !pace_step(&context->pace, PACE_STEPS))
         return sql_pace_check(&context->pace, error);
     enum status status = run_attempts(session, request, suspended, tag, error);
+    session->escalation.may_interrupt = false; /* a COMMIT may run deferred triggers */
     context->gave_out = context->txn != NULL;
     if (status == STATUS_OK && context->txn != NULL) context->statements_done++;
     return status;
