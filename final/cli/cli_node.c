@@ -248,6 +248,13 @@ enum status await_wish(struct talk *talk, uint64_t node_id, enum node_standing w
                      node_id, talk->options->wait_s, missing.message, node_standing_name(wish));
 }
 
+static bool is_silent(struct talk *talk, uint64_t node_id) {
+    const Cairn__NodeSummaries *all = NULL;
+    if (fetch_nodes(talk, &all) != STATUS_OK) return false;
+    const Cairn__NodeSummary *node = find_node(all, node_id);
+    return node != NULL && !node->alive;
+}
+
 static int change_standing(const struct cli_options *options, const char *action,
                            enum node_standing wish, const char *outcome) {
     unsigned long node_id;
@@ -262,6 +269,8 @@ static int change_standing(const struct cli_options *options, const char *action
     if (status == STATUS_OK && wish != NODE_ACTIVE) status = await_wish(&talk, node_id, wish);
     if (status == STATUS_OK && wish == NODE_DRAINING && !can_be_stopped(&talk, node_id))
         outcome = "leads nothing, but a quorum may need it; cairn node resume puts it back to work";
+    if (status == STATUS_OK && wish == NODE_ACTIVE && is_silent(&talk, node_id))
+        outcome = "is set to active, but does not answer";
     if (status == STATUS_OK) printf("node %lu %s\n", node_id, outcome);
     return end_talk(&talk, status);
 }

@@ -8,6 +8,16 @@
 #include "replica_stall.h"
 #include "store_redirect.h"
 
+static enum status open_log(struct cairn_node *node, struct error *error) {
+    enum status status =
+        log_store_open(node->env, node->folders.log, node->options.log_segment_bytes, node->metrics,
+                       &node->log, error);
+    if (status != STATUS_CORRUPT) return status;
+    struct error damage = *error;
+    return error_set(error, status, "%s; add a new node, then run cairn node remove for this one",
+                     damage.message);
+}
+
 enum status cairn_node_open_files(struct cairn_node *node, struct error *error) {
     const struct cairn_node_options *options = &node->options;
     struct engine_options engine = {.dir = node->folders.engine,
@@ -19,8 +29,7 @@ enum status cairn_node_open_files(struct cairn_node *node, struct error *error) 
     TRY(env_dir_create(node->env, options->data_dir, error));
     TRY(env_dir_lock(node->env, options->data_dir, &node->lock, error));
     TRY(directory_fence_check(node->env, options->data_dir, error));
-    TRY(log_store_open(node->env, node->folders.log, options->log_segment_bytes, node->metrics,
-                       &node->log, error));
+    TRY(open_log(node, error));
     node->restarted = log_store_node(node->log)->node_id != 0;
     TRY(feature_check_format(log_store_durable_format(node->log), options->max_feature_level,
                              error));

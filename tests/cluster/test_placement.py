@@ -57,6 +57,9 @@ def people_drain_and_remove_nodes_and_are_told_when_they_cannot():
         row = nodes_of(cluster)[0][busiest]
         equal(("up", "draining", "2", "0"), (row["health"], row["standing"], row["replicas"], row["leads"]))
         equal((0, f"node {busiest} is active\n"), cluster.cairn("node", "resume", str(busiest)))
+        cluster[3].kill()
+        until("resume tells of a dead node", lambda: "does not answer" in cluster.cairn("node", "resume", "3")[1])
+        cluster[3].start().await_serving()
         cluster.add()
         code, text = cluster.cairn("node", "remove", "1")
         equal(0, code, text)

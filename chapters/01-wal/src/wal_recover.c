@@ -186,8 +186,8 @@ static enum status check_damage(const struct recovery *recovery, struct error *e
     if (recovery->synced_beyond <= recovery->stop) return STATUS_OK;
     return error_set(
         error, STATUS_CORRUPT,
-        "%s: damaged at offset %llu, below position %llu that was synced: restore this node "
-        "from its peers or a backup",
+        "%s: damaged at offset %llu, below position %llu that was synced: this copy of the "
+        "data must be replaced",
         segment->path, (unsigned long long)(recovery->stop - segment->header.base),
         (unsigned long long)recovery->synced_beyond);
 }
