@@ -5,6 +5,7 @@
 
 #include "harness.h"
 #include "mem.h"
+#include "sim_overload.h"
 
 #define DAY_NS (UINT64_C(24) * 3600 * NS_PER_S)
 
@@ -18,7 +19,8 @@ static const char *const probes[] = {"UPDATE counters SET v = v WHERE id = 0",
 
 const char *gray_fault_name(enum gray_fault fault) {
     static const char *const names[GRAY_FAULT_COUNT] = {
-        "stalled disk", "slow disk", "no output", "no input", "one-way link", "wrong clock"};
+        "stalled disk", "slow disk",   "no output",   "no input",
+        "one-way link", "wrong clock", "slow engine", "busy loop"};
     return names[fault];
 }
 
@@ -34,6 +36,8 @@ void gray_inject(struct chaos *chaos, uint64_t node, enum gray_fault fault) {
     if (fault == GRAY_ONE_LINK)
         sim_cut_one_way(sim, heads ? node : other, heads ? other : node, true);
     if (fault == GRAY_WRONG_CLOCK) sim_set_wall_offset(sim, node, heads ? offset_ns : -offset_ns);
+    if (fault == GRAY_SLOW_ENGINE) overload_slow_engine(&chaos->cluster, node, 8 * NS_PER_S);
+    if (fault == GRAY_BUSY_LOOP) overload_saturate_loop(&chaos->cluster, node, 400);
     for (uint64_t peer = 1; peer <= NODES; peer++) {
         if (peer != node && fault == GRAY_NO_OUTPUT) sim_cut_one_way(sim, node, peer, true);
         if (peer != node && fault == GRAY_NO_INPUT) sim_cut_one_way(sim, peer, node, true);
@@ -45,6 +49,7 @@ void gray_heal(struct chaos *chaos) {
     for (uint64_t node = 1; node <= NODES; node++) {
         sim_set_disk_delay(chaos->cluster.sim, node, 0);
         sim_set_wall_offset(chaos->cluster.sim, node, 0);
+        overload_end(&chaos->cluster, node);
     }
 }
 

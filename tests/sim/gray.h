@@ -16,11 +16,13 @@ enum gray_fault {
     GRAY_NO_INPUT,    /* it hears no other node */
     GRAY_ONE_LINK,    /* one direction of its link to one other node is cut */
     GRAY_WRONG_CLOCK, /* its wall clock is off by up to two days */
+    GRAY_SLOW_ENGINE, /* its engine accepts writes for 100 ms in every 8 s */
+    GRAY_BUSY_LOOP,   /* 400 requests compute without end */
     GRAY_FAULT_COUNT
 };
 
 const char *gray_fault_name(enum gray_fault fault);
-/* Of a founder, until gray_heal. Clients still reach it. */
+/* Of a founder, until gray_heal; the last two also end when it goes off. Clients still reach it. */
 void gray_inject(struct chaos *chaos, uint64_t node, enum gray_fault fault);
 /* Ends every gray failure, and every partition. */
 void gray_heal(struct chaos *chaos);

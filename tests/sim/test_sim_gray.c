@@ -8,7 +8,7 @@
 #include "harness.h"
 #include "mem.h"
 
-enum { SEEDS = 6, WORKERS = 4, FAULTS = 10 };
+enum { SEEDS = GRAY_FAULT_COUNT, WORKERS = 4, FAULTS = 10 };
 #define SLOW_SYNC_NS (700 * NS_PER_MS)
 #define LIVENESS_BOUND_NS (30 * NS_PER_S)
 
