@@ -89,7 +89,8 @@ INSERT = "INSERT INTO t VALUES (-%d, 0, 1)"
 def a_write_beyond_the_lock_limits_finishes_beside_a_writer():
     beside_a_writer("read committed", 120000, HIT, [FILL])
     beside_a_writer("read committed", 120000, HIT, ["BEGIN", "SELECT 1 FROM t LIMIT 1", FILL, "COMMIT"])
-    beside_a_writer("serializable", 120000, HIT, ["BEGIN", f"DO $$ BEGIN {FILL}; EXCEPTION WHEN OTHERS THEN NULL; END $$", "COMMIT"])
+    block = f"DO $$ BEGIN {FILL}; EXCEPTION WHEN OTHERS THEN NULL; END $$"
+    beside_a_writer("serializable", 120000, HIT, ["BEGIN", block, "COMMIT"])
 
 
 @test

@@ -1,6 +1,6 @@
-/* sim_overload.h - two faults that the simulator cannot have by itself, because in it computing takes
- * no time and an engine never falls behind. Both end when the node goes off, and do nothing to one
- * that is off. */
+/* sim_overload.h - two faults that the simulator cannot have by itself, because in it computing
+ * takes no time and an engine never falls behind. Both end when the node goes off, and do nothing
+ * to one that is off. */
 #ifndef CAIRN_SIM_OVERLOAD_H
 #define CAIRN_SIM_OVERLOAD_H
 

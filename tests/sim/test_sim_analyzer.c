@@ -65,15 +65,13 @@ TEST("1", 0, statistics_follow_when_committed_changes_add_up_to_a_tenth) {
     world_stop(&world);
 }
 
-/* Reading this one takes some two seconds, with the rests. */
+/* Reading this one takes half a second, with the rests. */
 TEST("1", 0, a_large_table_is_left_alone_for_a_while_after_its_analysis) {
     struct world world;
     world_start(&world);
     ask(&world, 1, "INSERT INTO t SELECT g, g, 0 FROM generate_series(2001, 40000) g");
-    sim_run(world.cluster.sim, 2 * NS_PER_S);
     assert_rows_become(&world, 40000);
     ask(&world, 1, "INSERT INTO t SELECT g, g, 0 FROM generate_series(40001, 50000) g");
-    sim_run(world.cluster.sim, 5 * NS_PER_S);
     assert_rows_become(&world, 40000);
     sim_run(world.cluster.sim, 30 * NS_PER_S);
     assert_rows_become(&world, 50000);

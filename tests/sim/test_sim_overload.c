@@ -7,8 +7,8 @@
 #include "chaos.h"
 #include "engine_impl.h"
 #include "harness.h"
-#include "sim_overload.h"
 #include "replica_internal.h"
+#include "sim_overload.h"
 
 static struct sim_cluster cluster;
 static struct sim_client client;

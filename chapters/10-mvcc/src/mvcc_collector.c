@@ -139,8 +139,8 @@ static void set_goal(struct mvcc_collector *collector, hlc_timestamp applied) {
     goals->covered_ns = now_ns;
 }
 
-/* Nothing is known of the garbage before the first goal. Waiting for that goal would not do, because
- * the node may be restarted earlier. So there are a few walks on the way to it. */
+/* Nothing is known of the garbage before the first goal. Waiting for that goal would not do,
+ * because the node may be restarted earlier. So there are a few walks on the way to it. */
 static bool is_walk_due(const struct mvcc_collector *collector, hlc_timestamp threshold) {
     if (threshold <= collector->collected) return false;
     if (collector->range_keys <= SMALL_RANGE_KEYS || disk_is_short(collector)) return true;
