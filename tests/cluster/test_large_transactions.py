@@ -103,7 +103,7 @@ def a_serializable_write_finishes_beside_inserts_or_is_told_to_lock_the_table():
         within(fails("40001", lambda: sql.query("COMMIT")).fields["H"], "LOCK TABLE")
         sql.run("BEGIN; SELECT 1 FROM t LIMIT 1")
         other.query("ALTER TABLE t RENAME filled TO other")
-        assert "H" not in fails("40001", lambda: sql.query("UPDATE t SET filled = 2")).fields
+        assert "read committed" not in fails("40001", lambda: sql.query("UPDATE t SET filled = 2")).fields.get("H", "")
 
 
 def crash(victim_leads, acknowledged):

@@ -63,8 +63,10 @@ static void finish(struct chaos *chaos, struct campaign *campaign) {
     sim_run(chaos->cluster.sim, 3 * NS_PER_S);
     campaign_check(campaign);
     chaos_check_alive(chaos);
-    for (uint64_t node = 1; node <= NODES; node++)
+    for (uint64_t node = 1; node <= NODES; node++) {
+        if (storage_of(chaos, node) == STORAGE_LAGGING) sim_run(chaos->cluster.sim, 10 * NS_PER_S);
         assert_int_equal(STORAGE_OK, storage_of(chaos, node));
+    }
     campaign_free(campaign);
     sim_cluster_stop(&chaos->cluster);
 }

@@ -98,8 +98,8 @@ enum status sql_modes_check(struct sql_session *session, const struct ast_statem
 void sql_modes_advise(const struct sql_context *context, struct sql_modes modes,
                       struct sql_error *error) {
     if (strcmp(error->sqlstate, SQLSTATE_SERIALIZATION_FAILURE) != 0) return;
-    /* These remedies are for conflicts on rows, not for a schema change or a lost lock. */
-    if (error->cause != CAUSE_NONE || error->hint[0] != '\0') return;
+    /* These remedies are for conflicts on rows, not for a concurrent schema change. */
+    if (error->cause != CAUSE_NONE) return;
     if (sql_escalation_is_large(context)) {
         sql_error_hint(
             error, "A large write can lose to concurrent ones every time. Begin the transaction "
