@@ -426,6 +426,8 @@ TEST("3", 0, a_node_keeps_the_connections_of_the_largest_cluster) {
 /* ---- the campaign --------------------------------------------------------------------------- */
 
 enum { SETTLE_S = 10, JUDGE_S = 12, LAG_S = 5, EPISODES = 3 };
+/* Without the overloads: a node stays ready while slow engines hold up its commits. */
+enum { GRAY_FAULTS = GRAY_SLOW_ENGINE };
 
 static bool has_node(uint64_t machine) { return machine != chaos.cluster.client_machine; }
 
@@ -435,16 +437,15 @@ static uint64_t any_victim(void) {
 }
 
 static void inject_fault(void) {
-    uint64_t node = any_victim(), roll = prng_below(sim_prng(sim), GRAY_FAULT_COUNT + 6);
+    uint64_t node = any_victim(), roll = prng_below(sim_prng(sim), GRAY_FAULTS + 6);
     static const char *const names[] = {"inbound MTU", "outbound MTU", "slow link",
                                         "crash",       "crash or cut", "crash or cut"};
     printf(" %s on node %" PRIu64 ";",
-           roll < GRAY_FAULT_COUNT ? gray_fault_name((enum gray_fault)roll)
-                                   : names[roll - GRAY_FAULT_COUNT],
+           roll < GRAY_FAULTS ? gray_fault_name((enum gray_fault)roll) : names[roll - GRAY_FAULTS],
            node);
-    if (roll < GRAY_FAULT_COUNT) {
+    if (roll < GRAY_FAULTS) {
         gray_inject(&chaos, node, (enum gray_fault)roll);
-    } else if ((roll -= GRAY_FAULT_COUNT) < 2) {
+    } else if ((roll -= GRAY_FAULTS) < 2) {
         set_mtu(node, roll == 0 ? MTU_BYTES : 0, roll == 1 ? MTU_BYTES : 0);
     } else if (roll == 2) {
         sim_set_bandwidth(sim, node, prng_between(sim_prng(sim), 2, 20) * BYTES_PER_MBIT);
