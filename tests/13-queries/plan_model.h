@@ -15,6 +15,10 @@ struct model_table {
     size_t count;
 };
 
+/* sql_plan_statement, but OK also for a plan that the planner's own check refuses: the tests
+ * explain a fault better. */
+enum status model_plan_unchecked(struct sql_fixture *fixture, const struct bound_statement *bound,
+                                 struct sql_plan **out);
 /* Notes the query, and plans it; that must succeed. */
 struct sql_plan *model_plan(struct sql_fixture *fixture, const char *query);
 /* Notes the plan as EXPLAIN shows it. */

@@ -1,5 +1,6 @@
 /* test_sql_joins.c - what a name means, where a condition is tested, and which tables meet
  * first. */
+#include "plan_model.h"
 #include "sql_fixture.h"
 
 #include "harness.h"
@@ -73,7 +74,7 @@ TEST("2.1", 0, a_single_table_answers_to_tableoid) { must_bind("select tableoid 
 
 static void make_plan(const char *text) {
     must_bind(text);
-    assert_status(STATUS_OK, sql_plan_statement(&fixture.arena, bound, &plan, &fixture.error));
+    assert_status(STATUS_OK, model_plan_unchecked(&fixture, bound, &plan));
 }
 
 static const char *explained(void) {
@@ -134,10 +135,10 @@ TEST("2.2", 2, a_condition_that_became_a_place_to_look_is_not_tested_again) {
 
 TEST("2.2", 0, rows_that_are_kept_for_all_outer_rows_are_not_filtered_by_one_of_them) {
     make_plan("select (select count(*) from found where day = grams) from stone");
-    const char *kept = strstr(explained(), "Materialize");
-    if (kept && strstr(kept, "$outer"))
-        fail_msg("%s\nwhat is below Materialize is read once for all stones, so it must not be "
-                 "filtered by one stone's grams:%s",
+    const char *kept = strstr(explained(), "Hash");
+    if (!kept || strstr(kept, "$outer"))
+        fail_msg("%s\nfound is read once for all stones and kept below a Hash, so that scan must "
+                 "not be filtered by one stone's grams:%s",
                  query, explained());
 }
 

@@ -209,8 +209,10 @@ static void draw_problem(struct join_problem *problem, bool analyzed) {
     }
     note("%s", sql);
     assert_status(STATUS_OK, sql_fixture_bind(fixture, sql, &bound));
-    assert_status(STATUS_OK,
-                  planner_init(&problem->planner, &fixture->arena, bound->select, &fixture->error));
+    struct planner around = {.arena = &fixture->arena, .error = &fixture->error}, *planner;
+    around.planning = ARENA_NEW(&fixture->arena, struct planning);
+    assert_status(STATUS_OK, planner_init(&around, bound->select, &planner));
+    problem->planner = *planner;
     for (uint32_t i = 0; i < bound->select->from.conjunct_count; i++)
         planner_add_conjunct(&problem->planner, bound->select->from.conjuncts[i]);
     for (uint32_t i = 0; i < TABLES; i++) {

@@ -1,5 +1,6 @@
 /* test_sql_rewrites.c - which conditions pass an outer join, which outer joins become inner ones,
  * and what a subquery becomes as a join. */
+#include "plan_model.h"
 #include "sql_fixture.h"
 
 #include <stdio.h>
@@ -17,7 +18,7 @@ static struct sql_plan *plan_of(const char *query) {
     if (!bound)
         sql_fixture_init(&fixture, "create table a (k int, x int); create table b (k int, y int)");
     if (sql_fixture_bind(&fixture, query, &bound) != STATUS_OK ||
-        sql_plan_statement(&fixture.arena, bound, &plan, &fixture.error) != STATUS_OK)
+        model_plan_unchecked(&fixture, bound, &plan) != STATUS_OK)
         fail_msg("%s\nis refused: %s", query, fixture.error.message);
     return plan;
 }

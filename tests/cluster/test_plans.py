@@ -119,3 +119,121 @@ def a_write_through_arms_changes_each_row_once_after_a_lock_wait():
                     waiting.result()
                     found = sql.query("SELECT string_agg(n::text, ' ' ORDER BY id) FROM r").value
                     assert found == expected, f"{flags} {isolation}, {change}: {found}"
+
+
+def rows_read(text):
+    """By all scans of an analyzed plan, in all their loops."""
+    scans = re.findall(r"Scan.* on .*rows=(\d+) loops=(\d+)\)(?:\n *(?:Index Cond|Filter): .*)*"
+                       r"(?:\n *Rows Removed by Filter: (\d+))?", text)
+    return sum((int(rows) + int(removed or 0)) * int(loops) for rows, loops, removed in scans)
+
+
+def reads_at_most(most, sql, query):
+    text = plan(sql, query)
+    assert 0 < rows_read(text) <= most, f"{rows_read(text)} rows: {query}\n{text}"
+
+
+@test
+def every_switch_changes_a_plan_and_cached_plans_follow():
+    join = "SELECT * FROM t JOIN t u ON u.id = t.day"
+    queries = {"view_merge": "SELECT * FROM t, (SELECT a.id FROM t a, t b WHERE b.id = a.day) u WHERE u.id = t.few",
+               "condition_pushdown": "SELECT day FROM t GROUP BY day HAVING day = 5",
+               "minmax": "SELECT max(day) FROM t",
+               "limit_pushdown": "SELECT id FROM t UNION ALL SELECT day FROM t ORDER BY 1 LIMIT 1",
+               "outer_join_reduction": "SELECT * FROM t LEFT JOIN t u ON u.id = t.day WHERE u.few = 1",
+               "derived_conditions": f"{join} WHERE t.day < 900",
+               "seqscan": "SELECT * FROM t WHERE day > 5",
+               "indexscan": "SELECT * FROM t WHERE id = 5",
+               "indexonlyscan": "SELECT day FROM t WHERE day = 5",
+               "bitmapscan": "SELECT * FROM t WHERE id = 5 OR day = 5",
+               "sort": "SELECT * FROM t ORDER BY day",
+               "semijoin": "SELECT * FROM t WHERE id IN (SELECT day FROM t)",
+               "material": "SELECT (SELECT count(*) FROM t u WHERE u.s = t.s) FROM t",
+               "join_search": "SELECT * FROM t a, t b, unnest(b.tags) tag WHERE a.id = tag",
+               "hashjoin": join,
+               "nestloop": f"{join} WHERE t.id < 5",
+               "first_rows": f"{join} ORDER BY t.id LIMIT 5",
+               "incremental_sort": "SELECT * FROM t ORDER BY day, s LIMIT 5",
+               "alternatives": f"SELECT EXISTS ({join} WHERE t.s = o.s) FROM t o",
+               "range_pushdown": "SELECT count(*) FROM t"}
+    with analyzed(1500, ["(day)"]) as sql:
+        for name, query in queries.items():
+            before = plan(sql, query, "COSTS off")
+            sql.query(f"SET enable_{name} = off")
+            assert plan(sql, query, "COSTS off") != before, f"enable_{name}\n{before}"
+            sql.query(f"RESET enable_{name}")
+        repeated = "SELECT (SELECT s FROM t u WHERE u.id = t.few) FROM t WHERE id < 21"
+        within(plan(sql, repeated), "loops=4")
+        sql.query("SET enable_memoize = off")
+        within(plan(sql, repeated), "loops=20")
+        sql.query("CREATE INDEX ON t (s)")
+        sql.query("PREPARE two AS SELECT id FROM t WHERE s IN ('w9', 'w10')")
+        equal("10", sql.query("EXECUTE two").rows[0][0])  # in the order of the index
+        sql.query("SET enable_indexscan = off")
+        equal("9", sql.query("EXECUTE two").rows[0][0])
+    with analyzed(1, [], ["--max-feature-level=4"]) as sql:
+        fails("0A000", lambda: sql.query("SET enable_seqscan = off"))
+
+
+@test
+def a_lost_gamble_costs_little_more_than_the_safe_plan():
+    with analyzed(6000, []) as sql:
+        sql.query("UPDATE t SET few = CASE WHEN id < 4 THEN 99 ELSE id % 20 END")
+        sql.query("CREATE INDEX ON t (few, s)")
+        sql.query("ANALYZE t")
+        for query in ["SELECT s FROM t WHERE few = 99 ORDER BY id DESC LIMIT 1",
+                      "SELECT * FROM t JOIN t u ON u.id = t.id + 1 WHERE t.few = 99 ORDER BY t.id DESC LIMIT 2",
+                      "SELECT max(id) FROM t WHERE few = 99 AND flag IS NOT NULL",
+                      "SELECT (SELECT day FROM t WHERE few = n ORDER BY id DESC LIMIT 1) FROM unnest('{99}'::int[]) n"]:
+            reads_at_most(100, sql, query)
+        reads_at_most(100, sql, "SELECT day FROM t WHERE few = 7 ORDER BY id DESC LIMIT 1")
+
+
+@test
+def joins_on_lateral_rows_and_exists_under_or_are_linear():
+    with analyzed(600, []) as sql:
+        sql.query("SET enable_range_pushdown = off")
+        for query in ["SELECT * FROM t, unnest(tags) tag WHERE tag * 3 IN (SELECT day FROM t)",
+                      "SELECT * FROM t, unnest(tags) tag WHERE NOT EXISTS (SELECT FROM t WHERE day = tag)",
+                      "SELECT * FROM t, unnest(t.tags) tag LEFT JOIN t u ON u.day = tag",
+                      "SELECT * FROM t LEFT JOIN unnest(tags) tag ON tag IN (SELECT day FROM t)",
+                      "SELECT * FROM t u, t, unnest(t.tags) tag WHERE u.day = tag",
+                      "SELECT * FROM t o WHERE flag OR EXISTS (SELECT FROM t WHERE upper(s) = upper(o.s) || 'x')",
+                      "SELECT * FROM t o WHERE flag OR EXISTS (SELECT FROM t JOIN t u USING (day) WHERE -t.id = o.id)",
+                      "SELECT * FROM t o WHERE flag OR EXISTS "
+                      "(SELECT FROM t WHERE s = o.s AND id IN (SELECT day FROM t))"]:
+            text = plan(sql, query)
+            work = sum(int(rows) * int(loops) for rows, loops in re.findall(r"rows=(\d+) loops=(\d+)", text))
+            assert work + rows_read(text) < 60 * 600, f"{query}\n{text}"
+
+
+@test
+def conditions_reach_partial_indexes_groups_and_unions():
+    with analyzed(3000, ["(day)", "(s) WHERE rare > 100", "(flag) WHERE few IN (7, 8, 9) OR rare = 50"]) as sql:
+        sql.query("SET enable_range_pushdown = off")
+        few = "t WHERE t.id < 4 AND t.few = q.k"
+        for query in ["SELECT id FROM t WHERE rare >= 200",
+                      "SELECT id FROM t WHERE rare IN (50, 50)",
+                      "SELECT day FROM t GROUP BY day HAVING day = 5 AND count(*) > 1",
+                      f"SELECT * FROM (SELECT day + 0, day, count(*) FROM t GROUP BY day) q(x, k), {few}",
+                      f"SELECT * FROM (SELECT id + 0, id FROM t UNION ALL SELECT few, day FROM t) q(x, k), {few}",
+                      "SELECT * FROM t LEFT JOIN (SELECT day, count(*) FROM t GROUP BY 1) q ON q.day = t.id "
+                      "ORDER BY t.id LIMIT 5"]:
+            reads_at_most(100, sql, query)
+
+
+@test
+def cached_rows_that_do_not_fit_are_read_again():
+    with analyzed(4000, []) as sql:
+        sql.run("UPDATE t SET s = repeat(s, 400); SET statement_memory = '6MB'")
+        equal("12000", sql.query("SELECT sum((SELECT count(s) FROM t WHERE few <> n OR n > 0)) "
+                                 "FROM generate_series(1, 3) n").value)
+
+
+@test
+def an_estimate_has_a_budget():
+    with analyzed(1, []) as sql:
+        sql.run("CREATE TABLE doc AS SELECT i, (SELECT jsonb_agg(j) FROM generate_series(1, 40) j) AS body "
+                "FROM generate_series(1, 500) i; ANALYZE doc")
+        path = "exists($[*] ? (" * 6 + "@ < 0" + "))" * 6  # 40^6 steps for each example
+        within(plan(sql, f"SELECT i FROM doc WHERE body @@ '{path}'", "COSTS off"), "Seq Scan")

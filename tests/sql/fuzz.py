@@ -3,7 +3,8 @@
 
 The queries come from random_sql.py; some follow a write, in a transaction that is then rolled back. Rows are compared
 in any order. Ten consecutive seeds share one of nine settings: without indexes, with them, and while one is being built;
-each on one range, on tables that are cut between all rows, and on tables with hash shards."""
+each on one range, on tables that are cut between all rows, and on tables with hash shards. Cairn answers each query
+twice, the second time with some of the planner's switches off."""
 import itertools
 import random
 import re
@@ -13,6 +14,7 @@ from answers import Answer, ask, contrast
 from cairntest import pgwire
 from cairntest.processes import CAIRN, run_program
 from generators.random_sql import INDEXES, TABLES, contents, statements, tables
+from generators.random_switches import some_switches, switched_off, turning_off
 from seeded import main
 
 QUERIES_A_SEED = 100
@@ -131,6 +133,24 @@ class Queries:
             self.admin.query(statement)
         return [statement for statement in self.schema + rows if not statement.startswith(("DROP", "DELETE"))]
 
+    def compare(self, query, expected, made):
+        try:
+            found = try_out(self.cairn, query)
+        except pgwire.Lost:
+            print(f"{made[-1]}\n{query};")
+            raise
+        self.counts["equal"] += found == expected
+        if found == TOO_SLOW:
+            self.counts["too slow"] += 1
+            if self.counts["too slow"] > 10 + self.counts["equal"] / 100:
+                return f"{query};\nToo many queries time out."
+        elif found != expected:
+            small = minimize(self.postgres, query,
+                             lambda smaller, right: try_out(self.cairn, smaller) not in (right, TOO_SLOW))
+            return (f"{query};\n{', indexes: '.join(self.setting)}; cut down:\n" + ";\n".join([*made, small]) +
+                    f";\n{contrast(try_out(self.cairn, small), try_out(self.postgres, small))}")
+        return None
+
     def difference(self, seed):
         rng = random.Random(seed)
         made, building = self.set_up(seed, rng), self.setting[1] == "building"
@@ -142,21 +162,10 @@ class Queries:
                 continue
             if building:
                 self.builder.keep_busy()
-            try:
-                found = try_out(self.cairn, query)
-            except pgwire.Lost:
-                print(f"{query};")
-                raise
-            self.counts["equal"] += found == expected
-            if found == TOO_SLOW:
-                self.counts["too slow"] += 1
-                if self.counts["too slow"] > 10 + self.counts["equal"] / 100:
-                    return f"{query};\nToo many queries time out."
-            elif found != expected:
-                small = minimize(self.postgres, query,
-                                 lambda smaller, right: try_out(self.cairn, smaller) not in (right, TOO_SLOW))
-                return (f"{query};\n{', indexes: '.join(self.setting)}; cut down:\n" + ";\n".join([*made, small]) +
-                        f";\n{contrast(try_out(self.cairn, small), try_out(self.postgres, small))}")
+            for off in ([], some_switches(random.Random(rng.random()))):
+                with switched_off(self.cairn, off, self.counts):
+                    if difference := self.compare(query, expected, [*made, turning_off(off)]):
+                        return difference
         return None
 
 

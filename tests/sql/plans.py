@@ -1,17 +1,20 @@
 #!/usr/bin/env tests/python
 """Random statements on analyzed tables, which get the plans that small tables never do: the same rows, in the same
-order, as on PostgreSQL. The data has ties, NULLs, few distinct values, and columns that mislead the estimates."""
+order, as on PostgreSQL. The data has ties, NULLs, few distinct values, and columns that mislead the estimates.
+Some statements run with some of the planner's switches off."""
 import random
 import re
 
 from answers import Failure, ask, contrast
 from cairntest import pgwire
+from generators.random_switches import some_switches, switched_off, turning_off
 from seeded import EMPTY, main
 
 STEPS = 100
 INDEXES = ["t (near)", "t (near DESC NULLS LAST)", "t (few)", "t (few, near)", "t (ref)", "t (ref, near DESC)",
            "t (flag)", "t (rare)", "t (rare) WHERE rare IS NOT NULL", "t (near) WHERE flag", "t (price)", "t (s)",
-           "t (flag, rare)", "t USING gin (tags)", "u (ref)", "u (near)", "u (few)"]
+           "t (flag, rare)", "t (s) WHERE few IN (0, 1)", "t (price) WHERE near > 10 OR ref = 7",
+           "t USING gin (tags)", "u (ref)", "u (near)", "u (few)"]
 COLUMNS = ["near", "near", "near", "few", "ref", "rare", "price", "s", "flag", "id"]
 PLANS = {"incremental sorts": "Incremental Sort",
          "pages within their budget": r"\AFallback.*\n  ->  Limit \(never",
@@ -115,6 +118,41 @@ class Generator:
         calls = ", ".join(self.window_call(keys) for _ in range(self.pick([1, 1, 2])))
         return f"SELECT id, {calls} FROM t WHERE {self.condition('t')} ORDER BY {', '.join(keys)}, id {self.limit()}"
 
+    def sorted_view(self):
+        """The first rows of a sorted subquery. PostgreSQL need not keep its order, so it gets an ORDER BY."""
+        key, other, limit = self.keys()[0].removeprefix("t."), self.condition("u"), self.limit()
+        limit = limit.replace("LIMIT NULL", "LIMIT 7")  # a join keeps the order only under a LIMIT
+        view = f"(SELECT * FROM t WHERE {self.condition('t')} ORDER BY {key}, id DESC) t"
+        rest = self.pick([f"WHERE {self.pick(['', 'NOT'])} EXISTS (SELECT FROM u WHERE u.id = t.ref AND {other})",
+                          f"WHERE t.ref IN (SELECT id FROM u WHERE {other})",
+                          f"{self.pick(['', 'LEFT'])} JOIN u ON u.id = t.ref AND {other}",
+                          f"LEFT JOIN LATERAL (SELECT id FROM u WHERE u.id = t.ref AND {other} LIMIT 1) u ON true",
+                          ", unnest(t.tags) tag"])
+        return f"SELECT t.id FROM {view} {rest} /* ORDER BY t.{key}, t.id DESC */ {limit}"
+
+    def correlated(self):
+        """Subqueries that run for each of a few outer rows, and may cache only what does not depend on them."""
+        array = self.pick(["ARRAY[o.ref, o.near]", "ARRAY[o.id]", "ARRAY[o.few, 7, NULL]"])
+        link = self.pick([f"t.few IN (0, 1) AND t.near = ANY ({array})", f"t.ref = ANY ({array})", "t.ref = o.ref",
+                          f"t.ref IN (7, o.id) AND t.near = ANY ({array})", "t.ref + 1 = o.id",
+                          "upper(t.s) = upper(o.s)", "t.near = o.id AND t.ref IN (SELECT ref FROM u WHERE few = 1)"])
+        rows = f"FROM t {self.pick(['', '', 'JOIN u ON u.id = t.ref'])} WHERE {link} AND {self.condition('t')}"
+        value = self.pick([f"(SELECT count(*) {rows})", f"(SELECT {self.pick(['min', 'max'])}(t.id) {rows})",
+                           f"(SELECT t.id {rows} ORDER BY t.id DESC LIMIT 1)", f"EXISTS (SELECT {rows})",
+                           f"EXISTS (SELECT row_number() OVER (ORDER BY t.id) {rows} LIMIT 1 OFFSET 1)"])
+        return f"SELECT o.id, {value} FROM u o WHERE o.id < 25 ORDER BY o.id"
+
+    def join_on_query(self):
+        """A few rows joined to a UNION, a GROUP BY or a function."""
+        query = self.pick([f"(SELECT ref, count(*) FROM t WHERE {self.condition('t')} GROUP BY ref)",
+                           "(SELECT near, sum(few) FROM t GROUP BY near, flag HAVING flag IS NOT FALSE AND near < 90)",
+                           f"(SELECT id, few FROM t UNION {self.pick(['', 'ALL'])} SELECT ref, few FROM u)",
+                           "unnest(ARRAY[o.ref, o.id, o.near]) WITH ORDINALITY"])
+        on = "true" if "unnest" in query else f"q.k = o.{self.pick(['id', 'ref'])}"
+        test = self.pick(["true", "true", f"q.k {self.pick(['', 'NOT'])} IN (SELECT id FROM u WHERE few = 1)"])
+        join = f"{self.pick(['', 'LEFT'])} JOIN {query} q(k, v) ON {on}"
+        return f"SELECT o.id, q.* FROM u o {join} WHERE {test} AND {self.narrow('o')} ORDER BY 1, 2, 3 {self.limit()}"
+
     def write(self):
         change = self.pick(["near = near + 1", "ref = 7", "flag = true, rare = 1", "id = -t.id", "s = 'w1'"])
         where = f"WHERE {self.either('t')} AND {self.condition('t')}"
@@ -131,7 +169,8 @@ class Generator:
         yield from (f"CREATE INDEX ON {index}" for index in INDEXES if self.rng.random() < 0.8)
         yield f"ANALYZE t, u; SET work_mem = '{self.pick(['64kB', '4MB', '4MB'])}'"
         for _ in range(STEPS):
-            make = self.pick([self.page] * 6 + [self.union, self.window, self.window, None])
+            make = self.pick([self.page] * 6 + [self.union, self.window, self.window, None, self.sorted_view,
+                                                self.correlated, self.correlated, self.join_on_query])
             yield from [make()] if make else self.write()
 
 
@@ -148,23 +187,30 @@ class Plans:
     def play(self, seed):
         with pgwire.Connection(self.ports[seed % len(self.ports)], timeout_s=120) as cairn:
             cairn.run(EMPTY)
+            rng = random.Random(f"switches {seed}")
             for statement in Generator(seed).steps():
-                yield statement, ask(cairn, statement, ordered=True)
+                # Without enable_material some statements would take seconds.
+                off = some_switches(rng, but=["enable_material"]) if "WHERE" in statement and rng.random() < 0.4 else []
+                with switched_off(cairn, off, self.counts):
+                    answer = ask(cairn, statement, ordered=True)
+                yield (off, statement), answer
                 if "WHERE" in statement and not statement.startswith("CREATE"):
                     self.count_plan(cairn, statement)
 
     def answers(self, seed):
         answers = [answer if isinstance(answer, Failure) else [(result.tag, result.rows) for result in answer]
                    for _, answer in self.play(seed)]
-        assert seed != SAMPLE[-1] or all(self.counts[name] for name in PLANS), f"a plan is missing: {self.counts}"
+        assert seed != SAMPLE[-1] or all(self.counts[name] for name in [*PLANS, "under switches"]), \
+            f"a plan is missing: {self.counts}"
         return answers
 
     def difference(self, seed):
         with pgwire.Connection(self.postgres, timeout_s=120) as postgres:
             postgres.run(EMPTY)
-            for statement, ours in self.play(seed):
-                if difference := contrast(ours, ask(postgres, statement, ordered=True)):
-                    return f"  {statement}\n  {difference}"
+            for (off, statement), ours in self.play(seed):
+                theirs = ask(postgres, re.sub(r"/\*|\*/", "", statement), ordered=True)
+                if difference := contrast(ours, theirs):
+                    return f"  {turning_off(off)}{statement}\n  {difference}"
         return None
 
 

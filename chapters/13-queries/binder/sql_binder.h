@@ -134,9 +134,9 @@ struct bound_select {
     uint32_t outer_count;
     bool calls_nextval; /* itself, or in a query that it reads */
     bool fickle;        /* calls functions that have another result each time */
-    bool correlated;    /* has an OUTER, perhaps one that the enclosing block has too */
+    bool correlated;    /* as written it has an OUTER, perhaps one of the enclosing block's */
     bool tests_any; /* made of x op ANY (query): its output is the test, its relation the query */
-    bool tests_exists; /* it is the query of an EXISTS */
+    bool tests_exists; /* the planner's: it has no outputs, and one row is as good as many */
     struct bound_relation *relations;
     uint32_t relation_count;
     struct bound_from from;
@@ -262,6 +262,7 @@ struct bound_statement {
     uint32_t write_count;
     enum ast_statement_kind kind; /* SELECT, INSERT, UPDATE, DELETE, CREATE_INDEX, CREATE_TABLE */
     struct sql_build *build;      /* the parameters' types */
+    uint32_t switches_off;        /* for the planner (sql_switches.h); its caller may set them */
     union {
         struct bound_select *select;
         struct bound_insert *insert;

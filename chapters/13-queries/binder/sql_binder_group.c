@@ -385,12 +385,27 @@ static enum status check_grouping_call(struct binder *binder, struct sql_expr *c
     return STATUS_OK;
 }
 
+/* A grouping set does not blank the fields of a whole row: they become keys of their own, which
+ * are in every set. */
+static bool keep_whole_row(struct binder *binder, struct sql_expr *expr) {
+    struct bound_select *select = binder->block->select;
+    if (!select->sets || expr->kind != SQL_EXPR_CALL ||
+        strcmp(expr->call.function->name, "ROW") != 0 || expr->args[0]->kind != SQL_EXPR_COLUMN ||
+        !follows_from_key(select, expr->args[0]))
+        return false;
+    if (binder->build->expansions) binder->build->expansions->needs_keys = true;
+    for (uint32_t i = 0; i < expr->arg_count; i += 2)
+        BIND_APPEND(binder, select->groups, select->group_count, expr->args[i]);
+    return true;
+}
+
 static enum status check_grouped(struct binder *binder, struct sql_expr *expr, bool in_subquery) {
     struct bound_select *select = binder->block->select;
     struct pace *pace = arena_pace(binder->arena);
     if (!pace_step(pace, 1)) return sql_pace_check(pace, binder->error);
     if (bound_is_grouping(expr)) return check_grouping_call(binder, expr);
-    if (expr->kind == SQL_EXPR_AGGREGATE || match_group(binder, expr, select->group_count))
+    if (expr->kind == SQL_EXPR_AGGREGATE || match_group(binder, expr, select->group_count) ||
+        keep_whole_row(binder, expr))
         return STATUS_OK;
     if (expr->kind == SQL_EXPR_COLUMN) {
         if (follows_from_key(select, expr)) {

@@ -93,6 +93,7 @@ enum status bind_grouping_sets(struct binder *binder, const struct ast_select *s
         sets->members[set] = ARENA_ARRAY(binder->arena, bool, sets->key_count + 1);
         mark_set(pace, &all, set, sets->members[set]);
     }
+    if (sets->count == 1) binder->block->select->sets = NULL; /* GROUP BY (a, b) */
     TRY(sql_pace_check(pace, binder->error));
     return sql_arena_check(binder->arena, binder->error);
 }

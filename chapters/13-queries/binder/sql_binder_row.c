@@ -90,11 +90,14 @@ static enum status compare_order(struct binder *binder, const struct row_pair *p
         }
         TRY(sql_build_and(build, equal_and, 2, pair->position, &either[1], binder->error));
         TRY(sql_build_or(build, either, 2, pair->position, out, binder->error));
+        either[1]->has_pair = (*out)->has_pair = true;
     }
     struct sql_expr *both[2] = {NULL, *out};
     if (pair->count == 1 || pair->is_volatile) return STATUS_OK;
     TRY(compare(binder, pair, 0, weak, &both[0]));
-    return sql_build_and(build, both, 2, pair->position, out, binder->error);
+    TRY(sql_build_and(build, both, 2, pair->position, out, binder->error));
+    (*out)->has_pair = true;
+    return STATUS_OK;
 }
 
 static enum status compare_rows(struct binder *binder, const struct row_pair *pair, const char *op,

@@ -61,7 +61,6 @@ static enum status bind_plain(struct binder *binder, const struct ast_expr *expr
     struct bound_select *query = NULL;
     TRY(bind_select(binder, expr->query, 0, &query));
     if (expr->kind == AST_EXISTS) {
-        query->tests_exists = true;
         *out = ask(binder, SQL_SUBQUERY_EXISTS, query, SQL_TYPED(SQL_BOOL), expr->position);
         return STATUS_OK;
     }

@@ -7,7 +7,7 @@
 
 enum { EXAMPLES_MIN = 8, EXAMPLES_MAX = 64, STRIDE = 47 };
 enum { VALUE_BYTES_MAX = 4 << 10, COLUMN_BYTES_MAX = 32 << 10, TABLE_BYTES_MAX = 128 << 10 };
-enum { OPERAND_BYTES_MAX = 128, OPERATORS_MAX = 4 };
+enum { OPERAND_BYTES_MAX = 128, OPERATORS_MAX = 4, MATCH_BYTES_MAX = 1 << 20 };
 
 void sql_examples_enable(struct sql_sample *sample) {
     sample->examples =
@@ -61,9 +61,21 @@ const struct sql_expr *sql_examples_column(const struct sql_expr *condition) {
     return condition->kind == SQL_EXPR_COLUMN ? condition : NULL;
 }
 
-bool sql_examples_match(struct slice examples, const struct sql_expr *condition, double *fraction) {
+/* A pace asks after about a millisecond of work. */
+static enum status stop_at_once(void *arg) {
+    (void)arg;
+    return STATUS_TOO_LARGE;
+}
+
+bool sql_examples_match(struct slice examples, const struct sql_expr *condition, struct pace *pace,
+                        double *fraction) {
+    if (pace_stopped(pace)) return false;
+    struct pace own = {.ask = stop_at_once};
+    struct budget budget;
     struct arena arena;
-    arena_init(&arena, 0);
+    budget_init(&budget, "estimate", MATCH_BYTES_MAX, NULL);
+    budget.pace = &own;
+    arena_init_from(&arena, &budget);
     struct sql_expr *test = sql_expr_copy(&arena, condition);
     struct sql_expr *column = (struct sql_expr *)sql_examples_column(test);
     column->column.index = 0;
@@ -83,7 +95,10 @@ bool sql_examples_match(struct slice examples, const struct sql_expr *condition,
     bool known =
         count >= EXAMPLES_MIN && sql_expr_filter(sql_expr_state_new(&arena, test), &context, &batch,
                                                  rows, &ignored) == STATUS_OK;
+    known &= !pace_stopped(&own) && !arena.over_budget;
     if (known) *fraction = sql_batch_rows(&batch) > 1 ? (double)sql_batch_rows(&batch) / count : 0;
     arena_deinit(&arena);
+    budget_deinit(&budget);
+    (void)pace_step(pace, own.steps);
     return known;
 }

@@ -2,7 +2,7 @@
  *
  * A histogram cannot tell how many values contain a term or match a pattern. The planner evaluates
  * such a condition on the examples instead. There are enough of them to recognize a common term,
- * but not to tell rare ones apart. Nothing here suspends or fails. */
+ * but not to tell rare ones apart. Nothing here fails. */
 #ifndef CAIRN_SQL_EXAMPLES_H
 #define CAIRN_SQL_EXAMPLES_H
 
@@ -20,7 +20,9 @@ struct slice sql_examples_of(struct sql_sample *sample, uint32_t column);
 /* The one column of a condition that is cheap to evaluate on examples; otherwise NULL. */
 const struct sql_expr *sql_examples_column(const struct sql_expr *condition);
 /* The fraction of the examples that meet such a condition; a single one counts as none. False if
- * there are too few examples, or if the condition raises an error. */
-bool sql_examples_match(struct slice examples, const struct sql_expr *condition, double *fraction);
+ * there are too few examples, or if the condition raises an error or needs more than a millisecond
+ * or a megabyte. That work counts towards `pace`, which may be NULL, or suspend the coroutine. */
+bool sql_examples_match(struct slice examples, const struct sql_expr *condition, struct pace *pace,
+                        double *fraction);
 
 #endif

@@ -13,9 +13,15 @@
  *  3. What a scan's `bounds` say is guaranteed by whoever reads the spans; the conditions that the
  *     bounds express exactly are in no filter any more (a join tests again what it looked up by).
  *  4. A scan gives rows in the order of its index; sorting by a prefix of that costs nothing, so a
- *     SORT stands only where the order is not there yet.
+ *     SORT stands only where the order is not there yet. A node that relies on the order of its
+ *     input has an input that promises one.
+ *  5. Every outer value that a plan reads is supplied by an APPLY above it, or by the expression
+ *     that asks it. Rows that are cached across outer rows depend on none.
+ *  6. Both inputs of a FALLBACK or an ALTERNATIVE have the same columns, and the left one is not
+ *     volatile.
  *
- * The tree's expressions have had their constants folded. */
+ * The tree's expressions have had their constants folded. sql_plan_properties.h derives what a plan
+ * depends on and promises, and checks these invariants. */
 #ifndef CAIRN_SQL_PLAN_H
 #define CAIRN_SQL_PLAN_H
 
@@ -60,6 +66,23 @@ static inline bool sql_plan_writes(enum sql_plan_kind kind) {
     return kind == SQL_PLAN_INSERT || kind == SQL_PLAN_UPDATE || kind == SQL_PLAN_DELETE;
 }
 
+/* What may be different when a plan runs again within one statement. */
+struct sql_outer_value {
+    const struct sql_shared *last_rows; /* those of a recursive query; NULL: */
+    uint32_t slot;                      /* an expression of kind OUTER */
+};
+
+struct sql_plan_dependencies {
+    struct sql_outer_value *outer; /* that it reads, in bounds too, and does not supply itself */
+    uint32_t outer_count;
+    bool is_volatile;
+};
+
+/* Does every run yield the same rows? */
+static inline bool sql_plan_is_repeatable(struct sql_plan_dependencies dependencies) {
+    return dependencies.outer_count == 0 && !dependencies.is_volatile;
+}
+
 /* ---- queries within expressions ------------------------------------------------------------- */
 
 struct bound_select;
@@ -80,7 +103,9 @@ struct sql_subquery {
     const struct bound_select *query; /* the binder's; */
     const struct sql_plan *plan;      /* the planner makes this of it, */
     bool joined;                      /* or a part of another plan */
-    bool fickle; /* the same question may have another answer: it calls nextval, random... */
+    bool referenced;                  /* a finished plan asks it, so it needs a plan of its own */
+    bool fickle;    /* the same question may have another answer: it calls nextval, random... */
+    bool cacheable; /* the executor may remember its answers, and read ahead for it */
     /* SET (a, b) = (query) has one of these for each column, all with one number. The first runs
      * the query, and the others take their values from its rows. */
     uint32_t column;
@@ -158,6 +183,8 @@ struct sql_plan_scan {
     /* Rows that will be asked for, if known beforehand (LIMIT + OFFSET, runtime constants, either
      * may be NULL); only a hint for how much to fetch at a time. Both NULL: all. */
     struct sql_expr *limit, *offset;
+    bool discouraged;  /* enable_seqscan is off: without bounds it is the last resort */
+    struct pace *pace; /* while it is planned: estimates that evaluate a condition count here */
 };
 
 /* ---- the other operators -------------------------------------------------------------------- */
@@ -295,6 +322,7 @@ struct sql_plan_join {
      * right side, or of a hash join's left side, which a batch of right rows asks at a time. */
     uint32_t looked_up;
     bool in_order; /* of such a hash join: each right row meets one at most, and keeps its place */
+    bool reuses_right; /* a rescan need not read the right rows again */
 };
 
 /* Output: the columns of the input, those of each call, and perhaps a number from 1. A call that is
@@ -344,10 +372,10 @@ struct sql_plan_write {
  * last, until it finds none. */
 struct sql_shared {
     struct sql_plan *first;
-    struct sql_plan *step; /* NULL: not recursive */
-    bool all;              /* doubles count */
-    bool correlated;       /* has values of an outer row: found anew for each */
-    bool gathered;         /* sql_gather.h has been here */
+    struct sql_plan *step;                     /* NULL: not recursive */
+    bool all;                                  /* doubles count */
+    bool gathered;                             /* sql_gather.h has been here */
+    struct sql_plan_dependencies dependencies; /* with outer values it is found anew for each */
 };
 
 /* A reader may leave out the rows whose `columns` are not equal to its `values`. */
@@ -363,6 +391,13 @@ struct sql_plan_shared {
     const char *name; /* that WITH gave it; or NULL */
     bool last_rows;   /* within `step`: only the rows found last */
     struct sql_shared_keys keys;
+};
+
+/* The left input is a gamble. It may cost twice as much as the right one is known to cost, and
+ * no more than `budget` plus the right one's cost for the share of the rows that it has found. */
+struct sql_plan_fallback {
+    double budget;
+    double assured; /* what the right input costs even if the estimates are wrong */
 };
 
 /* ---- the tree ------------------------------------------------------------------------------- */
@@ -396,7 +431,7 @@ struct sql_plan {
         struct sql_plan_shared shared;
         struct sql_plan_lock lock;
         bool all; /* INTERSECT, EXCEPT: a row of `right` stands for one of `left`, not for all */
-        double budget; /* FALLBACK: what the scans of `left` may cost */
+        struct sql_plan_fallback fallback;
         struct sql_plan_write write;
     };
 };

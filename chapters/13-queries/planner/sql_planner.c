@@ -1,11 +1,11 @@
-/* sql_planner.c - plans a statement: what stands on top of the joins, from grouping to LIMIT.
+/* sql_planner.c - plans a query: what stands on top of the joins, from grouping to LIMIT.
  *
  * The stack of a query, from below: joins and filters, AGGREGATE, FILTER (HAVING), PROJECT (the
  * select list and what is only sorted by), DISTINCT, SORT, LIMIT, PROJECT (the visible columns).
  * Whatever would do nothing is left out. */
 #include "sql_planner.h"
 
-#include "sql_expect.h"
+#include "expect.h"
 #include "sql_planner_internal.h"
 
 enum { BLOCK_NODES = 200 }; /* planning even a small block is as much work as so many nodes */
@@ -74,11 +74,14 @@ static void need_above(struct planner *planner) {
     }
 }
 
-enum status planner_init(struct planner *planner, struct arena *arena,
-                         const struct bound_select *select, struct sql_error *error) {
-    *planner = (struct planner){.arena = arena, .error = error, .select = select};
+enum status planner_init(const struct planner *around, const struct bound_select *select,
+                         struct planner **out) {
+    struct arena *arena = around->arena;
+    struct planner *planner = *out = ARENA_NEW(arena, struct planner);
+    *planner = (struct planner){
+        .arena = arena, .error = around->error, .planning = around->planning, .select = select};
     if (select->relation_count > PLANNER_RELATIONS_MAX) {
-        return sql_error_set(error, SQLSTATE_STATEMENT_TOO_COMPLEX,
+        return sql_error_set(planner->error, SQLSTATE_STATEMENT_TOO_COMPLEX,
                              "a query joins at most %d tables", PLANNER_RELATIONS_MAX);
     }
     planner->relation_total = ARENA_NEW(arena, uint32_t);
@@ -105,6 +108,17 @@ struct planner *planner_fork(const struct planner *planner, uint32_t relation,
     fork->select = select;
     fork->needed[relation] = arena_dup(planner->arena, planner->needed[relation], size_bytes);
     return fork;
+}
+
+struct bound_from planner_copy_from(struct arena *arena, struct bound_from from) {
+    struct bound_join **joins = from.joins;
+    for (uint32_t i = 0; i < from.join_count; i++) {
+        ARENA_GROW(arena, from.joins, i);
+        from.joins[i] = arena_dup(arena, joins[i], sizeof(*joins[i]));
+        from.joins[i]->left = planner_copy_from(arena, joins[i]->left);
+        from.joins[i]->right = planner_copy_from(arena, joins[i]->right);
+    }
+    return from;
 }
 
 /* ---- VALUES --------------------------------------------------------------------------------- */
@@ -177,13 +191,12 @@ static struct aggregates aggregates_of(struct planner *planner) {
     return aggregates;
 }
 
-/* What stands above the grouping, over the columns of the AGGREGATE node. */
-static struct sql_expr *above_groups(struct planner *planner, const struct sql_expr *expr,
-                                     const struct aggregates *aggregates,
-                                     const struct sql_plan *plan) {
-    const struct bound_select *select = planner->select;
+/* What stands above the grouping, over the columns of the AGGREGATE node. `key`: the group that
+ * the expression stands for, or -1. */
+static struct sql_expr *over_aggregate(struct planner *planner, const struct sql_expr *expr,
+                                       int key, const struct aggregates *aggregates,
+                                       const struct sql_plan *plan) {
     if (!planner_step(planner, 1)) return sql_expr_copy(planner->arena, expr);
-    int key = planner_group_key(select, arena_pace(planner->arena), expr);
     if (key >= 0) return planner_column(planner, plan, (uint32_t)key);
     for (uint32_t i = 0; i < aggregates->count && expr->kind == SQL_EXPR_AGGREGATE; i++) {
         if (!is_same_aggregate(planner, aggregates->items[i], expr)) continue;
@@ -193,9 +206,17 @@ static struct sql_expr *above_groups(struct planner *planner, const struct sql_e
     struct sql_expr *copy = arena_dup(planner->arena, expr, sizeof(*expr));
     copy->args = ARENA_ARRAY(planner->arena, struct sql_expr *, expr->arg_count + 1);
     for (uint32_t i = 0; i < expr->arg_count; i++) {
-        copy->args[i] = above_groups(planner, expr->args[i], aggregates, plan);
+        key = planner_argument_key(planner->select, arena_pace(planner->arena), expr, i);
+        copy->args[i] = over_aggregate(planner, expr->args[i], key, aggregates, plan);
     }
     return copy;
+}
+
+static struct sql_expr *above_groups(struct planner *planner, const struct sql_expr *expr,
+                                     const struct aggregates *aggregates,
+                                     const struct sql_plan *plan) {
+    int key = planner_group_key(planner->select, arena_pace(planner->arena), expr);
+    return over_aggregate(planner, expr, key, aggregates, plan);
 }
 
 static struct sql_plan *aggregate_node(struct planner *planner, const struct planned *input,
@@ -447,14 +468,18 @@ static enum status plan_above_joins(struct planner *planner, struct planned inpu
     TRY(planner_check(planner->arena, planner->error));
     if (select->windowed) plan = planner_windows(planner, plan, outputs, select->output_count);
     TRY(planner_check(planner->arena, planner->error));
+    if (!input.sorted) input.sorted = planner_has_order(planner, plan, outputs);
     struct sql_plan *chosen = plan_distinct_on_first(planner, plan, outputs);
     if (chosen) plan = chosen;
     struct sql_plan *many = planner_output_rows(planner, plan, outputs, select->output_count);
     input.sorted = chosen || (input.sorted && many == plan);
     plan = many;
-    if (!input.sorted && input.sorted_keys == 0 && sorts_first(select)) {
+    if (!input.sorted && sorts_first(select)) {
         uint32_t own = plan->column_count;
         plan = planner_sort_input(planner, plan, outputs, true);
+        plan->sort.presorted = planner_presorted(planner, NULL, input.sorted_keys);
+        for (uint32_t i = 0; i < input.sorted_keys; i++)
+            plan->sort.presorted.columns[i] = own + i;
         for (uint32_t i = 0; i < select->order_count; i++)
             outputs[select->order[i].column] = planner_column(planner, plan, own + i);
         input.sorted = true;
@@ -480,82 +505,71 @@ static enum status plan_above_joins(struct planner *planner, struct planned inpu
     return STATUS_OK;
 }
 
+/* A volatile plan cannot be abandoned half way, so it is not begun. */
 static enum status add_fallback(struct planner *planner, struct page_estimate page,
                                 struct planned whole, struct sql_plan **plan) {
-    struct sql_plan *other = NULL;
-    TRY(plan_above_joins(planner, whole, &other));
-    *plan = planner_node(planner, SQL_PLAN_FALLBACK, *plan, other);
+    struct sql_plan *gamble = *plan;
+    TRY(plan_above_joins(planner, whole, plan));
+    if (sql_plan_dependencies(planner->arena, gamble).is_volatile) return STATUS_OK;
+    *plan = planner_node(planner, SQL_PLAN_FALLBACK, gamble, *plan);
     same_columns(*plan);
-    (*plan)->rows = other->rows;
+    (*plan)->rows = (*plan)->right->rows;
     (*plan)->cost = page.cost;
-    (*plan)->budget = page.budget;
+    (*plan)->fallback = page.fallback;
     return STATUS_OK;
 }
 
-enum status planner_select(struct arena *arena, const struct bound_select *select,
-                           struct sql_plan **out, struct sql_error *error) {
-    TRY(sql_stack_check(error));
-    TRY(planner_check(arena, error));
-    struct planner *planner = ARENA_NEW(arena, struct planner);
-    struct bound_select *folded = ARENA_NEW(arena, struct bound_select);
-    fold_limits(arena, select, folded);
-    TRY(planner_merge(arena, folded, error));
-    struct bound_select *alternative = planner_prepare_alternative(arena, folded);
-    TRY(planner_init(planner, arena, folded, error));
+/* ---- a block -------------------------------------------------------------------------------- */
+
+/* `second`: the block as it was before it was planned, if it may have an alternative; or NULL. */
+static enum status plan_block(struct planner *planner, struct bound_from *from,
+                              const struct bound_select *second, struct sql_plan **out) {
+    struct planned input = {0}, whole = {0};
+    struct page_estimate page = {0};
+    struct aggregates aggregates = aggregates_of(planner);
+    TRY(planner_extremes(planner, aggregates.items, aggregates.count, &input));
+    if (input.plan) TRY(planner_guard_extremes(planner, input.plan, &whole, &page));
+    if (planner->select->windowed && !input.plan) TRY(planner_window_input(planner, &input));
+    if (!input.plan) {
+        TRY(planner_joins(planner, from, &input));
+        TRY(planner_check(planner->arena, planner->error));
+        page = planner_choose_page(planner, &input, &whole);
+        if (second)
+            TRY(planner_add_alternative(planner, second,
+                                        page.fallback.budget > 0 ? &whole : &input));
+    }
+    TRY(planner_check(planner->arena, planner->error));
+    TRY(plan_above_joins(planner, input, out));
+    return page.fallback.budget > 0 ? add_fallback(planner, page, whole, out) : STATUS_OK;
+}
+
+enum status planner_query(const struct planner *around, const struct bound_select *select,
+                          struct sql_plan **out) {
+    struct arena *arena = around->arena;
+    TRY(sql_stack_check(around->error));
+    TRY(planner_check(arena, around->error));
+    struct bound_select *block = ARENA_NEW(arena, struct bound_select), *second = NULL;
+    fold_limits(arena, select, block);
+    if (planner_may(around, SQL_SWITCH_VIEW_MERGE)) TRY(planner_merge(arena, block, around->error));
+    planner_inherit_order(arena, block);
+    planner_sink_having(around, block);
+    if (planner_may_alternate(around, block)) second = arena_dup(arena, block, sizeof(*block));
+    block->from = planner_copy_from(arena, block->from);
+    struct planner *planner = NULL;
+    TRY(planner_init(around, block, &planner));
     (void)planner_step(planner, BLOCK_NODES);
     if (select->rows != NULL) {
         *out = plan_values(planner);
         return STATUS_OK;
     }
-    struct planned input = {0};
-    if (folded->lock_count > 0) return planner_locked(planner, &folded->from, out);
-    struct aggregates aggregates = aggregates_of(planner);
-    TRY(planner_extremes(planner, aggregates.items, aggregates.count, &input));
-    if (folded->windowed) TRY(planner_window_input(planner, &input));
-    if (!input.plan) TRY(planner_joins(planner, &folded->from, &input));
-    TRY(planner_check(arena, error));
-    struct planned whole = {0};
-    struct page_estimate page = planner_choose_page(planner, &input, &whole);
-    struct planned *join = page.budget > 0 ? &whole : &input;
-    if (join->sorted_keys == 0) TRY(planner_add_alternative(arena, alternative, join, error));
-    TRY(plan_above_joins(planner, input, out));
-    if (page.budget > 0) TRY(add_fallback(planner, page, whole, out));
-    return (*out)->depth <= SQL_PLAN_DEPTH_MAX ? STATUS_OK : sql_error_too_deep(error);
+    if (block->lock_count > 0) return planner_locked(planner, &block->from, out);
+    TRY(plan_block(planner, &block->from, second, out));
+    return (*out)->depth <= SQL_PLAN_DEPTH_MAX ? STATUS_OK : sql_error_too_deep(around->error);
 }
 
-/* ---- statements ----------------------------------------------------------------------------- */
-
-static enum status plan_kind(struct arena *arena, const struct bound_statement *statement,
-                             struct sql_plan **out, struct sql_error *error) {
-    switch (statement->kind) {
-    case AST_SELECT:
-        return planner_select(arena, statement->select, out, error);
-    case AST_INSERT:
-        return planner_insert(arena, statement->insert, out, error);
-    case AST_UPDATE:
-        return planner_update(arena, statement->update, out, error);
-    default:
-        SQL_EXPECT(statement->kind == AST_DELETE, error);
-        return planner_delete(arena, statement->delete_, out, error);
-    }
-}
-
-enum status sql_plan_statement(struct arena *arena, const struct bound_statement *statement,
-                               struct sql_plan **out, struct sql_error *error) {
-    for (uint32_t i = 0; i < statement->write_count; i++) {
-        struct bound_with *with = statement->writes[i];
-        struct sql_plan *plan = NULL;
-        TRY(plan_kind(arena, with->write, &plan, error));
-        with->shared = (struct sql_shared){.first = plan, .all = true};
-    }
-    TRY(plan_kind(arena, statement, out, error));
-    /* Outer queries first: only then is it known which of those within them are joined. */
-    for (uint32_t i = statement->subquery_count; i-- > 0;) {
-        struct sql_subquery *subquery = statement->subqueries[i];
-        if (subquery->joined) continue;
-        struct sql_plan *plan = NULL;
-        TRY(planner_select(arena, planner_limit_exists(arena, subquery), &plan, error));
-        subquery->plan = plan;
-    }
-    return planner_check(arena, error);
+enum status planner_select(struct arena *arena, const struct bound_select *select,
+                           struct sql_plan **out, struct sql_error *error) {
+    struct planning planning = {0};
+    return planner_query(&(struct planner){.arena = arena, .error = error, .planning = &planning},
+                         select, out);
 }

@@ -10,18 +10,22 @@
 #include "sql_binder.h"
 #include "sql_plan.h"
 #include "sql_profile.h"
+#include "sql_switches.h"
 
 /* Plans SELECT, INSERT, UPDATE, DELETE. The plan lives in `arena` and borrows from the bound
  * statement and the catalog; the bound statement's expressions are rewritten and must not be used
  * again.
  *
  * May suspend the coroutine at the pace of the arena, and fails if that is stopped. Other sessions
- * run meanwhile, so the caller keeps the tables' descriptors and statistics pinned. */
+ * run meanwhile, so the caller keeps the tables' descriptors and statistics pinned. XX000 if the
+ * plan fails its check (sql_plan_properties.h). */
 enum status sql_plan_statement(struct arena *arena, const struct bound_statement *statement,
                                struct sql_plan **out, struct sql_error *error) MUST_CHECK;
 
 /* The cost, as in sql_plan.cost, of seeking to `spans` and reading `rows` with this scan. */
 double sql_plan_read_cost(const struct sql_plan_scan *scan, size_t spans, size_t rows);
+/* Does only an estimate tell how many entries lie within the scan's bounds? */
+bool sql_plan_size_is_unknown(const struct sql_plan_scan *scan);
 
 /* ---- EXPLAIN -------------------------------------------------------------------------------- */
 

@@ -56,14 +56,9 @@ static const struct sql_expr **indexed_exprs(struct planner *planner, uint32_t r
 
 /* ---- partial indexes ------------------------------------------------------------------------- */
 
-/* `x > 1` and the like are never true of a NULL. */
+/* Is `wanted` true of every row of which `known` is? `x > 7` implies `x > 5`. */
 static bool implies(const struct sql_expr *known, const struct sql_expr *wanted) {
-    if (sql_expr_equal(known, wanted)) return true;
-    if (wanted->kind != SQL_EXPR_IS_NULL || !wanted->negated) return false;
-    const char *op = planner_operator(known);
-    if (op == NULL || strpbrk(op, "=<>") == NULL || known->call.function->not_strict) return false;
-    return sql_expr_equal(planner_strip(known->args[0]), wanted->args[0]) ||
-           sql_expr_equal(planner_strip(known->args[1]), wanted->args[0]);
+    return planner_implies(known, wanted);
 }
 
 /* Do the conditions let through only rows that the index has? Those that say exactly what
@@ -265,6 +260,23 @@ static struct candidate candidate_of(struct planner *planner, uint32_t relation,
     return (struct candidate){.access = {.relation = relation, .index = index, .taken = taken}};
 }
 
+/* The switches leave alone the system tables, whose indexes are their only fast path. */
+static bool may_use(const struct planner *planner, uint32_t relation, enum sql_switch way) {
+    return planner->select->relations[relation].table->id >= SQL_SYSTEM_TABLES ||
+           planner_may(planner, way);
+}
+
+/* With the sort that it needs, or only up to the LIMIT. */
+static double cost_in_block(struct planner *planner, const struct access *access,
+                            const struct planned *scan) {
+    const struct bound_select *select = planner->select;
+    if (!order_matters(select) && !planner->any_first_rows) return scan->plan->cost;
+    bool sorts = !scan->sorted && !planner->any_first_rows;
+    bool avoided = sorts && (planner->wants_order || !planner_may(planner, SQL_SWITCH_SORT));
+    return planner_ordered_cost(scan->plan, left_over(planner, access), !sorts, select) +
+           (avoided ? PLANNER_DISABLED_COST : 0);
+}
+
 static void try_index(struct planner *planner, struct candidate *candidate, bool for_write) {
     struct access *access = &candidate->access;
     const struct bound_relation *relation = &planner->select->relations[access->relation];
@@ -272,14 +284,16 @@ static void try_index(struct planner *planner, struct candidate *candidate, bool
     out.plan = planner_node(planner, SQL_PLAN_SCAN, NULL, NULL);
     struct sql_plan_scan *scan = &out.plan->scan;
     access->indexed = indexed_exprs(planner, access->relation, access->index);
-    planner_find_bounds(planner, access);
-    access->bounds.not_null = may_skip_nulls(planner, access);
+    bool as_index = may_use(planner, access->relation, SQL_SWITCH_INDEXSCAN);
+    if (as_index) planner_find_bounds(planner, access);
+    access->bounds.not_null = as_index && may_skip_nulls(planner, access);
     (void)planner_pass(planner);
     access->needed = needed_columns(planner, access);
     scan->table = relation->table;
     scan->index = access->index;
     scan->name = relation->name;
     scan->for_write = for_write;
+    scan->pace = arena_pace(planner->arena);
     scan->bounds = access->bounds;
     scan->points = access->index->unique &&
                    access->bounds.equal_count == access->index->column_count &&
@@ -287,19 +301,16 @@ static void try_index(struct planner *planner, struct candidate *candidate, bool
     for (uint32_t i = 0; i < access->bounds.equal_count; i++) /* NULLs are not unique */
         scan->points &= !access->bounds.equal[i].is_null;
     scan->index_only = access->index != &relation->table->indexes[0] && !for_write &&
-                       is_covered(relation->table, access);
-    if (order_matters(planner->select)) out.sorted = is_sorted(planner, access, &scan->reverse);
+                       is_covered(relation->table, access) &&
+                       may_use(planner, access->relation, SQL_SWITCH_INDEXONLYSCAN);
+    if (as_index && order_matters(planner->select))
+        out.sorted = is_sorted(planner, access, &scan->reverse);
     if (!out.sorted) scan->reverse = false;
     scan->ordered = out.sorted;
+    scan->discouraged = !may_use(planner, access->relation, SQL_SWITCH_SEQSCAN);
     planner_estimate(out.plan);
     candidate->scan = out;
-    candidate->cost = order_matters(planner->select)
-                          ? planner_ordered_cost(out.plan, left_over(planner, access), out.sorted,
-                                                 planner->select)
-                          : out.plan->cost;
-    if (planner->any_first_rows)
-        candidate->cost =
-            planner_ordered_cost(out.plan, left_over(planner, access), true, planner->select);
+    candidate->cost = cost_in_block(planner, access, &out);
 }
 
 /* Puts `index` in the place of `best`, if it may be read and is cheaper. */
@@ -335,13 +346,12 @@ static void consider_inverted(struct planner *planner, const struct sql_index *i
                                         .index = index,
                                         .name = known->name,
                                         .for_write = known->for_write,
+                                        .pace = known->pace,
                                         .bounds = other.access.bounds};
     planner_estimate(plan);
     other.scan = (struct planned){.plan = plan, .relations = best->scan.relations};
     other.cost =
-        order_matters(planner->select)
-            ? planner_ordered_cost(plan, left_over(planner, &other.access), false, planner->select)
-            : plan->cost;
+        planner->any_first_rows ? plan->cost : cost_in_block(planner, &other.access, &other.scan);
     if (other.cost < best->cost) *best = other;
 }
 
@@ -369,9 +379,10 @@ struct planned planner_scan(struct planner *planner, uint32_t relation, bool for
     const struct sql_table *table = planner->select->relations[relation].table;
     struct candidate best = candidate_of(planner, relation, &table->indexes[0]);
     try_index(planner, &best, for_write);
-    for (uint32_t i = 1; i < table->index_count && planner_pass(planner); i++)
+    uint32_t usable = may_use(planner, relation, SQL_SWITCH_INDEXSCAN) ? table->index_count : 1;
+    for (uint32_t i = 1; i < usable && planner_pass(planner); i++)
         consider_index(planner, &table->indexes[i], for_write, &best);
-    for (uint32_t i = 1; i < table->index_count; i++)
+    for (uint32_t i = 1; i < table->index_count && planner_may(planner, SQL_SWITCH_BITMAPSCAN); i++)
         consider_inverted(planner, &table->indexes[i], &best);
     struct planned out = best.scan;
     (void)planner_step(planner, (size_t)table->column_count * table->index_count);

@@ -126,9 +126,13 @@ struct sql_plan *planner_replace_scan(struct planner *planner, const struct sql_
 }
 
 struct planned planner_unordered(const struct planner *planner, struct planned input) {
-    struct planner *table = input.sorted ? planner_reopen(planner, &input) : NULL;
+    bool may_sort = input.sorted && planner_may(planner, SQL_SWITCH_SORT);
+    struct planner *table = may_sort ? planner_reopen(planner, &input) : NULL;
     struct sql_plan *scan = table ? planner_scan_again(table, &input, false).plan : NULL;
-    if (!scan || scan->scan.index == planner_scan_below(input.plan)->scan.index) return input;
+    if (!scan) return input;
+    const struct sql_plan *old = planner_scan_below(input.plan);
+    if (scan->scan.index == old->scan.index && !(old->scan.reverse && scan->cost < old->cost))
+        return input;
     planner_note_scan(table, 0, scan);
     scan->rows = input.plan->rows;
     input.plan = planner_replace_scan(table, input.plan, scan);

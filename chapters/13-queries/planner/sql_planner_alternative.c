@@ -7,69 +7,42 @@
  * outer rows is unknown here, so the executor chooses between the two (sql_exec_shared.c). */
 #include "sql_planner_internal.h"
 
-/* Planning consumes a FROM clause. These replace its parts by copies, and return false if it cannot
- * be planned twice, or if an outer join depends on the outer row. */
-static bool copy_conditions(struct arena *arena, struct sql_expr ***list, uint32_t count,
-                            bool top) {
-    struct sql_expr **old = *list;
-    for (uint32_t i = 0; i < count; i++) {
-        if (!planner_may_copy(old[i]) || (!top && planner_has_outer(old[i]))) return false;
-        ARENA_GROW(arena, *list, i);
-        (*list)[i] = sql_expr_copy(arena, old[i]);
+/* Can the correlated conditions be tested after all joins? Not if an outer join has one. */
+static bool can_postpone(const struct bound_from *from, bool top) {
+    bool can = true;
+    for (uint32_t i = 0; i < from->conjunct_count && can && !top; i++)
+        can = !planner_has_outer(from->conjuncts[i]);
+    for (uint32_t i = 0; i < from->join_count && can; i++) {
+        const struct bound_join *join = from->joins[i];
+        can = can_postpone(&join->left, false) && can_postpone(&join->right, false);
+        for (uint32_t c = 0; c < join->on_count && can; c++)
+            can = !planner_has_outer(join->on[c]);
     }
-    return true;
+    return can;
 }
 
-static bool copy_from(struct arena *arena, struct bound_from *from, bool top) {
-    struct bound_from old = *from;
-    for (uint32_t i = 0; i < old.relation_count; i++) {
-        ARENA_GROW(arena, from->relations, i);
-        from->relations[i] = old.relations[i];
-    }
-    for (uint32_t i = 0; i < old.join_count; i++) {
-        ARENA_GROW(arena, from->joins, i);
-        struct bound_join *join = from->joins[i] = arena_dup(arena, old.joins[i], sizeof(*join));
-        if (!copy_from(arena, &join->left, false) || !copy_from(arena, &join->right, false) ||
-            !copy_conditions(arena, &join->on, join->on_count, false))
-            return false;
-    }
-    return copy_conditions(arena, &from->conjuncts, from->conjunct_count, top);
+static bool has_join(const struct bound_select *select) {
+    for (uint32_t i = 0; i < select->from.conjunct_count; i++)
+        if (planner_can_unnest(select->from.conjuncts[i])) return true;
+    return select->relation_count > 1;
 }
 
-/* Does only the existence of a joined row matter? */
-static bool is_plain_exists(const struct bound_select *select) {
-    for (uint32_t i = 0; i < select->output_count; i++)
-        if (planner_has_rows(select->outputs[i].expr)) return false;
-    return select->tests_exists && !select->grouped && !select->offset;
+bool planner_may_alternate(const struct planner *around, const struct bound_select *select) {
+    return select->correlated && !select->fickle && select->lock_count == 0 && has_join(select) &&
+           can_postpone(&select->from, true) && planner_may(around, SQL_SWITCH_ALTERNATIVES);
 }
 
-struct bound_select *planner_prepare_alternative(struct arena *arena, struct bound_select *select) {
-    if (!select->correlated || select->fickle || select->lock_count > 0 ||
-        select->relation_count < 2)
-        return NULL;
-    for (uint32_t i = 0; i < select->relation_count; i++) {
-        const struct bound_relation *relation = &select->relations[i];
-        bool shared = relation->kind == BOUND_WITH && relation->with->references > 1;
-        if (relation->kind != BOUND_TABLE && !(shared && planner_stands_alone(relation)))
-            return NULL;
-    }
-    if (is_plain_exists(select)) {
-        select->output_count = select->visible_count = 0;
-        select->order_count = select->distinct_on_count = 0;
-        select->distinct = select->windowed = false;
-    }
-    struct bound_select *copy = arena_dup(arena, select, sizeof(*select));
-    copy->correlated = false;
-    copy->limit = NULL;
-    return copy_from(arena, &copy->from, true) ? copy : NULL;
-}
-
-/* Does the plan read the same rows for every outer row? */
-static bool repeats_scan(const struct sql_plan *plan) {
+/* Does the plan read the same rows for every outer row? Rows that are kept and found by their
+ * keys do not count. */
+static bool repeats_scan(struct arena *arena, const struct sql_plan *plan) {
     if (!plan) return false;
-    if (plan->kind == SQL_PLAN_SCAN)
-        return !plan->scan.lookup && !plan->scan.points && !planner_has_outer(plan->scan.bounded);
-    return plan->kind == SQL_PLAN_SHARED || repeats_scan(plan->left) || repeats_scan(plan->right);
+    if (plan->kind == SQL_PLAN_SHARED) return plan->shared.keys.count == 0;
+    if (plan->kind != SQL_PLAN_SCAN)
+        return repeats_scan(arena, plan->left) || repeats_scan(arena, plan->right);
+    struct sql_plan bounds = *plan;
+    bounds.scan.filter = NULL;
+    return !plan->scan.lookup && !plan->scan.points &&
+           sql_plan_dependencies(arena, &bounds).outer_count == 0;
 }
 
 /* The columns that the planner needs, in an order that does not depend on the order of joins. */
@@ -92,18 +65,19 @@ static struct planned project_needed(struct planner *planner, const struct plann
 }
 
 /* The hashed join of the uncorrelated conditions, filtered by the others. No plan if none of them
- * is an equality. */
-static enum status plan_hashed(struct arena *arena, struct bound_select *select,
-                               struct planned *out, struct sql_error *error) {
-    struct planner *join = ARENA_NEW(arena, struct planner),
-                   *hash = ARENA_NEW(arena, struct planner);
-    struct bound_from *from = &select->from;
+ * is an equality, or if the join itself depends on the outer row. */
+static enum status plan_hashed(const struct planner *around, struct bound_select *select,
+                               struct planned *out) {
+    struct arena *arena = around->arena;
+    struct planner *join = NULL, *hash = NULL;
+    struct bound_from *from = &select->from, written = *from;
     struct sql_expr **tests = ARENA_ARRAY(arena, struct sql_expr *, from->conjunct_count + 1);
     uint32_t test_count = 0;
-    TRY(planner_init(join, arena, select, error));
-    TRY(planner_init(hash, arena, select, error));
-    for (uint32_t i = 0; i < from->conjunct_count; i++) {
-        struct sql_expr *conjunct = from->conjuncts[i - test_count] = from->conjuncts[i];
+    TRY(planner_init(around, select, &join));
+    TRY(planner_init(around, select, &hash));
+    from->conjuncts = ARENA_ARRAY(arena, struct sql_expr *, written.conjunct_count + 1);
+    for (uint32_t i = 0; i < written.conjunct_count; i++) {
+        struct sql_expr *conjunct = from->conjuncts[i - test_count] = written.conjuncts[i];
         if (!planner_has_outer(conjunct)) continue;
         conjunct = tests[test_count++] = sql_expr_fold(arena, conjunct);
         planner_add_conjunct(hash, conjunct);
@@ -111,13 +85,19 @@ static enum status plan_hashed(struct arena *arena, struct bound_select *select,
         planner_need(join, conjunct);
     }
     from->conjunct_count -= test_count;
+    if (test_count == 0) return STATUS_OK;
     TRY(planner_joins(join, from, out));
-    TRY(planner_check(arena, error));
+    TRY(planner_check(arena, around->error));
+    if (!sql_plan_is_repeatable(sql_plan_dependencies(arena, out->plan))) {
+        out->plan = NULL;
+        return STATUS_OK;
+    }
     *out = project_needed(hash, out);
     planner_keep(hash, out);
     struct sql_plan_shared *shared = &out->plan->shared;
     /* Other conditions could tell equal values apart, such as 1.0 and 1.00. */
-    shared->query->all = !is_plain_exists(select) || shared->keys.count < hash->conjunct_count;
+    shared->query->all = !select->tests_exists || shared->keys.count < hash->conjunct_count ||
+                         !planner_keys_are_columns(&shared->keys);
     for (uint32_t i = 0; i < test_count; i++)
         tests[i] = planner_remap(hash, tests[i], out);
     out->plan = planner_filter(hash, out->plan, planner_conjunction(hash, tests, test_count));
@@ -125,15 +105,22 @@ static enum status plan_hashed(struct arena *arena, struct bound_select *select,
     return STATUS_OK;
 }
 
-enum status planner_add_alternative(struct arena *arena, struct bound_select *copy,
-                                    struct planned *input, struct sql_error *error) {
-    struct planned hashed = {0};
-    if (!copy || (input->sorted && copy->order_count > 0) || !repeats_scan(input->plan))
+enum status planner_add_alternative(const struct planner *around, const struct bound_select *select,
+                                    struct planned *input) {
+    struct arena *arena = around->arena;
+    bool uses_order = select->order_count > 0 || input->sorted_keys > 0 || select->limit;
+    if ((uses_order && sql_plan_order(arena, input->plan).promised) ||
+        !repeats_scan(arena, input->plan) || sql_plan_dependencies(arena, input->plan).is_volatile)
         return STATUS_OK;
-    TRY(plan_hashed(arena, copy, &hashed, error));
+    struct bound_select *copy = arena_dup(arena, select, sizeof(*select));
+    copy->from = planner_copy_from(arena, select->from);
+    copy->correlated = false;
+    copy->limit = NULL;
+    struct planned hashed = {0};
+    TRY(plan_hashed(around, copy, &hashed));
     if (!hashed.plan) return STATUS_OK;
-    struct planner *planner = ARENA_NEW(arena, struct planner);
-    TRY(planner_init(planner, arena, copy, error));
+    struct planner *planner = NULL;
+    TRY(planner_init(around, copy, &planner));
     *input = project_needed(planner, input);
     struct sql_plan *plan = planner_node(planner, SQL_PLAN_ALTERNATIVE, input->plan,
                                          project_needed(planner, &hashed).plan);

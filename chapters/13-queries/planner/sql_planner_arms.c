@@ -62,6 +62,8 @@ static struct planned scan_arms(struct planner *planner, uint32_t relation,
 }
 
 void planner_try_arms(struct planner *planner, uint32_t relation, struct planned *scan) {
+    if (!planner_may(planner, SQL_SWITCH_BITMAPSCAN)) return;
+    if (scan->sorted && !planner_may(planner, SQL_SWITCH_SORT)) return;
     for (uint32_t i = 0; i < planner->conjunct_count; i++) {
         struct conjunct *conjunct = &planner->conjuncts[i];
         struct sql_expr *either = conjunct->expr;

@@ -10,6 +10,7 @@ static const double TABLE_ROWS = 1000;
 static const double GROUP_FRACTION = 0.2;
 static const double FUNCTION_ROWS = 100;
 static const double ROW_COST = 0.01;
+static const double BACKWARD_COST = 0.035;   /* more for a row that is read against the index */
 static const double FETCH_COST = 1.0;        /* one more key or range to ask for */
 static const double BUILD_COST = 0.02;       /* a row put into a hash table */
 static const double LOOKUP_COST = 0.015;     /* a row that is sent to the gateway, one of many */
@@ -26,7 +27,8 @@ static const double PAGE_GROUP_WEIGHT = 4;
 static const double PAGE_RISK = 0.01;         /* that a page is not full before all is read */
 static const double PAGE_MARGIN = 1.25;       /* the first request reads more rows than estimated */
 static const double FALLBACK_SHARE = 0.15;    /* of the whole plan's cost, which a page may waste */
-static const double FALLBACK_COST_MIN = 200;  /* less waste is not worth a second plan */
+static const double FALLBACK_COST_MIN = 200;  /* or this much, if the whole plan costs half of it */
+static const double GAMBLE_LOSS_MAX = 3;      /* times the safe plan's cost */
 static const double PUSHED_DOWN_ROWS = 20000; /* a pushed-down filter reads so many at a time */
 
 /* A table without statistics may be far larger than TABLE_ROWS. Needless index probes waste
@@ -77,9 +79,25 @@ static double entries_read(const struct sql_plan_scan *scan, double rows) {
     return at_least_one(rows);
 }
 
+/* Without statistics, reading forward and sorting is no safer. */
+static double backward_cost(const struct sql_plan_scan *scan) {
+    return scan->reverse && !scan->points && scan->table->rows > 0 ? BACKWARD_COST : 0;
+}
+
+static bool is_full_scan(const struct sql_plan_scan *scan) {
+    return scan->bounds.equal_count == 0 && !scan->bounds.low && !scan->bounds.high &&
+           scan->bounds.search_count == 0;
+}
+
+bool sql_plan_size_is_unknown(const struct sql_plan_scan *scan) {
+    bool bounded = !is_full_scan(scan) || scan->bounds.not_null || sql_index_predicate(scan->index);
+    return bounded && !scan->points && !scan->lookup && scan->table->id < SQL_SYSTEM_TABLES;
+}
+
 double sql_plan_read_cost(const struct sql_plan_scan *scan, size_t spans, size_t rows) {
     bool fetches_rows = scan->index != &scan->table->indexes[0] && !scan->index_only;
-    double row_cost = ROW_COST + (fetches_rows ? INDEXED_ROW_COST : LOOKUP_COST);
+    double row_cost =
+        ROW_COST + backward_cost(scan) + (fetches_rows ? INDEXED_ROW_COST : LOOKUP_COST);
     return (spans > 0 ? FETCH_COST : 0) + SEEK_COST * (double)spans + row_cost * (double)rows;
 }
 
@@ -102,11 +120,14 @@ static void estimate_scan(struct sql_plan *plan) {
         spans = 1 + (spans - 1) * SEEK_COST / FETCH_COST;
     }
     rows = entries_read(scan, rows);
-    plan->cost = FETCH_COST * spans + ROW_COST * rows * counted;
+    plan->cost = FETCH_COST * spans + (ROW_COST + backward_cost(scan)) * rows * counted;
     if (scan->index != &scan->table->indexes[0] && !scan->index_only)
         plan->cost += FETCH_COST + indexed_rows_cost(scan, rows * counted);
     /* Nothing is pushed down to an index. A sort would need its rows at the gateway too. */
     if (scan->index_only && !scan->ordered && !favors_index(scan)) plan->cost += LOOKUP_COST * rows;
+    if (scan->discouraged && is_full_scan(scan) && !bounds->not_null && !scan->ordered &&
+        !scan->index_only && !sql_index_predicate(scan->index))
+        plan->cost += PLANNER_DISABLED_COST;
     plan->rows = at_least_one(rows * filter_fraction(scan));
 }
 
@@ -223,7 +244,8 @@ void planner_estimate_page(struct sql_plan *join, const struct sql_plan *outer,
     join->rows = outer->rows;
     if (kind == SQL_JOIN_LEFT) return;
     const struct sql_plan *found = planner_scan_below(join->left);
-    bool unique = join->kind == SQL_PLAN_HASH_JOIN && found && found->scan.points;
+    bool unique = join->kind == SQL_PLAN_HASH_JOIN && found && found->scan.points &&
+                  inner->kind == SQL_PLAN_SCAN;
     double met = unique ? outer->rows * inner->rows / table_rows(inner->scan.table)
                         : smaller(outer->rows, inner->rows);
     if (kind == SQL_JOIN_ANTI) met = larger(outer->rows - met, outer->rows * FILTER_FRACTION);
@@ -232,11 +254,6 @@ void planner_estimate_page(struct sql_plan *join, const struct sql_plan *outer,
 
 static double page_rows(const struct sql_expr *count) {
     return !count ? 0 : known(count) ? (double)count->constant.integer : PAGE_ROWS;
-}
-
-static bool is_full_scan(const struct sql_plan_scan *scan) {
-    return scan->bounds.equal_count == 0 && !scan->bounds.low && !scan->bounds.high &&
-           scan->bounds.search_count == 0;
 }
 
 /* A lower bound of the groups: the distinct values of the keys that the driver is sorted by. */
@@ -261,12 +278,38 @@ static double page_share(const struct planner *planner, const struct page *page)
            (reads_whole_run ? 1 / page_groups(planner, page) : 0);
 }
 
-/* A page may waste a share of the whole plan's cost, `all`; but little if that stops early too. */
-static double page_budget(const struct bound_select *select, const struct planned *whole,
-                          double all, double expected) {
-    bool streams = whole->plan->kind == SQL_PLAN_SCAN && !select->grouped &&
-                   (whole->sorted || select->order_count == 0);
-    return larger(larger(FALLBACK_COST_MIN, 2 * expected), streams ? 0 : FALLBACK_SHARE * all);
+/* What the scans of a plan cost even if their bounds turn out to hold nothing. */
+static double assured_cost(const struct sql_plan *plan) {
+    if (!plan) return 0;
+    if (plan->kind == SQL_PLAN_SHARED) return plan->cost;
+    if (plan->kind == SQL_PLAN_APPLY) return assured_cost(plan->left);
+    if (plan->kind != SQL_PLAN_SCAN) return assured_cost(plan->left) + assured_cost(plan->right);
+    if (plan->scan.lookup) return FETCH_COST;
+    return sql_plan_size_is_unknown(&plan->scan) ? 2 * FETCH_COST : plan->cost;
+}
+
+struct sql_plan_fallback planner_bound_gamble(const struct sql_plan *safe, double to_end) {
+    double assured = assured_cost(safe) + FETCH_COST; /* a statement costs something, too */
+    double budget = larger(FALLBACK_COST_MIN, FALLBACK_SHARE * safe->cost);
+    return (struct sql_plan_fallback){to_end > GAMBLE_LOSS_MAX * assured ? budget : 0, assured};
+}
+
+/* The budget of a page that costs `to_end` at worst, and `expected` if the estimates are right. */
+static struct sql_plan_fallback page_budget(const struct planner *planner, const struct page *page,
+                                            const struct planned *whole, double to_end,
+                                            double expected) {
+    const struct bound_select *select = planner->select;
+    const struct sql_plan *scan = planner_scan_below(whole->plan);
+    struct sql_plan_fallback out = planner_bound_gamble(whole->plan, to_end);
+    bool same_scan = scan && scan->scan.index == page->driver->scan.index &&
+                     scan->scan.reverse == page->driver->scan.reverse;
+    if (same_scan) out = (struct sql_plan_fallback){0, whole->plan->cost};
+    /* Little is wasted if the whole plan stops early too. */
+    bool streams = scan && !select->grouped && (whole->sorted || select->order_count == 0);
+    double budget = larger(larger(FALLBACK_COST_MIN, 2 * expected),
+                           streams ? 0 : FALLBACK_SHARE * whole->plan->cost);
+    out.budget = out.budget > 0 || to_end > whole->plan->cost + budget ? budget : 0;
+    return out;
 }
 
 /* With a fallback, a wrong estimate does bounded harm. Without one, assume the worst. */
@@ -275,21 +318,31 @@ struct page_estimate planner_weigh_page(const struct planner *planner, const str
     const struct bound_select *select = planner->select;
     double share = page_share(planner, page), to_end = page->joined.plan->cost;
     double all = whole->plan->cost + (select->order_count > 0 ? SORT_COST * whole->plan->rows : 0);
+    if (select->order_count > 0 && !whole->sorted && !planner_may(planner, SQL_SWITCH_SORT))
+        all += PLANNER_DISABLED_COST;
     for (uint32_t i = 0; !page->may_fall_back && i < page->doubts; i++)
         share /= PAGE_DOUBT;
-    double cautious = page->may_fall_back ? PAGE_MARGIN * share : share + PAGE_RISK;
-    if (share >= 1 || to_end * cautious >= all) return (struct page_estimate){0};
-    struct page_estimate out = {.wins = true, .cost = FETCH_COST + to_end * share};
     double rows = smaller(SQL_BATCH_ROWS, 2 + PAGE_MARGIN * share * page->driver_rows);
     bool pushes_down = !planner_may_hint(&page->driver->scan);
-    bool filters_here = pushes_down && page->may_fall_back && rows < SQL_BATCH_ROWS &&
-                        page->driver_rows > PUSHED_DOWN_ROWS;
-    if (!pushes_down || filters_here) out.first_rows = (int64_t)rows;
-    double budget = page_budget(select, whole, all, out.cost);
+    struct page_estimate out = {.wins = true, .cost = FETCH_COST + to_end * share};
+    if (page->may_fall_back) out.fallback = page_budget(planner, page, whole, to_end, out.cost);
+    /* A pushed-down filter reads many rows at a time, which is a waste if few are needed. */
+    if (pushes_down && page->may_fall_back && rows < SQL_BATCH_ROWS &&
+        page->driver_rows > PUSHED_DOWN_ROWS)
+        out.fallback.budget = larger(out.fallback.budget, FALLBACK_COST_MIN);
+    /* Nothing is pushed down under a budget, because it could not be charged. */
+    if (pushes_down && out.fallback.budget > 0) {
+        to_end += LOOKUP_COST * page->driver_rows;
+        out.cost = FETCH_COST + to_end * share;
+        out.fallback.budget = larger(out.fallback.budget, 2 * out.cost);
+    }
+    double cautious = page->may_fall_back ? PAGE_MARGIN * share : share + PAGE_RISK;
+    if (share >= 1 || to_end * cautious >= all) return (struct page_estimate){0};
     /* A join whose filters may be far stricter than estimated is tried only if that is cheap. */
     bool risky = page->doubts > 0 && !planner_scan_below(page->joined.plan) && to_end > all;
-    if (risky && budget > page_budget(select, whole, all, 0)) return (struct page_estimate){0};
-    if (filters_here || (page->may_fall_back && to_end > all + budget)) out.budget = budget;
+    if (risky && 2 * out.cost > larger(FALLBACK_COST_MIN, FALLBACK_SHARE * all))
+        return (struct page_estimate){0};
+    if (!pushes_down || out.fallback.budget > 0) out.first_rows = (int64_t)rows;
     return out;
 }
 
@@ -333,7 +386,9 @@ double planner_ordered_cost(const struct sql_plan *plan, struct sql_expr *filter
     if (!sorted) return plan->cost + SORT_COST * kept;
     double share =
         larger(share_read(plan->rows, kept, select), share_skipped(&plan->scan, filter, select));
-    return FETCH_COST + (plan->cost - FETCH_COST) * share;
+    /* Without a LIMIT, rows that need no sort are worth their direction: they take no memory. */
+    double cost = plan->cost - (select->limit ? 0 : backward_cost(&plan->scan) * kept);
+    return FETCH_COST + (cost - FETCH_COST) * share;
 }
 
 bool planner_stops_early(const struct sql_plan *scan, const struct bound_select *select) {

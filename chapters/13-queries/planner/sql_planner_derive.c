@@ -51,7 +51,8 @@ static void add_parts(struct planner *planner, struct sql_expr *expr) {
         add_parts(planner, expr->args[i]);
     if (expr->kind == SQL_EXPR_AND || truth) return;
     if (constant) planner->never = true;
-    if (expr->kind == SQL_EXPR_OR) add_common(planner, expr, expr->args[0]);
+    if (expr->kind == SQL_EXPR_OR && planner_may(planner, SQL_SWITCH_DERIVED_CONDITIONS))
+        add_common(planner, expr, expr->args[0]);
     planner_add_conjunct(planner, expr);
 }
 
@@ -146,6 +147,7 @@ static void derive_from_or(struct planner *planner, struct conjunct either) {
 /* Goes on through what it adds, so that a chain of equalities is followed to its end. */
 void planner_derive(struct planner *planner) {
     uint32_t limit = planner->conjunct_count + DERIVED_MAX;
+    if (!planner_may(planner, SQL_SWITCH_DERIVED_CONDITIONS)) return;
     if (planner->select->relation_count < 2 || planner->conjunct_count > DERIVED_MAX) return;
     for (uint32_t i = 0; i < planner->conjunct_count && planner->conjunct_count < limit; i++) {
         const struct sql_expr *condition = planner->conjuncts[i].expr;

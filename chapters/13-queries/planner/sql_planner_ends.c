@@ -91,7 +91,7 @@ struct sql_expr *planner_implied_end(struct planner *planner, const struct sql_e
     }
     struct comparison test = planner_comparison(expr);
     bool limits = test.op[0] == '=' || test.op[0] == (low ? '>' : '<');
-    /* A scan that has taken no condition with an OUTER is read once for all who ask. */
+    /* A scan without an OUTER in its bounds can be read once for all who ask. */
     if (!limits || planner_has_outer(test.value)) return end;
     if (is_date_as_timestamp(test.side, side)) return date_end(planner, test.value, low);
     return sql_expr_equal(test.side, side) ? test.value : end;

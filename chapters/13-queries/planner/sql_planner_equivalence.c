@@ -79,6 +79,7 @@ static void add_missing_pairs(struct planner *planner, const struct equivalence_
 }
 
 void planner_close_equalities(struct planner *planner, const struct join_inputs *inputs) {
+    if (!planner_may(planner, SQL_SWITCH_DERIVED_CONDITIONS)) return;
     for (uint32_t i = 0; i < planner->conjunct_count && planner->conjunct_count < CONJUNCTS_MAX;
          i++) {
         if (!equates_columns(&planner->conjuncts[i])) continue;

@@ -25,8 +25,7 @@ static bool may_apply(const struct bound_select *select, struct sql_expr **calls
 /* SELECT x FROM ... WHERE ... ORDER BY x LIMIT 1 */
 static struct bound_select *first_row_query(struct planner *planner, const struct sql_expr *call) {
     struct bound_select *query = ARENA_NEW(planner->arena, struct bound_select);
-    *query = (struct bound_select){.correlated = planner->select->correlated,
-                                   .relations = planner->select->relations,
+    *query = (struct bound_select){.relations = planner->select->relations,
                                    .relation_count = 1,
                                    .from = planner->select->from,
                                    .outputs = ARENA_NEW(planner->arena, struct bound_output),
@@ -42,7 +41,8 @@ static struct bound_select *first_row_query(struct planner *planner, const struc
 enum status planner_extremes(struct planner *planner, struct sql_expr **calls, uint32_t count,
                              struct planned *out) {
     struct planned all = {0};
-    if (!may_apply(planner->select, calls, count)) return STATUS_OK;
+    if (!may_apply(planner->select, calls, count) || !planner_may(planner, SQL_SWITCH_MINMAX))
+        return STATUS_OK;
     /* The scans are appended, so each has all columns that any of them needs. */
     struct planner *common = planner_fork(planner, 0, planner->select);
     for (uint32_t i = 0; i < planner->select->from.conjunct_count; i++)
@@ -61,5 +61,26 @@ enum status planner_extremes(struct planner *planner, struct sql_expr **calls, u
     }
     *out = all;
     out->sorted = false;
+    return STATUS_OK;
+}
+
+/* What the scans that have a filter cost if no row passes it. `hint`: makes them start small. */
+static double cost_to_end(struct sql_plan *plan, struct sql_expr *hint) {
+    if (!plan) return 0;
+    if (plan->kind != SQL_PLAN_SCAN)
+        return cost_to_end(plan->left, hint) + cost_to_end(plan->right, hint);
+    if (hint) plan->scan.limit = hint;
+    return plan->scan.filter ? plan->cost : 0;
+}
+
+enum status planner_guard_extremes(struct planner *planner, struct sql_plan *extremes,
+                                   struct planned *whole, struct page_estimate *out) {
+    struct bound_from from = planner->select->from;
+    double to_end = cost_to_end(extremes, NULL);
+    if (to_end == 0 || planner->select->relations[0].table->rows == 0) return STATUS_OK;
+    TRY(planner_joins(planner, &from, whole));
+    out->fallback = planner_bound_gamble(whole->plan, to_end);
+    out->cost = whole->plan->cost;
+    if (out->fallback.budget > 0) (void)cost_to_end(extremes, planner_row_count(planner, 1));
     return STATUS_OK;
 }

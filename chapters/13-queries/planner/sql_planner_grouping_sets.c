@@ -20,6 +20,39 @@ int planner_group_key(const struct bound_select *select, struct pace *pace,
     return found;
 }
 
+/* Has the binder added argument `i`, where PostgreSQL has no such node? These are the comparisons
+ * within CASE x WHEN and (a, b) < (c, d), and the casts that spare an operator for mixed types. */
+static bool is_added(const struct sql_expr *parent, uint32_t i) {
+    const struct sql_expr *arg = parent->args[i];
+    if (parent->kind == SQL_EXPR_AND || parent->kind == SQL_EXPR_OR)
+        return parent->has_pair && arg->position == parent->position;
+    if (parent->kind == SQL_EXPR_CASE)
+        return parent->has_pair || (parent->has_operand && i % 2 == 0 && i + 1 < parent->arg_count);
+    if (arg->kind != SQL_EXPR_CAST || arg->cast.context != SQL_CAST_IMPLICIT) return false;
+    enum sql_type from = arg->args[0]->type;
+    bool widens = from == SQL_DATE || from == SQL_TIMESTAMP || from == SQL_FLOAT4 ||
+                  sql_type_is_integer(arg->type);
+    return widens && planner_operator(parent);
+}
+
+static bool has_grouped_arguments(const struct bound_select *select, struct pace *pace,
+                                  const struct sql_expr *expr) {
+    for (uint32_t i = 0; i < expr->arg_count && expr->kind != SQL_EXPR_AGGREGATE; i++)
+        if (planner_group_key(select, pace, expr->args[i]) < 0 &&
+            !has_grouped_arguments(select, pace, expr->args[i]))
+            return false;
+    return expr->kind != SQL_EXPR_COLUMN;
+}
+
+/* A key replaces only what the query wrote, unless nothing else could compute it. */
+int planner_argument_key(const struct bound_select *select, struct pace *pace,
+                         const struct sql_expr *parent, uint32_t i) {
+    int key = planner_group_key(select, pace, parent->args[i]);
+    bool computed = key >= 0 && select->sets && is_added(parent, i) &&
+                    has_grouped_arguments(select, pace, parent->args[i]);
+    return computed ? -1 : key;
+}
+
 /* Appends a column to a node whose columns were all added here, and returns a reference to it. */
 static struct sql_expr *add_column(struct planner *planner, struct sql_plan *plan,
                                    struct sql_plan_column column) {

@@ -2,6 +2,7 @@
 #ifndef CAIRN_SQL_PLANNER_INTERNAL_H
 #define CAIRN_SQL_PLANNER_INTERNAL_H
 
+#include "sql_plan_properties.h"
 #include "sql_planner.h"
 
 enum { PLANNER_RELATIONS_MAX = 64 }; /* of one block: sets of relations are words */
@@ -69,7 +70,7 @@ struct page_estimate {
     bool wins;
     int64_t first_rows; /* for the driver's first request; 0: its filter is pushed down instead */
     double cost;
-    double budget; /* at this cost it is abandoned; 0: never */
+    struct sql_plan_fallback fallback; /* without a budget it is never abandoned */
 };
 
 /* A condition of the block. */
@@ -82,9 +83,16 @@ struct conjunct {
     uint32_t equivalence;   /* the class of equal columns that it belongs to; 0: none */
 };
 
+/* What all planners of one statement share. */
+struct planning {
+    uint32_t switches_off;
+    uint64_t work; /* counted by planner_step */
+};
+
 struct planner {
     struct arena *arena;
     struct sql_error *error;
+    struct planning *planning;
     const struct bound_select *select;
     struct conjunct *conjuncts; /* of what is being joined: see planner_below */
     uint32_t conjunct_count;
@@ -93,6 +101,7 @@ struct planner {
     uint32_t *relation_total; /* numbers used, those of unnested queries too */
     bool skips_nulls;         /* rows whose first output is NULL may be left out */
     bool any_first_rows;      /* the scan feeds a LIMIT without ORDER BY */
+    bool wants_order;         /* an index with the block's order wins at any cost */
     bool writes;              /* the rows of relation 0 will be written */
     bool *needed[PLANNER_RELATIONS_MAX]; /* per relation and column: does anything above use it? */
 };
@@ -114,7 +123,7 @@ struct comparison {
     struct sql_expr *value;
 };
 
-/* ---- time (sql_planner_pace.c) --------------------------------------------------------------- */
+/* ---- time and switches (sql_planner_pace.c) -------------------------------------------------- */
 
 /* Counts the work on so many nodes of expressions, and may suspend the coroutine to let others run.
  * False, from then on, if the statement was cancelled or has run out of time or memory. The plan is
@@ -125,17 +134,26 @@ bool planner_pass(const struct planner *planner);
 /* sql_expr_equal, for a search through a list. */
 bool planner_same(const struct planner *planner, const struct sql_expr *a,
                   const struct sql_expr *b);
+/* Is this optional rewrite on? The costly ones go off once planning has spent its budget. */
+bool planner_may(const struct planner *planner, enum sql_switch rewrite);
 /* An error if planner_step would return false. */
 enum status planner_check(const struct arena *arena, struct sql_error *error) MUST_CHECK;
 
 /* ---- a block, and its nodes (sql_planner.c, _window.c, _set.c) ------------------------------- */
 
-/* Plans a query. */
+/* Plans a query of the statement that `around` plans. A query may be planned more than once. */
+enum status planner_query(const struct planner *around, const struct bound_select *select,
+                          struct sql_plan **out) MUST_CHECK;
+/* The same with all switches on, for exercise files of earlier releases. */
 enum status planner_select(struct arena *arena, const struct bound_select *select,
                            struct sql_plan **out, struct sql_error *error) MUST_CHECK;
 /* A planner without conjuncts that knows which columns the block needs above its joins. */
-enum status planner_init(struct planner *planner, struct arena *arena,
-                         const struct bound_select *select, struct sql_error *error) MUST_CHECK;
+enum status planner_init(const struct planner *around, const struct bound_select *select,
+                         struct planner **out) MUST_CHECK;
+/* Planning rearranges outer joins, so it works on a copy of them. */
+struct bound_from planner_copy_from(struct arena *arena, struct bound_from from);
+/* Notes the subqueries that a finished plan asks (sql_subquery.referenced). */
+void planner_mark_subqueries(struct arena *arena, const struct sql_plan *plan);
 /* The same planner with no conjuncts: each side of an outer join has its own, and so has its ON. */
 struct planner *planner_below(const struct planner *planner);
 /* For a plan that may be thrown away: it uses up conditions of its own. */
@@ -184,6 +202,9 @@ struct sql_plan *planner_append(struct planner *planner, struct sql_plan *left,
 /* The index of the group that an expression above the grouping stands for, or -1. */
 int planner_group_key(const struct bound_select *select, struct pace *pace,
                       const struct sql_expr *expr);
+/* The same for argument `i` of an expression. */
+int planner_argument_key(const struct bound_select *select, struct pace *pace,
+                         const struct sql_expr *parent, uint32_t i);
 /* Makes an AGGREGATE compute the block's grouping sets. Its `groups` need room for one more key.
  * `bound`: its aggregates, as the binder made them. */
 void planner_expand_sets(struct planner *planner, struct sql_plan *plan,
@@ -194,12 +215,12 @@ struct sql_expr *planner_add_output(struct planner *planner, struct sql_plan *pr
 
 /* ---- correlated joins (sql_planner_alternative.c) -------------------------------------------- */
 
-/* Before the block is planned: a copy for its second plan, or NULL if it cannot have one. May drop
- * the outputs of an EXISTS. */
-struct bound_select *planner_prepare_alternative(struct arena *arena, struct bound_select *select);
-/* Adds that plan to `input`, the block's join, if it could pay off. */
-enum status planner_add_alternative(struct arena *arena, struct bound_select *copy,
-                                    struct planned *input, struct sql_error *error) MUST_CHECK;
+/* Before the block is planned: may it have a second plan? */
+bool planner_may_alternate(const struct planner *around, const struct bound_select *select);
+/* Adds that plan to `input`, the join of all of the block's relations, if it could pay off.
+ * `select` is the block as it was before it was planned. */
+enum status planner_add_alternative(const struct planner *around, const struct bound_select *select,
+                                    struct planned *input) MUST_CHECK;
 
 /* ---- expressions (sql_planner_expr.c) -------------------------------------------------------- */
 
@@ -253,6 +274,9 @@ void planner_add_folded(struct planner *planner, struct sql_expr *expr);
  * for single tables that follow from an OR. */
 void planner_derive(struct planner *planner);
 
+/* Is `wanted` true of every row of which `known` is (sql_planner_implies.c)? False if in doubt. */
+bool planner_implies(const struct sql_expr *known, const struct sql_expr *wanted);
+
 /* ---- equivalence classes (sql_planner_equivalence.c) ----------------------------------------- */
 
 /* Adds the join conditions that follow by transitivity, and numbers their classes. */
@@ -287,6 +311,9 @@ struct planned planner_without_arms(struct planner *planner, struct planned inpu
  * Otherwise `out` is left as it is. */
 enum status planner_extremes(struct planner *planner, struct sql_expr **calls, uint32_t count,
                              struct planned *out) MUST_CHECK;
+/* If those rows may take long to find, gives a budget and plans *whole to fall back on. */
+enum status planner_guard_extremes(struct planner *planner, struct sql_plan *extremes,
+                                   struct planned *whole, struct page_estimate *out) MUST_CHECK;
 
 /* ---- joins (sql_planner_join.c, _order.c, _lookup.c) ----------------------------------------- */
 
@@ -346,7 +373,7 @@ struct sql_expr *planner_of_table(struct planner *table, const struct sql_expr *
  * become bounds; the latter become bounds or the filter, which the estimates leave out. `asked`: it
  * is looked up by many rows. May have no plan. */
 struct planned planner_scan_again(struct planner *table, const struct planned *input, bool asked);
-/* If the input's index was chosen for its order, the same rows through the cheapest index. */
+/* If the input's index or direction was chosen for its order, the cheapest way to its rows. */
 struct planned planner_unordered(const struct planner *planner, struct planned input);
 /* A copy of the plan with the new scan at its bottom. */
 struct sql_plan *planner_replace_scan(struct planner *planner, const struct sql_plan *plan,
@@ -379,9 +406,9 @@ void planner_sink_limit(struct planner *planner, struct bound_select *query,
 /* FROM and WHERE of a block with windows, if its first rows are all that they need. Otherwise
  * `out` is left as it is. */
 enum status planner_window_input(struct planner *planner, struct planned *out) MUST_CHECK;
-/* The query, with LIMIT 1 if it is an EXISTS that may gain from it. */
-const struct bound_select *planner_limit_exists(struct arena *arena,
-                                                const struct sql_subquery *subquery);
+/* The query of an EXISTS without what cannot matter, and with LIMIT 1 if it may gain from that. */
+const struct bound_select *planner_simplify_exists(struct planner *around,
+                                                   const struct bound_select *query);
 
 /* ---- LATERAL, and functions that return rows (sql_planner_lateral.c) ------------------------- */
 
@@ -398,7 +425,7 @@ struct sql_plan *planner_functions(struct planner *planner, const struct bound_r
 struct sql_plan *planner_output_rows(struct planner *planner, struct sql_plan *input,
                                      struct sql_expr **outputs, uint32_t output_count);
 
-/* ---- queries in FROM (sql_planner_merge.c, _sink.c, _with.c, _steady.c) ---------------------- */
+/* ---- queries in FROM (sql_planner_merge.c, _sink.c, _sorted.c, _with.c, _steady.c) ----------- */
 
 /* Only small outputs are substituted: x + x for x, in query after query, would double each time. */
 enum { PLANNER_SMALL_NODES = 100 };
@@ -410,6 +437,13 @@ const struct bound_select *planner_own_query(const struct bound_relation *relati
  * as it is. */
 enum status planner_merge(struct arena *arena, struct bound_select *select,
                           struct sql_error *error) MUST_CHECK;
+/* Moves the conditions of HAVING that speak only of grouping keys into WHERE. */
+void planner_sink_having(const struct planner *around, struct bound_select *select);
+/* Gives a block that has a LIMIT but no order the order of a query in its FROM. */
+void planner_inherit_order(struct arena *arena, struct bound_select *select);
+/* Does the plan promise the block's order? `outputs` are the block's, over the plan. */
+bool planner_has_order(struct planner *planner, const struct sql_plan *plan,
+                       struct sql_expr *const *outputs);
 /* The relation with the conjuncts that may sink into it, which are used then, and without the
  * outputs that are not needed. */
 enum status planner_narrow(struct planner *planner, uint32_t relation,
@@ -419,8 +453,13 @@ enum status planner_with(struct planner *planner, const struct bound_relation *r
                          struct sql_plan **out) MUST_CHECK;
 /* The same rows, kept for those who ask again. */
 struct sql_plan *planner_share(struct planner *planner, struct sql_plan *plan);
-/* Makes the only input of a block such kept rows, found by its equalities. */
+/* Should the only input of a block be such kept rows? */
+bool planner_worth_keeping(const struct planner *planner, uint32_t relation,
+                           const struct planned *input);
+/* Makes it so, unless it reads an outer value. The rows are found by the block's equalities. */
 void planner_keep(struct planner *planner, struct planned *input);
+/* Are there keys, and all of them columns? Then they cannot tell equal rows apart. */
+bool planner_keys_are_columns(const struct sql_shared_keys *keys);
 
 /* ---- queries within conditions (sql_planner_semi.c) ------------------------------------------ */
 
@@ -445,14 +484,16 @@ enum status planner_locked(struct planner *planner, struct bound_from *from,
                            struct sql_plan **out) MUST_CHECK;
 /* Does the condition speak of a column that may have changed by the time its row is locked? */
 bool planner_must_retest(const struct planner *planner, struct sql_expr *expr);
-enum status planner_insert(struct arena *arena, const struct bound_insert *insert,
-                           struct sql_plan **out, struct sql_error *error) MUST_CHECK;
-enum status planner_update(struct arena *arena, const struct bound_update *update,
-                           struct sql_plan **out, struct sql_error *error) MUST_CHECK;
-enum status planner_delete(struct arena *arena, const struct bound_delete *delete_,
-                           struct sql_plan **out, struct sql_error *error) MUST_CHECK;
+enum status planner_insert(struct planner *planner, const struct bound_insert *insert,
+                           struct sql_plan **out) MUST_CHECK;
+enum status planner_update(struct planner *around, const struct bound_update *update,
+                           struct sql_plan **out) MUST_CHECK;
+enum status planner_delete(struct planner *around, const struct bound_delete *delete_,
+                           struct sql_plan **out) MUST_CHECK;
 
 /* ---- costs (sql_planner_cost.c) -------------------------------------------------------------- */
+
+#define PLANNER_DISABLED_COST 1e10 /* of a choice that a switch discourages, as in PostgreSQL */
 
 /* Fills in plan->rows and plan->cost from those of the inputs. */
 void planner_estimate(struct sql_plan *plan);
@@ -488,6 +529,9 @@ void planner_estimate_page(struct sql_plan *join, const struct sql_plan *outer,
 /* Compares a page with the plan that makes all rows. */
 struct page_estimate planner_weigh_page(const struct planner *planner, const struct page *page,
                                         const struct planned *whole);
+/* For a plan that costs `to_end` if it never stops early, the budget after which `safe` should run
+ * instead. No budget if it cannot lose much. */
+struct sql_plan_fallback planner_bound_gamble(const struct sql_plan *safe, double to_end);
 /* Would looking for a better plan cost more than running this one? */
 bool planner_is_cheap(const struct sql_plan *plan);
 

@@ -44,7 +44,7 @@ static enum status plan_subquery(struct planner *planner, uint32_t relation, str
     } else if (bound->kind == BOUND_FUNCTION) {
         out->plan = planner_functions(planner, bound);
     } else {
-        TRY(planner_select(planner->arena, bound->subquery, &out->plan, planner->error));
+        TRY(planner_query(planner, bound->subquery, &out->plan));
         out->outer = bound->subquery->outer;
         out->outer_count = bound->subquery->outer_count;
     }
@@ -200,16 +200,22 @@ struct planner *planner_trial(const struct planner *planner) {
 }
 
 /* Both inputs are read whole, with the smaller one on the right, where it is kept in memory; unless
- * it is cheaper that the rows of one look up those of the other. */
+ * it is cheaper that the rows of one look up those of the other. A join with a side that still
+ * waits for LATERAL values runs many times, so it keeps the other side for all runs. */
 struct planned planner_join_cheapest(struct planner *planner, struct planned a, struct planned b,
                                      enum sql_join_kind kind) {
-    bool lateral = planner_asks(&b, &a);
-    bool swap = lateral ? false : planner_asks(&a, &b) || a.plan->rows < b.plan->rows;
+    bool swap = a.plan->rows < b.plan->rows;
+    if ((a.outer_count > 0) != (b.outer_count > 0)) swap = b.outer_count > 0;
+    swap = !planner_asks(&b, &a) && (planner_asks(&a, &b) || swap);
+    bool hashed = planner_may(planner, SQL_SWITCH_HASHJOIN);
     struct planned lookups[2] = {planner_look_up(planner_trial(planner), a, b, kind, false)};
     if (kind == SQL_JOIN_INNER)
         lookups[1] = planner_look_up(planner_trial(planner), b, a, kind, false);
-    struct planned out = swap ? planner_pair(planner, b, a, planner_mirrored(kind), true)
-                              : planner_pair(planner, a, b, kind, true);
+    struct planned out = swap ? planner_pair(planner, b, a, planner_mirrored(kind), hashed)
+                              : planner_pair(planner, a, b, kind, hashed);
+    if (out.outer_count > 0 || planner->select->correlated)
+        out.plan->join.reuses_right =
+            sql_plan_is_repeatable(sql_plan_dependencies(planner->arena, out.plan->right));
     for (int i = 0; i < 2; i++)
         if (lookups[i].plan && planner_worth_lookups(lookups[i].plan, out.plan)) out = lookups[i];
     return out;
@@ -292,7 +298,15 @@ struct planned planner_take_next(struct planner *planner, const struct planned *
     relation_set all = joined->relations;
     for (uint32_t i = 0; i < *count; i++)
         all |= others[i].relations;
-    struct planned next = take(others, count, choose(planner, all, joined, others, *count));
+    uint32_t chosen = choose(planner, all, joined, others, *count);
+    /* A LATERAL input has no key, but it is no cross join, and may have the keys of others. */
+    for (uint32_t i = 0; i < *count; i++)
+        if (planner_asks(&others[i], joined) &&
+            !planner_waits(&others[i], all, joined->relations) &&
+            !planner_asks(&others[chosen], joined) &&
+            count_keys(planner, joined->relations, others[chosen].relations) == 0)
+            chosen = i;
+    struct planned next = take(others, count, chosen);
     for (uint32_t i = 0; i < planner->conjunct_count; i++)
         planner->conjuncts[i].used |=
             planner_is_implied(planner, i, joined->relations | next.relations);
@@ -365,11 +379,7 @@ static enum status plan_asked(struct planner *planner, uint32_t input, struct jo
 
 /* A query that is asked again and again reads what does not depend on the question once. */
 static void keep_steady(struct planner *planner, uint32_t relation, struct planned *input) {
-    bool steady = planner->select->correlated && !planner->select->fickle &&
-                  planner_stands_alone(&planner->select->relations[relation]);
-    for (uint32_t i = 0; i < planner->conjunct_count && steady; i++) /* what became a bound */
-        steady = !planner->conjuncts[i].used || !planner_has_outer(planner->conjuncts[i].expr);
-    if (!steady) return;
+    if (!planner_worth_keeping(planner, relation, input)) return;
     struct sql_expr *condition = take_conditions(planner, input, true);
     input->plan = planner_filter(planner, input->plan, condition);
     planner_keep(planner, input);
@@ -387,7 +397,10 @@ static enum status plan_inputs(struct planner *planner, struct bound_from *from,
     inputs -= from->relation_count;
     for (uint32_t i = 0; i < from->relation_count + from->join_count; i++) {
         if (!planner_pass(planner)) return planner_check(planner->arena, planner->error);
-        mark_asking(planner, inputs[i].relations);
+        /* A semi-join below an APPLY would run for each outer row. */
+        if (planner_may(planner, SQL_SWITCH_SEMIJOIN) &&
+            !planner_waits(&inputs[i], ~planner_from_relations(from), 0))
+            mark_asking(planner, inputs[i].relations);
         if (from->relation_count == 1 && from->join_count == 0)
             keep_steady(planner, from->relations[0], &inputs[i]);
         struct sql_expr *condition = take_conditions(planner, &inputs[i], false);

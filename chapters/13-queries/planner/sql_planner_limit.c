@@ -54,6 +54,7 @@ void planner_sink_limit(struct planner *planner, struct bound_select *query,
                         struct sql_expr *const *values) {
     const struct bound_select *select = planner->select;
     uint32_t count = select->order_count;
+    if (!planner_may(planner, SQL_SWITCH_LIMIT_PUSHDOWN)) return;
     if (select->relation_count > 1 || select->windowed || !limits_its_input(select)) return;
     if (query->relation_count == 0 || query->limit || query->offset || query->fickle ||
         query->lock_count > 0)
@@ -78,15 +79,21 @@ void planner_sink_limit(struct planner *planner, struct bound_select *query,
     query->ties = select->ties;
 }
 
-const struct bound_select *planner_limit_exists(struct arena *arena,
-                                                const struct sql_subquery *subquery) {
-    const struct bound_select *query = subquery->query;
-    if (subquery->kind != SQL_SUBQUERY_EXISTS || query->limit || query->correlated ||
-        query->relation_count == 0)
-        return query;
-    struct bound_select *limited = arena_dup(arena, query, sizeof(*query));
-    limited->limit = planner_row_count(&(struct planner){.arena = arena}, 1);
-    return limits_its_input(limited) ? limited : query;
+const struct bound_select *planner_simplify_exists(struct planner *around,
+                                                   const struct bound_select *query) {
+    bool plain = query->relation_count > 0 && !query->grouped && !query->offset && !query->fickle &&
+                 query->lock_count == 0;
+    for (uint32_t i = 0; i < query->output_count && plain; i++)
+        plain = !planner_has_rows(query->outputs[i].expr);
+    if (!plain) return query;
+    struct bound_select *simple = arena_dup(around->arena, query, sizeof(*query));
+    simple->output_count = simple->visible_count = 0;
+    simple->order_count = simple->distinct_on_count = 0;
+    simple->distinct = simple->windowed = simple->ties = false;
+    simple->tests_exists = true;
+    if (!query->limit && !query->correlated && planner_may(around, SQL_SWITCH_LIMIT_PUSHDOWN))
+        simple->limit = planner_row_count(around, 1);
+    return simple;
 }
 
 /* ---- windows --------------------------------------------------------------------------------- */
@@ -179,7 +186,8 @@ static void order_by_window(struct arena *arena, struct bound_select *query,
 enum status planner_window_input(struct planner *planner, struct planned *out) {
     enum { KEYS_MAX = 4 };
     const struct bound_select *select = planner->select;
-    if (!limits_its_input(select)) return STATUS_OK;
+    if (!limits_its_input(select) || !planner_may(planner, SQL_SWITCH_LIMIT_PUSHDOWN))
+        return STATUS_OK;
     struct bound_select *query = arena_dup(planner->arena, select, sizeof(*query));
     struct layout_column *layout = output_needed(planner, query);
     query->order = ARENA_ARRAY(planner->arena, struct sql_sort_key, KEYS_MAX);
@@ -202,5 +210,5 @@ enum status planner_window_input(struct planner *planner, struct planned *out) {
     query->offset = NULL;
     query->ties = true;
     *out = (struct planned){.layout = layout, .relations = planner_from_relations(&select->from)};
-    return planner_select(planner->arena, query, &out->plan, planner->error);
+    return planner_query(planner, query, &out->plan);
 }

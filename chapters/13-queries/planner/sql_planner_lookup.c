@@ -9,7 +9,8 @@
  * in any hash join. Otherwise an APPLY asks for one row after the other.
  *
  * The inner side may itself be a join, as in t LEFT JOIN (u JOIN v ON ...) ON u.x = t.a. It is then
- * planned again as a chain of lookups: t looks up u, and those rows of u look up v. */
+ * planned again as a chain of lookups: t looks up u, and those rows of u look up v. Or it may be a
+ * UNION or a GROUP BY, whose tables are then looked up by the join's keys. */
 #include "sql_planner_internal.h"
 
 /* A node among the conditions that stands for a value of the asking rows. */
@@ -111,6 +112,87 @@ static struct probe probe_table(struct planner *planner, const struct planned *o
     return probe;
 }
 
+/* ---- through a query ------------------------------------------------------------------------- */
+
+/* The join's equalities with a column among the first `count` of `inner`, said of what `outputs`
+ * compute for these columns; NULL `outputs`: of the columns themselves. */
+static struct planner *keys_below(const struct planner *planner, const struct planned *inner,
+                                  struct sql_expr *const *outputs, uint32_t count) {
+    struct planner *below = planner_below(planner);
+    uint32_t relation = inner->layout[0].relation;
+    struct bound_output *values = ARENA_ARRAY(planner->arena, struct bound_output, count + 1);
+    for (uint32_t i = 0; i < planner->conjunct_count; i++) {
+        struct sql_expr *key = planner->conjuncts[i].expr;
+        if (planner->conjuncts[i].used || !planner_is_hashable(key)) continue;
+        bool first = (planner_relations(key->args[1]) & inner->relations) == 0;
+        const struct sql_expr *column = planner_strip(key->args[!first]);
+        if ((planner_relations(key->args[first]) & inner->relations) != 0 ||
+            column->kind != SQL_EXPR_COLUMN || column->column.relation != relation ||
+            column->column.index >= count)
+            continue;
+        if (outputs) {
+            uint32_t index = column->column.index;
+            values[index].expr = planner_unmap(below, outputs[index], inner);
+            key = planner_substitute(planner->arena, key, relation, values);
+        }
+        planner_add_conjunct(below, key);
+    }
+    return below;
+}
+
+/* The node's input, with its columns numbered as those of the same relation. */
+static struct planned input_of(struct planner *planner, struct planned inner,
+                               struct sql_plan *input) {
+    uint32_t count = input->column_count + inner.plan->column_count;
+    struct planned out = {.plan = input, .relations = inner.relations};
+    out.layout = ARENA_ARRAY(planner->arena, struct layout_column, count);
+    for (uint32_t i = 0; i < count; i++)
+        out.layout[i] = (struct layout_column){inner.layout[0].relation, i};
+    return out;
+}
+
+/* `inner` is a query in FROM. These operators yield all rows of a key if their input does. */
+static struct probe probe_query(struct planner *planner, const struct planned *outer,
+                                struct planned inner, enum probe_order order) {
+    struct sql_plan *plan = inner.plan;
+    if (planner_scan_below(plan)) return probe_table(planner, outer, inner, order);
+    struct sql_expr **outputs = NULL;
+    uint32_t count = plan->column_count;
+    if (plan->kind == SQL_PLAN_PROJECT) {
+        outputs = plan->project.exprs;
+    } else if (plan->kind == SQL_PLAN_AGGREGATE && plan->aggregate.presorted.count == 0) {
+        outputs = plan->aggregate.groups;
+        count = plan->aggregate.group_count;
+    } else if (plan->kind != SQL_PLAN_APPEND && plan->kind != SQL_PLAN_FILTER &&
+               (plan->kind != SQL_PLAN_DISTINCT || plan->distinct.key_count > 0)) {
+        return (struct probe){0};
+    }
+    struct planned left = input_of(planner, inner, plan->left);
+    struct planner *below = keys_below(planner, &left, outputs, count);
+    if (below->conjunct_count == 0 || !planner_pass(below)) return (struct probe){0};
+    struct probe probe = probe_query(below, outer, left, order), other = probe;
+    if (plan->right && probe.found.plan)
+        other = probe_query(below, outer, input_of(planner, inner, plan->right), order);
+    if (!other.found.plan || other.batched != probe.batched) return (struct probe){0};
+    inner.plan = arena_dup(planner->arena, plan, sizeof(*plan));
+    inner.plan->left = probe.found.plan;
+    if (plan->right) inner.plan->right = other.found.plan;
+    planner_estimate(inner.plan);
+    return (struct probe){inner, probe.taken < other.taken ? probe.taken : other.taken,
+                          probe.batched};
+}
+
+static bool is_query(struct planner *planner, const struct planned *inner) {
+    for (uint32_t i = 0; i < inner->plan->column_count; i++)
+        if (inner->layout[i].index != i || inner->relations != (relation_set)1
+                                                                   << inner->layout[i].relation)
+            return false;
+    return inner->plan->column_count > 0 && !inner->one_scan && !planner_scan_below(inner->plan) &&
+           !sql_plan_dependencies(planner->arena, inner->plan).is_volatile;
+}
+
+/* ---- joins ----------------------------------------------------------------------------------- */
+
 void planner_note_join(struct planned *join, struct join_recipe recipe) {
     const struct planner *planner = recipe.planner;
     for (uint32_t i = 0; i < planner->conjunct_count; i++)
@@ -134,8 +216,10 @@ static struct probe probe_input(struct planner *planner, const struct planned *o
                                 const struct planned *inner, enum probe_order order) {
     const struct join_recipe *recipe = inner->recipe;
     if (inner->outer_count > 0 || !planner_pass(planner)) return (struct probe){0};
-    if (!recipe || recipe->plan != inner->plan) return probe_table(planner, outer, *inner, order);
+    bool is_join = recipe && recipe->plan == inner->plan;
+    if (!is_join && !is_query(planner, inner)) return probe_table(planner, outer, *inner, order);
     if (order != PROBE_UNORDERED) order = PROBE_ROW_BY_ROW;
+    if (!is_join) return probe_query(planner, outer, *inner, order);
     uint32_t candidates = recipe->kind == SQL_JOIN_LEFT ? 1 : recipe->count;
     for (uint32_t first = 0; first < candidates; first++) {
         struct probe probe = probe_input(planner, outer, &recipe->inputs[first], order);
@@ -148,7 +232,9 @@ static struct probe probe_input(struct planner *planner, const struct planned *o
 
 struct planned planner_look_up(struct planner *planner, struct planned outer, struct planned inner,
                                enum sql_join_kind kind, bool in_order) {
-    if (kind == SQL_JOIN_FULL || outer.outer_count > 0) return (struct planned){0};
+    if (kind == SQL_JOIN_FULL || planner_asks(&outer, &inner) ||
+        !planner_may(planner, SQL_SWITCH_NESTLOOP))
+        return (struct planned){0};
     enum probe_order order =
         kind == SQL_JOIN_SEMI || kind == SQL_JOIN_ANTI ? PROBE_EXISTENCE : PROBE_IN_ORDER;
     struct probe probe = probe_input(planner, &outer, &inner, in_order ? order : PROBE_UNORDERED);

@@ -97,17 +97,47 @@ static struct planned cheapest_placement(const struct planner *planner,
     return best;
 }
 
-static bool is_worth_searching(const struct planner *planner, const struct join_inputs *inputs) {
+static bool may_search(const struct planner *planner, const struct join_inputs *inputs) {
     uint32_t count = inputs->count, semi_joins = inputs->semi_join_count;
     uint32_t joins = (semi_joins + 1) * (count * (count - 1) + semi_joins);
-    if (count + semi_joins < 3 || joins > SEARCH_JOINS_MAX) return false;
-    for (uint32_t i = 0; i < count; i++)
-        if (inputs->items[i].outer_count > 0) return false; /* LATERAL constrains the order */
+    return count + semi_joins >= 3 && joins <= SEARCH_JOINS_MAX &&
+           planner_may(planner, SQL_SWITCH_JOIN_SEARCH);
+}
+
+static bool has_lateral(const struct join_inputs *inputs) {
+    for (uint32_t i = 0; i < inputs->count; i++)
+        if (inputs->items[i].outer_count > 0) return true;
+    return false;
+}
+
+static bool has_statistics(const struct planner *planner) {
     for (uint32_t i = 0; i < planner->select->relation_count; i++) {
         const struct bound_relation *relation = &planner->select->relations[i];
         if (relation->kind == BOUND_TABLE && relation->table->rows > 0) return true;
     }
     return false;
+}
+
+/* Starts with the smallest input. That may have no key until a LATERAL input is joined, so with
+ * `searches` every input that can start is tried. */
+static struct planned plain_order(const struct planner *planner, const struct planned *inputs,
+                                  uint32_t count, bool searches) {
+    uint32_t smallest = smallest_input(inputs, count);
+    struct planned best = join_from(planner_trial(planner), inputs, count, smallest);
+    for (uint32_t first = 0; searches && first < count; first++) {
+        if (first == smallest || planner_waits(&inputs[first], best.relations, 0)) continue;
+        struct planned other = join_from(planner_trial(planner), inputs, count, first);
+        if (other.plan->cost < best.plan->cost) best = other;
+    }
+    return best;
+}
+
+/* A semi-join on a LATERAL input comes after the joins, or it would run for each outer row. */
+static semi_join_set lateral_semi_joins(const struct join_inputs *inputs) {
+    semi_join_set set = 0;
+    for (uint32_t i = 0; i < inputs->semi_join_count; i++)
+        set |= (semi_join_set)(inputs->items[inputs->semi_joins[i].input].outer_count > 0) << i;
+    return set;
 }
 
 /* All inputs joined for their first rows, beginning with the first one that can drive the others;
@@ -131,15 +161,18 @@ static struct page *join_for_page(struct planner *planner, const struct planned 
 
 struct planned planner_order_joins(struct planner *planner, const struct join_inputs *inputs) {
     uint32_t count = inputs->count;
-    const struct planned *items = filter_early(planner, inputs, 0);
+    semi_join_set late = count > 1 ? lateral_semi_joins(inputs) : 0;
+    const struct planned *items = filter_early(planner, inputs, late);
     if (count == 1) return items[0];
-    bool searches = is_worth_searching(planner, inputs);
+    bool lateral = has_lateral(inputs), may = may_search(planner, inputs);
+    bool searches = may && !lateral && has_statistics(planner);
     if (searches) planner_close_equalities(planner, inputs);
-    struct planned out =
-        searches ? cheapest_placement(planner, inputs)
-                 : join_from(planner_trial(planner), items, count, smallest_input(items, count));
+    struct planned out = searches ? cheapest_placement(planner, inputs)
+                                  : plain_order(planner, items, count, may && lateral);
     out.page = join_for_page(planner, items, count);
     if (out.page) out.page->instead_of = out.plan;
     planner_note_join(&out, (struct join_recipe){out.plan, planner, items, count, SQL_JOIN_INNER});
+    for (uint32_t i = 0; i < inputs->semi_join_count; i++)
+        if (late >> i & 1) out = planner_semi_join(&inputs->semi_joins[i], out);
     return out;
 }

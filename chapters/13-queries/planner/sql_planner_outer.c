@@ -110,6 +110,7 @@ static bool is_inner(const struct planner *planner, struct bound_join *join) {
 }
 
 void planner_make_inner(struct planner *planner, struct bound_from *from) {
+    if (!planner_may(planner, SQL_SWITCH_OUTER_JOIN_REDUCTION)) return;
     for (uint32_t i = 0; i < from->join_count; i++) {
         struct bound_join *join = from->joins[i];
         if (!is_inner(planner, join)) continue;
@@ -172,7 +173,7 @@ enum status planner_outer_join(struct planner *above, struct bound_join *join,
     struct planned right = {0};
     for (uint32_t i = 0; i < join->on_count; i++)
         planner_add_folded(planner, join->on[i]);
-    push_down(above, planner, join);
+    if (planner_may(planner, SQL_SWITCH_CONDITION_PUSHDOWN)) push_down(above, planner, join);
     need_conjuncts(above);
     need_conjuncts(planner);
     TRY(planner_joins(planner, &join->left, &left));

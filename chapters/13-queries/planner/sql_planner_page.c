@@ -10,8 +10,8 @@
  * rest.
  *
  * No estimate can tell whether the matching rows come early, late or never. So a page gets a
- * budget, and the executor falls back on the whole join when that is spent
- * (sql_exec_fallback.c). */
+ * budget, and the executor falls back on the whole join when that is spent, or when the page has
+ * cost twice as much as the whole join turns out to (sql_exec_fallback.c). */
 #include "sql_planner_internal.h"
 
 enum { PREFIX_KEYS_MAX = 3 }; /* for an incremental sort; the table is planned again for each */
@@ -50,9 +50,9 @@ static uint32_t own_keys(const struct bound_select *select, const struct planned
 }
 
 /* The input's table through the index that is best for `limit` rows in the order of the first
- * `count` keys; NULL if that is unsorted. */
+ * `count` keys; NULL if that is unsorted. `insists`: any index with that order is better. */
 static struct sql_plan *scan_in_order(struct planner *planner, const struct planned *input,
-                                      uint32_t count, struct sql_expr *limit) {
+                                      uint32_t count, struct sql_expr *limit, bool insists) {
     const struct bound_select *select = planner->select;
     struct planner *table = planner_reopen(planner, input);
     if (!table) return NULL;
@@ -68,6 +68,7 @@ static struct sql_plan *scan_in_order(struct planner *planner, const struct plan
     }
     table->select = wish;
     table->any_first_rows = count == 0 && limit;
+    table->wants_order = insists;
     struct planned scan = planner_scan_again(table, input, false);
     return scan.sorted || count == 0 ? scan.plan : NULL;
 }
@@ -75,14 +76,15 @@ static struct sql_plan *scan_in_order(struct planner *planner, const struct plan
 static bool find_driver(struct planner *planner, struct page *page, uint32_t count) {
     page->key_count = count;
     if (count > 0 || !page->may_fall_back)
-        page->driver = scan_in_order(planner, &page->joined, count, NULL);
+        page->driver = scan_in_order(planner, &page->joined, count, NULL, false);
     if (page->driver && page->joined.sorted) { /* another may reach its first rows sooner */
         struct sql_plan *sooner =
-            scan_in_order(planner, &page->joined, count, planner->select->limit);
+            scan_in_order(planner, &page->joined, count, planner->select->limit, false);
         if (sooner) page->driver = sooner;
     }
     if (page->driver) return true; /* the index that is best anyway has the order */
-    page->driver = scan_in_order(planner, &page->joined, count, planner_row_count(planner, 1));
+    page->driver = scan_in_order(planner, &page->joined, count, planner_row_count(planner, 1),
+                                 page->may_fall_back);
     page->doubts = planner_scan_below(page->joined.plan)->scan.bounded != NULL;
     return page->driver != NULL;
 }
@@ -103,7 +105,11 @@ struct page *planner_page_of(struct planner *planner, const struct planned *inpu
     if (input->page && input->page->instead_of == plan) return input->page;
     if (input->page && input->page->instead_of == plan->left && plan->kind == SQL_PLAN_FILTER)
         return filter_page(planner, input);
-    if (input->outer_count > 0 || !can_drive(select, input)) return NULL;
+    if (input->outer_count > 0 || !can_drive(select, input) ||
+        !planner_may(planner, SQL_SWITCH_FIRST_ROWS))
+        return NULL;
+    /* Planning the table again would lose the order of a query in FROM. */
+    if (key_count(select) == 0 && sql_plan_order(planner->arena, plan).promised) return NULL;
     struct page page = {.joined = planner_without_arms(planner, *input)};
     const struct sql_plan *old = planner_scan_below(page.joined.plan);
     if (!old) return NULL;
@@ -112,7 +118,8 @@ struct page *planner_page_of(struct planner *planner, const struct planned *inpu
         old->scan.table->rows > 0 && !select->fickle && !bound_limit_has_effects(select);
     uint32_t own = own_keys(select, input), all = key_count(select);
     bool found = own == all && find_driver(planner, &page, all);
-    for (uint32_t count = PREFIX_KEYS_MAX; !found && page.may_fall_back && count > 0; count--)
+    bool sorts_runs = page.may_fall_back && planner_may(planner, SQL_SWITCH_INCREMENTAL_SORT);
+    for (uint32_t count = PREFIX_KEYS_MAX; !found && sorts_runs && count > 0; count--)
         found = count <= own && count < all && find_driver(planner, &page, count);
     if (!found) return NULL;
     page.driver_rows = page.driver->rows;
@@ -152,9 +159,9 @@ struct page *planner_page_join(struct planner *planner, const struct page *page,
     if (planner_asks(&inner, &page->joined)) return join_lateral(planner, *page, inner, kind);
     inner = planner_without_arms(planner, inner);
     const struct sql_plan *old = planner_scan_below(inner.plan);
-    if (!old && kind != SQL_JOIN_LEFT) return NULL;
+    if (!old && kind != SQL_JOIN_LEFT && !page->may_fall_back) return NULL;
     /* A search by pattern, or for rows without a partner, often finds too few to end early. */
-    bool searches = kind != SQL_JOIN_LEFT && old->scan.filter &&
+    bool searches = kind != SQL_JOIN_LEFT && old && old->scan.filter &&
                     !sql_expr_walk(old->scan.filter, is_no_pattern, NULL);
     if (!page->may_fall_back && (kind == SQL_JOIN_ANTI || searches)) return NULL;
     struct page next = *page;
@@ -162,9 +169,9 @@ struct page *planner_page_join(struct planner *planner, const struct page *page,
     struct sql_plan *join = next.joined.plan;
     if (!join) return NULL;
     if (kind != SQL_JOIN_LEFT)
-        next.doubts += old->scan.filter || old->scan.bounded ||
+        next.doubts += !old || old->scan.filter || old->scan.bounded ||
                        (join->join.condition && join->join.condition->kind == SQL_EXPR_AND);
-    planner_estimate_page(join, page->joined.plan, old, kind);
+    planner_estimate_page(join, page->joined.plan, old ? old : inner.plan, kind);
     return arena_dup(planner->arena, &next, sizeof(next));
 }
 
@@ -185,7 +192,13 @@ struct page_estimate planner_choose_page(struct planner *planner, struct planned
     if (!page) return (struct page_estimate){0};
     *whole = planner_unordered(planner, *input);
     struct page_estimate estimate = planner_weigh_page(planner, page, whole);
-    if (!estimate.wins) return estimate;
+    if (!estimate.wins) {
+        /* The input itself may be a scan that was chosen in the hope of stopping early. */
+        if (page->may_fall_back && input->plan->cost > whole->plan->cost &&
+            planner_bound_gamble(whole->plan, input->plan->cost).budget > 0)
+            *input = *whole;
+        return estimate;
+    }
     if (estimate.first_rows > 0)
         page->driver->scan.limit = planner_row_count(planner, estimate.first_rows);
     *input = page->joined;

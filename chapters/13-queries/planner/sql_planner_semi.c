@@ -175,7 +175,7 @@ enum status planner_unnest(struct planner *around, struct sql_expr *expr, struct
     unnest.ask->subquery->joined = true;
     decorrelate(&unnest, negated);
     struct planned query = {.relations = (relation_set)1 << unnest.relation};
-    TRY(planner_select(planner->arena, unnest.query, &query.plan, planner->error));
+    TRY(planner_query(planner, unnest.query, &query.plan));
     query.layout = ARENA_ARRAY(planner->arena, struct layout_column, query.plan->column_count + 1);
     for (uint32_t i = 0; i < query.plan->column_count; i++)
         query.layout[i] = (struct layout_column){unnest.relation, i};
@@ -197,6 +197,7 @@ struct planned planner_semi_join(const struct semi_join *semi, struct planned in
         kind = SQL_JOIN_INNER;
     }
     struct planned joined = planner_join(planner, input, query, kind);
-    if (semi->negated && semi->tests_any) hash_with_nulls(planner, &input, &query, joined.plan);
+    if (semi->negated && semi->tests_any && planner_may(planner, SQL_SWITCH_HASHJOIN))
+        hash_with_nulls(planner, &input, &query, joined.plan);
     return joined;
 }

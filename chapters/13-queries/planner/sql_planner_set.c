@@ -35,7 +35,7 @@ enum status planner_set(struct planner *planner, const struct bound_set *set,
     for (uint32_t i = 0; i < set->count; i++) {
         struct sql_plan *plan = NULL;
         const struct bound_select *query = set->queries[i];
-        TRY(planner_select(planner->arena, query, &plan, planner->error));
+        TRY(planner_query(planner, query, &plan));
         plans[i] = planner_project(planner, plan, set->values[i], query->visible_count);
     }
     if (set->kind == AST_EXCEPT) {

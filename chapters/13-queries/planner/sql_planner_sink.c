@@ -10,16 +10,22 @@
 
 /* ---- conditions ------------------------------------------------------------------------------ */
 
+static bool only_compares(const struct sql_expr *expr);
+
+/* Does the node give equal arguments the same result? */
+static bool is_comparing(const struct sql_expr *expr) {
+    enum sql_expr_kind kind = expr->kind;
+    const char *op = planner_operator(expr);
+    return kind == SQL_EXPR_AND || kind == SQL_EXPR_OR || kind == SQL_EXPR_NOT ||
+           kind == SQL_EXPR_IS_NULL || kind == SQL_EXPR_IN || (op && strstr("<= >= <>", op)) ||
+           (kind == SQL_EXPR_QUANTIFIED && only_compares(expr->quantified.test));
+}
+
 /* Is it made of =, <, IN and the like, of columns and of what is known beforehand? */
 static bool only_compares(const struct sql_expr *expr) {
     if (planner_strip(expr)->kind == SQL_EXPR_COLUMN || sql_expr_is_runtime_constant(expr))
         return true;
-    enum sql_expr_kind kind = expr->kind;
-    const char *op = planner_operator(expr);
-    bool compares = kind == SQL_EXPR_AND || kind == SQL_EXPR_OR || kind == SQL_EXPR_NOT ||
-                    kind == SQL_EXPR_IS_NULL || kind == SQL_EXPR_IN ||
-                    (op && strstr("<= >= <>", op)) ||
-                    (kind == SQL_EXPR_QUANTIFIED && only_compares(expr->quantified.test));
+    bool compares = is_comparing(expr);
     for (uint32_t i = 0; i < expr->arg_count && compares; i++)
         compares = only_compares(expr->args[i]);
     return compares;
@@ -75,7 +81,7 @@ static bool sink_into_query(struct arena *arena, struct bound_select *query,
     ARENA_GROW(arena, from->conjuncts, from->conjunct_count);
     from->conjuncts[from->conjunct_count++] =
         planner_substitute(arena, condition, relation, query->outputs);
-    query->correlated |= planner_has_outer(condition);
+    query->correlated |= planner_has_outer(condition); /* so it may be worth caching a part */
     return true;
 }
 
@@ -94,6 +100,58 @@ static bool sink_into_set(struct arena *arena, struct bound_set *set, struct sql
         all &= sink_into_query(arena, set->queries[i], own, 0);
     }
     return all;
+}
+
+/* ---- HAVING ---------------------------------------------------------------------------------- */
+
+static bool equal_means_identical(enum sql_type type) {
+    return sql_type_is_integer(type) || type == SQL_TEXT || type == SQL_VARCHAR ||
+           type == SQL_BOOL || type == SQL_DATE || type == SQL_TIMESTAMP ||
+           type == SQL_TIMESTAMPTZ || type == SQL_UUID;
+}
+
+/* Has it one value for all rows of a group? `key`: the group that it stands for, or -1.
+ * `compared`: there are only comparisons above it. */
+static bool is_of_keys(const struct bound_select *select, struct pace *pace,
+                       const struct sql_expr *expr, int key, bool compared) {
+    if (key >= 0)
+        return bound_always_groups_by(select, (uint32_t)key) &&
+               (compared || equal_means_identical(expr->type));
+    compared &= is_comparing(expr) || planner_strip(expr) != expr;
+    bool is = expr->kind != SQL_EXPR_AGGREGATE && expr->kind != SQL_EXPR_COLUMN;
+    for (uint32_t i = 0; i < expr->arg_count && is; i++)
+        is = is_of_keys(select, pace, expr->args[i], planner_argument_key(select, pace, expr, i),
+                        compared);
+    return is;
+}
+
+/* Returns what stays in HAVING, or NULL. A condition on no key stays: it also drops the group that
+ * an empty input may have. */
+static struct sql_expr *sink_having(struct planner *planner, struct bound_select *select,
+                                    struct sql_expr *condition) {
+    struct pace *pace = arena_pace(planner->arena);
+    int key = planner_group_key(select, pace, condition);
+    if (condition->kind == SQL_EXPR_AND && key < 0 && !condition->has_pair) {
+        struct sql_expr **kept =
+            ARENA_ARRAY(planner->arena, struct sql_expr *, condition->arg_count);
+        uint32_t count = 0;
+        for (uint32_t i = 0; i < condition->arg_count; i++)
+            if ((kept[count] = sink_having(planner, select, condition->args[i]))) count++;
+        return planner_and(planner, kept, count);
+    }
+    if (!planner_relations(condition) || !planner_may_copy(condition) ||
+        !is_of_keys(select, pace, condition, key, true))
+        return condition;
+    ARENA_GROW(planner->arena, select->from.conjuncts, select->from.conjunct_count);
+    select->from.conjuncts[select->from.conjunct_count++] =
+        sql_expr_copy(planner->arena, condition);
+    return NULL;
+}
+
+void planner_sink_having(const struct planner *around, struct bound_select *select) {
+    if (select->having && select->group_count > 0 &&
+        planner_may(around, SQL_SWITCH_CONDITION_PUSHDOWN))
+        select->having = sink_having(planner_below(around), select, select->having);
 }
 
 /* ---- outputs --------------------------------------------------------------------------------- */
@@ -134,7 +192,8 @@ enum status planner_narrow(struct planner *planner, uint32_t relation,
     for (uint32_t i = 0; i < planner->conjunct_count; i++) {
         struct conjunct *conjunct = &planner->conjuncts[i];
         if (conjunct->used || (conjunct->relations >> relation & 1) == 0) continue;
-        if (conjunct->relations == (relation_set)1 << relation && planner_may_copy(conjunct->expr))
+        if (conjunct->relations == (relation_set)1 << relation &&
+            planner_may(planner, SQL_SWITCH_CONDITION_PUSHDOWN) && planner_may_copy(conjunct->expr))
             conjunct->used = query ? sink_into_query(arena, query, conjunct->expr, relation)
                                    : sink_into_set(arena, set, conjunct->expr, relation);
         if (!conjunct->used) planner_need(planner, conjunct->expr);

@@ -18,12 +18,13 @@ static struct sql_plan *share_node(struct planner *planner, struct sql_shared *s
 struct sql_plan *planner_share(struct planner *planner, struct sql_plan *plan) {
     struct sql_shared *shared = ARENA_NEW(planner->arena, struct sql_shared);
     *shared = (struct sql_shared){.first = plan, .all = true};
+    shared->dependencies = sql_shared_dependencies(planner->arena, shared);
     return share_node(planner, shared, NULL);
 }
 
 static enum status plan_recursive(const struct planner *reader, struct bound_with *with) {
-    struct planner own = {.arena = reader->arena, .select = with->query, .error = reader->error};
-    struct planner *planner = &own;
+    struct planner *planner = planner_below(reader);
+    planner->select = with->query;
     const struct bound_set *set = with->query->relations[0].set;
     uint32_t last = set->count - 1;
     struct bound_set first = *set;
@@ -33,7 +34,7 @@ static enum status plan_recursive(const struct planner *reader, struct bound_wit
     with->shared.all = set->all;
     TRY(planner_set(planner, &first, &plan));
     with->shared.first = plan;
-    TRY(planner_select(planner->arena, set->queries[last], &plan, planner->error));
+    TRY(planner_query(planner, set->queries[last], &plan));
     with->shared.step =
         planner_project(planner, plan, set->values[last], set->queries[last]->visible_count);
     return STATUS_OK;
@@ -50,20 +51,24 @@ const struct bound_select *planner_own_query(const struct bound_relation *relati
     return relation->with->query->fickle ? NULL : relation->with->query;
 }
 
+static enum status plan_shared(struct planner *planner, struct bound_with *with) {
+    struct sql_shared *shared = &with->shared;
+    shared->all = true;
+    TRY(with->recursive ? plan_recursive(planner, with)
+                        : planner_query(planner, with->query, &shared->first));
+    TRY(planner_check(planner->arena, planner->error));
+    shared->dependencies = sql_shared_dependencies(planner->arena, shared);
+    planner_mark_subqueries(planner->arena, shared->first);
+    planner_mark_subqueries(planner->arena, shared->step);
+    TRY(sql_plan_check(planner->arena, shared->first, planner->error));
+    return sql_plan_check(planner->arena, shared->step, planner->error);
+}
+
 enum status planner_with(struct planner *planner, const struct bound_relation *relation,
                          struct sql_plan **out) {
     struct bound_with *with = relation->with;
-    if (is_inline(with)) {
-        return planner_select(planner->arena, with->query, out, planner->error);
-    }
-    if (with->shared.first == NULL && with->recursive) TRY(plan_recursive(planner, with));
-    if (with->shared.first == NULL) {
-        struct sql_plan *plan = NULL;
-        TRY(planner_select(planner->arena, with->query, &plan, planner->error));
-        with->shared.all = true;
-        with->shared.first = plan;
-    }
-    with->shared.correlated = with->write == NULL && with->query->correlated;
+    if (is_inline(with)) return planner_query(planner, with->query, out);
+    if (with->shared.first == NULL) TRY(plan_shared(planner, with));
     *out = share_node(planner, &with->shared, with->name);
     (*out)->shared.last_rows = relation->last_rows;
     return STATUS_OK;

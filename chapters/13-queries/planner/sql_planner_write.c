@@ -75,17 +75,16 @@ static enum status check_values(struct planner *planner, const struct bound_sele
     return STATUS_OK;
 }
 
-enum status planner_insert(struct arena *arena, const struct bound_insert *insert,
-                           struct sql_plan **out, struct sql_error *error) {
-    struct planner planner = {.arena = arena, .error = error};
+enum status planner_insert(struct planner *planner, const struct bound_insert *insert,
+                           struct sql_plan **out) {
     struct planned source = {0};
-    TRY(planner_select(arena, insert->source, &source.plan, error));
-    TRY(check_values(&planner, insert->source));
-    *out = planner_node(&planner, SQL_PLAN_INSERT, source.plan, NULL);
+    TRY(planner_query(planner, insert->source, &source.plan));
+    TRY(check_values(planner, insert->source));
+    *out = planner_node(planner, SQL_PLAN_INSERT, source.plan, NULL);
     (*out)->write.table = insert->table;
     if (insert->conflict != NULL && insert->conflict->index_count > 0)
-        TRY(plan_conflict(&planner, insert->conflict, &(*out)->write));
-    plan_returning(&planner, insert->returning, &source, *out);
+        TRY(plan_conflict(planner, insert->conflict, &(*out)->write));
+    plan_returning(planner, insert->returning, &source, *out);
     planner_estimate(*out);
     return STATUS_OK;
 }
@@ -114,21 +113,21 @@ static enum status plan_write(struct planner *planner, enum sql_plan_kind kind,
     return STATUS_OK;
 }
 
-enum status planner_update(struct arena *arena, const struct bound_update *update,
-                           struct sql_plan **out, struct sql_error *error) {
-    struct planner *planner = ARENA_NEW(arena, struct planner);
+enum status planner_update(struct planner *around, const struct bound_update *update,
+                           struct sql_plan **out) {
+    struct planner *planner = NULL;
     struct planned input = {0};
-    TRY(planner_init(planner, arena, update->rows, error));
+    TRY(planner_init(around, update->rows, &planner));
     for (uint32_t i = 0; i < update->assignments.count; i++)
         planner_need(planner, update->assignments.items[i].value);
     TRY(plan_write(planner, SQL_PLAN_UPDATE, update->table, update->rows, &input, out));
     return plan_assignments(planner, &update->assignments, &input, &(*out)->write);
 }
 
-enum status planner_delete(struct arena *arena, const struct bound_delete *delete_,
-                           struct sql_plan **out, struct sql_error *error) {
-    struct planner *planner = ARENA_NEW(arena, struct planner);
+enum status planner_delete(struct planner *around, const struct bound_delete *delete_,
+                           struct sql_plan **out) {
+    struct planner *planner = NULL;
     struct planned input = {0};
-    TRY(planner_init(planner, arena, delete_->rows, error));
+    TRY(planner_init(around, delete_->rows, &planner));
     return plan_write(planner, SQL_PLAN_DELETE, delete_->table, delete_->rows, &input, out);
 }

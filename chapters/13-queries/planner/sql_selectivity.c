@@ -194,7 +194,8 @@ static double example_fraction(const struct sql_plan_scan *scan, const struct sq
     const struct sql_expr *side = sql_examples_column(expr);
     const struct sql_column_statistics *column = side ? statistics_for(scan, side) : NULL;
     double fraction;
-    if (!column || !sql_examples_match(column->examples, expr, &fraction)) return otherwise;
+    if (!column || !sql_examples_match(column->examples, expr, scan->pace, &fraction))
+        return otherwise;
     return larger(fraction, SEARCH_FRACTION) * (1 - column->nulls);
 }
 
@@ -267,11 +268,30 @@ static double part_fraction(const struct sql_plan_scan *scan, const struct sql_e
     return expr->negated ? 1 - fraction : fraction;
 }
 
+static bool is_in_predicate(const void *arg, const struct sql_expr *node) {
+    const struct sql_plan_scan *scan = arg;
+    if (node->kind != SQL_EXPR_COLUMN) return false;
+    uint32_t column = scan->columns ? scan->columns[node->column.index] : node->column.index;
+    return sql_expr_uses_column(sql_index_predicate(scan->index), column);
+}
+
+static double predicate_fraction(const struct sql_plan_scan *scan) {
+    return selectivity_of_condition(
+        &(struct sql_plan_scan){.table = scan->table, .pace = scan->pace},
+        (struct sql_expr *)sql_index_predicate(scan->index));
+}
+
 double selectivity_of_condition(const struct sql_plan_scan *scan, struct sql_expr *condition) {
     struct sql_plan_scan filtered = {
-        .table = scan->table, .columns = scan->columns, .filter = condition};
+        .table = scan->table, .columns = scan->columns, .filter = condition, .pace = scan->pace};
     int64_t parts_left = ESTIMATED_MAX;
-    return condition ? part_fraction(&filtered, condition, &parts_left) : 1;
+    if (!condition) return 1;
+    double fraction = part_fraction(&filtered, condition, &parts_left);
+    /* What has implied the predicate of a partial index counts among that index's rows. */
+    if (scan->index && scan->table->rows > 0 && sql_index_predicate(scan->index) &&
+        sql_expr_find(condition, is_in_predicate, scan))
+        fraction = smaller(1, fraction / larger(predicate_fraction(scan), 1e-9));
+    return fraction;
 }
 
 /* ---- bounds ---------------------------------------------------------------------------------- */
@@ -299,8 +319,8 @@ static double ranges_fraction(const struct sql_plan_scan *scan) {
 static double search_fraction(const struct sql_plan_scan *scan,
                               const struct sql_search_condition *condition) {
     if (sql_gin_class_of(&scan->index->columns[condition->column]) != SQL_GIN_SCALAR)
-        return example_fraction(&(struct sql_plan_scan){.table = scan->table}, condition->test,
-                                SEARCH_FRACTION);
+        return example_fraction(&(struct sql_plan_scan){.table = scan->table, .pace = scan->pace},
+                                condition->test, SEARCH_FRACTION);
     const struct sql_column_statistics *column = statistics_of(scan, condition->column);
     if (condition->op[0] == '=') return equal_fraction(column, condition->operand);
     return condition->op[0] == '<' ? range_fraction(column, NULL, condition->operand)
@@ -324,8 +344,7 @@ static uint32_t bounded_columns(const struct sql_scan_bounds *bounds) {
 
 double selectivity_with_predicate(const struct sql_plan_scan *scan, double bounded) {
     struct sql_expr *predicate = (struct sql_expr *)sql_index_predicate(scan->index);
-    double fraction =
-        selectivity_of_condition(&(struct sql_plan_scan){.table = scan->table}, predicate);
+    double fraction = predicate_fraction(scan);
     for (uint32_t i = 0; i < bounded_columns(&scan->bounds); i++) {
         const struct sql_index_column *column = &scan->index->columns[i];
         if (!column->expression && sql_expr_uses_column(predicate, column->column))

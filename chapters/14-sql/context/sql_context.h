@@ -59,6 +59,7 @@ struct sql_context {
     uint64_t lock_timeout_ns;        /* 0: none */
     uint64_t statement_memory_bytes; /* 0: what the node allows */
     uint64_t work_bytes;             /* work_mem; 0: the budget decides */
+    uint32_t switches_off;           /* the planner's: sql_switches.h */
     bool is_replica;                 /* session_replication_role */
     struct sql_clock clock;
     struct sql_client_text client_text;

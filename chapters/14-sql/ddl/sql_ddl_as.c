@@ -292,6 +292,7 @@ static enum status create_table(struct ddl *ddl, const struct ast_create_as *cre
     TRY(sql_placement_check(ddl->catalog->txn, table, ddl->error));
     if (create->no_data) return STATUS_OK;
     TRY(sql_catalog_view_read_id(ddl->catalog, table->id, &created, ddl->error));
+    inner.bound->switches_off = ddl->context->switches_off;
     TRY(sql_bind_into(inner.bound, created, ddl->error));
     /* Nobody else can read the new rows yet, so alone it serializes at its snapshot. */
     ddl->context->frame.loose_reads = ddl->alone;

@@ -3,33 +3,126 @@
  * Both inputs compute the same query with its LIMIT. The left one stops early if matching rows come
  * soon, but is the slower one if they do not. Its rows are held back until it has ended. If its
  * scans spend their budget first, or its rows do not fit in memory, the right input runs
- * instead. */
+ * instead.
+ *
+ * The budget follows what the right input really costs. The left one loses when few rows match, and
+ * just then the right one is far cheaper than estimated. So the entries within the bounds of its
+ * scans are counted, without fetching their rows, and only as far as the left input needs credit.
+ * A lost gamble then costs at most three times as much as the right input alone. */
 #include "sql_exec_internal.h"
+#include "sql_planner.h"
 
-enum fallback_phase { FALLBACK_UNTRIED, FALLBACK_LEFT, FALLBACK_RIGHT };
+static const double CREDIT = 2; /* for each unit that the right input is known to cost */
+
+enum fallback_phase { FALLBACK_UNTRIED, FALLBACK_LEFT, FALLBACK_ABANDONED };
+
+/* Counts the entries of the right input's scans, one scan after the other. */
+struct counter {
+    const struct sql_plan_scan **scans;
+    uint32_t scan_count, next;
+    struct sql_plan_scan entries; /* the scan that is open, without its rows */
+    void *cursor;                 /* NULL: none is */
+};
 
 struct fallback_state {
     enum fallback_phase phase;
-    double budget; /* what is left of it */
+    double spent, credit;
+    double rows_wanted; /* at least 1 */
+    struct counter counter;
     enum sql_type *types;
     struct sql_row_store store; /* the left rows */
     uint32_t next_chunk;
 };
 
+/* ---- the budget ------------------------------------------------------------------------------ */
+
 /* Subqueries are not charged: the right input shares their state, so they must not be
  * interrupted. */
-static void charge_scans(struct sql_node *node, double *budget) {
+static void charge_scans(struct sql_node *node, struct sql_node *fallback) {
     if (!node || node->plan->kind == SQL_PLAN_FALLBACK) return;
-    if (node->plan->kind == SQL_PLAN_SCAN) sql_exec_scan_charge(node, budget);
-    charge_scans(node->left, budget);
-    charge_scans(node->right, budget);
+    if (node->plan->kind == SQL_PLAN_SCAN) sql_exec_scan_charge(node, fallback);
+    charge_scans(node->left, fallback);
+    charge_scans(node->right, fallback);
 }
+
+/* The right side of an APPLY has no values for its bounds yet. */
+static void find_scans(struct arena *arena, const struct sql_plan *plan, struct counter *counter) {
+    if (!plan) return;
+    if (plan->kind == SQL_PLAN_SCAN && sql_plan_size_is_unknown(&plan->scan)) {
+        ARENA_GROW(arena, counter->scans, counter->scan_count);
+        counter->scans[counter->scan_count++] = &plan->scan;
+    }
+    find_scans(arena, plan->left, counter);
+    if (plan->kind != SQL_PLAN_APPLY) find_scans(arena, plan->right, counter);
+}
+
+static void stop_counting(struct sql_node *node) {
+    struct counter *counter = &((struct fallback_state *)node->state)->counter;
+    if (counter->cursor) node->exec->source->scan_close(counter->cursor);
+    counter->cursor = NULL;
+}
+
+/* Counting is paid for out of the credit that it earns. */
+static double credit_of(const struct counter *counter, size_t entries) {
+    return CREDIT * sql_plan_read_cost(counter->scans[counter->next - 1], 0, entries) -
+           sql_plan_read_cost(&counter->entries, 0, entries);
+}
+
+/* The count only steers the plan, so its reads need no validation. */
+static enum status start_counting(struct sql_node *node, double wanted, struct sql_error *error) {
+    struct counter *counter = &((struct fallback_state *)node->state)->counter;
+    const struct sql_row_source *source = node->exec->source;
+    struct sql_plan_scan *scan = &counter->entries;
+    struct sql_eval_context context = node->context;
+    struct sql_span *spans;
+    size_t count;
+    context.arena = &node->memory;
+    *scan = *counter->scans[counter->next++];
+    scan->index_only = scan->index != &scan->table->indexes[0];
+    scan->loose = true;
+    scan->for_write = scan->reverse = false;
+    TRY(sql_spans_compute(&node->memory, scan, &context, &spans, &count, error));
+    if (count == 0) return STATUS_OK;
+    uint64_t entries = 8 + (uint64_t)(wanted / credit_of(counter, 1));
+    return source->scan_open(source->context, scan, spans, count, entries, &counter->cursor, error);
+}
+
+static enum status earn_credit(struct sql_node *node, double needed, struct sql_error *error) {
+    struct fallback_state *state = node->state;
+    struct counter *counter = &state->counter;
+    while (state->credit < needed && (counter->cursor || counter->next < counter->scan_count)) {
+        if (!counter->cursor) TRY(start_counting(node, needed - state->credit, error));
+        if (!counter->cursor) continue;
+        struct sql_row_page page = {NULL, NULL, 0};
+        TRY(node->exec->source->scan_next(counter->cursor, SQL_BATCH_ROWS, &page, error));
+        state->credit += credit_of(counter, page.count);
+        if (page.count == 0) stop_counting(node);
+        TRY(sql_exec_pause(node, page.count, error));
+    }
+    return STATUS_OK;
+}
+
+enum status sql_exec_fallback_charge(struct sql_node *fallback, double spent, double next,
+                                     struct sql_error *error) {
+    struct fallback_state *state = fallback->state;
+    state->spent += spent;
+    double progress = fallback->plan->right->cost * state->store.row_count / state->rows_wanted;
+    if (state->spent <= fallback->plan->fallback.budget + progress) {
+        TRY(earn_credit(fallback, state->spent + next, error));
+        if (state->spent + next <= state->credit) return STATUS_OK;
+    }
+    state->phase = FALLBACK_ABANDONED;
+    return sql_error_set(error, SQLSTATE_QUERY_CANCELED, "the plan has exceeded its budget");
+}
+
+/* ---- the operator ---------------------------------------------------------------------------- */
 
 static enum status fallback_init(struct sql_node *node, struct sql_error *error) {
     (void)error;
     struct fallback_state *state = ARENA_NEW(&node->exec->arena, struct fallback_state);
     state->types = sql_exec_types(node->exec, node->plan);
-    charge_scans(node->left, &state->budget);
+    charge_scans(node->left, node);
+    find_scans(&node->exec->arena, node->plan->right, &state->counter);
     node->state = state;
     return STATUS_OK;
 }
@@ -41,29 +134,43 @@ static void keep_rows(struct sql_node *node, const struct sql_batch *input) {
         ARENA_ARRAY(&node->scratch, const struct sql_column *, count + 1);
     for (uint32_t c = 0; c < count; c++)
         columns[c] = &input->columns[c];
-    for (uint32_t i = 0; i < sql_batch_rows(input) && state->budget >= 0; i++) {
+    for (uint32_t i = 0; i < sql_batch_rows(input) && state->phase == FALLBACK_LEFT; i++) {
         (void)sql_row_store_append(&state->store, columns, count,
                                    sql_selected(input->selection, i));
-        if (sql_exec_is_full(node, &node->memory)) state->budget = -1;
+        if (sql_exec_is_full(node, &node->memory)) state->phase = FALLBACK_ABANDONED;
     }
+}
+
+static enum status count_wanted(struct sql_node *node, struct sql_error *error) {
+    const struct sql_plan *plan = node->plan->left;
+    uint64_t rows = 1;
+    while (plan->kind == SQL_PLAN_PROJECT)
+        plan = plan->left;
+    if (plan->kind == SQL_PLAN_LIMIT)
+        TRY(sql_exec_count(node, plan->limit.limit, "LIMIT", UINT64_MAX, &rows, error));
+    if (plan->kind == SQL_PLAN_LIMIT && plan->limit.tie_count > 0) rows = UINT64_MAX;
+    ((struct fallback_state *)node->state)->rows_wanted = rows > 0 ? (double)rows : 1;
+    return STATUS_OK;
 }
 
 static enum status try_left(struct sql_node *node, struct sql_error *error) {
     struct fallback_state *state = node->state;
     sql_row_store_init(&state->store, &node->memory, state->types, node->plan->column_count);
     state->phase = FALLBACK_LEFT;
-    state->next_chunk = 0;
-    for (state->budget = node->plan->budget; state->budget >= 0;) {
-        struct sql_batch *input = NULL;
-        enum status status = sql_exec_pull(node, node->left, &input, error);
-        if (state->budget < 0) break;
-        if (status != STATUS_OK || !input) return status;
-        keep_rows(node, input);
+    state->next_chunk = state->counter.next = 0;
+    state->spent = 0;
+    TRY(count_wanted(node, error));
+    state->credit = CREDIT * node->plan->fallback.assured;
+    enum status status = STATUS_OK;
+    for (struct sql_batch *input = NULL; state->phase == FALLBACK_LEFT; keep_rows(node, input)) {
+        status = sql_exec_pull(node, node->left, &input, error);
+        if (status != STATUS_OK || !input) break;
     }
+    stop_counting(node);
+    if (state->phase == FALLBACK_LEFT) return status;
     sql_error_clear(error);
     sql_exec_rescan_node(node->left); /* closes its cursors and frees its rows */
     arena_reset(&node->memory);
-    state->phase = FALLBACK_RIGHT;
     return STATUS_OK;
 }
 
@@ -71,7 +178,7 @@ static enum status fallback_next(struct sql_node *node, struct sql_batch **out,
                                  struct sql_error *error) {
     struct fallback_state *state = node->state;
     if (state->phase == FALLBACK_UNTRIED) TRY(try_left(node, error));
-    if (state->phase == FALLBACK_RIGHT) return sql_exec_next_of(node->right, out, error);
+    if (state->phase == FALLBACK_ABANDONED) return sql_exec_next_of(node->right, out, error);
     *out = state->next_chunk < state->store.chunk_count ? state->store.chunks[state->next_chunk++]
                                                         : NULL;
     return STATUS_OK;

@@ -117,8 +117,11 @@ enum status sql_exec_look_up(struct sql_node *side, struct sql_batch *const *bat
 /* A scan that has not begun reads from this source from now on. `cursor`: an open one of the
  * source, for the scan to read and close; or NULL. */
 void sql_exec_scan_from(struct sql_node *scan, const struct sql_row_source *source, void *cursor);
-/* The scan subtracts the cost of its reads from *budget, and fails once that is negative. */
-void sql_exec_scan_charge(struct sql_node *scan, double *budget);
+/* The scan is part of the left input of a FALLBACK, and pays for its reads. */
+void sql_exec_scan_charge(struct sql_node *scan, struct sql_node *fallback);
+/* Adds `spent` to what that input has cost. Fails if it may not go on to spend `next`. */
+enum status sql_exec_fallback_charge(struct sql_node *fallback, double spent, double next,
+                                     struct sql_error *error) MUST_CHECK;
 /* For the pages that a scan reads. `columns` are indexes into its table's. */
 struct row_decoder;
 void sql_exec_scan_decoder(struct row_decoder *decoder, struct arena *arena,

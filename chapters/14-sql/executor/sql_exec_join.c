@@ -53,6 +53,8 @@ struct join_state {
     enum sql_type *types;           /* of the output */
     bool lookup;                    /* the left rows are looked up */
     bool right_ended;               /* else more batches of it follow */
+    bool spilled;                   /* in some run, so the kept rows may be only a part */
+    bool reusable;                  /* the kept rows serve the next run too */
     uint64_t asked_rows;            /* right rows of the lookups so far */
 
     /* all but inner joins */
@@ -112,8 +114,21 @@ static void begin_build(struct sql_node *node) {
     state->match = SQL_ROW_NONE;
 }
 
+/* With the right rows kept, the left ones can come. */
+static void begin_probe(struct sql_node *node) {
+    struct join_state *state = node->state;
+    state->phase = state->store.row_count == 0 && !state->keeps_left ? JOIN_DONE : JOIN_PULL;
+    state->left = NULL;
+    state->match = SQL_ROW_NONE;
+    state->right_next = 0;
+}
+
 static void join_rescan(struct sql_node *node) {
     struct join_state *state = node->state;
+    if (state->reusable) {
+        begin_probe(node);
+        return;
+    }
     sql_partitions_reset(&state->parts);
     state->right_ended = false;
     state->asked_rows = 0;
@@ -223,6 +238,7 @@ static enum status spill_all(struct sql_node *node, struct sql_error *error) {
                                number % SQL_BATCH_ROWS, state->index.hashes[number], error));
     }
     arena_deinit(&node->memory);
+    state->spilled = true;
     state->phase = JOIN_DONE;
     TRY(spill_side(node, SQL_RIGHT, error));
     return spill_side(node, SQL_LEFT, error);
@@ -247,11 +263,11 @@ static enum status build(struct sql_node *node, struct sql_error *error) {
     }
     /* SQL promises no order, but tools join small catalogs and expect that of a nested loop. */
     if (state->index.count <= SQL_BATCH_ROWS) sql_row_index_reverse(&state->index);
-    state->phase = state->store.row_count == 0 && !state->keeps_left ? JOIN_DONE : JOIN_PULL;
+    begin_probe(node);
     if (state->lookup) TRY(look_up(node, error));
     if (state->keeps_right)
         state->right_met = arena_zalloc(&node->memory, (size_t)state->store.row_count + 1);
-    state->right_next = 0;
+    state->reusable = node->plan->join.reuses_right && !state->keeps_right && !state->spilled;
     return STATUS_OK;
 }
 

@@ -12,9 +12,11 @@ struct scan_state {
     enum sql_type *types;
     struct sql_span *spans;
     size_t span_count;
-    struct sql_batch asking; /* of a lookup: one row of the other side */
-    void *cursor;            /* NULL: not open */
-    double *budget;          /* NULL: none */
+    struct sql_batch asking;   /* of a lookup: one row of the other side */
+    void *cursor;              /* NULL: not open */
+    struct sql_node *fallback; /* whose budget pays for the reads; or NULL */
+    size_t unpaid_rows;        /* of the last page */
+    size_t next_rows;          /* that the next page will probably have */
     bool done;
 };
 
@@ -48,18 +50,19 @@ static enum status scan_init(struct sql_node *node, struct sql_error *error) {
     return STATUS_OK;
 }
 
-void sql_exec_scan_charge(struct sql_node *scan, double *budget) {
-    ((struct scan_state *)scan->state)->budget = budget;
+void sql_exec_scan_charge(struct sql_node *scan, struct sql_node *fallback) {
+    ((struct scan_state *)scan->state)->fallback = fallback;
 }
 
-static enum status charge(struct sql_node *node, size_t spans, size_t rows,
-                          struct sql_error *error) {
-    double *budget = ((struct scan_state *)node->state)->budget;
-    if (!budget) return STATUS_OK;
-    *budget -= sql_plan_read_cost(&node->plan->scan, spans, rows);
-    return *budget >= 0
-               ? STATUS_OK
-               : sql_error_set(error, SQLSTATE_QUERY_CANCELED, "the plan has exceeded its budget");
+/* Before a read: pays for the last page and for seeking to `spans`. */
+static enum status charge(struct sql_node *node, size_t spans, struct sql_error *error) {
+    struct scan_state *state = node->state;
+    if (!state->fallback) return STATUS_OK;
+    double spent = sql_plan_read_cost(&node->plan->scan, spans, state->unpaid_rows);
+    state->unpaid_rows = 0;
+    if (state->next_rows > SQL_BATCH_ROWS) state->next_rows = SQL_BATCH_ROWS;
+    return sql_exec_fallback_charge(
+        state->fallback, spent, sql_plan_read_cost(&node->plan->scan, 0, state->next_rows), error);
 }
 
 static enum status open_cursor(struct sql_node *node, struct sql_error *error) {
@@ -75,7 +78,8 @@ static enum status open_cursor(struct sql_node *node, struct sql_error *error) {
     TRY(sql_exec_rows_wanted(node, scan->limit, scan->offset, &wanted, error));
     state->done = state->span_count == 0 || wanted == 0;
     if (state->done) return STATUS_OK;
-    TRY(charge(node, state->span_count, 0, error));
+    state->next_rows = wanted == UINT64_MAX ? 0 : (size_t)wanted;
+    TRY(charge(node, state->span_count, error));
     return source->scan_open(source->context, scan, state->spans, state->span_count,
                              wanted == UINT64_MAX ? 0 : wanted, &state->cursor, error);
 }
@@ -106,12 +110,14 @@ static enum status scan_next(struct sql_node *node, struct sql_batch **out,
     while (!state->done) {
         struct sql_row_page page = {NULL, NULL, 0};
         arena_reset(&node->scratch);
+        TRY(charge(node, 0, error));
         TRY(source->scan_next(state->cursor, page_rows, &page, error));
         if (page.count == 0) {
             state->done = true;
             break;
         }
-        TRY(charge(node, 0, page.count, error));
+        state->unpaid_rows = page.count;
+        if (state->next_rows > 0) state->next_rows = (size_t)2 * page.count;
         TRY(decode_page(node, &page, error));
         TRY(sql_exec_narrow(node, state->recheck, error));
         TRY(sql_exec_narrow(node, state->filter, error));
@@ -159,17 +165,12 @@ static enum status add_spans(struct sql_node *node, const struct sql_column *col
     return sql_exec_check_memory(node, error);
 }
 
-/* The first scan of a chain of lookups. In a hash join it is the right side that asks. */
-static struct sql_node *driving_scan(struct sql_node *node) {
-    while (node->left)
-        node = node->plan->kind == SQL_PLAN_HASH_JOIN ? node->right : node->left;
-    return node;
-}
-
-enum status sql_exec_look_up(struct sql_node *side, struct sql_batch *const *batches,
+/* Gives their spans to the first scans of a chain of lookups. In a hash join it is the right side
+ * that asks. */
+static enum status set_spans(struct sql_node *scan, struct sql_batch *const *batches,
                              uint32_t count, struct sql_error *error) {
-    sql_exec_rescan_node(side);
-    struct sql_node *scan = driving_scan(side);
+    for (; scan->left; scan = scan->plan->kind == SQL_PLAN_HASH_JOIN ? scan->right : scan->left)
+        if (scan->plan->kind == SQL_PLAN_APPEND) TRY(set_spans(scan->right, batches, count, error));
     struct scan_state *state = scan->state;
     uint32_t rows = 0;
     state->spans = NULL;
@@ -181,6 +182,12 @@ enum status sql_exec_look_up(struct sql_node *side, struct sql_batch *const *bat
     struct pace *pace = arena_pace(&scan->memory);
     if (rows > 1) state->span_count = sql_spans_merge_at(pace, state->spans, state->span_count);
     return sql_pace_check(pace, error);
+}
+
+enum status sql_exec_look_up(struct sql_node *side, struct sql_batch *const *batches,
+                             uint32_t count, struct sql_error *error) {
+    sql_exec_rescan_node(side);
+    return set_spans(side, batches, count, error);
 }
 
 void sql_exec_scan_from(struct sql_node *node, const struct sql_row_source *source, void *cursor) {

@@ -5,7 +5,10 @@
  * nothing.
  *
  * A reader with keys links the kept rows of equal hash, oldest first. Of the rows that were kept
- * when it began it gives only those of one such chain, and then all that come new. */
+ * when it began it gives only those of one such chain, and then all that come new.
+ *
+ * A query without a name is only a cache for its one reader. If its rows do not fit in memory, the
+ * reader gives them up and runs the query each time. */
 #include "mem.h"
 #include "sql_exec_internal.h"
 
@@ -26,6 +29,8 @@ struct sql_shared_state {
 struct reader_state {
     struct sql_shared_state *shared;
     uint32_t next; /* row of the store */
+    bool uncached; /* the rows did not fit */
+    bool unhashed; /* computing a key has failed */
 
     /* with keys; what grows is in the node's memory */
     struct sql_expr_state **columns, **values;
@@ -179,13 +184,40 @@ static uint32_t chain_of(const struct reader_state *state, uint64_t hash) {
     return newest == SQL_ROW_NONE ? newest : state->links[newest].oldest;
 }
 
-/* Goes past the kept rows, and notes which of them are to be given. */
+/* Gives up the cache if the budget may not last for its next growth. Volatile rows must stay. */
+static bool give_up_cache(struct sql_node *node) {
+    struct reader_state *state = node->state;
+    struct sql_shared_state *shared = state->shared;
+    uint64_t growth_bytes = node->memory.used_bytes + shared->memory.used_bytes / 2;
+    if (node->plan->shared.name || shared->plan->dependencies.is_volatile ||
+        !budget_exceeded(node->exec->memory, growth_bytes))
+        return false;
+    state->uncached = true;
+    arena_deinit(&node->memory);
+    arena_deinit(&shared->memory);
+    return true;
+}
+
+/* Goes past the kept rows, and notes which of them are to be given. A key may fail for a row that
+ * other conditions drop. The reader then yields all rows, and leaves the error to its filter. */
 static enum status find_chains(struct sql_node *node, struct sql_error *error) {
     struct reader_state *state = node->state;
     bool nulls_meet_all = node->plan->shared.keys.nulls_meet_all;
-    while (state->index.count < state->shared->store.row_count)
-        TRY(link_chunk(node, error));
-    TRY(compute_keys(node, state->values, NULL, error));
+    enum status status = STATUS_OK;
+    while (status == STATUS_OK && state->index.count < state->shared->store.row_count) {
+        if (give_up_cache(node)) {
+            sql_exec_rescan_node(state->shared->first);
+            return STATUS_OK;
+        }
+        status = link_chunk(node, error);
+    }
+    state->unhashed = status != STATUS_OK;
+    if (status == STATUS_OK) status = compute_keys(node, state->values, NULL, error);
+    if (status != STATUS_OK) {
+        if (strncmp(error->sqlstate, "22", 2) != 0) return status; /* not a data exception */
+        sql_error_clear(error);
+        return STATUS_OK;
+    }
     uint64_t hash = hash_keys(node, 0);
     if (hash == NULL_HASH && nulls_meet_all) return STATUS_OK;
     if (hash != NULL_HASH) state->chains[0] = chain_of(state, hash);
@@ -214,14 +246,18 @@ static enum status reader_next(struct sql_node *node, struct sql_batch **out,
     struct sql_shared_state *shared = state->shared;
     bool last = node->plan->shared.last_rows;
     *out = NULL;
-    if (node->plan->shared.keys.count > 0 && state->next == 0 && shared->store.row_count > 0)
+    if (node->plan->shared.keys.count > 0 && state->next == 0 && !state->unhashed &&
+        !state->uncached && shared->store.row_count > 0)
         TRY(find_chains(node, error));
+    if (state->uncached) return sql_exec_pull(node, shared->first, out, error);
     for (size_t i = 0; i < ARRAY_LEN(state->chains) && !*out; i++)
         if (state->chains[i] != SQL_ROW_NONE) *out = follow_chain(node, &state->chains[i]);
     if (*out) return sql_exec_pause(node, sql_batch_rows(*out), error);
     if (last && state->next < shared->last_first) state->next = shared->last_first;
-    while (!last && state->next == shared->store.row_count && shared->source != NULL)
+    while (!last && state->next == shared->store.row_count && shared->source != NULL) {
+        if (give_up_cache(node)) return sql_exec_pull(node, shared->first, out, error);
         TRY(add_rows(node, error));
+    }
     uint32_t end = last ? shared->last_end : shared->store.row_count;
     if (state->next == end) return STATUS_OK;
     uint32_t at = state->next % SQL_BATCH_ROWS;
@@ -243,7 +279,8 @@ static void reader_rescan(struct sql_node *node) {
     const struct sql_shared *plan = node->plan->shared.query;
     state->next = 0;
     state->chains[0] = state->chains[1] = SQL_ROW_NONE;
-    if (!plan->correlated || node->plan->shared.last_rows) return;
+    if (state->uncached) sql_exec_rescan_node(state->shared->first);
+    if (plan->dependencies.outer_count == 0 || node->plan->shared.last_rows) return;
     start_over(plan->first, state->shared);
     sql_exec_rescan_node(state->shared->first);
 }

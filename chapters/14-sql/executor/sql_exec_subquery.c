@@ -48,7 +48,7 @@ static enum status start(struct sql_exec *exec, const struct sql_expr *expr,
     arena_init_from(&answers->memory, exec->memory);
     forget(answers);
     TRY(sql_exec_make_node(exec, expr->subquery->plan, &answers->root, error));
-    if (count > 0 && !expr->subquery->fickle)
+    if (count > 0 && expr->subquery->cacheable)
         answers->prefetch = sql_prefetch_new(answers, expr->subquery->kind, answers->root);
     return STATUS_OK;
 }
@@ -232,7 +232,7 @@ enum status sql_exec_ask(struct sql_subqueries *subqueries, const struct sql_exp
     for (uint32_t i = 0; i < count; i++)
         sql_column_set(&answers->asked.columns[i], 0, &args[i]);
     uint64_t hash = sql_row_hash(answers->columns, count, 0);
-    bool exact = !expr->subquery->fickle && (count == 0 || !yields_row(answers)) &&
+    bool exact = expr->subquery->cacheable && (count == 0 || !yields_row(answers)) &&
                  is_exact(answers->columns, count, 0);
     uint32_t number = exact ? recall(answers, answers->columns, 0, hash) : SQL_ROW_NONE;
     if (number != SQL_ROW_NONE) {

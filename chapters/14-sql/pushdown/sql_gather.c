@@ -7,6 +7,7 @@
 #include "sql_gather.h"
 
 #include "mem.h"
+#include "sql_switches.h"
 
 /* ---- what can run elsewhere ------------------------------------------------------------------ */
 
@@ -203,7 +204,8 @@ static struct sql_plan *descend(struct arena *arena, struct sql_plan *plan) {
         return gather_groups(arena, plan);
     if (plan->kind == SQL_PLAN_SORT && plan->sort.limit != NULL && plan_travels(plan->left))
         return gather_best(arena, plan);
-    plan->left = descend(arena, plan->left);
+    /* A FALLBACK could not charge its first plan for what the ranges read. */
+    if (plan->kind != SQL_PLAN_FALLBACK) plan->left = descend(arena, plan->left);
     plan->right = descend(arena, plan->right);
     if (plan->kind == SQL_PLAN_HASH_JOIN) gather_columns(arena, plan);
     return plan;
@@ -211,6 +213,7 @@ static struct sql_plan *descend(struct arena *arena, struct sql_plan *plan) {
 
 struct sql_plan *sql_gather(struct arena *arena, const struct bound_statement *statement,
                             struct sql_plan *plan) {
+    if (!sql_switch_is_on(statement->switches_off, SQL_SWITCH_RANGE_PUSHDOWN)) return plan;
     for (uint32_t i = 0; i < statement->subquery_count; i++) {
         struct sql_subquery *subquery = statement->subqueries[i];
         if (subquery->joined) continue;

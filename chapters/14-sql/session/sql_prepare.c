@@ -111,6 +111,9 @@ static enum status bind_names(struct sql_session *session, struct sql_prepared *
 static enum status bind_planned(struct sql_session *session, struct sql_prepared *prepared,
                                 const struct ast_statement *statement, struct sql_error *error) {
     TRY(bind_names(session, prepared, statement, error));
+    /* The statements of foreign keys and schema changes always use their indexes. */
+    if (!session->context.frame.runs_inner)
+        prepared->bound->switches_off = session->context.switches_off;
     TRY(sql_plan_statement(&prepared->arena, prepared->bound, &prepared->plan, error));
     prepared->plan = sql_gather(&prepared->arena, prepared->bound, prepared->plan);
     const struct sql_plan *plan = prepared->plan;
@@ -250,7 +253,8 @@ enum status sql_prepared_bind(struct sql_session *session, struct sql_prepared *
     TRY(sql_session_resolve(session, prepared->statement, error));
     sql_transaction(context);
     /* Some indexes serve only the default styles. */
-    uint64_t settings_hash = context->path.hash + sql_has_default_styles(&context->clock);
+    uint64_t settings_hash = context->path.hash + sql_has_default_styles(&context->clock) +
+                             2 * (uint64_t)context->switches_off;
     if (prepared->pins.missed == SQL_SCOPE_CLUSTER)
         TRY(sql_catalog_poll(context->server, &context->request, SQL_GLOBALS_MAX_AGE_NS, error));
     if (prepared->bound_for_all && prepared->settings_hash == settings_hash &&

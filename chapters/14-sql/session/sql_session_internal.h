@@ -10,7 +10,7 @@
 #include "sql_session.h"
 #include "time_zone.h"
 
-enum { SQL_SETTINGS_MAX = 72 };
+enum { SQL_SETTINGS_MAX = 144 };
 
 /* The table locks of the session's transaction (sql_table_locks.h). */
 struct sql_table_locks {

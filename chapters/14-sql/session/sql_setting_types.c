@@ -85,8 +85,8 @@ uint64_t sql_setting_quantity(const char *value) {
                                                                                  : UINT64_MAX;
 }
 
-static enum status spell_integer(struct sql_setting_input *input, long low, long high,
-                                 struct sql_error *error) {
+enum status sql_setting_integer(struct sql_setting_input *input, long low, long high,
+                                struct sql_error *error) {
     char *end;
     long number = strtol(input->value, &end, 10);
     if (end == input->value || *end != '\0') return refuse_value(input, error);
@@ -100,11 +100,11 @@ static enum status spell_integer(struct sql_setting_input *input, long low, long
 }
 
 enum status sql_setting_float_digits(struct sql_setting_input *input, struct sql_error *error) {
-    return spell_integer(input, -15, 3, error);
+    return sql_setting_integer(input, -15, 3, error);
 }
 
 enum status sql_setting_workers(struct sql_setting_input *input, struct sql_error *error) {
-    return spell_integer(input, 0, 1024, error);
+    return sql_setting_integer(input, 0, 1024, error);
 }
 
 enum status sql_setting_boolean(struct sql_setting_input *input, struct sql_error *error) {
@@ -117,8 +117,8 @@ enum status sql_setting_boolean(struct sql_setting_input *input, struct sql_erro
     return STATUS_OK;
 }
 
-static enum status spell_choice(struct sql_setting_input *input, const char *const *choices,
-                                size_t count, struct sql_error *error) {
+enum status sql_setting_choice(struct sql_setting_input *input, const char *const *choices,
+                               size_t count, struct sql_error *error) {
     for (size_t i = 0; i < count; i++) {
         if (strcasecmp(input->value, choices[i]) != 0) continue;
         input->value = choices[i];
@@ -131,24 +131,24 @@ enum status sql_setting_message_level(struct sql_setting_input *input, struct sq
     static const char *const levels[] = {"debug5", "debug4", "debug3", "debug2",  "debug1",
                                          "log",    "info",   "notice", "warning", "error"};
     if (strcasecmp(input->value, "debug") == 0) input->value = "debug2";
-    return spell_choice(input, levels, ARRAY_LEN(levels), error);
+    return sql_setting_choice(input, levels, ARRAY_LEN(levels), error);
 }
 
 enum status sql_setting_commit_level(struct sql_setting_input *input, struct sql_error *error) {
     static const char *const levels[] = {"local", "remote_write", "remote_apply"};
     struct sql_error ignored;
     if (sql_setting_boolean(input, &ignored) == STATUS_OK) return STATUS_OK;
-    return spell_choice(input, levels, ARRAY_LEN(levels), error);
+    return sql_setting_choice(input, levels, ARRAY_LEN(levels), error);
 }
 
 enum status sql_setting_bytea_output(struct sql_setting_input *input, struct sql_error *error) {
     static const char *const formats[] = {"escape", "hex"};
-    return spell_choice(input, formats, ARRAY_LEN(formats), error);
+    return sql_setting_choice(input, formats, ARRAY_LEN(formats), error);
 }
 
 enum status sql_setting_replication_role(struct sql_setting_input *input, struct sql_error *error) {
     static const char *const roles[] = {"origin", "replica", "local"};
-    TRY(spell_choice(input, roles, ARRAY_LEN(roles), error));
+    TRY(sql_setting_choice(input, roles, ARRAY_LEN(roles), error));
     return input->value == roles[0] ? STATUS_OK : require_level_4(input, error);
 }
 
@@ -159,7 +159,7 @@ static const char *const date_styles[] = {"ISO", "SQL", "Postgres", "German"};
 static const char *const date_orders[] = {"MDY", "DMY", "YMD"};
 
 enum status sql_setting_interval_style(struct sql_setting_input *input, struct sql_error *error) {
-    TRY(spell_choice(input, interval_styles, ARRAY_LEN(interval_styles), error));
+    TRY(sql_setting_choice(input, interval_styles, ARRAY_LEN(interval_styles), error));
     bool is_new = sql_is_among(slice_of_string(input->value), " sql_standard postgres_verbose ");
     return is_new ? require_level_4(input, error) : STATUS_OK;
 }

@@ -11,6 +11,7 @@
 #include "sql_datetime.h"
 #include "sql_modes.h"
 #include "sql_path.h"
+#include "sql_planner_settings.h"
 #include "sql_roles.h"
 #include "sql_session_internal.h"
 #include "sql_setting_types.h"
@@ -121,16 +122,12 @@ static const struct setting settings[] = {
     {"transform_null_equals", "off", .only_initial = true, .type = sql_setting_boolean},
     {"work_mem", "0", .type = sql_setting_size},
     {"xmloption", "content", .type = NULL},
-};
+    SQL_PLANNER_SETTINGS};
 
 _Static_assert(ARRAY_LEN(settings) <= SQL_SETTINGS_MAX, "room for every setting");
 
 /* Those that programs know from PostgreSQL and we have not: "unrecognized" would mislead. */
-static const char left_out[] =
-    " default_statistics_target deadlock_timeout effective_cache_size "
-    "enable_bitmapscan enable_hashjoin enable_indexscan enable_mergejoin enable_nestloop "
-    "enable_seqscan log_statement plan_cache_mode random_page_cost "
-    "shared_buffers ";
+static const char left_out[] = " deadlock_timeout log_statement shared_buffers ";
 
 enum status sql_settings_unknown(const char *name, struct sql_error *error) {
     if (sql_is_among(slice_of_string(name), left_out))
@@ -212,6 +209,7 @@ static void changed(struct sql_session *session, int i) {
     if (strcmp(name, "DateStyle") == 0 || strcmp(name, "IntervalStyle") == 0) {
         sql_setting_apply_style(value, &context->clock);
     }
+    sql_planner_setting_changed(context, name, value);
     if (strcmp(name, "session_replication_role") == 0)
         context->is_replica = strcmp(value, "replica") == 0;
     if (strcmp(name, "bytea_output") == 0)

@@ -5,6 +5,7 @@
 #include "harness.h"
 #include "prng.h"
 #include "sql_fixture.h"
+#include "sql_plan_properties.h"
 #include "sql_planner.h"
 #include "sql_spans.h"
 
@@ -553,5 +554,33 @@ TEST("4", 0, operands_that_multiply_are_bounded) {
     assert_false(try_statement(&fixture, (const char *)text.data));
     assert_string_equal("54001", fixture.error.sqlstate);
     buf_deinit(&text);
+    sql_fixture_deinit(&fixture);
+}
+
+static const char *verdict(struct sql_fixture *fixture, const struct sql_plan *plan) {
+    sql_error_clear(&fixture->error);
+    if (sql_plan_check_query(&fixture->arena, plan, NULL, &fixture->error) == STATUS_OK) return "";
+    return fixture->error.message;
+}
+
+TEST("4", 0, the_checker_refuses_broken_plans) {
+    struct sql_fixture fixture;
+    sql_fixture_init(&fixture, tables);
+    struct sql_plan *scan = plan_of(&fixture, "select a from t where a = 5"), above = *scan;
+    assert_string_equal("", verdict(&fixture, scan));
+
+    above = (struct sql_plan){.kind = SQL_PLAN_DISTINCT, .left = scan, .distinct.sorted = true};
+    assert_non_null(strstr(verdict(&fixture, &above), "relies on an order"));
+
+    struct sql_expr column = {.kind = SQL_EXPR_COLUMN, .type = SQL_BOOL, .column.index = 1};
+    above = (struct sql_plan){.kind = SQL_PLAN_FILTER, .left = scan, .filter = &column};
+    assert_non_null(strstr(verdict(&fixture, &above), "a column that its input lacks"));
+
+    *scan->scan.bounds.equal[0].values[0] = (struct sql_expr){.kind = SQL_EXPR_OUTER};
+    assert_non_null(strstr(verdict(&fixture, scan), "nothing supplies an outer value"));
+
+    struct sql_shared cache = {.first = scan};
+    above = (struct sql_plan){.kind = SQL_PLAN_SHARED, .shared.query = &cache};
+    assert_non_null(strstr(verdict(&fixture, &above), "cached rows depend on an outer row"));
     sql_fixture_deinit(&fixture);
 }

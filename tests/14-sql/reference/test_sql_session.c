@@ -709,7 +709,7 @@ SQL_TEST("6", 0, functions_of_postgres_that_are_left_out_are_refused_by_name) {
 }
 
 SQL_TEST("6", 0, settings_of_postgres_that_are_left_out_are_refused_by_name) {
-    assert_fails("0A000", client, "SET enable_seqscan = off");
+    assert_fails("0A000", client, "SET deadlock_timeout = 1");
     assert_fails("0A000", client, "SHOW shared_buffers");
     assert_fails("55P02", client, "SET max_connections = 5");
     assert_fails("0A000", client, "SELECT current_setting('shared_buffers')");

@@ -7,8 +7,10 @@ TABLES = {"t": ["id", "a", "b", "s"], "u": ["id", "a", "c", "s"], "v": ["a", "b"
 TYPES = {"id": "int", "a": "int", "b": "int", "c": "bigint", "d": "int", "s": "text"}
 KEYS = {"t": "id", "u": "id", "v": "a, b", "w": "id"}
 INDEXES = {"t": ["(a)", "(b, a DESC)", "((a + 1))", "(b) INCLUDE (s) WHERE a IS NOT NULL", "(s DESC)", "USING hash (s)"],
-           "u": ["(a, c)", "(c NULLS FIRST) INCLUDE (a)", "(a) WHERE c = 1", "(s, a)", "USING hash (c)"],
-           "v": ["(d)", "(b, d)", "USING hash (b)", "USING brin (d, a)"], "w": ["(a, id)"]}
+           "u": ["(a, c)", "(c NULLS FIRST) INCLUDE (a)", "(a) WHERE c = 1", "(s, a)", "USING hash (c)",
+                 "(c) WHERE a > 1"],
+           "v": ["(d)", "(b, d)", "USING hash (b)", "USING brin (d, a)", "(b) WHERE d IN (1, 2, 4) OR a <> 3"],
+           "w": ["(a, id)"]}
 NUMBERS = itertools.count(1)  # of aliases
 
 
@@ -171,6 +173,8 @@ class Query:
         return self.make(
             (6, lambda: f"{first} {self.comparison()} {known[0]}"),
             (1, lambda: f"{first} IN ({known[0]}, {known[1]})"),
+            (2, lambda: f"{first} = ANY (ARRAY[{known[0]}, {known[1]}])"),
+            (2, lambda: f"{first} IN (1, 2, 3) AND {second} = ANY (ARRAY[{known[0]}, {known[1]}])"),
             (2, lambda: f"{first} IS NULL"),
             (2, lambda: f"{self.column(True)} LIKE '{self.pick('a%', 'b', 'b_%', 'c%')}'"),
             (2, lambda: f"({first}, {second}) {op}{self.pick('', '=')} ({known[0]}, {known[1]})"),
@@ -334,6 +338,7 @@ class Query:
         source += f" WHERE {inner.own_column()} = {self.column()}{self.pick('', ' AND ' + inner.narrow_test())}"
         return self.pick(f"({self.column()} = 1 OR {self.pick('', 'NOT ')}EXISTS (SELECT * FROM {source}))",
                          f"({self.column()} = 1 OR EXISTS (SELECT FROM {source} {self.pick('LIMIT', 'OFFSET')} 1))",
+                         f"EXISTS (SELECT {inner.window()} FROM {source} LIMIT 1 OFFSET {self.pick(0, 1)})",
                          f"(SELECT {inner.aggregate()} FROM {source}) {self.comparison()} {self.constant()}")
 
     def narrow(self, width):
