@@ -101,9 +101,11 @@ def a_serializable_write_finishes_beside_inserts_or_is_told_to_lock_the_table():
         sql.run(f"BEGIN; SELECT 1 FROM t LIMIT 1; {FILL}")
         other.query("INSERT INTO t VALUES (0)")
         within(fails("40001", lambda: sql.query("COMMIT")).fields["H"], "LOCK TABLE")
-        sql.run("BEGIN; SELECT 1 FROM t LIMIT 1")
-        other.query("ALTER TABLE t RENAME filled TO other")
-        assert "read committed" not in fails("40001", lambda: sql.query("UPDATE t SET filled = 2")).fields.get("H", "")
+        sql.query("CREATE TABLE u (v int)")
+        sql.run("BEGIN; INSERT INTO u VALUES (1)")
+        other.query("ALTER TABLE u ADD CHECK (v > 1)")
+        error = fails("40001", lambda: sql.query("COMMIT"), "schema change")
+        assert "read committed" not in error.fields.get("H", "")
 
 
 def crash(victim_leads, acknowledged):

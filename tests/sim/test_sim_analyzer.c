@@ -65,14 +65,16 @@ TEST("1", 0, statistics_follow_when_committed_changes_add_up_to_a_tenth) {
     world_stop(&world);
 }
 
-/* Reading this one takes half a second, with the rests. */
+/* Without the pause, the second analysis would end within twice the wait. */
 TEST("1", 0, a_large_table_is_left_alone_for_a_while_after_its_analysis) {
     struct world world;
     world_start(&world);
     ask(&world, 1, "INSERT INTO t SELECT g, g, 0 FROM generate_series(2001, 40000) g");
-    assert_rows_become(&world, 40000);
+    while (estimate(&world, 1, "EXPLAIN SELECT * FROM t") != 40000)
+        sim_run(world.cluster.sim, 20 * NS_PER_MS);
     ask(&world, 1, "INSERT INTO t SELECT g, g, 0 FROM generate_series(40001, 50000) g");
-    assert_rows_become(&world, 40000);
+    sim_run(world.cluster.sim, 2 * WAIT_NS);
+    assert_int_equal(40000, estimate(&world, 1, "EXPLAIN SELECT * FROM t"));
     sim_run(world.cluster.sim, 30 * NS_PER_S);
     assert_rows_become(&world, 50000);
     world_stop(&world);
