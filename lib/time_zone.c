@@ -233,22 +233,31 @@ const struct time_zone *time_zone_find(const struct time_zones *zones, struct sl
     return time_zone_from_rule(name, room) ? room : NULL;
 }
 
+enum { QUARTER_HOUR_SECONDS = 900 };
+static const struct {
+    const char *name;
+    int quarters;
+    bool daylight;
+} known[] = {
+    /* clang-format off */
+    {"UTC", 0, false}, {"UT", 0, false}, {"GMT", 0, false}, {"Z", 0, false}, {"ZULU", 0, false},
+    {"WET", 0, false}, {"WETDST", 4, true}, {"CET", 4, false}, {"CEST", 8, true}, {"MET", 4, false},
+    {"MEST", 8, true}, {"MEZ", 4, false}, {"MESZ", 8, true}, {"BST", 4, true}, {"EET", 8, false},
+    {"EEST", 12, true}, {"MSK", 12, false}, {"MSD", 16, true}, {"IST", 8, false}, {"IDT", 12, true},
+    {"SAST", 8, false}, {"EAT", 12, false}, {"WAT", 4, false}, {"PKT", 20, false},
+    {"NPT", 23, false}, {"BDT", 24, false}, {"ICT", 28, false}, {"HKT", 32, false},
+    {"SGT", 32, false}, {"PHT", 32, false}, {"MYT", 32, false}, {"JST", 36, false},
+    {"KST", 36, false}, {"AWST", 32, false}, {"ACST", 38, false}, {"ACDT", 42, true},
+    {"AEST", 40, false}, {"AEDT", 44, true}, {"NZST", 48, false}, {"NZDT", 52, true},
+    {"HST", -40, false}, {"AKST", -36, false}, {"AKDT", -32, true}, {"PST", -32, false},
+    {"PDT", -28, true}, {"MST", -28, false}, {"MDT", -24, true}, {"CST", -24, false},
+    {"CDT", -20, true}, {"EST", -20, false}, {"EDT", -16, true}, {"AST", -16, false},
+    {"ADT", -12, true}, {"NST", -14, false}, {"NDT", -10, true}, {"ART", -12, false},
+    {"BRT", -12, false}, {"BRST", -8, true}, {"COT", -20, false}, {"PET", -20, false},
+    /* clang-format on */
+};
+
 bool time_zone_abbreviation(struct slice name, int32_t *east_seconds) {
-    enum { QUARTER_HOUR_SECONDS = 900 };
-    static const struct {
-        const char *name;
-        int quarters;
-    } known[] = {
-        {"UTC", 0},    {"UT", 0},    {"GMT", 0},   {"Z", 0},     {"ZULU", 0},  {"WET", 0},
-        {"WETDST", 4}, {"CET", 4},   {"CEST", 8},  {"MET", 4},   {"MEST", 8},  {"MEZ", 4},
-        {"MESZ", 8},   {"BST", 4},   {"EET", 8},   {"EEST", 12}, {"MSK", 12},  {"MSD", 16},
-        {"IST", 8},    {"IDT", 12},  {"SAST", 8},  {"EAT", 12},  {"WAT", 4},   {"PKT", 20},
-        {"NPT", 23},   {"BDT", 24},  {"ICT", 28},  {"HKT", 32},  {"SGT", 32},  {"PHT", 32},
-        {"MYT", 32},   {"JST", 36},  {"KST", 36},  {"AWST", 32}, {"ACST", 38}, {"ACDT", 42},
-        {"AEST", 40},  {"AEDT", 44}, {"NZST", 48}, {"NZDT", 52}, {"HST", -40}, {"AKST", -36},
-        {"AKDT", -32}, {"PST", -32}, {"PDT", -28}, {"MST", -28}, {"MDT", -24}, {"CST", -24},
-        {"CDT", -20},  {"EST", -20}, {"EDT", -16}, {"AST", -16}, {"ADT", -12}, {"NST", -14},
-        {"NDT", -10},  {"ART", -12}, {"BRT", -12}, {"BRST", -8}, {"COT", -20}, {"PET", -20}};
     for (size_t i = 0; i < ARRAY_LEN(known); i++) {
         if (compare_names(known[i].name, name) != 0) continue;
         *east_seconds = known[i].quarters * QUARTER_HOUR_SECONDS;
@@ -297,5 +306,25 @@ bool time_zone_from_abbreviation(const struct time_zones *zones, struct slice na
     if (!zone) return false;
     *out = *zone;
     out->abbreviation = found->name;
+    return true;
+}
+
+bool time_zone_abbreviation_at(const struct time_zones *zones, size_t i, int64_t us,
+                               struct zone_offset *out) {
+    struct time_zone zone;
+    int32_t east_seconds;
+    if (i >= ARRAY_LEN(known) + ARRAY_LEN(varying)) return false;
+    *out = (struct zone_offset){0};
+    if (i < ARRAY_LEN(known)) {
+        *out = (struct zone_offset){known[i].quarters * QUARTER_HOUR_SECONDS, known[i].daylight,
+                                    known[i].name};
+        return true;
+    }
+    struct slice name = slice_of_string(varying[i - ARRAY_LEN(known)].name);
+    if (time_zone_abbreviation(name, &east_seconds) ||
+        !time_zone_from_abbreviation(zones, name, &zone))
+        return true;
+    *out = time_zone_at(&zone, us);
+    out->name = zone.abbreviation;
     return true;
 }

@@ -62,6 +62,10 @@ bool time_zone_abbreviation_varies(struct slice name);
  * and if `zones`, which may be NULL, lacks its history. */
 bool time_zone_from_abbreviation(const struct time_zones *zones, struct slice name,
                                  struct time_zone *out) MUST_CHECK;
+/* Lists the abbreviations with their meaning at a moment. False after the last. Skip an `i` that
+ * leaves out->name NULL. */
+bool time_zone_abbreviation_at(const struct time_zones *zones, size_t i, int64_t us,
+                               struct zone_offset *out) MUST_CHECK;
 
 /* zone NULL: UTC. */
 struct zone_offset time_zone_at(const struct time_zone *zone, int64_t us);

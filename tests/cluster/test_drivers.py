@@ -2,7 +2,7 @@
 import copy
 
 from cairntest.check import equal, fails, test, within
-from cairntest.pgwire import fields_of, message
+from cairntest.pgwire import PgError, bind, fields_of, message
 from cairntest.processes import Cluster, until
 
 
@@ -98,3 +98,34 @@ def level_3_stores_and_sends_nothing_new_for_drivers():
             fails("0A000", lambda: sql.query(text), "cairn cluster upgrade")
         equal(["word"], sql.query("SELECT * FROM pg_get_keywords()").columns)
         equal([], outcome_of_cancel(cluster))
+
+
+def fields_of_error(action):
+    try:
+        action()
+    except PgError as error:
+        return error.fields
+    raise AssertionError("it has not failed")
+
+
+@test
+def errors_have_the_fields_that_drivers_act_on():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        sql.query("""CREATE SCHEMA shop; CREATE TABLE shop.lamp (id int PRIMARY KEY,
+            watts int NOT NULL CHECK (watts > 0), spare int REFERENCES shop.lamp);
+            INSERT INTO shop.lamp VALUES (1, 1)""")
+        for values, column, constraint in [("1, 1", None, "lamp_pkey"), ("2, NULL", "watts", None),
+                                           ("2, 0", None, "lamp_watts_check"), ("2, 1, 9", None, "lamp_spare_fkey")]:
+            fields = fields_of_error(lambda: sql.query(f"INSERT INTO shop.lamp VALUES ({values})"))
+            equal(["shop", "lamp", column, constraint, None], [fields.get(code) for code in "stcnR"])
+        sql.prepare("read", "SELECT * FROM shop.lamp")
+        sql.prepare("write", "UPDATE shop.lamp SET spare = $1")
+        sql.query("ALTER TABLE shop.lamp DROP spare, ADD spare date")
+        for statement, expected in [(["read"], ("0A000", "RevalidateCachedQuery")),
+                                    (["write", "1"], ("42804", "transformAssignedExpr")),
+                                    (["unknown"], ("26000", "FetchPreparedStatement"))]:
+            fields = fields_of_error(lambda: sql.execute(*statement))
+            equal(expected, (fields["C"], fields.get("R")))
+        # The error comes in place of BindComplete.
+        request = bind("", "read", []) + message(b"D", b"P\0") + message(b"E", bytes(5)) + message(b"S")
+        equal([b"E"], [kind for kind, _ in replies(sql, request)])

@@ -75,3 +75,20 @@ def password_hashes_leave_the_node_responsive_and_can_be_cancelled():
             observer.run(f"SELECT pg_cancel_backend({sql.pid})")
         equal(["57014", "57014"], [result.result() for result in results[1:]])
         equal("13", observer.query("SELECT length(crypt('the queue is empty', 'ab'))").value)
+
+
+@test
+def what_release_0_6_cannot_read_is_not_stored_at_level_4():
+    queries = ["SELECT '(1,2)'::point", "SELECT point(1, 2) <-> point(3, 4)", "SELECT setseed(0)",
+               "SELECT to_number('1', '9')", "SELECT uuid_generate_v1()", "SELECT U&'a'", "SELECT to_json(ROW(1))",
+               "SELECT percentile_disc(ARRAY[0.5]) WITHIN GROUP (ORDER BY 1)", "SELECT xmin AS x FROM pg_class",
+               "SELECT percentile_cont(0.5) WITHIN GROUP (ORDER BY interval '1 day')", "SELECT ('(1)'::text).grantor",
+               "SELECT name FROM pg_show_all_settings()", "SELECT grantee FROM aclexplode('{}')",
+               "SELECT name FROM pg_timezone_names", "SELECT relid FROM pg_stat_all_tables"]
+    columns = ["SELECT wal_bytes FROM pg_stat_statements", "SELECT type_udt_name FROM information_schema.routines"]
+    with Cluster(nodes=1, flags=["--max-feature-level=4"]) as cluster, cluster[1].connect() as sql:
+        for query in queries + columns:
+            fails("0A000" if query in queries else "42703", lambda: sql.query(f"CREATE VIEW v AS {query}"))
+        equal(16, len(sql.query("SELECT * FROM pg_stat_statements").columns))
+        equal("cairn", sql.query("SELECT DISTINCT rolname FROM pg_stat_statements, pg_roles WHERE oid = userid").value)
+        sql.query("CREATE VIEW v AS SELECT FROM pg_stat_user_tables, pg_stat_user_indexes, information_schema.columns")

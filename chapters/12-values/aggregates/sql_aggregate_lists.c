@@ -4,6 +4,7 @@
 
 #include "sql_aggregate_internal.h"
 #include "sql_array.h"
+#include "sql_datetime.h"
 
 /* Each row's arguments, one behind the other. */
 struct list_state {
@@ -125,37 +126,64 @@ static enum status keep_ordered(struct list_state *state, const struct sql_colum
 ORDERED(keep_values, 0)
 ORDERED(keep_fraction_and_values, 1)
 
-/* Begins with the fraction, of which *out may be NULL by now. */
-static enum status check_fraction(const struct list_state *state, struct sql_datum *out,
-                                  struct sql_error *error) {
+/* One percentile of `count` values in order; there is at least one. */
+typedef enum status pick_percentile(const struct sql_datum *values, uint32_t count, double fraction,
+                                    struct sql_datum *out, struct sql_error *error);
+
+static enum status interpolate(const struct sql_datum *values, uint32_t count, double fraction,
+                               struct sql_datum *out, struct sql_error *error) {
+    double place = fraction * (count - 1), part = place - floor(place);
+    const struct sql_datum *low = &values[(uint32_t)place], *high = low + 1;
+    struct sql_interval step;
+    *out = *low;
+    if (part == 0) return STATUS_OK;
+    if (low->type == SQL_FLOAT8) {
+        out->float8 = low->float8 + (high->float8 - low->float8) * part;
+        return STATUS_OK;
+    }
+    TRY(sql_interval_subtract(high->interval, low->interval, &step, error));
+    TRY(sql_interval_scale(step, part, false, &step, error));
+    return sql_interval_add(low->interval, step, &out->interval, error);
+}
+
+static enum status choose(const struct sql_datum *values, uint32_t count, double fraction,
+                          struct sql_datum *out, UNUSED struct sql_error *error) {
+    uint32_t place = (uint32_t)ceil(fraction * count);
+    *out = values[place > 0 ? place - 1 : 0];
+    return STATUS_OK;
+}
+
+/* The state begins with a fraction, or with an array of them, whose shape the result gets. */
+static enum status finish_percentiles(const struct list_state *state, pick_percentile *pick,
+                                      struct arena *arena, struct sql_datum *out,
+                                      struct sql_error *error) {
     out->is_null = state->count < 2 || state->values[0].is_null;
     if (out->is_null) return STATUS_OK;
-    double fraction = state->values[0].float8;
-    if (fraction >= 0 && fraction <= 1) return STATUS_OK;
-    return sql_error_set(error, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE,
-                         "percentile value %g is not between 0 and 1", fraction);
+    struct sql_datum single = state->values[0];
+    struct sql_array results = sql_array_of(SQL_FLOAT8, &single, 1);
+    bool several = sql_type_is_array(single.type);
+    if (several) TRY(sql_array_open(arena, &state->values[0], &results, error));
+    results.element = state->values[1].type;
+    for (uint32_t i = 0; i < results.count; i++) {
+        struct sql_datum *result = &results.elements[i];
+        double fraction = result->float8;
+        result->type = results.element;
+        if (result->is_null) continue;
+        if (!(fraction >= 0 && fraction <= 1))
+            return sql_error_set(error, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE,
+                                 "percentile value %g is not between 0 and 1", fraction);
+        TRY(pick(state->values + 1, state->count - 1, fraction, result, error));
+    }
+    if (several) return sql_array_close(arena, &results, out, error);
+    *out = sql_datum_dup(arena, &single);
+    return STATUS_OK;
 }
 
 AGGREGATE_FINISH(percentile_cont) {
-    const struct list_state *state = opaque;
-    TRY(check_fraction(state, out, error));
-    if (out->is_null) return STATUS_OK;
-    double place = state->values[0].float8 * (state->count - 2);
-    uint32_t below = (uint32_t)place;
-    double low = state->values[1 + below].float8;
-    double high = state->values[place > below ? 2 + below : 1 + below].float8;
-    out->float8 = low + (high - low) * (place - below);
-    return STATUS_OK;
+    return finish_percentiles(opaque, interpolate, arena, out, error);
 }
 
-AGGREGATE_FINISH(percentile_disc) {
-    const struct list_state *state = opaque;
-    TRY(check_fraction(state, out, error));
-    if (out->is_null) return STATUS_OK;
-    uint32_t place = (uint32_t)ceil(state->values[0].float8 * (state->count - 1));
-    *out = sql_datum_dup(arena, &state->values[place > 0 ? place : 1]);
-    return STATUS_OK;
-}
+AGGREGATE_FINISH(percentile_disc) { return finish_percentiles(opaque, choose, arena, out, error); }
 
 /* The first of the values that occur most often. */
 AGGREGATE_FINISH(mode) {
@@ -177,12 +205,13 @@ AGGREGATE_FINISH(mode) {
 
 /* ---- the table ------------------------------------------------------------------------------ */
 
-#define WITHIN(spelled, to, add, end, count, ...)                                                  \
+#define PERCENTILE(function, to, fraction, value, needs)                                           \
     {                                                                                              \
-        .name = (spelled), .result = (to), .arg_count = (count), .args = {__VA_ARGS__},            \
-        .within_group = true, .state_size_bytes = sizeof(struct list_state), .update = (add),      \
-        .finish = (end)                                                                            \
+        .name = #function, .result = (to), .arg_count = 2, .args = {(fraction), (value)},          \
+        .within_group = true, .state_size_bytes = sizeof(struct list_state),                       \
+        .update = keep_fraction_and_values, .finish = (function), .level = (needs)                 \
     }
+#define FRACTIONS SQL_ARRAY(SQL_FLOAT8)
 #define LIST(spelled, to, update, finish, ...)                                                     \
     AGGREGATE_ROW(spelled, to, struct list_state, update, finish, __VA_ARGS__)
 
@@ -193,11 +222,20 @@ static const struct sql_aggregate aggregates[] = {
     LIST("JSON_AGG", SQL_JSON, keep_rows, make_json_rows, SQL_JSON), /* of whole rows */
     LIST("jsonb_agg", SQL_JSONB, keep_rows, make_json_array, SQL_ANYELEMENT),
     LIST("json_object_agg", SQL_JSON, keep_pairs, make_json_object, SQL_ANY, SQL_ANY),
-    WITHIN("percentile_cont", SQL_FLOAT8, keep_fraction_and_values, percentile_cont, 2, SQL_FLOAT8,
-           SQL_FLOAT8),
-    WITHIN("percentile_disc", SQL_ANYELEMENT, keep_fraction_and_values, percentile_disc, 2,
-           SQL_FLOAT8, SQL_ANYELEMENT),
-    WITHIN("mode", SQL_ANYELEMENT, keep_values, mode, 1, SQL_ANYELEMENT),
+    PERCENTILE(percentile_cont, SQL_FLOAT8, SQL_FLOAT8, SQL_FLOAT8, 0),
+    PERCENTILE(percentile_cont, SQL_INTERVAL, SQL_FLOAT8, SQL_INTERVAL, 5),
+    PERCENTILE(percentile_cont, SQL_ARRAY(SQL_FLOAT8), FRACTIONS, SQL_FLOAT8, 5),
+    PERCENTILE(percentile_cont, SQL_ARRAY(SQL_INTERVAL), FRACTIONS, SQL_INTERVAL, 5),
+    PERCENTILE(percentile_disc, SQL_ANYELEMENT, SQL_FLOAT8, SQL_ANYELEMENT, 0),
+    PERCENTILE(percentile_disc, SQL_ANYARRAY, FRACTIONS, SQL_ANYNONARRAY, 5),
+    {"mode",
+     1,
+     {SQL_ANYELEMENT},
+     SQL_ANYELEMENT,
+     .within_group = true,
+     .state_size_bytes = sizeof(struct list_state),
+     .update = keep_values,
+     .finish = mode},
     LIST("jsonb_object_agg", SQL_JSONB, keep_pairs, make_json_object, SQL_ANY, SQL_ANY),
 };
 

@@ -30,6 +30,18 @@ const struct sql_aggregate *sql_find_aggregate(struct slice name, const uint32_t
     return NULL;
 }
 
+/* The later forms of an aggregate take arrays and intervals. An argument of unknown type must not
+ * match those, or calls that a release has accepted would become ambiguous. */
+static bool fits_known_types(const struct sql_aggregate *aggregate, const enum sql_type *args,
+                             uint32_t arg_count) {
+    for (uint32_t i = 0; i < arg_count && i < aggregate->arg_count; i++) {
+        enum sql_type declared = aggregate->args[i];
+        if (args[i] == SQL_UNKNOWN && (sql_type_is_array(declared) || declared == SQL_INTERVAL))
+            return false;
+    }
+    return true;
+}
+
 /* PostgreSQL resolves aggregates as it resolves functions: so those of this name are shown as
  * functions. */
 enum status sql_resolve_aggregate(struct slice name, const enum sql_type *args, uint32_t arg_count,
@@ -44,6 +56,7 @@ enum status sql_resolve_aggregate(struct slice name, const enum sql_type *args, 
         for (size_t i = 0; i < tables[t]->count; i++) {
             const struct sql_aggregate *aggregate = &tables[t]->aggregates[i];
             if (!slice_equal(name, slice_of_string(aggregate->name))) continue;
+            if (aggregate->level > 0 && !fits_known_types(aggregate, args, arg_count)) continue;
             SQL_EXPECT(count < SAME_NAME_MAX, error);
             functions[count].name = aggregate->name;
             functions[count].result = aggregate->result;

@@ -10,6 +10,11 @@ SCALAR(unknown) {
     return STATUS_OK;
 }
 
+SCALAR(not_in_recovery) {
+    (void)out;
+    return sql_error_set(error, "55000", "recovery is not in progress");
+}
+
 static enum status no_rows(UNUSED struct sql_eval_context *context, UNUSED struct sql_rows *rows,
                            UNUSED struct sql_datum *out, bool *more,
                            UNUSED struct sql_error *error) {
@@ -55,6 +60,10 @@ static const struct sql_function functions[] = {
     LEVEL_2_ROW("-", SQL_NUMERIC, (SQL_LSN, SQL_LSN), .scalar = lsn_difference),
     LEVEL_2_ROW("pg_wal_lsn_diff", SQL_NUMERIC, (SQL_LSN, SQL_LSN), .scalar = lsn_difference),
     LEVEL_2_ROW("pg_stat_get_progress_info", SQL_INT4, (SQL_TEXT), EMPTY(progress_columns)),
+    {"pg_is_wal_replay_paused", SQL_BOOL, .level = 5, .volatility = SQL_VOLATILE,
+     .scalar = not_in_recovery},
+    LEVEL_5_ROW("pg_stat_get_numscans", SQL_INT8, (SQL_OID), .scalar = unknown,
+                .volatility = SQL_STABLE),
     {.name = "pg_ls_waldir", .result = SQL_TEXT, .level = 2, EMPTY(file_columns)},
 };
 

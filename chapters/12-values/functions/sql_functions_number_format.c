@@ -1,4 +1,4 @@
-/* sql_functions_number_format.c - to_char of numbers: '9,999.99', 'FM0000', '999MI'.
+/* sql_functions_number_format.c - to_char of numbers, and to_number: '9,999.99', 'FM0000', '999MI'.
  *
  * The number is first written with as many decimals as the template has. Then each 9, 0 or point of
  * the template is a place that takes its next character, or padding. The locale is C. */
@@ -343,6 +343,105 @@ SCALAR(number_to_char) {
     return status;
 }
 
+/* ---- to_number ------------------------------------------------------------------------------- */
+
+struct reading {
+    const struct layout *layout;
+    struct slice rest;
+    uint8_t sign;      /* 0: none yet */
+    struct buf number; /* digits, and perhaps a point */
+    size_t digits, decimals;
+    bool after_point;
+};
+
+static void skip_character(struct slice *rest) {
+    *rest = slice_from(*rest, sql_utf8_offset(*rest, 1));
+}
+
+static bool is_sign(uint8_t c) { return c == '-' || c == '+'; }
+
+/* A 9, a 0 or the point takes one character, whatever it is, and a blank or sign next to it. */
+static void read_place(struct reading *reading, enum symbol symbol) {
+    const struct layout *layout = reading->layout;
+    struct slice *rest = &reading->rest;
+    (void)scan_take(rest, ' ');
+    uint8_t c = scan_peek(*rest);
+    if (!reading->sign && symbol != POINT && reading->digits == 0 &&
+        (is_sign(c) || (c == '<' && has(layout, ANGLES)))) {
+        reading->sign = c == '+' ? '+' : '-';
+        skip_character(rest);
+        c = scan_peek(*rest);
+    }
+    bool is_point = c == '.' && has(layout, POINT) && !reading->after_point;
+    bool is_spare = reading->after_point && reading->decimals == layout->fraction;
+    bool taken = is_point || (is_digit(c) && !is_spare);
+    if (taken) buf_append_byte(&reading->number, c);
+    reading->digits += taken && !is_point;
+    reading->decimals += taken && reading->after_point;
+    reading->after_point |= is_point;
+    skip_character(rest);
+    if (reading->sign || reading->digits == 0) return;
+    if (taken && has(layout, SIGN) && is_sign(scan_peek(*rest))) {
+        reading->sign = scan_peek(*rest);
+        skip_character(rest);
+    } else if (is_sign(c) && (layout->symbols & PLACED_SIGNS) && !has(layout, SIGN)) {
+        reading->sign = c;
+    }
+}
+
+/* `text`: the literal, if the symbol is one. */
+static void read_symbol(struct reading *reading, enum symbol symbol, struct slice text) {
+    struct slice *rest = &reading->rest;
+    uint8_t c = scan_peek(*rest);
+    bool placed = (BIT(symbol) & PLACED_SIGNS) != 0;
+    int ignored =
+        symbol == ORDINAL ? 2 * !has(reading->layout, POINT) : placed || symbol == CURRENCY;
+    if (placed && is_sign(c) && symbol != (c == '-' ? PLUS : MINUS)) {
+        reading->sign = c;
+        skip_character(rest);
+        return;
+    }
+    if (symbol == LITERAL && text.len > 0) skip_character(rest);
+    if (symbol == GROUP && !has(reading->layout, NO_FILL)) (void)scan_take(rest, ',');
+    for (; ignored > 0 && !strchr("0123456789.,+-", scan_peek(*rest)); ignored--)
+        skip_character(rest);
+}
+
+SCALAR(to_number) {
+    struct sql_template template;
+    struct layout layout;
+    TRY(sql_template_open(args[1].text, &template, error));
+    TRY(read_layout(template, &layout, error));
+    if (layout.symbols & (BIT(ROMAN) | BIT(EXPONENT) | BIT(SHIFT)))
+        return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                             "\"%s\" not supported for input",
+                             has(&layout, ROMAN)   ? "RN"
+                             : has(&layout, SHIFT) ? "V"
+                                                   : "EEEE");
+    out->is_null = template.rest.len == 0;
+    if (out->is_null) return STATUS_OK;
+    struct reading reading = {.layout = &layout, .rest = args[0].text, .number = BUF_INIT};
+    while (template.rest.len > 0 && reading.rest.len > 0) {
+        struct slice text;
+        enum symbol symbol = next_pattern(&template, &text)->symbol;
+        if (symbol > POINT)
+            read_symbol(&reading, symbol, text);
+        else
+            read_place(&reading, symbol);
+    }
+    if (reading.after_point && reading.decimals == 0) reading.number.len--;
+    const char *number = arena_printf(context->arena, "%c%s", reading.sign ? reading.sign : ' ',
+                                      arena_string(context->arena, buf_slice(&reading.number)));
+    buf_deinit(&reading.number);
+    struct sql_typed type = {.type = SQL_NUMERIC};
+    int64_t limits[] = {(int64_t)(layout.whole + reading.decimals), (int64_t)reading.decimals};
+    if (sql_type_make_typmod(SQL_NUMERIC, limits, 2, 0, &type.typmod, NULL) != STATUS_OK)
+        type.typmod = -1;
+    return sql_datum_parse(context->arena, NULL, type, slice_of_string(number), out, error);
+}
+
+/* ---- the table ------------------------------------------------------------------------------- */
+
 static uint8_t level_of(UNUSED enum sql_type type, struct slice text) {
     const uint32_t added = BIT(CURRENCY) | BIT(ROMAN) | BIT(SHIFT) | BIT(EXPONENT);
     struct layout layout;
@@ -354,6 +453,8 @@ static const struct sql_function functions[] = {
     TEMPLATE_ROW("to_char", SQL_TEXT, number_to_char, SQL_IMMUTABLE, SQL_INT8, level_of),
     TEMPLATE_ROW("to_char", SQL_TEXT, number_to_char, SQL_IMMUTABLE, SQL_FLOAT8, level_of),
     TEMPLATE_ROW("to_char", SQL_TEXT, number_to_char, SQL_IMMUTABLE, SQL_NUMERIC, level_of),
+    LEVEL_5_ROW("to_number", SQL_NUMERIC, (SQL_TEXT, SQL_TEXT), .scalar = to_number,
+                .volatility = SQL_STABLE),
 };
 
 const struct sql_function_table sql_functions_number_format = {functions, ARRAY_LEN(functions)};

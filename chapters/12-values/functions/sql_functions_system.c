@@ -60,9 +60,21 @@ static void draw(struct sql_eval_context *context, void *out, size_t len) {
 /* 53 random bits, as many as a double holds. */
 SCALAR(random_fraction) {
     uint64_t bits;
+    if (context->objects) {
+        TRY(sql_object_ask(context->objects, SQL_ASK_RANDOM, NULL, 0, context->arena, out, error));
+        if (!out->is_null) return STATUS_OK;
+    }
     draw(context, &bits, sizeof bits);
-    out->float8 = (double)(bits >> 11) * 0x1p-53;
+    *out = sql_datum_float((double)(bits >> 11) * 0x1p-53);
     return STATUS_OK;
+}
+
+SCALAR(set_seed) {
+    if (!(args[0].float8 >= -1 && args[0].float8 <= 1))
+        return sql_error_set(error, SQLSTATE_INVALID_PARAMETER_VALUE,
+                             "setseed parameter %g is out of allowed range [-1,1]", args[0].float8);
+    out->text = SLICE_LITERAL(""); /* void */
+    return sql_object_ask(context->objects, SQL_ASK_TO_SEED, args, 1, context->arena, out, error);
 }
 
 /* RFC 4122, version 4. */
@@ -72,6 +84,34 @@ SCALAR(random_uuid) {
     bytes[6] = (uint8_t)((bytes[6] & 0x0F) | 0x40);
     bytes[8] = (uint8_t)((bytes[8] & 0x3F) | 0x80);
     return sql_text_result(context, slice_of(bytes, sizeof bytes), out, error);
+}
+
+/* RFC 4122, version 1: the time in steps of 100 ns since 1582-10-15, lowest bits first. The clock
+ * sequence is random, and so is the node, which the multicast bit marks as such (section 4.5). */
+SCALAR(time_uuid) {
+    const uint64_t steps_until_2000 = UINT64_C(131659776000000000);
+    const struct sql_clock *clock = context->clock;
+    int64_t now_us = clock && clock->now_us ? clock->now_us(clock->arg) : 0;
+    uint64_t steps = steps_until_2000 + (uint64_t)now_us * 10;
+    uint64_t time = steps << 32 | (steps >> 32 & 0xFFFF) << 16 | 0x1000 | steps >> 48;
+    uint8_t bytes[16];
+    draw(context, bytes, sizeof bytes);
+    for (size_t i = 0; i < sizeof time; i++)
+        bytes[i] = (uint8_t)(time >> (56 - 8 * i));
+    bytes[8] = (uint8_t)((bytes[8] & 0x3F) | 0x80);
+    bytes[10] |= 1;
+    return sql_text_result(context, slice_of(bytes, sizeof bytes), out, error);
+}
+
+/* What xmin stands for in a catalog: a number that changes when the row does. The first argument is
+ * the row's key, which is NULL where an outer join has met no row. */
+SCALAR(row_xmin) {
+    uint64_t hash = 0;
+    for (uint32_t i = 1; i < arg_count; i++)
+        hash = hash * 31 + (args[i].is_null ? 0 : sql_datum_hash(&args[i]));
+    out->is_null = args[0].is_null;
+    out->integer = (int64_t)(hash % INT32_MAX);
+    return STATUS_OK;
 }
 
 /* What ctid stands for: a table's ID and the key of a row, in the order of the keys. */
@@ -85,6 +125,11 @@ SCALAR(row_ctid) {
 
 #define ROW(spelled, function)                                                                     \
     { .name = (spelled), .result = SQL_TEXT, .volatility = SQL_STABLE, .scalar = (function) }
+#define VOLATILE_ROW(spelled, to, function)                                                        \
+    {                                                                                              \
+        .name = (spelled), .result = (to), .volatility = SQL_VOLATILE, .scalar = (function),       \
+        .level = 5                                                                                 \
+    }
 
 static const struct sql_function functions[] = {
     ROW("version", version),
@@ -114,6 +159,11 @@ static const struct sql_function functions[] = {
      .volatility = SQL_VOLATILE,
      .scalar = random_uuid,
      .level = 1},
+    VOLATILE_ROW("uuid_generate_v1", SQL_UUID, time_uuid),
+    VOLATILE_ROW("uuid_generate_v1mc", SQL_UUID, time_uuid),
+    LEVEL_5_ROW("setseed", SQL_TEXT, (SQL_FLOAT8), .volatility = SQL_VOLATILE, .scalar = set_seed),
+    LEVEL_5_ROW("ROW_XMIN", SQL_XID, (SQL_ANY), .variadic = true, .not_strict = true,
+                .scalar = row_xmin),
     {.name = "pg_row_ctid",
      .result = SQL_TID,
      ROW_ARGS(SQL_INT8, SQL_ANY),

@@ -61,6 +61,8 @@ enum sql_question {
     SQL_ASK_TO_CANCEL,    /* a pid: whether there is such a session */
     SQL_ASK_TO_TERMINATE, /* the same [, milliseconds to wait for its end] */
     SQL_ASK_TO_RESET,     /* nothing: empties pg_stat_statements */
+    SQL_ASK_TO_SEED,      /* a number from -1 to 1, for setseed */
+    SQL_ASK_RANDOM,       /* nothing: the next number after setseed; NULL without a seed */
     /* The OID of a relation: an estimate of its bytes, old versions of rows included. */
     SQL_ASK_OWN_SIZE,
     SQL_ASK_INDEXES_SIZE,

@@ -38,7 +38,7 @@
         .scalar = (function), .not_strict = true                                                   \
     }
 
-/* A row that needs feature level 1 to 4. `types`: of the arguments, in parentheses. Designated
+/* A row that needs feature level 1 to 5. `types`: of the arguments, in parentheses. Designated
  * initializers follow. */
 #define LEVEL_1_ROW(spelled, to, types, ...)                                                       \
     { .name = (spelled), .result = (to), .level = 1, ROW_ARGS types, __VA_ARGS__ }
@@ -48,6 +48,8 @@
     { .name = (spelled), .result = (to), .level = 3, ROW_ARGS types, __VA_ARGS__ }
 #define LEVEL_4_ROW(spelled, to, types, ...)                                                       \
     { .name = (spelled), .result = (to), .level = 4, ROW_ARGS types, __VA_ARGS__ }
+#define LEVEL_5_ROW(spelled, to, types, ...)                                                       \
+    { .name = (spelled), .result = (to), .level = 5, ROW_ARGS types, __VA_ARGS__ }
 #define TEMPLATE_ROW(spelled, to, function, stability, type, needs)                                \
     {                                                                                              \
         .name = (spelled), .result = (to), ROW_ARGS(type, SQL_TEXT), .volatility = (stability),    \
@@ -103,6 +105,8 @@ extern const struct sql_function_table sql_functions_hash;
 extern const struct sql_function_table sql_functions_enum;
 extern const struct sql_function_table sql_functions_inet;
 extern const struct sql_function_table sql_functions_monitoring;
+extern const struct sql_function_table sql_functions_point;
+extern const struct sql_function_table sql_functions_acl;
 
 /* sql_resolve_function over the given tables (ended like sql_function_tables). */
 enum status sql_resolve_among(const struct sql_function_table *const *tables, struct slice name,

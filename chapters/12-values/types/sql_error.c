@@ -16,9 +16,10 @@ void sql_error_clear(struct sql_error *error) {
     error->detail[0] = 0;
     error->hint[0] = 0;
     error->context[0] = 0;
-    error->table[0] = error->column[0] = error->constraint[0] = 0;
+    error->schema[0] = error->table[0] = error->column[0] = error->constraint[0] = 0;
     error->row = 0;
     error->key_bytes = 0;
+    error->routine = NULL;
     sql_error_set_cause(error, CAUSE_NONE, 0);
 }
 
@@ -127,6 +128,15 @@ void sql_error_set_cause(struct sql_error *error, enum error_cause cause, uint64
     if (error == NULL) return;
     error->cause = cause;
     error->object_id = object_id;
+}
+
+enum status sql_error_routine(struct sql_error *error, const char *routine) {
+    if (error) error->routine = routine;
+    return STATUS_INVALID;
+}
+
+void sql_error_blame_schema(struct sql_error *error, const char *schema) {
+    if (error) (void)snprintf(error->schema, sizeof(error->schema), "%s", schema);
 }
 
 void sql_error_blame(struct sql_error *error, const char *table, const char *column,

@@ -28,7 +28,11 @@ struct sql_error {
     /* where it was, if not in the statement; "" when there is none */
     char context[SQL_MESSAGE_MAX];
     /* What a row has violated, for programs that would otherwise parse the message; or "". */
+    char schema[SQL_CULPRIT_MAX];
     char table[SQL_CULPRIT_MAX], column[SQL_CULPRIT_MAX], constraint[SQL_CULPRIT_MAX];
+    /* The function that reports it in PostgreSQL, where drivers go by that name to prepare a
+     * statement again. A string constant, or NULL. */
+    const char *routine;
     enum error_cause cause;
     int key_bytes;      /* the detail begins with "Key (a)=(1)", of this length; or 0 */
     uint64_t object_id; /* that the cause is about; or 0 */
@@ -123,6 +127,9 @@ void sql_error_set_cause(struct sql_error *error, enum error_cause cause, uint64
 /* Also sets CAUSE_CONSTRAINT. */
 void sql_error_blame(struct sql_error *error, const char *table, const char *column,
                      const char *constraint);
+void sql_error_blame_schema(struct sql_error *error, const char *schema);
+/* Returns STATUS_INVALID. */
+enum status sql_error_routine(struct sql_error *error, const char *routine);
 /* Sets the position if there is none yet: the innermost expression knows best. */
 void sql_error_locate(struct sql_error *error, int position);
 

@@ -67,6 +67,10 @@ void sql_json_send(const struct sql_datum *value, struct buf *out);
 enum status sql_json_recv(const struct sql_input *input, struct slice bytes, struct sql_datum *out,
                           struct sql_error *error) MUST_CHECK;
 
+/* sql_format_point.c. Axis 0 is x and axis 1 is y. The coordinates are of type FLOAT8. */
+double sql_point_coordinate(const struct sql_datum *point, size_t axis);
+struct slice sql_point_bytes(struct arena *arena, const struct sql_datum coordinates[2]);
+
 /* sql_array_format.c */
 void sql_array_print(const struct sql_datum *value, const struct sql_clock *clock, struct buf *out);
 enum status sql_array_parse(const struct sql_input *input, struct slice text, struct sql_datum *out,

@@ -72,6 +72,11 @@ bool sql_type_is_array(enum sql_type type) {
     return vector || (type >= SQL_SCALAR_COUNT && type < SQL_TYPE_COUNT);
 }
 
+bool sql_type_is_comparable(enum sql_type type) {
+    return type != SQL_JSON && type != SQL_JSONPATH && type != SQL_POINT &&
+           type != SQL_ARRAY(SQL_POINT);
+}
+
 enum sql_type sql_type_element(enum sql_type type) {
     if (!EXPECTED(sql_type_is_array(type))) return type;
     if (type == SQL_INT2VECTOR) return SQL_INT2;

@@ -88,6 +88,8 @@ bool sql_type_has_names(enum sql_type type); /* the same, and their arrays */
 bool sql_type_is_string(enum sql_type type); /* TEXT, VARCHAR, NAME */
 bool sql_type_is_bits(enum sql_type type);   /* BIT, VARBIT */
 bool sql_type_is_array(enum sql_type type);
+/* False if its values can be neither sorted nor tested for equality. */
+bool sql_type_is_comparable(enum sql_type type);
 enum sql_type sql_type_element(enum sql_type type); /* of an array type */
 
 bool sql_type_is_pseudo(enum sql_type type);

@@ -114,7 +114,10 @@
     X(SQL_TSQUERY, BYTES, tsquery, texts, NONE, 3,                                                 \
       "tsquery", "tsquery", 3615, 3645, -1, 'U', false, 10074)                                     \
     X(SQL_REGCONFIG, BYTES, regconfig, texts, NONE, 3,                                             \
-      "regconfig", "regconfig", 3734, 3735, 4, 'U', false, 0)
+      "regconfig", "regconfig", 3734, 3735, 4, 'U', false, 0)                                      \
+    /* Two doubles. It is the only geometric type. */                                              \
+    X(SQL_POINT, BYTES, point, NONE, NONE, 5,                                                      \
+      "point", "point", 600, 1017, 16, 'G', false, 0)
 /* clang-format on */
 
 #endif

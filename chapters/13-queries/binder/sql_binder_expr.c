@@ -22,10 +22,10 @@ static const char *foreign_type(const char *name) {
         {"timetz", "time with time zone"},
     };
     static const char *const others[] = {
-        "xml",       "money",       "point",   "serial",    "serial4",   "serial8",
-        "bigserial", "smallserial", "macaddr", "int4range", "int8range", "daterange",
-        "numrange",  "tsrange",     "box",     "circle",    "line",      "lseg",
-        "path",      "polygon",     "record",  "tstzrange", "void",
+        "xml",         "money",   "serial",    "serial4",   "serial8",   "bigserial",
+        "smallserial", "macaddr", "int4range", "int8range", "daterange", "numrange",
+        "tsrange",     "box",     "circle",    "line",      "lseg",      "path",
+        "polygon",     "record",  "tstzrange", "void",
     };
     for (size_t i = 0; i < ARRAY_LEN(types); i++) {
         if (strcmp(types[i].name, name) == 0) return types[i].shown;
@@ -292,16 +292,13 @@ static enum status find_call(struct binder *binder, const struct ast_expr *expr,
         enum status stored = bind_routine_call(binder, expr, args, out);
         if (stored != STATUS_NOT_FOUND) return stored;
         if (!sql_is_among(slice_of_string(name), " crypt digest gen_random_bytes gen_salt "
-                                                 "set_limit show_limit show_trgm similarity "))
+                                                 "set_limit show_limit show_trgm similarity "
+                                                 "uuid_generate_v1 uuid_generate_v1mc "))
             TRY(qualify(binder, expr->schema, expr->position, &name));
         /* In a stored text, a schema would mean a stored function. */
         if (binder->build->expansions)
             sql_expansions_add(binder->arena, binder->build->expansions,
                                (struct sql_expansion){expr->position, 3, name, true});
-    }
-    if (expr->within && expr->args.count == 2 && sql_type_is_array(args[0]->type)) {
-        return sql_error_set_at(binder->error, expr->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                                "%s of an array of fractions is not supported", name);
     }
     enum status status =
         sql_build_function(binder->build, slice_of_string(name), args, (uint32_t)expr->args.count,
@@ -607,6 +604,10 @@ static int figure_name(const struct ast_expr *expr, const char **name) {
         *name = expr->name;
         return 2;
     case AST_CAST:
+        if (expr->name != NULL) { /* it stands for a field of a record */
+            *name = expr->name;
+            return 2;
+        }
         strength = figure_name(expr->args.items[0], name);
         if (strength > 1 || is_bit_string(expr)) return strength;
         *name = expr->type->name;

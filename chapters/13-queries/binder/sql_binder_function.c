@@ -82,7 +82,10 @@ static enum status bind_calls(struct binder *binder, const struct ast_from *from
     for (size_t i = 0; i < from->calls.count; i++) {
         const struct ast_expr *call = from->calls.items[i];
         struct sql_expr **bound = &relation->calls[relation->call_count++];
-        TRY(bind_expr_in(binder, call, in_from, bound));
+        struct ast_expr called = *call;
+        if (call->kind == AST_CALL && strcmp(call->name, "aclexplode") == 0)
+            called.name = "ACLEXPLODE"; /* the form with four columns */
+        TRY(bind_expr_in(binder, &called, in_from, bound));
         TRY(refuse_rows_below(binder, *bound,
                               "set-returning functions must appear at top level of FROM"));
         TRY(sql_build_output(binder->build, *bound, bound, binder->error));
@@ -105,6 +108,23 @@ static void hide_new_columns(struct binder *binder, const struct ast_from *from)
     select->output_count = 1U + from->ordinality;
 }
 
+/* pg_show_all_settings() is another name for pg_settings. NOT_FOUND for other functions. */
+static enum status bind_settings(struct binder *binder, const struct ast_from *from,
+                                 const char *alias, struct bound_relation *out) {
+    const struct ast_expr *call = from->calls.items[0];
+    const struct ast_relation view = {.schema = "pg_catalog", .name = "pg_settings"};
+    const struct sql_table *table;
+    if (from->calls.count > 1 || from->ordinality || call->kind != AST_CALL || !binder->catalog ||
+        call->args.count > 0 || strcmp(call->name, "pg_show_all_settings") != 0 ||
+        (call->schema && strcmp(call->schema, view.schema) != 0))
+        return STATUS_NOT_FOUND;
+    TRY(sql_build_require_level(binder->build, FEATURE_LEVEL_5, call->name, call->position,
+                                binder->error));
+    TRY(bind_table(binder, &view, &table));
+    *out = bound_table_relation(binder, table, alias);
+    return STATUS_OK;
+}
+
 enum status bind_function(struct binder *binder, const struct ast_from *from,
                           struct bound_relation *out) {
     static const struct ast_expr star = {.kind = AST_STAR, .depth = 1};
@@ -114,6 +134,8 @@ enum status bind_function(struct binder *binder, const struct ast_from *from,
     struct bound_relation relation = {
         .kind = BOUND_FUNCTION, .name = name, .ordinality = from->ordinality};
     struct bound_record record;
+    enum status status = bind_settings(binder, from, name, out);
+    if (status != STATUS_NOT_FOUND) return status;
     TRY(bind_record(binder, from, &record));
     if (!from->alias)
         sql_build_mention(binder->build, (struct sql_mention){SQL_MENTION_OUTPUT,
@@ -122,7 +144,7 @@ enum status bind_function(struct binder *binder, const struct ast_from *from,
     block->around = around;
     block->in_from = true;
     binder->block = block;
-    enum status status = bind_calls(binder, record.source, &relation);
+    status = bind_calls(binder, record.source, &relation);
     if (status == STATUS_OK) status = scope_of_relation(binder, relation, NULL, &block->scope);
     if (status == STATUS_OK) status = bind_star(binder, &star);
     if (status == STATUS_OK) hide_new_columns(binder, from);

@@ -84,10 +84,11 @@ static enum status resolve_item(struct binder *binder, const struct ast_expr *it
 }
 
 enum status bind_check_comparable(struct binder *binder, const struct sql_expr *key, bool ordered) {
-    if (key == NULL || (key->type != SQL_JSON && key->type != SQL_JSONPATH)) return STATUS_OK;
+    if (key == NULL || sql_type_is_comparable(key->type)) return STATUS_OK;
     (void)sql_error_set_at(binder->error, bound_start(key), SQLSTATE_UNDEFINED_FUNCTION,
                            "could not identify an %s operator for type %s",
-                           ordered ? "ordering" : "equality", sql_type_info(key->type)->name);
+                           ordered ? "ordering" : "equality",
+                           sql_type_info(key->type)->format_name);
     if (ordered)
         sql_error_hint(binder->error, "Use an explicit ordering operator or modify the query.");
     return STATUS_INVALID;

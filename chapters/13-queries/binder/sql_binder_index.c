@@ -226,10 +226,10 @@ static const char *joined_names(struct binder *binder, const char **names, size_
 }
 
 enum status bind_check_indexable(struct binder *binder, enum sql_type type) {
-    if (type != SQL_JSON && type != SQL_JSONPATH) return STATUS_OK;
+    if (sql_type_is_comparable(type)) return STATUS_OK;
     (void)sql_error_set(binder->error, SQLSTATE_UNDEFINED_OBJECT,
                         "data type %s has no default operator class for access method \"btree\"",
-                        sql_type_info(type)->name);
+                        sql_type_info(type)->format_name);
     sql_error_hint(binder->error, "You must specify an operator class for the index or define a "
                                   "default operator class for the data type.");
     return STATUS_INVALID;

@@ -129,6 +129,9 @@ enum status bind_ctid(struct binder *binder, uint32_t number, int position,
 /* NOT_FOUND, with no error, unless the column is xmax and has a meaning here. */
 enum status bind_xmax(struct binder *binder, const struct ast_expr *name,
                       struct sql_expr **out) MUST_CHECK;
+/* xmin of the relation with this number, which is a system table. */
+enum status bind_xmin(struct binder *binder, uint32_t number, int position,
+                      struct sql_expr **out) MUST_CHECK;
 /* `t` or `t.*`, as a JSON object. NOT_FOUND, with no error: it is something else. */
 enum status bind_whole_row(struct binder *binder, const struct ast_expr *name,
                            struct sql_expr **out) MUST_CHECK;

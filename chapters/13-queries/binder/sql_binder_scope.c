@@ -360,6 +360,12 @@ static bool is_tableoid(struct binder *binder, const struct ast_expr *name, uint
     return strcmp(name->name, "tableoid") == 0 && relation_at(binder, number)->kind == BOUND_TABLE;
 }
 
+static bool is_xmin(struct binder *binder, const struct ast_expr *name, uint32_t number) {
+    const struct bound_relation *relation = relation_at(binder, number);
+    return strcmp(name->name, "xmin") == 0 && relation->kind == BOUND_TABLE &&
+           relation->table->id >= SQL_SYSTEM_TABLES;
+}
+
 static enum status missing_column(struct binder *binder, const struct ast_expr *name) {
     struct sql_error *error = binder->error;
     if (strcmp(name->name, "tableoid") != 0 && sql_check_column_name(name->name, NULL) != STATUS_OK)
@@ -397,6 +403,8 @@ static enum status bind_qualified(struct binder *binder, const struct ast_expr *
         return bind_tableoid(binder, number, name->position, out);
     if (found == 0 && strcmp(name->name, "ctid") == 0 && relation->kind == BOUND_TABLE)
         return bind_ctid(binder, number, name->position, out);
+    if (found == 0 && is_xmin(binder, name, number))
+        return bind_xmin(binder, number, name->position, out);
     if (found == 0) return missing_column(binder, name);
     *out = scope_named_expr(binder, &column, name->position);
     return STATUS_OK;
@@ -439,6 +447,16 @@ static enum status bind_bare_ctid(struct binder *binder, const struct ast_expr *
     if (tables == 1 && !is_tid) return bind_ctid(binder, number, name->position, out);
     return sql_error_set_at(binder->error, name->position, SQLSTATE_AMBIGUOUS_COLUMN,
                             "column reference \"ctid\" is ambiguous");
+}
+
+static enum status bind_bare_xmin(struct binder *binder, const struct ast_expr *name,
+                                  struct sql_expr **out) {
+    const struct scope *scope = &binder->block->scope;
+    enum status status = bind_unqualified(binder, name, out);
+    if (status != STATUS_NOT_FOUND || scope->relation_count != 1 ||
+        !is_xmin(binder, name, scope->relations[0]))
+        return status;
+    return bind_xmin(binder, scope->relations[0], name->position, out);
 }
 
 /* Looks for a name in the current block only. */
@@ -515,6 +533,7 @@ enum status bind_column(struct binder *binder, const struct ast_expr *name, stru
     enum status status = name->kind == AST_COLUMN ? bind_xmax(binder, name, out) : STATUS_NOT_FOUND;
     if (name->kind == AST_COLUMN && status == STATUS_NOT_FOUND) {
         bind_here *bare = strcmp(name->name, "ctid") == 0 ? bind_bare_ctid : bind_unqualified;
+        if (strcmp(name->name, "xmin") == 0) bare = bind_bare_xmin;
         status = bind_outward(binder, name->table ? bind_qualified : bare, name, out);
     }
     if (status == STATUS_NOT_FOUND && may_name_relation(name)) {

@@ -1,7 +1,8 @@
-/* sql_binder_system.c - the system columns ctid and xmax, as far as they have a meaning here.
+/* sql_binder_system.c - the system columns ctid, xmin and xmax, as far as they have a meaning here.
  *
- * ctid is computed from a row's table and key. xmax exists only in the RETURNING list of an INSERT,
- * where it tells an updated row from an inserted one. */
+ * ctid is computed from a row's table and key. xmin exists only in the catalogs, where it is computed
+ * from the row's values. xmax exists only in the RETURNING list of an INSERT, where it tells an
+ * updated row from an inserted one. */
 #include "feature_level.h"
 #include "sql_binder_internal.h"
 
@@ -23,6 +24,18 @@ enum status bind_ctid(struct binder *binder, uint32_t number, int position, stru
     return sql_build_function(binder->build, SLICE_LITERAL("pg_row_ctid"), args,
                               table->key_count + 1, (struct sql_call_options){0}, position, out,
                               binder->error);
+}
+
+enum status bind_xmin(struct binder *binder, uint32_t number, int position, struct sql_expr **out) {
+    uint32_t count = binder->block->select->relations[number].column_count;
+    struct sql_expr **args = ARENA_ARRAY(binder->arena, struct sql_expr *, count);
+    TRY(sql_build_require_level(binder->build, FEATURE_LEVEL_5, "xmin", position, binder->error));
+    for (uint32_t i = 0; i < count; i++) { /* backwards, so that the key comes first */
+        struct scope_column column = {.relation = number, .index = count - 1 - i};
+        args[i] = scope_column_expr(binder, &column, position);
+    }
+    return sql_build_function(binder->build, SLICE_LITERAL("ROW_XMIN"), args, count,
+                              (struct sql_call_options){0}, position, out, binder->error);
 }
 
 /* It follows the table's columns (sql_plan_write.returning). */

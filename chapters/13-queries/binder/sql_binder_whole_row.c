@@ -34,6 +34,16 @@ static uint32_t presence_column(struct binder *binder, struct bound_relation *re
     return relation->column_count++;
 }
 
+/* It may have more arguments than a call can be written with. */
+static enum status build_row_call(struct binder *binder, const char *name, struct sql_expr **args,
+                                  size_t count, int position, struct sql_expr **out) {
+    TRY(sql_build_function(binder->build, slice_of_string(name), args, 1,
+                           (struct sql_call_options){0}, position, out, binder->error));
+    (*out)->args = args;
+    (*out)->arg_count = (uint32_t)count;
+    return sql_arena_check(binder->arena, binder->error);
+}
+
 enum status bind_row_as_json(struct binder *binder, const struct ast_expr *star, uint32_t number,
                              struct sql_expr **out) {
     int position = star->position;
@@ -51,11 +61,7 @@ enum status bind_row_as_json(struct binder *binder, const struct ast_expr *star,
         args[1 + 2 * i] = sql_build_const(binder->build, name, position);
         args[2 + 2 * i] = scope_column_expr(binder, &columns[i], position);
     }
-    TRY(sql_build_function(binder->build, SLICE_LITERAL("ROW"), args, 1,
-                           (struct sql_call_options){0}, position, out, binder->error));
-    (*out)->args = args; /* there may be more than a call can be written with */
-    (*out)->arg_count = 1 + 2 * (uint32_t)count;
-    return sql_arena_check(binder->arena, binder->error);
+    return build_row_call(binder, "ROW", args, 1 + 2 * count, position, out);
 }
 
 /* NULL: it takes no rows. array_agg does if its result becomes JSON at once. DISTINCT would have to
@@ -89,11 +95,7 @@ static enum status bind_counted_row(struct binder *binder, const struct ast_expr
         for (uint32_t i = 2; i < (*out)->arg_count && call->distinct; i += 2)
             fields[count++] = fields[i];
     }
-    TRY(sql_build_function(binder->build, SLICE_LITERAL("RECORD_KEY"), fields, 1,
-                           (struct sql_call_options){0}, row->position, out, binder->error));
-    (*out)->args = fields;
-    (*out)->arg_count = count;
-    return STATUS_OK;
+    return build_row_call(binder, "RECORD_KEY", fields, count, row->position, out);
 }
 
 enum status bind_select_item(struct binder *binder, const struct ast_expr *value,
@@ -107,9 +109,40 @@ enum status bind_select_item(struct binder *binder, const struct ast_expr *value
                                    value->position, binder->error);
 }
 
-/* *is_row: it is a whole row, or a subquery that returns one: (SELECT r FROM (...) r). */
+static enum status bind_json_argument(struct binder *binder, const struct ast_expr *arg,
+                                      struct sql_expr **out, bool *is_row);
+
+/* The fields of ROW(a, b) are named f1 and f2. */
+static enum status bind_constructor(struct binder *binder, const struct ast_expr *row,
+                                    struct sql_expr **out) {
+    struct sql_build *build = binder->build;
+    struct sql_expr **args = ARENA_ARRAY(binder->arena, struct sql_expr *, 1 + 2 * row->args.count);
+    TRY(sql_stack_check(binder->error));
+    TRY(sql_build_require_level(build, FEATURE_LEVEL_5, "a row constructor as JSON", row->position,
+                                binder->error));
+    args[0] = sql_build_const(build, sql_datum_bool(true), row->position);
+    for (size_t i = 0; i < row->args.count; i++) {
+        const struct ast_expr *field = row->args.items[i];
+        const char *name = arena_printf(binder->arena, "f%zu", i + 1);
+        struct sql_expr *value;
+        bool is_row;
+        args[1 + 2 * i] =
+            sql_build_const(build, sql_datum_text(SQL_TEXT, slice_of_string(name)), 0);
+        if (field->kind == AST_STAR)
+            return sql_error_set_at(binder->error, field->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                                    "\"*\" in a row constructor is not supported");
+        TRY(bind_json_argument(binder, field, &value, &is_row));
+        TRY(sql_build_output(build, value, &args[2 + 2 * i], binder->error));
+    }
+    return build_row_call(binder, "ROW", args, 1 + 2 * row->args.count, row->position, out);
+}
+
+/* *is_row: it is a row constructor, a whole row, or a subquery that returns a whole row:
+ * (SELECT r FROM (...) r). */
 static enum status bind_json_argument(struct binder *binder, const struct ast_expr *arg,
                                       struct sql_expr **out, bool *is_row) {
+    *is_row = arg->kind == AST_ROW;
+    if (*is_row) return bind_constructor(binder, arg, out);
     if (arg->kind != AST_SUBQUERY || arg->query->target_count != 1) {
         enum status status = bind_record_as_json(binder, arg, out);
         *is_row = status == STATUS_OK;

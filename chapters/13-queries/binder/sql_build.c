@@ -204,6 +204,7 @@ static enum status build_aggregate(struct sql_build *build, struct slice name,
     }
     TRY(sql_resolve_aggregate(name, types, arg_count, options.star, position, &aggregate, arg_types,
                               &result, error));
+    TRY(sql_build_require_level(build, aggregate->level, aggregate->name, position, error));
     struct sql_expr *expr = sql_build_node(build, SQL_EXPR_AGGREGATE, result, arg_count, position);
     for (uint32_t i = 0; i < arg_count; i++) {
         TRY(sql_build_implicit(build, args[i], arg_types[i], &expr->args[i], error));

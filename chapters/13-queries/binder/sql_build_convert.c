@@ -221,7 +221,7 @@ enum status sql_build_assignment(struct sql_build *build, struct sql_expr *arg,
                            "column \"%s\" is of type %s but expression is of type %s", column_name,
                            sql_build_type_name(build, type.type), sql_build_type_name(build, from));
     sql_error_hint(error, "You will need to rewrite or cast the expression.");
-    return STATUS_INVALID;
+    return sql_error_routine(error, "transformAssignedExpr");
 }
 
 static enum status must_be(struct sql_build *build, struct sql_expr *arg, enum sql_type type,

@@ -29,6 +29,8 @@ void sql_mentioned_ids(struct arena *arena, const struct sql_expansions *expansi
     }
 }
 
+static bool is_word_byte(uint8_t c) { return isalnum(c) || c == '_' || c >= 0x80; }
+
 static enum status expand(struct arena *arena, struct slice text, struct sql_expansions *expansions,
                           struct buf *out, struct sql_error *error) {
     const struct sql_expansion *next = expansions->items;
@@ -54,12 +56,15 @@ static enum status expand(struct arena *arena, struct slice text, struct sql_exp
         bool is_qualified = expansions->of_rule && next->tokens > 1;
         if (next->tokens > 0 && !is_short && !is_qualified && !next->is_name) continue;
         buf_append(out, copied, (size_t)(begin - copied));
-        /* In FROM"t", only the quote separates the two words. */
-        if (begin > text.data && *begin == '"' && isalpha(begin[-1])) buf_append_byte(out, ' ');
+        /* In SELECT*FROM"t", only the star and the quote separate the words. */
+        if (begin > text.data && is_word_byte(begin[-1]) && (*begin == '"' || *begin == '*'))
+            buf_append_byte(out, ' ');
         if (is_table) buf_append_string(out, "SELECT ");
         buf_append_string(out, next->text);
         if (is_table) buf_append_string(out, " FROM");
         copied = next->tokens > 0 ? token.source.data + token.source.len : begin;
+        if (copied != begin && copied < text.data + text.len && is_word_byte(*copied))
+            buf_append_byte(out, ' ');
         while (next + 1 < end && next[1].position == next->position)
             next++; /* bound twice */
     }

@@ -13,7 +13,7 @@ struct explain {
     struct arena *arena;
     struct sql_explain_options options;
     bool qualify;
-    struct slice *lines;
+    struct explain_line *lines;
     size_t count;
     uint32_t margin;              /* of the tree that is being printed */
     bool gathered;                /* the node at hand is below a GATHER that has run */
@@ -21,16 +21,24 @@ struct explain {
     size_t cte_count;
 };
 
-static void add_text(struct explain *explain, uint32_t indent, const char *text) {
+static struct explain_line *add_text(struct explain *explain, uint32_t indent, const char *text) {
     ARENA_GROW(explain->arena, explain->lines, explain->count);
-    char *line = arena_printf(explain->arena, "%*s%s", (int)(explain->margin + indent), "", text);
-    explain->lines[explain->count++] = slice_of_string(line);
+    explain->lines[explain->count] =
+        (struct explain_line){.indent = explain->margin + indent, .text = text};
+    return &explain->lines[explain->count++];
 }
 
 /* Frees the text. */
-static void add_line(struct explain *explain, uint32_t indent, struct buf *text) {
-    buf_append_byte(text, 0);
-    add_text(explain, indent, (const char *)text->data);
+static struct explain_line *add_line(struct explain *explain, uint32_t indent, struct buf *text) {
+    const char *copy = arena_string(explain->arena, buf_slice(text));
+    buf_deinit(text);
+    return add_text(explain, indent, copy);
+}
+
+/* Adds an item to a line that began as "Label:". Frees the text. */
+static void add_item(struct explain *explain, struct explain_line *line, struct buf *text) {
+    ARENA_GROW(explain->arena, line->items, line->item_count);
+    line->items[line->item_count++] = arena_string(explain->arena, buf_slice(text));
     buf_deinit(text);
 }
 
@@ -320,15 +328,14 @@ static void add_join_details(struct explain *explain, uint32_t indent,
 
 static void add_sort_details(struct explain *explain, uint32_t indent,
                              const struct sql_plan *plan) {
-    struct buf text = BUF_INIT;
-    buf_append_string(&text, "Sort Key: ");
+    struct explain_line *line = add_text(explain, indent, "Sort Key:");
     for (uint32_t i = 0; i < plan->sort.key_count; i++) {
         const struct sql_sort_key *key = &plan->sort.keys[i];
-        if (i > 0) buf_append_string(&text, ", ");
+        struct buf text = BUF_INIT;
         explain_column(plan->left, key->column, explain->qualify, &text);
         explain_direction((struct sql_window_order){key->descending, key->nulls_first}, &text);
+        add_item(explain, line, &text);
     }
-    add_line(explain, indent, &text);
 }
 
 static void add_expr_list(struct explain *explain, uint32_t indent, const char *label,
@@ -336,13 +343,13 @@ static void add_expr_list(struct explain *explain, uint32_t indent, const char *
                           const struct sql_plan *input) {
     if (count == 0) return;
     struct explain_scope scope = {.left = input, .qualify = explain->qualify};
-    struct buf text = BUF_INIT;
-    buf_printf(&text, "%s: ", label);
+    struct explain_line *line =
+        add_text(explain, indent, arena_printf(explain->arena, "%s:", label));
     for (uint32_t i = 0; i < count; i++) {
-        if (i > 0) buf_append_string(&text, ", ");
+        struct buf text = BUF_INIT;
         explain_expr(exprs[i], &scope, &text);
+        add_item(explain, line, &text);
     }
-    add_line(explain, indent, &text);
 }
 
 static void add_details(struct explain *explain, uint32_t indent, const struct sql_plan *plan) {
@@ -428,8 +435,7 @@ static void add_usage(struct explain *explain, uint32_t indent, const struct sql
 
 /* ---- the tree ------------------------------------------------------------------------------- */
 
-/* Bytes of a row, as a guess: what a reader of PostgreSQL's plans expects to see. */
-static unsigned row_width(const struct sql_plan *plan) {
+unsigned explain_row_width(const struct sql_plan *plan) {
     unsigned width = 0;
     for (uint32_t i = 0; i < plan->column_count; i++) {
         int16_t length = sql_type_info(plan->columns[i].type.type)->length_bytes;
@@ -473,15 +479,18 @@ static void add_plan(struct explain *explain, uint32_t level, const struct sql_p
     }
     struct buf text = BUF_INIT;
     if (level > 0) buf_append_string(&text, "->  ");
+    size_t name_at = text.len;
     print_node_name(plan, &text);
+    const char *name = arena_string(explain->arena, slice_from(buf_slice(&text), name_at));
     if (explain->options.costs) {
         buf_printf(&text, "  (cost=0.00..%.2f rows=%.0f width=%u)", plan->cost, plan->rows,
-                   row_width(plan));
+                   explain_row_width(plan));
     }
     struct sql_profile *profile = explain->options.profile;
     const struct sql_measure *measure = profile ? sql_profile_of(profile, plan) : NULL;
     if (measure) print_actual(explain, measure, &text);
-    add_line(explain, level == 0 ? 0 : level * 6 - 4, &text);
+    add_line(explain, level == 0 ? 0 : level * 6 - 4, &text)->node =
+        (struct explain_node){plan, name, level, measure};
     add_details(explain, level * 6 + 2, plan);
     if (measure) add_usage(explain, level * 6 + 2, measure);
     if (plan->kind == SQL_PLAN_GATHER) explain->gathered = measure && measure->loops > 0;
@@ -496,7 +505,8 @@ static void add_subplans(struct explain *explain, const struct bound_statement *
     for (uint32_t i = 0; i < statement->subquery_count; i++) {
         const struct sql_subquery *subquery = statement->subqueries[i];
         if (subquery->joined) continue;
-        add_text(explain, 0, arena_printf(explain->arena, "SubPlan %u", subquery->number + 1));
+        add_text(explain, 0, arena_printf(explain->arena, "SubPlan %u", subquery->number + 1))
+            ->is_heading = true;
         add_plan(explain, 1, subquery->plan);
     }
     for (uint32_t i = 0; i < statement->write_count; i++) {
@@ -505,7 +515,7 @@ static void add_subplans(struct explain *explain, const struct bound_statement *
     }
     for (size_t i = 0; i < explain->cte_count; i++) {
         struct sql_plan_shared cte = explain->ctes[i];
-        add_text(explain, 0, arena_printf(explain->arena, "CTE %s", cte.name));
+        add_text(explain, 0, arena_printf(explain->arena, "CTE %s", cte.name))->is_heading = true;
         add_plan(explain, 1, cte.query->first);
         if (cte.query->step) add_plan(explain, 1, cte.query->step);
     }
@@ -516,12 +526,26 @@ static uint32_t count_scans(const struct sql_plan *plan) {
     return (plan->left == NULL) + count_scans(plan->left) + count_scans(plan->right);
 }
 
-void sql_explain(struct arena *arena, const struct sql_plan *plan,
-                 struct sql_explain_options options, struct slice **lines, size_t *count) {
+struct explain_line *explain_lines(struct arena *arena, const struct sql_plan *plan,
+                                   struct sql_explain_options options, size_t *count) {
     struct explain explain = {.arena = arena, .options = options};
     explain.qualify = options.verbose || count_scans(plan) > 1;
     add_plan(&explain, 0, plan);
     if (options.statement) add_subplans(&explain, options.statement);
-    *lines = explain.lines;
     *count = explain.count;
+    return explain.lines;
+}
+
+void sql_explain(struct arena *arena, const struct sql_plan *plan,
+                 struct sql_explain_options options, struct slice **lines, size_t *count) {
+    const struct explain_line *line = explain_lines(arena, plan, options, count);
+    *lines = ARENA_ARRAY(arena, struct slice, *count);
+    for (size_t i = 0; i < *count; i++, line++) {
+        struct buf text = BUF_INIT;
+        buf_printf(&text, "%*s%s", (int)line->indent, "", line->text);
+        for (size_t item = 0; item < line->item_count; item++)
+            buf_printf(&text, "%s %s", item > 0 ? "," : "", line->items[item]);
+        (*lines)[i] = slice_of_string(arena_string(arena, buf_slice(&text)));
+        buf_deinit(&text);
+    }
 }

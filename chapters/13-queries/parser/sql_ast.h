@@ -674,7 +674,8 @@ struct ast_named {
     const struct ast_statement *statement; /* that gets the name */
     const struct ast_type **types;         /* of $1, $2... */
     size_t type_count;
-    struct ast_exprs args; /* EXECUTE */
+    struct ast_exprs args;             /* EXECUTE */
+    const struct ast_explain *explain; /* of EXPLAIN EXECUTE, without a statement; else NULL */
     bool scroll, hold;
     enum ast_fetch fetch;
     int64_t rows;
@@ -692,7 +693,7 @@ enum ast_table_lock {
     AST_LOCK_ACCESS_EXCLUSIVE
 };
 
-/* VACUUM, ANALYZE, LOCK TABLE, SET CONSTRAINTS. */
+/* VACUUM, ANALYZE, CLUSTER, LOCK TABLE, SET CONSTRAINTS. */
 struct ast_tables {
     const char *command;
     bool analyze;
@@ -700,6 +701,7 @@ struct ast_tables {
     bool nowait, deferred;
     struct ast_relation *items; /* none: all */
     size_t count;
+    const char *index; /* by which the table is to be clustered; NULL: not written */
 };
 
 enum ast_feed_action {
@@ -735,6 +737,7 @@ struct ast_feed {
 struct ast_explain {
     bool analyze;
     bool verbose;
+    bool json;                   /* FORMAT JSON */
     bool costs, timing, summary; /* true unless they are turned off */
     const struct ast_statement *statement;
 };
@@ -794,7 +797,7 @@ enum ast_statement_kind {
     AST_MOVE,
     AST_CLOSE,
     AST_LOCK_TABLE,
-    AST_TABLES, /* VACUUM, ANALYZE */
+    AST_TABLES, /* VACUUM, ANALYZE, CLUSTER */
     AST_PLUGIN  /* of a later chapter (struct sql_grammar), which supplies its row */
 };
 
@@ -851,6 +854,7 @@ struct ast_script {
     const char **notices; /* for the client: names that were cut */
     size_t notice_count;
     struct ast_names databases; /* the first parts of three-part names, for the caller to check */
+    bool has_unicode_string;    /* U&'...', which older releases cannot read in a stored text */
 };
 
 #endif

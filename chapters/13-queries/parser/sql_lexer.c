@@ -298,12 +298,11 @@ static enum status lex_punctuation(struct sql_lexer *lexer, struct sql_token *to
     return STATUS_OK;
 }
 
-/* Letters that change the string right behind them: E'' here, others refused. */
+/* Letters that change the string right behind them. */
 static enum status lex_prefixed_string(struct sql_lexer *lexer, struct sql_token *token,
                                        bool *matched, struct sql_error *error) {
     int c = byte_at(lexer, lexer->at) | 0x20;
     int next = byte_at(lexer, lexer->at + 1);
-    const char *what = NULL;
     *matched = true;
     if (c == 'e' && next == '\'') {
         size_t begin = lexer->at++;
@@ -321,14 +320,12 @@ static enum status lex_prefixed_string(struct sql_lexer *lexer, struct sql_token
         token->name = "bpchar";
         return STATUS_OK;
     }
-    if (c == 'u' && next == '&') {
-        int quote = byte_at(lexer, lexer->at + 2);
-        if (quote == '\'' || quote == '"') what = "Unicode escape constants (U&)";
-    }
-    *matched = what != NULL;
-    if (what == NULL) return STATUS_OK;
+    int quote = c == 'u' && next == '&' ? byte_at(lexer, lexer->at + 2) : 0;
+    if (quote == '\'') return sql_lexer_unicode_string(lexer, token, error);
+    *matched = quote == '"';
+    if (!*matched) return STATUS_OK;
     return sql_error_set_at(error, token->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                            "%s are not supported", what);
+                            "identifiers with Unicode escapes (U&) are not supported");
 }
 
 static enum status lex_token(struct sql_lexer *lexer, struct sql_token *token,

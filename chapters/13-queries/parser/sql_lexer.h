@@ -46,6 +46,7 @@ struct sql_lexer {
     int characters;       /* ...this many */
     const char **notices; /* one for each name that was cut */
     size_t notice_count;
+    bool has_unicode_string; /* it has read a U&'...' */
 };
 
 /* 22021 with PostgreSQL's message if the text is not UTF-8 or holds a NUL byte. */
@@ -72,6 +73,9 @@ int sql_lexer_position(struct sql_lexer *lexer, size_t at);
 /* The string that starts at `lexer->at` (a quote): into token->value. `escapes`: E'...'. */
 enum status sql_lexer_string(struct sql_lexer *lexer, size_t begin, bool escapes,
                              struct sql_token *token, struct sql_error *error) MUST_CHECK;
+/* U&'...' [UESCAPE 'c'], at the U. */
+enum status sql_lexer_unicode_string(struct sql_lexer *lexer, struct sql_token *token,
+                                     struct sql_error *error) MUST_CHECK;
 /* $tag$...$tag$; sets *matched false and consumes nothing if it is no dollar quote. */
 enum status sql_lexer_dollar_string(struct sql_lexer *lexer, bool *matched, struct sql_token *token,
                                     struct sql_error *error) MUST_CHECK;

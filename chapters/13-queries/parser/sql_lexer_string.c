@@ -1,7 +1,9 @@
-/* sql_lexer_string.c - the string constants: '...', E'...' and $tag$...$tag$.
+/* sql_lexer_string.c - the string constants: '...', E'...', U&'...' and $tag$...$tag$.
  *
  * They differ in what a backslash means and in how they end; all yield the unescaped bytes, which
  * are valid UTF-8 without NUL, whatever the escapes say. */
+#include <strings.h>
+
 #include "scan.h"
 #include "sql_expect.h"
 #include "sql_lexer_internal.h"
@@ -209,6 +211,80 @@ enum status sql_lexer_string(struct sql_lexer *lexer, size_t begin, bool escapes
     token->kind = TOKEN_STRING;
     token->value = slice_of(unescape.out, unescape.len);
     return escapes ? sql_text_check(token->value, error) : STATUS_OK;
+}
+
+/* UESCAPE 'c', if that follows. */
+static enum status read_escape_character(struct sql_lexer *lexer, uint8_t *out,
+                                         struct sql_error *error) {
+    static const char word[] = "uescape";
+    struct sql_lexer ahead = *lexer;
+    struct sql_token token;
+    TRY(sql_lexer_skip_space(&ahead, error));
+    if (ahead.text.len - ahead.at < strlen(word) ||
+        strncasecmp((const char *)ahead.text.data + ahead.at, word, strlen(word)) != 0)
+        return STATUS_OK;
+    ahead.at += strlen(word);
+    TRY(sql_lexer_skip_space(&ahead, error));
+    size_t begin = ahead.at;
+    if (byte_at(&ahead, begin) != '\'') return STATUS_OK;
+    TRY(sql_lexer_string(&ahead, begin, false, &token, error));
+    lexer->at = ahead.at;
+    *out = scan_peek(token.value);
+    if (token.value.len == 1 && !is_hex(*out) && !is_blank(*out) && !strchr("+'\"", *out))
+        return STATUS_OK;
+    return sql_lexer_error(lexer, begin, lexer->at, "invalid Unicode escape character", error);
+}
+
+/* XXXX or +XXXXXX, behind the escape character. */
+static bool take_code_point(struct slice *rest, uint32_t *out) {
+    *out = 0;
+    for (int digits = scan_take(rest, '+') ? 6 : 4; digits > 0; digits--) {
+        if (!is_hex(scan_peek(*rest))) return false;
+        *out = *out << 4 | (uint32_t)hex_value(scan_peek(*rest));
+        *rest = slice_from(*rest, 1);
+    }
+    return true;
+}
+
+/* Returns what is wrong with the escape, or NULL. Two surrogates make one character. */
+static const char *take_unicode_escape(struct slice *rest, uint8_t escape, uint32_t *out) {
+    static const char bad_pair[] = "invalid Unicode surrogate pair";
+    uint32_t second;
+    if (!take_code_point(rest, out)) return "invalid Unicode escape";
+    if (*out == 0 || *out > 0x10ffff) return "invalid Unicode escape value";
+    if (*out < 0xd800 || *out >= 0xe000) return NULL;
+    if (*out >= 0xdc00 || !scan_take(rest, escape) || !take_code_point(rest, &second) ||
+        second < 0xdc00 || second >= 0xe000)
+        return bad_pair;
+    *out = 0x10000 + ((*out & 0x3ff) << 10) + (second & 0x3ff);
+    return NULL;
+}
+
+enum status sql_lexer_unicode_string(struct sql_lexer *lexer, struct sql_token *token,
+                                     struct sql_error *error) {
+    size_t begin = lexer->at, len = 0;
+    uint8_t escape = '\\';
+    lexer->at += strlen("U&");
+    lexer->has_unicode_string = true;
+    TRY(sql_lexer_string(lexer, begin, false, token, error));
+    TRY(read_escape_character(lexer, &escape, error));
+    uint8_t *out = arena_alloc(lexer->arena, token->value.len); /* no escape makes it longer */
+    for (struct slice rest = token->value; rest.len > 0;) {
+        uint8_t c = scan_peek(rest);
+        uint32_t code;
+        pace_give_way(arena_pace(lexer->arena), 4);
+        rest = slice_from(rest, 1);
+        if (c != escape || scan_take(&rest, escape)) {
+            out[len++] = c;
+            continue;
+        }
+        const char *fault = take_unicode_escape(&rest, escape, &code);
+        if (fault)
+            return sql_error_set_at(error, token->position, SQLSTATE_SYNTAX_ERROR, "%s", fault);
+        len += sql_utf8_encode(code, out + len);
+    }
+    token->value = slice_of(out, len);
+    return STATUS_OK;
 }
 
 enum status sql_lexer_dollar_string(struct sql_lexer *lexer, bool *matched, struct sql_token *token,

@@ -364,6 +364,7 @@ enum status sql_parse_with(struct sql_grammar grammar, struct arena *arena, stru
         out->statements[out->count++] = statement;
     }
     out->databases = parser.databases;
+    out->has_unicode_string = parser.lexer.has_unicode_string;
     out->notices = parser.lexer.notices;
     out->notice_count = parser.lexer.notice_count;
     check_budget(&parser);

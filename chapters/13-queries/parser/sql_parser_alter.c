@@ -3,7 +3,7 @@
 #include "sql_parser_internal.h"
 
 static const struct parser_refusal refused_actions[] = {
-    {KW_OWNER, "this form of OWNER TO is"},     {KW_CLUSTER, "ALTER TABLE ... CLUSTER is"},
+    {KW_OWNER, "this form of OWNER TO is"},     {KW_CLUSTER, "this form of CLUSTER ON is"},
     {KW_ENABLE, "ALTER TABLE ... ENABLE is"},   {KW_DISABLE, "ALTER TABLE ... DISABLE is"},
     {KW_INHERIT, "ALTER TABLE ... INHERIT is"}, {KW_ATTACH, "ALTER TABLE ... ATTACH is"},
     {KW_REPLICA, "ALTER TABLE ... REPLICA is"},
@@ -213,6 +213,7 @@ static void one_action(struct parser *parser, struct ast_alter_table *alter,
 
 void parser_alter_table(struct parser *parser, struct ast_statement *statement,
                         struct ast_alter_table *alter) {
+    if (!alter->if_exists && parser_alter_cluster(parser, statement, alter->relation)) return;
     statement->kind = AST_ALTER_TABLE;
     statement->alter_table = alter;
     bool renames = parser_at(parser, KW_RENAME) ||

@@ -1,5 +1,6 @@
 /* sql_parser_array.c - what is written about arrays: ARRAY[...], a[1], a[2:3]. */
 #include "feature_level.h"
+#include "mem.h"
 #include "sql_parser_internal.h"
 
 /* [a, b] or [[a], [b]]: at the bracket. */
@@ -52,6 +53,28 @@ static bool is_trigger_row(const struct ast_expr *value) {
            (strcmp(value->name, "old") == 0 || strcmp(value->name, "new") == 0);
 }
 
+/* Outside FROM, aclexplode returns the text of a record with these fields. */
+static const struct {
+    const char *name;
+    struct ast_type type;
+} grant_fields[] = {{"grantor", {.name = "oid"}},
+                    {"grantee", {.name = "oid"}},
+                    {"privilege_type", {.name = "text"}},
+                    {"is_grantable", {.name = "bool"}}};
+
+static struct ast_expr *grant_field(struct parser *parser, struct ast_expr *value, size_t field,
+                                    int position) {
+    struct ast_expr *place = parser_node(parser, AST_INTEGER, position);
+    struct ast_expr *call = parser_binary(parser, AST_CALL, position, value, place);
+    struct ast_expr *cast = parser_unary(parser, AST_CAST, position, call);
+    if (parser_failed(parser)) return NULL;
+    place->integer = (int64_t)field;
+    call->name = "GRANT_FIELD";
+    cast->type = &grant_fields[field].type;
+    cast->name = grant_fields[field].name;
+    return cast;
+}
+
 /* (OLD).a is OLD.a. There are no other composite values but one kind: what
  * information_schema._pg_expandarray returns, by which JDBC asks for the columns of keys, is an
  * array of x and n. */
@@ -67,6 +90,8 @@ struct ast_expr *parser_field(struct parser *parser, struct ast_expr *value) {
         value->syntax_level = FEATURE_LEVEL_4;
         return value;
     }
+    for (size_t i = 0; i < ARRAY_LEN(grant_fields) && !parser_failed(parser); i++)
+        if (strcmp(name, grant_fields[i].name) == 0) return grant_field(parser, value, i, position);
     bool known = !parser_failed(parser) && (strcmp(name, "x") == 0 || strcmp(name, "n") == 0);
     if (!known) parser_refuse(parser, position, "selecting a field of a value is");
     struct ast_expr *node = parser_node(parser, AST_SUBSCRIPT, position);

@@ -59,6 +59,7 @@ static void create_materialized(struct parser *parser, struct ast_statement *sta
     if (parser_at_self(parser, '(')) create.columns = parser_name_list(parser);
     parser_refuse_if(parser, KW_USING, "USING (access method) is");
     if (parser_accept(parser, KW_WITH)) create.options = parser_table_options(parser, false);
+    parser_tablespace(parser);
     create_as(parser, statement, &create);
 }
 
@@ -112,9 +113,11 @@ static void create_table(struct parser *parser, struct ast_statement *statement,
                                .unlogged = unlogged,
                                .if_not_exists = create->if_not_exists};
     if (parser_names_without_types(parser, &as.columns) || parser_at(parser, KW_AS) ||
-        parser_at(parser, KW_WITH) || parser_at(parser, KW_ON)) {
+        parser_at(parser, KW_WITH) || parser_at(parser, KW_ON) ||
+        parser_at_word(parser, "tablespace")) {
         if (parser_accept(parser, KW_WITH)) as.options = parser_table_options(parser, false);
         as.on_commit = on_commit(parser);
+        parser_tablespace(parser);
         create_as(parser, statement, &as);
         return;
     }
@@ -129,6 +132,7 @@ static void create_table(struct parser *parser, struct ast_statement *statement,
     if (parser_accept(parser, KW_WITH)) create->options = parser_table_options(parser, false);
     parser_refuse_any(parser, suffixes, ARRAY_LEN(suffixes));
     create->on_commit = on_commit(parser);
+    parser_tablespace(parser);
 }
 
 void parser_refuse_word(struct parser *parser, int position, const char *command) {

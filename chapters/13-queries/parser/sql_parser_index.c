@@ -82,12 +82,7 @@ void parser_create_index(struct parser *parser, struct ast_statement *statement)
     create->included = parser_included(parser);
     create->nulls_not_distinct = parser_nulls_not_distinct(parser);
     if (parser_accept(parser, KW_WITH)) create->parameters = parser_parameters(parser, false);
-    int position = parser_position(parser);
-    if (parser_accept_word(parser, "tablespace")) {
-        const char *name = parser_name(parser);
-        if (!parser_failed(parser) && strcmp(name, "pg_default") != 0)
-            parser_refuse(parser, position, "TABLESPACE is");
-    }
+    parser_tablespace(parser);
     if (!parser_accept(parser, KW_WHERE)) return;
     size_t begin = parser_begin(parser);
     create->where = parser_expr(parser);

@@ -11,6 +11,9 @@ struct ast_table_options parser_table_options(struct parser *parser, bool reset)
 /* The same for a column or an index, whose parameters are checked later. */
 struct ast_parameters parser_parameters(struct parser *parser, bool reset);
 
+/* TABLESPACE pg_default, if it stands here. Other tablespaces are refused. */
+void parser_tablespace(struct parser *parser);
+
 void parser_append(struct parser *parser, struct ast_exprs *list, struct ast_expr *expr);
 
 /* ---- nodes ---------------------------------------------------------------------------------- */
@@ -128,6 +131,10 @@ void parser_declare(struct parser *parser, struct ast_statement *statement);
 void parser_fetch(struct parser *parser, struct ast_statement *statement); /* MOVE too */
 void parser_close(struct parser *parser, struct ast_statement *statement);
 void parser_vacuum(struct parser *parser, struct ast_statement *statement); /* ANALYZE too */
+void parser_cluster(struct parser *parser, struct ast_statement *statement);
+/* CLUSTER ON i or SET WITHOUT CLUSTER, behind ALTER TABLE t. False if neither stands here. */
+bool parser_alter_cluster(struct parser *parser, struct ast_statement *statement,
+                          struct ast_relation table);
 void parser_lock(struct parser *parser, struct ast_statement *statement);
 /* The options of CREATE or ALTER SEQUENCE, behind the name. */
 void parser_sequence(struct parser *parser, struct ast_statement *statement,

@@ -191,6 +191,36 @@ void parser_vacuum(struct parser *parser, struct ast_statement *statement) {
     if (parser_at_name(parser)) add_tables(parser, vacuum, true);
 }
 
+/* CLUSTER [VERBOSE] [t [USING i]]. Rows always lie in the order of the primary key, so it only checks
+ * the names. */
+void parser_cluster(struct parser *parser, struct ast_statement *statement) {
+    struct ast_tables *cluster = tables(parser, statement, "CLUSTER");
+    (void)parser_accept(parser, KW_VERBOSE);
+    if (!parser_at_name(parser)) return;
+    struct ast_relation table = parser_relation(parser);
+    cluster->items = arena_dup(parser->arena, &table, sizeof table);
+    cluster->count = 1;
+    if (parser_accept(parser, KW_USING)) cluster->index = parser_name(parser);
+}
+
+bool parser_alter_cluster(struct parser *parser, struct ast_statement *statement,
+                          struct ast_relation table) {
+    bool removes = parser_at(parser, KW_SET) && parser_at_ahead(parser, 1, KW_WITHOUT) &&
+                   parser_at_ahead(parser, 2, KW_CLUSTER);
+    if (!removes && !parser_at(parser, KW_CLUSTER)) return false;
+    struct ast_tables *cluster = tables(parser, statement, "ALTER TABLE");
+    cluster->items = arena_dup(parser->arena, &table, sizeof table);
+    cluster->count = 1;
+    parser_expect(parser, removes ? KW_WITHOUT : KW_ON);
+    if (removes)
+        parser_advance(parser);
+    else
+        cluster->index = parser_name(parser);
+    if (parser_at_self(parser, ','))
+        parser_refuse(parser, parser_position(parser), "CLUSTER among other actions is");
+    return true;
+}
+
 /* IN ... MODE */
 static enum ast_table_lock lock_mode(struct parser *parser) {
     if (parser_accept_word(parser, "exclusive")) return AST_LOCK_EXCLUSIVE;

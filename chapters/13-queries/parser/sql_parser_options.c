@@ -82,6 +82,14 @@ struct ast_table_options parser_table_options(struct parser *parser, bool reset)
     return options;
 }
 
+void parser_tablespace(struct parser *parser) {
+    int position = parser_position(parser);
+    if (!parser_accept_word(parser, "tablespace")) return;
+    const char *name = parser_name(parser);
+    if (!parser_failed(parser) && strcmp(name, "pg_default") != 0)
+        parser_refuse(parser, position, "a TABLESPACE other than pg_default is");
+}
+
 struct ast_parameters parser_parameters(struct parser *parser, bool reset) {
     struct ast_parameters list = {.reset = reset};
     parser_expect_self(parser, '(');

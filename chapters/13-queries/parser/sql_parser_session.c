@@ -413,8 +413,9 @@ static void explain_option(struct parser *parser, struct ast_explain *explain) {
         explain->summary = explain_boolean(parser, name);
     } else if (strcmp(name, "format") == 0) {
         const char *format = variable_value(parser);
-        if (!parser_failed(parser) && strcmp(format, "text") != 0) {
-            parser_refuse(parser, position, "EXPLAIN in a format other than TEXT is");
+        explain->json = !parser_failed(parser) && strcmp(format, "json") == 0;
+        if (!parser_failed(parser) && !explain->json && strcmp(format, "text") != 0) {
+            parser_refuse(parser, position, "EXPLAIN in a format other than TEXT or JSON is");
         }
     } else {
         bool known = false;
@@ -449,6 +450,11 @@ static void explain_statement(struct parser *parser, struct ast_statement *state
         }
         if (parser_accept(parser, KW_VERBOSE)) explain->verbose = true;
     }
+    if (parser_at(parser, KW_EXECUTE)) { /* only the session knows which statement that is */
+        parser_execute(parser, statement);
+        statement->named->explain = explain;
+        return;
+    }
     bool explainable = parser_at_select(parser, 0) || parser_at_self(parser, '(') ||
                        parser_at(parser, KW_INSERT) || parser_at(parser, KW_UPDATE) ||
                        parser_at(parser, KW_DELETE);
@@ -461,15 +467,10 @@ static void explain_statement(struct parser *parser, struct ast_statement *state
 /* Statements of PostgreSQL that we have not. */
 static void refuse_statement(struct parser *parser) {
     static const struct parser_refusal refused[] = {
-        {KW_CALL, "CALL is"},
-        {KW_CHECKPOINT, "CHECKPOINT is"},
-        {KW_CLUSTER, "CLUSTER is"},
-        {KW_IMPORT, "IMPORT is"},
-        {KW_LISTEN, "LISTEN is"},
-        {KW_LOAD, "LOAD is"},
-        {KW_MERGE, "MERGE is"},
-        {KW_NOTIFY, "NOTIFY is"},
-        {KW_SECURITY, "SECURITY LABEL is"},
+        {KW_CALL, "CALL is"},     {KW_CHECKPOINT, "CHECKPOINT is"},
+        {KW_IMPORT, "IMPORT is"}, {KW_LISTEN, "LISTEN is"},
+        {KW_LOAD, "LOAD is"},     {KW_MERGE, "MERGE is"},
+        {KW_NOTIFY, "NOTIFY is"}, {KW_SECURITY, "SECURITY LABEL is"},
     };
     parser_refuse_any(parser, refused, ARRAY_LEN(refused));
     parser_syntax_error(parser);
@@ -537,6 +538,7 @@ struct ast_statement *parser_statement(struct parser *parser) {
         {KW_GRANT, parser_grant},       {KW_REVOKE, parser_grant},
         {KW_REASSIGN, parser_reassign}, {KW_DO, parser_do},
         {KW_REINDEX, parser_reindex},   {KW_REFRESH, parser_refresh},
+        {KW_CLUSTER, parser_cluster},
     };
     struct ast_statement *statement = ARENA_NEW(parser->arena, struct ast_statement);
     parser_enter(parser);

@@ -31,8 +31,7 @@ struct sql_settings_upcalls {
     const char *(*show)(const struct sql_context *context, const char *name);
     enum status (*set)(struct sql_context *context, const char *name, const char *value,
                        struct sql_error *error);
-    /* sql_settings_name, sql_settings_title */
-    const char *(*name)(size_t i);
+    /* sql_settings_title */
     const char *(*title)(const char *name);
     /* sql_settings_export, sql_settings_import */
     void (*export)(const struct sql_context *context, struct buf *out);

@@ -275,6 +275,7 @@ enum status sql_references_refuse(const struct sql_clock *clock, const struct sq
                             "\"%s\"",
                             child->name, key->name);
     }
+    sql_error_blame_schema(error, child->schema);
     sql_error_blame(error, child->name, "", key->name);
     sql_error_detail(error, "Key (%.*s)=(%.*s) is %s table \"%s\".", (int)names.len,
                      (const char *)names.data, (int)shown.len, (const char *)shown.data,

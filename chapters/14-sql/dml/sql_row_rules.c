@@ -120,6 +120,7 @@ static enum status check_nulls(const struct sql_row_rules *rules, uint32_t row,
             error, SQLSTATE_NOT_NULL_VIOLATION,
             "null value in column \"%s\" of relation \"%s\" violates not-null constraint",
             column->name, table->name);
+        sql_error_blame_schema(error, table->schema);
         sql_error_blame(error, table->name, column->name, "");
         return fail(rules, row, clock, error);
     }
@@ -137,6 +138,7 @@ static enum status check_conditions(const struct sql_row_rules *rules,
         (void)sql_error_set(error, SQLSTATE_CHECK_VIOLATION,
                             "new row for relation \"%s\" violates check constraint \"%s\"",
                             rules->table->name, rules->table->checks[i].name);
+        sql_error_blame_schema(error, rules->table->schema);
         sql_error_blame(error, rules->table->name, "", rules->table->checks[i].name);
         return fail(rules, row, clock, error);
     }

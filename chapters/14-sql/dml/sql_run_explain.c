@@ -1,6 +1,7 @@
 /* sql_run_explain.c - EXPLAIN: its rows are the lines of a plan. With ANALYZE the statement runs
  * first, writes included, and what it returns is dropped. */
 #include "sql_dml.h"
+#include "sql_explain_json.h"
 
 static uint64_t profile_now_ns(void *env) { return env_now_ns(env); }
 
@@ -24,8 +25,8 @@ static enum status run_to_end(struct sql_context *context,
     return status;
 }
 
-static void keep_line(struct sql_run *run, struct slice line) {
-    const struct sql_column *column = &(struct sql_column){.type = SQL_TEXT, .texts = &line};
+static void keep_line(struct sql_run *run, enum sql_type type, struct slice line) {
+    const struct sql_column *column = &(struct sql_column){.type = type, .texts = &line};
     sql_run_keep(run, &column, 0);
 }
 
@@ -45,23 +46,29 @@ static enum status explain_into(struct sql_context *context, struct sql_executio
                                           .timing = explain->timing,
                                           .statement = request.prepared->bound,
                                           .profile = request.profile};
+    const struct sql_plan *plan = request.prepared->plan;
+    bool summary = explain->analyze && explain->summary;
+    if (explain->json) {
+        keep_line(out, SQL_JSON, sql_explain_json(arena, plan, options, summary ? &took_ms : NULL));
+        return sql_arena_check(arena, error);
+    }
     struct slice *lines;
     size_t count;
-    sql_explain(arena, request.prepared->plan, options, &lines, &count);
+    sql_explain(arena, plan, options, &lines, &count);
     for (size_t i = 0; i < count; i++)
-        keep_line(out, lines[i]);
-    if (explain->analyze && explain->summary)
-        keep_line(out, slice_of_string(arena_printf(arena, "Execution Time: %.3f ms", took_ms)));
+        keep_line(out, SQL_TEXT, lines[i]);
+    if (summary)
+        keep_line(out, SQL_TEXT,
+                  slice_of_string(arena_printf(arena, "Execution Time: %.3f ms", took_ms)));
     return sql_arena_check(arena, error);
 }
 
 enum status sql_run_explain(struct sql_context *context,
                             const struct sql_execution_request *request, struct sql_run **out,
                             struct sql_error *error) {
-    static const enum sql_type text = SQL_TEXT;
     struct arena arena;
     arena_init_from(&arena, request->memory);
-    *out = sql_run_kept(request->memory, &text, 1);
+    *out = sql_run_kept(request->memory, &request->prepared->columns[0].type.type, 1);
     enum status status = explain_into(context, *request, &arena, *out, error);
     arena_deinit(&arena);
     return status;

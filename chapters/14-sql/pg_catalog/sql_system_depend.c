@@ -1,5 +1,8 @@
-/* sql_system_depend.c - pg_depend and pg_rewrite, by which pg_dump puts objects in order. */
+/* sql_system_depend.c - pg_depend and pg_rewrite, by which pg_dump puts objects in order, and
+ * pg_shdepend, which has the dependencies on roles. */
 #include "mem.h"
+#include "sql_catalog_codec.h"
+#include "sql_database.h"
 #include "sql_dependencies.h"
 #include "sql_system_globals.h"
 
@@ -70,12 +73,26 @@ static void add_dependency(struct system_rows *rows, const struct sql_table *dep
     if (dependent->needs_keys && referenced->key_name) add_row(rows, from, key, "n");
 }
 
+/* A type belongs to its relation, and an array type to its element. */
+static void add_type_dependencies(struct system_rows *rows, const struct sql_table *table) {
+    uint32_t oid = sql_table_oid(table->id);
+    const struct system_relation *relation = system_find_relation(rows->system, oid);
+    uint32_t type = table->kind == AST_TYPE ? oid
+                    : relation              ? system_row_type(rows->system, relation)
+                                            : 0;
+    if (type == 0) return;
+    struct address element = {OID_PG_TYPE, type, 0};
+    add_row(rows, (struct address){OID_PG_TYPE, type + 1, 0}, element, "i");
+    if (relation) add_row(rows, element, (struct address){OID_PG_CLASS, oid, 0}, "i");
+}
+
 static void list_dependencies(struct system_rows *rows) {
     struct sql_graph graph;
     rows->status = sql_graph_build(&rows->system->arena, rows->system->stored, &graph, rows->error);
     for (size_t n = 0; rows->status == STATUS_OK && n < graph.count; n++) {
         const struct sql_graph_node *node = &graph.nodes[n];
         uint32_t oid = sql_table_oid(node->table->id);
+        add_type_dependencies(rows, node->table);
         if (node->table->query)
             add_row(rows, (struct address){OID_PG_REWRITE, oid, 0},
                     (struct address){OID_PG_CLASS, oid, 0}, "i");
@@ -101,10 +118,46 @@ static void list_rules(struct system_rows *rows) {
     }
 }
 
+/* As in PostgreSQL, nothing is recorded about the administrator, who cannot be dropped. */
+static void add_role_dependencies(struct system_rows *rows, uint32_t database,
+                                  struct address object, const struct sql_acl *acl) {
+    const struct sql_globals *globals = rows->system->context->identity.globals;
+    for (size_t r = 0; r < globals->role_count; r++) {
+        uint32_t role = globals->roles[r]->oid;
+        bool owns = role == sql_acl_owner(acl), is_named = false;
+        for (uint32_t g = 0; g < acl->grant_count; g++)
+            is_named |= acl->grants[g].grantee == role || acl->grants[g].grantor == role;
+        if (role != SQL_ROLE_ADMINISTRATOR && (owns || is_named))
+            ROW(rows, number(database), number(object.class), number(object.oid), number(role),
+                text(owns ? "o" : "a"));
+    }
+}
+
+/* Of this database's objects, and of the databases themselves. */
+static void list_role_dependencies(struct system_rows *rows) {
+    enum { OID_PG_DATABASE = 1262 };
+    const struct sql_context *context = rows->system->context;
+    for (size_t i = 0; i < rows->system->stored.count; i++) {
+        const struct sql_table *table = rows->system->stored.items[i];
+        struct address object = {sql_kind(table->kind)->class_oid, sql_table_oid(table->id), 0};
+        add_role_dependencies(rows, sql_database_oid(context->catalog.database_id), object,
+                              &table->acl);
+    }
+    for (size_t i = 0; i < context->identity.globals->database_count; i++) {
+        const DatabaseDescriptor *database = context->identity.globals->databases[i];
+        struct sql_acl acl = sql_acl_unpack(database->acl, &rows->system->arena);
+        struct address object = {OID_PG_DATABASE, sql_database_oid(database->id), 0};
+        if (!database->dropped) add_role_dependencies(rows, 0, object, &acl);
+    }
+}
+
 static const struct system_table tables[] = {
     {2608, "pg_depend",
      "classid oid, objid, objsubid int4, refclassid oid, refobjid, refobjsubid int4, deptype char",
      list_dependencies},
+    {1214, "pg_shdepend",
+     "dbid oid, classid, objid, objsubid int4=0, refclassid oid=1260, refobjid, deptype char",
+     list_role_dependencies},
     {OID_PG_REWRITE, "pg_rewrite",
      "oid oid, rulename name=_RETURN, ev_class oid, ev_type char=1, ev_enabled=O, "
      "is_instead bool=t, ev_qual pg_node_tree=NULL, ev_action=NULL",

@@ -38,6 +38,11 @@ const char *system_type_name(struct sql_system *system, uint32_t oid) {
     enum sql_type type;
     if (oid == SQL_VOID_OID) return "void";
     if (oid == SQL_TRIGGER_OID) return "trigger";
+    const struct system_relation *relation = system_find_row_type(system, oid);
+    if (relation)
+        return arena_printf(&system->arena, "%s%s",
+                            system_name_of(system, SQL_REGCLASS, relation->oid),
+                            oid == system_row_type(system, relation) ? "" : "[]");
     if (!sql_type_by_oid(oid, &type)) return NULL;
     if (!sql_type_enum(type)) return sql_type_info(type)->format_name;
     const struct sql_table *found = system_find_type(system, oid);

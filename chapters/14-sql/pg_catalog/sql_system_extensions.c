@@ -15,7 +15,7 @@ static const struct {
 } extensions[] = {
     {"plpgsql", "1.0", "the PL/pgSQL language for functions and triggers"},
     {"pgcrypto", "1.3", "crypt(), digest(), gen_random_bytes(), gen_random_uuid() and gen_salt()"},
-    {"uuid-ossp", "1.1", "uuid_generate_v4()"},
+    {"uuid-ossp", "1.1", "uuid_generate_v1(), uuid_generate_v1mc() and uuid_generate_v4()"},
     {"pg_trgm", "1.6", "similarity of texts by their trigrams"},
     {"btree_gin", "1.3", "ordinary columns in GIN indexes"},
     {"pg_stat_statements", "1.10", "calls, time and rows of each statement"},
@@ -68,6 +68,11 @@ static const struct system_table tables[] = {
      list_extensions},
     {12081, "pg_available_extensions",
      "name name, default_version text, installed_version, comment", list_available},
+    {12085, "pg_available_extension_versions",
+     "SELECT name, default_version AS version, true AS installed, false AS superuser, "
+     "true AS trusted, false AS relocatable, NULL::name AS schema, NULL::name[] AS requires, "
+     "comment FROM pg_available_extensions",
+     NULL},
     {12018, "pg_policies",
      "schemaname name, tablename, policyname, permissive text, roles _name, cmd text, qual, "
      "with_check",
@@ -77,29 +82,51 @@ static const struct system_table tables[] = {
      "transaction xid, gid text, prepared timestamptz, owner name, database", NULL},
 };
 
+/* The standard's description of a type's modifiers, which those of a function do not have. `mark` is
+ * for the columns that feature level 4 has in some of these views. */
+/* clang-format off */
+#define MODIFIERS(mark) \
+    mark "character_maximum_length int4=NULL, +character_octet_length=NULL, " \
+    "+character_set_catalog name=NULL, +character_set_schema=NULL, +character_set_name=NULL, " \
+    "+collation_catalog=NULL, +collation_schema=NULL, +collation_name=NULL, " \
+    mark "numeric_precision int4=NULL, +numeric_precision_radix=NULL, " mark "numeric_scale=NULL, " \
+    "+datetime_precision=NULL, +interval_type varchar=NULL, +interval_precision int4=NULL, "
+#define SCOPE \
+    "+scope_catalog name=NULL, +scope_schema=NULL, +scope_name=NULL, +maximum_cardinality int4=NULL, "
+
 static const struct system_table standard[] = {
     {13101, "triggers",
      "trigger_catalog name, trigger_schema, trigger_name, event_manipulation varchar, "
      "event_object_catalog name, event_object_schema, event_object_table, action_order int4, "
      "action_condition varchar, action_statement, action_orientation, action_timing, "
-     "action_reference_old_table name=NULL, action_reference_new_table=NULL",
+     "action_reference_old_table name=NULL, action_reference_new_table=NULL, "
+     "+action_reference_old_row=NULL, +action_reference_new_row=NULL, +created timestamptz=NULL",
      system_list_nothing},
     {13102, "routines",
      "specific_catalog name, specific_schema, specific_name, routine_catalog, routine_schema, "
-     "routine_name, routine_type varchar, data_type, routine_body, routine_definition, "
-     "external_language",
+     "routine_name, routine_type varchar, +module_catalog name=NULL, +module_schema=NULL, "
+     "+module_name=NULL, +udt_catalog=NULL, +udt_schema=NULL, +udt_name=NULL, data_type varchar, "
+     MODIFIERS("+") "+type_udt_catalog name, +type_udt_schema, +type_udt_name, " SCOPE
+     "+dtd_identifier name=0, routine_body varchar, routine_definition, +external_name=NULL, "
+     "external_language, +parameter_style=GENERAL, +is_deterministic, +sql_data_access=MODIFIES, "
+     "+is_null_call, +sql_path=NULL, +schema_level_routine=YES, +max_dynamic_result_sets int4=0, "
+     "+is_user_defined_cast varchar=NULL, +is_implicitly_invocable=NULL, +security_type, "
+     "+to_sql_specific_catalog name=NULL, +to_sql_specific_schema=NULL, "
+     "+to_sql_specific_name=NULL, +as_locator varchar=NO, +created timestamptz=NULL, "
+     "+last_altered=NULL, +new_savepoint_level varchar=NULL, +is_udt_dependent=NO",
      system_list_nothing},
     {13103, "parameters",
-     "specific_catalog name, specific_schema, specific_name, ordinal_position int4, parameter_mode "
-     "varchar=IN, parameter_name name, data_type varchar, character_maximum_length int4=NULL, "
-     "numeric_precision=NULL, numeric_scale=NULL, udt_catalog name, udt_schema, udt_name, "
-     "parameter_default varchar",
+     "specific_catalog name, specific_schema, specific_name, ordinal_position int4, "
+     "parameter_mode varchar=IN, +is_result=NO, +as_locator=NO, parameter_name name, "
+     "data_type varchar, " MODIFIERS("") "udt_catalog name, udt_schema, udt_name, " SCOPE
+     "+dtd_identifier name, parameter_default varchar",
      system_list_nothing},
     {13104, "domains",
-     "domain_catalog name, domain_schema, domain_name, data_type varchar, domain_default, "
-     "udt_catalog name, udt_schema, udt_name",
+     "domain_catalog name, domain_schema, domain_name, data_type varchar, " MODIFIERS("+")
+     "domain_default varchar, udt_catalog name, udt_schema, udt_name, " SCOPE "+dtd_identifier name",
      NULL},
 };
+/* clang-format on */
 
 const struct system_schema system_extensions = {"pg_catalog", tables, ARRAY_LEN(tables)};
 const struct system_schema system_standard_empty = {"information_schema", standard,

@@ -43,7 +43,7 @@ static const char independent[] =
     " pg_am pg_auth_members pg_authid pg_available_extensions pg_cast pg_collation pg_database "
     "pg_cursors pg_db_role_setting pg_language pg_opclass pg_operator pg_opfamily "
     "pg_roles pg_settings pg_stat_activity pg_stat_archiver pg_stat_bgwriter pg_stat_database "
-    "pg_stat_ssl pg_tablespace ";
+    "pg_stat_ssl pg_tablespace pg_timezone_abbrevs pg_timezone_names ";
 
 /* An index's id is this plus its position in `indexes`. */
 enum { FIRST_INDEX_ID = SQL_PRIMARY_INDEX_ID + 1 };

@@ -9,6 +9,7 @@
 enum {
     OID_PG_CATALOG = 11,
     OID_PG_TYPE = 1247,
+    OID_PG_PROC = 1255,
     OID_PG_CLASS = 1259,
     OID_PG_ATTRDEF = 2604,
     OID_PG_CONSTRAINT = 2606,
@@ -17,6 +18,7 @@ enum {
     OID_PG_TRIGGER = 2620,
     OID_TRIGGER = 2279, /* a type that psql asks about */
     OID_PUBLIC = 2200,
+    OID_FIRST_VIEW = 12000, /* below it are the catalogs proper */
     OID_INFORMATION_SCHEMA = 13000,
     OID_HEAP = 2
 };
@@ -26,8 +28,8 @@ struct system_table {
     uint32_t oid; /* PostgreSQL's where it is fixed */
     const char *name;
     /* "oid oid, amname name, amhandler regproc=0, amtype char": names and types; a name without a
-     * type has that of the one before. After `=` stands what all rows have there. Or the query of a
-     * view. */
+     * type has that of the one before. After `=` stands what all rows have there. A name after `+`
+     * is visible from feature level 5. Or the query of a view. */
     const char *columns;
     void (*list)(struct system_rows *rows); /* NULL: there are never any */
 };
@@ -42,7 +44,7 @@ struct system_schema {
 extern const struct system_schema system_relations, system_sequences, system_depend, system_types,
     system_server, system_views, system_standard;
 extern const struct system_schema system_enums, system_extensions, system_standard_empty,
-    system_statistics;
+    system_statistics, system_time_zones;
 
 /* SQL_ASK_EXTENSION. NULL after the last row. */
 const char *system_extension_field(size_t row, size_t column);
@@ -95,6 +97,23 @@ const char *system_schema_name(const struct sql_system *system, uint32_t oid); /
 bool system_type_by_value(const struct sql_type_info *type);
 const char *system_type_alignment(const struct sql_type_info *type);
 const char *system_type_storage(const struct sql_type_info *type);
+
+/* The OID of a relation's row type; its array type has the next one. 0: it has none. */
+uint32_t system_row_type(const struct sql_system *system, const struct system_relation *relation);
+/* By the OID of the row type or of its array type. NULL if there is none. */
+const struct system_relation *system_find_row_type(const struct sql_system *system, uint32_t oid);
+
+/* Adds a built-in function to pg_proc. */
+void system_add_function(struct system_rows *rows, uint32_t oid,
+                         const struct sql_function *function);
+
+/* sql_system_support.c: the functions that pg_type names. Nobody can call them. */
+enum system_support { SYSTEM_INPUT, SYSTEM_OUTPUT, SYSTEM_RECEIVE, SYSTEM_SEND };
+/* Of a type's name, or of "array", "enum" or "record". 0: it has none. */
+uint32_t system_support_function(const char *type, enum system_support which);
+uint32_t system_support_oid(const char *name);      /* 0: there is none */
+const char *system_support_name(uint32_t oid);      /* NULL: there is none */
+void system_list_support(struct system_rows *rows); /* for pg_proc */
 
 /* NULL: there is none. */
 const struct sql_function *system_function(uint32_t oid);

@@ -3,6 +3,7 @@
 #include "mem.h"
 #include "sql_binder.h"
 #include "sql_catalog_store.h"
+#include "sql_datetime.h"
 #include "sql_index_method.h"
 #include "sql_planner.h"
 #include "sql_system_globals.h"
@@ -73,37 +74,64 @@ static struct sql_datum estimated_rows(const struct system_relation *relation,
     return (struct sql_datum){.type = SQL_FLOAT4, .float8 = (double)(float)count};
 }
 
+/* Dropped columns count, as far as pg_attribute has them. */
+static uint32_t attribute_count(const struct system_relation *relation) {
+    uint32_t visible = visible_columns(relation->table);
+    if (relation->index) return relation->index->column_count + relation->index->included_count;
+    return visible > 0 ? relation->table->columns[visible - 1].id : 0;
+}
+
+/* One catalog for all databases. */
+static bool is_shared(const struct system_relation *relation) {
+    return sql_system_is(relation->table) &&
+           sql_is_among(
+               slice_of_string(relation->name),
+               " pg_auth_members pg_authid pg_database pg_db_role_setting pg_parameter_acl "
+               "pg_shdepend pg_shdescription pg_shseclabel pg_subscription pg_tablespace ");
+}
+
+static enum ast_relation_kind kind_of(const struct system_relation *relation) {
+    const struct sql_table *table = relation->table;
+    if (relation->index) return AST_INDEX;
+    if (sql_system_is(table)) return relation->oid >= OID_FIRST_VIEW ? AST_VIEW : AST_TABLE;
+    return table->query && table->kind != AST_MATERIALIZED_VIEW ? AST_VIEW : table->kind;
+}
+
+/* In PostgreSQL, triggers also enforce the foreign keys from and to a table. */
+static bool has_triggers(const struct sql_table *table) {
+    return table->trigger_count > 0 || table->foreign_key_count > 0 || table->referrer_count > 0;
+}
+
 static void list_classes(struct system_rows *rows) {
+    enum { OID_GLOBAL_TABLESPACE = 1664 };
     struct sql_catalog_tables analyzed = read_analyzed(rows);
     FOR_EACH_RELATION(rows, relation) {
         const struct sql_table *table = relation->table;
         const struct sql_index *index = relation->index;
-        bool materialized = table->kind == AST_MATERIALIZED_VIEW;
-        bool is_view = table->query != NULL && !materialized;
-        bool has_rows = sql_has_rows(table) && !is_view && !sql_system_is(table);
+        enum ast_relation_kind kind = kind_of(relation);
+        bool is_heap = kind == AST_TABLE || kind == AST_MATERIALIZED_VIEW;
+        bool is_stored = sql_has_rows(table) && kind != AST_VIEW && !sql_system_is(table);
         ROW(rows, number(relation->oid), text(relation->name),
             number(system_schema_oid(rows->system, table->schema)),
-            number(sql_acl_owner(&table->acl)),
-            number(index != NULL                     ? sql_index_methods[index->method].oid
-                   : sql_has_rows(table) && !is_view ? OID_HEAP
-                                                     : 0),
-            number(has_rows ? (int64_t)sql_table_storage(table) : 0),
+            number(system_row_type(rows->system, relation)), number(sql_acl_owner(&table->acl)),
+            number(index     ? sql_index_methods[index->method].oid
+                   : is_heap ? OID_HEAP
+                             : 0),
+            number(is_stored ? (int64_t)sql_table_storage(table) : 0),
+            number(is_shared(relation) ? OID_GLOBAL_TABLESPACE : 0),
             estimated_rows(relation, &analyzed),
             truth(index == NULL && !sql_system_is(table) &&
                   (table->key_name != NULL || table->index_count > 1)),
+            truth(is_shared(relation)),
             text(strncmp(table->schema, "pg_temp", 7) == 0 ? "t"
                  : table->unlogged                         ? "u"
                                                            : "p"),
-            text(sql_kind(index     ? AST_INDEX
-                          : is_view ? AST_VIEW
-                                    : table->kind)
-                     ->relkind),
-            number(index == NULL ? visible_columns(table) : index->column_count),
+            text(sql_kind(kind)->relkind), number(attribute_count(relation)),
             number(index == NULL ? public_checks(table) : 0),
-            truth(index == NULL && table->query != NULL),
-            /* psql looks for foreign keys only where this is true */
-            truth(index == NULL && table->kind == AST_TABLE && !sql_system_is(table)),
+            truth(kind == AST_VIEW || kind == AST_MATERIALIZED_VIEW),
+            truth(index == NULL && has_triggers(table)),
             truth(index != NULL || !table->unpopulated),
+            text(is_heap && !sql_system_is(table) ? "d" : "n"),
             index ? text(NULL)
                   : system_acl_text(rows->system->context, &table->acl, &rows->system->arena),
             text(index ? option_list(&rows->system->arena, index->options, index->option_count)
@@ -390,12 +418,12 @@ static void list_constraints(struct system_rows *rows) {
 
 static const struct system_table tables[] = {
     {1259, "pg_class",
-     "oid oid, relname name, relnamespace oid, reltype=0, reloftype=0, relowner, relam, "
-     "relfilenode, reltablespace=0, relpages int4=0, reltuples float4, "
-     "relallvisible int4=0, reltoastrelid oid=0, relhasindex bool, relisshared=f, "
+     "oid oid, relname name, relnamespace oid, reltype, reloftype=0, relowner, relam, "
+     "relfilenode, reltablespace, relpages int4=0, reltuples float4, "
+     "relallvisible int4=0, reltoastrelid oid=0, relhasindex bool, relisshared, "
      "relpersistence char, relkind, relnatts int2, relchecks, relhasrules bool, "
      "relhastriggers, relhassubclass=f, relrowsecurity=f, relforcerowsecurity=f, "
-     "relispopulated, relreplident char=d, relispartition bool=f, relrewrite oid=0, "
+     "relispopulated, relreplident char, relispartition bool=f, relrewrite oid=0, "
      "relfrozenxid xid=0, relminmxid=0, relacl _aclitem, reloptions _text, "
      "relpartbound pg_node_tree=NULL",
      list_classes},

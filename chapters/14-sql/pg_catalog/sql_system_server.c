@@ -1,4 +1,4 @@
-/* sql_system_server.c - schemas, comments and settings; and tables of what we have none of,
+/* sql_system_server.c - schemas and comments; and tables of what we have none of,
  * which clients read all the same. */
 #include "mem.h"
 #include "sql_index_method.h"
@@ -11,10 +11,15 @@ static void list_access_methods(struct system_rows *rows) {
 }
 
 static void list_collations(struct system_rows *rows) {
-    ROW(rows, number(SQL_COLLATION_DEFAULT), text("default"), text(""), text(""));
-    ROW(rows, number(SQL_COLLATION_C), text("C"), text("C"), text("C"));
-    ROW(rows, number(SQL_COLLATION_POSIX), text("POSIX"), text("POSIX"), text("POSIX"));
-    ROW(rows, number(SQL_COLLATION_UCS_BASIC), text("ucs_basic"), text("C"), text("C"));
+    enum { ANY_ENCODING = -1, UTF8 = 6 };
+    ROW(rows, number(SQL_COLLATION_DEFAULT), text("default"), text("d"), number(ANY_ENCODING),
+        text(NULL), text(NULL));
+    ROW(rows, number(SQL_COLLATION_C), text("C"), text("c"), number(ANY_ENCODING), text("C"),
+        text("C"));
+    ROW(rows, number(SQL_COLLATION_POSIX), text("POSIX"), text("c"), number(ANY_ENCODING),
+        text("POSIX"), text("POSIX"));
+    ROW(rows, number(SQL_COLLATION_UCS_BASIC), text("ucs_basic"), text("c"), number(UTF8),
+        text("C"), text("C"));
 }
 
 static void list_languages(struct system_rows *rows) {
@@ -70,20 +75,13 @@ static void list_descriptions(struct system_rows *rows) {
     }
 }
 
-static void list_settings(struct system_rows *rows) {
-    const struct sql_context *context = rows->system->context;
-    const char *name;
-    for (size_t i = 0; (name = context->upcalls->settings.name(i)) != NULL; i++)
-        ROW(rows, text(name), text(sql_setting(context, name)));
-}
-
 static const struct system_table tables[] = {
     {2615, "pg_namespace", "oid oid, nspname name, nspowner oid, nspacl _aclitem",
      system_list_schemas},
     {2601, "pg_am", "oid oid, amname name, amhandler regproc=0, amtype char", list_access_methods},
     {3456, "pg_collation",
-     "oid oid, collname name, collnamespace oid=11, collowner=10, collprovider char=c, "
-     "collisdeterministic bool=t, collencoding int4=-1, collcollate text, collctype, "
+     "oid oid, collname name, collnamespace oid=11, collowner=10, collprovider char, "
+     "collisdeterministic bool=t, collencoding int4, collcollate text, collctype, "
      "colliculocale=NULL, collversion=NULL",
      list_collations},
     {2612, "pg_language",
@@ -94,15 +92,16 @@ static const struct system_table tables[] = {
      "oid oid, spcname name, spcowner oid=10, spcacl _aclitem=NULL, "
      "spcoptions _text=NULL",
      list_tablespaces},
-    {12104, "pg_settings",
-     "name text, setting, unit=NULL, category=, short_desc=, extra_desc=NULL, context=user, "
-     "vartype=string, source=default, min_val=NULL, max_val=NULL, enumvals _text=NULL, "
-     "boot_val text=NULL, reset_val=NULL, sourcefile=NULL, sourceline int4=NULL, "
-     "pending_restart bool=f",
-     list_settings},
     {2609, "pg_description", "objoid oid, classoid, objsubid int4, description text",
      list_descriptions},
     /* Always empty. */
+    {2600, "pg_aggregate",
+     "aggfnoid regproc, aggkind char, aggnumdirectargs int2, aggtransfn regproc, aggfinalfn, "
+     "aggcombinefn, aggserialfn, aggdeserialfn, aggmtransfn, aggminvtransfn, aggmfinalfn, "
+     "aggfinalextra bool, aggmfinalextra, aggfinalmodify char, aggmfinalmodify, aggsortop oid, "
+     "aggtranstype, aggtransspace int4, aggmtranstype oid, aggmtransspace int4, agginitval text, "
+     "aggminitval",
+     NULL},
     {2602, "pg_amop",
      "oid oid, amopfamily, amoplefttype, amoprighttype, amopstrategy int2, amoppurpose char, "
      "amopopr oid, amopmethod, amopsortfamily",

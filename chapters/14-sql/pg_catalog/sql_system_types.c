@@ -1,8 +1,10 @@
 /* sql_system_types.c - types, functions, operators and casts: what the registries of values
  * know. */
 #include "sql_binder.h"
+#include "sql_datetime.h"
 #include "sql_globals.h"
 #include "sql_index_method.h"
+#include "sql_lexer.h"
 #include "sql_parser.h"
 #include "sql_registry.h"
 #include "sql_routine.h"
@@ -10,12 +12,20 @@
 
 /* ---- types ----------------------------------------------------------------------------------- */
 
+static bool is_any_array(const struct sql_type_info *type) {
+    return type == sql_type_info(SQL_ANYARRAY) || type == sql_type_info(SQL_ANYCOMPATIBLEARRAY);
+}
+
 bool system_type_by_value(const struct sql_type_info *type) {
-    return type->length_bytes > 0 && type->length_bytes <= 8;
+    return type->length_bytes > 0 && type->length_bytes <= 8 && !is_any_array(type);
 }
 
 /* How PostgreSQL aligns a type. */
 const char *system_type_alignment(const struct sql_type_info *type) {
+    enum sql_type element;
+    if (type->name[0] == '_' && sql_type_by_name(slice_of_string(type->name + 1), &element))
+        return strcmp(system_type_alignment(sql_type_info(element)), "d") == 0 ? "d" : "i";
+    if (is_any_array(type) || type->category == 'T' || type->category == 'G') return "d";
     return type->length_bytes == 2                               ? "s"
            : type->length_bytes == 4 || type->length_bytes == -1 ? "i"
            : type->length_bytes == 8                             ? "d"
@@ -24,60 +34,153 @@ const char *system_type_alignment(const struct sql_type_info *type) {
 
 const char *system_type_storage(const struct sql_type_info *type) {
     bool stays_inline = type->storage == SQL_STORE_NUMERIC || type->category == 'I';
-    return type->length_bytes != -1 ? "p" : stays_inline ? "m" : "x";
+    if (sql_is_among(slice_of_string(type->name), " int2vector oidvector tid tsquery ")) return "p";
+    return type->length_bytes != -1 && !is_any_array(type) ? "p" : stays_inline ? "m" : "x";
 }
 
-/* By these functions, which nobody calls, drivers know an array. */
-static const struct {
-    uint32_t oid;
+/* What a row of pg_type says beyond its sql_type_info. */
+struct type_row {
+    uint32_t oid, namespace, owner, relation, element, array, collation;
     const char *name;
-} array_formats[] = {
-    {750, "array_in"}, {751, "array_out"}, {2400, "array_recv"}, {2401, "array_send"}};
+    const char *kind;   /* typtype */
+    const char *format; /* for system_support_function */
+    bool of_relation;   /* a row type, or an array of one */
+};
 
-/* `descriptor`: of an enum type; NULL for a built-in one. */
-static void add_type(struct system_rows *rows, enum sql_type type,
-                     const struct sql_table *descriptor) {
-    const struct sql_type_info *info = sql_type_info(type);
-    bool scalar = type < SQL_SCALAR_COUNT || sql_type_is_enum(type);
-    bool array = !scalar && sql_type_is_array(type);
+static uint32_t modifier_function(struct arena *arena, const struct sql_type_info *info,
+                                  const char *suffix) {
+    if (info->oid == 0) return 0;
+    return system_support_oid(
+        arena_printf(arena, "%s%s", info->name + (info->name[0] == '_'), suffix));
+}
+
+static void add_type_row(struct system_rows *rows, const struct sql_type_info *info,
+                         struct type_row row) {
+    struct arena *arena = &rows->system->arena;
     const char category[] = {info->category, '\0'};
-    const char *name = descriptor ? descriptor->name : info->name;
-    if (descriptor && array) name = arena_printf(&rows->system->arena, "_%s", name);
-    ROW(rows, number(sql_type_oid(type)), text(name),
-        number(descriptor ? system_schema_oid(rows->system, descriptor->schema) : OID_PG_CATALOG),
-        number(descriptor ? sql_acl_owner(&descriptor->acl) : SQL_ROLE_ADMINISTRATOR),
-        number(info->length_bytes), truth(system_type_by_value(info)),
-        text(sql_type_is_enum(type)         ? "e"
-             : strchr("XP", info->category) ? "p"
-                                            : "b"),
-        text(category), truth(info->preferred),
-        number(sql_type_is_array(type) ? sql_type_oid(sql_type_element(type)) : 0),
-        number(scalar ? sql_type_oid(SQL_ARRAY(type)) : 0),
-        number(array ? array_formats[0].oid : 0), number(array ? array_formats[1].oid : 0),
-        number(array ? array_formats[2].oid : 0), number(array ? array_formats[3].oid : 0),
-        text(system_type_alignment(info)), text(system_type_storage(info)),
-        number(sql_collation_of(type, SQL_COLLATION_NONE)));
+    bool array = strcmp(row.format, "array") == 0;
+    const char *subscript = info->category == 'A'              ? "array_subscript_handler"
+                            : row.element != 0                 ? "raw_array_subscript_handler"
+                            : info == sql_type_info(SQL_JSONB) ? "jsonb_subscript_handler"
+                                                               : NULL;
+    const char *analyze = array                                 ? "array_typanalyze"
+                          : info == sql_type_info(SQL_TSVECTOR) ? "ts_typanalyze"
+                                                                : NULL;
+    ROW(rows, number(row.oid), text(row.name), number(row.namespace), number(row.owner),
+        number(is_any_array(info) ? -1 : info->length_bytes), truth(system_type_by_value(info)),
+        text(row.kind), text(category), truth(info->preferred), number(row.relation),
+        number(subscript ? system_support_oid(subscript) : 0), number(row.element),
+        number(row.array), number(system_support_function(row.format, SYSTEM_INPUT)),
+        number(system_support_function(row.format, SYSTEM_OUTPUT)),
+        number(system_support_function(row.format, SYSTEM_RECEIVE)),
+        number(system_support_function(row.format, SYSTEM_SEND)),
+        number(modifier_function(arena, info, "typmodin")),
+        number(modifier_function(arena, info, "typmodout")),
+        number(analyze ? system_support_oid(analyze) : 0),
+        text(row.of_relation ? "d" : system_type_alignment(info)), text(system_type_storage(info)),
+        number(row.collation));
+}
+
+static void add_built_in_type(struct system_rows *rows, enum sql_type type) {
+    const struct sql_type_info *info = sql_type_info(type);
+    bool scalar = type < SQL_SCALAR_COUNT;
+    enum sql_type element = sql_type_is_array(type) ? sql_type_element(type)
+                            : type == SQL_NAME      ? SQL_CHAR
+                            : type == SQL_POINT     ? SQL_FLOAT8
+                                                    : SQL_UNKNOWN;
+    add_type_row(rows, info,
+                 (struct type_row){.oid = info->oid,
+                                   .name = info->name,
+                                   .namespace = OID_PG_CATALOG,
+                                   .owner = SQL_ROLE_ADMINISTRATOR,
+                                   .element = element == SQL_UNKNOWN ? 0 : sql_type_oid(element),
+                                   .array = scalar ? sql_type_oid(SQL_ARRAY(type)) : 0,
+                                   .collation = sql_collation_of(type, SQL_COLLATION_NONE),
+                                   .kind = strchr("XP", info->category) ? "p" : "b",
+                                   .format = info->name[0] == '_' ? "array" : info->name});
 }
 
 /* A result type that no value has. */
 static void add_pseudo_type(struct system_rows *rows, uint32_t oid) {
-    ROW(rows, number(oid), text(system_type_name(rows->system, oid)), number(OID_PG_CATALOG),
-        number(SQL_ROLE_ADMINISTRATOR), number(4), truth(true), text("p"), text("P"), truth(false),
-        number(0), number(0), number(0), number(0), number(0), number(0), text("i"), text("p"),
-        number(0));
+    const char *name = system_type_name(rows->system, oid);
+    add_type_row(rows, sql_type_info(SQL_ANY),
+                 (struct type_row){.oid = oid,
+                                   .name = name,
+                                   .namespace = OID_PG_CATALOG,
+                                   .owner = SQL_ROLE_ADMINISTRATOR,
+                                   .kind = "p",
+                                   .format = name});
+}
+
+/* An enum type or the row type of a relation, and its array type. */
+static void add_defined_type(struct system_rows *rows, const struct sql_table *descriptor,
+                             uint32_t oid) {
+    static const struct sql_type_info record = {.name = "", .length_bytes = -1, .category = 'C'};
+    static const struct sql_type_info array = {.name = "", .length_bytes = -1, .category = 'A'};
+    bool is_enum = descriptor->kind == AST_TYPE;
+    struct type_row row = {.oid = oid,
+                           .name = descriptor->name,
+                           .namespace = system_schema_oid(rows->system, descriptor->schema),
+                           .owner = sql_acl_owner(&descriptor->acl),
+                           .relation = is_enum ? 0 : sql_table_oid(descriptor->id),
+                           .array = oid + 1,
+                           .kind = is_enum ? "e" : "c",
+                           .format = is_enum ? "enum" : "record",
+                           .of_relation = !is_enum};
+    add_type_row(rows, is_enum ? sql_type_info(descriptor->enums->type) : &record, row);
+    row.name = arena_printf(&rows->system->arena, "_%s", row.name);
+    row.element = row.oid++;
+    row.relation = row.array = 0;
+    row.kind = "b";
+    row.format = "array";
+    add_type_row(rows, &array, row);
+}
+
+/* A stored relation has its types in the middle of its 256 OIDs. Those of the system's own, which come
+ * first among the relations, are numbered in their order. */
+enum { ROW_TYPE_OFFSET = 128, FIRST_SYSTEM_ROW_TYPE = 15000 };
+
+uint32_t system_row_type(const struct sql_system *system, const struct system_relation *relation) {
+    if (relation->index || relation->table->kind == AST_SEQUENCE) return 0;
+    if (!sql_system_is(relation->table)) return relation->oid + ROW_TYPE_OFFSET;
+    return FIRST_SYSTEM_ROW_TYPE + 2 * (uint32_t)(relation - system->relations);
+}
+
+const struct system_relation *system_find_row_type(const struct sql_system *system, uint32_t oid) {
+    uint32_t type = oid & ~UINT32_C(1), place = (type - FIRST_SYSTEM_ROW_TYPE) / 2;
+    const struct system_relation *found = system_find_relation(system, type - ROW_TYPE_OFFSET);
+    if (type < SQL_USER_TYPES)
+        found = place < system->relation_count ? &system->relations[place] : NULL;
+    return found && system_row_type(system, found) == type ? found : NULL;
 }
 
 static void list_types(struct system_rows *rows) {
+    const struct sql_system *system = rows->system;
     add_pseudo_type(rows, SQL_VOID_OID);
     add_pseudo_type(rows, OID_TRIGGER);
     for (enum sql_type type = SQL_UNKNOWN; type <= SQL_ANYCOMPATIBLEARRAY; type++) {
-        if (sql_type_oid(type) != 0) add_type(rows, type, NULL); /* some types have no array */
+        if (sql_type_oid(type) != 0) add_built_in_type(rows, type); /* some types have no array */
     }
-    for (size_t i = 0; i < rows->system->type_count; i++) {
-        const struct sql_table *descriptor = rows->system->types[i];
-        add_type(rows, descriptor->enums->type, descriptor);
-        add_type(rows, SQL_ARRAY(descriptor->enums->type), descriptor);
+    for (size_t i = 0; i < system->type_count; i++)
+        add_defined_type(rows, system->types[i], sql_type_oid(system->types[i]->enums->type));
+    for (size_t i = 0; i < system->relation_count; i++) {
+        uint32_t oid = system_row_type(system, &system->relations[i]);
+        if (oid != 0) add_defined_type(rows, system->relations[i].table, oid);
     }
+}
+
+/* For a name that is no other type. */
+static enum status find_row_type(struct sql_context *context, struct arena *arena,
+                                 const struct ast_type *type, uint32_t *out) {
+    const char *name = sql_quote_qualified(arena, type->schema, type->name);
+    struct sql_system *system;
+    struct sql_error ignored;
+    TRY(system_find_oid(context, arena, SQL_REGCLASS, slice_of_string(name), out, &ignored));
+    TRY(system_about(context, *out, &system, &ignored));
+    const struct system_relation *relation = system_find_relation(system, *out);
+    if (!relation || system_row_type(system, relation) == 0) return STATUS_NOT_FOUND;
+    *out = system_row_type(system, relation) + type->array;
+    return STATUS_OK;
 }
 
 enum status system_parse_type(struct sql_context *context, struct arena *arena, struct slice text,
@@ -92,8 +195,11 @@ enum status system_parse_type(struct sql_context *context, struct arena *arena, 
         *out = OID_TRIGGER;
     else if (status == STATUS_OK && !types[0]->array && strcmp(types[0]->name, "void") == 0)
         *out = SQL_VOID_OID;
-    else if (status == STATUS_OK)
+    else if (status == STATUS_OK) {
         status = sql_bind_types_in(&build, types, 1, out, error);
+        if (status == STATUS_INVALID && find_row_type(context, arena, types[0], out) == STATUS_OK)
+            return STATUS_OK;
+    }
     if (status != STATUS_OK) error->position = 0; /* it is not one in the statement */
     return status == STATUS_UNSUPPORTED ? STATUS_INVALID : status;
 }
@@ -134,13 +240,10 @@ static bool is_operator(const struct sql_function *function) {
 
 uint32_t system_function_oid(const char *name) {
     const struct sql_function *function;
-    for (size_t i = 0; i < ARRAY_LEN(array_formats); i++) {
-        if (strcmp(array_formats[i].name, name) == 0) return array_formats[i].oid;
-    }
     for (uint32_t i = 0; (function = function_at(i)) != NULL; i++) {
         if (strcmp(function->name, name) == 0) return FIRST_FUNCTION_OID + i;
     }
-    return 0;
+    return system_support_oid(name);
 }
 
 static bool has_signature(const struct sql_function *function, const struct ast_type **types,
@@ -181,31 +284,39 @@ const struct sql_function *system_function(uint32_t oid) {
 
 const char *system_function_name(uint32_t oid) {
     const struct sql_function *function = system_function(oid);
-    for (size_t i = 0; i < ARRAY_LEN(array_formats); i++) {
-        if (array_formats[i].oid == oid) return array_formats[i].name;
-    }
-    return function == NULL ? NULL : function->name;
+    return function == NULL ? system_support_name(oid) : function->name;
 }
 
 static uint32_t result_oid(const struct sql_function *function) {
     return sql_type_info(function->result)->oid;
 }
 
-static void list_functions(struct system_rows *rows) {
+void system_add_function(struct system_rows *rows, uint32_t oid,
+                         const struct sql_function *function) {
     static const char *const volatilities[] = {"i", "s", "v"};
+    const char *args = "";
+    for (uint32_t a = 0; a < function->arg_count; a++) {
+        args = arena_printf(&rows->system->arena, "%s%s%u", args, a == 0 ? "" : " ",
+                            sql_type_info(function->args[a])->oid);
+    }
+    ROW(rows, number(oid), text(function->name), number(OID_PG_CATALOG),
+        number(SQL_ROLE_ADMINISTRATOR), number(12), sql_datum_float(1),
+        sql_datum_float(function->rows ? 1000 : 0),
+        number(function->variadic ? sql_type_oid(function->args[function->arg_count - 1]) : 0),
+        text(function->window ? "w" : "f"), truth(false), truth(!function->not_strict),
+        truth(function->rows != NULL), text(volatilities[function->volatility]), text("s"),
+        number(function->arg_count), number(0), number(result_oid(function)), text(args),
+        text(NULL), text(NULL), text(function->name), text(NULL), text(NULL), text(NULL));
+}
+
+/* Without the operators, and without the binder's own functions, whose names are in upper case. */
+static void list_functions(struct system_rows *rows) {
     const struct sql_function *function;
+    system_list_support(rows);
     for (uint32_t i = 0; (function = function_at(i)) != NULL; i++) {
-        const char *args = "";
-        if (is_operator(function)) continue;
-        for (uint32_t a = 0; a < function->arg_count; a++) {
-            args = arena_printf(&rows->system->arena, "%s%s%u", args, a == 0 ? "" : " ",
-                                sql_type_info(function->args[a])->oid);
-        }
-        ROW(rows, number(FIRST_FUNCTION_OID + i), text(function->name), number(OID_PG_CATALOG),
-            number(SQL_ROLE_ADMINISTRATOR), number(12), sql_datum_float(1), truth(false),
-            truth(!function->not_strict), text(volatilities[function->volatility]), text("s"),
-            number(function->arg_count), number(0), number(result_oid(function)), text(args),
-            text(NULL), text(function->name), text(NULL), text(NULL));
+        char first = function->name[0];
+        if ((first >= 'a' && first <= 'z') || first == '_')
+            system_add_function(rows, FIRST_FUNCTION_OID + i, function);
     }
 }
 
@@ -239,20 +350,20 @@ static const struct system_table tables[] = {
     {1247, "pg_type",
      "oid oid, typname name, typnamespace oid, typowner, typlen int2, typbyval bool, "
      "typtype char, typcategory, typispreferred bool, typisdefined=t, typdelim char=,, "
-     "typrelid oid=0, typsubscript regproc=0, typelem oid, typarray, "
-     "typinput regproc, typoutput, typreceive, typsend, typmodin=0, typmodout=0, "
-     "typanalyze=0, typalign char, "
+     "typrelid oid, typsubscript regproc, typelem oid, typarray, "
+     "typinput regproc, typoutput, typreceive, typsend, typmodin, typmodout, "
+     "typanalyze, typalign char, "
      "typstorage, typnotnull bool=f, typbasetype oid=0, typtypmod int4=-1, typndims=0, "
      "typcollation oid, typdefaultbin pg_node_tree=NULL, typdefault text=NULL, "
      "typacl _aclitem=NULL",
      list_types},
     {1255, "pg_proc",
      "oid oid, proname name, pronamespace oid, proowner, prolang, procost float4, "
-     "prorows=0, provariadic oid=0, prosupport regproc=0, prokind char=f, prosecdef bool, "
-     "proleakproof=f, proisstrict, proretset=f, provolatile char, proparallel, pronargs int2, "
+     "prorows, provariadic oid, prosupport regproc=0, prokind char, prosecdef bool, "
+     "proleakproof=f, proisstrict, proretset, provolatile char, proparallel, pronargs int2, "
      "pronargdefaults, prorettype oid, proargtypes oidvector, proallargtypes _oid=NULL, "
-     "proargmodes _char=NULL, proargnames _text, proargdefaults pg_node_tree=NULL, "
-     "protrftypes _oid=NULL, prosrc text, probin=NULL, prosqlbody pg_node_tree=NULL, "
+     "proargmodes _char=NULL, proargnames _text, proargdefaults pg_node_tree, "
+     "protrftypes _oid=NULL, prosrc text, probin=NULL, prosqlbody pg_node_tree, "
      "proconfig _text, proacl _aclitem",
      list_functions},
     {2617, "pg_operator",

@@ -37,10 +37,27 @@
     "CASE " letter " WHEN 'c' THEN 'CASCADE' WHEN 'n' THEN 'SET NULL' " \
     "WHEN 'd' THEN 'SET DEFAULT' WHEN 'r' THEN 'RESTRICT' ELSE 'NO ACTION' END::varchar"
 
+/* Each serves two views. The older one must work at feature levels that refuse the other. */
+#define TABLE_STATISTICS \
+    "SELECT c.oid AS relid, n.nspname AS schemaname, c.relname, i AS seq_scan, i AS seq_tup_read, " \
+    "i AS idx_scan, i AS idx_tup_fetch, i AS n_tup_ins, i AS n_tup_upd, i AS n_tup_del, " \
+    "i AS n_tup_hot_upd, nullif(c.reltuples, -1)::int8 AS n_live_tup, i AS n_dead_tup, " \
+    "i AS n_mod_since_analyze, i AS n_ins_since_vacuum, t AS last_vacuum, t AS last_autovacuum, " \
+    "t AS last_analyze, t AS last_autoanalyze, i AS vacuum_count, i AS autovacuum_count, " \
+    "i AS analyze_count, i AS autoanalyze_count" \
+    RELATIONS ", (VALUES (NULL::int8, NULL::timestamptz)) unknown (i, t) " \
+    "WHERE c.relkind IN ('r', 'm')"
+#define INDEX_STATISTICS \
+    "SELECT c.oid AS relid, i.oid AS indexrelid, n.nspname AS schemaname, c.relname, " \
+    "i.relname AS indexrelname, NULL::int8 AS idx_scan, NULL::int8 AS idx_tup_read, " \
+    "NULL::int8 AS idx_tup_fetch" \
+    RELATIONS "JOIN pg_index x ON x.indrelid = c.oid JOIN pg_class i ON i.oid = x.indexrelid"
+
 static const struct system_table for_people[] = {
     {12033, "pg_tables",
      "SELECT n.nspname AS schemaname, c.relname AS tablename, "
-     "pg_get_userbyid(c.relowner) AS tableowner, NULL::name AS tablespace, "
+     "pg_get_userbyid(c.relowner) AS tableowner, "
+     "CASE WHEN c.relisshared THEN 'pg_global' END::name AS tablespace, "
      "c.relhasindex AS hasindexes, c.relhasrules AS hasrules, "
      "c.relhastriggers AS hastriggers, c.relrowsecurity AS rowsecurity"
      RELATIONS "WHERE c.relkind = 'r'", NULL},
@@ -50,28 +67,29 @@ static const struct system_table for_people[] = {
      RELATIONS "JOIN pg_index x ON x.indrelid = c.oid JOIN pg_class i ON i.oid = x.indexrelid",
      NULL},
     /* Tools list tables and indexes through these. Accesses are not counted. */
-    {12161, "pg_stat_user_tables",
-     "SELECT c.oid AS relid, n.nspname AS schemaname, c.relname, i AS seq_scan, i AS seq_tup_read, "
-     "i AS idx_scan, i AS idx_tup_fetch, i AS n_tup_ins, i AS n_tup_upd, i AS n_tup_del, "
-     "i AS n_tup_hot_upd, nullif(c.reltuples, -1)::int8 AS n_live_tup, i AS n_dead_tup, "
-     "i AS n_mod_since_analyze, i AS n_ins_since_vacuum, t AS last_vacuum, t AS last_autovacuum, "
-     "t AS last_analyze, t AS last_autoanalyze, i AS vacuum_count, i AS autovacuum_count, "
-     "i AS analyze_count, i AS autoanalyze_count"
-     RELATIONS ", (VALUES (NULL::int8, NULL::timestamptz)) unknown (i, t) "
-     "WHERE c.relkind IN ('r', 'm') AND c.oid >= 16384", NULL},
+    {12146, "pg_stat_all_tables", TABLE_STATISTICS, NULL},
+    {12161, "pg_stat_user_tables", TABLE_STATISTICS " AND c.oid >= 16384", NULL},
     {12170, "pg_statio_all_tables",
      "SELECT c.oid AS relid, n.nspname AS schemaname, c.relname, i AS heap_blks_read, "
      "i AS heap_blks_hit, i AS idx_blks_read, i AS idx_blks_hit, i AS toast_blks_read, "
      "i AS toast_blks_hit, i AS tidx_blks_read, i AS tidx_blks_hit"
-     RELATIONS ", (VALUES (NULL::int8)) unknown (i) WHERE c.relkind = 'r'", NULL},
+     RELATIONS ", (VALUES (NULL::int8)) unknown (i) WHERE c.relkind IN ('r', 'm')", NULL},
     {12179, "pg_statio_user_tables",
      "SELECT * FROM pg_statio_all_tables WHERE relid >= 16384", NULL},
-    {12192, "pg_stat_user_indexes",
-     "SELECT c.oid AS relid, i.oid AS indexrelid, n.nspname AS schemaname, c.relname, "
-     "i.relname AS indexrelname, NULL::int8 AS idx_scan, NULL::int8 AS idx_tup_read, "
-     "NULL::int8 AS idx_tup_fetch"
-     RELATIONS "JOIN pg_index x ON x.indrelid = c.oid JOIN pg_class i ON i.oid = x.indexrelid",
-     NULL},
+    {12183, "pg_stat_all_indexes", INDEX_STATISTICS, NULL},
+    {12192, "pg_stat_user_indexes", INDEX_STATISTICS, NULL},
+    {12196, "pg_statio_all_indexes",
+     "SELECT relid, indexrelid, schemaname, relname, indexrelname, NULL::int8 AS idx_blks_read, "
+     "NULL::int8 AS idx_blks_hit FROM pg_stat_all_indexes", NULL},
+    {12209, "pg_statio_all_sequences",
+     "SELECT c.oid AS relid, n.nspname AS schemaname, c.relname, NULL::int8 AS blks_read, "
+     "NULL::int8 AS blks_hit" RELATIONS "WHERE c.relkind = 'S'", NULL},
+    {12275, "pg_stat_user_functions",
+     "funcid oid, schemaname name, funcname, calls int8, total_time float8, self_time", NULL},
+    {12010, "pg_group",
+     "SELECT rolname AS groname, oid AS grosysid, "
+     "ARRAY(SELECT member FROM pg_auth_members WHERE roleid = r.oid) AS grolist "
+     "FROM pg_roles r WHERE NOT rolcanlogin", NULL},
     {12028, "pg_views",
      "SELECT n.nspname AS schemaname, c.relname AS viewname, "
      "pg_get_userbyid(c.relowner) AS viewowner, pg_get_viewdef(c.oid) AS definition"
@@ -143,9 +161,10 @@ static const struct system_table standard[] = {
      " WHEN t.typname = 'numeric' AND a.atttypmod > 0 THEN (a.atttypmod - 4) % 65536 END"
      " AS numeric_scale, "
      "CASE WHEN t.typname = 'date' THEN 0 WHEN t.typcategory IN ('D', 'T')"
-     " THEN CASE WHEN a.atttypmod < 0 THEN 6 ELSE a.atttypmod % 65536 END END"
+     " THEN CASE WHEN a.atttypmod % 65536 IN (-1, 65535) THEN 6 ELSE a.atttypmod % 65536 END END"
      " AS datetime_precision, "
-     "NULL::varchar AS interval_type, NULL::int4 AS interval_precision, "
+     "CASE t.typname WHEN 'interval' THEN upper(substring(format_type(t.oid, a.atttypmod) "
+     "FROM 'interval[()0-9]* (.*)')) END::varchar AS interval_type, NULL::int4 AS interval_precision, "
      NAMES("character_set_catalog", "character_set_schema", "character_set_name")
      "CASE WHEN co.oid IS NOT NULL THEN current_database() END::name AS collation_catalog, "
      "CASE WHEN co.oid IS NOT NULL THEN 'pg_catalog' END::name AS collation_schema, "
@@ -229,6 +248,24 @@ static const struct system_table standard[] = {
      RULE("k.confupdtype") " AS update_rule, " RULE("k.confdeltype") " AS delete_rule"
      CONSTRAINTS "LEFT JOIN pg_class u ON u.oid = k.conindid WHERE k.contype = 'f' AND "
      HOLDS(BEYOND_SELECT), NULL},
+    {13123, "routine_privileges",
+     "SELECT pg_get_userbyid(g.grantor) AS grantor, "
+     "CASE g.grantee WHEN 0 THEN 'PUBLIC' ELSE pg_get_userbyid(g.grantee) END::name AS grantee, "
+     "current_database()::name AS specific_catalog, n.nspname AS specific_schema, "
+     "(p.proname || '_' || p.oid)::name AS specific_name, "
+     "current_database()::name AS routine_catalog, n.nspname AS routine_schema, "
+     "p.proname AS routine_name, g.privilege_type::varchar AS privilege_type, "
+     "CASE WHEN g.is_grantable OR g.grantee = p.proowner THEN 'YES' ELSE 'NO' END::varchar(3)"
+     " AS is_grantable FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace, "
+     "aclexplode(coalesce(p.proacl, acldefault('f', p.proowner))) g WHERE p.oid >= 16384 AND "
+     "(g.grantee = 0 OR pg_has_role(g.grantor, 'USAGE') OR pg_has_role(g.grantee, 'USAGE'))", NULL},
+    {13122, "triggered_update_columns",
+     "SELECT current_database()::name AS trigger_catalog, n.nspname AS trigger_schema, "
+     "t.tgname AS trigger_name, current_database()::name AS event_object_catalog, "
+     "n.nspname AS event_object_schema, c.relname AS event_object_table, "
+     "a.attname AS event_object_column" RELATIONS "JOIN pg_trigger t ON t.tgrelid = c.oid "
+     "JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum = ANY (t.tgattr) "
+     "WHERE " HOLDS("INSERT, UPDATE, REFERENCES"), NULL},
     {13121, "role_table_grants",
      "SELECT * FROM information_schema.table_privileges "
      "WHERE grantee <> 'PUBLIC' OR pg_has_role(grantor, 'USAGE')", NULL},

@@ -51,10 +51,24 @@ static enum status reset_statements(struct sql_context *context, struct arena *a
     return sql_activity_statements(context, true, arena, &empty, error);
 }
 
+static enum status seed_random(struct sql_seeded_random *random, double seed) {
+    random->is_seeded = true;
+    prng_seed(&random->prng, (uint64_t)(int64_t)(seed * 0x1p62));
+    return STATUS_OK;
+}
+
+static enum status draw_random(struct sql_seeded_random *random, struct sql_datum *out) {
+    out->is_null = !random->is_seeded;
+    if (random->is_seeded) out->float8 = prng_unit(&random->prng);
+    return STATUS_OK;
+}
+
 static enum status answer(void *arg, enum sql_question asked, const struct sql_datum *args,
                           uint32_t arg_count, struct arena *arena, struct sql_datum *out,
                           struct sql_error *error) {
     struct sql_session *session = arg;
+    if (asked == SQL_ASK_RANDOM) return draw_random(&session->random, out);
+    if (asked == SQL_ASK_TO_SEED) return seed_random(&session->random, args[0].float8);
     if (asked == SQL_ASK_SETTING) return show_setting(session, args, arg_count, arena, out, error);
     if (asked == SQL_ASK_TO_SET) return set_setting(session, args, arena, out, error);
     if (asked == SQL_ASK_SNAPSHOT)

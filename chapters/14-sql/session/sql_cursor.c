@@ -18,8 +18,9 @@ static enum status find_prepared(struct sql_session *session, const char *name,
                                  struct sql_prepared **out, struct sql_error *error) {
     *out = sql_session_prepared(session, name);
     if (*out != NULL) return STATUS_OK;
-    return sql_error_set(error, SQLSTATE_INVALID_STATEMENT_NAME,
-                         "prepared statement \"%s\" does not exist", name);
+    (void)sql_error_set(error, SQLSTATE_INVALID_STATEMENT_NAME,
+                        "prepared statement \"%s\" does not exist", name);
+    return sql_error_routine(error, "FetchPreparedStatement");
 }
 
 /* The part that gets a name, with a tree of its own: the script's is gone when it has run. */

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "codec.h"
+#include "feature_level.h"
 #include "mem.h"
 #include "sql_access.h"
 #include "sql_catalog_expiry.h"
@@ -134,10 +135,15 @@ enum status sql_describe_copy(struct sql_session *session, struct sql_prepared *
     return STATUS_OK;
 }
 
+static void describe_explanation(struct sql_prepared *prepared, const struct ast_explain *explain) {
+    sql_describe_texts(prepared, (const char *[]){"QUERY PLAN", NULL});
+    if (explain->json) prepared->columns[0].type = SQL_TYPED(SQL_JSON);
+}
+
 enum status sql_describe_explain(struct sql_session *session, struct sql_prepared *prepared,
                                  struct sql_error *error) {
     TRY(bind_planned(session, prepared, prepared->statement->explain->statement, error));
-    sql_describe_texts(prepared, (const char *[]){"QUERY PLAN", NULL});
+    describe_explanation(prepared, prepared->statement->explain);
     return STATUS_OK;
 }
 
@@ -159,8 +165,12 @@ enum status sql_describe_declare(struct sql_session *session, struct sql_prepare
 
 enum status sql_describe_execute(struct sql_session *session, struct sql_prepared *prepared,
                                  struct sql_error *error) {
+    const struct ast_named *named = prepared->statement->named;
     (void)error;
-    copy_columns(prepared, sql_session_prepared(session, prepared->statement->named->name));
+    if (named->explain)
+        describe_explanation(prepared, named->explain);
+    else
+        copy_columns(prepared, sql_session_prepared(session, named->name));
     return STATUS_OK;
 }
 
@@ -267,8 +277,9 @@ enum status sql_prepared_bind(struct sql_session *session, struct sql_prepared *
     if (prepared->told == NULL || prepared->describes_anew) {
         remember(prepared);
     } else if (!still_true(prepared)) {
-        return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                             "cached plan must not change result type");
+        (void)sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                            "cached plan must not change result type");
+        return sql_error_routine(error, "RevalidateCachedQuery");
     }
     prepared->bound_for_all =
         !context->catalog.changed && !sql_statement_is(prepared->statement, SQL_REBINDS);
@@ -325,7 +336,9 @@ enum status sql_session_parse(struct sql_session *session, struct arena *arena, 
         sql_notice(&session->context, SQL_NOTICE, "42622", out->notices[i]);
     for (size_t i = 0; i < out->databases.count && status == STATUS_OK; i++)
         status = sql_database_check_qualifier(&session->context, out->databases.items[i], error);
-    return status;
+    if (status != STATUS_OK || !out->has_unicode_string) return status;
+    const struct sql_build build = {.objects = &session->context.objects};
+    return sql_build_require_level(&build, FEATURE_LEVEL_5, "U&'...'", 0, error);
 }
 
 static enum status parse_one(struct sql_session *session, struct sql_prepared *prepared,

@@ -4,6 +4,7 @@
 
 #include "expect.h"
 #include "mem.h"
+#include "prng.h"
 #include "sql_activity.h"
 #include "sql_context.h"
 #include "sql_escalation.h"
@@ -23,6 +24,12 @@ struct sql_table_locks {
     uint64_t first_id;   /* the table to lock first; 0: any */
 };
 
+/* What random() draws from after setseed. */
+struct sql_seeded_random {
+    bool is_seeded;
+    struct prng prng;
+};
+
 struct sql_session {
     struct sql_context context; /* all that the lower folders see */
 
@@ -33,6 +40,8 @@ struct sql_session {
     unsigned custom_count, custom_count_before; /* now, and before the running statement */
     struct sql_setting_undo *setting_undo;      /* newest first */
     struct time_zone zone_room;                 /* of a zone that only this session has */
+
+    struct sql_seeded_random random, random_before; /* now, and before the running statement */
 
     struct sql_savepoint *savepoints; /* newest first */
     bool queried;                     /* this transaction has run a query, or may have */

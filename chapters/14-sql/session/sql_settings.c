@@ -325,6 +325,28 @@ bool sql_settings_is_set(const struct sql_session *session, const char *name) {
     return i < 0 ? find_custom(session, name) != NULL : session->settings[i] != NULL;
 }
 
+struct sql_setting_info sql_settings_describe(const struct sql_session *session, size_t i) {
+    const struct setting *setting = &settings[i];
+    const char *first = session->first_settings[i], *now = session->settings[i];
+    bool is_logged = setting->type == check_log_threshold;
+    struct sql_setting_info info = {.type = "string", .context = "user", .source = "session"};
+    bool is_own = setting->initial && !setting->fixed; /* and not the node's or the transaction's */
+    info.initial = is_own ? setting->initial : sql_session_show(session, setting->name);
+    info.reset = first ? first : info.initial;
+    if (setting->type == sql_setting_size) info.unit = "kB";
+    if (setting->type == sql_setting_duration || is_logged) info.unit = "ms";
+    if (sql_is_among(slice_of_string(info.initial), " on off ") &&
+        setting->type != sql_setting_commit_level)
+        info.type = "bool";
+    if (info.unit || (info.initial[0] && !info.initial[strspn(info.initial, "0123456789")]))
+        info.type = "integer";
+    if (setting->type == sql_setting_fraction) info.type = "real";
+    if (is_logged || setting->type == check_replication_role) info.context = "superuser";
+    if (setting->fixed) info.context = "internal";
+    if (!now || (first && strcmp(now, first) == 0)) info.source = now ? "client" : "default";
+    return info;
+}
+
 void sql_session_keep_settings(struct sql_session *session) {
     for (size_t i = 0; i < ARRAY_LEN(settings); i++)
         session->first_settings[i] = keep_text(session, session->settings[i]);
@@ -472,10 +494,12 @@ static void keep_oldest_custom(struct sql_session *session, unsigned count) {
 
 void sql_settings_begin_statement(struct sql_session *session) {
     session->custom_count_before = session->custom_count;
+    session->random_before = session->random;
 }
 
 void sql_settings_repeat_statement(struct sql_session *session) {
     keep_oldest_custom(session, session->custom_count_before);
+    session->random = session->random_before;
 }
 
 enum status sql_settings_leave_function(struct sql_session *session,

@@ -17,6 +17,16 @@ const char *sql_settings_title(const char *name);
 /* Has the session given it a value? */
 bool sql_settings_is_set(const struct sql_session *session, const char *name);
 
+/* What pg_settings says of a built-in setting. The values are as SHOW gives them. */
+struct sql_setting_info {
+    const char *type;    /* bool, integer, real or string */
+    const char *unit;    /* "ms", "kB" or NULL */
+    const char *context; /* who may set it */
+    const char *source;  /* of its current value */
+    const char *initial, *reset;
+};
+struct sql_setting_info sql_settings_describe(const struct sql_session *session, size_t i);
+
 /* Appends the name and value of all that the session has set, each with a NUL behind it. */
 void sql_settings_export(const struct sql_session *session, struct buf *out);
 /* For the session of a job. SHOW gives all of these values, but only those that expressions depend
@@ -34,7 +44,7 @@ void sql_settings_remember(struct sql_session *session, const char *name, bool l
 /* To a savepoint, which remembers what session->setting_undo was. */
 void sql_settings_go_back(struct sql_session *session, const struct sql_setting_undo *mark);
 /* A rollback leaves a new custom setting empty, as in PostgreSQL. A retry must not find it at
- * all. */
+ * all, and it must draw the same numbers after setseed. */
 void sql_settings_begin_statement(struct sql_session *session);
 void sql_settings_repeat_statement(struct sql_session *session);
 /* A function returns whose SET clause had replaced the value `outer`, when session->setting_undo

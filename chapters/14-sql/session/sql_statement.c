@@ -434,6 +434,27 @@ enum status sql_command_copy(struct sql_command *command) {
     return sql_command_plan(command);
 }
 
+/* EXPLAIN EXECUTE: runs an EXPLAIN that borrows the tree and the parameters of the named statement. */
+static enum status explain_prepared(struct sql_command *command,
+                                    struct sql_execution_request request) {
+    struct sql_prepared *named = request.prepared;
+    struct ast_explain explain = *command->statement->named->explain;
+    struct ast_statement statement = *named->statement;
+    explain.statement = named->statement;
+    statement.kind = AST_EXPLAIN;
+    statement.explain = &explain;
+    named->references++;
+    request.prepared = sql_prepared_new(&command->session->context, request.memory, "");
+    request.prepared->statement = &statement;
+    request.prepared->type_oids = named->type_oids;
+    request.prepared->type_count = named->type_count;
+    enum status status =
+        bind_and_run(command->session, &request, command->suspended, command->tag, command->error);
+    sql_prepared_release(request.prepared);
+    sql_prepared_release(named);
+    return status;
+}
+
 /* EXECUTE is the statement that it names. */
 enum status sql_command_execute(struct sql_command *command) {
     struct sql_session *session = command->session;
@@ -442,7 +463,9 @@ enum status sql_command_execute(struct sql_command *command) {
     arena_init_from(&arena, command->request->memory);
     enum status status =
         sql_execute_resolve(session, command->request, &arena, &request, command->error);
-    if (status == STATUS_OK)
+    if (status == STATUS_OK && command->statement->named->explain)
+        status = explain_prepared(command, request);
+    else if (status == STATUS_OK)
         status = bind_and_run(session, &request, command->suspended, command->tag, command->error);
     arena_deinit(&arena);
     return status;
@@ -602,7 +625,7 @@ static enum status execute(struct sql_session *session, const struct sql_executi
 /* EXECUTE counts as the statement that it names. Returns a reference to that, or NULL. */
 static struct sql_prepared *hold_executed(struct sql_session *session,
                                           const struct ast_statement *statement) {
-    if (statement->kind != AST_EXECUTE) return NULL;
+    if (statement->kind != AST_EXECUTE || statement->named->explain) return NULL;
     struct sql_prepared *executed = sql_session_prepared(session, statement->named->name);
     if (!executed || !executed->statement) return NULL;
     executed->references++;

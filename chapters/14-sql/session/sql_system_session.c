@@ -1,8 +1,29 @@
-/* sql_system_session.c - pg_prepared_statements and pg_cursors, which describe the session that
- * reads them. */
+/* sql_system_session.c - pg_settings, pg_prepared_statements and pg_cursors, which describe the
+ * session that reads them. */
 #include "sql_portal.h"
 #include "sql_prepare.h"
+#include "sql_setting_types.h"
+#include "sql_settings.h"
 #include "sql_system_internal.h"
+
+/* SHOW says "2s" where pg_settings says 2000, in the unit ms. */
+static struct sql_datum in_unit(struct arena *arena, const char *value, const char *unit) {
+    if (!unit || value[0] == '-') return text(value);
+    uint64_t count = sql_setting_quantity(value) / (strcmp(unit, "ms") == 0 ? NS_PER_MS : 1024);
+    return text(arena_printf(arena, "%llu", (unsigned long long)count));
+}
+
+static void list_settings(struct system_rows *rows) {
+    const struct sql_session *session = sql_session_of(rows->system->context);
+    struct arena *arena = &rows->system->arena;
+    const char *name;
+    for (size_t i = 0; (name = sql_settings_name(i)) != NULL; i++) {
+        struct sql_setting_info info = sql_settings_describe(session, i);
+        ROW(rows, text(name), in_unit(arena, sql_session_show(session, name), info.unit),
+            text(info.unit), text(info.context), text(info.type), text(info.source),
+            in_unit(arena, info.initial, info.unit), in_unit(arena, info.reset, info.unit));
+    }
+}
 
 /* As an array of names, because an array of regtype would be shown as numbers. */
 static void print_parameter_types(struct sql_system *system, const struct sql_prepared *prepared,
@@ -42,6 +63,11 @@ static void list_cursors(struct system_rows *rows) {
 }
 
 static const struct system_table tables[] = {
+    {12104, "pg_settings",
+     "name text, setting, unit, category=, short_desc=, extra_desc=NULL, context, vartype, source, "
+     "min_val=NULL, max_val=NULL, enumvals _text=NULL, boot_val text, reset_val, sourcefile=NULL, "
+     "sourceline int4=NULL, pending_restart bool=f",
+     list_settings},
     {12095, "pg_prepared_statements",
      "name text, statement, prepare_time timestamptz, parameter_types _text, from_sql bool, "
      "generic_plans int8=NULL, custom_plans=NULL",

@@ -85,7 +85,7 @@ static enum status close_context(struct sql_context *context, enum status status
 
 const struct sql_upcalls sql_session_upcalls = {
     .transaction = {begin, commit, rollback, latest_savepoint},
-    .settings = {show, set, sql_settings_name, sql_settings_title, export, import, mark, go_back},
+    .settings = {show, set, sql_settings_title, export, import, mark, go_back},
     .query = {bind_query, refuse_use},
     .activity = {sql_activity_list, sql_activity_signal, sleep_for, sql_activity_statements},
     .node = {open_context, close_context, sql_sweep_wake},

@@ -44,6 +44,8 @@ struct pg_connection {
     bool is_reserved;            /* its place is one of those for superusers */
     bool started;                /* parameters may be reported */
     struct sql_portal *bound;    /* by the last message other than Describe; or NULL */
+    bool holds_bind_complete;    /* that of the portal which runs next is still in `out`, */
+    size_t bind_complete_at;     /* at this offset */
     bool skip_to_sync;           /* invariant 2 */
     struct env_timer startup_timer;
     struct pg_portal_formats *portal_formats;

@@ -85,6 +85,7 @@ static struct sql_prepared *find_prepared(struct pg_connection *connection, cons
     else if (!prepared)
         (void)sql_error_set(error, SQLSTATE_INVALID_STATEMENT_NAME,
                             "unnamed prepared statement does not exist");
+    if (!prepared && name[0]) (void)sql_error_routine(error, "FetchPreparedStatement");
     return prepared;
 }
 
@@ -188,6 +189,8 @@ static bool on_bind(struct pg_connection *connection, struct slice body, struct 
     if (status != STATUS_OK) return false;
     remember_formats(connection, &bind);
     connection->bound = portal;
+    connection->holds_bind_complete = true;
+    connection->bind_complete_at = connection->out.len;
     pg_put_bind_complete(&connection->out);
     return true;
 }
@@ -242,6 +245,15 @@ static bool on_describe(struct pg_connection *connection, struct slice body,
     return true;
 }
 
+/* PostgreSQL finds at Bind that a statement no longer fits the schema, and Cairn when it runs it. Some
+ * drivers prepare it again only if the error comes in place of BindComplete. */
+static void blame_bind(struct pg_connection *connection, const struct sql_error *error) {
+    bool is_stale = error->routine && error->context[0] == '\0' &&
+                    strcmp(error->sqlstate, SQLSTATE_INVALID_STATEMENT_NAME) != 0;
+    if (is_stale && connection->holds_bind_complete)
+        connection->out.len = connection->bind_complete_at;
+}
+
 static bool on_execute(struct pg_connection *connection, struct slice body,
                        struct sql_error *error) {
     struct pg_execute execute;
@@ -255,6 +267,8 @@ static bool on_execute(struct pg_connection *connection, struct slice body,
     bool last = pg_sync_is_next(connection);
     enum status status = sql_portal_execute(portal, max_rows, last, &suspended, tag, error);
     connection->formats = NULL;
+    if (status != STATUS_OK) blame_bind(connection, error);
+    connection->holds_bind_complete = false;
     if (status != STATUS_OK) return false;
     if (suspended)
         pg_put_portal_suspended(&connection->out);
@@ -282,13 +296,17 @@ void pg_start_bound_portal(struct pg_connection *connection, const struct pg_mes
     struct pg_execute execute;
     if (!portal || (next->type == PG_DESCRIBE && !connection->skip_to_sync)) return;
     connection->bound = NULL;
+    connection->holds_bind_complete &= !connection->skip_to_sync;
     if (connection->skip_to_sync || next->type == PG_TERMINATE) return;
     if (next->type == PG_EXECUTE && pg_execute_decode(next->body, &execute) &&
         sql_session_portal(connection->session, text(execute.portal)) == portal)
         return;
     struct sql_error error;
     sql_error_clear(&error);
-    if (sql_portal_start(portal, &error) == STATUS_OK) return;
+    enum status status = sql_portal_start(portal, &error);
+    if (status != STATUS_OK) blame_bind(connection, &error);
+    connection->holds_bind_complete = false;
+    if (status == STATUS_OK) return;
     pg_put_error(&connection->out, "ERROR", &error);
     connection->skip_to_sync = true;
 }

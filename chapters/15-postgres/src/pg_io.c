@@ -51,6 +51,7 @@ void pg_flush(struct pg_connection *connection) {
     if (connection->stream && connection->out.len > 0 && !connection->muted)
         stream_write(connection->stream, buf_slice(&connection->out));
     buf_clear(&connection->out);
+    connection->holds_bind_complete = false;
 }
 
 enum status pg_write_some(struct pg_connection *connection) {

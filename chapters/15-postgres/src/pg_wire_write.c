@@ -153,6 +153,7 @@ static void put_report(struct buf *out, char type, const char *severity,
     if (report->detail[0]) put_field(out, 'D', report->detail);
     if (report->hint[0]) put_field(out, 'H', report->hint);
     if (report->context[0]) put_field(out, 'W', report->context);
+    if (report->schema[0]) put_field(out, 's', report->schema);
     if (report->table[0]) put_field(out, 't', report->table);
     if (report->column[0]) put_field(out, 'c', report->column);
     if (report->constraint[0]) put_field(out, 'n', report->constraint);
@@ -161,6 +162,7 @@ static void put_report(struct buf *out, char type, const char *severity,
         (void)snprintf(position, sizeof position, "%d", report->position);
         put_field(out, 'P', position);
     }
+    if (report->routine) put_field(out, 'R', report->routine);
     buf_append_byte(out, 0);
     message_end(out, at);
 }

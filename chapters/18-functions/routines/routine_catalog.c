@@ -146,26 +146,28 @@ static void add_function(struct system_rows *rows, const struct sql_table *descr
     static const char *const volatilities[] = {"i", "s", "v"};
     struct sql_system *system = rows->system;
     const RoutineDescriptor *routine = descriptor->routines[0];
-    struct buf types = BUF_INIT, names = BUF_INIT, settings = BUF_INIT;
+    struct buf types = BUF_INIT, names = BUF_INIT, settings = BUF_INIT, values = BUF_INIT;
     int64_t defaults = 0;
     bool named = false;
     for (size_t i = 0; i < routine->n_args; i++) {
         buf_printf(&types, "%s%u", i > 0 ? " " : "", routine->args[i]->type_oid);
         put_element(&names, routine->args[i]->name);
-        defaults += routine->args[i]->default_text[0] != '\0';
+        if (routine->args[i]->default_text[0] != '\0')
+            buf_printf(&values, "%s%s", defaults++ > 0 ? ", " : "", routine->args[i]->default_text);
         named |= routine->args[i]->name[0] != '\0';
     }
     for (size_t i = 0; i < routine->n_settings; i++)
         put_element(&settings, routine->settings[i]);
     const char *name_list = take_text(system, &names), *setting_list = take_text(system, &settings);
-    const char *type_list = take_text(system, &types);
+    const char *type_list = take_text(system, &types), *default_list = take_text(system, &values);
     ROW(rows, number(sql_table_oid(descriptor->id)), text(routine->name),
         number(system_schema_oid(system, routine->schema)), number(sql_acl_owner(&descriptor->acl)),
-        number(routine->plpgsql ? OID_PLPGSQL : OID_SQL), sql_datum_float(100),
-        truth(routine->security_definer), truth(routine->strict),
-        text(volatilities[routine->volatility]), text(routine->parallel),
+        number(routine->plpgsql ? OID_PLPGSQL : OID_SQL), sql_datum_float(100), sql_datum_float(0),
+        number(0), text("f"), truth(routine->security_definer), truth(routine->strict),
+        truth(false), text(volatilities[routine->volatility]), text(routine->parallel),
         number((int64_t)routine->n_args), number(defaults), number(routine->result_oid),
-        text(type_list), text(named ? name_list : NULL), text(routine->body),
+        text(type_list), text(named ? name_list : NULL), text(defaults > 0 ? default_list : NULL),
+        text(routine->body), text(routine->bound_body ? return_clause(system, routine) : NULL),
         text(routine->n_settings > 0 ? setting_list : NULL),
         system_acl_text(system->context, &descriptor->acl, &system->arena));
 }
@@ -210,11 +212,15 @@ static void add_standard_function(struct system_rows *rows, const struct sql_tab
     const char *database = rows->system->context->database;
     bool owned;
     if (!is_shown(rows, descriptor, &owned)) return;
+    struct standard_type type = standard_type_of(rows->system, routine->result_oid);
     ROW(rows, text(database), text(routine->schema), text(specific_name(rows->system, descriptor)),
         text(database), text(routine->schema), text(routine->name), text("FUNCTION"),
-        text(standard_type_of(rows->system, routine->result_oid).data_type),
+        text(type.data_type), text(database), text(type.udt_schema), text(type.udt_name),
         text(routine->plpgsql ? "EXTERNAL" : "SQL"), text(owned ? routine->body : NULL),
-        text(routine->plpgsql ? "PLPGSQL" : "SQL"));
+        text(routine->plpgsql ? "PLPGSQL" : "SQL"),
+        text(routine->volatility == SQL_IMMUTABLE ? "YES" : "NO"),
+        text(routine->strict ? "YES" : "NO"),
+        text(routine->security_definer ? "DEFINER" : "INVOKER"));
 }
 
 static void add_parameters(struct system_rows *rows, const struct sql_table *descriptor) {
@@ -229,6 +235,7 @@ static void add_parameters(struct system_rows *rows, const struct sql_table *des
             text(specific_name(rows->system, descriptor)), number((int64_t)i + 1),
             text(arg->name[0] != '\0' ? arg->name : NULL), text(type.data_type), text(database),
             text(type.udt_schema), text(type.udt_name),
+            text(arena_printf(&rows->system->arena, "%zu", i + 1)),
             text(owned && arg->default_text[0] != '\0' ? arg->default_text : NULL));
     }
 }

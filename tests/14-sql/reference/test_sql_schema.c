@@ -162,7 +162,7 @@ SQL_TEST("4", 0, what_postgresql_would_do_and_we_cannot_is_refused_by_name) {
     static const char *const statements[] = {
         "INSERT INTO v VALUES (1)",
         "REINDEX SYSTEM cairn",
-        "ALTER TABLE t CLUSTER ON i",
+        "ALTER TABLE t ADD c int, CLUSTER ON i",
         "ALTER SCHEMA public RENAME TO r",
         "SET array_nulls = off",
         "SELECT * FROM json_populate_record(1, '{}')",
@@ -180,10 +180,9 @@ SQL_TEST("4", 0, a_refusal_names_what_is_left_out) {
     static const struct {
         const char *statement, *named;
     } cases[] = {
-        {"SELECT * FROM pg_timezone_abbrevs", "view pg_timezone_abbrevs"},
         {"SELECT * FROM pg_catalog.pg_stats", "view pg_stats"},
-        {"SELECT percentile_cont(ARRAY[0.25, 0.75]) WITHIN GROUP (ORDER BY a) FROM t",
-         "an array of fractions"},
+        {"SELECT to_number('12', '9V9')", "\"V\""},
+        {"EXPLAIN (FORMAT YAML) SELECT 1", "other than TEXT or JSON"},
         {"WITH RECURSIVE u AS (TABLE t), t AS (SELECT 1) TABLE u",
          "a later query of WITH RECURSIVE"},
         {"CREATE INDEX ON t ((at AT TIME ZONE 'Europe/Berlin'))", "AT TIME ZONE"},
@@ -198,7 +197,7 @@ SQL_TEST("4", 0, a_refusal_names_what_is_left_out) {
         {"SELECT a FROM t ORDER BY a USING OPERATOR(pg_catalog.>)", "ORDER BY USING OPERATOR"},
         {"SELECT * FROM t JOIN v USING (a) AS j", "an alias for JOIN USING"},
         {"SELECT max((a, b)) FROM t", "row expressions"},
-        {"SELECT U&'e'", "U&"},
+        {"SELECT U&\"a\" FROM t", "U&"},
     };
     (void)run(client, "CREATE TABLE t (a int PRIMARY KEY, b int, at timestamptz);"
                       "CREATE VIEW v AS SELECT * FROM t; INSERT INTO t VALUES (1)");

@@ -1,0 +1,26 @@
+-- The type point, and the distance between two.
+CREATE TABLE buoy (name text PRIMARY KEY, place point DEFAULT '(0,0)', track point[]);
+INSERT INTO buoy VALUES ('a', '(-194.0, 53.0)', '{"(1,2)",NULL}'), ('b', ' 1.5e3 , -0 ', ARRAY[point '3,4']), ('c', NULL, NULL);
+INSERT INTO buoy (name) VALUES ('d');
+SELECT * FROM buoy ORDER BY place <-> '(1,1)';
+SELECT a.name, b.name, a.place <-> b.place FROM buoy a JOIN buoy b ON a.name < b.name ORDER BY 1, 2;
+SELECT point(1e300, 1e300) <-> point(0, 0), point '(NaN,1)' <-> point '(0,0)', point '(Infinity,NaN)' <-> point '(0,0)';
+SELECT point(1e308, 0) <-> point(-1e308, 0);
+SELECT place::text, to_json(place), '(0.1,2)'::text::point, pg_typeof(track) FROM buoy WHERE name = 'a';
+\d buoy
+COPY buoy TO STDOUT;
+SELECT '(1,2'::point;
+SELECT '1,2)'::point;
+SELECT '(1 2)'::point;
+SELECT '(,)'::point;
+SELECT '(1,2,3)'::point;
+SELECT '('::point;
+SELECT ''::point;
+SELECT '(1e999,2)'::point;
+-- Points have no order and no equality.
+SELECT name FROM buoy ORDER BY place;
+SELECT DISTINCT place FROM buoy;
+SELECT count(*) FROM buoy GROUP BY track;
+SELECT name FROM buoy WHERE place = place;
+CREATE INDEX ON buoy (place);
+CREATE TABLE keyed (place point PRIMARY KEY);
