@@ -4,17 +4,24 @@ The tools come from PG18_BIN, or else are installed from conda-forge if micromam
 """
 import difflib
 import os
+import re
 import shutil
+import socket
+import subprocess
+import urllib.parse
+import urllib.request
 
-from cairntest.check import equal, skip, soak
+from cairntest.check import equal, skip, soak, within
+from cairntest.ports import free_ports
 from cairntest.postgres import Postgres
-from cairntest.processes import ROOT, Cluster, run_program, temporary_directory
+from cairntest.processes import ROOT, Cluster, run_program, spawn, temporary_directory, until
 from test_clients import HERE
 from test_programs import install
 
 NPM_HOME = f"{ROOT}/build/orms"
 NPM_PACKAGES = ["pg@8.13.1", "sequelize@6.37.5", "typeorm@0.3.20", "drizzle-orm@0.38.3", "drizzle-kit@0.30.1",
-                "@mikro-orm/core@6.4.2", "@mikro-orm/postgresql@6.4.2"]
+                "@mikro-orm/core@6.4.2", "@mikro-orm/postgresql@6.4.2", "postgres@4.4.0", "prisma@6.19.3",
+                "@prisma/adapter-pg@6.19.3"]
 
 
 def client(port, *command, cwd=None):
@@ -44,8 +51,8 @@ def life_cycle(command, ports, restart):
 
 def compare_life_cycles(*command):
     """Each phase uses another node, and all nodes are killed before the last."""
-    if command[0] == "node" and not os.path.isdir(f"{NPM_HOME}/node_modules/@mikro-orm"):
-        client(0, "npm", "install", "--prefix", NPM_HOME, "--no-audit", "--no-fund", *NPM_PACKAGES)
+    if command[0] == "node" and not os.path.isdir(f"{NPM_HOME}/node_modules/@prisma"):
+        client(0, "npm", "install", "--prefix", NPM_HOME, "--no-audit", "--no-fund", "--ignore-scripts", *NPM_PACKAGES)
     with Postgres() as postgres:
         expected = life_cycle(command, [postgres.port] * 3, lambda: None)
     with Cluster() as cluster:
@@ -71,6 +78,67 @@ def drizzle_gets_what_postgresql_answers():
 @soak("CLUSTER_PROGRAMS")
 def mikro_orm_finds_the_schema_that_it_wrote():
     compare_life_cycles("node", "use_mikro_orm.js")
+
+
+@soak("CLUSTER_PROGRAMS")
+def postgres_js_prepares_again_after_a_migration():
+    compare_life_cycles("node", "use_postgres_js.js")
+
+
+@soak("CLUSTER_PROGRAMS")
+def prisma_migrates_twice():
+    compare_life_cycles("node", "use_prisma.js")
+
+
+@soak("CLUSTER_PROGRAMS")
+def arrow_reads_every_type():
+    home = f"{ROOT}/build/adbc"
+    if not os.path.isdir(home):
+        if not shutil.which("micromamba"):
+            skip("Arrow's ADBC driver needs micromamba")
+        client(0, "micromamba", "create", "-y", "-p", home, "-c", "conda-forge", "adbc-driver-postgresql",
+               "pyarrow-core", "importlib_resources")
+    compare_life_cycles(f"{home}/bin/python", "use_adbc.py")
+
+
+def is_listening(port):
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
+@soak("CLUSTER_PROGRAMS")
+def adminer_shows_every_page_without_an_error():
+    install("file:/usr/share/adminer", "adminer")
+    install("file:/usr/share/doc/php-pgsql", "php-pgsql")
+    install("tool:php", "php-cli")
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        sql.query("""CREATE TYPE size AS ENUM ('small'); CREATE TABLE shelf (id serial PRIMARY KEY, s size, at point);
+            CREATE TABLE book (shelf int REFERENCES shelf, title text CHECK (title <> ''));
+            CREATE INDEX ON book (title);
+            CREATE VIEW titles AS SELECT title FROM book; INSERT INTO shelf VALUES (1, 'small', '(3,4)');
+            CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+            CREATE TRIGGER renamed BEFORE UPDATE OF title ON book FOR EACH ROW EXECUTE FUNCTION keep()""")
+        pages = {"": "keep", "table=book": "renamed", "select=shelf": "(3,4)", "create=book": "title",
+                 "indexes=book": "book_title_idx", "view=titles": "public.book", "trigger=book&name=renamed": "keep",
+                 "schema=": "shelf", "edit=shelf&where[id]=1": "small", "processlist=": "client backend",
+                 "variables=": "work_mem"}
+        home, port = temporary_directory(), free_ports(1)
+        with open(f"{home}/index.php", "w") as index:
+            index.write("""<?php function adminer_object() { return new class extends Adminer {
+                function login($user, $password) { return true; } }; }
+                chdir("/usr/share/adminer/adminer"); include "index.php";""")
+        spawn(["php", "-d", f"session.save_path={home}", "-S", f"127.0.0.1:{port}", "-t", home],
+              stderr=subprocess.DEVNULL)
+        browser = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPCookieProcessor())
+        login = {"driver": "pgsql", "server": f"127.0.0.1:{cluster[1].port}", "username": "cairn", "password": "",
+                 "db": "cairn"}
+        form = urllib.parse.urlencode({f"auth[{name}]": value for name, value in login.items()}).encode()
+        until("PHP listens", lambda: is_listening(port))
+        address = browser.open(f"http://127.0.0.1:{port}/", form).url
+        for page, expected in pages.items():
+            text = browser.open(f"{address}&{page}").read().decode()
+            equal([], re.findall(r"class=.error.>.*|ERROR: .*", text), page)
+            within(text, expected)
 
 
 @soak("CLUSTER_PROGRAMS")

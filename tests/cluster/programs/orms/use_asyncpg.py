@@ -19,6 +19,10 @@ async def main(phase):
         elif phase == "migrate":
             await pool.execute("ALTER TYPE state ADD VALUE 'busy' AFTER 'new'")
             print(len(set(await asyncio.gather(*(work(pool) for _ in range(20))))))
+            async with pool.acquire() as connection:  # its cached statement outlives a migration
+                await connection.fetch("SELECT * FROM job")
+                await pool.execute("ALTER TABLE job ADD note text")
+                print(await connection.fetch("SELECT * FROM job") != [])
         async with pool.acquire() as connection, connection.transaction():
             await connection.execute("SELECT pg_advisory_xact_lock(hashtext($1))", phase)
             print(await connection.fetchval("SELECT relname FROM pg_class WHERE oid = $1::regclass", "job"))
