@@ -209,6 +209,7 @@ enum status alter_say_of_old(struct sql_error *error, enum status status) {
     } else if (strcmp(row.sqlstate, SQLSTATE_NOT_NULL_VIOLATION) == 0) {
         (void)refuse_old_null(row.table, row.column, error);
     }
+    sql_error_blame_schema(error, row.schema);
     sql_error_blame(error, row.table, row.column, row.constraint);
     error->cause = CAUSE_NONE;
     return status;

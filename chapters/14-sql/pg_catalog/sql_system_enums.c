@@ -42,7 +42,7 @@ const char *system_type_name(struct sql_system *system, uint32_t oid) {
     if (relation)
         return arena_printf(&system->arena, "%s%s",
                             system_name_of(system, SQL_REGCLASS, relation->oid),
-                            oid == system_row_type(system, relation) ? "" : "[]");
+                            oid == system_row_type(relation) ? "" : "[]");
     if (!sql_type_by_oid(oid, &type)) return NULL;
     if (!sql_type_enum(type)) return sql_type_info(type)->format_name;
     const struct sql_table *found = system_find_type(system, oid);

@@ -113,7 +113,7 @@ static void list_classes(struct system_rows *rows) {
         bool is_stored = sql_has_rows(table) && kind != AST_VIEW && !sql_system_is(table);
         ROW(rows, number(relation->oid), text(relation->name),
             number(system_schema_oid(rows->system, table->schema)),
-            number(system_row_type(rows->system, relation)), number(sql_acl_owner(&table->acl)),
+            number(system_row_type(relation)), number(sql_acl_owner(&table->acl)),
             number(index     ? sql_index_methods[index->method].oid
                    : is_heap ? OID_HEAP
                              : 0),

@@ -42,7 +42,8 @@ uint32_t system_support_function(const char *type, enum system_support which) {
     size_t len = strlen(type);
     for (size_t i = 0; i < ARRAY_LEN(names); i += SYSTEM_SEND + 1) {
         const char *input = names[i];
-        if (strncmp(input, type, len) == 0 && strcmp(input + len + (input[len] == '_'), "in") == 0)
+        if (input[0] == type[0] && strncmp(input, type, len) == 0 &&
+            strcmp(input + len + (input[len] == '_'), "in") == 0)
             return names[i + which] ? oid_at(i + which) : 0;
     }
     return 0;
@@ -50,7 +51,7 @@ uint32_t system_support_function(const char *type, enum system_support which) {
 
 uint32_t system_support_oid(const char *name) {
     for (size_t i = ARRAY_LEN(names); i-- > 0;)
-        if (names[i] && strcmp(names[i], name) == 0) return oid_at(i);
+        if (names[i] && names[i][0] == name[0] && strcmp(names[i], name) == 0) return oid_at(i);
     return 0;
 }
 

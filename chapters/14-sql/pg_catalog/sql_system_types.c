@@ -136,22 +136,20 @@ static void add_defined_type(struct system_rows *rows, const struct sql_table *d
     add_type_row(rows, &array, row);
 }
 
-/* A stored relation has its types in the middle of its 256 OIDs. Those of the system's own, which come
- * first among the relations, are numbered in their order. */
-enum { ROW_TYPE_OFFSET = 128, FIRST_SYSTEM_ROW_TYPE = 15000 };
+/* A stored relation has its types in the middle of its 256 OIDs. The catalogs have none, because every
+ * lookup of a built-in type would compute them. */
+enum { ROW_TYPE_OFFSET = 128 };
 
-uint32_t system_row_type(const struct sql_system *system, const struct system_relation *relation) {
-    if (relation->index || relation->table->kind == AST_SEQUENCE) return 0;
-    if (!sql_system_is(relation->table)) return relation->oid + ROW_TYPE_OFFSET;
-    return FIRST_SYSTEM_ROW_TYPE + 2 * (uint32_t)(relation - system->relations);
+uint32_t system_row_type(const struct system_relation *relation) {
+    const struct sql_table *table = relation->table;
+    if (relation->index || table->kind == AST_SEQUENCE || sql_system_is(table)) return 0;
+    return relation->oid + ROW_TYPE_OFFSET;
 }
 
 const struct system_relation *system_find_row_type(const struct sql_system *system, uint32_t oid) {
-    uint32_t type = oid & ~UINT32_C(1), place = (type - FIRST_SYSTEM_ROW_TYPE) / 2;
+    uint32_t type = oid & ~UINT32_C(1);
     const struct system_relation *found = system_find_relation(system, type - ROW_TYPE_OFFSET);
-    if (type < SQL_USER_TYPES)
-        found = place < system->relation_count ? &system->relations[place] : NULL;
-    return found && system_row_type(system, found) == type ? found : NULL;
+    return found && system_row_type(found) == type ? found : NULL;
 }
 
 static void list_types(struct system_rows *rows) {
@@ -164,7 +162,7 @@ static void list_types(struct system_rows *rows) {
     for (size_t i = 0; i < system->type_count; i++)
         add_defined_type(rows, system->types[i], sql_type_oid(system->types[i]->enums->type));
     for (size_t i = 0; i < system->relation_count; i++) {
-        uint32_t oid = system_row_type(system, &system->relations[i]);
+        uint32_t oid = system_row_type(&system->relations[i]);
         if (oid != 0) add_defined_type(rows, system->relations[i].table, oid);
     }
 }
@@ -178,8 +176,8 @@ static enum status find_row_type(struct sql_context *context, struct arena *aren
     TRY(system_find_oid(context, arena, SQL_REGCLASS, slice_of_string(name), out, &ignored));
     TRY(system_about(context, *out, &system, &ignored));
     const struct system_relation *relation = system_find_relation(system, *out);
-    if (!relation || system_row_type(system, relation) == 0) return STATUS_NOT_FOUND;
-    *out = system_row_type(system, relation) + type->array;
+    if (!relation || system_row_type(relation) == 0) return STATUS_NOT_FOUND;
+    *out = system_row_type(relation) + type->array;
     return STATUS_OK;
 }
 

@@ -2,8 +2,6 @@
 const { execFileSync } = require("child_process");
 const fs = require("fs");
 
-const { PGHOST, PGPORT, PGUSER, PGDATABASE } = process.env;
-const url = `postgresql://${PGUSER}@${PGHOST}:${PGPORT}/${PGDATABASE}`;
 // Naming the native engines keeps Prisma from downloading them. They are not used.
 const env = { ...process.env, CHECKPOINT_DISABLE: "1", PRISMA_HIDE_UPDATE_MESSAGE: "1",
               PRISMA_SCHEMA_ENGINE_BINARY: "/bin/false", PRISMA_QUERY_ENGINE_LIBRARY: "/bin/false" };
@@ -17,8 +15,9 @@ function writeSchema(more) {
     Result.prototype.addFields = function (fields) {
       addFields.call(this, fields.map((field) => ({ ...field, dataTypeID: asText[field.dataTypeID] ?? field.dataTypeID })));
     };
+    // It also drops the shadow database before it closes its connections, so these must not linger.
     module.exports = { experimental: { adapter: true }, engine: "js", schema: "schema.prisma",
-                       adapter: async () => new PrismaPg({ connectionString: "${url}" }) };`);
+                       adapter: async () => new PrismaPg({ idleTimeoutMillis: 1 }) };`);
   fs.writeFileSync("schema.prisma", `
     datasource db {
       provider = "postgresql"

@@ -5,7 +5,7 @@ CREATE VIEW yard.crates AS SELECT id FROM crate;
 CREATE SEQUENCE ticket;
 SELECT c.relname, t.typname, t.typtype, t.typrelid = c.oid, format_type(t.oid, NULL), t.typarray::regtype, pg_type_is_visible(t.oid)
 FROM pg_class c LEFT JOIN pg_type t ON t.oid = c.reltype WHERE c.oid >= 16384 AND c.relname !~ '^pg_toast' ORDER BY 1;
-SELECT 'crate'::regtype, 'yard.crates[]'::regtype, 'pg_class'::regtype, to_regtype('ticket'), to_regtype('crates');
+SELECT 'crate'::regtype, 'yard.crates[]'::regtype, to_regtype('ticket'), to_regtype('crates');
 SELECT typname, typinput, typreceive, p.proname FROM pg_type t JOIN pg_proc p ON p.oid = typreceive
 WHERE typname IN ('bool', 'date', '_int4', 'crate', 'point', 'jsonb') ORDER BY 1;
 
