@@ -3,6 +3,7 @@
  * What they ask is answered by whoever keeps the catalog (sql_object.h). Many have one answer only,
  * as long as there are no rules. */
 #include "feature_level.h"
+#include "sql_array.h"
 #include "sql_encoding.h"
 #include "sql_registry.h"
 #include "sql_text.h"
@@ -144,6 +145,21 @@ SCALAR(format_type) {
     return STATUS_OK;
 }
 
+/* "integer, text" */
+SCALAR(format_types) {
+    struct sql_array types;
+    struct buf list = BUF_INIT;
+    enum status status = sql_array_open(context->arena, &args[0], &types, error);
+    for (uint32_t i = 0; status == STATUS_OK && i < types.count; i++) {
+        struct sql_datum type[] = {types.elements[i], sql_datum_null(SQL_INT4)};
+        struct sql_datum name = {.type = SQL_TEXT};
+        status = format_type(context, type, ARRAY_LEN(type), &name, error);
+        if (i > 0) buf_append_string(&list, ", ");
+        if (status == STATUS_OK && !name.is_null) buf_append_slice(&list, name.text);
+    }
+    return sql_text_take(context, &list, status, out, error);
+}
+
 /* "8192 bytes", "13 MB": the largest unit that leaves less than 10240. */
 /* A unit is used up to 10,239 of it, after rounding. */
 SCALAR(size_pretty) {
@@ -232,6 +248,8 @@ static const struct sql_function functions[] = {
      true,
      SQL_STABLE,
      .scalar = format_type},
+    LEVEL_5_ROW("oidvectortypes", SQL_TEXT, (SQL_OIDVECTOR), .scalar = format_types,
+                .volatility = SQL_STABLE),
     ROW("pg_size_pretty", SQL_TEXT, size_pretty, SQL_INT8),
     ROW("pg_size_pretty", SQL_TEXT, size_pretty, SQL_NUMERIC),
 

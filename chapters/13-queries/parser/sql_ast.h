@@ -581,6 +581,7 @@ struct ast_annotation {
     const char *column, *constraint; /* both NULL: the object itself */
     const char *comment;             /* NULL: none */
     const char *owner;
+    bool if_exists; /* OWNER TO only */
 };
 
 /* CREATE TYPE ... AS ENUM, ALTER TYPE. */

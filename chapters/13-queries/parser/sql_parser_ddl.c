@@ -240,6 +240,7 @@ static void set_owner(struct parser *parser, struct ast_statement *statement,
     statement->annotation = ARENA_NEW(parser->arena, struct ast_annotation);
     *statement->annotation = (struct ast_annotation){
         .kind = alter->kind, .relation = alter->relation, .owner = parser_label(parser)};
+    statement->annotation->if_exists = alter->if_exists;
 }
 
 void parser_alter(struct parser *parser, struct ast_statement *statement) {
@@ -263,7 +264,7 @@ void parser_alter(struct parser *parser, struct ast_statement *statement) {
     bool sets_logging = kind == AST_SEQUENCE && parser_at_set_logging(parser);
     bool sets_options = kind == AST_INDEX && parser_peek(parser, 1)->self == '(' &&
                         (parser_at(parser, KW_SET) || parser_at(parser, KW_RESET));
-    if (kind != AST_INDEX && !alter->if_exists && parser_accept(parser, KW_OWNER)) {
+    if (kind != AST_INDEX && parser_accept(parser, KW_OWNER)) {
         set_owner(parser, statement, alter);
     } else if (sql_kind(kind)->has_rows || sets_logging || sets_options || renames) {
         parser_alter_table(parser, statement, alter);

@@ -16,6 +16,11 @@ static enum status find_annotated(struct ddl *ddl, bool any_kind, const struct s
 enum status ddl_set_owner(struct ddl *ddl) {
     const struct ast_annotation *on = ddl->statement->annotation;
     const struct sql_table *table = NULL;
+    if (on->if_exists) {
+        enum status status =
+            ddl_find_object(ddl, on->kind, &on->relation, true, &table, &(struct sql_part){0});
+        if (status != STATUS_OK) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    }
     if (on->kind != AST_SCHEMA || strcmp(on->relation.name, "public") != 0)
         TRY(find_annotated(ddl, on->kind == AST_TABLE, &table, &(struct sql_part){0}));
     return ddl_change_owner(ddl, table, on->owner);

@@ -32,3 +32,6 @@ SELECT name, setting, unit, vartype, source, reset_val FROM pg_show_all_settings
 SELECT gss_authenticated, encrypted FROM pg_stat_gssapi WHERE pid = pg_backend_pid();
 SELECT CASE WHEN pg_is_in_recovery() THEN pg_is_wal_replay_paused() ELSE false END;
 SELECT relname FROM pg_stat_all_tables WHERE schemaname = 'public' ORDER BY 1;
+SELECT oidvectortypes('23 1043 1009'), oidvectortypes('');
+ALTER TABLE IF EXISTS box OWNER TO CURRENT_USER;
+ALTER TABLE IF EXISTS missing OWNER TO CURRENT_USER;
