@@ -1,7 +1,8 @@
 /* sql_functions_acl.c - aclexplode: a row for each privilege in a list such as {anna=r*w/bert}.
  *
- * There are no composite types. In FROM the binder calls ACLEXPLODE, which has four columns. Elsewhere
- * a row is the text of a record, "(10,10,SELECT,f)", whose fields the parser takes with GRANT_FIELD. */
+ * There are no composite types. In FROM the binder calls ACLEXPLODE, which has four columns.
+ * Elsewhere a row is the text of a record, "(10,10,SELECT,f)", whose fields the parser takes with
+ * GRANT_FIELD. */
 #include "scan.h"
 #include "sql_array.h"
 #include "sql_registry.h"

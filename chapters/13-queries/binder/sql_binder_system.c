@@ -1,8 +1,8 @@
 /* sql_binder_system.c - the system columns ctid, xmin and xmax, as far as they have a meaning here.
  *
- * ctid is computed from a row's table and key. xmin exists only in the catalogs, where it is computed
- * from the row's values. xmax exists only in the RETURNING list of an INSERT, where it tells an
- * updated row from an inserted one. */
+ * ctid is computed from a row's table and key. xmin exists only in the catalogs, where it is
+ * computed from the row's values. xmax exists only in the RETURNING list of an INSERT, where it
+ * tells an updated row from an inserted one. */
 #include "feature_level.h"
 #include "sql_binder_internal.h"
 

@@ -552,8 +552,7 @@ struct ast_create_as {
     enum ast_relation_kind kind;
     struct ast_relation relation;
     bool replace, if_not_exists;
-    bool temporary;
-    bool unlogged;
+    bool temporary, unlogged;
     enum ast_on_commit on_commit;
     bool no_data;             /* WITH NO DATA */
     struct ast_names columns; /* count 0: not written */
@@ -569,8 +568,7 @@ struct ast_refresh {
 };
 
 struct ast_create_schema {
-    const char *name;
-    const char *owner; /* AUTHORIZATION, or NULL */
+    const char *name, *owner; /* the latter: AUTHORIZATION, or NULL */
     bool if_not_exists;
 };
 
@@ -579,9 +577,8 @@ struct ast_annotation {
     enum ast_relation_kind kind;
     struct ast_relation relation;
     const char *column, *constraint; /* both NULL: the object itself */
-    const char *comment;             /* NULL: none */
-    const char *owner;
-    bool if_exists; /* OWNER TO only */
+    const char *comment, *owner;     /* NULL: none */
+    bool if_exists;                  /* OWNER TO only */
 };
 
 /* CREATE TYPE ... AS ENUM, ALTER TYPE. */
@@ -611,8 +608,7 @@ struct ast_truncate {
 
 struct ast_drop {
     enum ast_relation_kind kind;
-    bool if_exists;
-    bool cascade;
+    bool if_exists, cascade;
     struct ast_relation *relations;
     size_t relation_count;
 };
@@ -736,9 +732,7 @@ struct ast_feed {
 };
 
 struct ast_explain {
-    bool analyze;
-    bool verbose;
-    bool json;                   /* FORMAT JSON */
+    bool analyze, verbose, json; /* the last: FORMAT JSON */
     bool costs, timing, summary; /* true unless they are turned off */
     const struct ast_statement *statement;
 };

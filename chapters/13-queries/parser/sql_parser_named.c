@@ -191,8 +191,8 @@ void parser_vacuum(struct parser *parser, struct ast_statement *statement) {
     if (parser_at_name(parser)) add_tables(parser, vacuum, true);
 }
 
-/* CLUSTER [VERBOSE] [t [USING i]]. Rows always lie in the order of the primary key, so it only checks
- * the names. */
+/* CLUSTER [VERBOSE] [t [USING i]]. Rows always lie in the order of the primary key, so it only
+ * checks the names. */
 void parser_cluster(struct parser *parser, struct ast_statement *statement) {
     struct ast_tables *cluster = tables(parser, statement, "CLUSTER");
     (void)parser_accept(parser, KW_VERBOSE);

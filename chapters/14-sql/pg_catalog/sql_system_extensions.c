@@ -82,17 +82,19 @@ static const struct system_table tables[] = {
      "transaction xid, gid text, prepared timestamptz, owner name, database", NULL},
 };
 
-/* The standard's description of a type's modifiers, which those of a function do not have. `mark` is
- * for the columns that feature level 4 has in some of these views. */
+/* The standard's description of a type's modifiers, which those of a function do not have. `mark`
+ * is for the columns that feature level 4 has in some of these views. */
 /* clang-format off */
 #define MODIFIERS(mark) \
     mark "character_maximum_length int4=NULL, +character_octet_length=NULL, " \
     "+character_set_catalog name=NULL, +character_set_schema=NULL, +character_set_name=NULL, " \
     "+collation_catalog=NULL, +collation_schema=NULL, +collation_name=NULL, " \
-    mark "numeric_precision int4=NULL, +numeric_precision_radix=NULL, " mark "numeric_scale=NULL, " \
+    mark "numeric_precision int4=NULL, +numeric_precision_radix=NULL, " \
+    mark "numeric_scale=NULL, " \
     "+datetime_precision=NULL, +interval_type varchar=NULL, +interval_precision int4=NULL, "
 #define SCOPE \
-    "+scope_catalog name=NULL, +scope_schema=NULL, +scope_name=NULL, +maximum_cardinality int4=NULL, "
+    "+scope_catalog name=NULL, +scope_schema=NULL, +scope_name=NULL, " \
+    "+maximum_cardinality int4=NULL, "
 
 static const struct system_table standard[] = {
     {13101, "triggers",
@@ -123,7 +125,8 @@ static const struct system_table standard[] = {
      system_list_nothing},
     {13104, "domains",
      "domain_catalog name, domain_schema, domain_name, data_type varchar, " MODIFIERS("+")
-     "domain_default varchar, udt_catalog name, udt_schema, udt_name, " SCOPE "+dtd_identifier name",
+     "domain_default varchar, udt_catalog name, udt_schema, udt_name, " SCOPE
+     "+dtd_identifier name",
      NULL},
 };
 /* clang-format on */

@@ -1,6 +1,7 @@
-/* sql_system_support.c - the names of PostgreSQL's functions that read, print and subscript each type.
+/* sql_system_support.c - the names of PostgreSQL's functions that read and print each type.
  *
- * Drivers recognize a type by these names in pg_type, so the catalogs have them. Nobody can call them. */
+ * Drivers recognize a type by these names in pg_type, so the catalogs have them. Nobody can call
+ * them. */
 #include "mem.h"
 #include "sql_system_globals.h"
 

@@ -1,5 +1,5 @@
-/* sql_system_time_zones.c - the names and abbreviations of time zones, with their offsets at the start
- * of the statement. */
+/* sql_system_time_zones.c - the names and abbreviations of time zones, with their offsets at the
+ * start of the statement. */
 #include "mem.h"
 #include "sql_datetime.h"
 #include "sql_system_internal.h"

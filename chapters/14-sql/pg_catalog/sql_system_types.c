@@ -136,8 +136,8 @@ static void add_defined_type(struct system_rows *rows, const struct sql_table *d
     add_type_row(rows, &array, row);
 }
 
-/* A stored relation has its types in the middle of its 256 OIDs. The catalogs have none, because every
- * lookup of a built-in type would compute them. */
+/* A stored relation has its types in the middle of its 256 OIDs. The catalogs have none, because
+ * every lookup of a built-in type would compute them. */
 enum { ROW_TYPE_OFFSET = 128 };
 
 uint32_t system_row_type(const struct system_relation *relation) {

@@ -39,7 +39,8 @@
 
 /* Each serves two views. The older one must work at feature levels that refuse the other. */
 #define TABLE_STATISTICS \
-    "SELECT c.oid AS relid, n.nspname AS schemaname, c.relname, i AS seq_scan, i AS seq_tup_read, " \
+    "SELECT c.oid AS relid, n.nspname AS schemaname, c.relname, i AS seq_scan, " \
+    "i AS seq_tup_read, " \
     "i AS idx_scan, i AS idx_tup_fetch, i AS n_tup_ins, i AS n_tup_upd, i AS n_tup_del, " \
     "i AS n_tup_hot_upd, nullif(c.reltuples, -1)::int8 AS n_live_tup, i AS n_dead_tup, " \
     "i AS n_mod_since_analyze, i AS n_ins_since_vacuum, t AS last_vacuum, t AS last_autovacuum, " \
@@ -164,7 +165,8 @@ static const struct system_table standard[] = {
      " THEN CASE WHEN a.atttypmod % 65536 IN (-1, 65535) THEN 6 ELSE a.atttypmod % 65536 END END"
      " AS datetime_precision, "
      "CASE t.typname WHEN 'interval' THEN upper(substring(format_type(t.oid, a.atttypmod) "
-     "FROM 'interval[()0-9]* (.*)')) END::varchar AS interval_type, NULL::int4 AS interval_precision, "
+     "FROM 'interval[()0-9]* (.*)')) END::varchar AS interval_type, "
+     "NULL::int4 AS interval_precision, "
      NAMES("character_set_catalog", "character_set_schema", "character_set_name")
      "CASE WHEN co.oid IS NOT NULL THEN current_database() END::name AS collation_catalog, "
      "CASE WHEN co.oid IS NOT NULL THEN 'pg_catalog' END::name AS collation_schema, "

@@ -434,7 +434,7 @@ enum status sql_command_copy(struct sql_command *command) {
     return sql_command_plan(command);
 }
 
-/* EXPLAIN EXECUTE: runs an EXPLAIN that borrows the tree and the parameters of the named statement. */
+/* EXPLAIN EXECUTE: an EXPLAIN that borrows the tree and the parameters of the named statement. */
 static enum status explain_prepared(struct sql_command *command,
                                     struct sql_execution_request request) {
     struct sql_prepared *named = request.prepared;

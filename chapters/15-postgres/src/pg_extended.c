@@ -245,8 +245,8 @@ static bool on_describe(struct pg_connection *connection, struct slice body,
     return true;
 }
 
-/* PostgreSQL finds at Bind that a statement no longer fits the schema, and Cairn when it runs it. Some
- * drivers prepare it again only if the error comes in place of BindComplete. */
+/* PostgreSQL finds at Bind that a statement no longer fits the schema, and Cairn when it runs it.
+ * Some drivers prepare it again only if the error comes in place of BindComplete. */
 static void blame_bind(struct pg_connection *connection, const struct sql_error *error) {
     bool is_stale = error->routine && error->context[0] == '\0' &&
                     strcmp(error->sqlstate, SQLSTATE_INVALID_STATEMENT_NAME) != 0;
