@@ -91,16 +91,21 @@ class Grading:
 
     def run(self) -> None:
         last = number("STAGE", self.options.get("STAGE", str(self.challenge.stage)), self.challenge.stage, BASE_STAGE)
-        earlier = [scenario for scenario in list_scenarios(self.program) if scenario.stage <= last]
+        by_name = {scenario.name: scenario for scenario in list_scenarios(self.program)}
+        earlier = [scenario for scenario in by_name.values() if scenario.stage <= last]
+        later = [by_name[name] for name in self.challenge.later_tests if by_name[name].stage > last]
         if "TEST" in self.options:
-            selected = [each for each in self.own + earlier if each.name == self.options["TEST"]]
+            selected = [each for each in self.own + later + earlier if each.name == self.options["TEST"]]
             if not selected:
-                raise Trouble(f"TEST= must be one of: {', '.join(each.name for each in self.own)}, "
+                raise Trouble(f"TEST= must be one of: {', '.join(each.name for each in self.own + later)}, "
                               f"or a test of stages 1 to {last}.")
             self.run_test(selected[0])
             return
         for scenario in self.own:
             self.run_test(scenario)
+        for scenario in later:
+            if not run_scenario(self.program, by_name[self.challenge.later_tests[scenario.name]], [1]):
+                self.run_test(scenario)
         for stage in range(last, 0, -1):
             for scenario in (each for each in earlier if each.stage == stage):
                 self.run_test(scenario, is_quiet=True)

@@ -45,6 +45,7 @@ class Challenge:
     targets: list[float]  # falling, since lower is better
     costs_per: str = "request"  # what a row of the score's table counts
     builds_on: list[str] = field(default_factory=list)  # whose solutions come before its own
+    later_tests: dict[str, str] = field(default_factory=dict)  # each is required if the test that it maps to passes
     measured: dict[str, Any] = field(default_factory=dict)  # generated: the scores of "reference" and "solution"
 
     @property

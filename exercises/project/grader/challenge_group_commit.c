@@ -89,6 +89,33 @@ static void write_burst(void) {
             if (cluster_round()) cut_after_burst(counts[i], bytes);
 }
 
+/* The node is never quiet for long. The burst before it ends any mode for a lone client. */
+static void steady_stream(void) {
+    enum { GAP_US = 400, CHECKED = 2 };
+    struct client *clients[BURST_CLIENTS];
+    const char *values[BURST_CLIENTS];
+    busy_node();
+    for (unsigned i = 0; i < BURST_CLIENTS; i++) {
+        clients[i] = client_when_ready();
+        values[i] = "1";
+    }
+    write_at_once(clients, values, WRITERS);
+    for (unsigned i = 0; i < BURST_CLIENTS; i++) {
+        client_send(clients[i], mem_printf("PUT burst%u 2\n", i));
+        cluster_run_until(NULL, NULL, GAP_US * NS_PER_US);
+    }
+    uint64_t end_ns = cluster_now_ns();
+    for (unsigned i = 0; i < CHECKED; i++) {
+        const char *request = mem_printf("PUT burst%u 2", i);
+        client_check(clients[i], request, client_receive(clients[i], request), "OK");
+        if (cluster_now_ns() > end_ns)
+            grader_fail(clients[i]->topic,
+                        "A write waited for as long as other writes kept arriving. Client %u had "
+                        "no reply after %u ms, in which a new write arrived every %g ms.",
+                        clients[i]->id, (BURST_CLIENTS - i) * GAP_US / 1000, GAP_US / 1000.0);
+    }
+}
+
 /* The power fails in a disk operation, or just after a reply has left. */
 static void cut_power(void) {
     is_disk_slow = cluster_random(0, 2) == 0;
@@ -140,6 +167,7 @@ static const struct scenario scenarios[] = {
     {"lone-writer", 1, 1, lone_writer, "a client that writes alone waits 4 ms on average at most"},
     {"few-writers", 1, 1, few_writers, "no number of clients waits much longer than before"},
     {"write-burst", 1, 2, write_burst, "up to 100 clients write at once, and all are served"},
+    {"steady-stream", 1, 2, steady_stream, "a batch ends although writes keep arriving"},
     {"same-keys", 1, 2, same_keys, "writes of one key in one batch are each applied once"},
     {"unsynced-writes", 1, 4, unsynced_writes, "no reply shows a write before it is durable"},
     {"cut-batches", 1, 6, cut_batches, "a power cut undoes nothing that any client has been told"},
