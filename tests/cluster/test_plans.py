@@ -228,6 +228,12 @@ def cached_rows_that_do_not_fit_are_read_again():
         sql.run("UPDATE t SET s = repeat(s, 400); SET statement_memory = '6MB'")
         equal("12000", sql.query("SELECT sum((SELECT count(s) FROM t WHERE few <> n OR n > 0)) "
                                  "FROM generate_series(1, 3) n").value)
+        sql.run("UPDATE t SET few = 99 WHERE id IN (1, 3999, 4000); CREATE INDEX ON t (few, day)")
+        both = ("SELECT id, n FROM t, LATERAL (SELECT count(s) AS n FROM t u WHERE u.few <> t.id) u "
+                "WHERE few = (SELECT 99) ORDER BY id LIMIT 3")  # the inputs of its Fallback share one cache
+        equal([["1", "3001"], ["3999", "4000"], ["4000", "4000"]], [list(row) for row in sql.query(both).rows])
+        text = plan(sql, both)
+        assert text.startswith("Fallback") and text.count("Materialize") == 2, text
 
 
 @test

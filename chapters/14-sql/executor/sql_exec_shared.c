@@ -7,8 +7,9 @@
  * A reader with keys links the kept rows of equal hash, oldest first. Of the rows that were kept
  * when it began it gives only those of one such chain, and then all that come new.
  *
- * A query without a name is only a cache for its one reader. If its rows do not fit in memory, the
- * reader gives them up and runs the query each time. */
+ * A query without a name is only a cache. It may have a reader in each input of a FALLBACK, but
+ * only one reads at a time. If its rows do not fit in memory, they are given up, and the readers
+ * run the query each time. */
 #include "mem.h"
 #include "sql_exec_internal.h"
 
@@ -24,12 +25,12 @@ struct sql_shared_state {
     enum sql_type *types;
     uint32_t last_first, last_end;   /* the rows found last */
     const struct sql_error *failure; /* of the source, for whoever reads on; or NULL */
+    bool uncached;                   /* the rows did not fit, and `memory` is freed */
 };
 
 struct reader_state {
     struct sql_shared_state *shared;
     uint32_t next; /* row of the store */
-    bool uncached; /* the rows did not fit */
     bool unhashed; /* computing a key has failed */
 
     /* with keys; what grows is in the node's memory */
@@ -186,13 +187,12 @@ static uint32_t chain_of(const struct reader_state *state, uint64_t hash) {
 
 /* Gives up the cache if the budget may not last for its next growth. Volatile rows must stay. */
 static bool give_up_cache(struct sql_node *node) {
-    struct reader_state *state = node->state;
-    struct sql_shared_state *shared = state->shared;
+    struct sql_shared_state *shared = ((struct reader_state *)node->state)->shared;
     uint64_t growth_bytes = node->memory.used_bytes + shared->memory.used_bytes / 2;
     if (node->plan->shared.name || shared->plan->dependencies.is_volatile ||
         !budget_exceeded(node->exec->memory, growth_bytes))
         return false;
-    state->uncached = true;
+    shared->uncached = true;
     arena_deinit(&node->memory);
     arena_deinit(&shared->memory);
     return true;
@@ -247,9 +247,9 @@ static enum status reader_next(struct sql_node *node, struct sql_batch **out,
     bool last = node->plan->shared.last_rows;
     *out = NULL;
     if (node->plan->shared.keys.count > 0 && state->next == 0 && !state->unhashed &&
-        !state->uncached && shared->store.row_count > 0)
+        !shared->uncached && shared->store.row_count > 0)
         TRY(find_chains(node, error));
-    if (state->uncached) return sql_exec_pull(node, shared->first, out, error);
+    if (shared->uncached) return sql_exec_pull(node, shared->first, out, error);
     for (size_t i = 0; i < ARRAY_LEN(state->chains) && !*out; i++)
         if (state->chains[i] != SQL_ROW_NONE) *out = follow_chain(node, &state->chains[i]);
     if (*out) return sql_exec_pause(node, sql_batch_rows(*out), error);
@@ -279,7 +279,7 @@ static void reader_rescan(struct sql_node *node) {
     const struct sql_shared *plan = node->plan->shared.query;
     state->next = 0;
     state->chains[0] = state->chains[1] = SQL_ROW_NONE;
-    if (state->uncached) sql_exec_rescan_node(state->shared->first);
+    if (state->shared->uncached) sql_exec_rescan_node(state->shared->first);
     if (plan->dependencies.outer_count == 0 || node->plan->shared.last_rows) return;
     start_over(plan->first, state->shared);
     sql_exec_rescan_node(state->shared->first);
