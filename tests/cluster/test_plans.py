@@ -198,6 +198,9 @@ def joins_on_lateral_rows_and_exists_under_or_are_linear():
                       "SELECT * FROM t, unnest(t.tags) tag LEFT JOIN t u ON u.day = tag",
                       "SELECT * FROM t LEFT JOIN unnest(tags) tag ON tag IN (SELECT day FROM t)",
                       "SELECT * FROM t u, t, unnest(t.tags) tag WHERE u.day = tag",
+                      "SELECT * FROM t, LATERAL (SELECT s FROM unnest(t.tags) tag JOIN t u ON u.day = tag) l",
+                      "SELECT * FROM t, LATERAL (SELECT s FROM unnest(t.tags) tag LEFT JOIN t u ON u.day = tag) l",
+                      "SELECT * FROM t, LATERAL (SELECT FROM unnest(t.tags) tag WHERE tag IN (SELECT day FROM t)) l",
                       "SELECT * FROM t o WHERE flag OR EXISTS (SELECT FROM t WHERE upper(s) = upper(o.s) || 'x')",
                       "SELECT * FROM t o WHERE flag OR EXISTS (SELECT FROM t JOIN t u USING (day) WHERE -t.id = o.id)",
                       "SELECT * FROM t o WHERE flag OR EXISTS "
@@ -234,6 +237,14 @@ def cached_rows_that_do_not_fit_are_read_again():
         equal([["1", "3001"], ["3999", "4000"], ["4000", "4000"]], [list(row) for row in sql.query(both).rows])
         text = plan(sql, both)
         assert text.startswith("Fallback") and text.count("Materialize") == 2, text
+
+
+@test
+def a_lateral_join_keeps_no_large_side_that_it_cannot_spill():
+    with analyzed(4000, []) as sql:
+        sql.run("UPDATE t SET s = repeat(s, 400); SET statement_memory = '6MB'")
+        equal("4000", sql.query("SELECT count(s) FROM (VALUES ('{9}'::int[])) o(bounds) "
+                                "LEFT JOIN (unnest(bounds) bound JOIN t ON few < bound) ON true").value)
 
 
 @test

@@ -199,13 +199,34 @@ struct planner *planner_trial(const struct planner *planner) {
     return trial;
 }
 
+/* Does it wait for LATERAL values, or begin with rows made of outer values, as unnest(o.tags)? */
+static bool follows_outer_row(const struct planner *planner, const struct planned *input) {
+    const struct sql_plan *first = input->plan;
+    while (first->left)
+        first = first->left;
+    return input->outer_count > 0 ||
+           (planner->select->correlated && first->kind == SQL_PLAN_RESULT &&
+            sql_plan_dependencies(planner->arena, input->plan).outer_count > 0);
+}
+
+/* A join that runs for each outer row should keep the side that does not change, even if that is
+ * the larger one. It must be able to spill that side, which needs keys with few rows each. */
+static bool should_keep(const struct planner *planner, struct planned kept, struct planned other) {
+    enum { ROWS_A_KEY_MAX = 1000 };
+    if (!planner_may(planner, SQL_SWITCH_HASHJOIN) || !follows_outer_row(planner, &other) ||
+        !sql_plan_is_repeatable(sql_plan_dependencies(planner->arena, kept.plan)))
+        return false;
+    const struct sql_plan_join *join =
+        &planner_pair(planner_trial(planner), other, kept, SQL_JOIN_INNER, true).plan->join;
+    return join->key_count > 0 && kept.plan->rows <= ROWS_A_KEY_MAX * join->key_values;
+}
+
 /* Both inputs are read whole, with the smaller one on the right, where it is kept in memory; unless
- * it is cheaper that the rows of one look up those of the other. A join with a side that still
- * waits for LATERAL values runs many times, so it keeps the other side for all runs. */
+ * it is cheaper that the rows of one look up those of the other. */
 struct planned planner_join_cheapest(struct planner *planner, struct planned a, struct planned b,
                                      enum sql_join_kind kind) {
-    bool swap = a.plan->rows < b.plan->rows;
-    if ((a.outer_count > 0) != (b.outer_count > 0)) swap = b.outer_count > 0;
+    bool swap =
+        a.plan->rows < b.plan->rows ? !should_keep(planner, b, a) : should_keep(planner, a, b);
     swap = !planner_asks(&b, &a) && (planner_asks(&a, &b) || swap);
     bool hashed = planner_may(planner, SQL_SWITCH_HASHJOIN);
     struct planned lookups[2] = {planner_look_up(planner_trial(planner), a, b, kind, false)};
