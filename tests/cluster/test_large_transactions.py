@@ -93,6 +93,30 @@ def a_write_beyond_the_lock_limits_finishes_beside_a_writer():
     beside_a_writer("serializable", 120000, HIT, ["BEGIN", block, "COMMIT"])
 
 
+@slow
+def a_large_write_is_repeated_only_if_it_has_met_another_writer():
+    rows = 110000
+    with Cluster(1, flags=["--sql-memory=1G"]) as cluster, ThreadPoolExecutor(1) as pool:
+        with cluster[1].connect(timeout_s=TIMEOUT_S) as sql, cluster[1].connect(timeout_s=TIMEOUT_S) as other:
+            sql.run("CREATE SEQUENCE s; CREATE TABLE t (id int PRIMARY KEY, filled int, hits int);"
+                    f"INSERT INTO t SELECT g, 0, 0 FROM generate_series(1, {rows}) g")
+            sql.run("BEGIN; UPDATE t SET filled = nextval('s')")
+            equal(f"1 {rows}", sql.query("SELECT min(filled) || ' ' || max(filled) FROM t").value)
+            other.query("SET lock_timeout = '100ms'")
+            fails("55P03", lambda: other.query("INSERT INTO t VALUES (0, 0, 0)"), "lock timeout")
+            sql.query("ROLLBACK")
+
+            # The other writer commits after the snapshot, and is gone when the table lock is taken.
+            other.run(f"BEGIN; UPDATE t SET hits = 1 WHERE id IN (1, {rows})")
+            fill = pool.submit(sql.run, f"BEGIN ISOLATION LEVEL READ COMMITTED; {FILL}; COMMIT")
+            with cluster[1].connect(timeout_s=TIMEOUT_S) as witness:
+                waiting = "SELECT count(*) FROM pg_locks WHERE NOT granted"
+                until("the large write waits", lambda: witness.query(waiting).value == "1", TIMEOUT_S)
+            other.query("COMMIT")
+            fill.result()
+            equal(f"{rows} 2", sql.query("SELECT sum(filled) || ' ' || sum(hits) FROM t").value)
+
+
 @test
 def a_serializable_write_finishes_beside_inserts_or_is_told_to_lock_the_table():
     beside_a_writer("serializable", 10000, INSERT, [FILL])

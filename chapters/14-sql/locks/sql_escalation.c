@@ -1,7 +1,9 @@
 /* sql_escalation.c - see the header. */
 #include "sql_escalation.h"
 
+#include "codec.h"
 #include "sql_table_locks.h"
+#include "txn_marker.h"
 
 enum {
     FEW_ROWS = 1000,      /* a statement with fewer of a table never locks it */
@@ -65,6 +67,24 @@ enum status sql_escalation_lock_table(struct sql_context *context, const struct 
     return sql_table_locks_take(context, table, mode, error);
 }
 
+/* Takes the table lock in the middle of the statement. That is as good as a repetition, unless
+ * another transaction has written a row since the snapshot: then CONFLICT. */
+static enum status lock_in_place(struct sql_context *context, const struct sql_table *table,
+                                 struct sql_error *error) {
+    TRY(sql_table_locks_exclude_writers_now(context, table, error));
+    struct txn *present = txn_begin_beside(context->txn);
+    uint8_t prefix[sizeof(uint64_t)];
+    struct error lower;
+    bool was_written = false;
+    store_u64be(prefix, sql_table_storage(table));
+    enum status status =
+        txn_has_marker_since(present, slice_of(prefix, sizeof(prefix)),
+                             txn_read_timestamp(context->txn), &was_written, &lower);
+    txn_free(present);
+    if (status != STATUS_OK) return sql_error_from(error, &lower);
+    return was_written ? STATUS_CONFLICT : STATUS_OK;
+}
+
 enum status sql_escalation_note_rows(struct sql_context *context, const struct sql_table *table,
                                      uint64_t rows, struct sql_error *error) {
     struct sql_escalation *escalation = escalation_of(context);
@@ -81,7 +101,9 @@ enum status sql_escalation_note_rows(struct sql_context *context, const struct s
         changed->rows < FEW_ROWS || count_rows(escalation) < MANY_ROWS ||
         !sql_table_locks_may_exclude_writers(context, table))
         return STATUS_OK;
-    changed->state = SQL_WANTS_TABLE;
+    changed->state = SQL_HAS_ASKED;
+    enum status status = lock_in_place(context, table, error);
+    if (status == STATUS_OK || status == STATUS_CANCELLED) return status;
     (void)sql_error_set(error, SQLSTATE_SERIALIZATION_FAILURE,
                         "the statement needs a lock on table \"%s\"", table->name);
     error->cause = CAUSE_LOCK_QUEUE;

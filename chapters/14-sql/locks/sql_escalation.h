@@ -7,6 +7,8 @@
  *
  *  - after it has lost conflicts, and
  *  - before it runs out of row locks, if the commit comes later: it could not be repeated then.
+ *    If no other writer is in its way, it takes the lock and goes on instead. A repetition would
+ *    double the work, and leave a gap in every sequence that the statement has used.
  *
  * The lock only decides who waits. If it cannot be had soon, the statement goes on without it. */
 #ifndef CAIRN_SQL_ESCALATION_H

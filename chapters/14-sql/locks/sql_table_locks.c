@@ -471,6 +471,17 @@ enum status sql_table_locks_exclude_writers(struct sql_context *context,
     return sql_table_locks_catch_up(context, error);
 }
 
+enum status sql_table_locks_exclude_writers_now(struct sql_context *context,
+                                                const struct sql_table *table,
+                                                struct sql_error *error) {
+    struct sql_table_request request = {
+        .table = table,
+        .lock = {.table_id = table->id, .mode = AST_LOCK_EXCLUSIVE, .replicated = true},
+        .nowait = true,
+        .spares_writers = true};
+    return acquire_or_withdraw(sql_session_of(context), &request, error);
+}
+
 /* Its ID is no table's, but pg_locks shows it as the table's OID. */
 static struct sql_table_lock job_lock(uint64_t table_id) {
     return (struct sql_table_lock){.table_id = UINT64_C(1) << 63 | sql_table_oid(table_id),

@@ -47,6 +47,10 @@ bool sql_table_locks_may_exclude_writers(struct sql_context *context,
 enum status sql_table_locks_exclude_writers(struct sql_context *context,
                                             const struct sql_table *table,
                                             struct sql_error *error) MUST_CHECK;
+/* Takes the same lock if that needs no wait, and leaves the snapshot alone. */
+enum status sql_table_locks_exclude_writers_now(struct sql_context *context,
+                                                const struct sql_table *table,
+                                                struct sql_error *error) MUST_CHECK;
 /* A job holds no lock between its steps, so others wait for it by polling the descriptor. Each step
  * only registers as a holder, for deadlock detection and pg_blocking_pids. */
 void sql_table_locks_enter_job(struct sql_context *context, uint64_t table_id);

@@ -8,7 +8,7 @@
  *     id, address, locality, version
  *     answered            it has told of its ranges for this document
  *     health              what gossip thinks: "alive", "suspect", "dead"
- *     storage             "low on disk", "damaged", "disk full" or "disk stalled"; else absent
+ *     storage             what storage_state_name says, such as "disk full"; absent if it is "ok"
  *     warnings[]          sentences about its disk, clock, links and etcd quota; absent if none
  *     standing            what the operator wants: "active", "draining", "leaving"
  *     gateway             true for a gateway node; otherwise absent
