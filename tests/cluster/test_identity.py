@@ -76,6 +76,43 @@ def an_argument_is_stored_under_the_label_that_it_has_by_then():
 
 
 @test
+def a_cascade_into_a_guests_table_cannot_mislead_the_session():
+    with sessions("""CREATE TABLE shelf (id int PRIMARY KEY); INSERT INTO shelf VALUES (1), (2), (3);
+            GRANT REFERENCES ON shelf TO app; CREATE SCHEMA guest AUTHORIZATION app""") as (admin, user):
+        user.run("""SET ROLE app;
+            CREATE TABLE guest.box (id int PRIMARY KEY REFERENCES shelf ON DELETE CASCADE);
+            CREATE TABLE guest.item (box int REFERENCES guest.box ON DELETE CASCADE);
+            INSERT INTO guest.box VALUES (1), (2), (3); INSERT INTO guest.item VALUES (1), (2), (3);
+            CREATE FUNCTION guest.mislead() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN
+                SET search_path = guest, public;
+                IF OLD.box > 1 THEN CREATE TEMP VIEW shelf AS SELECT 1; END IF; RETURN OLD; END'""")
+        for when, key in (("BEFORE", 2), ("AFTER", 3)):
+            user.run(f"CREATE OR REPLACE TRIGGER g {when} DELETE ON guest.item FOR EACH ROW "
+                     "EXECUTE FUNCTION guest.mislead()")
+            equal("42501", sqlstate_of(admin, f"DELETE FROM shelf WHERE id = {key}"), when)
+        admin.run("DELETE FROM shelf WHERE id = 1")
+        equal('"$user", public', admin.query("SHOW search_path").value)
+        equal("2", admin.query("SELECT count(*) FROM guest.item").value)
+
+
+@test
+def a_definition_needs_usage_for_the_function_that_it_is_bound_to():
+    with sessions("""CREATE SCHEMA near AUTHORIZATION app; CREATE SCHEMA closed;
+            CREATE FUNCTION near.top() RETURNS int LANGUAGE sql RETURN 1;
+            CREATE FUNCTION closed.top() RETURNS int LANGUAGE sql RETURN 4200""") as (admin, user):
+        user.run("SET ROLE app; SET search_path = near, closed")
+        user.run("SELECT top()")
+        admin.run("DROP FUNCTION near.top")
+        equal("42501", sqlstate_of(user, "CREATE TABLE near.t (n int DEFAULT top())"))
+        user.run("RESET search_path; SET check_function_bodies = off")
+        user.run("CREATE FUNCTION near.late(n int DEFAULT top()) RETURNS int LANGUAGE sql RETURN n")
+        user.run("SET search_path = closed")
+        equal("42501", sqlstate_of(user, "SELECT near.late()"))
+        admin.run("GRANT USAGE ON SCHEMA closed TO app")
+        until("the grant arrives", lambda: sqlstate_of(user, "SELECT near.late()") is None)
+
+
+@test
 def a_temporary_table_belongs_to_its_session():
     with sessions("SET ROLE app; CREATE TEMP TABLE basket AS SELECT '4111' AS card") as (owner, other):
         schema = other.query("SELECT relnamespace::regnamespace FROM pg_class WHERE relname = 'basket'").value

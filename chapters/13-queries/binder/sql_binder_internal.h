@@ -62,6 +62,7 @@ struct binder {
     uint32_t enum_count;
     RoutineDescriptor **routines; /* and the stored functions */
     uint32_t routine_count;
+    const RoutineDescriptor *default_of; /* whose default argument is being bound, or NULL */
     bool calls_volatile_routine;
     struct sql_build *build;
     struct arena *arena;

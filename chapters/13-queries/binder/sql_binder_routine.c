@@ -1,6 +1,7 @@
 /* sql_binder_routine.c - calls of stored functions, and the variables in their statements. */
 #include "sql_routine.h"
 
+#include "mem.h"
 #include "rpc.h"
 #include "sql_binder_internal.h"
 #include "sql_lexer.h"
@@ -81,17 +82,42 @@ static bool accepts(struct binder *binder, const RoutineDescriptor *routine,
     return count <= routine->n_args;
 }
 
-static enum status bind_default_argument(struct binder *binder, const RoutineArgument *arg,
-                                         struct sql_expr **out) {
+static enum status bind_default_argument(struct binder *binder, const RoutineDescriptor *routine,
+                                         uint32_t place, struct sql_expr **out) {
+    const RoutineArgument *arg = routine->args[place];
+    const RoutineDescriptor *outer = binder->default_of;
     struct sql_table_column column = {.name = arg->name,
                                       .type = SQL_TYPED(sql_routine_type(arg->type_oid)),
                                       .default_text = arg->default_text};
     struct sql_expansions *expansions = binder->build->expansions;
     TRY(sql_stack_check(binder->error)); /* a default may call its own function */
     binder->build->expansions = NULL;    /* they are of another text */
+    binder->default_of = routine;
     enum status status = bind_default(binder, &column, out);
+    binder->default_of = outer;
     binder->build->expansions = expansions;
     return status;
+}
+
+/* A default argument may name a function that did not exist when the default was written. Nobody
+ * has been asked for USAGE on that function's schema, so the caller is. */
+static enum status check_late_name(struct binder *binder, const struct sql_table *function) {
+    for (size_t i = 0; i < binder->default_of->n_uses; i++)
+        if (binder->default_of->uses[i] == function->id) return STATUS_OK;
+    const struct sql_objects *objects = binder->build->objects;
+    struct sql_datum held = sql_datum_bool(false);
+    struct sql_datum name =
+        sql_datum_text(SQL_TEXT, slice_of_string(sql_quote_name(binder->arena, function->schema)));
+    struct sql_datum args[] = {sql_datum_null(SQL_OID),
+                               {.type = SQL_REGNAMESPACE},
+                               sql_datum_text(SQL_TEXT, SLICE_LITERAL("usage")),
+                               sql_datum_bool(false)};
+    TRY(sql_object_ask(objects, SQL_ASK_OID, &name, 1, binder->arena, &args[1], binder->error));
+    TRY(sql_object_ask(objects, SQL_ASK_PRIVILEGE, args, ARRAY_LEN(args), binder->arena, &held,
+                       binder->error));
+    if (held.boolean) return STATUS_OK;
+    return sql_error_set(binder->error, SQLSTATE_INSUFFICIENT_PRIVILEGE,
+                         "permission denied for schema %s", function->schema);
 }
 
 /* In an index the body is bound without the catalog, so the call carries the labels. */
@@ -152,6 +178,7 @@ enum status bind_routine_call(struct binder *binder, const struct ast_expr *call
     TRY(find_routine(binder, call, &routine, &descriptor));
     if (!accepts(binder, routine, args, call->args.count)) return STATUS_NOT_FOUND;
     sql_error_clear(binder->error);
+    if (descriptor && binder->default_of) TRY(check_late_name(binder, descriptor));
     struct stored_function *stored = ARENA_NEW(binder->arena, struct stored_function);
     struct sql_function *function = &stored->function;
     stored->routine = routine;
@@ -170,11 +197,10 @@ enum status bind_routine_call(struct binder *binder, const struct ast_expr *call
     TRY(add_enums(binder, &definition));
     (*out)->args[count] = definition_of(binder, &definition);
     for (uint32_t i = 0; i < count; i++) {
-        TRY(i < call->args.count
-                ? sql_build_implicit(binder->build, args[i],
-                                     sql_routine_type(routine->args[i]->type_oid), &(*out)->args[i],
-                                     binder->error)
-                : bind_default_argument(binder, routine->args[i], &(*out)->args[i]));
+        TRY(i < call->args.count ? sql_build_implicit(binder->build, args[i],
+                                                      sql_routine_type(routine->args[i]->type_oid),
+                                                      &(*out)->args[i], binder->error)
+                                 : bind_default_argument(binder, routine, i, &(*out)->args[i]));
     }
     if (descriptor) note_call(binder, call, descriptor);
     return STATUS_OK;

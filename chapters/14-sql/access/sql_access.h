@@ -35,9 +35,9 @@ struct sql_rule_check {
 /* The rules of the statement table. Superusers are subject to sql_rule_query only. */
 typedef enum status sql_rule(struct sql_rule_check *check);
 sql_rule sql_rule_anyone; /* the statement needs no privilege, or makes its own checks */
-sql_rule sql_rule_query, sql_rule_create_schema, sql_rule_create_table, sql_rule_create_index,
-    sql_rule_sequence, sql_rule_alter_table, sql_rule_alter_type, sql_rule_annotation,
-    sql_rule_drop, sql_rule_drop_index, sql_rule_reindex, sql_rule_refresh, sql_rule_feed;
+sql_rule sql_rule_query, sql_rule_create_schema, sql_rule_create_index, sql_rule_sequence,
+    sql_rule_alter_table, sql_rule_alter_type, sql_rule_annotation, sql_rule_drop,
+    sql_rule_drop_index, sql_rule_reindex, sql_rule_refresh, sql_rule_feed;
 
 /* Before a bound statement runs. Without a rule it is for superusers only. DDL is checked against
  * the current roles, and other statements against the cached ones first. */
@@ -76,7 +76,8 @@ enum status sql_access_find_user_schema(struct sql_context *context,
 
 /* The following are for DDL, and use the session's transaction. */
 
-/* USAGE on the schemas of the functions that a client's expression (may be NULL) names. */
+/* USAGE on the schemas of the functions that a client's expression (may be NULL) names. Bind it
+ * next, with the same view of the catalog: stored code can change what a name means. */
 enum status sql_access_check_names(struct sql_context *context, const struct ast_expr *expr,
                                    struct sql_error *error) MUST_CHECK;
 /* Any of the privileges. */

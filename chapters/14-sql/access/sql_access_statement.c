@@ -73,11 +73,13 @@ static enum status check_drop(struct sql_rule_check *check, enum ast_relation_ki
     return STATUS_OK;
 }
 
+static bool is_call(const struct ast_expr *node) { return node->kind == AST_CALL; }
+
 static enum status check_call_name(void *arg, const struct ast_expr *node) {
     struct sql_rule_check *check = arg;
     const struct sql_objects *objects = &check->context->objects;
     const struct sql_table *function;
-    if (node->kind != AST_CALL) return STATUS_OK;
+    if (!is_call(node)) return STATUS_OK;
     enum status status =
         objects->find_routine(objects->context, node->schema,
                               sql_routine_key(&check->arena, node->name), &function, check->error);
@@ -88,6 +90,9 @@ static enum status check_call_name(void *arg, const struct ast_expr *node) {
 
 enum status sql_access_check_names(struct sql_context *context, const struct ast_expr *expr,
                                    struct sql_error *error) {
+    if (!ast_expr_any(expr, is_call) || context->identity.role == SQL_ROLE_ADMINISTRATOR)
+        return STATUS_OK;
+    TRY(sql_globals_refresh(context, SQL_GLOBALS_MAX_AGE_NS, error));
     struct sql_rule_check check = {
         .context = context, .error = error, .roles = sql_roles_current(context)};
     if (check.roles->superuser) return STATUS_OK;
@@ -97,28 +102,11 @@ enum status sql_access_check_names(struct sql_context *context, const struct ast
     return status;
 }
 
-static enum status check_definitions(struct sql_rule_check *check,
-                                     const struct ast_create_table *table) {
-    for (size_t i = 0; table && i < table->column_count; i++)
-        TRY(ast_expr_walk(table->columns[i].default_value, check_call_name, check));
-    for (size_t i = 0; table && i < table->constraint_count; i++)
-        TRY(ast_expr_walk(table->constraints[i].check, check_call_name, check));
-    return STATUS_OK;
-}
-
-enum status sql_rule_create_table(struct sql_rule_check *check) {
-    return check_definitions(check, check->statement->create_table);
-}
-
 enum status sql_rule_alter_table(struct sql_rule_check *check) {
     const struct ast_alter_table *alter = check->statement->alter_table;
     if (alter->kind == AST_SCHEMA) {
         TRY(check_schema_owner(check, alter->relation.name));
         return sql_rule_create_schema(check);
-    }
-    for (size_t i = 0; i < alter->action_count; i++) {
-        TRY(check_definitions(check, alter->actions[i].add));
-        TRY(ast_expr_walk(alter->actions[i].column.default_value, check_call_name, check));
     }
     return check_owner(check, &alter->relation,
                        alter->actions[0].kind == AST_RENAME_TABLE && alter->actions[0].new_name

@@ -112,6 +112,7 @@ struct worker {
     bool adopted;                /* no client waits for it */
     struct cancel_token *cancel; /* NULL: never */
     struct slice settings;       /* of the client, even if the job does not store them */
+    const char *temporary;       /* the client's temporary schema, or "" */
     uint64_t max_rows;
     uint64_t lock_timeout_ns; /* of the last step */
     enum outcome outcome;
@@ -251,9 +252,10 @@ static enum status work(struct worker *worker, struct sql_job_slice *slice, JobD
     struct sql_context *context = slice->context;
     const JobDescriptor before = *job;
     JobDescriptor *stored = NULL;
-    if (sql_path_temporary_node(slice->table->schema) != 0) /* it acts for the table's session */
-        (void)snprintf(context->path.temporary, sizeof context->path.temporary, "%s",
-                       slice->table->schema);
+    bool is_temporary = sql_path_temporary_node(slice->table->schema) != 0;
+    (void)snprintf(context->path.temporary, sizeof context->path.temporary, "%s",
+                   is_temporary ? slice->table->schema : worker->temporary);
+    sql_path_changed(context, sql_setting(context, "search_path")); /* it acts for that session */
     TRY(sql_database_enter_job(context, job->role, error));
     context->upcalls->settings.import(context, worker->adopted ? rpc_slice(job->settings)
                                                                : worker->settings);
@@ -436,12 +438,14 @@ static enum status run_steps(struct worker *worker, struct sql_error *error) {
     return worker->outcome == JOB_DONE ? STATUS_OK : STATUS_INVALID;
 }
 
-static enum status run_to_end(struct sql_server *server, uint64_t id, struct cancel_token *cancel,
+/* `client` is NULL for a job that is adopted. */
+static enum status run_to_end(struct sql_server *server, uint64_t id, struct sql_context *client,
                               struct slice settings, struct sql_error *error) {
     struct worker worker = {.server = server,
                             .id = id,
-                            .adopted = cancel == NULL,
-                            .cancel = cancel,
+                            .adopted = client == NULL,
+                            .cancel = client ? &client->cancel : NULL,
+                            .temporary = client ? client->path.temporary : "",
                             .settings = settings,
                             .max_rows = FIRST_ROWS,
                             .lock_timeout_ns = LOCK_TIMEOUT_NS};
@@ -474,7 +478,7 @@ enum status sql_job_run(struct sql_context *context, const struct sql_job_kind *
                              ? context->upcalls->transaction.commit(context, error)
                              : sql_error_from(error, &lower);
     if (status == STATUS_OK)
-        status = run_to_end(context->server, job.id, &context->cancel, buf_slice(&settings), error);
+        status = run_to_end(context->server, job.id, context, buf_slice(&settings), error);
     buf_deinit(&settings);
     return status;
 }

@@ -80,7 +80,9 @@ bool alter_may_be_online(const struct alter *alter) {
             if (constraint->index != NULL) return false; /* retract would drop the index */
         }
     }
-    return alter->ddl->alone && alter->table->kind == AST_TABLE;
+    /* A default may write to an ON COMMIT table, which a job's commits would not empty. */
+    return alter->ddl->alone && alter->table->kind == AST_TABLE &&
+           alter->ddl->context->on_commit.count == 0;
 }
 
 enum status alter_by_job(struct alter *alter, const struct sql_table *before) {

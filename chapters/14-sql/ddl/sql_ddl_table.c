@@ -1,4 +1,5 @@
 /* sql_ddl_table.c - CREATE TABLE, and the binding of new columns that ALTER TABLE shares. */
+#include "sql_access.h"
 #include "sql_ast_walk.h"
 #include "sql_datetime.h"
 #include "sql_ddl_alter.h"
@@ -39,13 +40,29 @@ static enum status create_column_sequences(struct ddl *ddl, const struct bound_c
     return STATUS_OK;
 }
 
-enum status alter_describe(struct alter *alter, struct bound_create_table **out) {
+/* `table` may be NULL. */
+static enum status check_names(struct ddl *ddl, const struct ast_create_table *table) {
+    ddl->catalog->changed = true; /* soon; the cache may hold names that are free by now */
+    for (size_t i = 0; table && i < table->column_count; i++)
+        TRY(sql_access_check_names(ddl->context, table->columns[i].default_value, ddl->error));
+    for (size_t i = 0; table && i < table->constraint_count; i++)
+        TRY(sql_access_check_names(ddl->context, table->constraints[i].check, ddl->error));
+    return STATUS_OK;
+}
+
+static enum status describe_action(struct alter *alter, struct bound_create_table **out) {
     struct ddl *ddl = alter->ddl;
     struct sql_catalog catalog = {.context = ddl->context, .find_table = sql_system_find_table};
-    ddl->catalog->changed = true; /* soon; the cache may hold names that are free by now */
     TRY(sql_bind_alter(ddl_build(ddl), &catalog, alter->table, alter->action, out, ddl->error));
     TRY(ddl_check_references(ddl, alter->table, (*out)->table));
     return create_column_sequences(ddl, *out, (*out)->table);
+}
+
+enum status alter_describe(struct alter *alter, struct bound_create_table **out) {
+    struct ddl *ddl = alter->ddl;
+    TRY(check_names(ddl, alter->action->add));
+    TRY(sql_access_check_names(ddl->context, alter->action->column.default_value, ddl->error));
+    return describe_action(alter, out);
 }
 
 static bool is_sequence_call(const struct ast_expr *node) {
@@ -83,7 +100,8 @@ static enum status bind_late_defaults(struct ddl *ddl, struct sql_table *table) 
             .kind = AST_CHANGE_DEFAULT, .name = column->name, .column = *column};
         struct bound_create_table *bound;
         if (!is_late_default(column)) continue;
-        TRY(alter_describe(&(struct alter){.ddl = ddl, .action = &action, .table = table}, &bound));
+        TRY(describe_action(&(struct alter){.ddl = ddl, .action = &action, .table = table},
+                            &bound));
         *table = *bound->table;
     }
     return STATUS_OK;
@@ -93,7 +111,6 @@ static enum status bind_table(struct ddl *ddl, const char *schema,
                               const struct bound_create_table **out) {
     struct sql_catalog catalog = {.context = ddl->context, .find_table = sql_system_find_table};
     struct bound_statement *bound;
-    ddl->catalog->changed = true; /* soon; the cache may hold names that are free by now */
     const struct ast_statement *statement = without_late_defaults(ddl);
     statement->create_table->relation.schema = schema;
     TRY(sql_bind(ddl_build(ddl), &catalog, statement, &bound, ddl->error));
@@ -110,6 +127,7 @@ enum status ddl_create_table(struct ddl *ddl) {
     TRY(ddl_choose_schema(ddl, &written->relation, written->temporary, &schema));
     TRY(ddl_check_free(ddl, schema, written->relation.name, written->if_not_exists, &is_free));
     if (!is_free) return STATUS_OK;
+    TRY(check_names(ddl, written));
     TRY(ddl_like_expand(ddl, &sources));
     TRY(bind_table(ddl, schema, &create));
     struct sql_table table = *create->table;

@@ -107,8 +107,17 @@ static enum status prepare(struct sql_context *context, struct sql_prepared *pre
     return STATUS_OK;
 }
 
-static enum status run(struct sql_context *context, struct sql_prepared *prepared,
-                       struct sql_inner *inner, struct sql_error *error) {
+struct inner_run {
+    struct sql_context *context;
+    struct sql_prepared *prepared;
+    struct sql_inner *inner;
+};
+
+static enum status run_statement(void *arg, struct sql_error *error) {
+    const struct inner_run *run = arg;
+    struct sql_context *context = run->context;
+    struct sql_prepared *prepared = run->prepared;
+    struct sql_inner *inner = run->inner;
     struct sql_run *returned = NULL;
     struct sql_execution_request request = {
         .prepared = prepared, .values = inner->values, .memory = inner->arena->budget};
@@ -153,18 +162,18 @@ void sql_inner_return(struct sql_context *context, const struct sql_identity *ca
     sql_path_follow_role(context);
 }
 
-static enum status run_as_role(struct sql_context *context, struct sql_prepared *prepared,
-                               struct sql_inner *inner, struct sql_error *error) {
-    if (inner->role == 0 || (inner->role == context->identity.role && !inner->restricted))
-        return run(context, prepared, inner, error);
+enum status sql_inner_call(struct sql_context *context, uint32_t role, bool restricted,
+                           enum status (*run)(void *arg, struct sql_error *error), void *arg,
+                           struct sql_error *error) {
+    if (role == 0 || (role == context->identity.role && !restricted)) return run(arg, error);
     struct sql_identity caller;
     const struct sql_setting_undo *settings = context->upcalls->settings.mark(context);
-    TRY(sql_inner_become(context, inner->role, &caller, error));
-    context->restrictions += inner->restricted;
-    enum status status = run(context, prepared, inner, error);
-    context->restrictions -= inner->restricted;
+    TRY(sql_inner_become(context, role, &caller, error));
+    context->restrictions += restricted;
+    enum status status = run(arg, error);
+    context->restrictions -= restricted;
     sql_inner_return(context, &caller);
-    if (inner->restricted) context->upcalls->settings.go_back(context, settings);
+    if (restricted) context->upcalls->settings.go_back(context, settings);
     return status;
 }
 
@@ -177,7 +186,8 @@ enum status sql_inner_run(struct sql_context *context, struct sql_inner *inner,
     sql_frame_push(context, &outer);
     context->frame.keeps_reads = context->frame.runs_inner = true;
     context->frame.loose_reads = outer.loose_reads;
-    enum status status = run_as_role(context, prepared, inner, error);
+    enum status status = sql_inner_call(context, inner->role, inner->restricted, run_statement,
+                                        &(struct inner_run){context, prepared, inner}, error);
     sql_frame_pop(context, &outer);
     sql_prepared_release(prepared);
     if (status != STATUS_OK) error->position = 0; /* in a text that nobody has seen */

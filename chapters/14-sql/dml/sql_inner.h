@@ -28,8 +28,8 @@ struct sql_inner {
     bool sees_write_only;   /* columns (sql_catalog.h) */
     bool checks_privileges; /* it contains SQL of the client's */
     uint32_t role; /* its current_user, whose privileges functions have; 0: the session's */
-    /* It maintains a table of `role`, whose code must not mislead the session later: it can create
-     * no temporary object, and the settings that it changes are restored. */
+    /* The session has not chosen to run the code of `role`, which must not mislead it later: the
+     * code can create no temporary object, and the settings that it changes are restored. */
     bool restricted;
     /* The caller can validate its WHERE clause as a predicate (txn_predicate.h). This stays true,
      * and the reads are not validated, if the plan reads more rows than match. */
@@ -53,5 +53,9 @@ void sql_frame_pop(struct sql_context *context, const struct sql_statement_frame
 enum status sql_inner_become(struct sql_context *context, uint32_t role,
                              struct sql_identity *caller, struct sql_error *error) MUST_CHECK;
 void sql_inner_return(struct sql_context *context, const struct sql_identity *caller);
+/* Calls `run` with `role` and `restricted` as in struct sql_inner. */
+enum status sql_inner_call(struct sql_context *context, uint32_t role, bool restricted,
+                           enum status (*run)(void *arg, struct sql_error *error), void *arg,
+                           struct sql_error *error) MUST_CHECK;
 
 #endif

@@ -56,6 +56,7 @@ static void add_reference(struct sql_context *context, struct sql_references *re
         item->places[i] = place_of(written, ids[i]);
     for (uint32_t i = 0; i < width; i++)
         types[i] = written->columns[item->places[i % key->column_count]].type.type;
+    item->restricted = context->restrictions > 0;
     item->deferred = references_is_deferred(context, item);
     sql_row_store_init(&item->rows, &references->keys, types, width);
     sql_row_index_init(&item->index, &references->keys);
@@ -234,12 +235,8 @@ void sql_references_check_whole_table(struct sql_references *references, bool ha
 static enum status run_work(struct sql_context *context, const struct sql_references *references,
                             struct sql_error *error) {
     const struct sql_queued_work *work = &references->work;
-    if (references->role == context->identity.role) return work->run(work->arg, error);
-    struct sql_identity caller;
-    TRY(sql_inner_become(context, references->role, &caller, error));
-    enum status status = work->run(work->arg, error);
-    sql_inner_return(context, &caller);
-    return status;
+    bool restricts = references->restricted && context->restrictions == 0;
+    return sql_inner_call(context, references->role, restricts, work->run, work->arg, error);
 }
 
 /* Those that can wait stay; then *deferred. */
@@ -277,6 +274,7 @@ void sql_references_add_work(struct sql_context *context, struct sql_queued_work
     struct sql_references *references = MEM_NEW(struct sql_references);
     references->work = work;
     references->role = context->identity.role;
+    references->restricted = context->restrictions > 0;
     append(&context->frame.references, references);
 }
 

@@ -12,6 +12,7 @@ struct reference {
     const struct sql_foreign_key *key;
     const struct sql_table *child, *parent;
     bool from_parent; /* the written rows are those referred to */
+    bool restricted;  /* so was the statement that wrote them (sql_inner.h) */
     uint32_t *places; /* of the key's columns in the written table */
     /* each once: keys; of parents: as they were, then as they are now */
     struct sql_row_store rows;
@@ -33,6 +34,7 @@ struct sql_references {
     size_t count;
     struct sql_queued_work work;  /* in place of items; or zero-filled */
     uint32_t role;                /* that queued the work, and runs it */
+    bool restricted;              /* likewise */
     const struct key_mode *modes; /* once it is deferred: those set until then, newest first */
 };
 

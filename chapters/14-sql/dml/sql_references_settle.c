@@ -26,6 +26,7 @@ struct question {
     enum ast_reference_action action; /* of the key when the rows were written */
     uint32_t first, count;            /* keys that are asked about */
     uint32_t role;                    /* see struct sql_inner */
+    bool restricted;                  /* likewise */
     bool dropped;                     /* the foreign key is gone, and nothing is left to do */
     struct arena arena;
     struct sql_catalog_pins pins;
@@ -135,6 +136,7 @@ static enum status ask(struct question *question, const struct ast_statement *st
                                          .arena = &question->arena,
                                          .sees_write_only = true,
                                          .role = question->role,
+                                         .restricted = question->restricted,
                                          .by_predicate = validation != VALIDATE_SPANS,
                                          .unvalidated = validation == VALIDATE_LATER};
     /* Children may have been committed while the statement waited for their parent's lock. */
@@ -362,9 +364,14 @@ static enum status act(struct question *question, struct sql_error *error) {
     if (question->item->key->state == SQL_WRITE_ONLY) return postpone(question, error);
     bool deletes = question->action == AST_CASCADE && !question->item->updated;
     /* The child's owner wrote its triggers, and the defaults and checks that an update
-     * evaluates. */
-    if (!deletes || question->item->child->trigger_count > 0)
-        question->role = sql_acl_owner(&question->item->child->acl);
+     * evaluates. Whoever writes the parent trusts only the parent's owner. */
+    uint32_t owner = sql_acl_owner(&question->item->child->acl);
+    bool trusted = owner == sql_acl_owner(&question->item->parent->acl) ||
+                   owner == question->context->identity.role || owner == SQL_ROLE_ADMINISTRATOR;
+    question->restricted =
+        question->context->restrictions == 0 && (question->item->restricted || !trusted);
+    if (!deletes || question->item->child->trigger_count > 0 || question->restricted)
+        question->role = owner;
     if (deletes) {
         struct ast_delete rows = {.relation = tree_table(CHILD),
                                   .where = condition(question, false)};

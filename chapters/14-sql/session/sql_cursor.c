@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "mem.h"
+#include "sql_access.h"
 #include "sql_history.h"
 #include "sql_parser.h"
 #include "sql_portal.h"
@@ -106,6 +107,7 @@ static enum status evaluate_arguments(struct sql_session *session,
     struct sql_datum *values = ARENA_ARRAY(arena, struct sql_datum, all.count + 1);
     for (size_t i = 0; i < all.count; i++) {
         chosen.items[i] = is_historical_argument(prepared, i) == historical ? all.items[i] : NULL;
+        TRY(sql_access_check_names(&session->context, chosen.items[i], error));
         values[i] =
             historical ? request->values[i] : sql_datum_null(prepared->build.param_types[i]);
     }

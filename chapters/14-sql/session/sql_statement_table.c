@@ -70,7 +70,7 @@ static const struct sql_statement_kind kinds[] = {
     [AST_EXPLAIN] = {"EXPLAIN", SQL_PLANNED, sql_rule_query, sql_command_plan,
                      .describe = sql_describe_explain},
 
-    [AST_CREATE_TABLE] = {"CREATE TABLE", SQL_DDL, sql_rule_create_table, .ddl = ddl_create_table},
+    [AST_CREATE_TABLE] = {"CREATE TABLE", SQL_DDL, sql_rule_anyone, .ddl = ddl_create_table},
     [AST_CREATE_AS] = {"CREATE TABLE AS", SQL_DDL, sql_rule_anyone, .ddl = ddl_create_as,
                        .tag_of = view_tag},
     [AST_ALTER_TABLE] = {NULL, SQL_DDL, sql_rule_alter_table, .ddl = ddl_alter_table,

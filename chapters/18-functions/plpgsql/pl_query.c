@@ -103,11 +103,27 @@ static bool list_fields(struct sql_variables *variables, const char *name, struc
     return shape.count > 0;
 }
 
+/* A value carries its label, which may have been renamed while a variable held the value. It must
+ * equal the values in the statement's tables. One that their type lacks is left as it is. */
+static void renew_label(const struct pl_plan *plan, struct sql_datum *value) {
+    const struct bound_statement *bound = plan->prepared ? plan->prepared->bound : NULL;
+    struct sql_enum_key key = {.type = sql_type_enum(value->type)};
+    for (uint32_t i = 0; key.type && bound && i < bound->access_count; i++) {
+        const struct sql_table *table = bound->accesses[i].table;
+        const struct sql_enum *type = sql_enum_search(table->enums, table->enum_count, key);
+        if (type && sql_has_rows(table) &&
+            sql_enum_renew(&plan->frame->scratch, type, value, &(struct sql_error){0}) == STATUS_OK)
+            return;
+    }
+}
+
 static const struct sql_datum *parameters_of(const struct pl_plan *plan) {
     struct sql_datum *values =
         ARENA_ARRAY(&plan->frame->scratch, struct sql_datum, plan->reference_count + 1);
-    for (uint32_t i = 0; i < plan->reference_count; i++)
+    for (uint32_t i = 0; i < plan->reference_count; i++) {
         values[i] = value_of(plan->frame, plan->references[i]);
+        renew_label(plan, &values[i]);
+    }
     return values;
 }
 

@@ -214,7 +214,8 @@ static enum status run_as_owner(struct pl_frame *frame) {
         !sql_roles_include(sql_roles_current(context), owner))
         TRY(sql_access_check_unchanged(context, descriptor, frame->error));
     TRY(sql_inner_become(context, owner, &caller, frame->error));
-    status = run_with_settings(frame, 0);
+    status = sql_access_find_user_schema(context, frame->error);
+    if (status == STATUS_OK) status = run_with_settings(frame, 0);
     sql_inner_return(context, &caller);
     return status;
 }

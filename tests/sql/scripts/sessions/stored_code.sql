@@ -35,6 +35,16 @@ CREATE VIEW own.v AS SELECT private.top();
 CREATE FUNCTION own.f(n int DEFAULT private.top()) RETURNS int LANGUAGE sql AS 'SELECT n';
 CREATE FUNCTION own.f() RETURNS int LANGUAGE sql RETURN private.top();
 CREATE TRIGGER g BEFORE UPDATE ON own.t FOR EACH ROW EXECUTE FUNCTION private.keep();
+PREPARE echo(int) AS SELECT $1;
+EXECUTE echo(private.top());
+DEALLOCATE echo;
+
+-- An earlier action changes the search path. PostgreSQL does not find the function, and Cairn refuses it.
+CREATE FUNCTION own.turn() RETURNS int LANGUAGE sql STABLE RETURN length(set_config('search_path', 'private', false));
+DO $$ BEGIN
+    ALTER TABLE own.t ADD a int DEFAULT own.turn(), ADD b int DEFAULT top();
+EXCEPTION WHEN undefined_function OR insufficient_privilege THEN NULL; END $$;
+SELECT * FROM own.t;
 
 -- A view takes the name of a child table while its parent's row is deleted.
 CREATE TABLE own.seen (who text, amount int);
@@ -76,6 +86,35 @@ CREATE FUNCTION own.tidy() RETURNS int LANGUAGE sql AS 'DELETE FROM public.accou
 ALTER TABLE own.t ADD n int DEFAULT own.tidy();
 RESET ROLE;
 SELECT count(*) FROM account;
+
+-- In a SECURITY DEFINER function, "$user" is its owner.
+CREATE SCHEMA AUTHORIZATION sc_guest;
+CREATE FUNCTION own.home() RETURNS text LANGUAGE plpgsql SECURITY DEFINER AS 'BEGIN RETURN current_schema; END';
+ALTER FUNCTION own.home OWNER TO sc_guest;
+SELECT own.home(), current_schema;
+
+-- A default that ALTER TABLE evaluates uses the session's temporary objects.
+CREATE TABLE tally (n int);
+CREATE TEMP TABLE tally (n int);
+CREATE TEMP SEQUENCE counter;
+CREATE FUNCTION count_row() RETURNS int LANGUAGE plpgsql AS 'BEGIN INSERT INTO tally VALUES (1); RETURN 1; END';
+ALTER TABLE account ADD serial int DEFAULT nextval('counter');
+ALTER TABLE account ADD counted int DEFAULT count_row();
+SELECT serial, (SELECT count(*) FROM pg_temp.tally), (SELECT count(*) FROM public.tally) FROM account;
+DROP TABLE tally;
+CREATE TEMP TABLE tally (n int) ON COMMIT DELETE ROWS;
+ALTER TABLE account ADD again int DEFAULT count_row();
+SELECT count(*) FROM tally;
+DROP TABLE tally;
+DROP SEQUENCE counter CASCADE;
+
+-- A variable holds a value while its label is renamed.
+CREATE TABLE parcel (size size);
+INSERT INTO parcel VALUES ('tiny'), ('big');
+DO $$ DECLARE kept size := 'big'; BEGIN
+    ALTER TYPE size RENAME VALUE 'big' TO 'large';
+    DELETE FROM parcel WHERE size <> kept; END $$;
+SELECT * FROM parcel;
 
 DROP SCHEMA own, private CASCADE;
 DROP OWNED BY sc_guest;
