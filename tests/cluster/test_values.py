@@ -89,6 +89,11 @@ def what_release_0_6_cannot_read_is_not_stored_at_level_4():
     with Cluster(nodes=1, flags=["--max-feature-level=4"]) as cluster, cluster[1].connect() as sql:
         for query in queries + columns:
             fails("0A000" if query in queries else "42703", lambda: sql.query(f"CREATE VIEW v AS {query}"))
+        sql.query("CREATE TABLE t (a text)")
+        fails("42704", lambda: sql.query("CREATE VIEW v AS SELECT 't'::regtype"))
+        fails("0A000", lambda: sql.query("DO $$ BEGIN ALTER TABLE t ADD CHECK (a <> U&'a'); END $$"))
+        fails("0A000", lambda: sql.query("CREATE FUNCTION f() RETURNS text LANGUAGE sql AS $$ SELECT U&'a' $$"))
         equal(16, len(sql.query("SELECT * FROM pg_stat_statements").columns))
+        equal("calls", sql.query("SELECT * FROM pg_stat_statements s (a, b, c, d, e, f)").columns[6])
         equal("cairn", sql.query("SELECT DISTINCT rolname FROM pg_stat_statements, pg_roles WHERE oid = userid").value)
         sql.query("CREATE VIEW v AS SELECT FROM pg_stat_user_tables, pg_stat_user_indexes, information_schema.columns")

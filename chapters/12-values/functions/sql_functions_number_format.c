@@ -435,6 +435,8 @@ SCALAR(to_number) {
     buf_deinit(&reading.number);
     struct sql_typed type = {.type = SQL_NUMERIC};
     int64_t limits[] = {(int64_t)(layout.whole + reading.decimals), (int64_t)reading.decimals};
+    if (limits[0] == 0 && strpbrk(number, "123456789")) /* no type has the precision 0 */
+        return sql_error_set(error, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE, "numeric field overflow");
     if (sql_type_make_typmod(SQL_NUMERIC, limits, 2, 0, &type.typmod, NULL) != STATUS_OK)
         type.typmod = -1;
     return sql_datum_parse(context->arena, NULL, type, slice_of_string(number), out, error);

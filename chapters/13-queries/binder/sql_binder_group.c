@@ -173,6 +173,8 @@ static enum status bind_distinct_on(struct binder *binder, const struct ast_expr
             output = (int)bound->output_count;
             bind_add_output(binder, expr, bind_output_name(items->items[i]));
         }
+        expr = bound->outputs[output].expr;
+        if (expr) TRY(sql_build_refuse_points(expr, false, binder->error));
         if (!is_distinct_on(bound, (uint32_t)output))
             bound->distinct_on[bound->distinct_on_count++] = (uint32_t)output;
     }
@@ -271,6 +273,7 @@ enum status bind_fold_order(struct binder *binder, const struct ast_expr *call,
     for (uint32_t i = 0; i < count; i++) {
         TRY(bind_expr_in(binder, call->over->order[i].value, "ORDER BY of an aggregate", &by[i]));
         TRY(sql_build_output(binder->build, by[i], &by[i], binder->error));
+        TRY(sql_build_refuse_points(by[i], true, binder->error));
         if (call->over->order[i].op) TRY(bind_check_order(binder, &call->over->order[i], by[i]));
         struct sql_sort_key key = sort_key(&call->over->order[i], i);
         order[i] = (struct sql_window_order){key.descending, key.nulls_first};

@@ -388,7 +388,8 @@ static enum status bind_operator_class(struct binder *binder, enum sql_index_met
     const char *name = column->operator_class;
     struct sql_operator_class found;
     column->operator_class = NULL;
-    if (method == SQL_BTREE) TRY(bind_check_indexable(binder, column->type.type));
+    if (method == SQL_BTREE || column->type.type == SQL_ARRAY(SQL_POINT))
+        TRY(bind_check_indexable(binder, column->type.type));
     if (method == SQL_BTREE && name == NULL) return STATUS_OK;
     enum status status = sql_operator_class_find(binder->arena, method, column->type.type, name,
                                                  &found, binder->error);

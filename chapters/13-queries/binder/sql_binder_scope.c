@@ -68,8 +68,8 @@ static enum status rename_columns(struct binder *binder, struct bound_relation *
     }
     struct bound_column *columns =
         arena_dup(binder->arena, relation->columns, sizeof(*columns) * relation->column_count);
-    for (size_t i = 0; i < names->count; i++)
-        columns[i].name = names->items[i];
+    for (uint32_t place = 0, i = 0; i < names->count; place++)
+        if (!is_hidden(binder, relation, place)) columns[place].name = names->items[i++];
     relation->columns = columns;
     return STATUS_OK;
 }

@@ -73,6 +73,8 @@ static enum status convert(struct binder *binder, struct bound_set *set,
                                         sql_type_info(own->type)->format_name,
                                         sql_type_info(columns[c].type.type)->format_name);
             }
+            if (set->kind != AST_UNION || !set->all)
+                TRY(sql_build_refuse_points(*value, false, binder->error));
             struct bound_output *output = &set->queries[i]->outputs[c];
             if (output->expr == NULL || output->expr->type != SQL_UNKNOWN) continue;
             TRY(sql_build_output(binder->build, output->expr, &output->expr, binder->error));

@@ -144,8 +144,10 @@ static enum status bind_definition(struct binder *binder, const struct ast_windo
                                    struct parts *parts, struct sql_window *out) {
     struct sql_window_order *order =
         ARENA_ARRAY(binder->arena, struct sql_window_order, window->order_count + 1);
-    for (size_t i = 0; i < window->partition.count; i++)
+    for (size_t i = 0; i < window->partition.count; i++) {
         TRY(add_part(binder, window->partition.items[i], parts));
+        TRY(sql_build_refuse_points(parts->items[parts->count - 1], false, binder->error));
+    }
     for (size_t i = 0; i < window->order_count; i++) {
         const struct ast_order *item = &window->order[i];
         TRY(add_part(binder, item->value, parts));

@@ -93,6 +93,24 @@ static bool needs_zone_history(const struct sql_expr *call) {
            time_zone_abbreviation_varies(zone->constant.text);
 }
 
+enum status sql_build_refuse_points(const struct sql_expr *key, bool ordered,
+                                    struct sql_error *error) {
+    if (key->type != SQL_POINT && key->type != SQL_ARRAY(SQL_POINT)) return STATUS_OK;
+    return sql_error_set_at(error, key->position, SQLSTATE_UNDEFINED_FUNCTION,
+                            "could not identify an %s operator for type point",
+                            ordered ? "ordering" : "equality");
+}
+
+/* Refuses the functions that would compare the elements of an array of points. */
+static enum status check_array_call(const char *name, const struct sql_expr *first,
+                                    struct sql_error *error) {
+    static const char comparing[] = " = <> < <= > >= @> <@ && max min array_position "
+                                    "array_positions array_remove array_replace ";
+    if (first->type != SQL_ARRAY(SQL_POINT) || !sql_is_among(slice_of_string(name), comparing))
+        return STATUS_OK;
+    return sql_build_refuse_points(first, false, error);
+}
+
 static enum status make_call(struct sql_build *build, const struct sql_resolved *resolved,
                              struct sql_expr *const *args, uint32_t arg_count, int position,
                              struct sql_expr **out, struct sql_error *error) {
@@ -102,6 +120,7 @@ static enum status make_call(struct sql_build *build, const struct sql_resolved 
     for (uint32_t i = 0; i < arg_count; i++) {
         TRY(sql_build_implicit(build, args[i], resolved->arg_types[i], &call->args[i], error));
     }
+    if (arg_count > 0) TRY(check_array_call(resolved->function->name, call->args[0], error));
     call->call.unicode = build->unicode && sql_expr_input_collation(call) == SQL_COLLATION_NONE;
     call->call.zone_history = build->clock && needs_zone_history(call);
     *out = call;
@@ -208,6 +227,8 @@ static enum status build_aggregate(struct sql_build *build, struct slice name,
     struct sql_expr *expr = sql_build_node(build, SQL_EXPR_AGGREGATE, result, arg_count, position);
     for (uint32_t i = 0; i < arg_count; i++) {
         TRY(sql_build_implicit(build, args[i], arg_types[i], &expr->args[i], error));
+        TRY(check_array_call(aggregate->name, expr->args[i], error));
+        if (options.distinct) TRY(sql_build_refuse_points(expr->args[i], false, error));
     }
     expr->aggregate.aggregate = aggregate;
     expr->aggregate.distinct = options.distinct;
@@ -236,7 +257,7 @@ static enum status build_extreme(struct sql_build *build, enum sql_expr_kind kin
     expr->type = common.type;
     expr->typmod = common.typmod;
     *out = expr;
-    return STATUS_OK;
+    return kind == SQL_EXPR_COALESCE ? STATUS_OK : sql_build_refuse_points(expr, true, error);
 }
 
 /* NULLIF's type is that of its left side as the operator = takes it. */

@@ -14,6 +14,11 @@ enum status sql_build_implicit(struct sql_build *build, struct sql_expr *arg, en
 /* The type of an argument. A parameter may have got one since the node was made. */
 enum sql_type sql_build_type(const struct sql_build *build, struct sql_expr *arg);
 
+/* 42883 for a point or an array of points. For the places where json, which cannot be compared
+ * either, has always been compared by its bytes. */
+enum status sql_build_refuse_points(const struct sql_expr *key, bool ordered,
+                                    struct sql_error *error) MUST_CHECK;
+
 /* Sets expr->enumeration if the expression's type involves an enum. */
 enum status sql_build_attach_enum(struct sql_build *build, struct sql_expr *expr,
                                   struct sql_error *error) MUST_CHECK;

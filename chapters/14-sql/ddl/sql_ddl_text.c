@@ -167,12 +167,12 @@ static enum status edit_labels(struct editor *editor, struct sql_datum value) {
     return STATUS_OK;
 }
 
-/* An array type and an index have OIDs just above that of their descriptor. */
+/* Types and indexes have OIDs just above that of their descriptor. An array type's is odd. */
 static void edit_object_literal(struct editor *editor, struct sql_datum oid) {
     const struct sql_table *object = editor->after;
     const char *name = new_name(editor);
     uint32_t offset = (uint32_t)oid.integer - sql_table_oid(object->id);
-    if (offset > 0) name = arena_printf(editor->arena, "%s[]", name);
+    if (offset % 2 == 1) name = arena_printf(editor->arena, "%s[]", name);
     for (uint32_t i = 0; oid.type == SQL_REGCLASS && i < object->index_count; i++) {
         if (object->indexes[i].id % 256 == offset)
             name = sql_quote_qualified(editor->arena, object->schema, object->indexes[i].name);

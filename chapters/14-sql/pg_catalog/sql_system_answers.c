@@ -464,12 +464,13 @@ enum status sql_system_answer(struct sql_context *context, enum sql_question ask
     if (asked == SQL_ASK_TYPE_VISIBLE) {
         uint32_t oid = (uint32_t)args[0].integer;
         const struct sql_table *type = system_find_type(question.system, oid);
-        question.relation = system_find_row_type(question.system, oid);
-        out->is_null = !type && (oid == 0 || oid >= SQL_USER_TYPES);
+        const struct system_relation *relation = system_find_row_type(question.system, oid);
+        out->is_null = !type && !relation && (oid == 0 || oid >= SQL_USER_TYPES);
         out->boolean = !type || system_is_enum_visible(question.system, type->enums);
-        if (!question.relation) return STATUS_OK;
+        if (relation) out->boolean = system_is_row_type_visible(question.system, relation);
+        return STATUS_OK;
     }
-    if (asked == SQL_ASK_VISIBLE || asked == SQL_ASK_TYPE_VISIBLE) {
+    if (asked == SQL_ASK_VISIBLE) {
         out->is_null = question.relation == NULL;
         out->boolean = question.relation != NULL &&
                        system_is_visible(question.system, question.relation->table->schema,

@@ -34,15 +34,24 @@ bool system_is_enum_visible(const struct sql_system *system, const struct sql_en
     return false;
 }
 
+bool system_is_row_type_visible(const struct sql_system *system,
+                                const struct system_relation *relation) {
+    enum sql_type built_in;
+    return !sql_type_by_name(slice_of_string(relation->name), &built_in) &&
+           system_is_visible(system, relation->table->schema, relation->name);
+}
+
 const char *system_type_name(struct sql_system *system, uint32_t oid) {
     enum sql_type type;
     if (oid == SQL_VOID_OID) return "void";
     if (oid == SQL_TRIGGER_OID) return "trigger";
     const struct system_relation *relation = system_find_row_type(system, oid);
-    if (relation)
-        return arena_printf(&system->arena, "%s%s",
-                            system_name_of(system, SQL_REGCLASS, relation->oid),
-                            oid == system_row_type(relation) ? "" : "[]");
+    if (relation) {
+        bool visible = system_is_row_type_visible(system, relation);
+        const char *name = sql_quote_qualified(
+            &system->arena, visible ? NULL : relation->table->schema, relation->name);
+        return oid == system_row_type(relation) ? name : arena_printf(&system->arena, "%s[]", name);
+    }
     if (!sql_type_by_oid(oid, &type)) return NULL;
     if (!sql_type_enum(type)) return sql_type_info(type)->format_name;
     const struct sql_table *found = system_find_type(system, oid);

@@ -102,6 +102,8 @@ const char *system_type_storage(const struct sql_type_info *type);
 uint32_t system_row_type(const struct system_relation *relation);
 /* By the OID of the row type or of its array type. NULL if there is none. */
 const struct system_relation *system_find_row_type(const struct sql_system *system, uint32_t oid);
+bool system_is_row_type_visible(const struct sql_system *system,
+                                const struct system_relation *relation);
 
 /* Adds a built-in function to pg_proc. */
 void system_add_function(struct system_rows *rows, uint32_t oid,

@@ -130,8 +130,9 @@ struct pl_program {
     const struct pl_variable **variables; /* by slot */
     const struct pl_query **queries;      /* by number */
     uint32_t slot_count, query_count;
-    struct sql_enum *enums; /* routine->enums */
-    bool self_contained;    /* as in RoutineDescriptor */
+    struct sql_enum *enums;  /* routine->enums */
+    bool self_contained;     /* as in RoutineDescriptor */
+    bool has_unicode_string; /* as in ast_script */
 };
 
 /* Parses routine->body; the program borrows `routine`. One with ID 0 is a DO block if it returns

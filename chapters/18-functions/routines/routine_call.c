@@ -5,6 +5,7 @@
 
 #include "co_join.h"
 #include "codec.h"
+#include "feature_level.h"
 #include "mem.h"
 #include "routines.h"
 #include "rpc.h"
@@ -72,11 +73,6 @@ struct routine_session *routine_session_of(struct sql_context *context) {
     return session;
 }
 
-struct sql_grammar routine_grammar_of(const struct sql_context *context) {
-    return (struct sql_grammar){context ? sql_plugins_parse : NULL,
-                                context ? context->server : NULL};
-}
-
 enum status routine_check_settings(const struct sql_context *context, const char *body,
                                    struct sql_error *error) {
     static const char *const defaults[][2] = {{"plpgsql.variable_conflict", "error"},
@@ -92,6 +88,17 @@ enum status routine_check_settings(const struct sql_context *context, const char
                                  "functions are not supported with %s = %s", defaults[i][0], value);
     }
     return STATUS_OK;
+}
+
+enum status routine_parse(struct arena *arena, const struct sql_context *context,
+                          const RoutineDescriptor *routine, struct pl_program *out,
+                          struct sql_error *error) {
+    struct sql_grammar grammar = {context ? sql_plugins_parse : NULL,
+                                  context ? context->server : NULL};
+    TRY(pl_parse(arena, grammar, routine, out, error));
+    if (!context || !out->has_unicode_string) return STATUS_OK;
+    const struct sql_build build = {.objects = &context->objects};
+    return sql_build_require_level(&build, FEATURE_LEVEL_5, "U&'...'", 0, error);
 }
 
 void routine_release(struct routine_entry *entry) {
@@ -130,7 +137,7 @@ static enum status parse(const struct sql_context *context, struct slice packed,
     if (!routine) return sql_error_set(error, SQLSTATE_OUT_OF_MEMORY, "out of memory");
     TRY(sql_stack_check(error));
     TRY(routine_check_settings(context, routine->body, error));
-    TRY(pl_parse(&entry->arena, routine_grammar_of(context), routine, &function->program, error));
+    TRY(routine_parse(&entry->arena, context, routine, &function->program, error));
     function->memory = memory;
     function->plans =
         ARENA_ARRAY(&entry->arena, struct pl_plan *, function->program.query_count + 1);

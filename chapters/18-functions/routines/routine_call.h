@@ -29,8 +29,10 @@ struct routine_session {
 };
 
 struct routine_session *routine_session_of(struct sql_context *context);
-/* The session's statements may use those of all plug-ins. */
-struct sql_grammar routine_grammar_of(const struct sql_context *context);
+/* pl_parse with the statements of all plug-ins. 0A000 if the body needs a higher feature level. */
+enum status routine_parse(struct arena *arena, const struct sql_context *context,
+                          const RoutineDescriptor *routine, struct pl_program *out,
+                          struct sql_error *error) MUST_CHECK;
 
 /* 0A000 if a setting of the session asks for a body to be read in another way than pl_parse
  * does. */

@@ -201,7 +201,7 @@ static enum status complete(struct ddl *ddl, RoutineDescriptor *routine) {
         TRY(change_setting(ddl, tree->settings[i], routine));
     TRY(routine_check_settings(ddl->context, routine->body, ddl->error));
     if (tree->is_return && !routine->plpgsql) TRY(routine_pin_body(ddl, routine));
-    TRY(pl_parse(ddl->arena, routine_grammar_of(ddl->context), routine, &program, ddl->error));
+    TRY(routine_parse(ddl->arena, ddl->context, routine, &program, ddl->error));
     if (!routine->plpgsql && program.result == PL_VALUE && program.query_count == 0)
         return sql_error_set(ddl->error, INVALID_DEFINITION,
                              "return type mismatch in function: it has no statement");

@@ -35,3 +35,17 @@ SELECT relname FROM pg_stat_all_tables WHERE schemaname = 'public' ORDER BY 1;
 SELECT oidvectortypes('23 1043 1009'), oidvectortypes('');
 ALTER TABLE IF EXISTS box OWNER TO CURRENT_USER;
 ALTER TABLE IF EXISTS missing OWNER TO CURRENT_USER;
+
+-- A row type follows a rename, and a built-in type of the same name hides it.
+CREATE TABLE barrel (id int);
+CREATE VIEW kinds AS SELECT 'barrel'::regtype AS one, 'barrel[]'::regtype AS many;
+ALTER TABLE barrel RENAME TO date;
+SELECT * FROM kinds;
+SELECT pg_type_is_visible(reltype) FROM pg_class WHERE relname = 'date';
+
+CREATE ROLE stevedore;
+SET ROLE stevedore;
+CLUSTER date;
+ALTER TABLE date SET WITHOUT CLUSTER;
+RESET ROLE;
+DROP ROLE stevedore;

@@ -24,3 +24,18 @@ SELECT count(*) FROM buoy GROUP BY track;
 SELECT name FROM buoy WHERE place = place;
 CREATE INDEX ON buoy (place);
 CREATE TABLE keyed (place point PRIMARY KEY);
+-- Nor are they compared by their bytes anywhere else. PostgreSQL notices some of these only when it meets a value.
+\set VERBOSITY sqlstate
+SELECT place FROM buoy UNION SELECT place FROM buoy;
+SELECT place FROM buoy EXCEPT ALL SELECT place FROM buoy;
+SELECT count(*) FROM (SELECT place FROM buoy UNION ALL SELECT place FROM buoy) twice;
+SELECT DISTINCT ON (place) name FROM buoy;
+SELECT count(DISTINCT place) FROM buoy;
+SELECT array_agg(name ORDER BY place) FROM buoy;
+SELECT percentile_disc(0.5) WITHIN GROUP (ORDER BY place) FROM buoy;
+SELECT rank() OVER (PARTITION BY place) FROM buoy;
+SELECT greatest(point(-1, 0), point(1, 0));
+SELECT coalesce(place, point(1, 0)), track || point(5, 6), cardinality(track) FROM buoy ORDER BY name;
+SELECT max(track) FROM buoy;
+SELECT ARRAY[point(-1, 0)] > ARRAY[point(1, 0)];
+SELECT array_position(track, point(1, 2)) FROM buoy;

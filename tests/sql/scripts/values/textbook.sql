@@ -71,3 +71,5 @@ CREATE TABLE spaced (id int PRIMARY KEY USING INDEX TABLESPACE pg_default, code 
     TABLESPACE pg_default;
 CREATE TABLE copied (id) TABLESPACE pg_default AS SELECT 1;
 CREATE MATERIALIZED VIEW counted TABLESPACE pg_default AS SELECT count(*) FROM spaced;
+\set VERBOSITY sqlstate
+SELECT to_number('1234', '.99');
