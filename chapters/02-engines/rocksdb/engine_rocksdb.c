@@ -12,15 +12,6 @@
 
 #include "mem.h"
 
-/* In RocksDB 8.10.0, an iterator that tunes its readahead can return wrong keys from a table whose
- * index has first keys. With that version, new tables lack them, and older ones are read
- * untuned. */
-#ifdef ROCKSDB_8_10_0
-#define INDEX_TYPE "kBinarySearch"
-#else
-#define INDEX_TYPE "kBinarySearchWithFirstKey"
-#endif
-
 enum {
     TINY_BUFFER_BYTES = 1024 * 1024,
     WRITE_BUFFER_DEFAULT = 32 * 1024 * 1024,
@@ -180,13 +171,10 @@ static void db_flush_start(struct engine *base, struct engine_flush_op *asked) {
 /* ---- reading -------------------------------------------------------------------------------- */
 
 static rocksdb_readoptions_t *read_options(const struct engine_snapshot *snapshot, int tier) {
-    rocksdb_readoptions_t *options = rocksdb_readoptions_create();
+    rocksdb_readoptions_t *options = engine_rocksdb_read_options_new();
     /* Else a seek may end where nothing shares the prefix of the key sought, whatever comes
      * after. */
     rocksdb_readoptions_set_total_order_seek(options, 1);
-#ifdef ROCKSDB_8_10_0
-    rocksdb_readoptions_set_auto_readahead_size(options, 0); /* see INDEX_TYPE */
-#endif
     if (snapshot != NULL) rocksdb_readoptions_set_snapshot(options, snapshot->handle);
     /* A deadline in 1970 also keeps RocksDB off the disk, and lets the guard see each miss. */
     if (tier == TIER_BLOCK_CACHE && engine_rocksdb_needs_guard())
@@ -395,9 +383,9 @@ static enum status set_table_options(struct engine_rocksdb *engine, size_t cache
     snprintf(text, sizeof(text),
              "block_based_table_factory={block_cache={capacity=%zu;num_shard_bits=%d};"
              "block_size=%d;block_size_deviation=99;"
-             "index_type=" INDEX_TYPE ";index_shortening=kNoShortening;"
+             "index_type=%s;index_shortening=kNoShortening;"
              "filter_policy=bloomfilter:%d:false;prepopulate_block_cache=kFlushOnly}",
-             cache_bytes, shard_bits, BLOCK_BYTES, BLOOM_BITS_PER_KEY);
+             cache_bytes, shard_bits, BLOCK_BYTES, engine_rocksdb_index_type(), BLOOM_BITS_PER_KEY);
     rocksdb_options_t *options = rocksdb_options_create();
     rocksdb_get_options_from_string(engine->options, text, options, &message);
     rocksdb_options_destroy(engine->options);

@@ -99,6 +99,9 @@ enum status engine_rocksdb_iterator_status(const rocksdb_iterator_t *handle,
 
 /* ---- engine_rocksdb_guard.c ----------------------------------------------------------------- */
 
+/* The index type and the default read options that are safe with this version of the library. */
+const char *engine_rocksdb_index_type(void);
+rocksdb_readoptions_t *engine_rocksdb_read_options_new(void);
 /* True if the linked library may lose an iterator's errors. Any thread. */
 bool engine_rocksdb_needs_guard(void);
 /* Makes a new iterator report them. */

@@ -42,6 +42,24 @@ bool engine_rocksdb_needs_guard(void) {
     return atomic_load(&library) == UNRELIABLE;
 }
 
+/* In RocksDB 8.10.0, an iterator that tunes its readahead can return wrong keys from a table whose
+ * index has first keys. With that version, new tables lack them and older ones are read untuned. */
+const char *engine_rocksdb_index_type(void) {
+#ifdef ROCKSDB_8_10_0
+    return "kBinarySearch";
+#else
+    return "kBinarySearchWithFirstKey";
+#endif
+}
+
+rocksdb_readoptions_t *engine_rocksdb_read_options_new(void) {
+    rocksdb_readoptions_t *options = rocksdb_readoptions_create();
+#ifdef ROCKSDB_8_10_0
+    rocksdb_readoptions_set_auto_readahead_size(options, 0);
+#endif
+    return options;
+}
+
 static struct rocksdb_iterator *iterator_of(struct engine_iterator *base) {
     return CONTAINER_OF(base, struct rocksdb_iterator, base);
 }
