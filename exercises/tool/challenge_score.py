@@ -88,5 +88,6 @@ def render(challenge: Challenge, summary: dict[str, Any], owner: str, counts: bo
     """`counts` is false if a test has failed."""
     return "\n".join(["", f"{challenge.title}: {challenge.unit} (lower is better)", "",
                       *ladder(challenge, summary["figure"], owner, counts), "",
-                      f"Where the cost went (syncs, and messages and bytes between nodes, are per {challenge.costs_per})", "",
+                      "Where the cost went (syncs, and messages and bytes between nodes, are per "
+                      f"{challenge.costs_per})", "",
                       *cost_table(challenge, summary["costs"], owner), ""])

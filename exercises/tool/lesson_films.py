@@ -15,7 +15,8 @@ from chapter import ROOT, Trouble, read
 BLOCK = re.compile(r"^<!-- table: film (\S+) -->\n\n(.*?)\n\n.*?<!-- end -->", re.M | re.S)
 # In a lesson, the film's page leaves out its list of events, and tells the lesson how high it is.
 IN_A_FRAME = """<style>
-html { font-size: 14px } body { padding: .8rem } h1 { font-size: 1.2rem } h2, h2 ~ * { display: none } #film .chart { max-height: 36rem }
+html { font-size: 14px } body { padding: .8rem } h1 { font-size: 1.2rem }
+h2, h2 ~ * { display: none } #film .chart { max-height: 36rem }
 </style>
 <script>
 new ResizeObserver(() => parent.postMessage({ filmHeight: document.documentElement.offsetHeight }, "*"))

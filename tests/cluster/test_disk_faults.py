@@ -207,7 +207,8 @@ def check_slow_cell(fault, state, role, is_third_down):
             until("a commit", lambda row=row: run(healthy, f"INSERT INTO t VALUES ({row}) ON CONFLICT DO NOTHING"), 90)
         assert is_hit(victim)
         os.remove(f"{victim.data}.fault")
-        until("the node recovers", lambda: re.search(rf":{victim.port} +\| up ", cluster.cairn("status")[1]), 90, every_s=0.5)
+        until("the node recovers", lambda: re.search(rf":{victim.port} +\| up ", cluster.cairn("status")[1]), 90,
+              every_s=0.5)
 
 
 def add_cell(name, check, *arguments):
@@ -223,7 +224,8 @@ for _file, (_pattern, _workloads) in FILES.items():
         add_cell(f"{_file}_{_operation}_{_mode}s_on_a_{_role}", check_cell,
                  f"{_mode} {_operation} {_pattern}", _workloads[_operation], _role)
 
-for _file, _operation, _state in (("table", "write", "lagging"), ("wal", "sync", "disk stalled"), ("wal", "write", None)):
+for _file, _operation, _state in (("table", "write", "lagging"), ("wal", "sync", "disk stalled"),
+                                  ("wal", "write", None)):
     for _role, _down in itertools.product(("leader", "follower"), ("", "_with_a_node_down")):
         add_cell(f"{_file}_{_operation}_crawls_on_a_{_role}{_down}", check_slow_cell,
                  f"crawl {_operation} {FILES[_file][0]}", _state, _role, bool(_down))

@@ -139,7 +139,7 @@ def check_layers():
             quote, name = match.groups()
             base = os.path.basename(name)
             if quote == "<":
-                if name in home:
+                if home.get(name) in visible:
                     error(path, number, f'{name} is ours: include it with "..."')
             elif base != name:
                 error(path, number, f'"{name}": include by plain name, "{base}"')
@@ -262,6 +262,8 @@ EXEMPT.update(dict.fromkeys(("clock_gettime", "connect", "getaddrinfo", "poll", 
 # Certificates carry real dates, and are written by a tool that needs file modes, which env lacks.
 EXEMPT.update(time=("final/client/client_socket.c", "final/cli/cli_cert.c"),
               fsync=("chapters/17-operations/security/certificate.c",))
+# The grader limits the CPU time of a replay, which is no part of the simulation.
+EXEMPT["clock"] = ("exercises/project/grader/recorder.c",)
 # A feed syncs its standard output, and env cannot take over an inherited descriptor.
 EXEMPT["fsync"] += ("final/cli/cli_feed.c",)
 
@@ -354,7 +356,8 @@ def check_chapters():
     by its folder, as in 05-persistence. Of a book it is "ch. 14", or the chapter's title."""
     for path in sorted(texts()):
         text = read(path)
-        for match, complaint in misnamed_chapters(path, text):
+        is_generated = text.startswith("// Drawn by")  # tests/diagrams/run keeps it up to date
+        for match, complaint in [] if is_generated else misnamed_chapters(path, text):
             error(path, text.count("\n", 0, match.start()) + 1, complaint)
 
 
