@@ -264,7 +264,7 @@ def select(options, env, tally):
             else:
                 chosen.append(job)
     jobs = [*suites.values(), *(part for job in chosen for part in parts_of(job, env, tally))]
-    return sorted((job for job in jobs if re.search(options.only, job.program)), key=lambda job: -job.seconds)
+    return sorted((job for job in jobs if re.search(options.only, job.command)), key=lambda job: -job.seconds)
 
 
 def at_once(job):
@@ -307,7 +307,7 @@ def parse_arguments():
     parser.add_argument("--build", default="build")
     parser.add_argument("--tiers", default="test", help="the tiers whose jobs run, separated by spaces")
     parser.add_argument("--whole", action="store_true", help="run each folder's script `run` once, without arguments")
-    parser.add_argument("--only", default="", help="a pattern that the programs of the jobs must match")
+    parser.add_argument("--only", default="", help="a pattern that the commands of the jobs must match")
     parser.add_argument("--minutes", type=float, help="the time budget of a soak (see soak.py)")
     parser.add_argument("--progress", action="store_true", help="report the progress, and what is running")
     parser.add_argument("--brief", action="store_true", help="print no line for what passes")
