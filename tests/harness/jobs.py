@@ -35,7 +35,7 @@ class Job(NamedTuple):
     is_suite: bool
     settings: str = ""
     flags: tuple[str, ...] = ()
-    seconds: float = 0.1
+    seconds: float = 0.5
 
     @property
     def program(self) -> str:
