@@ -191,10 +191,14 @@ def take_sanitizer_reports(prefix):
 class Runner:
     def __init__(self, build, env, tally, budget, jobs):
         self.build, self.env, self.tally, self.budget = build, env, tally, budget
-        self.jobs, self.remaining = jobs, list(jobs)
+        self.jobs, self.remaining, self.started = jobs, list(jobs), {}
 
     def share_done(self):
-        return 1 - expected_s(self.remaining) / expected_s(self.jobs)
+        """A running job counts by the time that it has had, up to nine tenths of its usual duration."""
+        now = time.monotonic()
+        rest = [job._replace(seconds=max(job.seconds / 10, job.seconds - (now - self.started.get(job, now))))
+                for job in self.remaining]
+        return 1 - expected_s(rest) / expected_s(self.jobs)
 
     def name_of(self, job):
         path = os.path.relpath(job.program, os.path.join(self.build, "tests") if job.is_suite else ".")
@@ -219,7 +223,7 @@ class Runner:
         self.tally.add(self.name_of(job), (0, 0, 1, None), f"skipped: {reason}", seconds)
 
     def one(self, job, more):
-        start = time.monotonic()
+        start = self.started[job] = time.monotonic()
         self.run_and_judge(job, more)
         with PRINTING:
             self.remaining.remove(job)
