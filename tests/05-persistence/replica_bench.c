@@ -123,3 +123,9 @@ void bench_sync(struct replica_bench *bench) {
     env_run(bench->env); /* one turn */
     bench_until(bench, is_synced, bench->log);
 }
+
+void bench_turn_apply(struct replica_bench *bench) {
+    bench->set->lag.slice_end_ns = UINT64_MAX;
+    replica_turn_apply(bench->set);
+    bench->set->lag.slice_end_ns = 0;
+}

@@ -39,5 +39,8 @@ void bench_await(struct replica_bench *bench, bool (*condition)(void *arg), void
                  const char *name);
 /* Runs the loop until everything received so far is in the log and synced. */
 void bench_sync(struct replica_bench *bench);
+/* Calls replica_turn_apply without the loop, and without a limit on the turn's time: only the loop
+ * would begin the next slice, so a slow machine would decide the result. */
+void bench_turn_apply(struct replica_bench *bench);
 
 #endif

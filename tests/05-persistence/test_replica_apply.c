@@ -212,7 +212,7 @@ TEST("3", 0, a_group_with_nothing_to_apply_writes_nothing) {
     bench.engine->ops = &read_only;
     replica->ready_barriers = &read;
     replica_note_due(replica);
-    replica_turn_apply(bench.set);
+    bench_turn_apply(&bench);
     assert_int_equal(1, released);
     bench_close(&bench);
 }

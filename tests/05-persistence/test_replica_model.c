@@ -402,7 +402,7 @@ static void apply_all(void) {
     for (const struct group *group = node.groups; group < node.groups + node.group_count; group++) {
         uint64_t allowed = group->commit < group->durable ? group->commit : group->durable;
         for (size_t turn = 0; turn < GROUPS * ENTRIES_MAX && group->applied < allowed; turn++)
-            replica_turn_apply(node.bench.set);
+            bench_turn_apply(&node.bench);
         assert_model(2, allowed, group->replica->applied);
     }
 }
@@ -427,7 +427,7 @@ RANDOM_TEST("3", 3, the_worked_trace_of_one_group_ends_as_the_lesson_shows) {
     group->flushed = 4;
     receive_entries(group, 2, 5);
     commit(group, 6);
-    replica_turn_apply(node.bench.set);
+    bench_turn_apply(&node.bench);
     assert_model(2, 4, group->replica->applied);
     sync_log();
     apply_all();

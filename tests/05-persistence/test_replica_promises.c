@@ -413,7 +413,7 @@ TEST("3", 0, a_committed_entry_is_not_applied_before_it_is_durable_here) {
     append_entry(&witness, 1, 2, 1, SLICE_LITERAL("slate"));
     commit_up_to(&witness, 1, 2, 1);
     replica_turn_raft(witness.bench.set);
-    replica_turn_apply(witness.bench.set);
+    bench_turn_apply(&witness.bench);
     if (witness.applied_index > 1)
         fail_msg("Entry 2 is committed, but was applied before this node had synced it. A crash "
                  "could leave the engine ahead of the log.");
