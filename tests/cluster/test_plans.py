@@ -254,3 +254,13 @@ def an_estimate_has_a_budget():
                 "FROM generate_series(1, 500) i; ANALYZE doc")
         path = "exists($[*] ? (" * 6 + "@ < 0" + "))" * 6  # 40^6 steps for each example
         within(plan(sql, f"SELECT i FROM doc WHERE body @@ '{path}'", "COSTS off"), "Seq Scan")
+
+
+@test
+def a_hash_table_is_built_again_if_its_keys_depend_on_the_outer_row():
+    with analyzed(100, []) as sql:
+        sql.run("CREATE TABLE small (n int); INSERT INTO small VALUES (0), (1000), (-1000);"
+                "CREATE TABLE o (x bigint); INSERT INTO o VALUES (5), (7), (-1); ANALYZE")
+        for key in "n + x", "n + (SELECT x)":
+            equal([("-1", None), ("5", "5"), ("7", "7")],
+                  sql.query(f"SELECT x, (SELECT min(day) FROM t JOIN small ON day = {key}) FROM o ORDER BY x").rows)

@@ -221,6 +221,16 @@ static bool should_keep(const struct planner *planner, struct planned kept, stru
     return join->key_count > 0 && kept.plan->rows <= ROWS_A_KEY_MAX * join->key_values;
 }
 
+/* Whether every run keeps the same rows under the same keys. */
+static bool has_same_right_side(const struct planner *planner, const struct sql_plan *plan) {
+    for (uint32_t i = 0; i < plan->join.key_count; i++) {
+        struct sql_expr *key = plan->join.right_keys[i];
+        if (planner_has_outer(key) || planner_has_query(key) || !planner_may_repeat(key))
+            return false;
+    }
+    return sql_plan_is_repeatable(sql_plan_dependencies(planner->arena, plan->right));
+}
+
 /* Both inputs are read whole, with the smaller one on the right, where it is kept in memory; unless
  * it is cheaper that the rows of one look up those of the other. */
 struct planned planner_join_cheapest(struct planner *planner, struct planned a, struct planned b,
@@ -235,8 +245,7 @@ struct planned planner_join_cheapest(struct planner *planner, struct planned a, 
     struct planned out = swap ? planner_pair(planner, b, a, planner_mirrored(kind), hashed)
                               : planner_pair(planner, a, b, kind, hashed);
     if (out.outer_count > 0 || planner->select->correlated)
-        out.plan->join.reuses_right =
-            sql_plan_is_repeatable(sql_plan_dependencies(planner->arena, out.plan->right));
+        out.plan->join.reuses_right = has_same_right_side(planner, out.plan);
     for (int i = 0; i < 2; i++)
         if (lookups[i].plan && planner_worth_lookups(lookups[i].plan, out.plan)) out = lookups[i];
     return out;
