@@ -258,9 +258,10 @@ def an_estimate_has_a_budget():
 
 @test
 def a_hash_table_is_built_again_if_its_keys_depend_on_the_outer_row():
-    with analyzed(100, []) as sql:
-        sql.run("CREATE TABLE small (n int); INSERT INTO small VALUES (0), (1000), (-1000);"
+    with analyzed(1, []) as sql:
+        sql.run("CREATE TABLE big AS SELECT i % 50 AS k FROM generate_series(1, 100) i;"
+                "CREATE TABLE small (n int); INSERT INTO small VALUES (0), (1000), (-1000);"
                 "CREATE TABLE o (x bigint); INSERT INTO o VALUES (5), (7), (-1); ANALYZE")
         for key in "n + x", "n + (SELECT x)":
-            equal([("-1", None), ("5", "5"), ("7", "7")],
-                  sql.query(f"SELECT x, (SELECT min(day) FROM t JOIN small ON day = {key}) FROM o ORDER BY x").rows)
+            equal([("5", "10"), ("7", "14"), ("-1", None)],
+                  sql.query(f"SELECT x, (SELECT sum(k) FROM big JOIN small ON k = {key}) FROM o").rows)
