@@ -54,7 +54,8 @@ def a_full_etcd_quota_is_freed_by_compaction_and_the_disk_by_defragmentation():
         within(etcdctl(ports, "put", "a", "1", status=1), "database space exceeded")
         etcdctl(ports, "alarm", "disarm")
         etcdctl(ports, "put", "a", "1")
-        equal(200, http.ask("GET", "/health/storage")[0])
+        # Defragmentation has emptied the cache, so the node reads the alarm in the background.
+        until("the storage is healthy", lambda: http.ask("GET", "/health/storage")[0] == 200)
 
 
 @test
