@@ -106,7 +106,7 @@ static void print_verdict(const Cairn__NodeSummaries *all) {
         printf(", %" PRIu64 " with a replica on a silent node", all->ranges_with_silent_replica);
     if (all->ranges_without_leader > 0)
         printf(", %" PRIu64 " without a leader", all->ranges_without_leader);
-    puts(all->may_be_old ? "; the first range does not answer, so this may be out of date" : "");
+    puts(all->may_be_old ? "; the system range does not answer, so this may be out of date" : "");
 }
 
 int cli_node_list(const struct cli_options *options) {
@@ -212,7 +212,7 @@ static enum status check_progress(struct talk *talk, uint64_t node_id, enum node
     TRY(fetch_nodes(talk, &all));
     const Cairn__NodeSummary *node = find_node(all, node_id);
     if (!node || all->may_be_old)
-        return error_set(&talk->error, STATUS_BUSY, "the first range does not answer");
+        return error_set(&talk->error, STATUS_BUSY, "the system range does not answer");
     if (node->standing == NODE_REMOVED) return STATUS_OK;
     if (node->gateway && node->standing == wish) return STATUS_OK;
     if (node->standing != wish)

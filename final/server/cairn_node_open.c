@@ -89,7 +89,7 @@ static void render_more_metrics(void *arg, struct buf *out) {
     quic_render_links(node->quic, out);
     if (node->may_fail == SIZE_MAX) return;
     metrics_render_gauge("cairn_nodes_may_fail",
-                         "How many more nodes may fail. Only on the leader of the first range.",
+                         "How many more nodes may fail. Only on the leader of the system range.",
                          out);
     buf_printf(out, "cairn_nodes_may_fail %zu\n", node->may_fail);
 }

@@ -226,7 +226,7 @@ def a_node_tells_load_balancers_whether_it_serves_and_monitors_what_it_did():
         cluster[1].kill()
         cluster[2].kill()
         processes.until("the last one says that it is alone", lambda: page(cluster[3], "/health")[0] == 503)
-        within(page(cluster[3], "/health")[1], "the nodes that hold the first range do not answer")
+        within(page(cluster[3], "/health")[1], "the nodes that hold the system range do not answer")
         equal(0.0, metric(cluster[3], "cairn_healthy"))
         equal(["down", "down"], [row["state"] for row in cluster.status().values()][:2])
 

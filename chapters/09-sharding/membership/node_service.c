@@ -275,7 +275,7 @@ static void on_rows(struct kv_call *call, enum status status, struct slice reply
             node_rows_decode(reply, &inquiry->arena, &inquiry->rows, &inquiry->row_count, NULL);
     if (status != STATUS_OK && inquiry->wish.node_id != 0) {
         error_set(&error, STATUS_NOT_LEADER,
-                  "the first range does not answer; is a majority of its nodes up?");
+                  "the system range does not answer; is a majority of its nodes up?");
         refuse(inquiry, &error);
         return;
     }

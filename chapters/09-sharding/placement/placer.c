@@ -337,7 +337,7 @@ static void tell_asker(struct placer *placer, bool at_rest) {
 static void dismiss_asker(struct placer *placer) {
     struct error error;
     if (!placer->asker) return;
-    error_set(&error, STATUS_NOT_LEADER, "the first range has no leader that places replicas");
+    error_set(&error, STATUS_NOT_LEADER, "the system range has no leader that places replicas");
     rpc_reply_error(placer->asker, &error);
     placer->asker = NULL;
 }
@@ -479,7 +479,7 @@ struct placer *placer_new(const struct placer_options *options) {
                                      "Rounds in which the placer collected all range reports.");
     placer->troubled_ranges =
         metrics_gauge(options->metrics, "cairn_placer_troubled_ranges",
-                      "Ranges that need an operator; 0 unless this node leads the first range.");
+                      "Ranges that need an operator; 0 unless this node leads the system range.");
     arena_init(&placer->arena, 0);
     env_timer_init(&placer->look, look, placer);
     env_timer_start(options->env, &placer->look, env_deadline_ns(options->env, LOOK_INTERVAL_NS));

@@ -112,7 +112,7 @@ static enum status fetch_levels(struct upgrade *upgrade, struct upgrade_node *no
 static enum status require_quorum(struct upgrade *upgrade) {
     if (upgrade->has_quorum) return STATUS_OK;
     return error_set(&upgrade->error, STATUS_UNAVAILABLE,
-                     "the first range does not answer; is a majority of its nodes up?");
+                     "the system range does not answer; is a majority of its nodes up?");
 }
 
 /* ---- cairn cluster level -------------------------------------------------------------------- */

@@ -128,7 +128,7 @@ static int show(const struct cli_options *options,
         status = cluster_settings_decode(rpc_slice(all->settings), &settings, &talk.error);
     if (status == STATUS_OK) {
         print(all, &settings);
-        if (all->may_be_old) puts("the first range does not answer, so this may be out of date");
+        if (all->may_be_old) puts("the system range does not answer, so this may be out of date");
     }
     return end_talk(&talk, status);
 }

@@ -56,7 +56,7 @@ TEST("3", 0, a_node_without_replicas_is_healthy_while_the_first_range_answers_it
     s.status.first_range = NODE_STATUS__REACH__REACHED;
     assert_trouble(&s, "none");
     s.status.first_range = NODE_STATUS__REACH__UNREACHED;
-    assert_trouble(&s, "the nodes that hold the first range do not answer");
+    assert_trouble(&s, "the nodes that hold the system range do not answer");
     arena_deinit(&s.arena);
 }
 
