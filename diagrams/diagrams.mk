@@ -9,3 +9,9 @@ diagrams: $(filter $(B)/02-%,$(NODE_BINS))
 .PHONY: animation
 animation: $(B)/live/record
 	@CAIRN_BUILD=$(B) PYTHONPATH=exercises/tool python3 -B diagrams/failover.py
+
+## author | make screenshot | take the README's picture of the dashboard again, from a real cluster (installs Chromium)
+.PHONY: screenshot
+screenshot: $(FINAL_BINS)
+	@$(INSTALL_DEPS) diagrams/screenshot-deps
+	@BUILD=$(B) tests/python diagrams/dashboard.py
