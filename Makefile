@@ -83,7 +83,7 @@ QUIC_RULES   := $(wildcard chapters/*/quic/quic.mk)
 
 # Included after the rules for compiling and linking, which they use. A fragment may use those before it.
 FRAGMENTS := exercises/project/project.mk tests/tests.mk tests/fuzz.mk final/client/client.mk final/deploy/install.mk \
-             final/live/live.mk final/bench/bench.mk diagrams/diagrams.mk tests/tour/tour.mk
+             final/live/live.mk final/docs/docs.mk final/bench/bench.mk diagrams/diagrams.mk tests/tour/tour.mk
 
 # Goals that must work on a machine where nothing is installed yet, or leave nothing behind. The course adds its own.
 BARE_GOALS := clean uninstall help doctor $(if $(MINE),run node)

@@ -14,6 +14,7 @@ import subprocess
 import cfile
 import descriptions
 import excerpts
+import function_list
 import lesson_films
 import metric_list
 import reading_list
@@ -238,8 +239,19 @@ def block_metrics(_, __):
     return table(("metric", "type", "meaning"), [(f"`{name}`", kind, text) for name, kind, text in metric_list.metrics()])
 
 
+def block_functions(_, __):
+    lines = []
+    for title, category in function_list.categories().items():
+        lines += [f"## {title}", ""]
+        if category.operators:
+            lines += ["Operators: " + ", ".join(f"`{name}`" for name in category.operators), ""]
+        rows = [(f"`{name}`", "<br>".join(forms)) for name, forms in sorted(category.signatures.items())]
+        lines += [*table(("function", "arguments → result"), rows), ""]
+    return lines[:-1]
+
+
 BLOCKS = {"time": block_time, "holes": block_holes, "tests": block_tests, "lessons": block_lessons,
-          "route": block_route, "reading": block_reading, "flags": block_flags,
+          "route": block_route, "reading": block_reading, "flags": block_flags, "functions": block_functions,
           "metrics": block_metrics, "scenario": block_scenario, "film": block_film, "run": block_run}
 
 

@@ -1,4 +1,4 @@
-/* sql_aggregate_internal.h - for those who write aggregates: sql_aggregate*.c alone. A new family
+/* sql_aggregate_internal.h - for those who write or list aggregates. A new family
  * is a new file and a row in sql_aggregate_resolve.c. */
 #ifndef CAIRN_SQL_AGGREGATE_INTERNAL_H
 #define CAIRN_SQL_AGGREGATE_INTERNAL_H
@@ -13,6 +13,9 @@ struct sql_aggregate_table {
 extern const struct sql_aggregate_table sql_aggregates_basic;
 extern const struct sql_aggregate_table sql_aggregates_lists;
 extern const struct sql_aggregate_table sql_aggregates_statistics;
+
+/* The rows of all tables, one by one; NULL after the last. */
+const struct sql_aggregate *sql_aggregate_at(size_t i);
 
 /* The states' loop: the block behind the type folds the value at `at` of args[0], which is not
  * NULL, into `state`. */

@@ -8,6 +8,14 @@ static const struct sql_aggregate_table *const tables[] = {
     &sql_aggregates_statistics,
 };
 
+const struct sql_aggregate *sql_aggregate_at(size_t i) {
+    for (size_t t = 0; t < ARRAY_LEN(tables); t++) {
+        if (i < tables[t]->count) return &tables[t]->aggregates[i];
+        i -= tables[t]->count;
+    }
+    return NULL;
+}
+
 bool sql_aggregate_exists(struct slice name) {
     for (size_t t = 0; t < ARRAY_LEN(tables); t++) {
         for (size_t i = 0; i < tables[t]->count; i++) {
