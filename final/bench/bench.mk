@@ -51,3 +51,24 @@ bench-limits: $(FINAL_BINS)
 ## bench | make bench-engines | the four storage engines, as a table and a chart; two minutes (ARGS=--publish)
 bench-engines: $(B)/bench/engine_bench
 	@tests/python final/bench/engines.py --bench=$(B)/bench/engine_bench $(ARGS)
+
+## bench | make bench-model | a model of the capacity of 1, 3, 9 and 27 nodes, in the simulator; five minutes (ARGS=--help)
+.PHONY: bench-model
+bench-model: $(B)/bench/model_bench $(if $(findstring --calibrate,$(ARGS)),$(FINAL_BINS))
+	@$(if $(findstring --calibrate,$(ARGS)),$(INSTALL_DEPS) final/bench/deps)
+	@BUILD=$(B) tests/python -u final/bench/model.py $(ARGS)
+
+# The model has its own copy of the node's objects, which report every basic block to model/meter.c. Left out are the
+# simulator, the engines, and code that none of its workloads runs. It needs a linker with --wrap, so `make` does not build it.
+ifneq ($(filter bench-model $(B)/bench/model_bench,$(MAKECMDGOALS))$(filter 1,$(PEERS)),)
+UNMETERED := gen final chapters/06-simulation chapters/16-etcd chapters/18-functions chapters/19-search \
+             $(addprefix chapters/02-engines/,mem lsm btree rocksdb) $(addprefix chapters/14-sql/,ddl builds pg_catalog) \
+             $(addprefix chapters/17-operations/,backup dashboard feeds security)
+METERED   := $(filter-out $(UNMETERED:%=$(B)/obj/%/%),$(PRODUCT))
+DIVERTED  := $(shell sed -n 's/^DIVERT(\(.*\));/-Wl,--wrap=\1/p' final/bench/model/meter.c)
+$(eval $(call program,bench/model_bench,$(call object,$(wildcard final/bench/model/*.c)) $(filter-out $(METERED),$(WHOLE)) \
+  $(METERED:$(B)/obj/%=$(B)/metered/%),$$(DIVERTED) $(OWN_LIBS.cairnd) $(WHOLE_LIBS)))
+$(B)/metered/%.o: %.c $(B)/obj/lib/.flags | $(call upto,GEN_H,$(TOP))
+	$(call say,CC    $<)
+	$(Q)mkdir -p $(@D) && $(call flags_of,$<) -O1 -g0 -w -fsanitize-coverage=trace-pc -MMD -MP -c -o $@ $<
+endif

@@ -23,6 +23,12 @@ HEADLINES = [("pgbench", "select-only, per", "reads per second (pgbench select-o
              ("key-value", "puts", "key-value writes per second", min)]
 
 
+def positive(text: str) -> int:
+    if int(text) < 1:
+        raise ValueError(text)
+    return int(text)
+
+
 def measures(results: Results) -> list[str]:
     return list(dict.fromkeys(measure for figures in results.values() for measure in figures))
 

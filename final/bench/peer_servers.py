@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import contextlib
+import os
 import re
 import shutil
 import subprocess
@@ -22,6 +23,7 @@ from ranges import first_number
 BUILD: str = processes.BUILD
 CACHE_MIB, NODES_MAX = 1024, 15
 IDLE_CORES, IDLE_SAMPLE_S, SETTLE_LIMIT_S = 0.05, 0.5, 600
+TICKS_PER_S = os.sysconf("SC_CLK_TCK")
 RANGE_CHANGES = "raft_leader_changes", "placer_moves", "placer_merges"  # a split makes a new leader
 LEADERS_NODE, ANOTHER_NODE = f"{THREE_NODES}: leaders' node", f"{THREE_NODES}: another node"
 ENV = {name: value for name, value in etcd_tools.ENV.items() if not name.startswith(("PG", "REDIS"))}
@@ -75,6 +77,17 @@ def cpu_s(pid: int) -> float:
         with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # a backend has exited
             total_ns += sum(map(first_number, Path(f"/proc/{process}/task").glob("*/schedstat")))
     return total_ns / 1e9
+
+
+def cpu_times_s(pid: int) -> tuple[float, float]:
+    """The user and system time of a process and its children, also those that have ended. Its unit is 10 ms."""
+    while True:
+        members = family(pid)
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            fields = [Path(f"/proc/{each}/stat").read_text().rpartition(")")[2].split()[11:15] for each in members]
+            if family(pid) == members:  # else the time of a child may have moved to its parent meanwhile
+                user, system, children_user, children_system = (sum(map(int, ticks)) for ticks in zip(*fields))
+                return (user + children_user) / TICKS_PER_S, (system + children_system) / TICKS_PER_S
 
 
 def cairn_column(nodes: int) -> str:
@@ -160,6 +173,9 @@ class Server:
 
     def cpu_s(self) -> list[float]:
         return list(map(cpu_s, self.pids))
+
+    def cpu_times_s(self) -> list[tuple[float, float]]:
+        return list(map(cpu_times_s, self.pids))
 
     def counters(self) -> Counter[str]:
         """Cairn's counters, summed over the nodes. The key of cairn_wal_syncs_total is wal_syncs."""

@@ -31,7 +31,7 @@ import search
 import tpcc
 from cairntest import processes
 from engines import ROOT, machine
-from peer_report import BASELINE, ONE_NODE, THREE_NODES, Results
+from peer_report import BASELINE, ONE_NODE, THREE_NODES, Results, positive
 from peer_servers import Samples, Server
 from peer_workloads import Steps
 
@@ -203,12 +203,6 @@ def run_round(name: str, samples: Samples, options: Namespace) -> None:
     print(f"This took {samples.last_round_s:.0f} s.", flush=True)
     if not options.print:
         peer_report.publish(Path(ROOT), name, results, text, tables)
-
-
-def positive(text: str) -> int:
-    if int(text) < 1:
-        raise ValueError(text)
-    return int(text)
 
 
 def parse_options() -> Namespace:
