@@ -115,6 +115,7 @@ enum work_lane {
     LANE_SCAN,       /* long reads */
     LANE_SEGMENT,    /* the log's next segment, which must be ready before this one is full */
     LANE_REPAIR,     /* what a range that lacks a replica waits for: plans, syncs of snapshots */
+    LANE_LOGIN,      /* hashing passwords */
     LANE_COUNT
 };
 
@@ -127,9 +128,10 @@ struct env_work {
     struct env *env;       /* env's */
 };
 
-/* Lanes have threads of their own (read and scan two, the others one), first in first out. A
- * submitted work always runs and always reports; there is no cancel. So a node ends in this order:
- * nothing new is submitted, what is under way reports, memory goes. */
+/* Lanes have threads of their own (read two, scan two unless the process asks for another
+ * number, the others one), first in first out. A submitted work always runs and always reports;
+ * there is no cancel. So a node ends in this order: nothing new is submitted, what is under way
+ * reports, memory goes. */
 void env_work_submit(struct env *env, enum work_lane lane, struct env_work *work);
 
 /* ---- streams -------------------------------------------------------------------------------- */

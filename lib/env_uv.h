@@ -20,6 +20,12 @@ void env_uv_on_reload(struct env *env, void (*callback)(void *arg), void *arg);
 /* Memory that this process may use: the machine's, or less where a container or a service has a
  * limit. */
 uint64_t env_uv_memory_bytes(void);
+/* Cores that this process may use, likewise; a fraction counts as one. */
+unsigned env_uv_cores(void);
+/* Gives LANE_SCAN from 1 to ENV_UV_SCAN_THREADS_MAX threads. Call it before any work is submitted
+ * and before the watchdog starts. */
+enum { ENV_UV_SCAN_THREADS_MAX = 64 };
+void env_uv_set_scan_threads(struct env *env, unsigned count);
 /* File descriptors that this process may have open, once env_uv_new has raised the limit. The last
  * quarter of them is never given to incoming connections. */
 size_t env_uv_descriptor_limit(void);

@@ -6,9 +6,10 @@
 #include <uv.h>
 
 #include "env_impl.h"
+#include "env_uv.h"
 #include "places.h"
 
-enum { LANE_THREADS_MAX = 2 };
+enum { LANE_THREADS_MAX = ENV_UV_SCAN_THREADS_MAX };
 
 /* What a thread publishes for env_uv_watchdog.c. */
 struct thread_activity {
@@ -210,5 +211,7 @@ int sync_descriptor(int descriptor);
 /* env_uv_memory.c: the least memory limit of the control groups that the file `membership` names,
  * with their hierarchy at `mount`. UINT64_MAX: none. */
 uint64_t env_uv_group_limit(const char *membership, const char *mount);
+/* Likewise their least CPU quota, in cores, rounded up. */
+uint64_t env_uv_group_cores(const char *membership, const char *mount);
 
 #endif

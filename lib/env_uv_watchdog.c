@@ -22,7 +22,7 @@ enum {
     BACKGROUND_SAMPLES = 5 * SAMPLES_PER_S,
     SHUTDOWN_SAMPLES = 3 * SAMPLES_PER_S,
     PROGRESS_BYTES = 4096, /* read or written between two samples */
-    THREADS_MAX = 32,
+    THREADS_MAX = 32 + ENV_UV_SCAN_THREADS_MAX,
     PINS_MAX = 4,
     PROC_TEXT_BYTES = 256,
     DESCRIPTORS_MAX = 1 << 20
@@ -43,7 +43,8 @@ static const struct thread_role lane_roles[LANE_COUNT] = {
     [LANE_BACKGROUND] = {"background", BACKGROUND_SAMPLES, true},
     [LANE_SCAN] = {"scan", FOREGROUND_SAMPLES, true},
     [LANE_SEGMENT] = {"segment", BACKGROUND_SAMPLES, false},
-    [LANE_REPAIR] = {"repair", BACKGROUND_SAMPLES, true}};
+    [LANE_REPAIR] = {"repair", BACKGROUND_SAMPLES, true},
+    [LANE_LOGIN] = {"login", FOREGROUND_SAMPLES, true}};
 
 struct watched_thread {
     const struct thread_role *_Atomic role;

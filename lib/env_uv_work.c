@@ -8,8 +8,8 @@
 #include "loop_monitor.h"
 
 static const int lane_threads[LANE_COUNT] = {
-    [LANE_SYNC] = 1, [LANE_READ] = 2,    [LANE_BACKGROUND] = 1,
-    [LANE_SCAN] = 2, [LANE_SEGMENT] = 1, [LANE_REPAIR] = 1};
+    [LANE_SYNC] = 1,    [LANE_READ] = 2,   [LANE_BACKGROUND] = 1, [LANE_SCAN] = 2,
+    [LANE_SEGMENT] = 1, [LANE_REPAIR] = 1, [LANE_LOGIN] = 1};
 
 static void append(struct env_work **first, struct env_work **last, struct env_work *work) {
     work->next = NULL;
@@ -89,6 +89,14 @@ static void must(int result) {
     (void)result;
 }
 
+static void start_lane(struct uv_lane *lane, int thread_count) {
+    lane->stopping = false;
+    lane->started_count = 0;
+    lane->thread_count = thread_count;
+    for (int i = 0; i < thread_count; i++)
+        must(uv_thread_create(&lane->threads[i], lane_thread, lane));
+}
+
 void machine_work_start(struct uv_machine *machine) {
     must(uv_mutex_init(&machine->done_mutex));
     must(uv_cond_init(&machine->done_wake));
@@ -99,10 +107,7 @@ void machine_work_start(struct uv_machine *machine) {
         lane->machine = machine;
         must(uv_mutex_init(&lane->mutex));
         must(uv_cond_init(&lane->wake));
-        for (int k = 0; k < lane_threads[i]; k++) {
-            must(uv_thread_create(&lane->threads[k], lane_thread, lane));
-            lane->thread_count++;
-        }
+        start_lane(lane, lane_threads[i]);
     }
 }
 
@@ -124,6 +129,13 @@ static void stop_lane(struct uv_lane *lane) {
     for (int i = 0; i < lane->thread_count; i++) {
         must(uv_thread_join(&lane->threads[i]));
     }
+}
+
+void env_uv_set_scan_threads(struct env *env, unsigned count) {
+    struct uv_machine *machine = machine_of(env);
+    assert(count >= 1 && count <= LANE_THREADS_MAX && machine->work_under_way == 0);
+    stop_lane(&machine->lanes[LANE_SCAN]);
+    start_lane(&machine->lanes[LANE_SCAN], (int)count);
 }
 
 void machine_work_stop(struct uv_machine *machine) {

@@ -216,7 +216,8 @@ static void open_transactions(struct cairn_node *node) {
                                        .env = node->env,
                                        .tickets = cluster_clock_tickets(node->clock),
                                        .metrics = node->metrics,
-                                       .piece_bytes = node->options.commit_piece_bytes};
+                                       .piece_bytes = node->options.commit_piece_bytes,
+                                       .scan_threads = node->options.scan_threads};
     node->txns = txn_manager_new(&txns);
 }
 

@@ -49,6 +49,7 @@ struct cairn_node_options {
     size_t cache_bytes;      /* half for the engine's blocks, half for rows; 0: 64 and 32 MiB */
     size_t sql_memory_bytes; /* of all SQL sessions; 0: sql_session.h's default */
     size_t sql_disk_bytes;   /* of their temporary files; likewise */
+    unsigned scan_threads;   /* that the env has on LANE_SCAN; 0: 2 */
     size_t etcd_quota_bytes; /* etcd_leader.h; 0: the default */
     size_t descriptor_limit; /* of the process: a low one lowers the connection limits; 0: none */
     size_t max_connections;  /* of SQL clients, the reserved ones included; 0: the default */

@@ -20,6 +20,8 @@
 enum { CACHE_SHARE = 4 };
 /* Of the same memory, for what statements hold: results, sorts, what is prepared. */
 enum { SQL_SHARE = 4 };
+/* A scan thread may use 64 MiB, and all of them together an eighth of the memory. */
+enum { MEMORY_PER_SCAN_THREAD_BYTES = 512 << 20 };
 
 /* jemalloc reads this when the process starts; MALLOC_CONF in the environment overrides it. A
  * transaction touches a little memory in very many places, and on pages of 2 MiB the processor
@@ -98,13 +100,25 @@ static void size_memory(struct cairn_node_options *node) {
     if (node->sql_memory_bytes == 0) node->sql_memory_bytes = memory_bytes / SQL_SHARE;
 }
 
+/* One core is left to the event loop. With two threads at least, one long job stops no scan. */
+static unsigned default_scan_threads(const struct cairn_node_options *node) {
+    uint64_t cores = env_uv_cores() / nodes_here(node);
+    uint64_t count = env_uv_memory_bytes() / nodes_here(node) / MEMORY_PER_SCAN_THREAD_BYTES;
+    if (count >= cores) count = cores > 0 ? cores - 1 : 0;
+    return count < 2                         ? 2
+           : count < ENV_UV_SCAN_THREADS_MAX ? (unsigned)count
+                                             : ENV_UV_SCAN_THREADS_MAX;
+}
+
 static struct env *open_env(const struct cairnd_flags *flags) {
     struct log log;
     log_init_stderr(&log, flags->log_level);
     env_uv_log_start();
     if (flags->logs_json) log_set_formatter(log_json_format);
     if (flags->node.found) log.node_id = flags->node.node_id; /* else it is only a wish */
-    return env_uv_new(&log);
+    struct env *env = env_uv_new(&log);
+    env_uv_set_scan_threads(env, flags->node.scan_threads);
+    return env;
 }
 
 /* The clients of a cluster's only node have nowhere else to go, and its disk may yet recover. */
@@ -168,6 +182,7 @@ int main(int argc, char **argv) {
     handle_early_signals();
     cairnd_flags_parse(argc, argv, &flags);
     size_memory(&flags.node);
+    if (flags.node.scan_threads == 0) flags.node.scan_threads = default_scan_threads(&flags.node);
     struct process process = {.env = open_env(&flags), .hang_timeout_ns = flags.hang_timeout_ns};
     struct simulated_network *network = simulate_network(process.env, &flags);
     flags.node.cpu_ns = env_uv_cpu_ns;

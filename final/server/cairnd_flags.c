@@ -10,6 +10,7 @@
 
 #include "address.h"
 #include "engine.h"
+#include "env_uv.h"
 #include "etcd_api.h"
 #include "mem.h"
 #include "mvcc_collect.h"
@@ -117,6 +118,13 @@ static bool set_max_connections(struct cairnd_flags *flags, const char *value) {
     if (!parse_number(value, 3000, &count)) return false; /* each takes one of MAX_COROUTINES */
     flags->node.max_connections = (size_t)count;
     return count > SQL_CLIENTS_RESERVED;
+}
+
+static bool set_scan_threads(struct cairnd_flags *flags, const char *value) {
+    uint64_t count;
+    if (!parse_number(value, ENV_UV_SCAN_THREADS_MAX, &count)) return false;
+    flags->node.scan_threads = (unsigned)count;
+    return count > 0;
 }
 
 static bool set_election_timeout(struct cairnd_flags *flags, const char *value) {
@@ -257,6 +265,10 @@ const struct cairnd_flag cairnd_flag_table[] = {
      SIZE(node.sql_memory_bytes), .forwarded = true},
     {"sql-disk", "SIZE", "temporary disk space for sorts and hash tables",
      SIZE(node.sql_disk_bytes), .fallback = SQL_SPILL_DEFAULT_LIMIT_BYTES},
+    {"scan-threads", "N",
+     "threads for pushed-down scans, 1 to 64 (one less than the cores, divided as for --cache; at "
+     "least 2)",
+     .set = set_scan_threads, .forwarded = true},
     {"max-connections", "N", "SQL sessions, 4 to 3000; the last 3 are for superusers",
      .set = set_max_connections, .forwarded = true, .fallback = SQL_CLIENTS_DEFAULT},
     {"analyze-after", "TIME", "delay before a changed table is analyzed",

@@ -28,11 +28,33 @@ static void lay(const char *path, const char *content) {
     fclose(file);
 }
 
-static uint64_t limit(void) {
+static uint64_t ask(uint64_t (*function)(const char *membership, const char *mount)) {
     char membership[512], mount[512];
     snprintf(membership, sizeof(membership), "%s/cgroup", dir());
     snprintf(mount, sizeof(mount), "%s/fs", dir());
-    return env_uv_group_limit(membership, mount);
+    return function(membership, mount);
+}
+
+static uint64_t limit(void) { return ask(env_uv_group_limit); }
+
+TEST("1", 0, a_cpu_quota_is_rounded_up_to_whole_cores) {
+    lay("cgroup", "0::/pod/cairn\n");
+    lay("fs/pod/cairn/cpu.max", "max 100000\n");
+    assert_true(ask(env_uv_group_cores) == UINT64_MAX);
+    lay("fs/pod/cpu.max", "400000 100000\n");
+    assert_int_equal(4, ask(env_uv_group_cores));
+    lay("fs/pod/cairn/cpu.max", "125000 50000\n");
+    assert_int_equal(3, ask(env_uv_group_cores));
+}
+
+TEST("1", 0, a_cpu_quota_of_the_first_version_is_read_too) {
+    lay("cgroup", "malformed\n5:cpuset:/b\n9:cpuacct,cpu:/a\n");
+    lay("fs/cpu/b/cpu.cfs_quota_us", "1\n");
+    lay("fs/cpu/a/cpu.cfs_quota_us", "-1\n");
+    lay("fs/cpu/a/cpu.cfs_period_us", "100000\n");
+    assert_true(ask(env_uv_group_cores) == UINT64_MAX);
+    lay("fs/cpu/a/cpu.cfs_quota_us", "600000\n");
+    assert_int_equal(6, ask(env_uv_group_cores));
 }
 
 TEST("1", 0, the_least_limit_on_the_way_up_counts) {

@@ -204,17 +204,18 @@ enum { LEADER = 3 }; /* with this seed */
 static struct sim *busy_sim;
 static uint64_t always_busy_ns(void) { return sim_now_ns(busy_sim); }
 
-static void read_through(struct world *world, uint64_t node, unsigned seconds) {
+static void read_through(struct world *world, uint64_t node, const char *sql, uint64_t pause_ns,
+                         unsigned seconds) {
     uint64_t end_ns = sim_now_ns(busy_sim) + seconds * NS_PER_S;
     while (sim_now_ns(busy_sim) < end_ns) {
         for (size_t i = 0; i < WRITERS; i++)
             if (world->writers[i].node == 0 || sim_client_look(&world->writers[i]) != SIM_RUNNING)
-                sim_client_start(&world->writers[i], node, "SELECT v FROM t WHERE n = 1", LIMIT_NS);
-        sim_run(busy_sim, NS_PER_MS);
+                sim_client_start(&world->writers[i], node, sql, LIMIT_NS);
+        sim_run(busy_sim, pause_ns);
     }
 }
 
-TEST("1", 0, three_nodes_spread_their_leaders_only_while_one_is_saturated_by_the_others) {
+static struct world *begin_colocated(void) {
     struct world *world = MEM_NEW(struct world);
     struct sim_cluster *cluster = &world->cluster;
     sim_cluster_prepare(cluster, &(struct sim_options){.seed = 1}, 3);
@@ -228,8 +229,26 @@ TEST("1", 0, three_nodes_spread_their_leaders_only_while_one_is_saturated_by_the
     sim_run(busy_sim, 20 * NS_PER_S);
     assert_int_equal(1, nodes_that_lead(world, 0));
     assert_int_equal(LEADER, sim_cluster_leader(cluster));
-    read_through(world, 2, 18);
+    return world;
+}
+
+TEST("1", 0, three_nodes_spread_their_leaders_only_while_one_is_saturated_by_the_others) {
+    struct world *world = begin_colocated();
+    read_through(world, 2, "SELECT v FROM t WHERE n = 1", NS_PER_MS, 18);
     assert_int_equal(3, nodes_that_lead(world, 0));
+    sim_run(busy_sim, 40 * NS_PER_S);
+    assert_int_equal(1, nodes_that_lead(world, 0));
+    end(world);
+}
+
+/* The scans come from the leader's own clients, and are far fewer than its limit on commands. The
+ * ranges of the idle table would do to even out the numbers of leaders. */
+TEST("1", 0, sustained_scans_spread_the_leaders_of_their_table) {
+    struct world *world = begin_colocated();
+    query(world, "CREATE TABLE idle (n int PRIMARY KEY) WITH (hash_shards = 16)");
+    query(world, "INSERT INTO t SELECT generate_series(1, 24000), 1");
+    read_through(world, LEADER, "SELECT count(*) FROM t", 300 * NS_PER_MS, 30);
+    assert_in_range(nodes_that_lead(world, 500), 2, 3);
     sim_run(busy_sim, 40 * NS_PER_S);
     assert_int_equal(1, nodes_that_lead(world, 0));
     end(world);

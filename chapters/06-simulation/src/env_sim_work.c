@@ -72,7 +72,7 @@ static void start_work(struct sim_machine *machine, enum work_lane lane);
 
 static bool waits_for_disk(const struct sim_work *work) {
     const struct sim_machine *machine = work->machine;
-    bool writes = work->lane != LANE_READ && work->lane != LANE_SCAN;
+    bool writes = work->lane != LANE_READ && work->lane != LANE_SCAN && work->lane != LANE_LOGIN;
     return writes && machine->sim->now_ns - work->started_ns < machine->disk_delay_ns;
 }
 
@@ -92,8 +92,8 @@ static void on_work_end(void *arg) {
 
 static void start_work(struct sim_machine *machine, enum work_lane lane) {
     static const unsigned threads[LANE_COUNT] = {
-        [LANE_SYNC] = 1, [LANE_READ] = 2,    [LANE_BACKGROUND] = 1,
-        [LANE_SCAN] = 2, [LANE_SEGMENT] = 1, [LANE_REPAIR] = 1};
+        [LANE_SYNC] = 1,    [LANE_READ] = 2,   [LANE_BACKGROUND] = 1, [LANE_SCAN] = 2,
+        [LANE_SEGMENT] = 1, [LANE_REPAIR] = 1, [LANE_LOGIN] = 1};
     struct sim *sim = machine->sim;
     struct sim_work *work = machine->works;
     while (work && (work->state != WORK_WAITING || work->lane != lane))

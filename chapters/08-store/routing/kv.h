@@ -43,6 +43,7 @@ struct kv_call {
 struct kv_range {
     uint64_t id;
     struct slice start, end; /* end empty: no bound. Valid until the loop's next event */
+    uint64_t leader;         /* a guess; 0: none */
 };
 
 struct kv_ops {

@@ -490,7 +490,10 @@ static void router_start(struct kv *kv, struct kv_call *call) {
 /* ---- making --------------------------------------------------------------------------------- */
 
 static void router_locate(struct kv *kv, struct slice key, bool before, struct kv_range *out) {
-    *out = find_route(CONTAINER_OF(kv, struct kv_router, kv), key, before).range;
+    struct kv_route route = find_route(CONTAINER_OF(kv, struct kv_router, kv), key, before);
+    *out = route.range;
+    if (route.store) (void)store_leads(route.store, &out->leader);
+    if (out->leader == 0) out->leader = *route.leader;
 }
 
 static void note_only_range(struct kv_router *router) {

@@ -79,7 +79,8 @@ static void append_row(struct cached_page *page, struct slice key, struct slice 
     page->size_bytes += key.len + value.len;
     reply->more = reply->n_rows == page->request->limit_rows ||
                   page->size_bytes >= page->request->limit_bytes;
-    if (reply->more) reply->resume_key = rpc_bytes(mvcc_resume_key(page->arena, false, key));
+    if (reply->more)
+        reply->resume_key = rpc_bytes(mvcc_resume_key(page->arena, page->request->reverse, key));
 }
 
 /* Appends rows until the span ends or the page is full. False: they are not all cached. */
@@ -99,6 +100,32 @@ static bool append_span(struct cached_page *page, const struct row_shelf *shelf,
     return true;
 }
 
+static bool append_span_backward(struct cached_page *page, const struct row_shelf *shelf,
+                                 struct span span) {
+    Cairn__KvScanReply *reply = page->reply;
+    do {
+        const struct row_run *run = row_shelf_peek_backward(shelf, span, reply->read_timestamp);
+        if (!run) return false;
+        if (run->newest > reply->newest) reply->newest = run->newest;
+        for (size_t at = span.end.len > 0 ? row_run_rank(run, span.end) : run->count; at-- > 0;) {
+            struct slice key = row_run_key(run, at);
+            if (reply->more || !span_contains(&span, key)) return true;
+            append_row(page, key, row_run_value(run, at));
+        }
+        span.end = buf_slice(&run->start);
+    } while (!reply->more && slice_compare(span.end, span.start) > 0);
+    return true;
+}
+
+/* Samples begin at a span's first key, which a backward scan may never reach. So it takes none. */
+static const struct row_shelf *shelf_for(const struct evaluation *evaluation,
+                                         struct mvcc_store *mvcc, const Cairn__KvScan *scan) {
+    struct span span = span_range(STORE_SPACE_DATA, rpc_slice(scan->start), rpc_slice(scan->end));
+    if (!scan->reverse) return mvcc_cached_prepare(evaluation, mvcc, span);
+    bool is_digested = row_shelf_peek_backward(&mvcc->shelf, span, evaluation->ticket);
+    return is_digested ? &mvcc->shelf : &mvcc->sampled;
+}
+
 static bool has_usable_limits(const Cairn__KvScan *scan) {
     return scan->limit_rows > 0 && scan->limit_rows <= MVCC_MAX_PAGE_ROWS &&
            scan->limit_bytes > 0 && scan->limit_bytes <= MVCC_MAX_PAGE_BYTES;
@@ -107,15 +134,16 @@ static bool has_usable_limits(const Cairn__KvScan *scan) {
 bool mvcc_cached_scan(const struct evaluation *evaluation, struct mvcc_store *mvcc,
                       const Cairn__KvScan *request, Cairn__KvScanReply *reply) {
     Cairn__KvScan scan = *request;
-    if (scan.reverse || scan.program.len > 0 || !has_usable_limits(&scan)) return false;
+    if (scan.program.len > 0 || !has_usable_limits(&scan)) return false;
     if (!mvcc_gaps_trim(&scan)) return false;
-    const struct row_shelf *shelf = mvcc_cached_prepare(
-        evaluation, mvcc, span_range(STORE_SPACE_DATA, rpc_slice(scan.start), rpc_slice(scan.end)));
+    const struct row_shelf *shelf = shelf_for(evaluation, mvcc, &scan);
     struct cached_page page = {.request = request, .reply = reply, .arena = evaluation->arena};
     cairn__kv_scan_reply__init(reply);
     reply->read_timestamp = evaluation->ticket;
-    for (size_t i = 0; i <= scan.n_gaps / 2 && !reply->more; i++)
-        if (!append_span(&page, shelf, mvcc_gaps_span(&scan, i))) return false;
+    for (size_t i = 0, last = scan.n_gaps / 2; i <= last && !reply->more; i++) {
+        struct span span = mvcc_gaps_span(&scan, scan.reverse ? last - i : i);
+        if (!(scan.reverse ? append_span_backward : append_span)(&page, shelf, span)) return false;
+    }
     return true;
 }
 

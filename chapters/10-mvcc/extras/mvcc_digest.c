@@ -6,9 +6,13 @@
 #include "skip_scan.h"
 
 enum { FEED_ROWS_MAX = 32 * 1024, FEED_BYTES_MAX = 8 * 1024 * 1024 };
+/* cost about as much as a point read, and count as one in the load */
+enum { ROWS_PER_COMMAND = 64 };
 
-/* Where a page stands in its loan: among the cached rows, and among the stale keys. */
+/* Where a page stands in its loan: among the cached rows, and among the stale keys. Both are
+ * numbered in the direction of the scan. */
 struct loan_reader {
+    bool reverse;
     size_t next, end; /* the page has the rows [next, end) of the run */
     size_t stale;     /* the next of the stale keys */
     size_t pause;     /* the row before which that key comes; `end` if there is none */
@@ -22,6 +26,7 @@ struct loan_reader {
 struct page_loans {
     struct row_loan rows;
     struct empty_view *empty;
+    size_t rows_read;
 };
 
 struct mvcc_feed {
@@ -37,21 +42,36 @@ struct mvcc_feed {
 
 /* ---- feeding -------------------------------------------------------------------------------- */
 
+static size_t row_index(const struct mvcc_feed *feed, size_t number) {
+    return feed->cached.reverse ? feed->loan->cached->count - 1 - number : number;
+}
+
+static struct slice cached_key(const struct mvcc_feed *feed, size_t number) {
+    return row_run_key(feed->loan->cached, row_index(feed, number));
+}
+
+static struct slice stale_key(const struct mvcc_feed *feed, size_t number) {
+    return feed->loan->stale[feed->cached.reverse ? feed->loan->stale_count - 1 - number : number];
+}
+
 static void find_pause(struct mvcc_feed *feed) {
-    const struct row_loan *loan = feed->loan;
+    const struct row_run *run = feed->loan->cached;
     struct loan_reader *at = &feed->cached;
-    bool any = at->stale < loan->stale_count;
-    at->pause = any ? row_run_rank(loan->cached, loan->stale[at->stale]) : at->end;
+    at->pause = at->end;
+    if (at->stale == feed->loan->stale_count) return;
+    struct slice stale = stale_key(feed, at->stale);
+    size_t below = row_run_rank(run, stale);
+    bool is_cached = below < run->count && slice_equal(row_run_key(run, below), stale);
+    at->pause = at->reverse ? run->count - below - is_cached : below;
 }
 
 /* What the engine has under the next stale key takes the place of its cached row, if there is one.
  * False: it has nothing, or has failed. */
 static bool next_stale(struct mvcc_feed *feed, struct slice *key, struct slice *value) {
     struct loan_reader *at = &feed->cached;
-    struct slice stale = feed->loan->stale[at->stale++];
+    struct slice stale = stale_key(feed, at->stale++);
     struct mvcc_version version;
-    if (at->next < at->end && slice_equal(stale, row_run_key(feed->loan->cached, at->next)))
-        at->next++;
+    if (at->next < at->end && slice_equal(stale, cached_key(feed, at->next))) at->next++;
     find_pause(feed);
     feed->rows++;
     at->status = mvcc_points_read(&at->points, stale, at->timestamp, &version, at->error);
@@ -70,8 +90,8 @@ static bool next_cached(struct mvcc_feed *feed, struct slice *key, struct slice 
         if (feed->ended || feed->bytes >= FEED_BYTES_MAX) return false;
         if (next_stale(feed, key, value)) return true;
     }
-    if (key != NULL) *key = row_run_key(feed->loan->cached, at->next);
-    *value = row_run_value(feed->loan->cached, at->next++);
+    if (key != NULL) *key = cached_key(feed, at->next);
+    *value = row_run_value(feed->loan->cached, row_index(feed, at->next++));
     feed->rows++;
     return true;
 }
@@ -122,11 +142,13 @@ static void feed_open(struct mvcc_feed *feed, const struct store_reader *reader,
         feed->scan = feed->skip.rows;
         return;
     }
-    feed->cached = (struct loan_reader){
-        .next = row_run_rank(run, options->start),
-        .end = options->end.len > 0 ? row_run_rank(run, options->end) : run->count,
-        .timestamp = options->timestamp,
-        .error = error};
+    size_t low = row_run_rank(run, options->start);
+    size_t high = options->end.len > 0 ? row_run_rank(run, options->end) : run->count;
+    feed->cached = (struct loan_reader){.reverse = options->reverse,
+                                        .next = options->reverse ? run->count - high : low,
+                                        .end = options->reverse ? run->count - low : high,
+                                        .timestamp = options->timestamp,
+                                        .error = error};
     mvcc_points_init(&feed->cached.points, reader);
     find_pause(feed);
     feed->reply->newest = run->newest;
@@ -144,14 +166,15 @@ static void feed_close(struct mvcc_feed *feed) {
 /* The later of the last cached row and the last stale key that were read. */
 static struct slice last_key_of_loan(const struct mvcc_feed *feed) {
     const struct loan_reader *at = &feed->cached;
-    struct slice row = at->next > 0 ? row_run_key(feed->loan->cached, at->next - 1) : SLICE_EMPTY;
-    struct slice stale = at->stale > 0 ? feed->loan->stale[at->stale - 1] : SLICE_EMPTY;
-    return slice_compare(row, stale) > 0 ? row : stale;
+    struct slice row = at->next > 0 ? cached_key(feed, at->next - 1) : SLICE_EMPTY;
+    if (at->stale == 0) return row;
+    struct slice stale = stale_key(feed, at->stale - 1);
+    return at->next > 0 && (slice_compare(row, stale) > 0) != at->reverse ? row : stale;
 }
 
 /* Where the next page begins, of a feed that was read but not to its end. */
 static struct slice feed_resume_key(struct mvcc_feed *feed, bool reverse) {
-    if (feed->scan == NULL) return mvcc_resume_key(feed->arena, false, last_key_of_loan(feed));
+    if (feed->scan == NULL) return mvcc_resume_key(feed->arena, reverse, last_key_of_loan(feed));
     if (!mvcc_scan_decode_key(feed->scan)) return SLICE_EMPTY; /* its status tells */
     return mvcc_resume_key(feed->arena, reverse, mvcc_scan_key(feed->scan));
 }
@@ -199,6 +222,7 @@ static void give_back_rows(struct evaluation *evaluation) {
     struct page_loans *loans = evaluation->lent;
     row_shelf_take_back(&mvcc->shelf, &loans->rows);
     empty_view_close(loans->empty);
+    store_add_load(mvcc->store, loans->rows_read / ROWS_PER_COMMAND);
 }
 
 /* On the loop, in the turn in which the lane's snapshot is taken. In the middle of a large entry
@@ -210,9 +234,20 @@ static void borrow_rows(struct evaluation *evaluation, const struct mvcc_scan_op
     evaluation->back_from_lane = give_back_rows;
     if (evaluation->on_follower) return;
     bool is_empty = options->end.len > 0 && slice_compare(options->start, options->end) >= 0;
-    if (options->reverse || is_empty || store_is_applying(mvcc->store)) return;
+    if (is_empty || store_is_applying(mvcc->store)) return;
     struct span span = span_range(STORE_SPACE_DATA, options->start, options->end);
-    loans->rows = row_shelf_lend(&mvcc->shelf, span, options->timestamp, evaluation->arena);
+    loans->rows = (options->reverse ? row_shelf_lend_backward : row_shelf_lend)(
+        &mvcc->shelf, span, options->timestamp, evaluation->arena);
+}
+
+/* Makes the page end where the loan says. False: it ends before that anyway. */
+static bool stop_at(struct mvcc_scan_options *options, struct slice stop) {
+    struct slice *bound = options->reverse ? &options->start : &options->end;
+    int order = slice_compare(stop, *bound);
+    if (stop.len == 0 || (bound->len > 0 && (options->reverse ? order <= 0 : order >= 0)))
+        return false;
+    *bound = stop;
+    return true;
 }
 
 /* Says in the reply whether, and where, the scan goes on. */
@@ -220,24 +255,25 @@ static enum status digest_page(struct evaluation *evaluation, struct mvcc_scan_o
                                struct slice program, Cairn__KvScanReply *reply,
                                struct error *error) {
     const struct mvcc_store *mvcc = evaluation->command->context;
-    static const struct page_loans nothing;
-    const struct page_loans *loans = evaluation->lent != NULL ? evaluation->lent : &nothing;
+    struct page_loans nothing = {0};
+    struct page_loans *loans = evaluation->lent != NULL ? evaluation->lent : &nothing;
     const struct row_loan *loan = &loans->rows;
-    bool stops_early =
-        loan->stop.len > 0 && (options.end.len == 0 || slice_compare(loan->stop, options.end) < 0);
-    if (stops_early) options.end = loan->stop;
+    bool stops_early = stop_at(&options, loan->stop);
     struct mvcc_feed feed = {.loan = loan, .arena = evaluation->arena, .reply = reply};
     feed_open(&feed, &evaluation->reader, &options, loans->empty, error);
     enum status status = mvcc->digester->digest(program, &feed, error);
     if (feed.skip.newest_skipped > reply->newest) reply->newest = feed.skip.newest_skipped;
     bool was_read = feed.ended || feed.rows > 0;
-    struct slice end = options.end;
+    struct slice end = options.reverse ? options.start : options.end;
     if (was_read && !feed.ended) end = feed_resume_key(&feed, options.reverse);
     reply->more = feed.ended ? stops_early : was_read;
     if (reply->more) reply->resume_key = rpc_bytes(end);
     if (status == STATUS_OK) status = feed_status(&feed, error);
-    if (status == STATUS_OK && was_read && loan->blank != NULL && !mvcc_scan_met_newer(feed.scan))
-        row_run_end(loan->blank, end, reply->newest);
+    if (status == STATUS_OK && was_read && loan->blank != NULL && !mvcc_scan_met_newer(feed.scan)) {
+        if (options.reverse) row_run_reverse(loan->blank, end);
+        row_run_end(loan->blank, options.reverse ? options.end : end, reply->newest);
+    }
+    loans->rows_read = feed.rows;
     feed_close(&feed);
     return status;
 }

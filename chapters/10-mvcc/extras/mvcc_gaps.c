@@ -55,6 +55,10 @@ bool mvcc_gaps_trim(Cairn__KvScan *scan) {
     return true;
 }
 
+struct slice mvcc_gaps_first(const Cairn__KvScan *scan) {
+    return rpc_slice(scan->gaps[scan->reverse ? scan->n_gaps - 1 : 0]);
+}
+
 struct span mvcc_gaps_span(const Cairn__KvScan *scan, size_t i) {
     return span_range(STORE_SPACE_DATA, rpc_slice(i == 0 ? scan->start : scan->gaps[2 * i - 1]),
                       rpc_slice(2 * i == scan->n_gaps ? scan->end : scan->gaps[2 * i]));

@@ -27,6 +27,8 @@ bool mvcc_gaps_contain(const Cairn__KvScan *scan, struct slice key, struct slice
 /* Moves start and end out of gaps, and drops the gaps that are not between them. The scan reads the
  * same keys as before. False, with the scan unchanged, if it lies within one gap. */
 bool mvcc_gaps_trim(Cairn__KvScan *scan);
+/* The boundary at which a trimmed scan with gaps enters the first of them, in its direction. */
+struct slice mvcc_gaps_first(const Cairn__KvScan *scan);
 /* Span number `i` of a trimmed scan, from 0 to n_gaps / 2. */
 struct span mvcc_gaps_span(const Cairn__KvScan *scan, size_t i);
 

@@ -49,6 +49,20 @@ void row_run_add_version(struct row_run *run, struct slice key, struct slice val
     buf_append_slice(&run->bytes, value);
 }
 
+void row_run_reverse(struct row_run *run, struct slice start) {
+    struct row_run added = *run;
+    *run = (struct row_run){.start = added.start};
+    buf_clear(&run->start);
+    buf_append_slice(&run->start, start);
+    MEM_GROW(added.places, added.count, added.capacity);
+    added.places[added.count].key_at = (uint32_t)added.bytes.len;
+    for (size_t i = added.count; i-- > 0;)
+        row_run_add_version(run, row_run_key(&added, i), row_run_value(&added, i),
+                            added.places[i].version);
+    buf_deinit(&added.bytes);
+    mem_free(added.places);
+}
+
 /* It grows no more, so its spare capacity is freed. One more place marks the end of the last
  * value. */
 void row_run_end(struct row_run *run, struct slice end, hlc_timestamp newest) {
@@ -198,6 +212,28 @@ static size_t shelf_find(const struct row_shelf *shelf, struct slice key) {
     return low;
 }
 
+/* The last run that begins below `end`, which is empty for no bound; or NULL. */
+static struct row_run *shelf_find_backward(const struct row_shelf *shelf, struct slice end) {
+    size_t at = end.len > 0 ? shelf_find(shelf, end) : shelf->count;
+    if (at < shelf->count && slice_compare(buf_slice(&shelf->runs[at]->start), end) < 0) at++;
+    return at > 0 ? shelf->runs[at - 1] : NULL;
+}
+
+static bool run_reaches(const struct row_run *run, struct slice end) {
+    return run->end.len == 0 || (end.len > 0 && slice_compare(buf_slice(&run->end), end) >= 0);
+}
+
+static struct span span_from_run(struct span span, const struct row_run *run) {
+    if (slice_compare(buf_slice(&run->start), span.start) > 0) span.start = buf_slice(&run->start);
+    return span;
+}
+
+static bool has_stale_key(const struct row_shelf *shelf, struct span span) {
+    struct memtable_iterator stale = memtable_iterator_of(shelf->stale);
+    memtable_seek(&stale, span.start);
+    return memtable_valid(&stale) && span_contains(&span, memtable_key(&stale));
+}
+
 const struct row_run *row_shelf_peek(const struct row_shelf *shelf, struct span span,
                                      hlc_timestamp timestamp) {
     size_t at = shelf_find(shelf, span.start);
@@ -205,9 +241,14 @@ const struct row_run *row_shelf_peek(const struct row_shelf *shelf, struct span 
     const struct row_run *run = shelf->runs[at];
     if (run->newest > timestamp || slice_compare(buf_slice(&run->start), span.start) > 0)
         return NULL;
-    struct memtable_iterator stale = memtable_iterator_of(shelf->stale);
-    memtable_seek(&stale, span.start);
-    return memtable_valid(&stale) && span_contains(&span, memtable_key(&stale)) ? NULL : run;
+    return has_stale_key(shelf, span) ? NULL : run;
+}
+
+const struct row_run *row_shelf_peek_backward(const struct row_shelf *shelf, struct span span,
+                                              hlc_timestamp timestamp) {
+    const struct row_run *run = shelf_find_backward(shelf, span.end);
+    if (!run || run->newest > timestamp || !run_reaches(run, span.end)) return NULL;
+    return has_stale_key(shelf, span_from_run(span, run)) ? NULL : run;
 }
 
 static void shelf_note_scan(struct row_shelf *shelf, hlc_timestamp timestamp) {
@@ -217,29 +258,51 @@ static void shelf_note_scan(struct row_shelf *shelf, hlc_timestamp timestamp) {
     shelf->writes = 0;
 }
 
-struct row_loan row_shelf_lend(struct row_shelf *shelf, struct span span, hlc_timestamp timestamp,
-                               struct arena *arena) {
+/* The page ends at `stop`, where it leaves the run. */
+static struct row_loan lend_run(struct row_shelf *shelf, struct row_run *run, struct span span,
+                                const struct buf *stop, struct arena *arena) {
+    struct row_loan loan = {.cached = run, .stop = arena_dup_slice(arena, buf_slice(stop))};
+    run->holders++;
+    lend_stale_keys(shelf, span_from_run(span, run), &loan, arena);
+    counter_add(shelf->cache->hits, 1);
+    return loan;
+}
+
+/* The page ends at `stop`, where it meets a run; NULL: it meets none. */
+static struct row_loan lend_blank(struct row_shelf *shelf, struct span span,
+                                  hlc_timestamp timestamp, const struct buf *stop,
+                                  struct arena *arena) {
     struct row_loan loan = {0};
-    if (shelf->cache == NULL) return loan;
-    shelf_note_scan(shelf, timestamp);
-    size_t at = shelf_find(shelf, span.start);
-    struct row_run *run = at < shelf->count ? shelf->runs[at] : NULL;
-    if (run != NULL && slice_compare(buf_slice(&run->start), span.start) <= 0) {
-        if (run->newest > timestamp) return loan;
-        run->holders++;
-        loan.cached = run;
-        loan.stop = arena_dup_slice(arena, buf_slice(&run->end));
-        lend_stale_keys(shelf, span, &loan, arena);
-        counter_add(shelf->cache->hits, 1);
-        return loan;
-    }
-    if (run != NULL) loan.stop = arena_dup_slice(arena, buf_slice(&run->start));
+    if (stop != NULL) loan.stop = arena_dup_slice(arena, buf_slice(stop));
     if (timestamp == shelf->busy_scan || !cache_try_make_room(shelf->cache)) return loan;
     if (!shelf->stale) shelf->stale = memtable_new(NULL);
     loan.generation = shelf->generation;
     loan.blank = MEM_NEW(struct row_run);
     buf_append_slice(&loan.blank->start, span.start);
     return loan;
+}
+
+struct row_loan row_shelf_lend(struct row_shelf *shelf, struct span span, hlc_timestamp timestamp,
+                               struct arena *arena) {
+    if (shelf->cache == NULL) return (struct row_loan){0};
+    shelf_note_scan(shelf, timestamp);
+    size_t at = shelf_find(shelf, span.start);
+    struct row_run *run = at < shelf->count ? shelf->runs[at] : NULL;
+    if (run == NULL || slice_compare(buf_slice(&run->start), span.start) > 0)
+        return lend_blank(shelf, span, timestamp, run ? &run->start : NULL, arena);
+    if (run->newest > timestamp) return (struct row_loan){0};
+    return lend_run(shelf, run, span, &run->end, arena);
+}
+
+struct row_loan row_shelf_lend_backward(struct row_shelf *shelf, struct span span,
+                                        hlc_timestamp timestamp, struct arena *arena) {
+    if (shelf->cache == NULL) return (struct row_loan){0};
+    shelf_note_scan(shelf, timestamp);
+    struct row_run *run = shelf_find_backward(shelf, span.end);
+    if (run == NULL || !run_reaches(run, span.end))
+        return lend_blank(shelf, span, timestamp, run ? &run->end : NULL, arena);
+    if (run->newest > timestamp) return (struct row_loan){0};
+    return lend_run(shelf, run, span, &run->start, arena);
 }
 
 /* Moves the span's start past the runs that cover it. False: they cover the whole span. */

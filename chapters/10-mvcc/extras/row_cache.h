@@ -56,6 +56,9 @@ void row_run_add(struct row_run *run, struct slice key, struct slice value);
 /* The same with the row's timestamp, without which it cannot answer a get. */
 void row_run_add_version(struct row_run *run, struct slice key, struct slice value,
                          hlc_timestamp version);
+/* Of a run whose keys were added in descending order, down to `start`. Call it before
+ * row_run_end. */
+void row_run_reverse(struct row_run *run, struct slice start);
 /* It has all rows below `end`, and no key there has a newer version than `newest`. A run that is
  * not ended is not kept. */
 void row_run_end(struct row_run *run, struct slice end, hlc_timestamp newest);
@@ -100,6 +103,10 @@ void row_shelf_note_write(struct row_shelf *shelf, struct slice engine_key);
 const struct row_run *row_shelf_peek(const struct row_shelf *shelf, struct span span,
                                      hlc_timestamp timestamp);
 
+/* The same with the run that has the span's last key. It may begin after the span does. */
+const struct row_run *row_shelf_peek_backward(const struct row_shelf *shelf, struct span span,
+                                              hlc_timestamp timestamp);
+
 /* What a page gets for its time on the lane: at most one of the two runs. */
 struct row_loan {
     struct row_run *cached; /* its span has the page's first key; for reading only */
@@ -115,6 +122,9 @@ struct row_loan {
  * this shelf and others. */
 struct row_loan row_shelf_lend(struct row_shelf *shelf, struct span span, hlc_timestamp timestamp,
                                struct arena *arena);
+/* The same for a page that begins at the span's last key. Its `stop` is a lower bound. */
+struct row_loan row_shelf_lend_backward(struct row_shelf *shelf, struct span span,
+                                        hlc_timestamp timestamp, struct arena *arena);
 /* Counts a short read of `span`. Now and then, if reads far outnumber writes and the cache is less
  * than half full, it lends a blank that begins at the span's first uncached key. Otherwise the loan
  * is empty. The engine must have all writes noted so far. May clear other shelves. */

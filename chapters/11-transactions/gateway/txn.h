@@ -60,6 +60,7 @@ struct txn_manager_options {
     uint64_t heartbeat_interval_ns; /* while locks are held; 0: 1 s */
     /* A commit of more than three times this size is prepared in pieces of it; 0: 1 MiB. */
     uint64_t piece_bytes;
+    unsigned scan_threads; /* that each leader is assumed to have; 0: 2 */
 };
 struct txn_manager *txn_manager_new(const struct txn_manager_options *options);
 /* All transactions must be freed. */
@@ -192,8 +193,9 @@ struct txn_scan {
      * written nothing that it would see, and not FOR_UPDATE. TOO_LARGE: it cannot be run there,
      * and the following pages hold the rows that are left. */
     struct slice program;
-    /* The start and end of each span to skip, in ascending order (mvcc_gaps.h); copied. Not with a
-     * program. The caller checks that feature level 1 is active. */
+    bool to_end; /* all results will be read, so all leaders may work on them at once */
+    /* The start and end of each span to skip, in ascending order (mvcc_gaps.h); copied. Without a
+     * program, the caller checks that feature level 1 is active. */
     const struct slice *gaps;
     size_t gap_count; /* half the length of `gaps` */
 };
@@ -220,5 +222,8 @@ void txn_scan_close(struct txn_cursor *cursor);
 void txn_scan_grow(struct txn_cursor *cursor, uint32_t page_rows);
 /* Replaces the program of the following requests; copied. Pages that were read ahead stay. */
 void txn_scan_set_program(struct txn_cursor *cursor, struct slice program);
+/* Gives a program to a cursor that has returned plain rows so far and meets no own write.
+ * The last page becomes invalid. False, and nothing changes: the scan has ended. */
+bool txn_scan_push_down(struct txn_cursor *cursor, struct slice program);
 
 #endif

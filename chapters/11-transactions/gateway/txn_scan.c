@@ -68,7 +68,9 @@ static void init_base(struct txn_cursor *cursor, const struct txn_scan *scan) {
 
 struct txn_cursor *txn_scan_open(struct txn *txn, const struct txn_scan *scan) {
     struct txn_cursor *cursor = MEM_NEW(struct txn_cursor);
-    cursor->txn = cursor->ahead.txn = txn;
+    cursor->txn = txn;
+    cursor->ahead = (struct txn_ahead){
+        .txn = txn, .to_end = scan->to_end, .span_by_span = scan->program.len > 0};
     cursor->reverse = scan->reverse;
     cursor->flags = scan->flags;
     cursor->remaining = scan->limit != 0 ? scan->limit : UINT64_MAX;
@@ -98,6 +100,16 @@ void txn_scan_grow(struct txn_cursor *cursor, uint32_t page_rows) {
 void txn_scan_set_program(struct txn_cursor *cursor, struct slice program) {
     buf_clear(&cursor->program);
     buf_append_slice(&cursor->program, program);
+}
+
+bool txn_scan_push_down(struct txn_cursor *cursor, struct slice program) {
+    if (cursor->exhausted) return false;
+    assert(!cursor->page || cursor->page_next == cursor->page->n_rows);
+    cursor->page = NULL;
+    txn_ahead_drop(&cursor->ahead);
+    cursor->ahead.span_by_span = true;
+    txn_scan_set_program(cursor, program);
+    return true;
 }
 
 void txn_scan_close(struct txn_cursor *cursor) {
@@ -155,6 +167,12 @@ static void find_range(struct txn_cursor *cursor) {
         set(&cursor->border, range.end);
         set(&cursor->range_key, start);
     }
+    if (!cursor->ahead.span_by_span || rest.n_gaps == 0) return;
+    struct slice gap = mvcc_gaps_first(&rest);
+    if (cursor->has_border && (slice_compare(gap, buf_slice(&cursor->border)) < 0) == rest.reverse)
+        return;
+    cursor->has_border = true;
+    set(&cursor->border, gap);
 }
 
 static enum status call_scan(struct txn_cursor *cursor, Cairn__KvScanReply **reply,

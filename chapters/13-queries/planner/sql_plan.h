@@ -153,6 +153,13 @@ struct sql_scan_bounds {
     uint32_t search_count;
 };
 
+/* How many of a scan's rows the operators above it ask for. */
+enum sql_demand {
+    SQL_DEMAND_SOME,   /* a LIMIT or the like may stop early */
+    SQL_DEMAND_CLIENT, /* all, unless the client stops fetching */
+    SQL_DEMAND_ALL
+};
+
 struct bound_relation;
 
 struct sql_plan_scan {
@@ -183,7 +190,11 @@ struct sql_plan_scan {
     /* Rows that will be asked for, if known beforehand (LIMIT + OFFSET, runtime constants, either
      * may be NULL); only a hint for how much to fetch at a time. Both NULL: all. */
     struct sql_expr *limit, *offset;
-    bool discouraged;  /* enable_seqscan is off: without bounds it is the last resort */
+    /* Below a GATHER, with only filters and projections between them: the first page is read at
+     * the gateway, so that a scan that is short after all, or stops early, costs no more. */
+    bool on_trial;
+    enum sql_demand demand; /* set by sql_gather */
+    bool discouraged;       /* enable_seqscan is off: without bounds it is the last resort */
     struct pace *pace; /* while it is planned: estimates that evaluate a condition count here */
 };
 

@@ -46,11 +46,16 @@ struct sql_eval_context sql_run_eval_context(const struct sql_context *context,
                                      .sequences = &context->sequences.functions};
 }
 
+static const struct sql_plan *below_gather(const struct sql_plan *plan) {
+    return plan->kind == SQL_PLAN_GATHER ? plan->left : plan;
+}
+
 /* Is the target read by one scan for each arm of an OR? */
 static bool has_arms(const struct sql_plan *plan) {
     if (!plan) return false;
     if (plan->kind != SQL_PLAN_APPEND) return has_arms(plan->left) || has_arms(plan->right);
-    return plan->right->kind == SQL_PLAN_SCAN && plan->right->scan.for_write;
+    const struct sql_plan *arm = below_gather(plan->right);
+    return arm->kind == SQL_PLAN_SCAN && arm->scan.for_write;
 }
 
 /* Filtering before locking never waits for a row that does not match. But where the whole scan is
@@ -77,16 +82,27 @@ static bool prefers_late_lock(const struct sql_source *source, const struct sql_
 static const struct sql_plan *reading_part(struct sql_run *run, const struct sql_plan *plan) {
     if (!sql_plan_writes(plan->kind)) return plan;
     struct sql_source *source = &run->source;
-    const struct sql_plan *input = plan->left;
+    const struct sql_plan *input = below_gather(plan->left);
     bool all_match = input->kind == SQL_PLAN_SCAN && !input->scan.filter && !input->scan.recheck;
     enum lock_mode mode = plan->kind == SQL_PLAN_DELETE ? LOCK_KEY_WRITE : LOCK_NO_KEY_UPDATE;
     source->write_flags = txn_lock_flags(mode) | (all_match ? 0 : TXN_TENTATIVE);
     source->locks_late = plan->write.late_lock && prefers_late_lock(source, input);
     source->has_scanned |= has_arms(input); /* a row whose key has changed may meet another arm */
-    if (!source->locks_late) return input;
+    if (!source->locks_late) return plan->left;
     struct sql_plan *lock = arena_dup(&run->arena, plan->write.late_lock, sizeof(*lock));
     lock->left = plan->left; /* pushdown may have replaced it */
     return lock;
+}
+
+/* A transaction that cannot write needs no validation. */
+static bool validates_reads(const struct sql_context *context,
+                            const struct sql_execution_request *request) {
+    const struct sql_prepared *prepared = request->prepared;
+    bool only_reads = !sql_plan_writes(prepared->plan->kind) && prepared->bound->write_count == 0 &&
+                      !prepared->bound->calls_volatile_routine;
+    if (sql_modes_forbid_writes(context) || (only_reads && sql_is_alone(context, request->last)))
+        return false;
+    return txn_isolation_level(context->txn) != TXN_READ_COMMITTED || context->frame.keeps_reads;
 }
 
 static void hide_later_writes(struct sql_run *run) { run->source.since = &run->since; }
@@ -203,6 +219,8 @@ enum status sql_run_start(struct sql_context *context, const struct sql_executio
     run->source = (struct sql_source){
         .context = context, .txn = sql_transaction(context), .memory = request->memory};
     run->source.moves = sql_moves_begin(context);
+    run->source.validates_reads = validates_reads(context, request);
+    run->source.may_pause = request->max_rows > 0;
     run->rows = sql_source_rows(&run->source);
     /* Ranges do not know the session's settings, and would convert floats to text exactly. */
     if (context->clock.rounds_floats) run->rows.results_open = NULL;

@@ -28,6 +28,7 @@ struct source_cursor {
     uint64_t wanted;              /* rows still likely to be asked for; 0: all */
     uint32_t page_rows;           /* grows while more rows are read than were wanted */
     struct slice program;         /* empty: the rows themselves are read */
+    bool on_trial;                /* so far they are, in spite of the program */
     txn_savepoint_id opened;      /* a statement does not meet the rows that it writes */
     struct buf start, end;
 
@@ -295,7 +296,7 @@ static void end_range(struct source_cursor *cursor) {
 /* How many of the next spans one request may carry. */
 static size_t spans_per_request(const struct source_cursor *cursor) {
     const struct feature_gate *features = cursor->source->context->server->options.features;
-    if (cursor->program.len > 0 || !feature_enabled(features, FEATURE_LEVEL_1)) return 1;
+    if (!feature_enabled(features, FEATURE_LEVEL_1)) return 1;
     size_t left = cursor->span_count - cursor->next_span;
     return left < REQUEST_SPANS_MAX ? left : REQUEST_SPANS_MAX;
 }
@@ -331,6 +332,11 @@ static void set_gaps(struct arena *arena, const struct span *ranges, size_t coun
     }
 }
 
+static bool is_read_to_end(const struct source_cursor *cursor) {
+    enum sql_demand demand = cursor->scan->demand;
+    return demand == SQL_DEMAND_ALL || (demand == SQL_DEMAND_CLIENT && !cursor->source->may_pause);
+}
+
 static void begin_ranges(struct source_cursor *cursor) {
     struct span *ranges;
     size_t count = take_ranges(cursor, &ranges);
@@ -341,7 +347,8 @@ static void begin_ranges(struct source_cursor *cursor) {
                             .flags = scan_flags(cursor),
                             .page_rows = cursor->page_rows,
                             .savepoint = &cursor->opened,
-                            .program = cursor->program};
+                            .to_end = is_read_to_end(cursor),
+                            .program = cursor->on_trial ? SLICE_EMPTY : cursor->program};
     set_gaps(&cursor->arena, ranges, count, &scan);
     if (sql_index_shards(cursor->scan->table, cursor->scan->index) > 0)
         sql_shard_scan_open(&cursor->shards, cursor->source->txn, cursor->scan->table, &scan);
@@ -349,9 +356,19 @@ static void begin_ranges(struct source_cursor *cursor) {
         cursor->range = txn_scan_open(cursor->source->txn, &scan);
 }
 
+/* Between two pages: changes from rows to results if the scan has proved to be longer than one
+ * page. The rows of shards are merged and their results are not, so these change at once. */
+static bool try_end_trial(struct source_cursor *cursor) {
+    if (sql_table_shards(cursor->scan->table) > 0 ||
+        (cursor->row_count > 0 && txn_scan_push_down(cursor->range, cursor->program)))
+        cursor->on_trial = false;
+    return !cursor->on_trial;
+}
+
 /* The next page of the transaction's cursor, or of the next span's. */
 static enum status fetch_rows(struct source_cursor *cursor, struct sql_error *error) {
     while (cursor->row_at == cursor->row_count) {
+        if (cursor->on_trial && try_end_trial(cursor)) return STATUS_WOULD_BLOCK;
         if (!cursor->range && cursor->shards.shard_count == 0) {
             if (cursor->next_span == cursor->span_count) return STATUS_OK;
             pace_give_way(&cursor->source->context->pace, STEPS_A_SPAN * spans_per_request(cursor));
@@ -589,13 +606,23 @@ static void scan_close(void *context) {
     mem_free(cursor);
 }
 
+/* Results carry no keys, so the scan must not lock. And a page of results covers many more rows
+ * than a page of rows, all of which count as read. */
+static bool isolation_allows_results(const struct source_cursor *cursor) {
+    if (scan_lock_flags(cursor) != 0) return false;
+    return !cursor->scan->on_trial || is_read_to_end(cursor) || !cursor->source->validates_reads;
+}
+
 static enum status results_open(void *context, const struct sql_plan_scan *scan,
                                 const struct sql_span *spans, size_t span_count,
                                 struct slice program, void **out, struct sql_error *error) {
     TRY(scan_open(context, scan, spans, span_count, 0, out, error));
     struct source_cursor *cursor = *out;
     cursor->program = program;
-    if (scan->table->kind != AST_SEQUENCE && !has_written(cursor)) return STATUS_OK;
+    cursor->on_trial = scan->on_trial;
+    if (scan->table->kind != AST_SEQUENCE && isolation_allows_results(cursor) &&
+        !has_written(cursor))
+        return STATUS_OK;
     scan_close(cursor);
     *out = NULL;
     return STATUS_TOO_LARGE;

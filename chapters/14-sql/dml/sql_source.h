@@ -26,6 +26,8 @@ struct sql_source {
      * row that has moved is then either among these, or no longer wanted. */
     bool by_keys;
     bool has_scanned;
+    bool validates_reads; /* a change of a row that was read, used or not, may be a conflict */
+    bool may_pause;       /* the client may stop fetching after any row */
     struct sql_moves moves;
 };
 

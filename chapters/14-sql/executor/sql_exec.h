@@ -54,7 +54,8 @@ struct sql_row_source {
     void (*scan_close)(void *cursor);
     /* The same, but not of rows: the cursor gives as values what a program (sql_program.h) makes of
      * them where they are stored. TOO_LARGE: read the rows instead. After TOO_LARGE from scan_next
-     * the cursor gives the rows that are left. NULL: they are here. */
+     * the cursor gives the rows that are left. If the scan is on_trial, it gives rows first, and
+     * results after scan_next has returned WOULD_BLOCK. NULL: the rows are here. */
     enum status (*results_open)(void *context, const struct sql_plan_scan *scan,
                                 const struct sql_span *spans, size_t span_count,
                                 struct slice program, void **cursor, struct sql_error *error);

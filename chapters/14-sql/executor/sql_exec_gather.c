@@ -13,6 +13,7 @@ struct gather_state {
     struct sql_span *spans;
     struct buf program;
     void *cursor; /* of results; NULL: not open */
+    void *lent;   /* the same cursor, while the scan has it for its trial */
     bool open, here;
 };
 
@@ -72,7 +73,7 @@ static void gather_end(struct sql_node *node) {
     struct gather_state *state = node->state;
     if (state == NULL) return;
     if (state->cursor != NULL) node->exec->source->scan_close(state->cursor);
-    state->cursor = NULL;
+    state->cursor = state->lent = NULL;
     buf_deinit(&state->program);
 }
 
@@ -95,11 +96,40 @@ static enum status next_result(struct sql_node *node, struct sql_batch **out,
     return sql_exec_pause(node, node->batch.row_count, error);
 }
 
+/* The scan below reads rows from the cursor, until the source finds that there are many. */
+static void begin_trial(struct sql_node *node) {
+    struct gather_state *state = node->state;
+    sql_exec_scan_from(scan_below(node), node->exec->source, state->cursor);
+    state->lent = state->cursor;
+    state->cursor = NULL;
+    state->here = true;
+}
+
+static void end_trial(struct sql_node *node) {
+    struct gather_state *state = node->state;
+    sql_exec_scan_from(scan_below(node), node->exec->source, NULL);
+    sql_exec_rescan_node(node->left);
+    /* EXPLAIN would show the counts of one page as those of the whole scan. */
+    for (struct sql_node *below = node->left; below && below->measure; below = below->left)
+        *below->measure = (struct sql_measure){.plan = below->plan, .next = below->measure->next};
+    state->cursor = state->lent;
+    state->lent = NULL;
+    state->here = false;
+}
+
 static enum status gather_next(struct sql_node *node, struct sql_batch **out,
                                struct sql_error *error) {
     struct gather_state *state = node->state;
     *out = NULL;
-    if (!state->open) TRY(open_results(node, error));
+    if (!state->open) {
+        TRY(open_results(node, error));
+        if (state->cursor && scan_below(node)->plan->scan.on_trial) begin_trial(node);
+    }
+    if (state->lent) {
+        enum status status = sql_exec_next_of(node->left, out, error);
+        if (status != STATUS_WOULD_BLOCK) return status;
+        end_trial(node);
+    }
     if (!state->here) TRY(next_result(node, out, error));
     return state->here ? sql_exec_next_of(node->left, out, error) : STATUS_OK;
 }

@@ -1,9 +1,9 @@
 /* sql_gather.c - what of a finished plan runs where the rows are.
  *
- * A scan, and what filters and computes above it, moves below a GATHER if fewer rows travel then:
- * because of a filter, a top-n sort, or an aggregate. Of the latter two a part stays above, for
- * what each range answers is true of its own rows only: the n best of all are among the n best of
- * each, and a count of all is the sum of the counts. */
+ * A scan, and what filters and computes above it, moves below a GATHER if less travels then:
+ * because of unused columns, a filter, a top-n sort, or an aggregate. Of the latter two a part
+ * stays above, for what each range answers is true of its own rows only: the n best of all are
+ * among the n best of each, and a count of all is the sum of the counts. */
 #include "sql_gather.h"
 
 #include "mem.h"
@@ -89,18 +89,28 @@ static struct sql_plan *gather_best(struct arena *arena, struct sql_plan *plan) 
     return plan;
 }
 
-/* A join of large tables needs all rows, but seldom all columns. */
-static void gather_columns(struct arena *arena, struct sql_plan *join) {
-    enum { LARGE_SCAN_ROWS = 5000 };
-    struct sql_plan **inputs[] = {&join->left, &join->right};
-    for (size_t i = 0; i < ARRAY_LEN(inputs); i++) {
-        struct sql_plan *input = *inputs[i];
-        if (input->kind == SQL_PLAN_SCAN && input->rows > LARGE_SCAN_ROWS &&
-            input->scan.bounds.equal_count == 0 &&
-            input->column_count < input->scan.table->column_count && plan_travels(input) &&
-            !loses_order(input))
-            *inputs[i] = gather(arena, input);
-    }
+/* Whatever its bounds, a large scan is worth a program that drops rows or columns. Its size is
+ * an estimate, so it goes on trial. `plan` travels. */
+static struct sql_plan *gather_large(struct arena *arena, struct sql_plan *plan) {
+    enum { LARGE_SCAN_COST = 50 }; /* about 5,000 rows */
+    struct sql_plan *scan = plan;
+    bool drops = false;
+    for (; scan->kind != SQL_PLAN_SCAN; scan = scan->left)
+        drops = drops || scan->kind == SQL_PLAN_FILTER;
+    drops = drops || scan->scan.filter || scan->column_count < scan->scan.table->column_count;
+    scan->scan.on_trial = drops && scan->cost > LARGE_SCAN_COST;
+    return scan->scan.on_trial ? gather(arena, plan) : plan;
+}
+
+/* `scan` finds the rows of an UPDATE or DELETE. The ranges filter them only in those executions
+ * that lock the rows afterwards, and test them again (sql_run.c). */
+static struct sql_plan *gather_target(struct arena *arena, struct sql_plan *scan) {
+    struct sql_plan_scan reading = scan->scan;
+    reading.for_write = false;
+    if (reading.clause || !reading.filter || !scan_travels(&reading) || loses_order(scan))
+        return scan;
+    scan->scan.on_trial = saves_rows(scan);
+    return scan->scan.on_trial ? gather(arena, scan) : gather_large(arena, scan);
 }
 
 /* ---- aggregates ------------------------------------------------------------------------------ */
@@ -185,10 +195,28 @@ static struct sql_plan *gather_groups(struct arena *arena, struct sql_plan *plan
 
 static struct sql_plan *descend(struct arena *arena, struct sql_plan *plan);
 
+/* Tells each scan whether it will be read to its end. */
+static void mark_demand(struct sql_plan *plan, enum sql_demand demand) {
+    for (; plan; plan = plan->left) {
+        enum sql_plan_kind kind = plan->kind;
+        if (kind == SQL_PLAN_SCAN) plan->scan.demand = demand;
+        if (kind == SQL_PLAN_LIMIT) demand = SQL_DEMAND_SOME;
+        if (sql_plan_writes(kind) || (kind == SQL_PLAN_SORT && plan->sort.presorted.count == 0) ||
+            (kind == SQL_PLAN_AGGREGATE && plan->aggregate.presorted.count == 0))
+            demand = SQL_DEMAND_ALL;
+        if (kind == SQL_PLAN_HASH_JOIN && plan->join.looked_up == 0)
+            mark_demand(plan->right, SQL_DEMAND_ALL);
+        else
+            mark_demand(plan->right, kind == SQL_PLAN_APPLY ? SQL_DEMAND_SOME : demand);
+    }
+}
+
 /* Once, however many read it. */
 static void descend_shared(struct arena *arena, struct sql_shared *shared) {
     if (shared->gathered) return;
     shared->gathered = true;
+    mark_demand(shared->first, SQL_DEMAND_SOME);
+    mark_demand(shared->step, SQL_DEMAND_SOME);
     shared->first = descend(arena, shared->first);
     shared->step = descend(arena, shared->step);
 }
@@ -196,9 +224,10 @@ static void descend_shared(struct arena *arena, struct sql_shared *shared) {
 static struct sql_plan *descend(struct arena *arena, struct sql_plan *plan) {
     if (plan == NULL || plan->kind == SQL_PLAN_LOCK) return plan; /* who locks rows wants few */
     if (plan->kind == SQL_PLAN_SHARED) descend_shared(arena, plan->shared.query);
+    if (plan->kind == SQL_PLAN_SCAN && plan->scan.for_write) return gather_target(arena, plan);
     /* A select list may make more of a row than it was. */
-    if (plan->kind != SQL_PLAN_PROJECT && plan_travels(plan))
-        return saves_rows(plan) && !loses_order(plan) ? gather(arena, plan) : plan;
+    if (plan->kind != SQL_PLAN_PROJECT && plan_travels(plan) && !loses_order(plan))
+        return saves_rows(plan) ? gather(arena, plan) : gather_large(arena, plan);
     if (plan->kind == SQL_PLAN_AGGREGATE && plan->aggregate.presorted.count == 0 &&
         plan_travels(plan->left) && can_split(&plan->aggregate))
         return gather_groups(arena, plan);
@@ -207,7 +236,6 @@ static struct sql_plan *descend(struct arena *arena, struct sql_plan *plan) {
     /* A FALLBACK could not charge its first plan for what the ranges read. */
     if (plan->kind != SQL_PLAN_FALLBACK) plan->left = descend(arena, plan->left);
     plan->right = descend(arena, plan->right);
-    if (plan->kind == SQL_PLAN_HASH_JOIN) gather_columns(arena, plan);
     return plan;
 }
 
@@ -217,7 +245,10 @@ struct sql_plan *sql_gather(struct arena *arena, const struct bound_statement *s
     for (uint32_t i = 0; i < statement->subquery_count; i++) {
         struct sql_subquery *subquery = statement->subqueries[i];
         if (subquery->joined) continue;
-        subquery->plan = descend(arena, arena_dup(arena, subquery->plan, sizeof *subquery->plan));
+        struct sql_plan *copy = arena_dup(arena, subquery->plan, sizeof *copy);
+        mark_demand(copy, SQL_DEMAND_SOME);
+        subquery->plan = descend(arena, copy);
     }
+    mark_demand(plan, SQL_DEMAND_CLIENT);
     return descend(arena, plan);
 }

@@ -4,7 +4,7 @@
  * Invariants
  *  1. The answer is the same wherever the borders of the ranges lie.
  *  2. What runs at a range needs nothing but a row and values known when the execution starts.
- *  3. Work goes to the ranges when fewer rows (or, for a large join, columns) travel for it,
+ *  3. Work goes to the ranges when fewer rows (or, for a large scan, columns) travel for it,
  *     and only then. */
 #ifndef CAIRN_SQL_GATHER_H
 #define CAIRN_SQL_GATHER_H

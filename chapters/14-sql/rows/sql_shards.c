@@ -84,17 +84,28 @@ static struct slice key_in_shard(const struct sql_shard_scan *scan, struct arena
     return slice_of(copy, key.len);
 }
 
+/* One cursor for the scan's keys in these shards, with gaps from each shard to the next. */
 static struct txn_cursor *open_shards(const struct sql_shard_scan *scan, unsigned first,
                                       unsigned last) {
-    struct txn_scan piece = scan->scan;
+    const struct txn_scan *whole = &scan->scan;
+    struct txn_scan piece = *whole;
     struct arena arena;
     arena_init(&arena, 0);
-    piece.start = key_in_shard(scan, &arena, piece.start, first);
-    piece.end = key_in_shard(scan, &arena, piece.end, last);
-    struct slice *gaps = ARENA_ARRAY(&arena, struct slice, 2 * piece.gap_count + 1);
-    for (size_t i = 0; i < 2 * piece.gap_count; i++)
-        gaps[i] = key_in_shard(scan, &arena, piece.gaps[i], first);
-    piece.gaps = gaps;
+    piece.start = key_in_shard(scan, &arena, whole->start, first);
+    struct slice *gap =
+        ARENA_ARRAY(&arena, struct slice, 2 * (whole->gap_count + 1) * (last - first + 1));
+    piece.gaps = gap;
+    for (unsigned shard = first; shard <= last; shard++) {
+        struct slice start = key_in_shard(scan, &arena, whole->start, shard);
+        if (shard > first && !slice_equal(piece.end, start)) {
+            *gap++ = piece.end;
+            *gap++ = start;
+        }
+        for (size_t i = 0; i < 2 * whole->gap_count; i++)
+            *gap++ = key_in_shard(scan, &arena, whole->gaps[i], shard);
+        piece.end = key_in_shard(scan, &arena, whole->end, shard);
+    }
+    piece.gap_count = (size_t)(gap - piece.gaps) / 2;
     struct txn_cursor *cursor = txn_scan_open(scan->txn, &piece);
     arena_deinit(&arena);
     return cursor;
@@ -112,8 +123,8 @@ void sql_shard_scan_open(struct sql_shard_scan *scan, struct txn *txn,
     if (unsharded->program.len == 0) {
         scan->merged = mem_alloc(MERGED_PAGE_ROWS * sizeof(*scan->merged));
         if (scan->scan.page_rows > MERGED_PAGE_ROWS) scan->scan.page_rows = MERGED_PAGE_ROWS;
-    } else if (unsharded->start.len == ROW_KEY_PREFIX_BYTES) {
-        /* Whole shards follow each other, and one cursor keeps all their ranges at work. */
+    } else {
+        /* The shards follow each other, and one cursor keeps all their ranges at work. */
         scan->shards[0].cursor = open_shards(scan, 0, shard_count - 1);
         scan->shard_count = 1;
     }
@@ -128,7 +139,6 @@ static enum status fill_shard(struct sql_shard_scan *scan, unsigned number, stru
     else
         shard->cursor = open_shards(scan, number, number);
     enum status status = txn_scan_next(shard->cursor, &shard->rows, &shard->count, error);
-    if (status == STATUS_TOO_LARGE) scan->scan.program = SLICE_EMPTY; /* in later shards too */
     shard->done = status == STATUS_OK && shard->count == 0;
     return status;
 }
@@ -161,14 +171,9 @@ static size_t merge_pages(struct sql_shard_scan *scan) {
 enum status sql_shard_scan_next(struct sql_shard_scan *scan, const struct txn_row **rows,
                                 size_t *count, struct error *error) {
     *count = 0;
-    for (unsigned i = 0; i < scan->shard_count; i++) {
+    if (!scan->merged) return txn_scan_next(scan->shards[0].cursor, rows, count, error);
+    for (unsigned i = 0; i < scan->shard_count; i++)
         TRY(fill_shard(scan, i, error));
-        if (scan->merged || scan->shards[i].done) continue;
-        *rows = scan->shards[i].rows;
-        *count = scan->shards[i].count;
-        scan->shards[i].count = 0;
-        return STATUS_OK;
-    }
     *rows = scan->merged;
     *count = merge_pages(scan);
     return STATUS_OK;

@@ -35,7 +35,7 @@ struct sql_shard_scan {
     struct shard_cursor *shards;
     unsigned shard_count;
     bool spread;            /* the first cursor is for the rows that are older than the shards */
-    struct txn_row *merged; /* the last page; NULL: one shard comes after the other */
+    struct txn_row *merged; /* the last page; NULL: one cursor reads all shards */
 };
 
 /* As txn_scan_open, txn_scan_next and txn_scan_close, over all shards of the table. The scan's keys

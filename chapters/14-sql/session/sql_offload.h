@@ -1,7 +1,7 @@
 /* sql_offload.h - runs a long computation of a statement on a worker thread.
  *
- * A node runs one at a time, in order of arrival, so that the lane's other thread stays free for
- * logins and long reads. */
+ * A node runs one at a time, in order of arrival, so that the lane's other threads stay free for
+ * long reads. */
 #ifndef CAIRN_SQL_OFFLOAD_H
 #define CAIRN_SQL_OFFLOAD_H
 

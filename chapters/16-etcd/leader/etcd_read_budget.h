@@ -18,7 +18,7 @@
 #include "etcd_view.h"
 #include "request.h"
 
-/* Two responses of the largest size keep both threads of the scan lane busy. The rest is for reads
+/* Two responses of the largest size keep two threads of the scan lane busy. The rest is for reads
  * of single keys. */
 enum { ETCD_READ_BUDGET_BYTES = 2 * ETCD_MAX_RESPONSE_BYTES + 32 * 1024 * 1024 };
 

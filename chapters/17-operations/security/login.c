@@ -127,7 +127,7 @@ enum status login_derive(struct env *env, struct slice password, struct scram_ve
     job->verifier.salt = verifier->salt;
     job->password_len = password.len;
     if (password.len > 0) memcpy(job->password, password.data, password.len);
-    env_work_submit(env, LANE_SCAN, &job->work);
+    env_work_submit(env, LANE_LOGIN, &job->work);
     enum status status = STATUS_OK;
     while (status == STATUS_OK && job->waiter != NULL)
         status = co_await();

@@ -102,6 +102,23 @@ TEST("5", 0, a_range_stays_in_the_cache_when_rows_are_added_changed_and_deleted)
     finish(&fixture);
 }
 
+TEST("5", 0, a_backward_scan_fills_the_cache_and_reads_from_it) {
+    struct fixture fixture;
+    struct listing backward = {.page_rows = 100, .reverse = true};
+    start_with_digester(&fixture);
+    write_key(&fixture, "b", "1");
+    write_key(&fixture, "d", "2");
+    write_key(&fixture, "f", "3");
+    assert_string_equal("f=3;d=2;b=1;", list(&fixture, backward, NULL));
+    write_key(&fixture, "a", "new");
+    write_key(&fixture, "d", NULL);
+    write_key(&fixture, "f", "changed");
+    assert_string_equal("f=changed;b=1;a=new;", list(&fixture, backward, NULL));
+    assert_string_equal("a=new;b=1;f=changed;", digest_all(&fixture, 0));
+    assert_int_equal(2, hits(&fixture));
+    finish(&fixture);
+}
+
 static hlc_timestamp write_many(struct fixture *fixture, unsigned count, const char *value) {
     hlc_timestamp last = 0;
     for (unsigned i = 0; i < count; i++)
@@ -286,7 +303,7 @@ static const char *random_key(struct fixture *fixture, struct prng *prng) {
 }
 
 static struct listing random_listing(struct fixture *fixture, struct prng *prng) {
-    struct listing listing = {.reverse = prng_below(prng, 8) == 0};
+    struct listing listing = {.reverse = prng_below(prng, 2) == 0};
     if (prng_below(prng, 4) > 0) listing.start = random_key(fixture, prng);
     if (prng_below(prng, 4) > 0) listing.end = random_key(fixture, prng);
     if (listing.start != NULL && listing.end != NULL && strcmp(listing.start, listing.end) >= 0)
@@ -345,7 +362,7 @@ static const char *look_up(struct fixture *fixture, Cairn__KvScan scan, hlc_time
             buf_append_slice(&text, rpc_slice(page->rows[i]->value));
         }
         if (page->newest > *newest) *newest = page->newest;
-        scan.start = page->resume_key;
+        *(scan.reverse ? &scan.end : &scan.start) = page->resume_key;
         more = page->more;
     }
     Cairn__KvGet get = CAIRN__KV_GET__INIT;
@@ -368,6 +385,7 @@ static Cairn__KvScan random_lookup(struct fixture *fixture, struct prng *prng) {
     scan.limit_rows = (uint32_t)prng_between(prng, 1, 30);
     scan.limit_bytes = (uint32_t)prng_between(prng, 1, 200);
     scan.n_gaps = 6;
+    scan.reverse = prng_below(prng, 3) == 0;
     scan.gaps = ARENA_ARRAY(&fixture->arena, ProtobufCBinaryData, scan.n_gaps);
     for (size_t i = 0; i < scan.n_gaps; i++)
         scan.gaps[i] = rpc_bytes(slice_of_string(
@@ -410,7 +428,11 @@ TEST("5", 0, lookups_of_cached_rows_do_not_read_the_engine) {
     write_past_the_store(&fixture, key, "cached");
     digest_all(&fixture, 0);
     const char *before = look_up(&fixture, scan, &newest);
+    scan.reverse = !scan.reverse;
+    const char *opposite = look_up(&fixture, scan, &newest);
     write_past_the_store(&fixture, key, "engine");
+    assert_string_equal(opposite, look_up(&fixture, scan, &newest));
+    scan.reverse = !scan.reverse;
     assert_string_equal(before, look_up(&fixture, scan, &newest));
     finish(&fixture);
 }

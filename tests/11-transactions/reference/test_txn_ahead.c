@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "harness.h"
+#include "mvcc_digest.h"
 #include "mvcc_gaps.h"
 #include "node_borders.h"
 #include "range_kv.h"
@@ -213,6 +214,154 @@ static void interrupt_twice(void *txn) {
     interrupt(txn, request_init(env_deadline_ns(node.env, TRIP_NS * 5 / 4)), STATUS_DEADLINE);
 }
 TEST("11", 0, a_cancel_or_a_deadline_ends_the_wait_and_loses_no_row) { run(interrupt_twice); }
+
+/* ---- programs ------------------------------------------------------------------------------- */
+
+static size_t padding_bytes;
+
+/* Each row's result is its key, padded with zeros. */
+static enum status give_keys(struct slice program, struct mvcc_feed *feed, struct error *error) {
+    static char result[256 * 1024];
+    struct slice key, value;
+    (void)program, (void)error;
+    while (mvcc_feed_next(feed, &key, &value)) {
+        memcpy(result, key.data, key.len);
+        mvcc_feed_give(feed, slice_of(result, key.len + padding_bytes));
+    }
+    return STATUS_OK;
+}
+
+static struct txn_cursor *open_program(struct txn *txn, struct txn_scan scan) {
+    static const struct mvcc_digester digester = {.digest = give_keys};
+    for (size_t i = 0; i < node.range_count; i++)
+        node.ranges[i].mvcc.digester = &digester;
+    scan.program = SLICE_LITERAL("keys");
+    scans_sent = 0;
+    began_ns = env_now_ns(node.env);
+    return txn_scan_open(txn, &scan);
+}
+
+/* The next pages hold exactly the results of the rows from `first` to `last`, up or down. */
+static void expect_results(struct txn_cursor *cursor, int first, int last) {
+    int step = first <= last ? 1 : -1;
+    for (int at = first; at != last + step;) {
+        const struct txn_row *rows;
+        size_t count;
+        assert_status(STATUS_OK, txn_scan_next(cursor, &rows, &count, NULL));
+        assert_in_range(count, 1, (size_t)((last - at) * step + 1));
+        for (size_t i = 0; i < count; i++, at += step)
+            assert_memory_equal(keys[at], rows[i].value.data, strlen(keys[at]));
+    }
+}
+
+static void run_everywhere(void *txn) {
+    for (int reverse = 0; reverse < 2; reverse++) {
+        struct txn_cursor *cursor =
+            open_program(txn, (struct txn_scan){.reverse = reverse, .to_end = true});
+        expect_results(cursor, reverse ? ROWS - 1 : 0, reverse ? 0 : ROWS - 1);
+        expect_nothing(cursor, STATUS_OK);
+        txn_scan_close(cursor);
+        assert_in_range(trips(), 2, 3);
+        assert_int_equal(RANGES, scans_sent);
+    }
+}
+TEST("11", 0, a_program_that_is_read_to_its_end_runs_in_all_ranges_at_once) { run(run_everywhere); }
+
+static const struct kv_ops *true_ops;
+
+static void locate_two_leaders(struct kv *kv, struct slice key, bool before, struct kv_range *out) {
+    true_ops->locate(kv, key, before, out);
+    out->leader = slice_compare(out->start, slice_of_string(keys[ROWS / 2])) < 0 ? 1 : 2;
+}
+
+static void look_at_the_first_requests(void *arg) {
+    (void)arg;
+    assert_status(STATUS_OK, co_sleep(node.env, TRIP_NS * 3 / 2));
+    assert_int_equal(1 + 2 * 4, scans_sent);
+}
+
+static void run_on_two_leaders(void *txn) {
+    true_ops = node.kv->ops;
+    node.kv->ops = &(struct kv_ops){.start = true_ops->start, .locate = locate_two_leaders};
+    struct txn_cursor *cursor = open_program(txn, (struct txn_scan){.to_end = true});
+    node_spawn(&node, look_at_the_first_requests, NULL);
+    expect_results(cursor, 0, ROWS - 1);
+    txn_scan_close(cursor);
+    node.kv->ops = true_ops;
+}
+TEST("11", 0, a_leader_gets_few_more_requests_than_it_has_threads) { run(run_on_two_leaders); }
+
+static void stop_program_early(void *txn) {
+    for (int ranges = 1; ranges < 16; ranges++) {
+        struct txn_cursor *cursor = open_program(txn, (struct txn_scan){0});
+        expect_results(cursor, 0, ranges * RANGE_ROWS - 1);
+        assert_status(STATUS_OK, co_sleep(node.env, 100 * TRIP_NS));
+        assert_in_range(scans_sent, ranges, 3 * ranges - 2);
+        txn_scan_close(cursor);
+    }
+}
+TEST("11", 0, a_program_that_may_stop_wastes_at_most_twice_what_was_read) {
+    run(stop_program_early);
+}
+
+static void run_with_large_results(void *txn) {
+    enum { PAGE_BYTES = 1024 * 1024 };
+    padding_bytes = PAGE_BYTES / RANGE_ROWS - sizeof(keys[0]);
+    struct txn_cursor *cursor = open_program(txn, (struct txn_scan){.to_end = true});
+    for (int row = 0; row < ROWS; row += RANGE_ROWS) {
+        expect_results(cursor, row, row + RANGE_ROWS - 1);
+        assert_in_range(node.txns->ahead_bytes, 0,
+                        TXN_AHEAD_BYTES + TXN_AHEAD_FAR_BYTES + 2 * PAGE_BYTES);
+    }
+    txn_scan_close(cursor);
+    assert_in_range(trips(), 1, RANGES / 4);
+}
+TEST("11", 0, large_results_are_read_ahead_within_the_bounds_on_memory) {
+    run(run_with_large_results);
+}
+
+static void run_on_a_busy_gateway(void *txn) {
+    node.txns->ahead_bytes += TXN_AHEAD_GATEWAY_BYTES / 2;
+    struct txn_cursor *cursor = open_program(txn, (struct txn_scan){.to_end = true});
+    expect_results(cursor, 0, 2 * RANGE_ROWS - 1);
+    assert_in_range(scans_sent, 2, 4);
+    txn_scan_close(cursor);
+    node.txns->ahead_bytes -= TXN_AHEAD_GATEWAY_BYTES / 2;
+}
+TEST("11", 0, far_pages_leave_half_of_the_gateways_memory_to_others) { run(run_on_a_busy_gateway); }
+
+static void run_after_splits(void *txn) {
+    for (int i = 10; i < ROWS; i += 20)
+        assert_true(node_cut_range(&node, keys[i], false));
+    struct txn_cursor *cursor = open_program(txn, (struct txn_scan){.to_end = true});
+    expect_results(cursor, 0, ROWS - 1);
+    txn_scan_close(cursor);
+    assert_in_range(scans_sent, RANGES, 2 * RANGES);
+}
+TEST("11", 0, an_unknown_split_does_not_discard_the_results_of_other_ranges) {
+    run(run_after_splits);
+}
+
+/* Rows 0, 2, 99 to 101 and 255. */
+static void run_between_gaps(void *txn) {
+    struct slice gaps[] = {SLICE_LITERAL("001"), SLICE_LITERAL("002"), SLICE_LITERAL("003"),
+                           SLICE_LITERAL("099"), SLICE_LITERAL("102"), SLICE_LITERAL("255")};
+    static const int pages[][2] = {{0, 0}, {2, 2}, {99, 101}, {255, 255}};
+    for (int reverse = 0; reverse < 2; reverse++) {
+        struct txn_cursor *cursor = open_program(
+            txn,
+            (struct txn_scan){.reverse = reverse, .to_end = true, .gaps = gaps, .gap_count = 3});
+        for (size_t i = 0; i < ARRAY_LEN(pages); i++) {
+            const int *page = pages[reverse ? ARRAY_LEN(pages) - 1 - i : i];
+            expect_results(cursor, page[reverse], page[!reverse]);
+        }
+        expect_nothing(cursor, STATUS_OK);
+        txn_scan_close(cursor);
+        assert_in_range(trips(), 2, 3);
+        assert_int_equal(5, scans_sent);
+    }
+}
+TEST("11", 0, a_program_runs_on_all_spans_of_a_scan_at_once) { run(run_between_gaps); }
 
 /* ---- points --------------------------------------------------------------------------------- */
 
