@@ -155,7 +155,8 @@ def every_switch_changes_a_plan_and_cached_plans_follow():
                "first_rows": f"{join} ORDER BY t.id LIMIT 5",
                "incremental_sort": "SELECT * FROM t ORDER BY day, s LIMIT 5",
                "alternatives": f"SELECT EXISTS ({join} WHERE t.s = o.s) FROM t o",
-               "range_pushdown": "SELECT count(*) FROM t"}
+               "range_pushdown": "SELECT count(*) FROM t",
+               "broadcast_join": "SELECT count(*) FROM t JOIN (VALUES (1), (2)) v(few) USING (few)"}
     with analyzed(1500, ["(day)"]) as sql:
         for name, query in queries.items():
             before = plan(sql, query, "COSTS off")

@@ -60,6 +60,7 @@ def three_nodes_of_level_n_roll_forward_and_back_and_are_upgraded_without_losing
         for node in cluster.nodes:
             with node.connect() as sql:
                 equal("UPDATE 1", sql.query("UPDATE moving SET id = id + 1").tag)
+                equal("1800", sql.query("SELECT count(*) FROM many JOIN few ON few.id = many.id % 10").value)
         if level != NEWEST and any(node.release == release for node in cluster.nodes):
             within(cairn(cluster, 1, "cluster", "upgrade"), "nothing was changed",
                    f"supports only feature level {level}")
@@ -69,6 +70,10 @@ def three_nodes_of_level_n_roll_forward_and_back_and_are_upgraded_without_losing
             run_script(release, script, cluster[1])
         write_keys(cluster)
         cairn(cluster, 0, "sql", "-c", "CREATE TABLE moving (id int PRIMARY KEY); INSERT INTO moving VALUES (0)")
+        for name, rows in ("many", 6000), ("few", 3):  # for a broadcast join
+            cairn(cluster, 0, "sql", "-c", f"CREATE TABLE {name} (id int PRIMARY KEY)")
+            cairn(cluster, 0, "sql", "-c", f"INSERT INTO {name} SELECT generate_series(1, {rows})")
+            cairn(cluster, 0, "sql", "-c", f"ANALYZE {name}")
         with Bank(cluster) as bank:
             roll(cluster, bank, [NEW, release] * ROUNDS + [NEW], change_a_key_and_try_to_upgrade)
             equal([(NEWEST, level, level)] * 3, levels(cluster))

@@ -15,9 +15,9 @@ struct explain {
     bool qualify;
     struct explain_line *lines;
     size_t count;
-    uint32_t margin;              /* of the tree that is being printed */
-    bool gathered;                /* the node at hand is below a GATHER that has run */
-    struct sql_plan_shared *ctes; /* the queries of WITH met so far */
+    uint32_t margin;               /* of the tree that is being printed */
+    const struct sql_plan *gather; /* whose fragment has the node at hand; or NULL */
+    struct sql_plan_shared *ctes;  /* the queries of WITH met so far */
     size_t cte_count;
 };
 
@@ -115,6 +115,7 @@ static const char *const node_names[] = {
     [SQL_PLAN_EXPAND] = "Expand",
     [SQL_PLAN_ALTERNATIVE] = "Alternatives",
     [SQL_PLAN_FALLBACK] = "Fallback",
+    [SQL_PLAN_BROADCAST] = "Broadcast",
 };
 
 static void print_node_name(const struct sql_plan *plan, struct buf *out) {
@@ -399,12 +400,18 @@ static void add_details(struct explain *explain, uint32_t indent, const struct s
 
 /* ---- what a run has measured ----------------------------------------------------------------- */
 
+static uint64_t loops_of(const struct explain *explain, const struct sql_plan *plan) {
+    return explain->options.profile ? sql_profile_of(explain->options.profile, plan)->loops : 0;
+}
+
 /* Times and rows are averages of the loops, so that they compare with the estimates. */
 static void print_actual(const struct explain *explain, const struct sql_measure *measure,
                          struct buf *out) {
     double loops = (double)measure->loops;
     if (measure->loops == 0) {
-        buf_append_string(out, explain->gathered ? " (at the ranges)" : " (never executed)");
+        const struct sql_plan *gather = explain->gather;
+        bool is_remote = gather && loops_of(explain, gather) > loops_of(explain, gather->left);
+        buf_append_string(out, is_remote ? " (at the ranges)" : " (never executed)");
         return;
     }
     buf_append_string(out, " (actual ");
@@ -472,8 +479,10 @@ static void add_inputs(struct explain *explain, uint32_t level, const struct sql
 }
 
 static void add_plan(struct explain *explain, uint32_t level, const struct sql_plan *plan) {
-    /* A projection that only computes is not worth a line: PostgreSQL has no such node. */
-    if (plan->kind == SQL_PLAN_PROJECT && !explain->options.verbose) {
+    /* A projection that only computes is not worth a line: PostgreSQL has no such node. A GATHER
+     * within a fragment matters only if the fragment has run at the gateway. */
+    if ((plan->kind == SQL_PLAN_PROJECT && !explain->options.verbose) ||
+        (plan->kind == SQL_PLAN_GATHER && explain->gather && loops_of(explain, plan) == 0)) {
         add_plan(explain, level, plan->left);
         return;
     }
@@ -493,9 +502,11 @@ static void add_plan(struct explain *explain, uint32_t level, const struct sql_p
         (struct explain_node){plan, name, level, measure};
     add_details(explain, level * 6 + 2, plan);
     if (measure) add_usage(explain, level * 6 + 2, measure);
-    if (plan->kind == SQL_PLAN_GATHER) explain->gathered = measure && measure->loops > 0;
+    const struct sql_plan *around = explain->gather;
+    if (plan->kind == SQL_PLAN_GATHER) explain->gather = plan;
+    if (plan->kind == SQL_PLAN_BROADCAST) explain->gather = NULL;
     add_inputs(explain, level + 1, plan);
-    explain->gathered = false;
+    explain->gather = around;
 }
 
 /* Subqueries and the queries of WITH follow the main tree, which refers to them by number or

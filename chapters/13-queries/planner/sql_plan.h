@@ -59,7 +59,8 @@ enum sql_plan_kind {
     SQL_PLAN_DELETE,      /* the same */
     SQL_PLAN_EXPAND,      /* the rows of `left`, once for each grouping set */
     SQL_PLAN_ALTERNATIVE, /* the rows of `left`, or the same from a SHARED node below `right` */
-    SQL_PLAN_FALLBACK     /* the rows of `left`; if it exceeds a budget, those of `right` */
+    SQL_PLAN_FALLBACK,    /* the rows of `left`; if it exceeds a budget, those of `right` */
+    SQL_PLAN_BROADCAST    /* the rows of `left`, which the GATHER above sends to every range */
 };
 
 static inline bool sql_plan_writes(enum sql_plan_kind kind) {
@@ -292,6 +293,12 @@ enum sql_join_kind {
     SQL_JOIN_RIGHT_ANTI
 };
 
+/* Does each left row's share of the result depend on no other left row? */
+static inline bool sql_join_is_by_left_row(enum sql_join_kind kind) {
+    return kind == SQL_JOIN_INNER || kind == SQL_JOIN_LEFT || kind == SQL_JOIN_SEMI ||
+           kind == SQL_JOIN_ANTI;
+}
+
 /* An outer join below a LOCK. If a changed row fails `on`, the input's columns `nullable` become
  * NULL. */
 struct sql_plan_rejoin {
@@ -411,6 +418,12 @@ struct sql_plan_fallback {
     double assured; /* what the right input costs even if the estimates are wrong */
 };
 
+/* At a range a BROADCAST has no input. These are its rows, as packed batches (sql_program.h). */
+struct sql_plan_broadcast {
+    struct slice *batches;
+    size_t count;
+};
+
 /* ---- the tree ------------------------------------------------------------------------------- */
 
 struct sql_plan_column {
@@ -443,6 +456,7 @@ struct sql_plan {
         struct sql_plan_lock lock;
         bool all; /* INTERSECT, EXCEPT: a row of `right` stands for one of `left`, not for all */
         struct sql_plan_fallback fallback;
+        struct sql_plan_broadcast broadcast;
         struct sql_plan_write write;
     };
 };

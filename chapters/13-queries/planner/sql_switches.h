@@ -29,7 +29,8 @@
     X(INCREMENTAL_SORT, "enable_incremental_sort")                                                 \
     X(ALTERNATIVES, "enable_alternatives")                                                         \
     X(MEMOIZE, "enable_memoize")                                                                   \
-    X(RANGE_PUSHDOWN, "enable_range_pushdown")
+    X(RANGE_PUSHDOWN, "enable_range_pushdown")                                                     \
+    X(BROADCAST_JOIN, "enable_broadcast_join")
 
 #define SQL_SWITCH_CONSTANT(name, setting) SQL_SWITCH_##name,
 enum sql_switch { SQL_SWITCHES(SQL_SWITCH_CONSTANT) SQL_SWITCH_COUNT };

@@ -629,11 +629,13 @@ static enum status results_open(void *context, const struct sql_plan_scan *scan,
 }
 
 struct sql_row_source sql_source_rows(struct sql_source *source) {
+    bool broadcasts = feature_enabled(source->context->server->options.features, FEATURE_LEVEL_5);
     return (struct sql_row_source){.context = source,
                                    .scan_open = scan_open,
                                    .scan_next = scan_next,
                                    .scan_close = scan_close,
                                    .results_open = results_open,
+                                   .broadcasts = broadcasts,
                                    .receive = receive_rows,
                                    .lock = lock_rows,
                                    .restart = restart};

@@ -25,6 +25,7 @@ struct digest {
     bool full;        /* the rest comes in the next page */
     bool wants_key;   /* else the keys of the pages are empty */
     bool wants_value; /* likewise */
+    bool joins;       /* each page builds hash tables, so it should not end early */
     struct arena rows;
     struct slice keys[SQL_BATCH_ROWS], values[SQL_BATCH_ROWS];
     struct buf result;
@@ -51,6 +52,9 @@ static enum status rows_open(void *context, const struct sql_plan_scan *scan,
                              void **cursor, struct sql_error *error) {
     struct digest *digest = context;
     (void)spans, (void)span_count, (void)rows_wanted, (void)error;
+    /* The joins have built their tables by now. That must not end the page before its first row. */
+    digest->paces = 0;
+    digest->full = false;
     digest->wants_key = reads_key(scan->table);
     digest->wants_value = scan->table->column_count > scan->table->key_count;
     *cursor = digest;
@@ -84,7 +88,8 @@ static void rows_close(void *cursor) { (void)cursor; }
 static void give(struct digest *digest) {
     mvcc_feed_give(digest->feed, buf_slice(&digest->result));
     digest->result_bytes += digest->result.len;
-    digest->full |= digest->result_bytes >= RESULT_BYTES || digest->rows_read >= RESULT_ROWS;
+    digest->full |= digest->result_bytes >= RESULT_BYTES ||
+                    (digest->rows_read >= RESULT_ROWS && !digest->joins);
     buf_clear(&digest->result);
 }
 
@@ -98,6 +103,8 @@ static enum status run(struct digest *digest, const struct sql_plan *plan,
         .plan = plan, .source = &source, .memory = &digest->memory};
     struct sql_exec *exec;
     struct sql_batch *batch = NULL;
+    for (const struct sql_plan *node = plan; node; node = node->left)
+        digest->joins |= node->right != NULL;
     TRY(sql_exec_open(&options, &exec, error));
     enum status status;
     while ((status = sql_exec_next(exec, &batch, error)) == STATUS_OK && batch != NULL) {

@@ -31,6 +31,8 @@ static const struct sql_node_ops *ops_of(enum sql_plan_kind kind) {
         return &sql_exec_window;
     case SQL_PLAN_GATHER:
         return &sql_exec_gather;
+    case SQL_PLAN_BROADCAST:
+        return &sql_exec_broadcast;
     case SQL_PLAN_FALLBACK:
         return &sql_exec_fallback;
     case SQL_PLAN_SORT:

@@ -1,8 +1,8 @@
 /* sql_exec_gather.c - the rows that a part of the plan has where the table's rows are.
  *
- * Where they cannot be made there (the transaction has written some of them itself, or a page is
- * too much work), the same part runs here, on rows that travel. The operators above and below do
- * not notice. */
+ * Where they cannot be made there (the transaction has written some of them itself, a page is too
+ * much work, or a join has too many rows to broadcast), the same part runs here, on rows that
+ * travel. The operators above and below do not notice. */
 #include <math.h>
 
 #include "sql_exec_internal.h"
@@ -46,6 +46,27 @@ static bool spans_are_small(const struct sql_plan_scan *scan, const struct sql_s
     return excess_rows <= 0;
 }
 
+/* Adds the right rows of each join to the program. It stays incomplete if there are too many, or if
+ * a join has no result and so need not read its left rows. */
+static enum status add_broadcasts(struct sql_node *node, bool *is_complete,
+                                  struct sql_error *error) {
+    struct gather_state *state = node->state;
+    struct sql_broadcast_room room = {SQL_BROADCAST_ROWS_MAX, SQL_BROADCAST_BYTES_MAX};
+    *is_complete = false;
+    for (struct sql_node *join = node->left; join; join = join->left) {
+        if (!join->right) continue;
+        const struct sql_plan_broadcast *rows = NULL;
+        if (node->exec->source->broadcasts)
+            TRY(sql_exec_broadcast_collect(join->right, &room, &rows, error));
+        enum sql_join_kind kind = join->plan->join.kind;
+        if (!rows || (rows->count == 0 && (kind == SQL_JOIN_INNER || kind == SQL_JOIN_SEMI)))
+            return STATUS_OK;
+        sql_program_add_broadcast(rows, &state->program);
+    }
+    *is_complete = true;
+    return STATUS_OK;
+}
+
 /* Asks the ranges, if they can answer. What goes wrong while the program is made goes wrong here,
  * too, if it comes to that. */
 static enum status open_results(struct sql_node *node, struct sql_error *error) {
@@ -63,6 +84,9 @@ static enum status open_results(struct sql_node *node, struct sql_error *error) 
     if (spans_are_small(scan, state->spans, span_count) ||
         sql_program_pack(node->plan->left, &context, &state->program, &ignored) != STATUS_OK)
         return STATUS_OK;
+    bool is_complete;
+    TRY(add_broadcasts(node, &is_complete, error));
+    if (!is_complete) return STATUS_OK;
     enum status status = source->results_open(source->context, scan, state->spans, span_count,
                                               buf_slice(&state->program), &state->cursor, error);
     state->here = status == STATUS_TOO_LARGE;
@@ -86,7 +110,11 @@ static enum status next_result(struct sql_node *node, struct sql_batch **out,
     if (status == STATUS_TOO_LARGE) {
         sql_exec_scan_from(scan_below(node), node->exec->source, state->cursor);
         state->cursor = NULL;
-        state->here = true;
+        for (; node; node = node->left) { /* a GATHER below the joins must not begin again */
+            if (node->plan->kind != SQL_PLAN_GATHER) continue;
+            state = node->state;
+            state->open = state->here = true;
+        }
         return STATUS_OK;
     }
     if (status != STATUS_OK || page.count == 0) return status;

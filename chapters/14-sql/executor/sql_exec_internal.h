@@ -83,7 +83,16 @@ enum status sql_exec_next_of(struct sql_node *node, struct sql_batch **out,
 void sql_exec_rescan_node(struct sql_node *node);
 
 extern const struct sql_node_ops sql_exec_gather, sql_exec_expand, sql_exec_alternative,
-    sql_exec_fallback;
+    sql_exec_fallback, sql_exec_broadcast;
+
+/* sql_exec_broadcast.c: reads the input of a BROADCAST that has not begun, and subtracts its rows
+ * from the `room` of a program. *out is NULL if they do not fit. The node still yields all rows. */
+struct sql_broadcast_room {
+    size_t rows, bytes;
+};
+enum status sql_exec_broadcast_collect(struct sql_node *node, struct sql_broadcast_room *room,
+                                       const struct sql_plan_broadcast **out,
+                                       struct sql_error *error) MUST_CHECK;
 
 /* sql_exec_subquery.c */
 enum status sql_exec_ask(struct sql_subqueries *subqueries, const struct sql_expr *expr,

@@ -3,10 +3,12 @@
  * A scan, and what filters and computes above it, moves below a GATHER if less travels then:
  * because of unused columns, a filter, a top-n sort, or an aggregate. Of the latter two a part
  * stays above, for what each range answers is true of its own rows only: the n best of all are
- * among the n best of each, and a count of all is the sum of the counts. */
+ * among the n best of each, and a count of all is the sum of the counts. A join moves with them if
+ * its right rows are few enough to be sent to every range. */
 #include "sql_gather.h"
 
 #include "mem.h"
+#include "sql_program.h"
 #include "sql_switches.h"
 
 /* ---- what can run elsewhere ------------------------------------------------------------------ */
@@ -39,6 +41,19 @@ static bool scan_travels(const struct sql_plan_scan *scan) {
            (scan->filter == NULL || travels(scan->filter));
 }
 
+/* The right input may be anything: it runs at the gateway. Its size is an estimate, so there is
+ * room for twice as many rows. */
+static bool join_travels(const struct sql_plan *plan) {
+    enum { NESTED_LOOP_ROWS_MAX = 64 };
+    const struct sql_plan_join *join = &plan->join;
+    double rows_max = join->key_count > 0 ? SQL_BROADCAST_ROWS_MAX / 2 : NESTED_LOOP_ROWS_MAX;
+    return sql_join_is_by_left_row(join->kind) && plan->right->rows <= rows_max &&
+           join->looked_up == 0 && !join->reuses_right &&
+           all_travel(join->left_keys, join->key_count) &&
+           all_travel(join->right_keys, join->key_count) &&
+           (join->condition == NULL || travels(join->condition));
+}
+
 /* A scan, and operators above it that treat each row for itself. */
 static bool plan_travels(const struct sql_plan *plan) {
     switch (plan->kind) {
@@ -48,6 +63,9 @@ static bool plan_travels(const struct sql_plan *plan) {
         return travels(plan->filter) && plan_travels(plan->left);
     case SQL_PLAN_PROJECT:
         return all_travel(plan->project.exprs, plan->column_count) && plan_travels(plan->left);
+    case SQL_PLAN_HASH_JOIN:
+    case SQL_PLAN_NESTED_LOOP:
+        return join_travels(plan) && plan_travels(plan->left);
     default:
         return false;
     }
@@ -72,15 +90,20 @@ static bool loses_order(const struct sql_plan *plan) {
     return plan->scan.table->spread_shards > 0;
 }
 
-static struct sql_plan *gather(struct arena *arena, struct sql_plan *plan) {
+static struct sql_plan *put_below(struct arena *arena, enum sql_plan_kind kind,
+                                  struct sql_plan *plan) {
     struct sql_plan *above = ARENA_NEW(arena, struct sql_plan);
-    above->kind = SQL_PLAN_GATHER;
+    above->kind = kind;
     above->left = plan;
     above->columns = plan->columns;
     above->column_count = plan->column_count;
     above->rows = plan->rows;
     above->cost = plan->cost;
     return above;
+}
+
+static struct sql_plan *gather(struct arena *arena, struct sql_plan *plan) {
+    return put_below(arena, SQL_PLAN_GATHER, plan);
 }
 
 /* `plan` is a sort of which only the first rows are wanted. Returns what takes its place. */
@@ -191,9 +214,57 @@ static struct sql_plan *gather_groups(struct arena *arena, struct sql_plan *plan
     return plan;
 }
 
-/* ---- the tree -------------------------------------------------------------------------------- */
+/* ---- joins ----------------------------------------------------------------------------------- */
 
-static struct sql_plan *descend(struct arena *arena, struct sql_plan *plan);
+static struct sql_plan *descend(struct arena *arena, struct sql_plan *plan, bool broadcasts);
+
+/* In a plan that travels, only a join has a right input. */
+static bool has_join(const struct sql_plan *plan) {
+    return plan != NULL && (plan->right != NULL || has_join(plan->left));
+}
+
+/* The rows that cross the network if `plan` runs at the ranges: its result, and the right rows of
+ * its joins once for each page of the scan. A top-n sort has few. */
+static double rows_sent(const struct sql_plan *plan, double pages) {
+    double rows = plan->kind == SQL_PLAN_SORT ? 0 : plan->rows;
+    for (; plan; plan = plan->left)
+        if (plan->right) rows += pages * plan->right->rows;
+    return rows;
+}
+
+/* Is a GATHER above `plan` clearly better than one below its joins, and about as good as any
+ * between them? Not if the first rows may be enough, because a page reads many. */
+static bool broadcast_pays(const struct sql_plan *plan) {
+    enum { PAGE_COST = 330 /* about 32,000 rows */, MARGIN_ROWS = 100 };
+    const struct sql_plan *scan = plan;
+    while (scan->left)
+        scan = scan->left;
+    double pages = 1 + scan->cost / PAGE_COST, sent = rows_sent(plan, pages);
+    for (; plan != scan; plan = plan->left) {
+        double margin = has_join(plan->left) ? MARGIN_ROWS : -MARGIN_ROWS;
+        if (plan->right && sent > rows_sent(plan->left, pages) + margin) return false;
+    }
+    return scan->scan.demand != SQL_DEMAND_SOME;
+}
+
+/* A copy of `plan` with a BROADCAST below each join. The scan keeps a GATHER of its own, in case
+ * the joins have to run at the gateway after all. */
+static struct sql_plan *add_broadcasts(struct arena *arena, struct sql_plan *plan) {
+    struct sql_plan *copy = arena_dup(arena, plan, sizeof *plan);
+    if (!has_join(plan)) {
+        struct sql_plan *scan = copy = descend(arena, copy, true);
+        while (scan->left)
+            scan = scan->left;
+        scan->scan.on_trial = false; /* the GATHER above the joins could not follow a trial */
+        return copy;
+    }
+    copy->left = add_broadcasts(arena, plan->left);
+    if (plan->right)
+        copy->right = put_below(arena, SQL_PLAN_BROADCAST, descend(arena, plan->right, true));
+    return copy;
+}
+
+/* ---- the tree -------------------------------------------------------------------------------- */
 
 /* Tells each scan whether it will be read to its end. */
 static void mark_demand(struct sql_plan *plan, enum sql_demand demand) {
@@ -212,43 +283,53 @@ static void mark_demand(struct sql_plan *plan, enum sql_demand demand) {
 }
 
 /* Once, however many read it. */
-static void descend_shared(struct arena *arena, struct sql_shared *shared) {
+static void descend_shared(struct arena *arena, struct sql_shared *shared, bool broadcasts) {
     if (shared->gathered) return;
     shared->gathered = true;
     mark_demand(shared->first, SQL_DEMAND_SOME);
     mark_demand(shared->step, SQL_DEMAND_SOME);
-    shared->first = descend(arena, shared->first);
-    shared->step = descend(arena, shared->step);
+    shared->first = descend(arena, shared->first, broadcasts);
+    shared->step = descend(arena, shared->step, broadcasts);
 }
 
-static struct sql_plan *descend(struct arena *arena, struct sql_plan *plan) {
+/* Can the ranges compute their shares of an aggregate or a top-n sort? */
+static bool has_shares(const struct sql_plan *plan) {
+    if (plan->kind == SQL_PLAN_SORT) return plan->sort.limit != NULL && plan_travels(plan->left);
+    return plan->kind == SQL_PLAN_AGGREGATE && plan->aggregate.presorted.count == 0 &&
+           plan_travels(plan->left) && can_split(&plan->aggregate);
+}
+
+static struct sql_plan *descend(struct arena *arena, struct sql_plan *plan, bool broadcasts) {
     if (plan == NULL || plan->kind == SQL_PLAN_LOCK) return plan; /* who locks rows wants few */
-    if (plan->kind == SQL_PLAN_SHARED) descend_shared(arena, plan->shared.query);
+    if (plan->kind == SQL_PLAN_SHARED) descend_shared(arena, plan->shared.query, broadcasts);
     if (plan->kind == SQL_PLAN_SCAN && plan->scan.for_write) return gather_target(arena, plan);
+    bool joins = has_join(plan);
+    if (has_shares(plan) && (!joins || (broadcasts && broadcast_pays(plan)))) {
+        if (joins) plan = add_broadcasts(arena, plan);
+        return plan->kind == SQL_PLAN_SORT ? gather_best(arena, plan) : gather_groups(arena, plan);
+    }
     /* A select list may make more of a row than it was. */
-    if (plan->kind != SQL_PLAN_PROJECT && plan_travels(plan) && !loses_order(plan))
-        return saves_rows(plan) ? gather(arena, plan) : gather_large(arena, plan);
-    if (plan->kind == SQL_PLAN_AGGREGATE && plan->aggregate.presorted.count == 0 &&
-        plan_travels(plan->left) && can_split(&plan->aggregate))
-        return gather_groups(arena, plan);
-    if (plan->kind == SQL_PLAN_SORT && plan->sort.limit != NULL && plan_travels(plan->left))
-        return gather_best(arena, plan);
+    if (plan->kind != SQL_PLAN_PROJECT && plan_travels(plan) && !loses_order(plan)) {
+        if (!joins) return saves_rows(plan) ? gather(arena, plan) : gather_large(arena, plan);
+        if (broadcasts && broadcast_pays(plan)) return gather(arena, add_broadcasts(arena, plan));
+    }
     /* A FALLBACK could not charge its first plan for what the ranges read. */
-    if (plan->kind != SQL_PLAN_FALLBACK) plan->left = descend(arena, plan->left);
-    plan->right = descend(arena, plan->right);
+    if (plan->kind != SQL_PLAN_FALLBACK) plan->left = descend(arena, plan->left, broadcasts);
+    plan->right = descend(arena, plan->right, broadcasts);
     return plan;
 }
 
 struct sql_plan *sql_gather(struct arena *arena, const struct bound_statement *statement,
                             struct sql_plan *plan) {
     if (!sql_switch_is_on(statement->switches_off, SQL_SWITCH_RANGE_PUSHDOWN)) return plan;
+    bool broadcasts = sql_switch_is_on(statement->switches_off, SQL_SWITCH_BROADCAST_JOIN);
     for (uint32_t i = 0; i < statement->subquery_count; i++) {
         struct sql_subquery *subquery = statement->subqueries[i];
         if (subquery->joined) continue;
         struct sql_plan *copy = arena_dup(arena, subquery->plan, sizeof *copy);
         mark_demand(copy, SQL_DEMAND_SOME);
-        subquery->plan = descend(arena, copy);
+        subquery->plan = descend(arena, copy, broadcasts);
     }
     mark_demand(plan, SQL_DEMAND_CLIENT);
-    return descend(arena, plan);
+    return descend(arena, plan, broadcasts);
 }

@@ -9,9 +9,14 @@
 
 #include "sql_plan.h"
 
+/* For all joins of one program. Every page of the scan receives and hashes these rows again. */
+enum { SQL_BROADCAST_ROWS_MAX = 20000, SQL_BROADCAST_BYTES_MAX = 512 * 1024 };
+
 /* Evaluates what is known, by `context`, which may suspend the coroutine, and fail. */
 enum status sql_program_pack(const struct sql_plan *plan, struct sql_eval_context *context,
                              struct buf *out, struct sql_error *error) MUST_CHECK;
+/* Appends the right rows of a join to a packed program. Call it for each, the topmost first. */
+void sql_program_add_broadcast(const struct sql_plan_broadcast *rows, struct buf *program);
 /* The plan, in `arena`. Its scan reads all rows that it is given. NULL: malformed, too large, or
  * with functions that this node does not have. */
 const struct sql_plan *sql_program_unpack(struct slice bytes, struct arena *arena) MUST_CHECK;

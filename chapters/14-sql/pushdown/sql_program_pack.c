@@ -3,6 +3,7 @@
  * Pointers to constant texts lose their `const` on the way out: protobuf-c packs them and does not
  * write there. */
 #include "expect.h"
+#include "mem.h"
 #include "row_codec.h"
 #include "rpc.h"
 #include "sql_program.h"
@@ -161,6 +162,12 @@ static enum status pack_operator(struct packer *packer, const struct sql_plan *p
         return add_exprs(packer, &plan->filter, 1, wire);
     case SQL_PLAN_PROJECT:
         return add_exprs(packer, plan->project.exprs, plan->column_count, wire);
+    case SQL_PLAN_HASH_JOIN:
+    case SQL_PLAN_NESTED_LOOP:
+        wire->join_kind = plan->join.kind;
+        wire->nulls_meet_all = plan->join.nulls_meet_all;
+        TRY(add_exprs(packer, plan->join.left_keys, plan->join.key_count, wire));
+        return add_exprs(packer, &plan->join.condition, 1, wire);
     case SQL_PLAN_AGGREGATE:
         wire->group_count = plan->aggregate.group_count;
         TRY(add_exprs(packer, plan->aggregate.groups, plan->aggregate.group_count, wire));
@@ -173,9 +180,7 @@ static enum status pack_operator(struct packer *packer, const struct sql_plan *p
     }
 }
 
-static enum status add_nodes(struct packer *packer, const struct sql_plan *plan, Program *program) {
-    if (plan == NULL) return STATUS_OK;
-    TRY(add_nodes(packer, plan->left, program));
+static ProgramNode *add_node(struct packer *packer, const struct sql_plan *plan, Program *program) {
     ProgramNode *wire = ARENA_NEW(packer->arena, ProgramNode);
     program_node__init(wire);
     wire->kind = plan->kind;
@@ -185,7 +190,17 @@ static enum status add_nodes(struct packer *packer, const struct sql_plan *plan,
         wire->type_oids[i] = oid_of(plan->columns[i].type.type);
     ARENA_GROW(packer->arena, program->nodes, program->n_nodes);
     program->nodes[program->n_nodes++] = wire;
-    return pack_operator(packer, plan, wire);
+    return wire;
+}
+
+static enum status add_nodes(struct packer *packer, const struct sql_plan *plan, Program *program) {
+    if (plan == NULL) return STATUS_OK;
+    TRY(add_nodes(packer, plan->left, program));
+    if (plan->kind == SQL_PLAN_GATHER) return STATUS_OK; /* below joins, for the gateway only */
+    if (plan->right)
+        TRY(add_exprs(packer, plan->join.right_keys, plan->join.key_count,
+                      add_node(packer, plan->right, program)));
+    return pack_operator(packer, plan, add_node(packer, plan, program));
 }
 
 enum status sql_program_pack(const struct sql_plan *plan, struct sql_eval_context *context,
@@ -198,6 +213,19 @@ enum status sql_program_pack(const struct sql_plan *plan, struct sql_eval_contex
     if (status == STATUS_OK) rpc_pack(out, &program.base);
     arena_deinit(&arena);
     return status;
+}
+
+/* Protobuf merges messages that follow each other, and concatenates their repeated fields. */
+void sql_program_add_broadcast(const struct sql_plan_broadcast *rows, struct buf *program) {
+    ProgramBroadcast wire = PROGRAM_BROADCAST__INIT, *list = &wire;
+    wire.batches = mem_alloc((rows->count + 1) * sizeof(*wire.batches));
+    for (; wire.n_batches < rows->count; wire.n_batches++)
+        wire.batches[wire.n_batches] = rpc_bytes(rows->batches[wire.n_batches]);
+    Program addition = PROGRAM__INIT;
+    addition.broadcasts = &list;
+    addition.n_broadcasts = 1;
+    rpc_pack(program, &addition.base);
+    mem_free(wire.batches);
 }
 
 /* ---- results --------------------------------------------------------------------------------- */

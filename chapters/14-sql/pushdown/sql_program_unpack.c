@@ -8,7 +8,7 @@
 enum {
     DEPTH_MAX = 500,  /* of an expression: others recurse */
     WIDTH_MAX = 1000, /* columns, sort keys and computed values: each takes room for a batch */
-    PROGRAM_BYTES_MAX = 256 * 1024
+    PROGRAM_BYTES_MAX = 256 * 1024 /* without the rows of its joins */
 };
 
 /* ---- expressions ----------------------------------------------------------------------------- */
@@ -288,8 +288,9 @@ static bool unpack_operator(const ProgramNode *wire, struct sql_plan *plan, stru
     }
 }
 
-static struct sql_plan *unpack_node(const ProgramNode *wire, struct sql_plan *below,
-                                    struct arena *arena) {
+/* A node with its kind, its input and its columns. */
+static struct sql_plan *unpack_header(const ProgramNode *wire, struct sql_plan *below,
+                                      struct arena *arena) {
     struct sql_plan *plan = ARENA_NEW(arena, struct sql_plan);
     struct sql_plan_column *columns =
         ARENA_ARRAY(arena, struct sql_plan_column, wire->n_type_oids + 1);
@@ -297,13 +298,77 @@ static struct sql_plan *unpack_node(const ProgramNode *wire, struct sql_plan *be
     plan->left = below;
     plan->columns = columns;
     plan->column_count = (uint32_t)wire->n_type_oids;
-    if ((plan->kind == SQL_PLAN_SCAN) != (below == NULL)) return NULL;
+    if ((plan->kind == SQL_PLAN_SCAN || plan->kind == SQL_PLAN_BROADCAST) != (below == NULL))
+        return NULL;
     for (uint32_t i = 0; i < plan->column_count; i++) {
         columns[i].type.typmod = -1;
         if (!sql_type_by_oid(wire->type_oids[i], &columns[i].type.type)) return NULL;
     }
-    return unpack_operator(wire, plan, arena) ? plan : NULL;
+    return plan;
 }
+
+static struct sql_plan *unpack_node(const ProgramNode *wire, struct sql_plan *below,
+                                    struct arena *arena) {
+    struct sql_plan *plan = unpack_header(wire, below, arena);
+    return plan && unpack_operator(wire, plan, arena) ? plan : NULL;
+}
+
+/* ---- joins ----------------------------------------------------------------------------------- */
+
+static bool has_columns_of_inputs(const struct sql_plan *plan) {
+    uint32_t left_count = plan->left->column_count;
+    if (plan->column_count != left_count + plan->right->column_count) return false;
+    for (uint32_t i = 0; i < plan->column_count; i++) {
+        const struct sql_plan_column *input =
+            i < left_count ? &plan->left->columns[i] : &plan->right->columns[i - left_count];
+        if (plan->columns[i].type.type != input->type.type) return false;
+    }
+    return true;
+}
+
+static bool reads_only(const struct sql_expr *expr, const struct sql_plan *input) {
+    for (uint32_t i = 0; i < expr->arg_count; i++)
+        if (!reads_only(expr->args[i], input)) return false;
+    return expr->kind != SQL_EXPR_COLUMN || expr->column.index < input->column_count;
+}
+
+static bool is_valid_join(const struct sql_plan *plan) {
+    const struct sql_plan_join *join = &plan->join;
+    for (uint32_t i = 0; i < join->key_count; i++)
+        if (join->left_keys[i]->type != join->right_keys[i]->type ||
+            !reads_only(join->left_keys[i], plan->left))
+            return false;
+    return plan->kind == (join->key_count > 0 ? SQL_PLAN_HASH_JOIN : SQL_PLAN_NESTED_LOOP) &&
+           sql_join_is_by_left_row(join->kind) && has_columns_of_inputs(plan) &&
+           (!join->nulls_meet_all || join->key_count == 1) &&
+           (!join->condition || join->condition->type == SQL_BOOL);
+}
+
+/* `wires` are a BROADCAST and its join. The batches are checked when they are read. */
+static struct sql_plan *unpack_join(ProgramNode *const *wires, const ProgramBroadcast *rows,
+                                    struct sql_plan *below, struct arena *arena) {
+    struct sql_plan *right = unpack_header(wires[0], NULL, arena);
+    struct sql_plan *plan = unpack_header(wires[1], below, arena);
+    if (!right || !plan || !below) return NULL;
+    size_t key_count, count;
+    struct sql_expr **right_keys = unpack_exprs(wires[0], right, arena, &key_count);
+    struct sql_expr **exprs = unpack_exprs(wires[1], plan, arena, &count);
+    if (!right_keys || !exprs || count < key_count || count > key_count + 1) return NULL;
+    right->broadcast = (struct sql_plan_broadcast){
+        ARENA_ARRAY(arena, struct slice, rows->n_batches + 1), rows->n_batches};
+    for (size_t i = 0; i < rows->n_batches; i++)
+        right->broadcast.batches[i] = rpc_slice(rows->batches[i]);
+    plan->right = right;
+    plan->join = (struct sql_plan_join){.kind = (enum sql_join_kind)wires[1]->join_kind,
+                                        .left_keys = exprs,
+                                        .right_keys = right_keys,
+                                        .key_count = (uint32_t)key_count,
+                                        .condition = exprs[key_count],
+                                        .nulls_meet_all = wires[1]->nulls_meet_all};
+    return is_valid_join(plan) ? plan : NULL;
+}
+
+/* ---- programs -------------------------------------------------------------------------------- */
 
 static size_t width_of(const Program *program) {
     size_t width = 0;
@@ -318,16 +383,24 @@ static size_t width_of(const Program *program) {
 }
 
 const struct sql_plan *sql_program_unpack(struct slice bytes, struct arena *arena) {
-    if (bytes.len > PROGRAM_BYTES_MAX) return NULL;
+    if (bytes.len > PROGRAM_BYTES_MAX + SQL_BROADCAST_BYTES_MAX) return NULL;
     const Program *program = (const Program *)rpc_unpack(&program__descriptor, bytes, arena);
     struct sql_plan *plan = NULL;
-    if (program == NULL || program->n_nodes > DEPTH_MAX || width_of(program) > WIDTH_MAX)
+    if (program == NULL || program->n_nodes > DEPTH_MAX || width_of(program) > WIDTH_MAX ||
+        (program->n_broadcasts == 0 && bytes.len > PROGRAM_BYTES_MAX))
         return NULL;
+    size_t joins_left = program->n_broadcasts;
     for (size_t i = 0; i < program->n_nodes; i++) {
-        plan = unpack_node(program->nodes[i], plan, arena);
+        ProgramNode *const *wires = &program->nodes[i];
+        if (wires[0]->kind != SQL_PLAN_BROADCAST)
+            plan = unpack_node(wires[0], plan, arena);
+        else if (++i < program->n_nodes && joins_left > 0)
+            plan = unpack_join(wires, program->broadcasts[--joins_left], plan, arena);
+        else
+            return NULL;
         if (plan == NULL) return NULL;
     }
-    return plan;
+    return joins_left == 0 ? plan : NULL;
 }
 
 /* ---- results --------------------------------------------------------------------------------- */

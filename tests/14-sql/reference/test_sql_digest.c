@@ -154,20 +154,49 @@ SQL_TEST("4", 2, what_was_counted_may_not_change_before_the_commit) {
 
 /* ---- programs -------------------------------------------------------------------------------- */
 
-/* SELECT a + 1, count(*) FROM some table WHERE a > 5 GROUP BY a + 1 */
-static void pack_some_program(struct exec_fixture *f, struct buf *out) {
+/* (SELECT a FROM some table WHERE a > 5) LEFT JOIN some rows (b) ON a = b AND a > b */
+static struct sql_plan *some_join(struct exec_fixture *f) {
     static const struct sql_table_column columns[] = {{.id = 1, .type = {SQL_INT4, -1}},
                                                       {.id = 2, .type = {SQL_INT4, -1}}};
     static const uint32_t key[] = {0}, output[] = {1};
     static const struct sql_table table = {
         .id = 101, .columns = columns, .column_count = 2, .key = key, .key_count = 1};
-    enum sql_type types[] = {SQL_INT4, SQL_INT8};
-    uint32_t oids[] = {sql_type_info(SQL_INT8)->oid};
+    enum sql_type types[] = {SQL_INT4, SQL_INT4};
     struct sql_plan *scan = hand_plan_new(f, SQL_PLAN_SCAN, NULL, types, 1);
     scan->scan = (struct sql_plan_scan){.table = &table, .columns = output};
     scan->scan.filter =
         hand_operator(f, ">", hand_column(f, 0, SQL_INT4), hand_integer(f, SQL_INT4, 5));
-    struct sql_plan *plan = hand_plan_new(f, SQL_PLAN_AGGREGATE, scan, types, 2);
+    struct sql_plan *join = hand_plan_new(f, SQL_PLAN_HASH_JOIN, scan, types, 2);
+    struct sql_expr **keys = ARENA_ARRAY(&f->arena, struct sql_expr *, 2);
+    keys[0] = hand_column(f, 0, SQL_INT4);
+    keys[1] = hand_column(f, 0, SQL_INT4);
+    join->right = hand_plan_new(f, SQL_PLAN_BROADCAST, NULL, types, 1);
+    join->join = (struct sql_plan_join){
+        .kind = SQL_JOIN_LEFT, .left_keys = keys, .right_keys = keys + 1, .key_count = 1};
+    join->join.condition = hand_operator(f, ">", keys[0], hand_column(f, 1, SQL_INT4));
+    return join;
+}
+
+/* `plan` has one join, whose one right row is 7. */
+static void pack_with_rows(struct exec_fixture *f, const struct sql_plan *plan, struct buf *out) {
+    struct sql_eval_context context = {.arena = &f->arena};
+    struct sql_batch batch;
+    struct buf packed = BUF_INIT;
+    sql_batch_init(&batch, &f->arena, (enum sql_type[]){SQL_INT4}, 1, 1);
+    sql_column_set(&batch.columns[0], 0, &hand_integer(f, SQL_INT4, 7)->constant);
+    sql_batch_set_rows(&batch, 1);
+    assert_true(sql_result_pack(&batch, SIZE_MAX, &packed));
+    assert_status(STATUS_OK, sql_program_pack(plan, &context, out, &f->error));
+    struct slice rows = buf_slice(&packed);
+    sql_program_add_broadcast(&(struct sql_plan_broadcast){&rows, 1}, out);
+    buf_deinit(&packed);
+}
+
+/* SELECT a + 1, count(*) FROM that join GROUP BY a + 1 */
+static void pack_some_program(struct exec_fixture *f, struct buf *out) {
+    enum sql_type types[] = {SQL_INT4, SQL_INT8};
+    uint32_t oids[] = {sql_type_info(SQL_INT8)->oid};
+    struct sql_plan *plan = hand_plan_new(f, SQL_PLAN_AGGREGATE, some_join(f), types, 2);
     struct sql_expr *count = ARENA_NEW(&f->arena, struct sql_expr);
     struct sql_expr **exprs = ARENA_ARRAY(&f->arena, struct sql_expr *, 2);
     *count = (struct sql_expr){.kind = SQL_EXPR_AGGREGATE, .type = SQL_INT8, .typmod = -1};
@@ -176,8 +205,28 @@ static void pack_some_program(struct exec_fixture *f, struct buf *out) {
     exprs[1] = count;
     plan->aggregate = (struct sql_plan_aggregate){
         .groups = exprs, .group_count = 1, .aggregates = exprs + 1, .aggregate_count = 1};
-    struct sql_eval_context context = {.arena = &f->arena};
-    assert_status(STATUS_OK, sql_program_pack(plan, &context, out, &f->error));
+    pack_with_rows(f, plan, out);
+}
+
+TEST("4", 0, a_join_that_would_mislead_the_executor_is_refused) {
+    enum { SOUND, KEY_OF_OTHER_SIDE, KEYS_OF_TWO_TYPES, FULL, NO_BOOLEAN, NO_KEY, NARROW, CASES };
+    struct exec_fixture f;
+    struct buf sent = BUF_INIT;
+    exec_fixture_init(&f, 1, 0);
+    for (int fault = SOUND; fault < CASES; fault++) {
+        struct sql_plan *plan = some_join(&f);
+        if (fault == KEY_OF_OTHER_SIDE) plan->join.left_keys[0] = hand_column(&f, 1, SQL_INT4);
+        if (fault == KEYS_OF_TWO_TYPES) plan->join.right_keys[0] = hand_integer(&f, SQL_INT8, 1);
+        if (fault == FULL) plan->join.kind = SQL_JOIN_FULL;
+        if (fault == NO_BOOLEAN) plan->join.condition = plan->join.left_keys[0];
+        if (fault == NO_KEY) plan->join.key_count = 0;
+        if (fault == NARROW) plan->column_count = 1, plan->join.condition = NULL;
+        buf_clear(&sent);
+        pack_with_rows(&f, plan, &sent);
+        assert_int_equal(fault == SOUND, sql_program_unpack(buf_slice(&sent), &f.arena) != NULL);
+    }
+    buf_deinit(&sent);
+    exec_fixture_deinit(&f);
 }
 
 TEST("4", 0, a_program_arrives_as_it_was_sent) {
@@ -187,8 +236,7 @@ TEST("4", 0, a_program_arrives_as_it_was_sent) {
     pack_some_program(&f, &sent);
     const struct sql_plan *plan = sql_program_unpack(buf_slice(&sent), &f.arena);
     assert_non_null(plan);
-    struct sql_eval_context context = {.arena = &f.arena};
-    assert_status(STATUS_OK, sql_program_pack(plan, &context, &again, &f.error));
+    pack_with_rows(&f, plan, &again);
     assert_slice_equal(buf_slice(&sent), buf_slice(&again));
     buf_deinit(&sent);
     buf_deinit(&again);
