@@ -3,7 +3,8 @@
  *
  * Invariants
  *  1. The answer is the same wherever the borders of the ranges lie.
- *  2. What runs at a range needs nothing but a row and values known when the execution starts.
+ *  2. What runs at a range needs nothing but a row, and values or broadcast rows that the gateway
+ *     sends with it.
  *  3. Work goes to the ranges when fewer rows (or, for a large scan, columns) travel for it,
  *     and only then. */
 #ifndef CAIRN_SQL_GATHER_H

@@ -93,13 +93,15 @@ SQL_TEST("4", 0, a_small_side_that_turns_out_large_is_joined_at_the_gateway_and_
     static const char *const sides[] = {
         "SELECT nextval('s') AS k, '' AS pad FROM generate_series(1, 25000)",
         "SELECT nextval('s') AS k, repeat('x', 300) AS pad FROM generate_series(1, 3000)"};
-    static const char *const counts[] = {"\n25000\n", "\n3000\n"}, *const joined[] = {"\n4999|", "\n3000|"};
+    static const char *const counts[] = {"\n25000\n", "\n3000\n"}, *const joined[] = {"\n4999|",
+                                                                                      "\n3000|"};
     fill(client);
     for (size_t i = 0; i < ARRAY_LEN(sides); i++) {
         char query[300];
-        snprintf(query, sizeof(query),
-                 "SELECT count(*), min(length(pad)) FROM t JOIN (%s) s ON -k = -id WHERE id + 0 <> 0",
-                 sides[i]);
+        snprintf(
+            query, sizeof(query),
+            "SELECT count(*), min(length(pad)) FROM t JOIN (%s) s ON -k = -id WHERE id + 0 <> 0",
+            sides[i]);
         run(client, "DROP SEQUENCE IF EXISTS s; CREATE SEQUENCE s");
         assert_answer_has(joined[i], client, query);
         assert_answer_has(counts[i], client, "SELECT currval('s')");
