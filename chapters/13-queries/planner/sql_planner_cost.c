@@ -58,7 +58,7 @@ static double filter_fraction(const struct sql_plan_scan *scan) {
 /* ---- operators ------------------------------------------------------------------------------- */
 
 /* If the number of rows is a guess, an index gets the benefit of the doubt. So it does for a write,
- * whose table scan is not pushed down and conflicts with every other writer. */
+ * whose table scan may lock every row and conflicts with every other writer. */
 static bool favors_index(const struct sql_plan_scan *scan) {
     return scan->table->rows == 0 || scan->for_write || selectivity_is_guess(scan);
 }
