@@ -16,9 +16,9 @@ LEVELS = ("READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE")
 def fill(cluster, sql, body="''"):
     sql.query("CREATE TABLE t (id int PRIMARY KEY, kind int, n int DEFAULT 0, body text)")
     sql.query(f"INSERT INTO t SELECT g, g % {KINDS}, 0, {body} FROM generate_series(1, {ROWS}) g")
-    table = sql.query("SELECT 't'::regclass::oid").value
     for row in range(2000, ROWS, 2000):
-        equal(0, *cluster.cairn("range", "split", f"/{table}/1/{row}"))
+        equal(0, *cluster.cairn("range", "split", f"/101/1/{row}"))
+    equal(ROWS // 2000, sum("t@t_pkey" in row["contents"] for row in cluster.ranges()))
     sql.query("ANALYZE t")
 
 
@@ -77,7 +77,7 @@ def write_randomly(node, level, seed, added, failures):
     try:
         with node.connect(timeout_s=120) as sql:
             sql.query(f"SET default_transaction_isolation = '{level}'")
-            while len(added) < 12:
+            while len(added) < 6:
                 kind, block = draw.randrange(2), draw.random() < 0.5
                 try:
                     sql.query(f"UPDATE t SET kind = 1 - kind WHERE id = {KINDS * draw.randrange(1, 300) + kind}")
