@@ -235,11 +235,11 @@ static double rows_sent(const struct sql_plan *plan, double pages) {
 /* Is a GATHER above `plan` clearly better than one below its joins, and about as good as any
  * between them? Not if the first rows may be enough, because a page reads many. */
 static bool broadcast_pays(const struct sql_plan *plan) {
-    enum { PAGE_COST = 330 /* about 32,000 rows */, MARGIN_ROWS = 100 };
+    enum { PAGE_COST = 160 /* an average page has 16,000 rows */, MARGIN_ROWS = 100 };
     const struct sql_plan *scan = plan;
     while (scan->left)
         scan = scan->left;
-    double pages = 1 + scan->cost / PAGE_COST, sent = rows_sent(plan, pages);
+    double pages = 2 + scan->cost / PAGE_COST, sent = rows_sent(plan, pages);
     for (; plan != scan; plan = plan->left) {
         double margin = has_join(plan->left) ? MARGIN_ROWS : -MARGIN_ROWS;
         if (plan->right && sent > rows_sent(plan->left, pages) + margin) return false;
