@@ -123,10 +123,12 @@ class Reports:
         for statement in generator.tables():
             cairn.query(statement)
         table = (int(cairn.query("SELECT 'sales'::regclass::oid").value) - 16384) // 256  # sql_table_id
-        for key in generator.boundaries():
-            key = f"{key % 4}/{key}" if generator.shards else key
+        for number in generator.boundaries():
+            key = f"{number % 4}/{number}" if generator.shards else number
             status, text = run_program([CAIRN, "range", "split", f"/{table}/1/{key}", f"--port={cairn.port}"])
             assert status == 0, text
+            leader = str(1 + number % len(self.ports))  # if the transfer fails, any other leader will do
+            run_program([CAIRN, "range", "transfer", text.split()[1], leader, f"--port={cairn.port}"])
 
     def count_plan(self, cairn, statement):
         before, _, query = statement.rpartition("; ")
@@ -159,7 +161,7 @@ class Reports:
         with pgwire.Connection(self.postgres, timeout_s=120) as postgres:
             generator = Generator(seed)
             generator.shards = ""
-            postgres.run(EMPTY)
+            postgres.run(f"{EMPTY}; SET enable_nestloop = off")  # some would take minutes
             for statement in generator.tables():
                 postgres.query(statement)
             for off, statement, ours in self.play(seed):
