@@ -12,7 +12,8 @@ REPORT = "SELECT count(*), sum(n - k) FROM sales JOIN shops USING (shop)"
 
 
 def load(sql):
-    sql.run("CREATE TABLE sales (id int PRIMARY KEY, shop int, n int); CREATE TABLE shops (shop int PRIMARY KEY, k int);"
+    sql.run("CREATE TABLE sales (id int PRIMARY KEY, shop int, n int);"
+            "CREATE TABLE shops (shop int PRIMARY KEY, k int);"
             f"INSERT INTO sales SELECT i, i % 2000, 0 FROM generate_series(1, {ROWS}) i;"
             "INSERT INTO shops SELECT i, 0 FROM generate_series(0, 1999) i")
     sql.query("ANALYZE sales, shops")

@@ -88,7 +88,8 @@ class Generator:
         sums = f"count(*), count({b}), sum(f.price), min({b}), sum(f.id) FILTER (WHERE {a} IS NULL)"
         direction = self.pick(["", "DESC"])
         return self.pick([f"SELECT {sums} FROM {source}", f"SELECT {a}, {sums} FROM {source} GROUP BY 1"] * 3 + [
-            f"SELECT {a}, {b}, f.id FROM {source} ORDER BY 1 {direction}, 2, 3 LIMIT 7 OFFSET {self.pick([0, 3])}"] * 3 + [
+            f"SELECT {a}, {b}, f.id FROM {source} ORDER BY 1 {direction}, 2, 3 "
+            f"LIMIT 7 OFFSET {self.pick([0, 3])}"] * 3 + [
             f"SELECT f.id, {a} FROM {source} ORDER BY 1 {direction}, 2 LIMIT {self.pick([1, 30, 1500])}",
             f"SELECT count(DISTINCT {a}), sum(DISTINCT f.id) FROM {source}",
             f"SELECT f.id, {a} FROM {source} AND f.id % 50 = 1", f"SELECT EXISTS (SELECT FROM {source})",
