@@ -194,6 +194,7 @@ struct sql_plan_scan {
     /* Below a GATHER, with only filters and projections between them: the first page is read at
      * the gateway, so that a scan that is short after all, or stops early, costs no more. */
     bool on_trial;
+    bool for_join;          /* pushed down with a join; by itself it would at most be on trial */
     enum sql_demand demand; /* set by sql_gather */
     bool discouraged;       /* enable_seqscan is off: without bounds it is the last resort */
     struct pace *pace; /* while it is planned: estimates that evaluate a condition count here */

@@ -610,7 +610,8 @@ static void scan_close(void *context) {
  * than a page of rows, all of which count as read. */
 static bool isolation_allows_results(const struct source_cursor *cursor) {
     if (scan_lock_flags(cursor) != 0) return false;
-    return !cursor->scan->on_trial || is_read_to_end(cursor) || !cursor->source->validates_reads;
+    if (!cursor->scan->on_trial && !cursor->scan->for_join) return true;
+    return is_read_to_end(cursor) || !cursor->source->validates_reads;
 }
 
 static enum status results_open(void *context, const struct sql_plan_scan *scan,

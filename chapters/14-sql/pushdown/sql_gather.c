@@ -255,6 +255,7 @@ static struct sql_plan *add_broadcasts(struct arena *arena, struct sql_plan *pla
         struct sql_plan *scan = copy = descend(arena, copy, true);
         while (scan->left)
             scan = scan->left;
+        scan->scan.for_join = !saves_rows(plan);
         scan->scan.on_trial = false; /* the GATHER above the joins could not follow a trial */
         return copy;
     }

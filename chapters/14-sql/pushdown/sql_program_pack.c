@@ -6,6 +6,8 @@
 #include "mem.h"
 #include "row_codec.h"
 #include "rpc.h"
+#include "sql_binder.h"
+#include "sql_plan_properties.h"
 #include "sql_program.h"
 #include "sql_program.pb-c.h"
 
@@ -29,9 +31,25 @@ static ProtobufCBinaryData pack_element(struct packer *packer, const struct sql_
     return rpc_bytes(element);
 }
 
-static enum status pack_value(struct packer *packer, const struct sql_expr *expr,
-                              ProgramExpr *wire) {
+static bool locks_or_reads_volatile_cte(const struct sql_plan *plan) {
+    if (!plan) return false;
+    return plan->kind == SQL_PLAN_LOCK || (plan->kind == SQL_PLAN_SCAN && plan->scan.for_write) ||
+           (plan->kind == SQL_PLAN_SHARED && plan->shared.query->dependencies.is_volatile) ||
+           locks_or_reads_volatile_cte(plan->left) || locks_or_reads_volatile_cte(plan->right);
+}
+
+static bool has_no_effects(void *arena, struct sql_expr *node) {
+    if (node->kind != SQL_EXPR_SUBQUERY) return true;
+    const struct sql_subquery *subquery = node->subquery;
+    return !subquery->query->fickle && !locks_or_reads_volatile_cte(subquery->plan) &&
+           !sql_plan_dependencies(arena, subquery->plan).is_volatile; /* of an inlined CTE */
+}
+
+/* The value is computed although no row may need it, so that must have no side effects. */
+static enum status pack_value(struct packer *packer, struct sql_expr *expr, ProgramExpr *wire) {
     struct sql_datum value;
+    if (!sql_expr_walk(expr, has_no_effects, packer->arena))
+        return sql_error_from_status(packer->error, STATUS_UNSUPPORTED);
     TRY(sql_expr_eval_datum(expr, packer->context, &value, packer->error));
     wire->kind = SQL_EXPR_CONST;
     wire->constant = pack_element(packer, &value);
@@ -88,7 +106,7 @@ static enum status pack_kind(struct packer *packer, const struct sql_expr *expr,
     return add_exprs(packer, &expr->aggregate.filter, 1, node);
 }
 
-static enum status add_expr(struct packer *packer, const struct sql_expr *expr, ProgramNode *node) {
+static enum status add_expr(struct packer *packer, struct sql_expr *expr, ProgramNode *node) {
     ProgramExpr *wire = ARENA_NEW(packer->arena, ProgramExpr);
     program_expr__init(wire);
     wire->kind = expr->kind;

@@ -163,3 +163,34 @@ SQL_TEST("4", 0, the_gateway_takes_over_a_join_where_a_later_page_is_too_much_fo
     assert_answer("count|sum\n40000|109990000\nSELECT 1\n", client, query);
     expect_plan(client, query, "Broadcast (actual rows=2 ");
 }
+
+SQL_TEST("4", 2, a_join_that_is_read_in_part_gains_no_serializable_conflicts) {
+    struct client other;
+    client_open(&other, client->fixture);
+    fill(client);
+    expect_plan(client, "SELECT id FROM t JOIN names USING (v) WHERE name = 'n1'", AT_THE_RANGES);
+    run(client, "BEGIN;"
+                "DECLARE c CURSOR FOR SELECT id FROM t JOIN names USING (v) WHERE name = 'n1'");
+    assert_answer_has("FETCH 1", client, "FETCH c");
+    run(&other, "UPDATE t SET v = v + 1 WHERE id = 4900");
+    run(client, "INSERT INTO names VALUES (6, 'new')");
+    assert_answer("COMMIT\n", client, "COMMIT");
+    client_close(&other);
+}
+
+SQL_TEST("4", 0, a_subquery_with_side_effects_does_not_run_unless_a_row_needs_it) {
+    static const char *const statements[] = {
+        "SELECT count(*) FROM t JOIN names n ON n.v = t.v "
+        "AND CASE WHEN t.id + n.v < 0 THEN t.id = (SELECT nextval('s')) ELSE true END",
+        "UPDATE t SET v = 0 WHERE CASE WHEN v < 0 THEN v = (SELECT nextval('s')) END",
+        "WITH w AS (SELECT nextval('s') AS n) "
+        "SELECT id FROM t WHERE coalesce(v, (SELECT n FROM w)) < 0",
+        "WITH w AS MATERIALIZED (SELECT nextval('s') AS n) "
+        "SELECT id FROM t WHERE coalesce(v, (SELECT n FROM w)) < 0"};
+    fill(client);
+    for (size_t i = 0; i < ARRAY_LEN(statements); i++) {
+        run(client, "DROP SEQUENCE IF EXISTS s; CREATE SEQUENCE s");
+        assert_null(strstr(run(client, statements[i]), "ERROR"));
+        assert_answer_has("\n1\n", client, "SELECT nextval('s')");
+    }
+}
