@@ -129,3 +129,23 @@ def errors_have_the_fields_that_drivers_act_on():
         # The error comes in place of BindComplete.
         request = bind("", "read", []) + message(b"D", b"P\0") + message(b"E", bytes(5)) + message(b"S")
         equal([b"E"], [kind for kind, _ in replies(sql, request)])
+
+
+@test
+def a_row_limit_holds_for_the_statement_that_execute_names():
+    def parse(text):
+        return message(b"P", b"\0" + text.encode() + bytes(3))
+
+    def execute(portal, limit):
+        return message(b"E", portal.encode() + b"\0" + limit.to_bytes(4, "big"))
+
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        sql.query("CREATE TABLE t (a text)")
+        for query, tag in [("INSERT INTO t SELECT n || $1 FROM generate_series(1, 3) n RETURNING a", b"INSERT 0 3"),
+                           ("SELECT left(a, 1) || $1 FROM t ORDER BY a", b"SELECT 1")]:
+            sql.query(f"PREPARE q AS {query}")
+            request = parse("EXECUTE q('x')") + bind("p", "", []) + parse("DEALLOCATE q") + execute("p", 2)
+            request += bind("", "", []) + execute("", 0) + execute("p", 2) + message(b"S")
+            equal([b"1x", b"2x", b"s", b"DEALLOCATE", b"3x", tag],
+                  [{b"D": body[6:], b"C": body[:-1]}.get(kind, kind)
+                   for kind, body in replies(sql, request) if kind not in b"12"])

@@ -40,6 +40,10 @@ def json_has_the_tree_of_the_text_format():
         equal(["Index Scan", "shelf_pkey", "shelf", "s", "(id < 3)"],
               [scan[name] for name in ("Node Type", "Index Name", "Relation Name", "Alias", "Index Cond")])
         equal(1, plan["Actual Rows"])
+        sql.query("INSERT INTO book SELECT generate_series(1, 3000); ANALYZE book")
+        plan = json.loads(sql.query("EXPLAIN (FORMAT JSON, ANALYZE) SELECT count(*) FROM book").value)[0]["Plan"]
+        equal([("Aggregate", 1), ("Gather from Ranges", 1), ("Aggregate", None), ("Seq Scan", None)],
+              [(node["Node Type"], node.get("Actual Loops")) for _, node in nodes(plan)])
 
 
 @test

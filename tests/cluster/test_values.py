@@ -84,12 +84,14 @@ def what_release_0_6_cannot_read_is_not_stored_at_level_4():
                "SELECT percentile_disc(ARRAY[0.5]) WITHIN GROUP (ORDER BY 1)", "SELECT xmin AS x FROM pg_class",
                "SELECT percentile_cont(0.5) WITHIN GROUP (ORDER BY interval '1 day')", "SELECT ('(1)'::text).grantor",
                "SELECT name FROM pg_show_all_settings()", "SELECT grantee FROM aclexplode('{}')",
-               "SELECT name FROM pg_timezone_names", "SELECT relid FROM pg_stat_all_tables"]
+               "SELECT name FROM pg_timezone_names", "SELECT relid FROM pg_stat_all_tables",
+               "SELECT pg_index_column_has_property(0, 1, 'asc')"]
     columns = ["SELECT wal_bytes FROM pg_stat_statements", "SELECT type_udt_name FROM information_schema.routines"]
     with Cluster(nodes=1, flags=["--max-feature-level=4"]) as cluster, cluster[1].connect() as sql:
         for query in queries + columns:
             fails("0A000" if query in queries else "42703", lambda: sql.query(f"CREATE VIEW v AS {query}"))
-        sql.query("CREATE TABLE t (a text)")
+        sql.query("CREATE TABLE t (a text PRIMARY KEY)")
+        fails("0A000", lambda: sql.query("CLUSTER t USING t_pkey"))
         fails("42704", lambda: sql.query("CREATE VIEW v AS SELECT 't'::regtype"))
         fails("0A000", lambda: sql.query("DO $$ BEGIN ALTER TABLE t ADD CHECK (a <> U&'a'); END $$"))
         fails("0A000", lambda: sql.query("CREATE FUNCTION f() RETURNS text LANGUAGE sql AS $$ SELECT U&'a' $$"))

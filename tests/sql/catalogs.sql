@@ -31,6 +31,7 @@ ALTER TABLE depot.item ADD CONSTRAINT named CHECK (length(code) > 1) NOT VALID;
 ALTER TABLE depot.item OWNER TO clerk;
 CREATE INDEX by_code ON depot.item (lower(code), cents DESC NULLS LAST) INCLUDE (region) WITH (fillfactor = 80) WHERE cents > 10;
 CREATE UNIQUE INDEX by_pattern ON depot.item (code COLLATE "C" text_pattern_ops);
+CLUSTER depot.item USING by_pattern;
 CREATE INDEX by_hash ON depot.item USING hash (code);
 CREATE INDEX by_block ON depot.item USING brin (cents);
 CREATE INDEX by_tag ON depot.item USING gin (tags);

@@ -380,9 +380,12 @@ __attribute__((noinline)) static struct sql_expr *fold_to_constant(struct arena 
     return expr;
 }
 
+static bool has_names(const struct sql_expr *node) { return sql_type_has_names(node->type); }
+
 enum status sql_expr_check_folded(struct arena *arena, struct sql_expr *expr,
                                   struct sql_error *error) {
     if (expr->kind == SQL_EXPR_CONST || !is_constant(expr)) return STATUS_OK;
+    if (sql_expr_any(expr, has_names)) return STATUS_OK; /* it may need the catalog */
     enum status status = evaluate(arena, &expr, error);
     if (status == STATUS_OK || strncmp(error->sqlstate, "22", 2) == 0) return status;
     if (strcmp(error->sqlstate, SQLSTATE_FEATURE_NOT_SUPPORTED) == 0) return status; /* NaN::int */

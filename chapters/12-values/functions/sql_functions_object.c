@@ -26,6 +26,7 @@ enum status sql_object_ask(const struct sql_objects *objects, enum sql_question 
 ASK(get_index, SQL_ASK_INDEX)
 ASK(get_constraint, SQL_ASK_CONSTRAINT)
 ASK(get_view, SQL_ASK_VIEW)
+ASK(has_property, SQL_ASK_PROPERTY)
 ASK(is_visible, SQL_ASK_VISIBLE)
 ASK(is_type_visible, SQL_ASK_TYPE_VISIBLE)
 ASK(get_arguments, SQL_ASK_ARGUMENTS)
@@ -33,7 +34,6 @@ ASK(get_result, SQL_ASK_RESULT)
 ASK(get_signature, SQL_ASK_SIGNATURE)
 ASK(get_function, SQL_ASK_FUNCTION)
 ASK(get_body, SQL_ASK_BODY)
-ASK(get_trigger, SQL_ASK_TRIGGER)
 ASK(trigger_depth, SQL_ASK_DEPTH)
 ASK(get_sequence, SQL_ASK_SEQUENCE)
 ASK(last_value, SQL_ASK_LAST_VALUE)
@@ -97,11 +97,17 @@ SCALAR(to_object) {
     return out->is_null ? STATUS_OK : status;
 }
 
-/* It takes any type, because older releases did. */
-SCALAR(get_triggerdef) {
-    out->is_null = args[0].is_null || !sql_type_is_integer(args[0].type);
-    return out->is_null ? STATUS_OK : get_trigger(context, args, arg_count, out, error);
-}
+/* These take any type, because older releases did. */
+#define ASK_ABOUT_ANY(name, question)                                                              \
+    SCALAR(name) {                                                                                 \
+        out->is_null = args[0].is_null || !sql_type_is_integer(args[0].type);                      \
+        if (out->is_null) return STATUS_OK;                                                        \
+        return sql_object_ask(context->objects, question, args, arg_count, context->arena, out,    \
+                              error);                                                              \
+    }
+
+ASK_ABOUT_ANY(get_trigger, SQL_ASK_TRIGGER)
+ASK_ABOUT_ANY(get_rule, SQL_ASK_RULE)
 
 SCALAR(get_named_view) {
     struct sql_datum view = {.type = SQL_REGCLASS};
@@ -250,6 +256,8 @@ static const struct sql_function functions[] = {
      .scalar = format_type},
     LEVEL_5_ROW("oidvectortypes", SQL_TEXT, (SQL_OIDVECTOR), .scalar = format_types,
                 .volatility = SQL_STABLE),
+    LEVEL_5_ROW("pg_index_column_has_property", SQL_BOOL, (SQL_REGCLASS, SQL_INT4, SQL_TEXT),
+                .scalar = has_property, .volatility = SQL_STABLE),
     ROW("pg_size_pretty", SQL_TEXT, size_pretty, SQL_INT8),
     ROW("pg_size_pretty", SQL_TEXT, size_pretty, SQL_NUMERIC),
 
@@ -275,8 +283,8 @@ static const struct sql_function functions[] = {
     ROW("acldefault", SQL_ARRAY(SQL_TEXT), default_acl, SQL_TEXT, SQL_OID),
     ANY_ROW("shobj_description", SQL_TEXT, always_null),
     ROW("pg_get_function_sqlbody", SQL_TEXT, get_body, SQL_OID),
-    ANY_ROW("pg_get_triggerdef", SQL_TEXT, get_triggerdef),
-    ANY_ROW("pg_get_ruledef", SQL_TEXT, always_null),
+    ANY_ROW("pg_get_triggerdef", SQL_TEXT, get_trigger),
+    ANY_ROW("pg_get_ruledef", SQL_TEXT, get_rule),
     ANY_ROW("pg_get_partkeydef", SQL_TEXT, always_null),
     ANY_ROW("pg_get_statisticsobjdef_columns", SQL_TEXT, always_null),
     ANY_ROW("pg_tablespace_location", SQL_TEXT, always_null),

@@ -33,6 +33,8 @@ enum sql_question {
     SQL_ASK_INDEX,       /* an OID [, a column's number; 0: all]: CREATE INDEX ... */
     SQL_ASK_CONSTRAINT,  /* an OID: PRIMARY KEY (id) */
     SQL_ASK_VIEW,        /* an OID: SELECT ... */
+    SQL_ASK_RULE,        /* the OID of a view's rule, which is the view's: CREATE RULE ... */
+    SQL_ASK_PROPERTY,    /* an index, a column's number, a name: whether it has that property */
     SQL_ASK_ARGUMENTS,   /* the OID of a function: what it takes */
     SQL_ASK_RESULT,      /* the same: what it returns */
     SQL_ASK_SIGNATURE,   /* the same: what it takes, without defaults */

@@ -60,13 +60,15 @@ static enum status check_value(struct binder *binder, const struct ast_column_de
     return STATUS_INVALID;
 }
 
-/* The sequence that a default names: 't_id_seq'::regclass. */
-static uint64_t find_sequence(const struct sql_expr *expr) {
-    bool is_table = expr->kind == SQL_EXPR_CONST && expr->type == SQL_REGCLASS;
-    uint64_t id =
-        is_table && !expr->constant.is_null ? sql_table_id((uint32_t)expr->constant.integer) : 0;
+/* The first object that a default names, usually a sequence: 't_id_seq'::regclass. */
+static uint64_t find_object(const struct sql_expr *expr) {
+    bool is_name = expr->kind == SQL_EXPR_CONST && !expr->constant.is_null &&
+                   sql_type_is_object(expr->type) && expr->type != SQL_REGROLE;
+    uint32_t oid = is_name ? (uint32_t)expr->constant.integer : 0;
+    /* A row type and an array type have OIDs just above that of their descriptor. */
+    uint64_t id = sql_table_id(expr->type == SQL_REGTYPE ? oid - oid % 256 : oid);
     for (uint32_t i = 0; i < expr->arg_count && id == 0; i++)
-        id = find_sequence(expr->args[i]);
+        id = find_object(expr->args[i]);
     return id;
 }
 
@@ -82,7 +84,7 @@ enum status check_default(struct binder *binder, const struct ast_column_def *de
     TRY(sql_type_default(binder->build, column, &expr, binder->error));
     const struct sql_expr *written = expr;
     TRY(check_value(binder, def, column->type, &expr));
-    column->sequence_id = find_sequence(written);
+    column->sequence_id = find_object(written);
     if (column->sequence_id != 0) { /* by its OID: other sessions have other search paths */
         column->default_text = sql_expr_text(binder->arena, written);
         return STATUS_OK;

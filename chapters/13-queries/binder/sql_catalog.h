@@ -119,6 +119,7 @@ struct sql_index {
     const char *const *options; /* WITH: "fillfactor=80" */
     uint32_t option_count;
     const char *comment, *constraint_comment; /* NULL: none */
+    bool clustered;                           /* marked by CLUSTER; only the catalogs show it */
 };
 
 enum { SQL_PRIMARY_INDEX_ID = 1 };

@@ -498,8 +498,9 @@ static void add_plan(struct explain *explain, uint32_t level, const struct sql_p
     struct sql_profile *profile = explain->options.profile;
     const struct sql_measure *measure = profile ? sql_profile_of(profile, plan) : NULL;
     if (measure) print_actual(explain, measure, &text);
+    bool unmeasured = explain->gather && measure && !measure->loops; /* ranges report no figures */
     add_line(explain, level == 0 ? 0 : level * 6 - 4, &text)->node =
-        (struct explain_node){plan, name, level, measure};
+        (struct explain_node){plan, name, level, unmeasured ? NULL : measure};
     add_details(explain, level * 6 + 2, plan);
     if (measure) add_usage(explain, level * 6 + 2, measure);
     const struct sql_plan *around = explain->gather;

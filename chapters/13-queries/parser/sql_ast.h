@@ -517,6 +517,8 @@ enum ast_alter_kind {
     AST_SET_IDENTITY,        /* name, column: its identity, and any new generation */
     AST_DROP_IDENTITY,       /* name, if_exists */
     AST_DROP_EXPRESSION,     /* the same */
+    AST_CLUSTER_ON,          /* name: of an index; NULL: SET WITHOUT CLUSTER */
+    AST_CLUSTER,             /* the statement CLUSTER; name: of an index, or NULL */
 };
 
 struct ast_alter_action {
@@ -690,7 +692,7 @@ enum ast_table_lock {
     AST_LOCK_ACCESS_EXCLUSIVE
 };
 
-/* VACUUM, ANALYZE, CLUSTER, LOCK TABLE, SET CONSTRAINTS. */
+/* VACUUM, ANALYZE, CLUSTER without a table, LOCK TABLE, SET CONSTRAINTS. */
 struct ast_tables {
     const char *command;
     bool analyze;
@@ -698,7 +700,6 @@ struct ast_tables {
     bool nowait, deferred;
     struct ast_relation *items; /* none: all */
     size_t count;
-    const char *index; /* by which the table is to be clustered; NULL: not written */
 };
 
 enum ast_feed_action {
@@ -792,7 +793,7 @@ enum ast_statement_kind {
     AST_MOVE,
     AST_CLOSE,
     AST_LOCK_TABLE,
-    AST_TABLES, /* VACUUM, ANALYZE, CLUSTER */
+    AST_TABLES, /* VACUUM, ANALYZE, CLUSTER without a table */
     AST_PLUGIN  /* of a later chapter (struct sql_grammar), which supplies its row */
 };
 

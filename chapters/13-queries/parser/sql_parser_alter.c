@@ -3,10 +3,9 @@
 #include "sql_parser_internal.h"
 
 static const struct parser_refusal refused_actions[] = {
-    {KW_OWNER, "this form of OWNER TO is"},     {KW_CLUSTER, "this form of CLUSTER ON is"},
-    {KW_ENABLE, "ALTER TABLE ... ENABLE is"},   {KW_DISABLE, "ALTER TABLE ... DISABLE is"},
-    {KW_INHERIT, "ALTER TABLE ... INHERIT is"}, {KW_ATTACH, "ALTER TABLE ... ATTACH is"},
-    {KW_REPLICA, "ALTER TABLE ... REPLICA is"},
+    {KW_OWNER, "this form of OWNER TO is"},     {KW_ENABLE, "ALTER TABLE ... ENABLE is"},
+    {KW_DISABLE, "ALTER TABLE ... DISABLE is"}, {KW_INHERIT, "ALTER TABLE ... INHERIT is"},
+    {KW_ATTACH, "ALTER TABLE ... ATTACH is"},   {KW_REPLICA, "ALTER TABLE ... REPLICA is"},
 };
 
 static void add(struct parser *parser, struct ast_alter_table *alter,
@@ -192,6 +191,15 @@ static void one_action(struct parser *parser, struct ast_alter_table *alter,
         parser_expect(parser, KW_CONSTRAINT);
         action->kind = AST_VALIDATE_CONSTRAINT;
         action->name = parser_name(parser);
+    } else if (parser_accept(parser, KW_CLUSTER)) {
+        parser_expect(parser, KW_ON);
+        action->kind = AST_CLUSTER_ON;
+        action->name = parser_name(parser);
+    } else if (parser_at_ahead(parser, 1, KW_WITHOUT) && parser_at_ahead(parser, 2, KW_CLUSTER)) {
+        parser_expect(parser, KW_SET);
+        parser_expect(parser, KW_WITHOUT);
+        parser_expect(parser, KW_CLUSTER);
+        action->kind = AST_CLUSTER_ON;
     } else if (parser_at_set_logging(parser)) {
         parser_advance(parser);
         action->kind = parser_at(parser, KW_UNLOGGED) ? AST_SET_UNLOGGED : AST_SET_LOGGED;
@@ -213,7 +221,6 @@ static void one_action(struct parser *parser, struct ast_alter_table *alter,
 
 void parser_alter_table(struct parser *parser, struct ast_statement *statement,
                         struct ast_alter_table *alter) {
-    if (!alter->if_exists && parser_alter_cluster(parser, statement, alter->relation)) return;
     statement->kind = AST_ALTER_TABLE;
     statement->alter_table = alter;
     bool renames = parser_at(parser, KW_RENAME) ||

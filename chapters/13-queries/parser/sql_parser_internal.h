@@ -132,9 +132,6 @@ void parser_fetch(struct parser *parser, struct ast_statement *statement); /* MO
 void parser_close(struct parser *parser, struct ast_statement *statement);
 void parser_vacuum(struct parser *parser, struct ast_statement *statement); /* ANALYZE too */
 void parser_cluster(struct parser *parser, struct ast_statement *statement);
-/* CLUSTER ON i or SET WITHOUT CLUSTER, behind ALTER TABLE t. False if neither stands here. */
-bool parser_alter_cluster(struct parser *parser, struct ast_statement *statement,
-                          struct ast_relation table);
 void parser_lock(struct parser *parser, struct ast_statement *statement);
 /* The options of CREATE or ALTER SEQUENCE, behind the name. */
 void parser_sequence(struct parser *parser, struct ast_statement *statement,

@@ -191,34 +191,18 @@ void parser_vacuum(struct parser *parser, struct ast_statement *statement) {
     if (parser_at_name(parser)) add_tables(parser, vacuum, true);
 }
 
-/* CLUSTER [VERBOSE] [t [USING i]]. Rows always lie in the order of the primary key, so it only
- * checks the names. */
+/* CLUSTER [VERBOSE] [t [USING i]]. It moves no rows, so with a table it is an ALTER TABLE. */
 void parser_cluster(struct parser *parser, struct ast_statement *statement) {
-    struct ast_tables *cluster = tables(parser, statement, "CLUSTER");
+    (void)tables(parser, statement, "CLUSTER");
     (void)parser_accept(parser, KW_VERBOSE);
     if (!parser_at_name(parser)) return;
-    struct ast_relation table = parser_relation(parser);
-    cluster->items = arena_dup(parser->arena, &table, sizeof table);
-    cluster->count = 1;
-    if (parser_accept(parser, KW_USING)) cluster->index = parser_name(parser);
-}
-
-bool parser_alter_cluster(struct parser *parser, struct ast_statement *statement,
-                          struct ast_relation table) {
-    bool removes = parser_at(parser, KW_SET) && parser_at_ahead(parser, 1, KW_WITHOUT) &&
-                   parser_at_ahead(parser, 2, KW_CLUSTER);
-    if (!removes && !parser_at(parser, KW_CLUSTER)) return false;
-    struct ast_tables *cluster = tables(parser, statement, "ALTER TABLE");
-    cluster->items = arena_dup(parser->arena, &table, sizeof table);
-    cluster->count = 1;
-    parser_expect(parser, removes ? KW_WITHOUT : KW_ON);
-    if (removes)
-        parser_advance(parser);
-    else
-        cluster->index = parser_name(parser);
-    if (parser_at_self(parser, ','))
-        parser_refuse(parser, parser_position(parser), "CLUSTER among other actions is");
-    return true;
+    struct ast_alter_action *action = ARENA_NEW(parser->arena, struct ast_alter_action);
+    struct ast_alter_table alter = {.kind = AST_TABLE, .actions = action, .action_count = 1};
+    alter.relation = parser_relation(parser);
+    action->kind = AST_CLUSTER;
+    if (parser_accept(parser, KW_USING)) action->name = parser_name(parser);
+    statement->kind = AST_ALTER_TABLE;
+    statement->alter_table = arena_dup(parser->arena, &alter, sizeof alter);
 }
 
 /* IN ... MODE */

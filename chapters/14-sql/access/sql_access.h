@@ -37,7 +37,7 @@ typedef enum status sql_rule(struct sql_rule_check *check);
 sql_rule sql_rule_anyone; /* the statement needs no privilege, or makes its own checks */
 sql_rule sql_rule_query, sql_rule_create_schema, sql_rule_create_index, sql_rule_sequence,
     sql_rule_alter_table, sql_rule_alter_type, sql_rule_annotation, sql_rule_drop,
-    sql_rule_drop_index, sql_rule_reindex, sql_rule_refresh, sql_rule_feed, sql_rule_tables;
+    sql_rule_drop_index, sql_rule_reindex, sql_rule_refresh, sql_rule_feed;
 
 /* Before a bound statement runs. Without a rule it is for superusers only. DDL is checked against
  * the current roles, and other statements against the cached ones first. */

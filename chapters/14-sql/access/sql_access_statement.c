@@ -194,14 +194,6 @@ enum status sql_rule_reindex(struct sql_rule_check *check) {
                                                 : check_owner(check, &reindex->relation, OWNER);
 }
 
-/* CLUSTER is for the owner. VACUUM and ANALYZE skip the tables of others. */
-enum status sql_rule_tables(struct sql_rule_check *check) {
-    const struct ast_tables *tables = check->statement->tables;
-    if (tables->count == 0 || tables->analyze || strcmp(tables->command, "VACUUM") == 0)
-        return STATUS_OK;
-    return check_owner(check, &tables->items[0], OWNER);
-}
-
 static enum status apply_rule(struct sql_rule_check check, sql_rule *rule, uint64_t max_age_ns) {
     TRY(sql_globals_refresh(check.context, max_age_ns, check.error));
     check.roles = sql_roles_current(check.context);

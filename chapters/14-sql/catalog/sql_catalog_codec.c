@@ -157,6 +157,7 @@ static IndexDescriptor *pack_index(const struct sql_table *table, const struct s
     wire->replaces = index->replaces;
     wire->comment = text_of(index->comment);
     wire->constraint_comment = text_of(index->constraint_comment);
+    wire->clustered = index->clustered;
     wire->method = index->method;
     wire->options = (char **)(uintptr_t)index->options;
     wire->n_options = index->option_count;
@@ -224,6 +225,7 @@ void sql_table_encode(const struct sql_table *table, struct buf *out) {
     wire.key_comment = text_of(table->key_name ? table->indexes->comment : NULL);
     wire.key_constraint_comment =
         text_of(table->key_name ? table->indexes->constraint_comment : NULL);
+    wire.key_clustered = table->key_name && table->indexes->clustered;
     wire.next_column_id = table->next_column_id;
     wire.n_indexes = table->index_count - 1;
     wire.indexes = ARENA_ARRAY(&arena, IndexDescriptor *, table->index_count);
@@ -364,6 +366,7 @@ static bool copy_index(const IndexDescriptor *wire, struct arena *arena,
                                 .unique = wire->unique,
                                 .constraint = wire->constraint,
                                 .replaces = wire->replaces,
+                                .clustered = wire->clustered,
                                 .comment = text_or_null(wire->comment, arena),
                                 .constraint_comment = text_or_null(wire->constraint_comment, arena),
                                 .predicate = text_or_null(wire->predicate, arena),
@@ -538,6 +541,7 @@ enum status sql_table_decode(struct slice bytes, struct arena *arena, struct sql
     bool valid = wire != NULL && wire->kind < AST_RELATION_KINDS && copy_table(wire, arena, out);
     const char *on_index = valid ? text_or_null(wire->key_comment, arena) : NULL;
     const char *on_constraint = valid ? text_or_null(wire->key_constraint_comment, arena) : NULL;
+    bool clustered = valid && wire->key_clustered;
     arena_deinit(&scratch);
     if (!valid) {
         sql_error_set(error, SQLSTATE_DATA_CORRUPTED, "a table's descriptor is damaged");
@@ -547,16 +551,21 @@ enum status sql_table_decode(struct slice bytes, struct arena *arena, struct sql
     TRY(sql_bind_indexes(arena, out, error));
     SQL_EDIT(struct sql_index, out->indexes[0])->comment = on_index;
     SQL_EDIT(struct sql_index, out->indexes[0])->constraint_comment = on_constraint;
+    SQL_EDIT(struct sql_index, out->indexes[0])->clustered = clustered;
     return STATUS_OK;
 }
 
+static bool begins(const char *text, const char *prefix) {
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
 uint64_t sql_default_next_relation(const char **text) {
-    static const char cast[] = "'::regclass";
     for (const char *quote; (quote = strchr(*text, '\'')) != NULL;) {
         char *end;
-        uint64_t id = sql_table_id((uint32_t)strtoul(quote + 1, &end, 10));
+        uint32_t oid = (uint32_t)strtoul(quote + 1, &end, 10);
+        uint64_t id = sql_table_id(begins(end, "'::regtype") ? oid - oid % 256 : oid);
         *text = end;
-        if (id != 0 && strncmp(end, cast, strlen(cast)) == 0) return id;
+        if (id != 0 && begins(end, "'::reg") && !begins(end, "'::regrole")) return id;
     }
     return 0;
 }

@@ -12,8 +12,9 @@ void sql_table_encode(const struct sql_table *table, struct buf *out);
 enum status sql_table_decode(struct slice bytes, struct arena *arena, struct sql_table *out,
                              struct sql_error *error) MUST_CHECK;
 
-/* The default of a column with a sequence_id names each relation as 'OID'::regclass. Returns the
- * ID of the next one in *text and advances past it, or returns 0 at the end. */
+/* The default of a column with a sequence_id names each object by its OID, as in
+ * 'OID'::regclass. Returns the ID of the next one in *text and advances past it, or 0 at the
+ * end. */
 uint64_t sql_default_next_relation(const char **text);
 
 struct AclDescriptor;

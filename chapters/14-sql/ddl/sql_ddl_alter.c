@@ -252,6 +252,8 @@ enum status alter_act(struct alter *alter, const struct ast_alter_action *action
         [AST_SET_IDENTITY] = alter_set_identity,
         [AST_DROP_IDENTITY] = alter_drop_identity,
         [AST_DROP_EXPRESSION] = alter_drop_expression,
+        [AST_CLUSTER_ON] = alter_cluster,
+        [AST_CLUSTER] = alter_cluster,
     };
     alter->action = action;
     return forget_position(alter, actions[action->kind](alter));
@@ -263,6 +265,8 @@ static enum ast_table_lock lock_of(const struct ast_alter_action *action) {
     case AST_VALIDATE_CONSTRAINT:
     case AST_SET_STATISTICS:
     case AST_SET_COLUMN_OPTIONS:
+    case AST_CLUSTER_ON:
+    case AST_CLUSTER:
         return AST_LOCK_SHARE_UPDATE_EXCLUSIVE;
     case AST_SET_OPTIONS:
         return action->options.hash_shards != 0 ? AST_LOCK_ACCESS_EXCLUSIVE
@@ -289,7 +293,7 @@ static enum status check_materialized(struct ddl *ddl, const struct sql_table *v
     for (size_t i = 0; i < statement->action_count; i++) {
         enum ast_alter_kind kind = statement->actions[i].kind;
         if (kind == AST_RENAME_COLUMN || kind == AST_SET_OPTIONS || kind == AST_SET_STATISTICS ||
-            kind == AST_SET_COLUMN_OPTIONS)
+            kind == AST_SET_COLUMN_OPTIONS || kind == AST_CLUSTER_ON || kind == AST_CLUSTER)
             continue;
         return sql_error_set(ddl->error, SQLSTATE_WRONG_OBJECT_TYPE,
                              "this ALTER action cannot be performed on materialized view \"%s\"",

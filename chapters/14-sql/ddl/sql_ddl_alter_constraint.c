@@ -212,9 +212,10 @@ static enum status adopt_as_primary(struct alter *alter, uint32_t number, const 
     enum status status =
         alter_act(alter, &(struct ast_alter_action){.kind = AST_ADD_CONSTRAINT, .add = &add});
     alter->action = written;
-    if (status != STATUS_OK || index->comment == NULL) return status;
+    if (status != STATUS_OK || (index->comment == NULL && !index->clustered)) return status;
     struct sql_table *keyed = sql_table_copy(arena, alter->table);
     SQL_EDIT(struct sql_index, keyed->indexes[0])->comment = index->comment;
+    SQL_EDIT(struct sql_index, keyed->indexes[0])->clustered = index->clustered;
     return alter_save(alter, keyed);
 }
 

@@ -1,5 +1,5 @@
-/* sql_ddl_alter_options.c - ALTER COLUMN: SET STATISTICS, SET (n_distinct = ...) and RESET; and
- * ALTER INDEX: SET and RESET.
+/* sql_ddl_alter_options.c - ALTER COLUMN: SET STATISTICS, SET (n_distinct = ...) and RESET;
+ * ALTER INDEX: SET and RESET; and CLUSTER.
  *
  * They tune PostgreSQL's planner and pages. Cairn checks them and keeps them for dumps, and nothing
  * else reads them. */
@@ -101,4 +101,31 @@ enum status alter_index_options(struct alter *alter, uint32_t place) {
     TRY(sql_index_set_options(ddl->arena, &alter->action->parameters, &indexes[place], ddl->error));
     changed.indexes = indexes;
     return alter_save(alter, &changed);
+}
+
+/* Marks the index that the action names, and no other. A CLUSTER without one keeps the mark. */
+enum status alter_cluster(struct alter *alter) {
+    const char *name = alter->action->name;
+    bool keeps = !name && alter->action->kind == AST_CLUSTER;
+    struct sql_error *error = alter->ddl->error;
+    struct sql_table *changed = sql_table_copy(alter->ddl->arena, alter->table);
+    const struct sql_index *marked = NULL;
+    TRY(ddl_require_level(alter->ddl, FEATURE_LEVEL_5, "CLUSTER"));
+    for (uint32_t i = 0; i < changed->index_count; i++) {
+        struct sql_index *index = SQL_EDIT(struct sql_index, changed->indexes[i]);
+        if (!keeps) index->clustered = name && index->name && strcmp(index->name, name) == 0;
+        if (index->clustered) marked = index;
+    }
+    if (!marked && keeps)
+        return sql_error_set(error, SQLSTATE_UNDEFINED_OBJECT,
+                             "there is no previously clustered index for table \"%s\"",
+                             changed->name);
+    if (!marked && name)
+        return sql_error_set(error, SQLSTATE_UNDEFINED_OBJECT,
+                             "index \"%s\" for table \"%s\" does not exist", name, changed->name);
+    if (marked && (marked->predicate || marked->method != SQL_BTREE || marked->state != SQL_PUBLIC))
+        return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                             "cannot cluster on index \"%s\", which is not a B-tree of all rows",
+                             marked->name);
+    return keeps ? STATUS_OK : alter_save(alter, changed);
 }

@@ -5,6 +5,7 @@
 #include "range_measure.h"
 #include "sql_array.h"
 #include "sql_catalog_store.h"
+#include "sql_datetime.h"
 #include "sql_index_method.h"
 #include "sql_lexer.h"
 #include "sql_path.h"
@@ -148,6 +149,26 @@ static bool answer_index(const struct question *question, struct buf *out) {
     return true;
 }
 
+/* pg_index_column_has_property. An INCLUDE column has no order, and cannot be searched. */
+static enum status answer_property(const struct question *question, struct sql_datum *out) {
+    const struct sql_index *index = question->relation ? question->relation->index : NULL;
+    int64_t number = question->args[1].integer;
+    struct slice name = question->args[2].text;
+    out->is_null = !index || number < 1 || number > index->column_count + index->included_count;
+    if (out->is_null) return STATUS_OK;
+    const struct sql_index_column *key =
+        number <= index->column_count ? &index->columns[number - 1] : NULL;
+    bool of_keys =
+        sql_is_among(name, " asc desc nulls_first nulls_last search_array search_nulls ");
+    out->is_null =
+        of_keys ? !key : !sql_is_among(name, " orderable distance_orderable returnable ");
+    bool key_has = key && (sql_is_among(name, " orderable search_array search_nulls ") ||
+                           sql_is_among(name, key->descending ? " desc " : " asc ") ||
+                           sql_is_among(name, key->nulls_first ? " nulls_first " : " nulls_last "));
+    out->boolean = index->method == SQL_BTREE && (key_has || sql_is_among(name, " returnable "));
+    return STATUS_OK;
+}
+
 static void put_table(struct buf *out, const struct sql_system *system,
                       const struct sql_table *table) {
     sql_put_qualified(out,
@@ -196,6 +217,17 @@ static bool answer_view(const struct question *question, struct buf *out) {
     }
     buf_append_string(out, view->renames ? ");" : ";");
     return true;
+}
+
+static bool answer_rule(const struct question *question, struct buf *out) {
+    if (question->relation == NULL) return false;
+    const struct sql_table *view = question->relation->table;
+    bool is_short =
+        is_pretty(question) && system_is_visible(question->system, view->schema, view->name);
+    buf_append_string(out, "CREATE RULE \"_RETURN\" AS\n    ON SELECT TO ");
+    sql_put_qualified(out, is_short ? NULL : view->schema, view->name);
+    buf_append_string(out, " DO INSTEAD ");
+    return answer_view(question, out);
 }
 
 static bool answer_comment(const struct question *question, struct buf *out) {
@@ -278,7 +310,7 @@ static give_answer *const answers[SQL_QUESTIONS] = {
     [SQL_ASK_INDEX] = answer_index,         [SQL_ASK_CONSTRAINT] = answer_constraint,
     [SQL_ASK_VIEW] = answer_view,           [SQL_ASK_COMMENT] = answer_comment,
     [SQL_ASK_ARGUMENTS] = answer_arguments, [SQL_ASK_RESULT] = answer_result,
-    [SQL_ASK_SIGNATURE] = answer_arguments,
+    [SQL_ASK_SIGNATURE] = answer_arguments, [SQL_ASK_RULE] = answer_rule,
 };
 
 /* ---- schemas --------------------------------------------------------------------------------- */
@@ -455,6 +487,7 @@ enum status sql_system_answer(struct sql_context *context, enum sql_question ask
     TRY(system_about(context, (uint32_t)args[0].integer, &question.system, error));
     question.relation = system_find_relation(question.system, (uint32_t)args[0].integer);
     if (asked >= SQL_ASK_OWN_SIZE) return measure(&question, asked, out, error);
+    if (asked == SQL_ASK_PROPERTY) return answer_property(&question, out);
     if (asked == SQL_ASK_LAST_VALUE)
         return system_last_value(context, question.relation, out, error);
     if (asked == SQL_ASK_IS_SEQUENCE) {

@@ -159,7 +159,7 @@ static struct system_lookup lookup_of(const struct sql_plan_scan *scan,
         values[i] = spans[i].prefix[0];
         if (scope == SYSTEM_BY_PARENT && values[i].integer == 0) return all; /* not a foreign key */
     }
-    return (struct system_lookup){scope, values, span_count};
+    return (struct system_lookup){scope, values, span_count, strcmp(table->name, "pg_type") == 0};
 }
 
 enum status sql_system_open(struct sql_context *context, const struct sql_plan_scan *scan,

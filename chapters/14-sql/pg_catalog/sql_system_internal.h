@@ -73,6 +73,7 @@ struct system_lookup {
     enum system_scope scope;
     const struct sql_datum *values;
     size_t count;
+    bool names_arrays; /* it is for pg_type, where an array type's name depends on other types */
 };
 
 /* The value of `loose` in the catalog view while a system table or function reads it. As in

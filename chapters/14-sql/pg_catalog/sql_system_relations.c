@@ -228,13 +228,12 @@ uint32_t system_default_oid(uint32_t table_oid, uint32_t column_id) {
 static bool name_object(void *arg, struct sql_expr *expr) {
     struct system_rows *rows = arg;
     struct sql_system *system = rows->system;
+    struct sql_datum name = {.type = SQL_TEXT};
     if (expr->kind != SQL_EXPR_CONST || !sql_type_is_object(expr->type)) return true;
-    uint32_t oid = (uint32_t)expr->constant.integer;
-    if (rows->status == STATUS_OK && !system_find_relation(system, oid))
-        rows->status = system_about(system->context, oid, &system, rows->error);
-    if (rows->status != STATUS_OK) return false;
-    const char *name = system_name_of(system, expr->type, oid);
-    if (name != NULL) expr->constant = text(name);
+    if (expr->constant.is_null || rows->status != STATUS_OK) return true;
+    rows->status = sql_system_answer(system->context, SQL_ASK_NAME, &expr->constant, 1,
+                                     &system->arena, &name, rows->error);
+    if (rows->status == STATUS_OK && !name.is_null) expr->constant = name;
     return true;
 }
 
@@ -317,9 +316,9 @@ static void add_index(struct system_rows *rows, const struct system_relation *re
     ROW(rows, number(relation->oid), number(sql_table_oid(table->id)),
         number(index->column_count + index->included_count), number(index->column_count),
         truth(index->unique), truth(index->nulls_not_distinct),
-        truth(index->id == SQL_PRIMARY_INDEX_ID), truth(index->state == SQL_PUBLIC), truth(true),
-        text(keys), text(collations), text(classes), text(orders),
-        text(expressions(rows->system, table, index)),
+        truth(index->id == SQL_PRIMARY_INDEX_ID), truth(index->clustered),
+        truth(index->state == SQL_PUBLIC), truth(true), text(keys), text(collations), text(classes),
+        text(orders), text(expressions(rows->system, table, index)),
         text(sql_expr_text(arena, system_condition(rows->system, table, index->predicate,
                                                    sql_index_predicate(index)))));
 }
@@ -438,7 +437,7 @@ static const struct system_table tables[] = {
     {2604, "pg_attrdef", "oid oid, adrelid, adnum int2, adbin pg_node_tree", list_defaults},
     {2610, "pg_index",
      "indexrelid oid, indrelid, indnatts int2, indnkeyatts, indisunique bool, "
-     "indnullsnotdistinct, indisprimary, indisexclusion=f, indimmediate=t, indisclustered=f, "
+     "indnullsnotdistinct, indisprimary, indisexclusion=f, indimmediate=t, indisclustered, "
      "indisvalid, indcheckxmin=f, indisready, indislive=t, indisreplident=f, indkey int2vector, "
      "indcollation oidvector, indclass, indoption int2vector, indexprs pg_node_tree, "
      "indpred",

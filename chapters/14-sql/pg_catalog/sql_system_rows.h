@@ -30,6 +30,7 @@ struct sql_system {
     struct sql_system *older; /* of the same statement */
     enum system_scope scope;
     struct sql_catalog_ids subjects; /* unless SYSTEM_ALL: those that it describes completely */
+    bool names_arrays;               /* as in its lookup */
     bool has_built_in;               /* the system's own tables are among the relations */
     struct sql_context *context;     /* while its statement runs */
     struct arena arena;

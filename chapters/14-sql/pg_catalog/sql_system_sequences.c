@@ -86,6 +86,7 @@ enum status system_serial_sequence(struct sql_context *context, struct arena *ar
     }
     uint64_t sequence_id = owner->table->columns[place].sequence_id;
     if (sequence_id != 0) *out = system_find_relation(system, sql_table_oid(sequence_id));
+    if (*out && (*out)->table->kind != AST_SEQUENCE) *out = NULL;
     return STATUS_OK;
 }
 

@@ -185,7 +185,7 @@ static enum status read_wanted(struct loader *loader) {
                                  loader->error);
 }
 
-/* In every schema. The name of an array type is that of its element after an underscore. */
+/* In every schema. The name of an array type is that of its element after underscores. */
 static enum status want_everywhere(struct loader *loader, const struct sql_catalog_names *schemas,
                                    struct slice text) {
     if (text.len > SQL_NAME_MAX + 1) return STATUS_OK;
@@ -193,7 +193,8 @@ static enum status want_everywhere(struct loader *loader, const struct sql_catal
     for (size_t i = 0; i <= schemas->count; i++) {
         const char *schema = i < schemas->count ? schemas->items[i].name : "public";
         TRY(want_named(loader, schema, name));
-        if (name[0] == '_') TRY(want_named(loader, schema, name + 1));
+        for (const char *rest = name; *rest == '_'; rest++)
+            TRY(want_named(loader, schema, rest + 1));
     }
     return STATUS_OK;
 }
@@ -255,6 +256,16 @@ static enum status want_hiding(struct loader *loader, const struct sql_table *ta
     return STATUS_OK;
 }
 
+/* Types compete for the names of their arrays only if one of them begins with an underscore. */
+static enum status widen_for_arrays(struct loader *loader, const struct sql_table *table) {
+    const char *array = arena_printf(&loader->system->arena, "_%s", table->name);
+    struct sql_catalog_name found;
+    enum status status =
+        sql_catalog_look_up(loader->catalog, table->schema, array, &found, loader->error);
+    if (status == STATUS_OK || table->name[0] == '_') loader->system->scope = SYSTEM_ALL;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
 static int compare_ids(const void *a, const void *b) {
     uint64_t left = (*(const struct sql_table *const *)a)->id,
              right = (*(const struct sql_table *const *)b)->id;
@@ -271,6 +282,9 @@ static enum status load(struct sql_system *system, const struct system_lookup *l
     }
     TRY(system_read_globals(context, error));
     if (system->scope != SYSTEM_ALL) TRY(read_subjects(&loader, lookup));
+    system->names_arrays = lookup->names_arrays;
+    for (size_t i = 0; lookup->names_arrays && i < loader.tables.count; i++)
+        TRY(widen_for_arrays(&loader, loader.tables.items[i]));
     if (system->scope == SYSTEM_ALL) {
         TRY(sql_catalog_read_all(loader.catalog, &system->arena, &loader.tables, error));
     } else {
@@ -300,6 +314,7 @@ static bool covers(const struct sql_system *system, const struct system_lookup *
     for (size_t i = 0; i < lookup->count; i++) {
         uint64_t id = descriptor_id(lookup->values[i].integer);
         if (id == 0 ? !system->has_built_in : !has_id(system->subjects, id)) return false;
+        if (id != 0 && lookup->names_arrays && !system->names_arrays) return false;
     }
     return true;
 }
@@ -334,7 +349,8 @@ enum status system_for(struct sql_context *context, const struct system_lookup *
 enum status system_about(struct sql_context *context, uint32_t oid, struct sql_system **out,
                          struct sql_error *error) {
     struct sql_datum value = number(oid);
-    return system_for(context, &(struct system_lookup){SYSTEM_BY_OID, &value, 1}, out, error);
+    return system_for(context, &(struct system_lookup){SYSTEM_BY_OID, &value, 1, false}, out,
+                      error);
 }
 
 void sql_system_release(struct sql_system *system) {

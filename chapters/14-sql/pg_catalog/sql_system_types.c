@@ -113,9 +113,37 @@ static void add_pseudo_type(struct system_rows *rows, uint32_t oid) {
                                    .format = name});
 }
 
+/* Types whose names begin with an underscore, and the array types that have got more than one. */
+struct taken_names {
+    struct taken_name {
+        const char *schema, *name;
+    } * items;
+    size_t count;
+};
+
+static void take_name(struct arena *arena, struct taken_names *taken, struct taken_name name) {
+    ARENA_GROW(arena, taken->items, taken->count);
+    taken->items[taken->count++] = name;
+}
+
+/* As in PostgreSQL: the element's name, after as many underscores as make it unique. */
+static const char *name_array(struct arena *arena, struct taken_names *taken,
+                              const struct sql_table *element) {
+    const char *name = element->name;
+    for (bool is_free = false; !is_free;) {
+        name = arena_printf(arena, "_%s", name);
+        is_free = true;
+        for (size_t i = 0; i < taken->count; i++)
+            is_free &= strcmp(taken->items[i].name, name) != 0 ||
+                       strcmp(taken->items[i].schema, element->schema) != 0;
+    }
+    if (name[1] == '_') take_name(arena, taken, (struct taken_name){element->schema, name});
+    return name;
+}
+
 /* An enum type or the row type of a relation, and its array type. */
 static void add_defined_type(struct system_rows *rows, const struct sql_table *descriptor,
-                             uint32_t oid) {
+                             uint32_t oid, struct taken_names *taken) {
     static const struct sql_type_info record = {.name = "", .length_bytes = -1, .category = 'C'};
     static const struct sql_type_info array = {.name = "", .length_bytes = -1, .category = 'A'};
     bool is_enum = descriptor->kind == AST_TYPE;
@@ -129,7 +157,7 @@ static void add_defined_type(struct system_rows *rows, const struct sql_table *d
                            .format = is_enum ? "enum" : "record",
                            .of_relation = !is_enum};
     add_type_row(rows, is_enum ? sql_type_info(descriptor->enums->type) : &record, row);
-    row.name = arena_printf(&rows->system->arena, "_%s", row.name);
+    row.name = name_array(&rows->system->arena, taken, descriptor);
     row.element = row.oid++;
     row.relation = row.array = 0;
     row.kind = "b";
@@ -155,16 +183,23 @@ const struct system_relation *system_find_row_type(const struct sql_system *syst
 
 static void list_types(struct system_rows *rows) {
     const struct sql_system *system = rows->system;
+    struct taken_names taken = {0};
+    for (size_t i = 0; i < system->stored.count; i++) {
+        const struct sql_table *type = system->stored.items[i];
+        if (type->name[0] == '_' && type->kind != AST_SEQUENCE)
+            take_name(&rows->system->arena, &taken, (struct taken_name){type->schema, type->name});
+    }
     add_pseudo_type(rows, SQL_VOID_OID);
     add_pseudo_type(rows, OID_TRIGGER);
     for (enum sql_type type = SQL_UNKNOWN; type <= SQL_ANYCOMPATIBLEARRAY; type++) {
         if (sql_type_oid(type) != 0) add_built_in_type(rows, type); /* some types have no array */
     }
     for (size_t i = 0; i < system->type_count; i++)
-        add_defined_type(rows, system->types[i], sql_type_oid(system->types[i]->enums->type));
+        add_defined_type(rows, system->types[i], sql_type_oid(system->types[i]->enums->type),
+                         &taken);
     for (size_t i = 0; i < system->relation_count; i++) {
         uint32_t oid = system_row_type(&system->relations[i]);
-        if (oid != 0) add_defined_type(rows, system->relations[i].table, oid);
+        if (oid != 0) add_defined_type(rows, system->relations[i].table, oid, &taken);
     }
 }
 

@@ -143,6 +143,11 @@ enum status sql_execute_resolve(struct sql_session *session,
                                           .memory = execute->memory,
                                           .describe = execute->describe,
                                           .last = execute->last};
+    if (execute->max_rows > 0 && !named->explain) {
+        out->max_rows = execute->max_rows;
+        out->portal = execute->portal;
+        arena = &execute->portal->arena;
+    }
     TRY(evaluate_arguments(session, execute, false, arena, out, error));
     if (inner->as_of == NULL) return STATUS_OK;
     TRY(sql_history_enter(session, out, error));

@@ -170,6 +170,13 @@ enum status sql_session_bind(struct sql_session *session, const char *name,
     return status;
 }
 
+void sql_portal_become(struct sql_portal *portal, struct sql_prepared *executed) {
+    executed->references++;
+    sql_prepared_release(portal->prepared);
+    portal->prepared = executed;
+    portal->unresolved = NULL;
+}
+
 const struct sql_prepared *sql_portal_prepared(const struct sql_portal *portal) {
     return portal->prepared;
 }
@@ -204,7 +211,9 @@ static enum status execute_portal(struct sql_portal *portal,
                                   char *tag, struct sql_error *error) {
     struct sql_session *session = portal->session;
     bool control = sql_statement_is(portal->prepared->statement, SQL_CONTROL);
+    request->prepared->references++; /* EXECUTE may replace the portal's statement */
     enum status status = sql_statement_run(session, request, suspended, tag, error);
+    sql_prepared_release(request->prepared);
     if (control || status != STATUS_OK || *suspended) return status;
     portal->done = true;
     memcpy(portal->tag, tag, sizeof(portal->tag));

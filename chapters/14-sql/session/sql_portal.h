@@ -30,6 +30,9 @@ struct sql_portal {
  * relatives. Called for each attempt, after the statement is bound. May suspend. */
 enum status sql_portal_resolve(struct sql_portal *portal, struct sql_error *error) MUST_CHECK;
 
+/* An EXECUTE has stopped at the portal's row limit. The portal resumes as one of `executed`. */
+void sql_portal_become(struct sql_portal *portal, struct sql_prepared *executed);
+
 /* Which portals end with something. */
 enum sql_portals {
     SQL_PORTALS_ALL,

@@ -337,6 +337,10 @@ enum status sql_session_parse(struct sql_session *session, struct arena *arena, 
     for (size_t i = 0; i < out->databases.count && status == STATUS_OK; i++)
         status = sql_database_check_qualifier(&session->context, out->databases.items[i], error);
     if (status != STATUS_OK || !out->has_unicode_string) return status;
+    /* The client may take a backslash before a quote for an escape, and see the string go on. */
+    if (session->context.client_text.backslash_escapes)
+        return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                             "U&'...' is unsafe while standard_conforming_strings is off");
     const struct sql_build build = {.objects = &session->context.objects};
     return sql_build_require_level(&build, FEATURE_LEVEL_5, "U&'...'", 0, error);
 }
@@ -404,7 +408,7 @@ static enum status bind_first(struct sql_session *session, struct sql_prepared *
     } else if (status == STATUS_CONFLICT && sql_catalog_view_resume(&context->catalog)) {
         status = sql_prepared_bind(session, prepared, error);
     }
-    if (!borrowed && context->state == TRANSACTION_IDLE) sql_transaction_rollback(session);
+    if (!borrowed && context->state == TRANSACTION_IDLE) sql_transaction_discard(session);
     return status;
 }
 

@@ -467,6 +467,8 @@ enum status sql_command_execute(struct sql_command *command) {
         status = explain_prepared(command, request);
     else if (status == STATUS_OK)
         status = bind_and_run(session, &request, command->suspended, command->tag, command->error);
+    if (status == STATUS_OK && *command->suspended)
+        sql_portal_become(request.portal, request.prepared);
     arena_deinit(&arena);
     return status;
 }

@@ -13,6 +13,7 @@ static const char *drop_tag(const struct ast_statement *s) {
     return sql_kind(s->drop->kind)->drop_tag;
 }
 static const char *alter_tag(const struct ast_statement *s) {
+    if (s->alter_table->actions[0].kind == AST_CLUSTER) return "CLUSTER";
     return sql_kind(s->alter_table->kind)->alter_tag;
 }
 static const char *owner_tag(const struct ast_statement *s) {
@@ -138,7 +139,7 @@ static const struct sql_statement_kind kinds[] = {
     [AST_UNLISTEN] = {"UNLISTEN", SQL_NO_SNAPSHOT, sql_rule_anyone, .run = sql_command_unlisten},
     [AST_LOCK_TABLE] = {"LOCK TABLE", SQL_NO_SNAPSHOT, sql_rule_anyone,
                         .run = sql_command_lock_table},
-    [AST_TABLES] = {NULL, 0, sql_rule_tables, sql_command_tables, .tag_of = tables_tag},
+    [AST_TABLES] = {NULL, 0, sql_rule_anyone, sql_command_tables, .tag_of = tables_tag},
     [AST_FEED] = {"", SQL_OWN_SNAPSHOTS, sql_rule_feed, sql_command_feed,
                   .describe = sql_describe_feed},
 };

@@ -71,6 +71,8 @@ void sql_transaction_rollback(struct sql_session *session) {
     drop(session, false);
 }
 
+void sql_transaction_discard(struct sql_session *session) { drop(session, false); }
+
 void sql_transaction_fail(struct sql_session *session) {
     struct sql_context *context = &session->context;
     if (context->state == TRANSACTION_OPEN) context->state = TRANSACTION_FAILED;

@@ -12,6 +12,8 @@ struct txn *sql_transaction_begin(struct sql_session *session);
 enum status sql_transaction_commit(struct sql_session *session, const struct sql_table *table,
                                    struct sql_error *error) MUST_CHECK;
 void sql_transaction_rollback(struct sql_session *session);
+/* Ends one that has only bound a statement. Portals that were bound before it stay. */
+void sql_transaction_discard(struct sql_session *session);
 /* Drops the transaction: to be begun again. */
 void sql_transaction_restart(struct sql_session *session);
 /* Drops the transaction, which has written nothing, and begins one that reads at `as_of`; 0: at the

@@ -298,14 +298,6 @@ enum status sql_command_discard(struct sql_command *command) {
 
 /* ---- VACUUM, ANALYZE, CLUSTER ---------------------------------------------------------------- */
 
-static enum status check_index(const struct sql_table *table, const char *name,
-                               struct sql_error *error) {
-    for (uint32_t i = 0; i < table->index_count; i++)
-        if (table->indexes[i].name && strcmp(table->indexes[i].name, name) == 0) return STATUS_OK;
-    return sql_error_set(error, SQLSTATE_UNDEFINED_OBJECT,
-                         "index \"%s\" for table \"%s\" does not exist", name, table->name);
-}
-
 /* Only ANALYZE has something to do; but the tables must be there, and the place be right. */
 enum status sql_command_tables(struct sql_command *command) {
     struct sql_session *session = command->session;
@@ -321,8 +313,6 @@ enum status sql_command_tables(struct sql_command *command) {
         if (sql_system_has_table(&session->context, tables->items[i].schema, tables->items[i].name))
             continue;
         enum status status = find_table(session, &pins, &tables->items[i], &table, command->error);
-        if (status == STATUS_OK && tables->index)
-            status = check_index(table, tables->index, command->error);
         sql_catalog_pins_release(&pins);
         if (status != STATUS_NOT_FOUND) TRY(status);
         if (status == STATUS_OK) continue;

@@ -162,7 +162,7 @@ SQL_TEST("4", 0, what_postgresql_would_do_and_we_cannot_is_refused_by_name) {
     static const char *const statements[] = {
         "INSERT INTO v VALUES (1)",
         "REINDEX SYSTEM cairn",
-        "ALTER TABLE t ADD c int, CLUSTER ON i",
+        "ALTER TABLE t REPLICA IDENTITY FULL",
         "ALTER SCHEMA public RENAME TO r",
         "SET array_nulls = off",
         "SELECT * FROM json_populate_record(1, '{}')",

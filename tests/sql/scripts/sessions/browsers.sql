@@ -49,3 +49,48 @@ CLUSTER date;
 ALTER TABLE date SET WITHOUT CLUSTER;
 RESET ROLE;
 DROP ROLE stevedore;
+
+-- A default follows the objects that it names, and depends on them.
+CREATE SCHEMA cellar;
+CREATE TABLE cask (id int);
+CREATE TYPE wood AS ENUM ('oak');
+CREATE FUNCTION tap() RETURNS int LANGUAGE sql AS 'SELECT 1';
+CREATE TABLE label (a regtype DEFAULT 'cask', b text DEFAULT 'int'::regtype::text || 'cask[]'::regtype || 'wood'::regtype,
+                    c regproc DEFAULT 'tap'::regproc, d regnamespace DEFAULT 'cellar');
+ALTER TABLE cask RENAME TO tun;
+ALTER TYPE wood RENAME TO timber;
+ALTER FUNCTION tap RENAME TO pour;
+ALTER SCHEMA cellar RENAME TO vault;
+INSERT INTO label DEFAULT VALUES RETURNING *;
+SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = 'label'::regclass AND adnum <> 2 ORDER BY adnum;
+SELECT pg_get_serial_sequence('label', 'a');
+\set VERBOSITY sqlstate
+DROP TABLE tun;
+DROP TYPE timber;
+DROP FUNCTION pour;
+DROP SCHEMA vault;
+SET client_min_messages = warning;
+DROP TABLE tun CASCADE;
+DROP FUNCTION pour CASCADE;
+DROP SCHEMA vault CASCADE;
+DROP TYPE timber;
+INSERT INTO label DEFAULT VALUES RETURNING *;
+
+-- The names of array types avoid those of other types, however pg_type is searched.
+CREATE TABLE peg ();
+CREATE TABLE _peg ();
+SELECT typname, oid::regtype FROM pg_type WHERE typname LIKE '%peg' ORDER BY 1;
+SELECT typname FROM pg_type WHERE oid = 'peg[]'::regtype;
+SELECT typname FROM pg_type WHERE oid = '_peg[]'::regtype;
+SELECT oid::regtype FROM pg_type WHERE typname = '_peg';
+SELECT oid::regtype FROM pg_type WHERE typname = '__peg';
+SELECT a.typname FROM pg_type t JOIN pg_type a ON a.oid = t.typarray WHERE t.oid = (SELECT reltype FROM pg_class WHERE relname = 'peg');
+
+CREATE VIEW one AS SELECT 1 AS n;
+SELECT pg_get_ruledef(oid), pg_get_ruledef(oid, true) FROM pg_rewrite WHERE ev_class = 'one'::regclass;
+SELECT pg_get_ruledef(0), pg_get_ruledef('peg'::regclass::oid);
+CREATE INDEX ordered ON label (b DESC, lower(b) NULLS FIRST) INCLUDE (a);
+CREATE INDEX hashed ON label USING hash (b);
+SELECT i, n, array_agg(pg_index_column_has_property(i::regclass, n, p) ORDER BY p)
+FROM unnest('{ordered,hashed,label}'::text[]) i, generate_series(0, 4) n,
+     unnest('{asc,desc,nulls_first,nulls_last,orderable,returnable,search_nulls,other}'::text[]) p GROUP BY 1, 2 ORDER BY 1, 2;
