@@ -10,12 +10,15 @@ const prisma = (...args) => execFileSync("node", ["node_modules/prisma/build/ind
 function writeSchema(more) {
   fs.writeFileSync("prisma.config.js", `const { PrismaPg } = require("@prisma/adapter-pg");
     // This adapter cannot read the catalogs' types name and "char", of PostgreSQL either. They are shown to it as text.
-    const { Result } = require(require.resolve("pg", { paths: [require.resolve("@prisma/adapter-pg")] }));
+    const Result = require(require.resolve("pg/lib/result.js", { paths: [require.resolve("@prisma/adapter-pg")] }));
     const addFields = Result.prototype.addFields, asText = { 18: 25, 19: 25, 1003: 1009 };
     Result.prototype.addFields = function (fields) {
       addFields.call(this, fields.map((field) => ({ ...field, dataTypeID: asText[field.dataTypeID] ?? field.dataTypeID })));
     };
-    // It also drops the shadow database before it closes its connections, so these must not linger.
+    // The engine never clears its timeouts, which would keep the process alive for a minute.
+    const setTimer = setTimeout;
+    globalThis.setTimeout = (run, ms, ...rest) => setTimer(run, ms, ...rest)[ms >= 10000 ? "unref" : "ref"]();
+    // The adapter drops the shadow database before it closes its connections, so these must not linger.
     module.exports = { experimental: { adapter: true }, engine: "js", schema: "schema.prisma",
                        adapter: async () => new PrismaPg({ idleTimeoutMillis: 1 }) };`);
   fs.writeFileSync("schema.prisma", `
