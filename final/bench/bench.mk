@@ -3,9 +3,10 @@
 .PHONY: bench bench-etcd bench-ranges bench-tls bench-tracing bench-catalog bench-backup bench-feed bench-search bench-update bench-engines
 
 ## bench | make bench | selects, inserts and TPC-B on one node and on three (ARGS="--old=DIR --postgres": compare with those)
-## bench | make bench PEERS=1 | standard benchmarks, compared with PostgreSQL, etcd and Redis
+## bench | make bench PEERS=1 | measure and publish the manual's benchmarks, beside PostgreSQL, etcd and Redis; 40 minutes
 ## bench | make bench QUERIES=1 | 59 queries of an application on a million rows, compared with PostgreSQL (ARGS=--help)
-bench: $(FINAL_BINS) $(BENCH_BINS)
+RUNS_MODEL := $(if $(filter 1,$(PEERS)),$(if $(findstring --parts,$(ARGS)),$(findstring model,$(ARGS))$(filter nodes --parts=nodes,$(ARGS)),all))
+bench: $(FINAL_BINS) $(BENCH_BINS) $(if $(RUNS_MODEL),$(B)/bench/model_bench)
 ifeq ($(PEERS),1)
 	@$(INSTALL_DEPS) $(wildcard final/bench/*deps)
 	@BUILD=$(B) tests/python -u final/bench/peers.py $(ARGS)
@@ -16,7 +17,7 @@ else
 	@BUILD=$(B) exec final/bench/run $(ARGS)
 endif
 
-## bench | make bench-capacity | the capacity of 1, 3, 6 and 9 nodes, and the cost of a transaction; ten minutes (TPCC_DIR=: also TPC-C)
+## bench | make bench-capacity | the CPU time of a transaction on 1, 3, 6 and 9 real nodes, to check the model; ten minutes (TPCC_DIR=: also TPC-C)
 .PHONY: bench-capacity
 bench-capacity: $(FINAL_BINS)
 	@$(INSTALL_DEPS) final/bench/deps $(if $(TPCC_DIR),final/bench/sysbench-deps)
@@ -60,7 +61,7 @@ bench-model: $(B)/bench/model_bench $(if $(findstring --calibrate,$(ARGS)),$(FIN
 
 # The model has its own copy of the node's objects, which report every basic block to model/meter.c. Left out are the
 # simulator, the engines, and code that none of its workloads runs. It needs a linker with --wrap, so `make` does not build it.
-ifneq ($(filter bench-model $(B)/bench/model_bench,$(MAKECMDGOALS))$(filter 1,$(PEERS)),)
+ifneq ($(filter bench-model $(B)/bench/model_bench,$(MAKECMDGOALS))$(RUNS_MODEL),)
 UNMETERED := gen final chapters/06-simulation chapters/16-etcd chapters/18-functions chapters/19-search \
              $(addprefix chapters/02-engines/,mem lsm btree rocksdb) $(addprefix chapters/14-sql/,ddl builds pg_catalog) \
              $(addprefix chapters/17-operations/,backup dashboard feeds security)

@@ -1,9 +1,9 @@
 """The capacity of clusters of several sizes: transactions per CPU-second of the busiest node.
 
-That is the rate which the cluster would reach with one core for each node. final/docs/benchmarks.md has the method.
+That is the rate which the cluster would reach with one core for each node. Nodes that share cores are not saturated,
+so it understates large clusters and does not repeat well. Use it to check model.py against real processes.
 """
 import math
-import sys
 import time
 from argparse import Namespace
 from collections import Counter
@@ -155,17 +155,3 @@ def cost_table(results: Results) -> str:
             costs = [two_digits(round(figures[f"{workload}: {name}"], 2)) for name in (CPU, *COUNTERS)]
             rows.append([workload, str(len(shares)), *costs, " ".join(shares)])
     return peer_report.markdown(rows)
-
-
-def simulator_costs_us(page: str) -> tuple[float, float]:
-    """The CPU time of an update and of a frame, from the published table of costs.
-
-    An update costs what it does on one node. What it costs beyond that in the largest cluster is charged to its frames.
-    """
-    table = peer_report.split_at_block(page, "capacity")[1].partition("| per transaction")[2]
-    writes = [[float(cell.replace(",", "")) for cell in row[2:4]] for row in peer_report.cells_of(table)
-              if row[0] == WRITE]
-    if not writes:
-        sys.exit("bench: the part capacity must be published first")
-    (alone_us, _), *_, (largest_us, frames) = writes
-    return alone_us, (largest_us - alone_us) / frames

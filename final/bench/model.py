@@ -8,14 +8,14 @@ import os
 import statistics
 from argparse import Namespace
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 from typing import Any
 
 import model_calibration
 import model_report
 import peer_report
+import publish
 import recorded
-from engines import ROOT, machine
+from engines import machine
 from model_simulation import Measurement, Prices, simulate
 from model_workloads import QUERIES, ROWS, WORKLOADS
 from peer_report import Results, positive
@@ -75,7 +75,7 @@ def parse_options(words: list[str] | None) -> Namespace:
     parser.add_argument("--calibrate", action="store_true",
                         help="first measure the prices and the model's error on real nodes; five more minutes")
     parser.add_argument("--rounds", type=positive, default=3, help="of the calibration (%(default)s)")
-    parser.add_argument("--seconds", type=positive, default=2, help="of each of its runs (%(default)s)")
+    parser.add_argument("--seconds", type=positive, default=3, help="of each of its runs (%(default)s)")
     parser.add_argument("--publish", action="store_true", help="write the results, and any new prices, to the manual")
     options = parser.parse_args(words)
     if options.rows < ROWS_MIN:
@@ -95,7 +95,7 @@ def main(words: list[str] | None = None) -> None:
     print("", *map(peer_report.aligned, tables), model_report.caption(model, calibration), sep="\n\n")
     if options.publish:
         recorded.save("calibration", calibration)
-        model_report.publish(Path(ROOT), recorded.save("model", model))
+        publish.write(recorded.save("model", model))
 
 
 if __name__ == "__main__":

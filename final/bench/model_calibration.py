@@ -45,7 +45,7 @@ def run_workload(server: Server, leader: Server, name: str, rows: int, seconds: 
 
 def measure(server: Server, name: str, rows: int, seconds: int) -> tuple[Cost, int]:
     """Also returns the number of rows that were updated."""
-    for leader in server.each_node(servers.LEADERS_NODE):
+    with server.one_node(leads=True) as leader:
         if name in QUERIES:
             workloads.check(name, leader.sql(QUERIES[name]).splitlines(), workloads.answer(name, rows))
         server.await_idle()
@@ -54,6 +54,10 @@ def measure(server: Server, name: str, rows: int, seconds: int) -> tuple[Cost, i
         costs = [Cost(*(1e6 * (now - then) / count for now, then in zip(*times)))
                  for times in zip(server.cpu_times_s(), before)]
     return max(costs, key=sum), count * TRANSACTIONS[name].rows_updated if name in TRANSACTIONS else 0
+
+
+def median_cost(costs: list[Cost]) -> Cost:
+    return Cost(statistics.median(each.user_us for each in costs), statistics.median(each.system_us for each in costs))
 
 
 def measure_real_nodes(options: Namespace) -> dict[int, dict[str, Cost]]:
@@ -73,7 +77,7 @@ def measure_real_nodes(options: Namespace) -> dict[int, dict[str, Cost]]:
                 updated[nodes] += changes
         for nodes, server in zip(SIZES, (one, three)):
             server.expect(workloads.CHANGES, updated[nodes])
-    return {nodes: {name: Cost(*map(statistics.median, zip(*rounds))) for name, rounds in found.items()}
+    return {nodes: {name: median_cost(rounds) for name, rounds in found.items()}
             for nodes, found in costs.items()}
 
 

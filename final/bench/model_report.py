@@ -1,12 +1,9 @@
 """Formats the results of model.py."""
 import textwrap
-from pathlib import Path
 from typing import Any
 
-import peer_report
 from model_workloads import QUERIES, STAR_JOIN, WORKLOADS
 from peer_report import ONE_NODE, markdown, two_digits
-from recorded import Record
 
 BUSIEST, NINE_NODES = "busiest node, µs", "Cairn, 9 nodes"
 COSTS = "CPU, µs", "frames", "log entries", "syncs", BUSIEST
@@ -44,11 +41,5 @@ def caption(model: dict[str, Any], calibration: dict[str, Any]) -> str:
     text = f"{model['method']} {calibration['method']}"
     one, nine = (model["figures"].get(column, {}).get(f"{STAR_JOIN}: {BUSIEST}") for column in (ONE_NODE, NINE_NODES))
     if one and nine:
-        text = f"One node spends {one / nine:.1f} times as much CPU time on the star join as the busiest of nine. {text}"
+        text = f"The star join takes one node {one / nine:.1f} times as much CPU time as the busiest of nine. {text}"
     return textwrap.fill(text, 140)
-
-
-def publish(root: Path, record: Record) -> None:
-    model, calibration = record["model"], record["calibration"]
-    peer_report.replace_block(root / peer_report.PAGE, "model",
-                              f"{rates(model, calibration)}\n\n{caption(model, calibration)}")

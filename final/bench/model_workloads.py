@@ -26,7 +26,8 @@ SCAN, STAR_JOIN = "scan", "star-join"
 QUERIES = {
     SCAN: "SELECT count(*), sum(amount) FROM sales",
     STAR_JOIN: "SELECT category, region, count(*), sum(amount) FROM sales JOIN products ON product = products.id "
-               "JOIN stores ON store = stores.id JOIN days ON day = days.id WHERE month < 6 GROUP BY 1, 2 ORDER BY 1, 2"}
+               "JOIN stores ON store = stores.id JOIN days ON day = days.id WHERE month < 6 "
+               "GROUP BY 1, 2 ORDER BY 1, 2"}
 WORKLOADS = [*TRANSACTIONS, *QUERIES]
 CHANGES = "SELECT sum(changes) FROM sales"
 

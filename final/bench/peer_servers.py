@@ -25,14 +25,14 @@ CACHE_MIB, NODES_MAX = 1024, 15
 IDLE_CORES, IDLE_SAMPLE_S, SETTLE_LIMIT_S = 0.05, 0.5, 600
 TICKS_PER_S = os.sysconf("SC_CLK_TCK")
 RANGE_CHANGES = "raft_leader_changes", "placer_moves", "placer_merges"  # a split makes a new leader
-LEADERS_NODE, ANOTHER_NODE = f"{THREE_NODES}: leaders' node", f"{THREE_NODES}: another node"
 ENV = {name: value for name, value in etcd_tools.ENV.items() if not name.startswith(("PG", "REDIS"))}
 ENV |= {"LC_ALL": "C", "PGOPTIONS": r"-c default_transaction_isolation=read\ committed"}
+SERIALIZABLE = ENV | {"PGOPTIONS": "-c default_transaction_isolation=serializable"}
 
 
-def call(*command: object, stdin: str = "", directory: str | None = None) -> str:
+def call(*command: object, stdin: str = "", directory: str | None = None, env: dict[str, str] = ENV) -> str:
     """Returns the output of a program. Its failure ends the benchmark."""
-    status, text = processes.run_program(command, 3600, env=ENV, stdin=None, input=stdin.encode(), cwd=directory)
+    status, text = processes.run_program(command, 3600, env=env, stdin=None, input=stdin.encode(), cwd=directory)
     if status != 0:
         sys.exit(f"bench: {' '.join(map(str, command))} exited with status {status}\n{text[-2000:]}")
     return str(text)
@@ -51,13 +51,13 @@ class Samples:
     values: dict[str, dict[str, list[float]]] = field(default_factory=dict)  # by column, then by measure
     rounds: int = 0  # that are complete
     last_round_s: float = 0
-    disturbed: int = 0  # measurements during which a leader left the leaders' node
+    disturbed: int = 0  # measurements during which a leader moved to another node
     unsettled: int = 0  # measurements of capacity during which ranges were still split or moved
 
     def add(self, column: str, figures: dict[str, float]) -> None:
         for measure, value in figures.items():
             print(f"  {column}: {measure}: {value:,.2f}", flush=True)
-            if value <= 0:
+            if value <= 0 and "%" not in measure:
                 sys.exit("bench: no work was measured")
         self.keep(column, figures)
 
@@ -122,25 +122,26 @@ class Server:
     def record(self, measure: str, value: float) -> None:
         self.samples.add(self.column, {measure: value})
 
-    def each_node(self, *columns: str) -> Iterator["Server"]:
-        """The server itself; or, of three Cairn nodes, the leaders' node and then another one, or only those named.
+    @contextlib.contextmanager
+    def one_node(self, leads: bool = False) -> Iterator["Server"]:
+        """The server itself; or, of three Cairn nodes, one that leads nothing, or with `leads` the one that leads all.
 
-        The leaders are located before and after the caller uses each node.
+        The leaders are located before and after the caller uses the node.
         """
         if self.column != THREE_NODES:
             yield self
             return
-        for column in columns or (LEADERS_NODE, ANOTHER_NODE):
-            leader = gather_leaders(self.cluster)
-            node = self.cluster[leader if column == LEADERS_NODE else leader % 3 + 1]
-            yield Server(column, [node.port], self.pids, samples=self.samples)
-            moved = {group: now for group, now in leaders(self.cluster).items() if now not in ("-", str(leader))}
-            if moved:
-                print(f"  leaders have left node {leader}: {moved}", flush=True)
-                self.samples.disturbed += 1
+        leader = gather_leaders(self.cluster)
+        node = self.cluster[leader if leads else leader % 3 + 1]
+        yield Server(self.column, [node.port], self.pids, samples=self.samples)
+        moved = {group: now for group, now in leaders(self.cluster).items() if now not in ("-", str(leader))}
+        if moved:
+            print(f"  leaders have left node {leader}: {moved}", flush=True)
+            self.samples.disturbed += 1
 
-    def client(self, program: str, *flags: object, stdin: str = "") -> str:
-        return call(program, "-h", "127.0.0.1", "-p", self.ports[0], "-U", "cairn", *flags, "cairn", stdin=stdin)
+    def client(self, program: str, *flags: object, stdin: str = "", env: dict[str, str] = ENV) -> str:
+        return call(program, "-h", "127.0.0.1", "-p", self.ports[0], "-U", "cairn", *flags, "cairn", stdin=stdin,
+                    env=env)
 
     def sysbench(self, *words: str, directory: str | None = None) -> str:
         return call("sysbench", "--db-driver=pgsql", "--pgsql-host=127.0.0.1", f"--pgsql-port={self.ports[0]}",

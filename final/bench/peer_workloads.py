@@ -8,21 +8,24 @@ import time
 from argparse import Namespace
 from concurrent.futures import ThreadPoolExecutor, wait
 from functools import cache, partial
+from pathlib import Path
 from typing import Callable, Iterator, NamedTuple
 
 import etcd
 import scans
+import update
+from cairntest import pgwire
 from cairntest.processes import temporary_directory
-from peer_report import BASELINE, Results
-from peer_servers import BUILD, LEADERS_NODE, Server, call, number
+from peer_report import BASELINE, with_geometric_mean
+from peer_servers import BUILD, ENV, SERIALIZABLE, Server, call, number
 from ranges import timed
 
 CONNECTIONS, KEY_VALUE_CLIENTS, VALUE_BYTES, QUEUE_LENGTH = 8, 64, 256, 1000
-LOAD_ROWS_PER_MB, WATCHER_CONNECTIONS, REDIS_BATCH, WORST_QUERIES = 5000, 24, 50000, 3
-LOAD_STEPS = {"COPY": "\\copy {table} FROM '{path}'",
-              "primary key": "ALTER TABLE {table} ADD PRIMARY KEY (id)",
-              "index on an integer": "CREATE INDEX ON {table} (k)",
-              "unique index on text": "CREATE UNIQUE INDEX ON {table} (token)"}
+LOAD_ROWS_PER_MB, WATCHER_CONNECTIONS, REDIS_BATCH, UPDATE_EVERY = 5000, 24, 50000, 2
+LOAD_STEPS = {"COPY": "\\copy t FROM '{path}'",
+              "primary key": "ALTER TABLE t ADD PRIMARY KEY (id)",
+              "index on an integer": "CREATE INDEX ON t (k)",
+              "unique index on text": "CREATE UNIQUE INDEX ON t (token)"}
 SYSBENCH_READS = ["oltp_read_only", "select_random_points", "select_random_ranges"]
 SYSBENCH_WRITES = ["oltp_update_index", "oltp_read_write"]
 # \gset fails unless the statement returns exactly one row.
@@ -30,14 +33,29 @@ QUEUE_SCRIPT = r"""
 INSERT INTO jobs (payload) VALUES ('a job');
 DELETE FROM jobs WHERE id = (SELECT id FROM jobs ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED) RETURNING id \gset
 """
+COMMIT_SCRIPT = r"""\set aid random(1, {accounts})
+UPDATE pgbench_accounts SET abalance = abalance + 1 WHERE aid = :aid;
+"""
 
 Steps = Iterator[None]  # a workload that yields whenever the other systems should have their turn
+Figures = dict[str, float]  # by measure
 
 
-class Rate(NamedTuple):
-    measure: str
-    run: Callable[[Server, int], float]  # works for some seconds, and returns the rate
+class Task(NamedTuple):
+    run: Callable[[Server, int], Figures]  # works for some seconds
     writes: bool = False
+
+
+def rate(measure: str, run: Callable[[Server, int], float], writes: bool = False) -> Task:
+    return Task(lambda node, seconds: {measure: run(node, seconds)}, writes)
+
+
+def rate_and_cpu(name: str, node: Server, run: Callable[[], tuple[float, int]]) -> Figures:
+    """`run` returns a rate and a number of transactions. The CPU time is that of the busiest node, for each."""
+    before = node.cpu_times_s()
+    per_second, count = run()
+    busiest_s = max(sum(now) - sum(then) for now, then in zip(node.cpu_times_s(), before))
+    return {f"{name}, per second": per_second, f"{name}, CPU µs": 1e6 * busiest_s / count}
 
 
 answers: dict[str, list[str]] = {}  # of each query's first run; every later run on any server must return the same
@@ -51,24 +69,24 @@ def query_ms(server: Server, query: str) -> float:
     return sum(map(float, re.findall(timing, text)))
 
 
-def rounds(server: Server, options: Namespace, rates: list[Rate], *columns: str) -> Steps:
-    """Warms each rate up, and then measures it in every round. The server is idle whenever it gives up its turn."""
+def rounds(server: Server, options: Namespace, tasks: list[Task]) -> Steps:
+    """Warms each task up, and then measures it in every round. The server is idle whenever it gives up its turn."""
     for warming in [True] + [False] * options.steady_rounds:
-        for rate in rates:
+        for task in tasks:
             yield
-            seconds = options.write_seconds if rate.writes else options.seconds
-            for node in server.each_node(*columns):
-                value = rate.run(node, options.warm_seconds if warming else seconds)
-                if not warming:
-                    node.record(rate.measure, value)
-            if rate.writes:
+            seconds = options.write_seconds if task.writes else options.seconds
+            with server.one_node() as node:
+                figures = task.run(node, options.warm_seconds if warming else seconds)
+            if not warming:
+                server.samples.add(server.column, figures)
+            if task.writes:
                 server.await_idle()
     yield  # a check must not run before the last system has been measured
 
 
-def steady_rates(server: Server, options: Namespace, rates: list[Rate]) -> Steps:
+def steady_rates(server: Server, options: Namespace, tasks: list[Task]) -> Steps:
     server.settle()
-    yield from rounds(server, options, rates)
+    yield from rounds(server, options, tasks)
 
 
 @cache
@@ -85,62 +103,104 @@ def load_file(rows: int) -> tuple[str, int]:
     return path, total
 
 
-def load(server: Server, options: Namespace, column: str = LEADERS_NODE) -> None:
-    for megabytes in 2 * options.scale, 20 * options.scale:
-        table, rows = f"t{megabytes}", megabytes * LOAD_ROWS_PER_MB
-        path, total = load_file(rows)
-        server.sql(f"CREATE TABLE {table} (id bigint NOT NULL, k int, token text, body text)")
-        for node in server.each_node(column):
-            times = {step: query_ms(node, sql.format(table=table, path=path)) / 1000
-                     for step, sql in LOAD_STEPS.items()}
-            for step, seconds in (times | {"total": sum(times.values())}).items():
-                node.record(f"{megabytes} MB, {step}, s", seconds)
-        server.expect(f"SELECT count(*), sum(k) FROM {table}", f"{rows}|{total}")
-        if server.column == BASELINE:
-            continue
-        for key, least in ("k", "0"), ("token", "''"):  # Cairn answers these from the indexes alone
-            server.expect(f"SELECT count(*) FROM (SELECT {key} FROM {table} WHERE {key} >= {least} "
-                          f"ORDER BY {key} LIMIT {rows + 1}) entries", rows)
+def load(server: Server, options: Namespace) -> None:
+    megabytes = 10 * options.scale
+    rows = megabytes * LOAD_ROWS_PER_MB
+    path, total = load_file(rows)
+    server.sql("CREATE TABLE t (id bigint NOT NULL, k int, token text, body text)")
+    with server.one_node() as node:
+        times = {step: query_ms(node, sql.format(path=path)) / 1000 for step, sql in LOAD_STEPS.items()}
+    for step, seconds in (times | {"total": sum(times.values())}).items():
+        server.record(f"{megabytes} MB, {step}, s", seconds)
+    server.expect("SELECT count(*), sum(k) FROM t", f"{rows}|{total}")
+    if server.column == BASELINE:
+        return
+    for key, least in ("k", "0"), ("token", "''"):  # Cairn answers these from the indexes alone
+        server.expect(f"SELECT count(*) FROM (SELECT {key} FROM t WHERE {key} >= {least} "
+                      f"ORDER BY {key} LIMIT {rows + 1}) entries", rows)
+
+
+def large_update(server: Server, options: Namespace) -> None:
+    rows = 20000 * options.scale
+    with pgwire.Connection(server.ports[0], timeout_s=update.TIMEOUT_S) as sql:
+        update.load(sql, rows * UPDATE_EVERY)
+    server.settle()
+    with server.one_node() as node, pgwire.Connection(node.ports[0], timeout_s=update.TIMEOUT_S) as sql:
+        sql.query("SET default_transaction_isolation = 'read committed'")
+        figures = update.measure(sql, node.ports[0], server.pids, rows, UPDATE_EVERY)
+    server.record(f"{rows:,} rows, s", float(figures[update.UNTIL_VISIBLE]))
 
 
 def pgbench_load(server: Server, scale: int) -> float:
     return timed(server.client, "pgbench", "-i", "-q", "-s", scale)
 
 
-def pgbench_run(server: Server, script: str, seconds: int, connections: int = CONNECTIONS) -> tuple[float, int]:
-    """Runs a built-in script or the text of one. Returns the rate and number of successful transactions."""
+def pgbench_text(server: Server, script: str, seconds: int, connections: int, *flags: str,
+                 env: dict[str, str] = ENV) -> str:
+    """Runs a built-in script or the text of one."""
     source = ["-f", "-"] if "\n" in script else ["-b", script]
-    text = server.client("pgbench", "-n", *source, "-c", connections, "-j", 2, "-T", seconds, stdin=script)
+    return server.client("pgbench", "-n", *source, "-c", connections, "-j", min(2, connections), "-T", seconds, *flags,
+                         stdin=script, env=env)
+
+
+def rate_and_count(text: str) -> tuple[float, int]:
+    """Of the successful transactions."""
     return number(r"^tps = ([\d.]+)", text), int(number(r"actually processed: (\d+)", text))
 
 
-def pgbench_check(server: Server, scale: int, transactions: int) -> None:
-    total = server.sql("SELECT sum(delta) FROM pgbench_history")
+def pgbench_run(server: Server, script: str, seconds: int, connections: int = CONNECTIONS) -> tuple[float, int]:
+    return rate_and_count(pgbench_text(server, script, seconds, connections))
+
+
+def latencies_ms(server: Server, script: str, seconds: int) -> list[float]:
+    """Of every transaction of a single connection."""
+    directory = Path(temporary_directory())
+    pgbench_text(server, script, seconds, 1, "--log", f"--log-prefix={directory}/log")
+    return [int(line.split()[2]) / 1000 for log in directory.iterdir() for line in log.read_text().splitlines()]
+
+
+def percentiles(name: str, times_ms: list[float]) -> Figures:
+    return {f"{name}, median ms": statistics.median(times_ms),
+            f"{name}, 99th percentile ms": statistics.quantiles(times_ms, n=100, method="inclusive")[-1]}
+
+
+def pgbench_check(server: Server, scale: int, transactions: int, commits: int) -> None:
+    total = int(server.sql("SELECT sum(delta) FROM pgbench_history"))
     server.expect("SELECT count(*) FROM pgbench_history", transactions)
-    server.expect("SELECT count(*), sum(abalance) FROM pgbench_accounts", f"{scale * 100000}|{total}")
+    server.expect("SELECT count(*), sum(abalance) FROM pgbench_accounts", f"{scale * 100000}|{total + commits}")
     server.expect("SELECT sum(tbalance) FROM pgbench_tellers", total)
     server.expect("SELECT sum(bbalance) FROM pgbench_branches", total)
 
 
-def select_only(server: Server, seconds: int, connections: int = CONNECTIONS) -> float:
-    return pgbench_run(server, "select-only", seconds, connections)[0]
-
-
 def pgbench(server: Server, options: Namespace) -> Steps:
-    def tpcb(node: Server, seconds: int) -> float:
-        rate, count = pgbench_run(node, "tpcb-like", seconds)
-        counts.append(count)
-        return rate
+    def reads(node: Server, seconds: int) -> Figures:
+        return rate_and_cpu("select-only", node, partial(pgbench_run, node, "select-only", seconds))
 
-    counts: list[int] = []
-    reads = Rate("select-only, per second", select_only)
-    for loader in server.each_node(LEADERS_NODE):
-        loader.record("load, s", pgbench_load(loader, options.scale))
-        first = select_only(loader, options.seconds)
-    yield from steady_rates(server, options, [reads, Rate("tpcb-like, per second", tpcb, writes=True)])
-    steady = statistics.mean(server.samples.values[loader.column][reads.measure])
-    loader.record("select-only right after the load, % of the steady rate", 100 * first / steady)
-    pgbench_check(server, options.scale, sum(counts))
+    def tpcb(name: str, env: dict[str, str], node: Server, seconds: int) -> Figures:
+        def run() -> tuple[float, int]:
+            reports.append(pgbench_text(node, "tpcb-like", seconds, CONNECTIONS, "--max-tries=0", env=env))
+            return rate_and_count(reports[-1])
+        return rate_and_cpu(name, node, run)
+
+    def serializable(node: Server, seconds: int) -> Figures:
+        figures = tpcb("serializable", SERIALIZABLE, node, seconds)
+        return figures | {"serializable, % retried": number(r"transactions retried: \d+ \(([\d.]+)", reports[-1])}
+
+    def read_latency(node: Server, seconds: int) -> Figures:
+        return percentiles("read", latencies_ms(node, "select-only", seconds))
+
+    def commit_latency(node: Server, seconds: int) -> Figures:
+        times_ms = latencies_ms(node, COMMIT_SCRIPT.format(accounts=100000 * options.scale), seconds)
+        commits.append(len(times_ms))
+        return percentiles("commit", times_ms)
+
+    reports: list[str] = []
+    commits: list[int] = []
+    server.record("load, s", pgbench_load(server, options.scale))
+    yield from steady_rates(server, options, [
+        Task(reads), Task(read_latency), Task(partial(tpcb, "tpcb-like", ENV), writes=True),
+        Task(serializable, writes=True), Task(commit_latency, writes=True)])
+    pgbench_check(server, options.scale, sum(rate_and_count(text)[1] for text in reports), sum(commits))
 
 
 def sysbench(server: Server, options: Namespace) -> Steps:
@@ -153,15 +213,15 @@ def sysbench(server: Server, options: Namespace) -> Steps:
 
     rows, total = options.scale * 10000, "SELECT (SELECT sum(k) FROM sbtest1) + (SELECT sum(k) FROM sbtest2)"
     tables = ["--tables=2", f"--table-size={rows}"]
-    for node in server.each_node(LEADERS_NODE):
+    with server.one_node(leads=True) as node:
         node.record("load, s", timed(node.sysbench, "oltp_read_write", *tables, "prepare"))
-    yield from steady_rates(server, options, [Rate(f"{name}, per second", partial(run, name), name in SYSBENCH_WRITES)
+    yield from steady_rates(server, options, [rate(f"{name}, per second", partial(run, name), name in SYSBENCH_WRITES)
                                               for name in SYSBENCH_READS + SYSBENCH_WRITES])
     server.expect("SELECT (SELECT count(*) FROM sbtest1) + (SELECT count(*) FROM sbtest2)", 2 * rows)
 
 
 def queue(server: Server, options: Namespace) -> None:
-    for node in server.each_node():
+    with server.one_node() as node:
         node.sql("CREATE TABLE jobs (id bigserial PRIMARY KEY, payload text);"
                  f"INSERT INTO jobs (payload) SELECT 'a job' FROM generate_series(1, {QUEUE_LENGTH})")
         node.record("jobs per second at first", pgbench_run(node, QUEUE_SCRIPT, options.seconds)[0])
@@ -175,33 +235,27 @@ def queue(server: Server, options: Namespace) -> None:
 
 def table_scans(server: Server, options: Namespace) -> None:
     rows, step = options.scale * 100000, scans.ROWS_PER_INSERT
-    for node in server.each_node(LEADERS_NODE):
+    with server.one_node(leads=True) as node:
         node.sql(scans.TABLE.format(table="t") + "".join(
             scans.ROWS.format(table="t", first=first + 1, last=first + step) for first in range(0, rows, step)))
         node.record("count, first run, ms", query_ms(node, scans.QUERIES["count"].format(table="t")))
-    for node in server.each_node():
+    with server.one_node() as node:
         for name, query in scans.QUERIES.items():
             node.record(f"{name}, repeated, ms", [query_ms(node, query.format(table="t")) for _ in range(3)][-1])
     server.expect("SELECT count(*) FROM t", rows)
 
 
-def tpch(server: Server, options: Namespace) -> None:
-    for node in server.each_node(LEADERS_NODE):
+def tpch(server: Server, options: Namespace) -> Steps:
+    def run(node: Server, _: int) -> Figures:
+        before = server.counters()
+        figures = with_geometric_mean({f"query {path.stem}, ms": query_ms(node, path.read_text())
+                                       for path in sorted(options.tpch.glob("queries/*.sql"))})
+        sent_mb = (server.counters() - before)["rpc_bytes_out"] / 1e6
+        return figures | ({"sent between nodes, MB": sent_mb} if len(server.ports) > 1 else {})
+
+    with server.one_node(leads=True) as node:
         node.sql(f"\\cd '{options.tpch}'\n\\i load.sql")
-    for node in server.each_node():
-        for path in sorted(options.tpch.glob("queries/*.sql")):
-            node.record(f"query {path.stem}, ms", min(query_ms(node, path.read_text()) for _ in range(2)))
-
-
-def mean_and_worst(results: Results) -> Results:
-    """Reduces the times of all queries to their geometric mean, and the queries that lose most to PostgreSQL."""
-    def loss(query: str) -> float:
-        return max(times[query] for times in results.values()) / baseline[query]
-
-    baseline = results.get(BASELINE) or next(iter(results.values()))
-    worst = sorted(baseline, key=loss, reverse=True)[:WORST_QUERIES]
-    return {column: {f"geometric mean of {len(times)} queries, ms": statistics.geometric_mean(times.values())}
-            | {query: times[query] for query in worst} for column, times in results.items()}
+    yield from steady_rates(server, options, [Task(run)])
 
 
 def gateways(server: Server, options: Namespace) -> None:
@@ -226,10 +280,10 @@ def gateways(server: Server, options: Namespace) -> None:
 def growth(server: Server, options: Namespace) -> Steps:
     def read(name: str, connections: int, node: Server, seconds: int) -> float:
         with ThreadPoolExecutor() as pool:
-            run = pool.submit(select_only, node, seconds, connections)
+            run = pool.submit(pgbench_run, node, "select-only", seconds, connections)
             while wait([run], seconds * 0.4).not_done:
                 peaks_mib[name] = max(peaks_mib.get(name, 0), node.memory_mib())
-        return run.result()
+        return run.result()[0]
 
     base = max(1, options.scale // 10)
     for scale, levels in (base, [CONNECTIONS, 10 * CONNECTIONS]), (10 * base, [CONNECTIONS]):
@@ -237,7 +291,7 @@ def growth(server: Server, options: Namespace) -> Steps:
         names = {f"{rows}, {connections} connections": connections for connections in levels}
         peaks_mib: dict[str, float] = {}
         server.record(f"{rows}: load, s", pgbench_load(server, scale))
-        yield from steady_rates(server, options, [Rate(f"{name}: selects per second", partial(read, name, connections))
+        yield from steady_rates(server, options, [rate(f"{name}: selects per second", partial(read, name, connections))
                                                   for name, connections in names.items()])
         server.samples.add(server.column, {f"{name}: memory, MiB": peak for name, peak in peaks_mib.items()})
         server.expect("SELECT count(*) FROM pgbench_accounts", scale * 100000)
@@ -266,10 +320,9 @@ def redis_calls(server: Server, work: str, seconds: int) -> float:
 
 
 def key_value(calls: Callable[[Server, str, int], float], server: Server, options: Namespace) -> Steps:
-    """The clients use all nodes, so a cluster has one column."""
-    yield from rounds(server, options, [Rate("puts per second", lambda _, seconds: calls(server, "put", seconds), True),
-                                        Rate("gets per second", lambda _, seconds: calls(server, "get", seconds))],
-                      server.column)
+    """The clients use all nodes."""
+    yield from rounds(server, options, [rate("puts per second", lambda _, seconds: calls(server, "put", seconds), True),
+                                        rate("gets per second", lambda _, seconds: calls(server, "get", seconds))])
 
 
 def watchers(server: Server, options: Namespace) -> None:

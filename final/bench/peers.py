@@ -1,6 +1,6 @@
-"""Cairn beside PostgreSQL, etcd and Redis: make bench PEERS=1. Needs Linux and about an hour and a half.
+"""Cairn beside PostgreSQL, etcd and Redis: make bench PEERS=1. Needs Linux, and about 40 minutes of an idle machine.
 
-Rewrites the tables and charts of final/docs/benchmarks.md, which describes the method, and the README's summary.
+Records the results, and rewrites the figures of the README and of final/docs/benchmarks.md, which describes the method.
 """
 from __future__ import annotations
 
@@ -18,32 +18,37 @@ from collections import deque
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
-from typing import Callable, ContextManager
+from typing import Callable, ContextManager, TypeVar
 
 import backup
 import capacity
+import model
 import peer_report
 import peer_servers as servers
 import peer_workloads as workloads
+import publish
 import queries
 import ranges
+import recorded
 import search
 import tpcc
 from cairntest import processes
 from engines import ROOT, machine
+from model_workloads import ROWS
 from peer_report import BASELINE, ONE_NODE, THREE_NODES, Results, positive
 from peer_servers import Samples, Server
 from peer_workloads import Steps
 
-SCALE, STEADY_ROUNDS = 10, 10
-READ_S, WRITE_S, CAPACITY_S, QUEUE_S = 2, 4, 10, 30
-CAPACITY_NODES, SIMULATED_NODES = [1, 3, 6, 9], (3, 9, 25, 50, 100)
+SCALE, ROUNDS, RUN_S, CAPACITY_S, QUEUE_S = 10, 3, 5, 10, 30
+TOLERANCE = 0.15  # a figure repeats if most of its rounds are this close to their median
+CAPACITY_NODES = [1, 3, 6, 9]
 STALLS = {"rows of 16 MiB": "rows_of_16_mib",  # cases of tests/cluster/limit_cases.py
           "a commit with 120,000 locked rows": "row_locks_100000",
           "an etcd response of 48 MiB": "a_response_of_48_mib",
           "an etcd revision that deletes 262,000 keys": "etcd_revision_of_262144_keys",
           "the end of a stream with 128 MiB of watchers": "etcd_watchers_of_128_mib"}
 
+T = TypeVar("T")
 Workload = Callable[[Server, Namespace], None]
 Start = Callable[[], ContextManager[Server]]
 Turn = Callable[[Samples, Namespace], None]  # one system's share of a round
@@ -77,9 +82,10 @@ def sql(workload: Workload, *settings: str) -> list[Turn]:
 
 def steady(method: str, *systems: tuple[Callable[[Server, Namespace], Steps], Start]) -> Part:
     def run(samples: Samples, options: Namespace) -> None:
+        alone: Start = partial(servers.cairn, options.nodes[0])
         with contextlib.ExitStack() as stack:
             runs = []
-            for workload, start in systems[:1] if options.alone else systems:
+            for workload, start in ((systems[0][0], alone),) if options.alone else systems:
                 server = stack.enter_context(start())
                 server.samples = samples
                 runs.append(workload(server, options))
@@ -88,8 +94,8 @@ def steady(method: str, *systems: tuple[Callable[[Server, Namespace], Steps], St
     return Part([run], method, is_steady=True)
 
 
-def steady_sql(method: str, workload: Callable[[Server, Namespace], Steps]) -> Part:
-    return steady(method, (workload, ONE), (workload, THREE), (workload, servers.postgres))
+def steady_sql(method: str, workload: Callable[[Server, Namespace], Steps], *settings: str) -> Part:
+    return steady(method, (workload, ONE), (workload, THREE), (workload, partial(servers.postgres, *settings)))
 
 
 def backups(column: str, run: Callable[[str, int], dict[str, float]], samples: Samples, options: Namespace) -> None:
@@ -99,9 +105,9 @@ def backups(column: str, run: Callable[[str, int], dict[str, float]], samples: S
 def failover(samples: Samples, options: Namespace) -> None:
     for count in 10, 500 * options.scale:
         result = ranges.measure_failover(count)
-        samples.add(THREE_NODES, {f"{result.ranges:,} ranges: until writes resume, s": result.first_write_s,
-                                  f"{result.ranges:,} ranges: longest write, s": result.longest_write_s,
-                                  f"{result.ranges:,} ranges: until all have a leader, s": result.all_leaders_s})
+        samples.add(THREE_NODES, {f"{count:,} ranges: until writes resume, s": result.first_write_s,
+                                  f"{count:,} ranges: longest write, s": result.longest_write_s,
+                                  f"{count:,} ranges: until all have a leader, s": result.all_leaders_s})
 
 
 def text_search(server: Server, options: Namespace) -> None:
@@ -116,13 +122,9 @@ def stalls(samples: Samples, options: Namespace) -> None:
         samples.add(ONE_NODE, {f"{request}, ms": servers.number(r"longest iteration: (\d+)", text)})
 
 
-def simulated(nodes: int, samples: Samples, options: Namespace) -> None:
-    costs_us = capacity.simulator_costs_us(Path(ROOT, peer_report.PAGE).read_text())
-    options.costs = "{:.0f} µs for an update and {:.0f} µs for a frame".format(*costs_us)
-    lines = servers.call(f"{servers.BUILD}/bench/scale_bench", nodes, max(100, 2000 // nodes),
-                         *(round(cost) for cost in costs_us)).splitlines()
-    figures = {name: float(value) for name, value in (line.split("\t") for line in lines)}
-    samples.keep(servers.cairn_column(nodes), figures)
+def run_model(options: Namespace) -> None:
+    model.main(["--calibrate", f"--rows={ROWS * options.scale // SCALE}", f"--rounds={options.steady_rounds}",
+                *([] if options.print else ["--publish"])])
 
 
 ONE, THREE = partial(servers.cairn, 1), partial(servers.cairn, 3)
@@ -130,59 +132,68 @@ ETCD_CALLS = partial(workloads.key_value, workloads.etcd_calls)
 REDIS_CALLS = partial(workloads.key_value, workloads.redis_calls)
 DURATIONS = "reads for {seconds} s, writes for {write_seconds} s"
 NEED_TPCC = "tpcc", "capacity-tpcc"
-PARTS = {
-    "load": Part([*cairn(workloads.load), turn(partial(workloads.load, column=servers.ANOTHER_NODE), THREE),
-                  turn(workloads.load, servers.postgres)], "each statement runs once", rounds=3),
-    "pgbench": steady_sql(f"{DURATIONS}; one load", workloads.pgbench),
-    "sysbench": steady_sql(f"{DURATIONS}; one load", workloads.sysbench),
+MODEL = "model", "nodes"  # two names of the part that model.py runs and reports
+PUBLISHED_PARTS = {
+    "pgbench": steady_sql(DURATIONS, workloads.pgbench),
+    "load": Part(sql(workloads.load), "a new cluster each time", ROUNDS),
+    "update": Part(sql(workloads.large_update), "a new cluster each time", ROUNDS),
+    "failover": Part([failover], "a new cluster each time", ROUNDS),
+    "key-value": steady(DURATIONS, (ETCD_CALLS, ONE), (ETCD_CALLS, THREE), (ETCD_CALLS, servers.etcd),
+                        (REDIS_CALLS, servers.redis)),
+    "tpch": steady_sql("one run of each query", workloads.tpch, "work_mem=64MB", "jit=off"),
     "tpcc": steady_sql("runs of {write_seconds} s; warehouses: {warehouses}", tpcc.compare),
+    "queries": Part([queries.sample], f"the least CPU time of {queries.RUNS} runs of each query", is_steady=True),
+    "backup": Part([partial(backups, ONE_NODE, partial(backup.run_cairn, nodes=1)),
+                    partial(backups, THREE_NODES, partial(backup.run_cairn, nodes=3)),
+                    partial(backups, BASELINE, backup.run_postgres)], "a table of {backup_mb} MB", ROUNDS),
+}
+PARTS = PUBLISHED_PARTS | {
+    "sysbench": steady_sql(DURATIONS, workloads.sysbench),
     "capacity": Part([capacity.pgbench_workloads], "runs of {capacity_seconds} s", reduce=capacity.capacities,
                      details=capacity.cost_table),
     "capacity-tpcc": Part([capacity.tpcc_workload], "runs of {capacity_seconds} s", reduce=capacity.capacities,
                           details=capacity.cost_table),
-    "tpch": Part(sql(workloads.tpch, "work_mem=64MB", "jit=off"), "the faster of two runs of each query",
-                 reduce=workloads.mean_and_worst),
-    "failover": Part([failover], "one failure at each size"),
     "gateways": Part([turn(workloads.gateways, servers.cairn, 1)], "the median of three runs"),
-    "backup": Part([partial(backups, ONE_NODE, partial(backup.run_cairn, nodes=1)),
-                    partial(backups, THREE_NODES, partial(backup.run_cairn, nodes=3)),
-                    partial(backups, BASELINE, backup.run_postgres)], "a table of {backup_mb} MB"),
     "watchers": Part([turn(workloads.watchers, servers.cairn, 3), turn(workloads.watchers, servers.etcd)],
                      f"{workloads.WATCHER_CONNECTIONS} connections"),
-    "key-value": steady(DURATIONS, (ETCD_CALLS, ONE), (ETCD_CALLS, THREE), (ETCD_CALLS, servers.etcd),
-                        (REDIS_CALLS, servers.redis)),
-    "growth": steady("reads for {seconds} s; one load", (workloads.growth, ONE), (workloads.growth, servers.postgres)),
-    "nodes": Part([partial(simulated, nodes) for nodes in SIMULATED_NODES], "simulated time, seed 1; {costs}"),
+    "growth": steady("reads for {seconds} s", (workloads.growth, ONE), (workloads.growth, servers.postgres)),
     "scans": Part(sql(workloads.table_scans), "a repeated query is timed in the last of three runs"),
-    "queries": Part([queries.sample], f"the least CPU time of {queries.RUNS} runs of each query",
-                    reduce=workloads.mean_and_worst),
     "search": Part([turn(text_search, ONE), turn(text_search, servers.postgres)], "the median of the searches"),
     "stalls": Part([stalls], "CPU time of the event loop"),
     "queue": Part(sql(workloads.queue), "the first and last {seconds} s of {queue_seconds} s"),
 }
 
 
-def caption(part: Part, samples: Samples, options: Namespace) -> str:
-    average, count = ("Mean", options.steady_rounds) if part.is_steady else ("Median", samples.rounds)
-    rounds = "One round" if count == 1 else f"{average} of {count} rounds"
+def method(part: Part, samples: Samples, options: Namespace) -> str:
+    count = options.steady_rounds if part.is_steady else samples.rounds
+    rounds = "One round" if count == 1 else f"Median of {count} rounds"
     scale = "" if options.scale == SCALE else f", with `--scale {options.scale}`"
-    text = f"{rounds}{scale}; {part.method.format_map(vars(options))}; {machine().partition(', load average')[0]}."
+    text = f"{rounds}{scale}; {part.method.format_map(vars(options))}."
     if samples.disturbed:
         text += f" A leader moved to another node during {samples.disturbed} of the measurements."
     if samples.unsettled:
         text += f" Ranges were still being split or moved during {samples.unsettled} of the measurements."
-    return textwrap.fill(text, 140)
+    return text
 
 
-def spreads(samples: Samples, measures: list[str]) -> dict[str, float]:
-    """For each repeated measure, how far the means of the earlier and the later rounds differ in the worst column."""
+def spreads(samples: Samples) -> dict[str, float]:
+    """For each repeated measure, the range of its rounds as a fraction of their median, in the worst column."""
     found: dict[str, float] = {}
     for figures in samples.values.values():
         for measure, values in figures.items():
-            if (half := len(values) // 2) and measure in measures:
-                difference = abs(statistics.mean(values[:half]) - statistics.mean(values[half:]))
-                found[measure] = max(found.get(measure, 0), difference / statistics.mean(values))
+            if len(values) > 1 and (median := statistics.median(values)):
+                found[measure] = max(found.get(measure, 0), (max(values) - min(values)) / median)
     return found
+
+
+def repeating_median(values: list[float]) -> float | None:
+    median = statistics.median(values)
+    return median if 2 * sum(abs(value - median) <= TOLERANCE * median for value in values) > len(values) else None
+
+
+def reduced(samples: Samples, reduce: Callable[[list[float]], T]) -> dict[str, dict[str, T]]:
+    return {column: {measure: reduce(values) for measure, values in figures.items()}
+            for column, figures in sorted(samples.values.items(), key=lambda item: "Cairn" not in item[0])}
 
 
 def run_round(name: str, samples: Samples, options: Namespace) -> None:
@@ -193,28 +204,28 @@ def run_round(name: str, samples: Samples, options: Namespace) -> None:
         run(samples, options)
     samples.rounds += 1
     samples.last_round_s = time.monotonic() - started
-    average = statistics.mean if part.is_steady else statistics.median  # a rate includes its slow rounds
-    averages = {column: {measure: average(values) for measure, values in figures.items()}
-                for column, figures in sorted(samples.values.items(), key=lambda item: "Cairn" not in item[0])}
-    results, text = part.reduce(averages), caption(part, samples, options)
-    tables = [peer_report.table(results, spreads(samples, peer_report.measures(results)))]
-    tables += [part.details(averages)] if part.details else []
-    print("", *(f"{peer_report.aligned(table)}\n" for table in tables), text, sep="\n")
+    medians: Results = reduced(samples, statistics.median)
+    text = method(part, samples, options)
+    tables = [peer_report.table(part.reduce(medians), spreads(samples))]
+    tables += [part.details(medians)] if part.details else []
+    print("", *(f"{peer_report.aligned(table)}\n" for table in tables), textwrap.fill(text, 140), sep="\n")
     print(f"This took {samples.last_round_s:.0f} s.", flush=True)
-    if not options.print:
-        peer_report.publish(Path(ROOT), name, results, text, tables)
+    if name in PUBLISHED_PARTS and not options.print:
+        publish.write(recorded.save(name, {"method": text, "machine": machine().partition(", load average")[0],
+                                           "figures": reduced(samples, repeating_median)}))
 
 
 def parse_options() -> Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--parts", nargs="+", choices=PARTS, default=list(PARTS), metavar="PART",
-                        help=", ".join(PARTS))
-    parser.add_argument("--rounds", type=positive, help="number of rounds (steady rates: 10; loads: 3; else 1)")
+    parser.add_argument("--parts", nargs="+", choices=[*PARTS, *MODEL], metavar="PART",
+                        help=f"by default those of the manual: {', '.join(PUBLISHED_PARTS)}, model; these only print: "
+                             + ", ".join(name for name in PARTS if name not in PUBLISHED_PARTS))
+    parser.add_argument("--rounds", type=positive, help=f"number of rounds ({ROUNDS}; 1 in most parts that only print)")
     parser.add_argument("--minutes", type=positive, help="skip second and later rounds that would end after this time")
     parser.add_argument("--seconds", type=positive,
-                        help=f"length of a read workload ({READ_S}), or one for capacity ({CAPACITY_S})")
+                        help=f"length of a read workload ({RUN_S}), or one for capacity ({CAPACITY_S})")
     parser.add_argument("--write-seconds", "--queue-seconds", type=positive,
-                        help=f"length of a write workload ({WRITE_S}), or of the job queue ({QUEUE_S})")
+                        help=f"length of a write workload ({RUN_S}), or of the job queue ({QUEUE_S})")
     parser.add_argument("--warm-seconds", type=positive, default=2, help="length of a warm-up (%(default)s)")
     parser.add_argument("--adapt-seconds", type=int, choices=range(601), default=15, metavar="SECONDS",
                         help="for capacity: length of the runs that let a cluster adapt to its load; 0: none (15)")
@@ -225,13 +236,15 @@ def parse_options() -> Namespace:
     parser.add_argument("--workloads", nargs="+", choices=capacity.SCRIPTS, default=list(capacity.SCRIPTS),
                         metavar="NAME", help=f"for capacity: {', '.join(capacity.SCRIPTS)}; fewer imply --print")
     parser.add_argument("--build", type=Path, metavar="DIR", help="use this cairnd and cairn; implies --print")
-    parser.add_argument("--alone", action="store_true", help="measure only the first column; implies --print")
+    parser.add_argument("--alone", action="store_true",
+                        help="only the first column, or for a rate the first of --nodes; implies --print")
     parser.add_argument("--print", action="store_true", help="leave the manual unchanged")
     options = parser.parse_args()
+    options.parts = options.parts or [*PUBLISHED_PARTS, *([] if options.build or options.alone else ["model"])]
     options.backup_mb, options.warehouses = 5 * options.scale, math.ceil(options.scale / 5)
-    options.capacity_seconds, options.seconds = options.seconds or CAPACITY_S, options.seconds or READ_S
-    options.queue_seconds, options.write_seconds = options.write_seconds or QUEUE_S, options.write_seconds or WRITE_S
-    options.steady_rounds = options.rounds or STEADY_ROUNDS
+    options.capacity_seconds, options.seconds = options.seconds or CAPACITY_S, options.seconds or RUN_S
+    options.queue_seconds, options.write_seconds = options.write_seconds or QUEUE_S, options.write_seconds or RUN_S
+    options.steady_rounds = options.rounds or ROUNDS
     options.workloads = list(dict.fromkeys(options.workloads))
     selects = options.nodes != CAPACITY_NODES or options.workloads != list(capacity.SCRIPTS)
     options.print = options.print or options.alone or options.build or selects
@@ -258,6 +271,9 @@ def main() -> None:
             print(f"\n{name}: no time for round {samples.rounds + 1}", flush=True)
             continue
         try:
+            if name in MODEL:
+                run_model(options)
+                continue
             run_round(name, samples, options)
         except (Exception, SystemExit):
             traceback.print_exc()
@@ -267,7 +283,9 @@ def main() -> None:
             pending.append((name, samples))
     for name in options.parts:
         if name in lacking:
-            print(f"{name}: not run; it needs {lacking[name]} (see {peer_report.PAGE})")
+            print(f"{name}: not run; it needs {lacking[name]} (see final/bench/README.md)")
+    for name in [] if options.print else publish.parts_that_vary(recorded.load()):
+        print(f'{name}: a figure did not repeat, and the manual says "{publish.VARIES}"; try --parts {name} again')
     if failed:
         sys.exit(f"bench: these parts failed: {' '.join(failed)}")
     if lacking.keys() >= set(options.parts):

@@ -19,7 +19,7 @@ from typing import Iterator
 
 from cairntest import pgwire, processes
 from cairntest.postgres import Postgres
-from peer_report import BASELINE, ONE_NODE, Results
+from peer_report import BASELINE, ONE_NODE, Results, with_geometric_mean
 from peer_servers import Samples, Server
 
 FILES = Path(__file__).with_suffix("")
@@ -155,8 +155,9 @@ def sessions(keep: str | None = None) -> Iterator[tuple[Session, Session]]:
 
 def sample(samples: Samples, options: argparse.Namespace) -> None:
     with sessions() as (cairn, postgres):
-        for column, times in compare(cairn, postgres, sections(FILES / "application.sql"), explain=False).items():
-            samples.keep(column, times)
+        for _ in range(options.steady_rounds):
+            for column, times in compare(cairn, postgres, sections(FILES / "application.sql"), explain=False).items():
+                samples.keep(column, with_geometric_mean(times))
 
 
 def main() -> None:

@@ -17,7 +17,7 @@ from pathlib import Path
 import peer_servers as servers
 from cairntest import processes
 from peer_servers import Server, call, number
-from peer_workloads import Rate, Steps, steady_rates
+from peer_workloads import Figures, Steps, Task, rate_and_cpu, steady_rates
 
 CHECKOUT = os.environ.get("TPCC_DIR", "")
 CHECKS_PER_WAREHOUSE, THREADS = 10, 4
@@ -91,10 +91,13 @@ def check(server: Server, warehouses: int) -> None:
 
 
 def compare(server: Server, options: Namespace) -> Steps:
-    def transact(node: Server, seconds: int) -> float:
+    def transact(node: Server, seconds: int) -> tuple[float, int]:
         rate, count = run(node, options.warehouses, seconds)
         counts.append(count)
-        return rate
+        return rate, count
+
+    def measure(node: Server, seconds: int) -> Figures:
+        return rate_and_cpu("TPC-C", node, functools.partial(transact, node, seconds))
 
     counts: list[int] = []
     loading: Future[Path] | Future[None]
@@ -107,6 +110,6 @@ def compare(server: Server, options: Namespace) -> Steps:
     if server.cluster:
         restore(server, options.warehouses)
     before = stored(server)
-    yield from steady_rates(server, options, [Rate("transactions per second", transact, writes=True)])
+    yield from steady_rates(server, options, [Task(measure, writes=True)])
     check_stored(server, before, sum(counts))
     check(server, options.warehouses)

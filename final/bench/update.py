@@ -17,6 +17,7 @@ from cairntest import pgwire, postgres, processes
 from catalog import cpu_seconds
 
 TIMEOUT_S = 3600
+UNTIL_VISIBLE = "until all its rows can be read, s"
 READ, WRITE = "SELECT n FROM other WHERE id = 1", "UPDATE other SET n = n + 1 WHERE id = 2"
 
 
@@ -60,7 +61,7 @@ def measure(sql: pgwire.Connection, port: int, pids: list[int], rows: int, every
     expect(sql, f"SELECT count(pad) FROM big WHERE (k + id = 0) = (id % {every} = 0)", rows * every)
     expect(sql, f"SELECT count(*) FROM big WHERE k BETWEEN {-rows * every} AND -1", rows)
     expect(sql, "SELECT n FROM other WHERE id = 2", len(writes.result()))
-    return {"UPDATE, s": f"{committed - start:.1f}", "until all its rows can be read, s": f"{visible - start:.1f}",
+    return {"UPDATE, s": f"{committed - start:.2f}", UNTIL_VISIBLE: f"{visible - start:.2f}",
             "CPU time, s": ", ".join(f"{seconds:.1f}" for seconds in cpu),
             "peak memory, MiB": ", ".join(f"{peak_mib(pid):.0f}" for pid in pids),
             "slowest point read, ms": f"{max(reads.result()):.0f}",

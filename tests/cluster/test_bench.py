@@ -4,7 +4,7 @@ import re
 import sys
 from pathlib import Path
 
-from cairntest.check import equal, slow, soak, within
+from cairntest.check import equal, slow, soak, test, within
 from cairntest.ports import free_ports
 from cairntest.processes import BUILD, ROOT, Cluster, run_program, temporary_directory
 
@@ -78,27 +78,29 @@ def the_schema_change_benchmark_runs():
 
 
 @slow
-def the_peer_and_scale_benchmarks_run():
+def the_job_queue_benchmark_runs():
     text = script("peers.py", "--alone", "--parts=queue", "--rounds=1", "--seconds=1", "--queue-seconds=2")
     within(text, "\njobs per second after 2 s  ")
 
 
 @slow
-def steady_rates_have_a_spread_and_the_dip_after_the_load():
+def pgbench_reports_rates_cpu_time_retries_and_latencies():
     text = script("peers.py", "--alone", "--parts=pgbench", "--scale=1", "--rounds=2", *ONE_SECOND)
-    within(text, "halves differ by", "% of the steady rate", "Mean of 2 rounds")
-    equal(2, text.count("Cairn, 1 node: tpcb-like"), "the warm-up is not recorded")
-    assert re.search(r"^tpcb-like, per second +[\d,]+ +\d+ %$", text, re.MULTILINE), text
+    within(text, "rounds differ by", "Median of 2 rounds")
+    equal(2, text.count("Cairn, 1 node: tpcb-like, per second"), "the warm-up is not recorded")
+    figures = {name: float(value.replace(",", ""))
+               for name, value in re.findall(r"^(\w[^:\n]*?)  +([\d,.]+)(?: +\d+ %)?$", text, re.MULTILINE)}
+    assert 0 < figures["select-only, CPU µs"] < figures["tpcb-like, CPU µs"], text
+    assert 0 < figures["commit, median ms"] <= figures["commit, 99th percentile ms"], text
+    assert figures["serializable, per second"] > 0 and "serializable, % retried" in figures, text
 
 
 @slow
-def the_spread_tells_a_falling_rate_from_one_that_fluctuates():
+def a_figure_repeats_if_most_rounds_are_near_their_median():
     sys.path.append(f"{ROOT}/final/bench")
     import peers
 
-    samples = peers.Samples({"one": {"falls": [120, 120, 80, 80], "fluctuates": [120, 80, 80, 120], "once": [5]},
-                             "two": {"falls": [100, 100, 100, 100]}})
-    equal({"falls": 0.4, "fluctuates": 0}, peers.spreads(samples, ["falls", "fluctuates", "once"]))
+    equal([100, None, 5, 0], list(map(peers.repeating_median, [[100, 90, 200], [80, 100, 120], [5], [0, 0, 1]])))
 
 
 @slow
@@ -123,57 +125,51 @@ def tpcc_is_reported_as_not_run_without_its_checkout():
 
 
 @slow
-def simulated_nodes_saturate_at_the_given_cost():
-    """Four nodes that spend 1 ms on each statement complete at most 4,000 a second."""
-    text = succeeds(f"{BUILD}/bench/scale_bench", 4, 1000, 1000, 0)
-    figures = {name: float(value) for name, value in (line.split("\t") for line in text.splitlines())}
-    assert 3000 < figures["updates per second"] < 4200 and 75 < figures["mean CPU of the other nodes, %"] < 105, text
-
-
-@slow
-def the_simulator_gets_its_costs_from_the_published_capacity():
+def the_model_keeps_nodes_busy_for_the_price_of_their_work():
     sys.path.append(f"{ROOT}/final/bench")
-    import capacity
+    from model_simulation import Prices, simulate
 
-    results = {}
-    for nodes, read_us, write_us, frames in (1, 20, 50, 0), (3, 40, 150, 2), (9, 60, 230, 8):
-        results[str(nodes)] = figures = {}
-        for name, cpu_us, entries in ("read", read_us, 0), ("write", write_us, 1):
-            costs = {"CPU, µs": cpu_us, "frames": frames, "log entries": entries, "syncs": 0.5}
-            costs |= {f"share {rank}": 100 / nodes for rank in range(nodes)}
-            figures |= {name: 1} | {f"{name}: {cost}": value for cost, value in costs.items()}
-    page = f"<!-- bench: capacity -->\n{capacity.cost_table(results)}\n<!-- end of bench -->"
-    equal((50, 22.5), capacity.simulator_costs_us(page))
+    program = os.path.relpath(f"{BUILD}/bench/model_bench", ROOT)
+    code, text = run_program([os.environ.get("MAKE", "make"), "-C", ROOT, program], 1800)
+    equal(0, code, text)
+    found = simulate(1, 1, ["read", "scan", "star-join"], 20000, Prices(0, 10, 50000, 0))
+    assert 9500 < found["read"].per_second <= 10100, f"a read receives and sends, for 50 µs each: {found}"
+    assert 1.5 < found["scan"].cpu_us[0] * found["scan"].per_second / 1e6 < 3, f"two threads and a loop scan: {found}"
+    write = simulate(3, 1, ["write"], 20000, Prices(5, 1, 5000, 100000))["write"]
+    assert all(0.8 < used_us * write.per_second / 1e6 < 1.05 for used_us in write.cpu_us), write
+    assert 0.9 < write.log_entries < 1.1 and write.frames > 1, write
 
 
-@slow
-def published_results_reach_the_page_the_chart_and_the_readme():
+@test
+def the_published_figures_are_those_recorded():
     sys.path.append(f"{ROOT}/final/bench")
-    import peer_report as report
-    import peers
+    import publish
+    import recorded
 
-    page, readme = (Path(ROOT, name).read_text() for name in (report.PAGE, report.README))
-    equal(sorted(peers.PARTS), sorted(re.findall(r"<!-- bench: (.*) -->", page)))
-    within(readme, report.summary(page))
-    root = Path(temporary_directory())
-    for folder in "diagrams", "final/docs":
-        (root / folder).mkdir(parents=True)
-    (root / report.PAGE).write_text(page)
-    (root / report.README).write_text(readme)
-    report.publish(root, "load", {"Cairn, 1 node": {"small total": 3, "200 MB, total": 30},
-                                  "Cairn, 3 nodes: one": {"small total": 5, "200 MB, total": 50},
-                                  "Cairn, 3 nodes: two": {"200 MB, total": 61.7},
-                                  "PostgreSQL": {"small total": 2, "200 MB, total": 10}}, "A caption.")
-    within((root / report.PAGE).read_text(), "| small total | 3 (0.67) | 5 (0.4) |  | 2 |", "A caption.")
-    within((root / report.README).read_text(), "200 MB | 30 | 62 | PostgreSQL: 10 |")
-    report.publish(root, "capacity", {"Cairn, 3 nodes": {"read": 20000}, "Cairn, 9 nodes": {"read": 50000}}, "")
-    report.publish(root, "capacity-tpcc", {"Cairn, 3 nodes": {"TPC-C": 200}, "Cairn, 9 nodes": {"TPC-C": 300}}, "")
-    within((root / report.README).read_text(), "9 nodes can serve 1.5 to 2.5 times as much as 3")
-    equal(2, (root / "diagrams/bench-capacity.svg").read_text().count('height="15"'))
-    rates = {"Cairn, 1 node": {"transactions per second": 300}, "PostgreSQL": {"transactions per second": 600}}
-    report.publish(root, "tpcc", rates, "", [report.table(rates, {"transactions per second": 0.07})])
-    within((root / report.PAGE).read_text(), "| transactions per second | 300 (0.5) | 600 | 7 % |")
-    within((root / report.README).read_text(), "(TPC-C) | 300 |  | PostgreSQL: 600 |")
+    for path, text in publish.files(recorded.load(), Path(ROOT)).items():
+        assert Path(ROOT, path).read_text() == text, f"{path} is stale; run tests/python final/bench/publish.py"
+
+
+@test
+def only_figures_that_were_measured_and_repeat_are_published():
+    sys.path.append(f"{ROOT}/final/bench")
+    import publish
+
+    def part(**figures):
+        columns = {"one": "Cairn, 1 node", "three": "Cairn, 3 nodes", "other": "PostgreSQL"}
+        return {"method": "One round.", "machine": "2 cores", "figures": {columns[k]: v for k, v in figures.items()}}
+
+    rate, cpu, total = "tpcb-like, per second", "tpcb-like, CPU µs", "30 MB, total, s"
+    record = {"pgbench": part(one={rate: 900}, three={rate: 500, cpu: 410}, other={rate: 1000, cpu: 300}),
+              "load": part(one={total: 4}, three={total: None}, other={total: 2})}
+    files = publish.files(record, Path(ROOT))
+    page = files[publish.PAGE]
+    within(page, "| 900 | 500 | 1,000 | 2 times slower | 410 / 300 |", "30 MB, s | 4 | varies | 2 |  |  |",
+           "**Transactions** are 2 times slower:")
+    assert "**Loads**" not in page and "reads per second" not in page, page
+    within(files[publish.README], "| 900 | 500 | PostgreSQL: 1,000 |")
+    equal(["0.9", "0.5", "0.5"], re.findall(r">(0\.\d)</text>", files[publish.CHART]))
+    equal(["load"], publish.parts_that_vary(record))
 
 
 @slow

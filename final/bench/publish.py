@@ -1,0 +1,239 @@
+"""Generates the figures of the README and of the manual's page from results.json. To run it by hand:
+
+    tests/python final/bench/publish.py
+
+What has not been recorded is left out. A figure whose rounds did not agree is recorded as None, and shown as VARIES.
+"""
+import re
+import sys
+import textwrap
+from html import escape
+from pathlib import Path
+from typing import NamedTuple
+
+import model_report
+import recorded
+from engines import FONT, ROOT, style_sheet
+from model_workloads import TRANSACTIONS
+from peer_report import BASELINE, GEOMETRIC_MEAN, ONE_NODE, PAGE, THREE_NODES, advantage, markdown, two_digits
+from recorded import Record
+
+README, CHART, VARIES = "README.md", "diagrams/bench-summary.svg", "varies"
+CHART_TITLE = "Speed as a multiple of PostgreSQL's"
+LABEL_WIDTH, BAR_WIDTH, BAR_HEIGHT, ROW_HEIGHT = 290, 300, 11, 30
+
+Cells = dict[str, float | None]  # by column
+
+
+class Row(NamedTuple):
+    part: str
+    measure: str  # a pattern, whose groups go into the label
+    label: str
+
+
+READS = Row("pgbench", "select-only, per second", "reads per second")
+TPCB = Row("pgbench", "tpcb-like, per second", "transactions per second, read committed")
+SERIALIZABLE = Row("pgbench", "serializable, per second", "transactions per second, serializable")
+RETRIED = Row("pgbench", "serializable, % retried", "of these, % retried")
+TPCC = Row("tpcc", "TPC-C, per second", "TPC-C transactions per second")
+LOAD = Row("load", "(.*), total, s", "load and index {}, s")
+UPDATE = Row("update", "(.*), s", "UPDATE of {}, s")
+TPCH = Row("tpch", GEOMETRIC_MEAN, "a query of TPC-H, ms")
+APPLICATION = Row("queries", GEOMETRIC_MEAN, "an application's query, CPU ms")
+FAILOVER = Row("failover", "10 ranges: until writes resume, s", "failover, s")
+PUTS = Row("key-value", "puts per second", "key-value writes per second")
+LATENCIES = [Row("pgbench", f"{name}, {statistic} ms", f"latency of a {name}, {statistic}, ms")
+             for name in ("read", "commit") for statistic in ("median", "99th percentile")]
+
+HEADLINES = [READS, TPCB, SERIALIZABLE, TPCC, LOAD, UPDATE, TPCH]  # in the chart
+SUMMARY = [READS, TPCB, SERIALIZABLE, RETRIED, TPCC, *LATENCIES, LOAD, UPDATE, TPCH, APPLICATION, FAILOVER]
+IN_README = [READS, TPCB, SERIALIZABLE, TPCC, LOAD, TPCH, PUTS]
+SECTIONS = {
+    "failover": [Row("failover", f"(.*00 ranges): {event}, s", f"{{}}: {event}, s")
+                 for event in ("until writes resume", "until all have a leader")],
+    "key-value": [PUTS, Row("key-value", "gets per second", "key-value reads per second")],
+    "backup": [Row("backup", name, name) for name in ("full backup, s", "restore, s")]}
+
+
+def lookup(record: Record, row: Row) -> tuple[str, Cells]:
+    """The row's label and figures. It has none if it was not recorded."""
+    label, cells = row.label, {}
+    for column, figures in record.get(row.part, {}).get("figures", {}).items():
+        for measure, value in figures.items():
+            if found := re.fullmatch(row.measure, measure):
+                label, cells[column] = row.label.format(*found.groups()), value
+    return label, cells
+
+
+def parts_that_vary(record: Record) -> list[str]:
+    rows = SUMMARY + [row for section in SECTIONS.values() for row in section]
+    return list(dict.fromkeys(row.part for row in rows if None in lookup(record, row)[1].values()))
+
+
+def speed(record: Record, row: Row, column: str = THREE_NODES) -> float | None:
+    """As a multiple of PostgreSQL's."""
+    cells = lookup(record, row)[1]
+    ours, theirs = cells.get(column), cells.get(BASELINE)
+    return advantage(row.label, ours, theirs) if ours and theirs and row != RETRIED else None
+
+
+def in_words(factor: float) -> str:
+    times = two_digits(max(factor, 1 / factor))
+    return "as fast" if times == "1" else f"{times} times {'faster' if factor > 1 else 'slower'}"
+
+
+def cell(cells: Cells, column: str) -> str:
+    value = cells.get(column)
+    return two_digits(value) if value is not None else VARIES if column in cells else ""
+
+
+def table(rows: list[dict[str, str]]) -> str:
+    """Each row maps headings to cells. Columns without any are left out."""
+    headings = [name for name in dict.fromkeys(name for row in rows for name in row) if any(r.get(name) for r in rows)]
+    return markdown([headings, *([row.get(name, "") for name in headings] for row in rows)]) if rows else ""
+
+
+def plain_rows(record: Record, rows: list[Row]) -> list[dict[str, str]]:
+    found = [lookup(record, row) for row in rows]
+    return [{"measure": label} | {column: cell(cells, column) for column in cells} for label, cells in found if cells]
+
+
+def summary_rows(record: Record) -> list[dict[str, str]]:
+    rows = []
+    for row in SUMMARY:
+        label, cells = lookup(record, row)
+        factor = speed(record, row)
+        cpu = lookup(record, row._replace(measure=row.measure.replace("per second", "CPU µs")))[1]
+        has_cpu = "per second" in row.measure and cpu
+        if cells:
+            rows.append({"measure": label, **{name: cell(cells, name) for name in (ONE_NODE, THREE_NODES, BASELINE)},
+                         "3 nodes are": in_words(factor) if factor else "",
+                         "CPU for each, µs: busiest of 3 / PostgreSQL":
+                         f"{cell(cpu, THREE_NODES)} / {cell(cpu, BASELINE)}" if has_cpu else ""})
+    return rows
+
+
+def readme_rows(record: Record) -> list[dict[str, str]]:
+    rows = []
+    for label, cells in (lookup(record, row) for row in IN_README):
+        peer = next((column for column in cells if not column.startswith("Cairn")), None)
+        if peer:
+            rows.append({"measure": label, **{name: cell(cells, name) for name in (ONE_NODE, THREE_NODES)},
+                         "compared with": f"{peer}: {cell(cells, peer)}"})
+    return rows
+
+
+def scale_out(record: Record) -> str:
+    """How nine nodes compare with three; empty if the model has not run."""
+    if "model" not in record:
+        return ""
+    nine, three = (record["model"]["figures"][column] for column in (model_report.NINE_NODES, THREE_NODES))
+    gains = [nine[name] / three[name] for name in TRANSACTIONS]
+    return f"nine nodes serve {two_digits(min(gains))} to {two_digits(max(gains))} times as many transactions as three"
+
+
+def worst_query(record: Record) -> float:
+    figures = record["tpch"]["figures"]
+    return float(min(theirs / ours for query, theirs in figures[BASELINE].items()
+                     if theirs and (ours := figures[THREE_NODES][query])))
+
+
+def sentences(record: Record) -> list[str]:
+    """Three nodes against PostgreSQL, with the reasons."""
+    found = []
+    if reads := speed(record, READS):
+        found.append(f"**Reads** are {in_words(reads)}: a read needs one round trip to its range's leader and no log "
+                     "entry, and one event loop serves all connections without switching processes.")
+    if tpcb := speed(record, TPCB):
+        serializable = speed(record, SERIALIZABLE)
+        levels = f" at read committed and {in_words(serializable)} at serializable" if serializable else ""
+        conflicts = "; at serializable, conflicting updates wait, where PostgreSQL aborts them" if serializable else ""
+        found.append(f"**Transactions** are {in_words(tpcb)}{levels}: three replicas log and apply every write on the "
+                     f"same cores, and a row stays locked while its commit is replicated{conflicts}.")
+    if load := speed(record, LOAD):
+        found.append(f"**Loads** are {in_words(load)}: every row and index entry goes through the Raft log and the "
+                     "storage engine of each replica, whereas PostgreSQL sorts an index and writes its pages once.")
+    if tpch := speed(record, TPCH):
+        found.append(f"**Analytical queries** are {in_words(tpch)} on average, and {in_words(worst_query(record))} at "
+                     "worst: filters and aggregates run in parallel at the ranges, but large tables are joined on one "
+                     "thread.")
+    clauses = []
+    if gains := scale_out(record):
+        clauses.append(f"in a [model](#capacity), {gains}, because each stores only a third of the ranges")
+    if failover_s := lookup(record, FAILOVER)[1].get(THREE_NODES):
+        clauses.append(f"writes resume {two_digits(failover_s)} s after a node is killed, which is the time to miss "
+                       "its heartbeats and elect new leaders")
+    if clauses:
+        found.append(f"**Scale-out and failover:** {'; '.join(clauses)}.")
+    return found
+
+
+def chart(record: Record) -> str:
+    colours = {ONE_NODE: "lightblue", THREE_NODES: "palegreen"}
+    bars = {lookup(record, row)[0].removesuffix(", s").removesuffix(", ms").replace(" per second", ""):
+            {column: factor for column in colours if (factor := speed(record, row, column))} for row in HEADLINES}
+    bars = {label: factors for label, factors in bars.items() if factors}
+    unit = BAR_WIDTH / max([1.0, *(factor for factors in bars.values() for factor in factors.values())])
+    width, bottom, parity = LABEL_WIDTH + BAR_WIDTH + 50, 34 + ROW_HEIGHT * len(bars), LABEL_WIDTH + round(unit)
+    lines = [f'<svg role="img" width="{width}" height="{bottom + 22}" viewBox="0 0 {width} {bottom + 22}" {FONT} '
+             'font-size="12" xmlns="http://www.w3.org/2000/svg">', f"<title>{CHART_TITLE}</title>", style_sheet(),
+             f'<rect width="{width}" height="{bottom + 22}" fill="snow" stroke="none"/>',
+             f'<text x="12" y="20" font-weight="bold">{CHART_TITLE}</text>',
+             f'<path d="M{parity} 30V{bottom}" stroke="slategray" stroke-dasharray="3 3"/>',
+             f'<text x="{parity}" y="{bottom + 14}" text-anchor="middle">{BASELINE}</text>']
+
+    def bar(x: int, y: int, length: int, column: str, text: str) -> list[str]:
+        return [f'<rect x="{x}" y="{y}" width="{length}" height="{BAR_HEIGHT}" fill="{colours[column]}" '
+                'stroke="slategray"/>', f'<text x="{x + length + 5}" y="{y + 10}" font-size="11">{text}</text>']
+
+    for place, column in enumerate(colours):
+        lines += bar(LABEL_WIDTH + 130 * place, 10, BAR_HEIGHT, column, column)
+        for y, factors in zip(range(34 + BAR_HEIGHT * place, bottom, ROW_HEIGHT), bars.values()):
+            if column in factors:
+                lines += bar(LABEL_WIDTH, y, round(factors[column] * unit), column, two_digits(factors[column]))
+    lines += [f'<text x="{LABEL_WIDTH - 8}" y="{y}" text-anchor="end">{escape(label)}</text>'
+              for y, label in zip(range(49, bottom, ROW_HEIGHT), bars)]
+    return "\n".join([*lines, "</svg>", ""])
+
+
+def bullets(items: list[str]) -> str:
+    return "\n".join(textwrap.fill(f"- {item}", 140, subsequent_indent="  ", break_on_hyphens=False) for item in items)
+
+
+def runs(record: Record) -> list[str]:
+    parts = {name: entry for name, entry in record.items() if "machine" in entry}
+    machines = list(dict.fromkeys(entry["machine"] for entry in parts.values()))
+    if len(machines) == 1:
+        return [f"The machine has {machines[0]}.", bullets([f"`{name}`: {e['method']}" for name, e in parts.items()])]
+    return [bullets([f"`{name}`: {entry['method']} On {entry['machine']}." for name, entry in parts.items()])]
+
+
+def with_blocks(text: str, blocks: dict[str, list[str]]) -> str:
+    for name, paragraphs in blocks.items():
+        before, opening, rest = text.partition(f"<!-- bench: {name} -->\n")
+        _, closing, after = rest.partition("<!-- end of bench -->")
+        if not closing:
+            sys.exit(f"bench: the block {name} is missing")
+        text = before + opening + "\n\n".join(filter(None, paragraphs)) + "\n" + closing + after
+    return text
+
+
+def files(record: Record, root: Path) -> dict[str, str]:
+    """What the generated files must contain, by path."""
+    model = [each(record["model"], record["calibration"])
+             for each in (model_report.rates, model_report.caption) if "model" in record]
+    blocks = {name: [table(plain_rows(record, rows))] for name, rows in SECTIONS.items()}
+    blocks |= {"model": model, "runs": runs(record),
+               "summary": [bullets(sentences(record)), table(summary_rows(record)), f"![{CHART_TITLE}](../../{CHART})"]}
+    gains = scale_out(record) and f"In a [model]({PAGE}#capacity) with a core for each node, {scale_out(record)}."
+    return {PAGE: with_blocks((root / PAGE).read_text(), blocks), CHART: chart(record),
+            README: with_blocks((root / README).read_text(), {"summary": [table(readme_rows(record)), gains]})}
+
+
+def write(record: Record, root: Path = Path(ROOT)) -> None:
+    for path, text in files(record, root).items():
+        (root / path).write_text(text)
+
+
+if __name__ == "__main__":
+    write(recorded.load())
