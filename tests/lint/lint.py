@@ -29,7 +29,7 @@ import sample
 COLUMNS_MAX = 100
 FILE_LINES_MAX = 700
 FUNCTION_LINES_MAX = 70
-MANUAL_WORDS_MAX = 52000  # without the generated tables
+MANUAL_WORDS_MAX = 48000  # without the generated tables
 # Released files that are longer than the limit. They may shrink, but not grow. Add nothing.
 LONG_FILES = {"log_store.c": 735, "sql_binder_expr.c": 723, "sql_ast.h": 856,
               "test_raft_extensions.c": 701, "test_raft_figure2.c": 721, "test_txn_prepare.c": 712,
