@@ -71,6 +71,17 @@ def triggers_and_foreign_keys_see_each_row_of_a_pushed_down_write_once():
         equal(str(ROWS - 11), sql.query("SELECT count(*) FROM t").value)
 
 
+@test
+def analyze_counts_ranges_that_add_no_row_to_its_sample():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as sql:
+        fill(cluster, sql)
+        for row in range(ROWS - 7, ROWS + 1):
+            equal(0, *cluster.cairn("range", "split", f"/101/1/{row}"))
+        sql.query(f"DELETE FROM t WHERE id = {ROWS - 3}")
+        sql.query("ANALYZE t")
+        equal(str(ROWS - 1), sql.query("SELECT reltuples FROM pg_class WHERE relname = 't'").value)
+
+
 def write_randomly(node, level, seed, added, failures):
     """Adds to the rows of a kind, or moves a row to another kind. `added` gets the sums that were committed."""
     draw = random.Random(seed)

@@ -87,6 +87,7 @@ static enum status take_result(struct sql_walk *walk, struct slice result, struc
         }
         if (reader.failed)
             return sql_error_set(error, SQLSTATE_INTERNAL_ERROR, "a range's sample is malformed");
+        if (kept->count == 0) break;
         TRY(sql_walk_decode(walk->table, kept->rows, kept->count, sample->arena->budget,
                             put_in_places, kept, error));
     }

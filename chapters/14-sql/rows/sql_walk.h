@@ -35,7 +35,7 @@ enum status sql_walk_bound(struct sql_walk *walk, struct txn *txn,
                            struct sql_error *error) MUST_CHECK;
 void sql_walk_deinit(struct sql_walk *walk);
 
-/* Visits at most SQL_BATCH_ROWS rows that the caller has read in another way. */
+/* Visits 1 to SQL_BATCH_ROWS rows that the caller has read in another way. */
 enum status sql_walk_decode(const struct sql_table *table, const struct txn_row *rows, size_t count,
                             struct budget *memory, sql_visit_rows visit, void *arg,
                             struct sql_error *error) MUST_CHECK;
