@@ -21,7 +21,7 @@
 
 #include "status.h"
 
-/* The numbers are stored. final/docs/upgrading.md lists what each level adds. */
+/* The numbers are stored. final/docs/feature-levels.md lists what each level adds. */
 enum {
     FEATURE_LEVEL_0 = 0, /* release 58a19f11 */
     FEATURE_LEVEL_1 = 1, /* release 2e202d63 */
