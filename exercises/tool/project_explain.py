@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import collections
 import re
+import signal
 from pathlib import Path
 from typing import Iterator
 
@@ -10,6 +11,7 @@ from project_grade import FAULTS, Event, Failure, Scenario, execute, last_event,
 from project_mistakes import kind_of, mistakes_page_of, similar_mistakes
 
 SHRINK_RUNS, SHRINK_TRACE_BYTES = 60, 60_000_000  # limits that do not depend on the machine's speed
+SHRINK_CPU_S = 5  # for one run. A storm of messages takes longer, and shrinking it would take minutes.
 LINES_PER_NODE, NODE_LINES, DISK_LINES, ENTRIES_PER_VERB, ENTRIES, MISTAKES = 4, 14, 4, 4, 20, 5
 GROUP_SIZE = 3
 STAGE_WITH_TRANSACTIONS = 6  # from here on, a request need not appear in the log as it was sent
@@ -42,7 +44,8 @@ def shrink(program: Path, scenario: Scenario, failure: Failure) -> tuple[Failure
         if attempt is None:
             break
         tried.append(attempt)
-        execute(program, scenario, failure.seed, trace, attempt)
+        if execute(program, scenario, failure.seed, trace, attempt, SHRINK_CPU_S) == -signal.SIGXCPU:
+            break
         written += trace.stat().st_size
         end = last_event(trace)
         if end and end.kind == verdict.kind and kind_of(end.text) == kind_of(verdict.text):

@@ -181,10 +181,11 @@ def describe_exit(status: int, output: Path, frames: list[str]) -> str:
     return "\n".join([f"Clients got no more replies: the program {cause}.", *lines, *frames[:FRAMES_SHOWN]])
 
 
-def execute(program: Path, scenario: Scenario, seed: int, trace: Path, rounds: list[int] | None) -> int | None:
+def execute(program: Path, scenario: Scenario, seed: int, trace: Path, rounds: list[int] | None,
+            cpu_s: int | None = None) -> int | None:
     """Returns the exit status, or None if the program is blocked. Its output goes to a file beside the trace."""
     trace.write_text("")
-    limits = f'ulimit -c 0; ulimit -S -t {CPU_LIMIT_S}; ulimit -f {OUTPUT_LIMIT_BLOCKS}; exec "$@"'
+    limits = f'ulimit -c 0; ulimit -S -t {cpu_s or CPU_LIMIT_S}; ulimit -f {OUTPUT_LIMIT_BLOCKS}; exec "$@"'
     command = ["sh", "-c", limits, "sh", str(program), scenario.name, str(seed), str(trace)]
     with trace.with_suffix(".out").open("w") as sink:
         try:

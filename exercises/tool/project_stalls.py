@@ -44,8 +44,9 @@ def find_storm(events: list[Event]) -> Finding | None:
         return None
     cycle = same[len(same) // 2]
     is_constant = len({each[-1].data for each in same[len(same) // 2:]}) == 1
+    ignored = unanswered_in([sent for each in cycle if each.receipt for sent in each.receipt.effects])
     return Finding(f"This exchange repeats {len(same)} times in {duration(same[-1][-1].us - same[0][0].us)}"
-                   f"{', with the same bytes' * is_constant}. Each message causes the next", cycle, [],
+                   f"{', with the same bytes' * is_constant}. Each message causes the next", cycle, ignored,
                    [each for each in cycle if each.kind == "message"][-ENDINGS:])
 
 
