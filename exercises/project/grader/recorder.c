@@ -130,6 +130,14 @@ static _Noreturn void end_replay(void) {
     _Exit(0);
 }
 
+/* A block is empty if only the next block's call follows its own. GCC gives such a block the line
+ * of a nearby statement, which may not have run. */
+static void drop_empty_block(struct addresses *path, intptr_t next) {
+    enum { CALL_BYTES_MAX = 5 };
+    intptr_t bytes = path->count > 0 ? next - path->list[path->count - 1] : 0;
+    if (bytes > 0 && bytes <= CALL_BYTES_MAX) path->count--;
+}
+
 /* The compiler calls this at the start of each basic block of the learner's code. */
 void __sanitizer_cov_trace_pc(void) {
     if (recorder.stops_at_next_block) {
@@ -139,6 +147,7 @@ void __sanitizer_cov_trace_pc(void) {
     if (++recorder.blocks > ENDLESS_LOOP_BLOCKS && recorder.out) end_replay();
     if (!recorder.is_open) return;
     uintptr_t address = (uintptr_t)__builtin_return_address(0); /* of its first statement */
+    drop_empty_block(&recorder.path, relative(address));
     uint64_t *seen_in = &recorder.seen_in[address / 4 % BLOCK_SLOTS];
     if (*seen_in == recorder.boundaries || recorder.path.count == ADDRESSES_MAX) return;
     *seen_in = recorder.boundaries;
