@@ -87,7 +87,8 @@ class Sources:
         self.transport.update(frame.function for frame in stack[:min(at, 2)])
         self.helpers -= {frame.function for frame in stack[at:]}
         # A command in text may be handed down through many functions. The one that wrote it says the most.
-        author = next((up for up in range(at, len(stack)) if not self.passes_whole(stack[up])), at)
+        author = next((up for up in range(at, len(stack))
+                       if '"' in self.statement(stack[up]) or not self.passes_whole(stack[up])), at)
         return stack[author if '"' in self.statement(stack[author]) else at:]
 
     def decisions(self, ran: Iterable[Frames]) -> list[Frame]:
