@@ -3,6 +3,8 @@
 Complete nodes run in the simulator, and each turn of a node takes as long as the work that it did would on a real one.
 final/docs/benchmarks.md describes the method and its limits.
 """
+from __future__ import annotations
+
 import argparse
 import os
 import statistics

@@ -4,12 +4,14 @@
 
 What has not been recorded is left out. A figure whose rounds did not agree is recorded as None, and shown as VARIES.
 """
+from __future__ import annotations
+
 import re
 import sys
 import textwrap
 from html import escape
 from pathlib import Path
-from typing import NamedTuple
+from typing import NamedTuple, Optional
 
 import model_report
 import recorded
@@ -22,7 +24,7 @@ README, CHART, VARIES = "README.md", "diagrams/bench-summary.svg", "varies"
 CHART_TITLE = "Speed as a multiple of PostgreSQL's"
 LABEL_WIDTH, BAR_WIDTH, BAR_HEIGHT, ROW_HEIGHT = 290, 300, 11, 30
 
-Cells = dict[str, float | None]  # by column
+Cells = dict[str, Optional[float]]  # by column
 
 
 class Row(NamedTuple):
