@@ -82,6 +82,16 @@ def analyze_counts_ranges_that_add_no_row_to_its_sample():
         equal(str(ROWS - 1), sql.query("SELECT reltuples FROM pg_class WHERE relname = 't'").value)
 
 
+@test
+def analyze_holds_the_sample_of_one_table_at_a_time():
+    columns = ", ".join(f"c{number} int" for number in range(50))
+    with Cluster(nodes=1, flags=["--sql-memory=64M"]) as cluster, cluster[1].connect() as sql:
+        for number in range(40):
+            sql.query(f"CREATE TABLE t{number} ({columns}); INSERT INTO t{number} DEFAULT VALUES")
+        sql.query("ANALYZE")
+        equal("40", sql.query("SELECT count(*) FROM pg_class WHERE relname ~ '^t[0-9]+$' AND reltuples = 1").value)
+
+
 def write_randomly(node, level, seed, added, failures):
     """Adds to the rows of a kind, or moves a row to another kind. `added` gets the sums that were committed."""
     draw = random.Random(seed)

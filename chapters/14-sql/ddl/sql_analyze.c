@@ -123,8 +123,13 @@ static enum status analyze_owned(struct sql_context *context, const struct sql_t
                                  struct arena *arena, struct sql_error *error) {
     const struct sql_role_set *roles = sql_roles_current(context);
     if (sql_roles_include(roles, sql_acl_owner(&table->acl)) ||
-        sql_roles_include(roles, SQL_ROLE_DATABASE_OWNER))
-        return analyze_table(context, table, arena, error);
+        sql_roles_include(roles, SQL_ROLE_DATABASE_OWNER)) {
+        struct arena sample; /* megabytes, so it must not last until the statement ends */
+        arena_init_from(&sample, arena->budget);
+        enum status status = analyze_table(context, table, &sample, error);
+        arena_deinit(&sample);
+        return status;
+    }
     if (sql_has_rows(table))
         sql_notice(context, SQL_WARNING, "01000",
                    arena_printf(arena,
