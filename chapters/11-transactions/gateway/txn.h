@@ -198,6 +198,10 @@ struct txn_scan {
      * program, the caller checks that feature level 1 is active. */
     const struct slice *gaps;
     size_t gap_count; /* half the length of `gaps` */
+    /* Called whenever a range has run the program on a page, even without a result; or NULL. It may
+     * extend the deadline with txn_set_request, and must not suspend. */
+    void (*on_progress)(void *arg);
+    void *progress_arg;
 };
 
 struct txn_row {

@@ -23,6 +23,8 @@ struct txn_cursor {
     uint32_t page_rows;
     struct buf program;
     uint64_t upto; /* own writes numbered above are not seen */
+    void (*on_progress)(void *arg);
+    void *progress_arg;
 
     Cairn__KvScan base; /* what all requests share: the direction and the gaps */
     struct arena gap_arena;
@@ -83,6 +85,8 @@ struct txn_cursor *txn_scan_open(struct txn *txn, const struct txn_scan *scan) {
     cursor->exhausted = scan->end.len > 0 && slice_compare(scan->start, scan->end) >= 0;
     arena_init(&cursor->arena, 0);
     init_base(cursor, scan);
+    cursor->on_progress = scan->on_progress;
+    cursor->progress_arg = scan->progress_arg;
     txn->cursors++;
     return cursor;
 }
@@ -267,6 +271,7 @@ static enum status fetch(struct txn_cursor *cursor, struct error *error) {
     if (reply == NULL) TRY(ask_range(cursor, &reply, error));
     if (reply->more && reply->resume_key.len == 0)
         return error_set(error, STATUS_INVALID, "the leader's page does not say where it ends");
+    if (cursor->program.len > 0 && cursor->on_progress) cursor->on_progress(cursor->progress_arg);
     txn_adopt_timestamp(txn, reply->read_timestamp);
     if (txn_moment_of(txn, buf_slice(&cursor->start)) <= txn->read_timestamp)
         TRY(txn_reconcile(txn, cursor->flags, reply->newest, reply->read_timestamp, error));

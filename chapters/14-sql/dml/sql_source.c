@@ -337,6 +337,9 @@ static bool is_read_to_end(const struct source_cursor *cursor) {
     return demand == SQL_DEMAND_ALL || (demand == SQL_DEMAND_CLIENT && !cursor->source->may_pause);
 }
 
+/* While the ranges work, the gateway may do too little for its pace to renew the deadline. */
+static void renew_deadline(void *context) { sql_statement_go_on(context); }
+
 static void begin_ranges(struct source_cursor *cursor) {
     struct span *ranges;
     size_t count = take_ranges(cursor, &ranges);
@@ -348,6 +351,8 @@ static void begin_ranges(struct source_cursor *cursor) {
                             .page_rows = cursor->page_rows,
                             .savepoint = &cursor->opened,
                             .to_end = is_read_to_end(cursor),
+                            .on_progress = renew_deadline,
+                            .progress_arg = cursor->source->context,
                             .program = cursor->on_trial ? SLICE_EMPTY : cursor->program};
     set_gaps(&cursor->arena, ranges, count, &scan);
     if (sql_index_shards(cursor->scan->table, cursor->scan->index) > 0)

@@ -7,6 +7,7 @@
 #include "harness.h"
 #include "mem.h"
 #include "session_fixture.h"
+#include "sql_session_internal.h"
 
 enum { PAGES_OF_ROWS = 12 }; /* of the table */
 
@@ -130,6 +131,35 @@ SQL_TEST("4", 0, a_scan_under_a_limit_is_pushed_down_where_reads_are_not_validat
     run(client, "COMMIT; BEGIN ISOLATION LEVEL READ COMMITTED");
     assert_true(runs_at_ranges(client, query));
     run(client, "COMMIT");
+}
+
+struct search {
+    struct client *client;
+    bool done;
+};
+
+static void find_nothing_slowly(void *arg) {
+    struct search *search = arg;
+    assert_answer("id\nSELECT 0\n", search->client,
+                  "SELECT id FROM t WHERE md5(repeat(id::text, 1000)) = ''");
+    search->done = true;
+}
+
+SQL_TEST("4", 0, work_at_the_ranges_does_not_count_against_the_time_to_find_a_leader) {
+    struct env *env = client->fixture->env;
+    struct metrics *metrics = sql_solo_metrics(client->fixture->solo);
+    const struct counter *commands = metrics_counter(metrics, "cairn_store_commands_total", "");
+    struct search search = {.client = client};
+    uint64_t before_last_page_ns = 0;
+    fill(client);
+    fixture_spawn(client->fixture, find_nothing_slowly, &search);
+    while (!search.done) {
+        uint64_t count = commands->value, now_ns = env_now_ns(env);
+        assert_ok(co_sleep(env, NS_PER_MS), NULL);
+        if (commands->value > count) before_last_page_ns = now_ns;
+    }
+    uint64_t deadline_ns = client->session->context.request.deadline_ns;
+    assert_true(deadline_ns >= before_last_page_ns + 60 * NS_PER_S);
 }
 
 /* ---- writes ---------------------------------------------------------------------------------- */
