@@ -34,13 +34,14 @@ static struct sql_node *scan_below(struct sql_node *node) {
 
 /* A program costs a request and two thread switches for each span. Reading a few rows costs less:
  * the leader does it on its loop, for many spans at once. A long list of spans of unknown size is
- * assumed to name small ones. */
+ * assumed to name small ones. With shards, a program takes a request for each span in each shard. */
 static bool spans_are_small(const struct sql_plan_scan *scan, const struct sql_span *spans,
                             size_t count) {
     enum { SMALL_SPAN_ROWS = 128, SAMPLED_SPANS = 64, MANY_SPANS = 16 };
-    double excess_rows = 0;
+    unsigned shards = sql_table_shards(scan->table);
+    double parts = count > 1 && shards > 0 ? shards : 1, excess_rows = 0;
     for (size_t i = 0; i < count; i += 1 + count / SAMPLED_SPANS) {
-        double rows = sql_span_rows(scan, &spans[i]);
+        double rows = sql_span_rows(scan, &spans[i]) / parts;
         if (count < MANY_SPANS || isfinite(rows)) excess_rows += rows - SMALL_SPAN_ROWS;
     }
     return excess_rows <= 0;

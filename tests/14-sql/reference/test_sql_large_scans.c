@@ -88,6 +88,15 @@ SQL_TEST("4", 0, a_large_scan_of_hash_shards_is_filtered_at_the_ranges) {
     assert_answer("count\n8\nSELECT 1\n", client, "SELECT count(*) FROM t WHERE v = 0");
 }
 
+SQL_TEST("4", 0, spans_that_are_small_in_each_shard_share_their_requests) {
+    const char *query = "SELECT id FROM t WHERE g IN (0, 2, 4, 6, 8, 10, 12, 14, 16, 18, 20, 22, "
+                        "24, 26, 28, 30) AND id % 1000 = 0";
+    run(client, "CREATE TABLE t (g int, id int, PRIMARY KEY (g, id)) WITH (hash_shards = 16)");
+    run(client, "INSERT INTO t SELECT i % 20 * 2, i FROM generate_series(1, 10000) i");
+    run(client, "ANALYZE t");
+    assert_in_range(count_commands(client, query), 16, 100);
+}
+
 SQL_TEST("4", 0, a_scan_that_ends_in_its_first_page_sends_no_program) {
     fill(client);
     assert_false(runs_at_ranges(client, "SELECT id FROM t WHERE id > 9 AND kind > 20 LIMIT 3"));
