@@ -156,9 +156,9 @@ def sentences(record: Record) -> list[str]:
         found.append(f"**Loads** are {in_words(load)}: every row and index entry goes through the Raft log and the "
                      "storage engine of each replica, whereas PostgreSQL sorts an index and writes its pages once.")
     if tpch := speed(record, TPCH):
-        found.append(f"**Analytical queries** are {in_words(tpch)} on average, and {in_words(worst_query(record))} at "
-                     "worst: filters and aggregates run in parallel at the ranges, but large tables are joined on one "
-                     "thread.")
+        found.append(f"**Analytical queries** of TPC-H are {in_words(tpch)} on average, and "
+                     f"{in_words(worst_query(record))} at worst: filters and aggregates run in parallel at the ranges, "
+                     "but large tables are joined on one thread.")
     clauses = []
     if gains := scale_out(record):
         clauses.append(f"in a [model](#capacity), {gains}, because each stores only a third of the ranges")
