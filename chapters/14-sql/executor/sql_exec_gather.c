@@ -34,7 +34,8 @@ static struct sql_node *scan_below(struct sql_node *node) {
 
 /* A program costs a request and two thread switches for each span. Reading a few rows costs less:
  * the leader does it on its loop, for many spans at once. A long list of spans of unknown size is
- * assumed to name small ones. With shards, a program takes a request for each span in each shard. */
+ * assumed to name small ones. With shards, a program takes a request for each span in each
+ * shard. */
 static bool spans_are_small(const struct sql_plan_scan *scan, const struct sql_span *spans,
                             size_t count) {
     enum { SMALL_SPAN_ROWS = 128, SAMPLED_SPANS = 64, MANY_SPANS = 16 };
