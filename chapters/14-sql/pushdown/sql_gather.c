@@ -250,19 +250,19 @@ static bool broadcast_pays(const struct sql_plan *plan) {
 /* A copy of `plan` with a BROADCAST below each join. The scan keeps a GATHER of its own, in case
  * the joins have to run at the gateway after all. */
 static struct sql_plan *add_broadcasts(struct arena *arena, struct sql_plan *plan) {
-    struct sql_plan *copy = arena_dup(arena, plan, sizeof *plan);
-    if (!has_join(plan)) {
-        struct sql_plan *scan = copy = descend(arena, copy, true);
-        while (scan->left)
-            scan = scan->left;
-        scan->scan.for_join = !saves_rows(plan);
-        scan->scan.on_trial = false; /* the GATHER above the joins could not follow a trial */
-        return copy;
+    struct sql_plan *top = NULL, **link = &top;
+    for (; has_join(plan); plan = plan->left) {
+        struct sql_plan *copy = *link = arena_dup(arena, plan, sizeof *plan);
+        if (plan->right)
+            copy->right = put_below(arena, SQL_PLAN_BROADCAST, descend(arena, plan->right, true));
+        link = &copy->left;
     }
-    copy->left = add_broadcasts(arena, plan->left);
-    if (plan->right)
-        copy->right = put_below(arena, SQL_PLAN_BROADCAST, descend(arena, plan->right, true));
-    return copy;
+    struct sql_plan *scan = *link = descend(arena, arena_dup(arena, plan, sizeof *plan), true);
+    while (scan->left)
+        scan = scan->left;
+    scan->scan.for_join = !saves_rows(plan);
+    scan->scan.on_trial = false; /* the GATHER above the joins could not follow a trial */
+    return top;
 }
 
 /* ---- the tree -------------------------------------------------------------------------------- */
