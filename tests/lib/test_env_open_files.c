@@ -14,16 +14,20 @@ typedef __rlimit_resource_t resource_id;
 typedef int resource_id;
 #endif
 
+/* A sanitizer calls both functions while it starts, before instrumented code can run. */
+#define UNINSTRUMENTED __attribute__((no_sanitize("address", "thread")))
+
 static struct rlimit current = {256, RLIM_INFINITY};
 
-int getrlimit(resource_id resource, struct rlimit *limit) {
+UNINSTRUMENTED int getrlimit(resource_id resource, struct rlimit *limit) {
     *limit = resource == RLIMIT_NOFILE ? current : (struct rlimit){RLIM_INFINITY, RLIM_INFINITY};
     return 0;
 }
 
-int setrlimit(resource_id resource, const struct rlimit *limit) {
+UNINSTRUMENTED int setrlimit(resource_id resource, const struct rlimit *limit) {
+    if (resource != RLIMIT_NOFILE) return 0;
     errno = EINVAL;
-    if (resource != RLIMIT_NOFILE || limit->rlim_cur > MAX_FILES_PER_PROCESS) return -1;
+    if (limit->rlim_cur > MAX_FILES_PER_PROCESS) return -1;
     current = *limit;
     return 0;
 }
