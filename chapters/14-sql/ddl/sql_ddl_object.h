@@ -23,6 +23,12 @@ struct ddl {
 
 /* 0A000 below that feature level. */
 enum status ddl_require_level(struct ddl *ddl, uint32_t level, const char *feature) MUST_CHECK;
+static inline enum status ddl_require_level_2(struct ddl *ddl, const char *feature) {
+    return ddl_require_level(ddl, FEATURE_LEVEL_2, feature);
+}
+static inline enum status ddl_require_level_3(struct ddl *ddl, const char *feature) {
+    return ddl_require_level(ddl, FEATURE_LEVEL_3, feature);
+}
 /* sql_lock_for_change */
 enum status ddl_lock(struct ddl *ddl, const struct sql_table *table,
                      enum ast_table_lock mode) MUST_CHECK;

@@ -90,12 +90,15 @@ enum status routine_check_settings(const struct sql_context *context, const char
     return STATUS_OK;
 }
 
+struct sql_grammar routine_grammar_of(const struct sql_context *context) {
+    return (struct sql_grammar){context ? sql_plugins_parse : NULL,
+                                context ? context->server : NULL};
+}
+
 enum status routine_parse(struct arena *arena, const struct sql_context *context,
                           const RoutineDescriptor *routine, struct pl_program *out,
                           struct sql_error *error) {
-    struct sql_grammar grammar = {context ? sql_plugins_parse : NULL,
-                                  context ? context->server : NULL};
-    TRY(pl_parse(arena, grammar, routine, out, error));
+    TRY(pl_parse(arena, routine_grammar_of(context), routine, out, error));
     if (!context || !out->has_unicode_string) return STATUS_OK;
     const struct sql_build build = {.objects = &context->objects};
     return sql_build_require_level(&build, FEATURE_LEVEL_5, "U&'...'", 0, error);
