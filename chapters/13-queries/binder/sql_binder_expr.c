@@ -38,8 +38,8 @@ static const char *foreign_type(const char *name) {
 
 /* No schema but pg_catalog has built-in types and functions: a name in another one is looked up
  * with its schema, and not found. 3F000 if there is no such schema. */
-static enum status qualify(struct binder *binder, const char *schema, int position,
-                           const char **name) {
+enum status bind_qualify(struct binder *binder, const char *schema, int position,
+                         const char **name) {
     const struct sql_catalog *catalog = binder->catalog;
     const struct sql_table *found;
     if (schema == NULL || strcmp(schema, "pg_catalog") == 0) return STATUS_OK;
@@ -86,7 +86,7 @@ enum status bind_type(struct binder *binder, const struct ast_type *type, struct
     if (!found) {
         enum status status = bind_enum(binder, type, &out->type);
         found = status == STATUS_OK;
-        TRY(status == STATUS_NOT_FOUND ? qualify(binder, type->schema, type->position, &name)
+        TRY(status == STATUS_NOT_FOUND ? bind_qualify(binder, type->schema, type->position, &name)
                                        : status);
     }
     const char *foreign = found ? NULL : foreign_type(name);
@@ -281,35 +281,6 @@ static enum status check_within(struct binder *binder, const struct ast_expr *ex
                             "columns as direct arguments of %s are not supported", expr->name);
 }
 
-/* A built-in function goes before a stored one, unless a schema says otherwise. */
-static enum status find_call(struct binder *binder, const struct ast_expr *expr, const char *name,
-                             struct sql_expr **args, struct sql_call_options options,
-                             struct sql_expr **out) {
-    /* Dumps qualify the functions of an extension with the schema in which it was installed. */
-    if (expr->schema != NULL && strcmp(expr->schema, "information_schema") != 0 &&
-        strcmp(expr->schema, "pg_catalog") != 0 &&
-        !sql_is_among(slice_of_string(name), " gen_random_uuid uuid_generate_v4 ")) {
-        enum status stored = bind_routine_call(binder, expr, args, out);
-        if (stored != STATUS_NOT_FOUND) return stored;
-        if (!sql_is_among(slice_of_string(name), " crypt digest gen_random_bytes gen_salt "
-                                                 "set_limit show_limit show_trgm similarity "
-                                                 "uuid_generate_v1 uuid_generate_v1mc "))
-            TRY(qualify(binder, expr->schema, expr->position, &name));
-        /* In a stored text, a schema would mean a stored function. */
-        if (binder->build->expansions)
-            sql_expansions_add(binder->arena, binder->build->expansions,
-                               (struct sql_expansion){expr->position, 3, name, true});
-    }
-    enum status status =
-        sql_build_function(binder->build, slice_of_string(name), args, (uint32_t)expr->args.count,
-                           options, expr->position, out, binder->error);
-    if (status != STATUS_INVALID || expr->schema ||
-        strcmp(binder->error->sqlstate, SQLSTATE_UNDEFINED_FUNCTION) != 0)
-        return status;
-    enum status stored = bind_routine_call(binder, expr, args, out);
-    return stored == STATUS_NOT_FOUND ? status : stored;
-}
-
 static enum status bind_call(struct binder *binder, const struct ast_expr *expr,
                              struct sql_expr **out) {
     struct sql_call_options options = {.distinct = expr->distinct,
@@ -320,7 +291,7 @@ static enum status bind_call(struct binder *binder, const struct ast_expr *expr,
     uint32_t first_slot = binder->outer_count;
     TRY(bind_call_args(binder, expr, &args, &name));
     if (expr->filter != NULL) TRY(bind_filter(binder, expr->filter, &options.filter));
-    TRY(find_call(binder, expr, name, args, options, out));
+    TRY(bind_find_call(binder, expr, name, args, options, out));
     bind_effects_of_call(binder, *out);
     if (options.over) return bind_over(binder, expr, out);
     if (is_aggregate(expr) && (*out)->kind == SQL_EXPR_AGGREGATE) {

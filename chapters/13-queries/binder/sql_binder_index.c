@@ -6,6 +6,7 @@
 #include "sql_index_method.h"
 #include "sql_lexer.h"
 #include "sql_parser.h"
+#include "sql_parts.h"
 #include "sql_routine.h"
 #include "time_zone.h"
 
@@ -55,6 +56,7 @@ enum status sql_bind_table_expr(struct arena *arena, const struct sql_table *tab
 
 /* What an index keeps must depend on the row alone. `what`: "index expression". */
 struct constancy {
+    const struct sql_build *build;
     const char *what;
     bool is_folded;                /* it has one value, like `a = NULL`, in every time zone */
     const struct sql_clock *clock; /* the session's; may be NULL */
@@ -80,6 +82,16 @@ static enum status check_zone(const struct constancy *constancy, const struct sq
     return STATUS_UNSUPPORTED;
 }
 
+static enum status check_routine(const struct constancy *constancy, const struct sql_expr *call) {
+    TRY(sql_routine_check_indexable(call, constancy->error));
+    if (!sql_overloads || !sql_overloads->are_called_by(constancy->build, sql_expr_routine(call)))
+        return check_zone(constancy, call);
+    return sql_error_set(constancy->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                         "function %s is not supported in an index, because it calls a stored "
+                         "function that has the name of a built-in one",
+                         call->call.function->name);
+}
+
 static bool is_constant_part(void *arg, struct sql_expr *node) {
     struct constancy *constancy = arg;
     bool takes_zone = node->kind == SQL_EXPR_CAST && node->type == SQL_TIMESTAMPTZ;
@@ -88,8 +100,7 @@ static bool is_constant_part(void *arg, struct sql_expr *node) {
             sql_error_set_at(constancy->error, node->position, SQLSTATE_UNDEFINED_PARAMETER,
                              "there is no parameter $%u", node->param + 1);
     } else if (sql_expr_calls_immutable_routine(node)) {
-        constancy->status = sql_routine_check_indexable(node, constancy->error);
-        if (constancy->status == STATUS_OK) constancy->status = check_zone(constancy, node);
+        constancy->status = check_routine(constancy, node);
     } else if (sql_expr_node_is_immutable(node) || (constancy->is_folded && takes_zone)) {
         return true;
     } else if (node->kind == SQL_EXPR_CALL && strcmp(node->call.function->name, "timezone") == 0) {
@@ -105,8 +116,10 @@ static bool is_constant_part(void *arg, struct sql_expr *node) {
 }
 
 static enum status check_constancy(struct binder *binder, struct sql_expr *expr, const char *what) {
-    struct constancy constancy = {
-        .what = what, .clock = binder->build->clock, .error = binder->error};
+    struct constancy constancy = {.build = binder->build,
+                                  .what = what,
+                                  .clock = binder->build->clock,
+                                  .error = binder->error};
     constancy.is_folded =
         sql_expr_fold(binder->arena, sql_expr_copy(binder->arena, expr))->kind == SQL_EXPR_CONST;
     (void)sql_expr_walk(expr, is_constant_part, &constancy);
@@ -555,7 +568,7 @@ enum status bind_create_index(struct binder *binder, const struct ast_create_ind
 static enum status bind_text_again(struct binder *binder, const struct sql_table *table,
                                    const char *text, const char *what, struct sql_expr **out) {
     struct ast_expr *parsed = NULL;
-    TRY(sql_parse_expression(binder->arena, slice_of_string(text), &parsed, binder->error));
+    TRY(sql_parse_rule(binder->arena, &text, &parsed, binder->error));
     TRY(bind_over_row(binder, table, parsed, what, out));
     return check_constancy(binder, *out, what);
 }

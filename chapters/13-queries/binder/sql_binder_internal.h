@@ -161,9 +161,25 @@ enum status bind_target_column(struct binder *binder, const struct sql_table *ta
 
 /* ---- stored functions and their variables: sql_binder_routine.c ------------------------------ */
 
-/* NOT_FOUND, which leaves the error alone, if no stored function takes these arguments. */
+/* NOT_FOUND, which leaves the error alone, if the stored function does not take these arguments.
+ * Without a descriptor, it is looked up by the call's name. */
 enum status bind_routine_call(struct binder *binder, const struct ast_expr *call,
-                              struct sql_expr **args, struct sql_expr **out) MUST_CHECK;
+                              const struct sql_table *descriptor, struct sql_expr **args,
+                              struct sql_expr **out) MUST_CHECK;
+/* The copy that a call names, with its schema; or NULL. */
+RoutineDescriptor *bind_find_copy(RoutineDescriptor *const *copies, uint32_t count,
+                                  const struct ast_expr *call);
+/* sql_binder_expr.c: adds the schema to the name of a type or function, for the error message. */
+enum status bind_qualify(struct binder *binder, const char *schema, int position,
+                         const char **name) MUST_CHECK;
+/* sql_binder_overload.c: the stored function that a call means, or the built-in one `name`. */
+enum status bind_find_call(struct binder *binder, const struct ast_expr *call, const char *name,
+                           struct sql_expr **args, struct sql_call_options options,
+                           struct sql_expr **out) MUST_CHECK;
+/* Releases up to 0.7 kept the schema of public.uuid_generate_v4() in a rule, but meant the built-in
+ * function. Such a call gets the schema pg_catalog, unless the table has a copy of the function. */
+enum status bind_qualify_uuid_calls(struct arena *arena, const struct sql_table *table,
+                                    const char **text, struct sql_error *error) MUST_CHECK;
 /* A column, a parameter or a variable. */
 enum status bind_name(struct binder *binder, const struct ast_expr *name,
                       struct sql_expr **out) MUST_CHECK;

@@ -48,15 +48,23 @@ static enum status run_routine(struct sql_eval_context *context, const struct sq
                          "this node cannot run stored functions");
 }
 
+RoutineDescriptor *bind_find_copy(RoutineDescriptor *const *copies, uint32_t count,
+                                  const struct ast_expr *call) {
+    for (uint32_t i = 0; call->schema && i < count; i++) {
+        if (strcmp(copies[i]->name, call->name) == 0 &&
+            strcmp(copies[i]->schema, call->schema) == 0)
+            return copies[i];
+    }
+    return NULL;
+}
+
 /* Without a session it is among the copies of a table, and *descriptor stays NULL. */
 static enum status find_routine(struct binder *binder, const struct ast_expr *call,
                                 RoutineDescriptor **out, const struct sql_table **descriptor) {
     const struct sql_build *build = binder->build;
-    for (uint32_t i = 0; call->schema && i < build->routine_count; i++) {
-        *out = build->routines[i];
-        if (strcmp((*out)->name, call->name) == 0 && strcmp((*out)->schema, call->schema) == 0)
-            return STATUS_OK;
-    }
+    *out = *descriptor ? (*descriptor)->routines[0]
+                       : bind_find_copy(build->routines, build->routine_count, call);
+    if (*out) return STATUS_OK;
     if (!build->objects || !build->objects->find_routine) return STATUS_NOT_FOUND;
     TRY(build->objects->find_routine(build->objects->context, call->schema,
                                      sql_routine_key(binder->arena, call->name), descriptor,
@@ -171,12 +179,14 @@ static void note_call(struct binder *binder, const struct ast_expr *call,
 }
 
 enum status bind_routine_call(struct binder *binder, const struct ast_expr *call,
-                              struct sql_expr **args, struct sql_expr **out) {
-    const struct sql_table *descriptor = NULL;
+                              const struct sql_table *descriptor, struct sql_expr **args,
+                              struct sql_expr **out) {
     RoutineDescriptor *routine = NULL;
     if (call->star || call->distinct || call->filter || call->over) return STATUS_NOT_FOUND;
     TRY(find_routine(binder, call, &routine, &descriptor));
     if (!accepts(binder, routine, args, call->args.count)) return STATUS_NOT_FOUND;
+    if (descriptor && !binder->build->objects->find_routine) /* the caller allows no stored one */
+        return sql_error_from_status(binder->error, STATUS_UNSUPPORTED);
     sql_error_clear(binder->error);
     if (descriptor && binder->default_of) TRY(check_late_name(binder, descriptor));
     struct stored_function *stored = ARENA_NEW(binder->arena, struct stored_function);

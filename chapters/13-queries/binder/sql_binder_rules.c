@@ -67,11 +67,13 @@ enum status sql_bind_rules(struct arena *arena, struct sql_table *table, struct 
     struct sql_table_check *checks =
         arena_dup(arena, table->checks, sizeof(*checks) * table->check_count);
     for (uint32_t i = 0; i < table->column_count; i++) {
+        TRY(bind_qualify_uuid_calls(arena, table, &columns[i].default_text, error));
         if (columns[i].generation == AST_STORED)
             TRY(bind_stored_value(arena, table, &columns[i], error));
     }
     for (uint32_t i = 0; i < table->check_count; i++) {
         struct sql_expr *condition = NULL;
+        TRY(bind_qualify_uuid_calls(arena, table, &checks[i].text, error));
         TRY(sql_bind_table_expr(arena, table, checks[i].text, "check constraints", &condition,
                                 error));
         checks[i].bound = condition;

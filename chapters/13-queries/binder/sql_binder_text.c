@@ -83,8 +83,9 @@ static enum status bind_stored_query(struct binder *binder, const struct sql_tab
 enum status sql_bind_stored(struct sql_build *build, const struct sql_catalog *catalog,
                             const struct sql_table *table, const struct sql_text *text,
                             struct sql_error *error) {
+    const RoutineDescriptor *routine = table->kind == AST_FUNCTION ? table->routines[0] : NULL;
     struct text_variables variables = {
-        {SQL_NAME_IS_COLUMN, bind_variable, list_fields, true}, table, build->arena};
+        {SQL_NAME_IS_COLUMN, bind_variable, list_fields, true, routine}, table, build->arena};
     struct sql_build own = *build;
     struct binder binder = {.build = &own,
                             .arena = own.arena,

@@ -76,6 +76,10 @@ struct sql_texts {
 /* Every text whose names were resolved when it was defined; so no quoted function body. A query or
  * body comes first. */
 struct sql_texts sql_table_texts(struct arena *arena, const struct sql_table *table);
+/* Parses a rule for use in a new statement. Its calls of built-in functions get the schema
+ * pg_catalog, in *text too, so that no stored function takes their place. */
+enum status sql_parse_rule(struct arena *arena, const char **text, struct ast_expr **out,
+                           struct sql_error *error) MUST_CHECK;
 /* Binds a text only to fill in build->expansions. May suspend. */
 enum status sql_bind_stored(struct sql_build *build, const struct sql_catalog *catalog,
                             const struct sql_table *table, const struct sql_text *text,

@@ -28,6 +28,16 @@ typedef enum sql_effects sql_prove_effects(const struct sql_objects *objects,
                                            const TriggerDescriptor *trigger);
 extern sql_prove_effects *sql_routine_prover;
 
+/* Stored functions that have the name of a built-in one. Set with the interpreter. May suspend. */
+struct sql_overload_ops {
+    /* The one that may compete for this call. NOT_FOUND leaves `error` alone. */
+    enum status (*find)(struct sql_build *build, const struct ast_expr *call,
+                        const struct sql_table **out, struct sql_error *error);
+    /* Might this self-contained function call one, in the session's search path? */
+    bool (*are_called_by)(const struct sql_build *build, const RoutineDescriptor *routine);
+};
+extern const struct sql_overload_ops *sql_overloads;
+
 /* The name of the function's descriptor. */
 const char *sql_routine_key(struct arena *arena, const char *name);
 /* The table's copy, or NULL. */
@@ -59,6 +69,7 @@ struct sql_variables {
     /* False unless `name` is a record that has fields. */
     bool (*fields)(struct sql_variables *variables, const char *name, struct ast_names *out);
     bool is_stored; /* the body's names were bound when the function was created */
+    const RoutineDescriptor *routine; /* or NULL */
 };
 
 enum status sql_bind_type(struct sql_build *build, const struct ast_type *type,

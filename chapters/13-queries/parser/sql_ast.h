@@ -97,8 +97,8 @@ struct ast_expr {
     uint32_t depth;       /* 1 for a leaf */
     bool negated;         /* IS NOT ..., NOT IN, NOT BETWEEN */
     bool symmetric;       /* BETWEEN SYMMETRIC */
-    bool star;            /* count(*) */
-    bool distinct;        /* count(DISTINCT x) */
+    bool is_plain_call;   /* written as name(...), unlike TRIM or AT TIME ZONE */
+    bool star, distinct;  /* count(*), count(DISTINCT x) */
     bool within;          /* mode() WITHIN GROUP (ORDER BY x): x is the last argument, too */
     bool ordered;         /* string_agg(x, ',' ORDER BY y): `over` has but the order */
     uint8_t syntax_level; /* the feature level at which every node can parse it */

@@ -163,6 +163,7 @@ static void call_suffix(struct parser *parser, struct ast_expr *node) {
 struct ast_expr *parser_call(struct parser *parser, const char *schema, const char *name,
                              int position) {
     struct ast_expr *node = call_node(parser, name, position);
+    node->is_plain_call = true;
     node->schema = schema;
     parser_expect_self(parser, '(');
     if (parser_accept_operator(parser, "*")) {

@@ -15,6 +15,14 @@ struct catalog_expiry {
     uint64_t polled_ns;
 };
 
+/* See sql_catalog_probe.h. */
+enum { CATALOG_PROBES = 4096 };
+struct catalog_probe {
+    uint64_t hash; /* of the name's key */
+    hlc_timestamp read_at;
+    bool exists;
+};
+
 struct sql_catalog_cache {
     struct sql_catalog_entry *ids, *names; /* two hash tables of the same entries */
     hlc_timestamp changed_at;              /* when this node last made or noticed a schema change */
@@ -22,6 +30,7 @@ struct sql_catalog_cache {
     struct env *env;
     uint64_t idle_max_ns; /* an entry that was not confirmed for so long is read again */
     struct catalog_expiry expiry;
+    struct catalog_probe probes[CATALOG_PROBES];
 };
 
 /* Each appends a key, or a prefix of keys. */

@@ -93,10 +93,7 @@ static enum status visit_name(void *arg, const struct ast_expr *node) {
         const struct sql_enum *type = sql_enum_search(table->enums, table->enum_count, key);
         return add_named(c, type ? sql_table_id(type->type) : 0, key.schema, key.name);
     }
-    /* Dumps qualify these two built-in functions with a schema of the user's. */
-    if (node->kind != AST_CALL || !node->schema || strcmp(node->name, "gen_random_uuid") == 0 ||
-        strcmp(node->name, "uuid_generate_v4") == 0)
-        return STATUS_OK;
+    if (node->kind != AST_CALL || !node->schema) return STATUS_OK;
     for (uint32_t i = 0; i < table->routine_count; i++) {
         const RoutineDescriptor *routine = table->routines[i];
         if (strcmp(routine->name, node->name) == 0 && strcmp(routine->schema, node->schema) == 0)

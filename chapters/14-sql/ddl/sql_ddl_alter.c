@@ -75,7 +75,8 @@ enum status alter_check_condition(struct alter *alter, const struct sql_table_ch
     bool found;
     struct ast_expr *condition;
     struct arena *arena = alter->ddl->arena;
-    TRY(sql_parse_expression(arena, slice_of_string(check->text), &condition, alter->ddl->error));
+    const char *text = check->text;
+    TRY(sql_parse_rule(arena, &text, &condition, alter->ddl->error));
     TRY(find_row(alter, tree_node(arena, AST_NOT, &condition, 1), as_owner ? owner : 0, &found));
     return found ? sql_refuse_old_row(alter->table, check, alter->ddl->error) : STATUS_OK;
 }

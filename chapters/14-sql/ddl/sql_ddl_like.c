@@ -13,8 +13,9 @@
 
 static enum status parse_stored(struct ddl *ddl, const char *text, struct ast_expr **expr,
                                 struct slice *source) {
+    TRY(sql_parse_rule(ddl->arena, &text, expr, ddl->error));
     *source = slice_of_string(text);
-    return sql_parse_expression(ddl->arena, *source, expr, ddl->error);
+    return STATUS_OK;
 }
 
 static void add_name(struct arena *arena, struct ast_names *names, const char *name) {

@@ -267,7 +267,9 @@ enum status sql_prepared_bind(struct sql_session *session, struct sql_prepared *
                              2 * (uint64_t)context->switches_off;
     if (prepared->pins.missed == SQL_SCOPE_CLUSTER)
         TRY(sql_catalog_poll(context->server, &context->request, SQL_GLOBALS_MAX_AGE_NS, error));
+    uint32_t role = prepared->build.only_for_role;
     if (prepared->bound_for_all && prepared->settings_hash == settings_hash &&
+        (role == 0 || role == context->identity.role) &&
         sql_catalog_view_reuse(&context->catalog, &prepared->pins))
         return STATUS_OK;
     leave_to_portals(session, prepared);

@@ -15,6 +15,7 @@ struct pl_function {
     struct budget *memory;    /* of the plans; may be NULL */
     enum sql_effects effects; /* what pl_effects has found */
     uint64_t effects_for;     /* the hash of NEW's shape, or 1; 0: it has not looked */
+    bool may_overload;        /* as of sql_build, when it looked */
 };
 
 /* The names and types of a record's fields. */
@@ -113,6 +114,8 @@ enum status pl_bind(struct pl_frame *frame, const struct pl_query *query, struct
 /* What the function requires of its caller's statement, given the types of the frame's arguments.
  * Overwrites the other variables and the error. */
 enum sql_effects pl_effects(struct pl_frame *frame);
+/* routine_may_be_overloaded, for all expressions of a self-contained function. */
+bool pl_may_call_overload(struct pl_frame *frame);
 
 /* ---- errors: pl_raise.c ---------------------------------------------------------------------- */
 

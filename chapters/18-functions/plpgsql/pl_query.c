@@ -4,6 +4,7 @@
  * else is a nested statement. A plan is kept while the variables that it uses keep their types. */
 #include "mem.h"
 #include "pl_frame.h"
+#include "routine_overload.h"
 #include "sql_plugin_api.h"
 
 enum { WHOLE_VARIABLE = -1, PRESENCE = -2 };
@@ -24,8 +25,8 @@ struct pl_plan {
     uint32_t reference_count;
     struct sql_expr *expr; /* one of these two */
     struct sql_prepared *prepared;
-    uint64_t epoch;  /* the context's, when it was made */
-    bool has_moment; /* as of sql_build, for `expr` */
+    uint64_t epoch;                /* the context's, when it was made */
+    bool has_moment, may_overload; /* as of sql_build, for `expr` */
 };
 
 /* ---- binding variables ----------------------------------------------------------------------- */
@@ -156,7 +157,14 @@ static enum status bind_directly(struct pl_plan *plan) {
     TRY(sql_build_output(&build, expr, &expr, frame->error));
     plan->expr = sql_expr_fold(&plan->arena, expr);
     plan->has_moment = build.has_moment;
+    plan->may_overload = build.may_overload;
     return STATUS_OK;
+}
+
+/* An expression that was bound directly has chosen among the built-in functions alone. */
+static bool needs_catalog(const struct pl_plan *plan, struct pl_frame *frame) {
+    return plan->expr && plan->may_overload &&
+           routine_may_be_overloaded(frame->context, &frame->scratch, plan->query->expr);
 }
 
 static bool fits(const struct pl_plan *plan, const struct pl_frame *frame) {
@@ -174,11 +182,13 @@ static bool fits(const struct pl_plan *plan, const struct pl_frame *frame) {
 static enum status prepare(struct pl_plan *plan) {
     struct pl_frame *frame = plan->frame;
     enum status status = plan->query->expr ? bind_directly(plan) : STATUS_INVALID;
-    if (status == STATUS_OK || (plan->query->expr && !frame->context)) return status;
+    if (status == STATUS_OK && !needs_catalog(plan, frame)) return STATUS_OK;
+    if (plan->query->expr && !frame->context) return status;
     if (!frame->context)
         return sql_error_set(frame->error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                              "a query in a function of an index is not supported");
     sql_error_clear(frame->error);
+    plan->expr = NULL;
     plan->reference_count = 0;
     plan->prepared = sql_prepared_new(frame->context, frame->function->memory, "");
     plan->prepared->statement = plan->query->statement;
@@ -193,16 +203,16 @@ static enum status take_plan(struct pl_frame *frame, const struct pl_query *quer
                              struct pl_plan **out) {
     struct pl_plan *plan = frame->function->plans[query->number];
     frame->function->plans[query->number] = NULL;
-    if (plan && fits(plan, frame)) {
+    if (plan && fits(plan, frame) && !needs_catalog(plan, frame)) {
         plan->frame = frame;
         *out = plan;
         return STATUS_OK;
     }
     free_plan(plan);
     *out = plan = MEM_NEW(struct pl_plan);
-    plan->variables =
-        (struct sql_variables){frame->function->program.conflict, bind_variable, list_fields,
-                               frame->function->program.routine->bound_body};
+    plan->variables = (struct sql_variables){
+        frame->function->program.conflict, bind_variable, list_fields,
+        frame->function->program.routine->bound_body, frame->function->program.routine};
     plan->query = query;
     plan->epoch = frame->context ? frame->context->epoch : 0;
     plan->frame = frame;
@@ -223,7 +233,8 @@ static void put_back(struct pl_plan *plan) {
 enum status pl_bind(struct pl_frame *frame, const struct pl_query *query, struct sql_build *build,
                     struct bound_statement **out) {
     struct sql_catalog catalog = {.context = frame->context, .find_table = sql_system_find_table};
-    struct pl_plan plan = {{frame->function->program.conflict, bind_variable, list_fields, false},
+    struct pl_plan plan = {{frame->function->program.conflict, bind_variable, list_fields, false,
+                            frame->function->program.routine},
                            .query = query,
                            .frame = frame};
     arena_init_from(&plan.arena, frame->scratch.budget);
@@ -243,10 +254,20 @@ static enum sql_effects effects_of(struct pl_frame *frame, const struct pl_query
     struct bound_statement *bound;
     objects.find_routine = NULL;
     arena_reset(&frame->scratch);
-    if (pl_bind(frame, query, &build, &bound) == STATUS_OK) return bound->effects;
+    enum status status = pl_bind(frame, query, &build, &bound);
+    frame->function->may_overload |= build.may_overload;
+    if (status == STATUS_OK) return bound->effects;
     /* A function that serves several tables may name a column that this one lacks. */
     bool cannot_run = strcmp(frame->error->sqlstate, SQLSTATE_UNDEFINED_COLUMN) == 0;
     return cannot_run ? SQL_EFFECTS_NONE : SQL_EFFECTS_INTERLEAVED;
+}
+
+bool pl_may_call_overload(struct pl_frame *frame) {
+    const struct pl_program *program = &frame->function->program;
+    for (uint32_t i = 0; i < program->query_count; i++)
+        if (routine_may_be_overloaded(frame->context, &frame->scratch, program->queries[i]->expr))
+            return true;
+    return false;
 }
 
 enum sql_effects pl_effects(struct pl_frame *frame) {
@@ -254,7 +275,8 @@ enum sql_effects pl_effects(struct pl_frame *frame) {
     const struct pl_program *program = &function->program;
     bool has_rows = program->result >= PL_TRIGGER_ROW;
     uint64_t shape = has_rows ? frame->slots[PL_NEW].shape.hash : 1;
-    if (function->effects_for == shape) return function->effects;
+    if (function->effects_for == shape && !(function->may_overload && pl_may_call_overload(frame)))
+        return function->effects;
     enum sql_effects effects = SQL_EFFECTS_NONE;
     /* A variable without a declared type becomes an unassigned record, which does not bind. */
     for (size_t i = has_rows ? PL_TRIGGER_SLOTS : program->routine->n_args + 1;

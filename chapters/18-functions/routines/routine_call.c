@@ -7,6 +7,7 @@
 #include "codec.h"
 #include "feature_level.h"
 #include "mem.h"
+#include "routine_overload.h"
 #include "routines.h"
 #include "rpc.h"
 #include "sql_access.h"
@@ -339,8 +340,7 @@ static enum status call_entry(struct sql_context *context, struct routine_entry 
     return status;
 }
 
-/* NULL without a session, and on a node without this plug-in. */
-static struct sql_context *context_of(const struct sql_objects *objects) {
+struct sql_context *routine_context_of(const struct sql_objects *objects) {
     struct sql_context *context = objects ? sql_session_context(objects->context) : NULL;
     return context && sql_plugin_node_state(context->server, &routines_plugin) ? context : NULL;
 }
@@ -359,7 +359,7 @@ static enum status check_execute(struct sql_context *context, struct routine_ent
 /* See sql_routine_interpreter. Without a session there is no cache. */
 static enum status interpret(struct sql_eval_context *eval, const struct sql_datum *args,
                              uint32_t arg_count, struct sql_datum *out, struct sql_error *error) {
-    struct sql_context *context = context_of(eval->objects);
+    struct sql_context *context = routine_context_of(eval->objects);
     struct slice packed = args[arg_count - 1].text;
     struct routine_entry *entry = NULL;
     enum status status = context ? find_cached(context, packed, &entry, error)
@@ -373,7 +373,7 @@ static enum status interpret(struct sql_eval_context *eval, const struct sql_dat
 /* See sql_routine_prover. An error is left for the call to report. */
 static enum sql_effects prove(const struct sql_objects *objects, const RoutineDescriptor *routine,
                               const struct sql_table *table, const TriggerDescriptor *trigger) {
-    struct sql_context *context = context_of(objects);
+    struct sql_context *context = routine_context_of(objects);
     struct routine_entry *entry = NULL;
     struct sql_error ignored = {0};
     struct arena arena;
@@ -420,6 +420,7 @@ enum status routine_run_block(struct sql_context *context, const char *body, str
 void *routine_start(struct sql_server *server) {
     sql_routine_interpreter = interpret;
     sql_routine_prover = prove;
+    sql_overloads = &routine_overloads;
     return co_pool_new(server->options.env, STACKS_MAX);
 }
 

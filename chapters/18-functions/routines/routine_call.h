@@ -29,6 +29,8 @@ struct routine_session {
 };
 
 struct routine_session *routine_session_of(struct sql_context *context);
+/* NULL without a session, and on a node without this plug-in. */
+struct sql_context *routine_context_of(const struct sql_objects *objects);
 /* The grammar with the statements of all plug-ins. `context` may be NULL. */
 struct sql_grammar routine_grammar_of(const struct sql_context *context);
 /* pl_parse with that grammar. 0A000 if the body needs a higher feature level. */

@@ -218,8 +218,8 @@ static enum status check_language(const char *language, bool may_be_sql, struct 
                          may_be_sql ? "" : " in DO");
 }
 
-/* A call without a schema prefers a built-in function that can take its arguments. PostgreSQL would
- * prefer this one, which matches them exactly. */
+/* Below feature level 6, a call without a schema prefers any built-in function that can take its
+ * arguments, even if this one matches them exactly. */
 static enum status check_not_hidden(struct ddl *ddl, const RoutineDescriptor *routine) {
     enum sql_type types[SQL_FUNCTION_ARGS_MAX];
     struct sql_resolved resolved;
@@ -234,7 +234,7 @@ static enum status check_not_hidden(struct ddl *ddl, const RoutineDescriptor *ro
         exact &= i < resolved.function->arg_count && resolved.function->args[i] == types[i];
     hidden = (hidden && !exact) || sql_aggregate_exists(name);
     if (!hidden || strcmp(routine->schema, "public") != 0) return STATUS_OK;
-    return REFUSE(ddl, "overloading the built-in function %s is not supported", routine->name);
+    return ddl_require_level(ddl, FEATURE_LEVEL_6, "overloading a built-in function");
 }
 
 /* ---- the tables that use a function ---------------------------------------------------------- */

@@ -185,7 +185,7 @@ enum status trigger_acquire_condition(struct sql_context *context, const struct 
         arena_printf(arena, "BEGIN RETURN " TRIGGER_WHEN "%s" TRIGGER_THEN "; END", text);
     routine.result_oid = sql_type_oid(SQL_BOOL);
     routine.volatility = SQL_STABLE;
-    routine.plpgsql = routine.self_contained = true;
+    routine.plpgsql = routine.self_contained = routine.bound_body = true;
     return routine_acquire(context, &routine, out, error);
 }
 

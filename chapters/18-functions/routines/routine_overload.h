@@ -1,0 +1,15 @@
+/* routine_overload.h - finds the stored functions that compete with built-in ones for a call. */
+#ifndef CAIRN_ROUTINE_OVERLOAD_H
+#define CAIRN_ROUTINE_OVERLOAD_H
+
+#include "sql_context.h"
+#include "sql_routine.h"
+
+extern const struct sql_overload_ops routine_overloads;
+
+/* False if no call in the expression has the name of a stored function. Usually sends no request,
+ * but may suspend. */
+bool routine_may_be_overloaded(struct sql_context *context, struct arena *arena,
+                               const struct ast_expr *expr);
+
+#endif
