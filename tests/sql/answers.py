@@ -119,11 +119,12 @@ def sort_columns(text: str, names: list[str]) -> list[int]:
     return columns if ";" not in outer else []
 
 
-def contrast(ours: Any, theirs: Any, statement: str = "") -> str:
+def contrast(ours: Any, theirs: Any, statement: str = "", names: tuple[str, str] = ("Cairn", "PostgreSQL")) -> str:
     """The kind of difference on a line of its own, then both sides; empty if the answers agree. Given the statement,
     the order of the rows counts only as far as its ORDER BY determines it."""
     def show(kind: str, cairn: object, postgres: object) -> str:
-        return f"{kind}\n    Cairn:      {ascii(cairn)[:400]}\n    PostgreSQL: {ascii(postgres)[:400]}"
+        sides = [f"    {name + ':':11} {ascii(side)[:400]}" for name, side in zip(names, (cairn, postgres))]
+        return "\n".join([kind, *sides])
 
     def parts(select: Callable[[Result], list[Any]]) -> list[list[Any]]:
         return [[part for result in answer for part in select(result)] for answer in (ours, theirs)]
