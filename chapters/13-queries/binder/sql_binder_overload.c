@@ -4,7 +4,9 @@
  * the schema of each stored function that it calls, so its other calls stay built-in. */
 #include "feature_level.h"
 #include "sql_aggregate.h"
+#include "sql_ast_walk.h"
 #include "sql_binder_internal.h"
+#include "sql_datetime.h"
 #include "sql_parser.h"
 #include "sql_parts.h"
 #include "sql_registry.h"

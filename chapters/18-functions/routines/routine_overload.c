@@ -3,6 +3,7 @@
 
 #include "feature_level.h"
 #include "routine_call.h"
+#include "sql_ast_walk.h"
 #include "sql_catalog_probe.h"
 #include "sql_dependencies.h"
 #include "sql_path.h"
