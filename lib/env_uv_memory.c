@@ -27,7 +27,9 @@ static uint64_t number_in(const char *dir, const char *name, int skipped) {
 typedef uint64_t read_limit(const char *dir, int version);
 
 static uint64_t read_memory(const char *dir, int version) {
-    return number_in(dir, version == 2 ? "memory.max" : "memory.limit_in_bytes", 0);
+    if (version == 1) return number_in(dir, "memory.limit_in_bytes", 0);
+    uint64_t max = number_in(dir, "memory.max", 0), high = number_in(dir, "memory.high", 0);
+    return high < max ? high : max;
 }
 
 static uint64_t read_cores(const char *dir, int version) {

@@ -179,3 +179,27 @@ def calls_do_not_limit_the_size_of_a_load_or_a_result():
             equal([("1000", "499500")], session.query("SELECT count(*), sum(id) FROM t").rows)
         wide = session.query("SELECT same(g), repeat(g::text, 3000) FROM generate_series(100, 999) g").rows
         equal([(str(g), str(g) * 3000) for g in range(100, 1000)], wide)
+
+
+@test
+def a_function_cannot_write_to_the_table_that_is_being_rewritten():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as session:
+        session.run("""CREATE TABLE parent (id int PRIMARY KEY); INSERT INTO parent VALUES (1), (2);
+            CREATE TABLE child (id int REFERENCES parent ON DELETE CASCADE, n int); INSERT INTO child VALUES (1, 0);
+            CREATE FUNCTION run(q text) RETURNS int LANGUAGE plpgsql AS 'BEGIN EXECUTE q; RETURN 7; END'""")
+        for write in ("UPDATE child SET n = 1", "INSERT INTO child VALUES (2)", "DELETE FROM parent", "TRUNCATE child"):
+            for begin in ("BEGIN", "BEGIN; SAVEPOINT s"):
+                fails("55006", lambda: session.run(f"{begin}; ALTER TABLE child ALTER n TYPE int USING run('{write}')"))
+                session.run("ROLLBACK")
+        session.run("ALTER TABLE child ALTER n TYPE int USING run('DELETE FROM parent WHERE id = 2')")
+        equal([("1", "7")], session.query("SELECT * FROM child").rows)
+
+
+@test
+def an_on_commit_table_does_not_prevent_an_online_change():
+    with Cluster(nodes=1) as cluster, cluster[1].connect() as session:
+        session.run("CREATE TABLE t AS SELECT 1 AS n; CREATE TEMP TABLE scratch (n int) ON COMMIT DELETE ROWS")
+        storage = "SELECT relfilenode FROM pg_class WHERE relname = 't'"
+        before = session.query(storage).value
+        session.run("ALTER TABLE t ADD r float8 DEFAULT random()")
+        equal(before, session.query(storage).value)

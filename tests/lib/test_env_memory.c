@@ -71,6 +71,13 @@ TEST("1", 0, a_container_that_sees_only_its_own_group_finds_the_limit) {
     assert_int_equal(512000000, limit());
 }
 
+TEST("1", 0, the_limit_at_which_a_group_is_throttled_counts_too) {
+    lay("cgroup", "0::/\n");
+    lay("fs/memory.max", "512000000\n");
+    lay("fs/memory.high", "256000000\n");
+    assert_int_equal(256000000, limit());
+}
+
 TEST("1", 0, the_first_version_of_control_groups_is_read_too) {
     lay("cgroup", "9:cpu,cpuacct:/a\n7:memory:/a\n");
     lay("fs/memory/a/memory.limit_in_bytes", "256000000\n");

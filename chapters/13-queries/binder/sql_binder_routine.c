@@ -262,6 +262,8 @@ enum status bind_name(struct binder *binder, const struct ast_expr *name, struct
         return sql_build_param(binder->build, name->param_number, name->position, out,
                                binder->error);
     if (!variables) return bind_column(binder, name, out);
+    struct sql_expansions *expansions = binder->build->expansions;
+    size_t mention_count = expansions ? expansions->mention_count : 0;
     enum status status = variables->bind(variables, binder->build, name, out, binder->error);
     if (status == STATUS_NOT_FOUND && name->kind == AST_PARAM) {
         return sql_error_set(binder->error, SQLSTATE_UNDEFINED_PARAMETER,
@@ -273,6 +275,7 @@ enum status bind_name(struct binder *binder, const struct ast_expr *name, struct
     struct sql_error *error = binder->error;
     struct sql_expr *column = NULL;
     if (!is_in_scope(binder, name->table, name->name)) return status;
+    if (expansions) expansions->mention_count = mention_count; /* it is not the variable */
     TRY(bind_column(binder, name, &column));
     if (status == STATUS_OK && variables->conflict == SQL_NAME_IS_AMBIGUOUS) {
         (void)sql_error_set(error, SQLSTATE_AMBIGUOUS_COLUMN,

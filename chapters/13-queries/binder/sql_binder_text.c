@@ -36,8 +36,9 @@ static enum sql_type variable_type(struct sql_build *build, const struct sql_tab
                      : strcmp(name->name, routine->args[i]->name) != 0)
             continue;
         if (qualified)
-            sql_build_mention(
-                build, (struct sql_mention){SQL_MENTION_LABEL, name->position, .id = table->id});
+            sql_build_mention(build, (struct sql_mention){SQL_MENTION_LABEL, name->position,
+                                                          .id = table->id,
+                                                          .value.integer = (int64_t)i + 1});
         return sql_routine_type(routine->args[i]->type_oid);
     }
     return SQL_UNKNOWN;

@@ -24,7 +24,7 @@ struct sql_mention {
     enum {
         SQL_MENTION_FROM,    /* a relation in FROM; `name` is NULL if it has an alias */
         SQL_MENTION_NAME,    /* any other name of an object */
-        SQL_MENTION_LABEL,   /* a function's name before that of its argument */
+        SQL_MENTION_LABEL,   /* a function's name before that of argument number `value` */
         SQL_MENTION_LITERAL, /* `value` is of an enum type, or of regclass or its kin */
         SQL_MENTION_OUTPUT,  /* where the alias of an output or function called `name` is missing */
     } kind;

@@ -194,7 +194,17 @@ void parser_vacuum(struct parser *parser, struct ast_statement *statement) {
 /* CLUSTER [VERBOSE] [t [USING i]]. It moves no rows, so with a table it is an ALTER TABLE. */
 void parser_cluster(struct parser *parser, struct ast_statement *statement) {
     (void)tables(parser, statement, "CLUSTER");
-    (void)parser_accept(parser, KW_VERBOSE);
+    if (parser_accept_self(parser, '(')) {
+        do {
+            parser_expect(parser, KW_VERBOSE);
+            /* its value */
+            if (!parser_at_self(parser, ')') && !parser_at_self(parser, ','))
+                parser_advance(parser);
+        } while (parser_accept_self(parser, ','));
+        parser_expect_self(parser, ')');
+    } else {
+        (void)parser_accept(parser, KW_VERBOSE);
+    }
     if (!parser_at_name(parser)) return;
     struct ast_alter_action *action = ARENA_NEW(parser->arena, struct ast_alter_action);
     struct ast_alter_table alter = {.kind = AST_TABLE, .actions = action, .action_count = 1};

@@ -110,6 +110,7 @@ static bool constraint_body(struct parser *parser, struct ast_constraint *constr
                             const struct ast_names *column) {
     constraint->position = parser_position(parser);
     parser_refuse_any(parser, refused_constraints, ARRAY_LEN(refused_constraints));
+    if (column == NULL) parser_refuse_if(parser, KW_NOT, "NOT NULL as a table constraint is");
     if (column != NULL) constraint->columns = *column;
     if (parser_at(parser, KW_CHECK)) {
         constraint->kind = AST_CHECK;
@@ -225,7 +226,8 @@ void parser_generated(struct parser *parser, struct ast_column_def *column, int 
         set_generation(parser, column, position, table, AST_STORED);
         column_value(parser, column, false);
         parser_expect_self(parser, ')');
-        parser_expect(parser, KW_STORED);
+        if (!parser_accept(parser, KW_STORED))
+            parser_refuse(parser, position, "virtual generated columns are");
         return;
     }
     parser_expect(parser, KW_IDENTITY);
@@ -293,6 +295,7 @@ bool parser_at_table_constraint(struct parser *parser) {
     return parser_at(parser, KW_CONSTRAINT) || parser_at(parser, KW_PRIMARY) ||
            parser_at(parser, KW_UNIQUE) || parser_at(parser, KW_CHECK) ||
            parser_at(parser, KW_FOREIGN) ||
+           (parser_at(parser, KW_NOT) && parser_peek(parser, 1)->keyword == KW_NULL) ||
            (parser_at(parser, KW_EXCLUDE) && !parser_at_name_ahead(parser, 1));
 }
 

@@ -11,6 +11,7 @@
  *
  * A table has one such job at a time: all that is write-only belongs to it, except for the indexes
  * of CREATE INDEX. */
+#include "sql_ast_walk.h"
 #include "sql_backfill.h"
 #include "sql_binder.h"
 #include "sql_catalog_store.h"
@@ -68,21 +69,30 @@ static enum status show_columns(struct alter *alter, const struct sql_table *kno
 
 /* ---- the statement --------------------------------------------------------------------------- */
 
+static bool calls_stored_function(const struct ast_expr *node) {
+    return node->is_plain_call &&
+           (node->schema || !sql_function_exists(slice_of_string(node->name)));
+}
+
 bool alter_may_be_online(const struct alter *alter) {
     const struct ast_alter_table *statement = alter->ddl->statement->alter_table;
+    bool may_write = false;
     for (size_t i = 0; i < statement->action_count; i++) {
         const struct ast_alter_action *action = &statement->actions[i];
         if (action->kind == AST_SET_NOT_NULL) continue;
         if (action->kind != AST_ADD_COLUMN && action->kind != AST_ADD_CONSTRAINT) return false;
+        if (action->kind == AST_ADD_COLUMN)
+            may_write |= ast_expr_any(action->add->columns->default_value, calls_stored_function);
         for (size_t c = 0; c < action->add->constraint_count; c++) {
             const struct ast_constraint *constraint = &action->add->constraints[c];
+            may_write |= ast_expr_any(constraint->check, calls_stored_function);
             if (constraint->kind == AST_PRIMARY_KEY) return false; /* rows move */
             if (constraint->index != NULL) return false; /* retract would drop the index */
         }
     }
-    /* A default may write to an ON COMMIT table, which a job's commits would not empty. */
+    /* A function may write to an ON COMMIT table, which a job's commits would not empty. */
     return alter->ddl->alone && alter->table->kind == AST_TABLE &&
-           alter->ddl->context->on_commit.count == 0;
+           (!may_write || alter->ddl->context->on_commit.count == 0);
 }
 
 enum status alter_by_job(struct alter *alter, const struct sql_table *before) {

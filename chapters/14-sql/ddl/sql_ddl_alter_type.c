@@ -193,6 +193,9 @@ enum status alter_end_types(struct alter *alter, const struct sql_table *before)
     TRY(restore_checks_and_indexes(alter, before));
     if (!alter->rewrites) return STATUS_OK;
     const struct sql_table *after = alter->table;
+    /* Functions in USING read the old rows, which have the old types and the old key. */
+    bool lost_key = alter->original->key_name && !before->key_name;
+    TRY(alter_save(alter, lost_key ? alter->original : before));
     alter->table = alter->original;
     TRY(alter_rewrite(alter, after, alter->conversions));
     for (uint32_t i = 0; i < after->check_count; i++) {

@@ -172,7 +172,7 @@ enum status ddl_create_object(struct ddl *ddl, struct sql_table *table) {
     for (uint32_t i = 0; i < acl.grant_count; i++)
         TRY(ddl_keep_role(ddl, acl.grants[i].grantee));
     if (acl.is_explicit) table->acl = acl;
-    if (table->acl.owner == 0) table->acl.owner = sql_roles_stored_owner(ddl->context);
+    table->acl.owner = owner == SQL_ROLE_ADMINISTRATOR ? 0 : owner;
     return sql_catalog_create_table(ddl->catalog, table, ddl->error);
 }
 

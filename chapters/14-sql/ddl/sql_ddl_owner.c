@@ -1,6 +1,7 @@
 /* sql_ddl_owner.c - OWNER TO, REASSIGN OWNED and DROP OWNED. */
 #include "feature_level.h"
 #include "sql_access.h"
+#include "sql_catalog_codec.h"
 #include "sql_catalog_store.h"
 #include "sql_ddl_grant.h"
 
@@ -9,14 +10,32 @@ static enum status give_to(struct ddl *ddl, struct ddl_object object, uint32_t o
     return ddl_save_object(ddl, &object);
 }
 
+/* Those that the table's defaults name. */
+static enum status read_default_objects(struct ddl *ddl, const struct sql_table *table,
+                                        struct sql_catalog_tables *out) {
+    for (uint32_t i = 0; i < table->column_count; i++) {
+        const char *rest = table->columns[i].default_text;
+        for (uint64_t id;
+             table->columns[i].sequence_id && (id = sql_default_next_relation(&rest)) != 0;)
+            TRY(sql_catalog_read_some(ddl->catalog, (struct sql_catalog_ids){&id, 1}, ddl->arena,
+                                      out, ddl->error));
+    }
+    return STATUS_OK;
+}
+
+/* A restore changes the owner of each new table, and must not search the catalog for each. OWNED BY
+ * raises the version, so a table at version 1 owns no sequence that its defaults do not name. */
 static enum status give_column_sequences(struct ddl *ddl, const struct sql_table *table,
                                          uint32_t owner) {
-    for (uint32_t i = 0; i < table->column_count; i++) {
-        const struct sql_table *sequence;
-        if (table->columns[i].sequence_id == 0) continue;
-        TRY(sql_catalog_view_read_id(ddl->catalog, table->columns[i].sequence_id, &sequence,
-                                     ddl->error));
-        if (sequence->owner_id == table->id) TRY(give_to(ddl, ddl_object_of(sequence), owner));
+    struct sql_catalog_tables objects = {0};
+    if (!sql_has_rows(table)) return STATUS_OK;
+    TRY(table->version == 1 ? read_default_objects(ddl, table, &objects)
+                            : ddl_search_all(ddl, &objects));
+    for (size_t i = 0; i < objects.count; i++) {
+        const struct sql_table *sequence = objects.items[i];
+        if (sequence->owner_id != table->id) continue;
+        TRY(sql_catalog_view_read_id(ddl->catalog, sequence->id, &sequence, ddl->error));
+        TRY(give_to(ddl, ddl_object_of(sequence), owner));
     }
     return STATUS_OK;
 }

@@ -1,7 +1,8 @@
 /* sql_ddl_rewrite.c - ALTER TABLE where the rows have other keys or other values afterwards: they
  * are copied to new storage, which holds any number of them (sql_load.h).
  *
- * The copy reads the old rows through the old descriptor, which is no longer in the catalog. */
+ * Only the copy knows the new storage. The functions that it calls find the old rows through the
+ * catalog, and cannot change them (sql_load_check_write). */
 #include "feature_level.h"
 #include "row_codec.h"
 #include "sql_bulk.h"
@@ -98,7 +99,10 @@ static enum status rewrite(struct alter *alter, const struct sql_table *after,
     struct sql_table bare = changed;
     bare.columns = columns;
     make_bare(&bare);
-    TRY(alter_save(alter, &bare));
+    const struct sql_table *visible;
+    TRY(sql_catalog_view_read_id(ddl->catalog, after->id, &visible, ddl->error));
+    TRY(alter_save(alter, &bare)); /* reading it back binds its expressions */
+    TRY(sql_catalog_change_table(ddl->catalog, visible, ddl->error));
     txn_savepoint_id since = txn_savepoint(ddl->catalog->txn);
     TRY(copy_rows(alter, &old, values, sorts));
     TRY(alter_check_unchanged(ddl, after, since));

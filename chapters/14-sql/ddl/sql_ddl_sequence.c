@@ -24,7 +24,9 @@ static enum status set_owner(struct ddl *ddl, const struct ast_sequence_options 
     TRY(ddl_find_column(ddl, table, options->owner_column, &column));
     sequence->owner_id = table->id;
     sequence->owner_column_id = column->id;
-    return STATUS_OK;
+    /* Nobody searches for the sequences of a table at version 1. */
+    return table->version > 1 ? STATUS_OK
+                              : sql_catalog_amend_table(ddl->catalog, table, ddl->error);
 }
 
 enum status ddl_create_sequence(struct ddl *ddl) {

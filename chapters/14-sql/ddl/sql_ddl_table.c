@@ -12,7 +12,7 @@ static enum status create_column_sequence(struct ddl *ddl, const struct bound_se
                                           struct sql_table_column *column) {
     struct sql_table sequence = {.schema = table->schema,
                                  .name = bound->name,
-                                 .acl.owner = table->acl.owner,
+                                 .acl.owner = table->version > 0 ? sql_acl_owner(&table->acl) : 0,
                                  .owner_id = table->id,
                                  .owner_column_id = column->id};
     bool is_free;

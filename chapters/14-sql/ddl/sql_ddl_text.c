@@ -181,6 +181,19 @@ static void edit_object_literal(struct editor *editor, struct sql_datum oid) {
             sql_quote_literal(editor->arena, slice_of_string(name)));
 }
 
+/* f.x becomes g.x, or $1 if g could also mean a table of the query. */
+static void edit_argument(struct editor *editor, int64_t number) {
+    const char *name = sql_object_name(editor->after);
+    bool is_taken = false;
+    for (const struct sql_token *token = editor->tokens; token->kind != TOKEN_END; token++)
+        is_taken |= is_name(token, name);
+    if (is_taken && strcmp(name, sql_object_name(editor->before)) != 0)
+        replace(editor, editor->at, end_of_name(editor),
+                arena_printf(editor->arena, "$%d", (int)number));
+    else
+        replace(editor, editor->at, editor->at + 1, sql_quote_name(editor->arena, name));
+}
+
 /* f(x) becomes g(x) AS f. */
 static bool keep_output_name(struct editor *editor, const char *name) {
     FOR_EACH_MENTION(editor, mention) {
@@ -212,8 +225,7 @@ static enum status edit_token(struct editor *editor) {
         else if (mention->kind == SQL_MENTION_NAME)
             replace(editor, at, end_of_name(editor), new_name(editor));
         else if (mention->kind == SQL_MENTION_LABEL)
-            replace(editor, at, at + 1,
-                    sql_quote_name(editor->arena, sql_object_name(editor->after)));
+            edit_argument(editor, mention->value.integer);
         else if (editor->tokens[at].kind == TOKEN_STRING && sql_type_enum(mention->value.type))
             TRY(edit_labels(editor, mention->value));
         else if (editor->tokens[at].kind == TOKEN_STRING)
@@ -323,7 +335,8 @@ static enum status bind_and_edit(struct ddl *ddl, const struct sql_table *table,
     }
     for (size_t i = 0; i < found->mention_count; i++) {
         const uint64_t *id = &found->mentions[i].id;
-        if (*id != 0) found->meaning = checksum64(slice_of(id, sizeof(*id)), found->meaning);
+        if (*id != 0 && found->mentions[i].kind != SQL_MENTION_LABEL)
+            found->meaning = checksum64(slice_of(id, sizeof(*id)), found->meaning);
     }
     binding->meaning = binds ? found->meaning | 1 : 0;
     if (!binding->changes) return STATUS_OK;

@@ -344,6 +344,8 @@ enum status dml_write(struct dml_statement *statement, const struct sql_plan *pl
         status = sql_references_new(context, plan->write.table, plan, &dml.references, error);
     context->frame.load = &dml.load;
     if (status == STATUS_OK) status = write_rows(&dml, plan, error);
+    if (status == STATUS_OK && dml.count > 0)
+        status = sql_load_check_write(context, plan->write.table, error);
     context->frame.load = NULL;
     status = sql_load_end(&dml.load, status, error);
     *rows = dml.count;

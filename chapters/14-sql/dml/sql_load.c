@@ -383,6 +383,19 @@ void sql_load_begin_index(struct sql_load *load, struct sql_row_writer *writer, 
     begin_load(load, writer, SQL_LOAD_INDEX, index_id, false);
 }
 
+enum status sql_load_check_write(const struct sql_context *context, const struct sql_table *table,
+                                 struct sql_error *error) {
+    for (const struct sql_statement_frame *at = context->frame.outer; at; at = at->outer) {
+        if (at->load && at->load->kind == SQL_LOAD_REWRITE &&
+            at->load->writer->table->id == table->id &&
+            storage_of(at->load).table_id != sql_table_storage(table))
+            return sql_error_set(
+                error, "55006",
+                "a function cannot write to table \"%s\" while it is being rewritten", table->name);
+    }
+    return STATUS_OK;
+}
+
 void sql_load_sample(struct sql_load *load, const struct sql_batch *rows) {
     const struct sql_row_writer *writer = load->writer;
     bool sees_all_rows =

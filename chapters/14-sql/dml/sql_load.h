@@ -63,6 +63,10 @@ struct sql_load {
  * table is buffered for as long as its rows fit, and then relocated. */
 void sql_load_begin(struct sql_load *load, struct sql_row_writer *writer, bool interleaved);
 void sql_load_begin_index(struct sql_load *load, struct sql_row_writer *writer, uint32_t index_id);
+/* 55006 if an outer statement is copying the table to new storage, where a write would be lost.
+ * Never suspends. */
+enum status sql_load_check_write(const struct sql_context *context, const struct sql_table *table,
+                                 struct sql_error *error) MUST_CHECK;
 /* The rows of each batch, for the table's statistics. Never suspends. */
 void sql_load_sample(struct sql_load *load, const struct sql_batch *rows);
 /* The rows will be read again from the first. Never suspends. */

@@ -131,7 +131,7 @@ enum status system_find_oid(struct sql_context *context, struct arena *arena, en
  * have the same OID. NULL: none. */
 const char *system_comment(const struct sql_system *system, uint32_t oid, uint32_t column_id,
                            bool of_constraint);
-/* That a column takes its values from, for pg_get_serial_sequence; *out NULL: none. */
+/* The sequence that a column owns, for pg_get_serial_sequence; *out NULL: none. */
 enum status system_serial_sequence(struct sql_context *context, struct arena *arena,
                                    struct slice table, const char *column,
                                    const struct system_relation **out,

@@ -68,6 +68,16 @@ static void list_states(struct system_rows *rows) { for_each_sequence(rows, true
 
 /* ---- owners ---------------------------------------------------------------------------------- */
 
+static const struct system_relation *find_owned(struct sql_system *system, uint64_t table_id,
+                                                uint32_t column_id) {
+    for (size_t i = 0; i < system->stored.count; i++) {
+        const struct sql_table *sequence = system->stored.items[i];
+        if (sequence->owner_id == table_id && sequence->owner_column_id == column_id)
+            return system_find_relation(system, sql_table_oid(sequence->id));
+    }
+    return NULL;
+}
+
 enum status system_serial_sequence(struct sql_context *context, struct arena *arena,
                                    struct slice table, const char *column,
                                    const struct system_relation **out, struct sql_error *error) {
@@ -84,9 +94,11 @@ enum status system_serial_sequence(struct sql_context *context, struct arena *ar
                              "column \"%s\" of relation \"%s\" does not exist", column,
                              owner->name);
     }
-    uint64_t sequence_id = owner->table->columns[place].sequence_id;
-    if (sequence_id != 0) *out = system_find_relation(system, sql_table_oid(sequence_id));
-    if (*out && (*out)->table->kind != AST_SEQUENCE) *out = NULL;
+    const struct sql_table_column *found = &owner->table->columns[place];
+    *out = find_owned(system, owner->table->id, found->id);
+    if (*out || (owner->table->version == 1 && found->sequence_id == 0)) return STATUS_OK;
+    TRY(system_for(context, &(struct system_lookup){.scope = SYSTEM_ALL}, &system, error));
+    *out = find_owned(system, owner->table->id, found->id);
     return STATUS_OK;
 }
 

@@ -281,6 +281,7 @@ void pl_frame_init(struct pl_frame *frame, struct pl_function *function,
                    struct sql_error *error) {
     *frame =
         (struct pl_frame){.function = function, .context = context, .eval = *eval, .error = error};
+    frame->epoch = context ? context->epoch : 0;
     arena_init_from(&frame->scratch, eval->arena->budget);
     arena_init_from(&frame->values, eval->arena->budget);
     frame->eval.arena = &frame->scratch;

@@ -46,6 +46,7 @@ struct pl_frame {
     size_t live_bytes;            /* of `values`, when it was last compacted */
     struct pl_value *slots;
     struct pl_value result;
+    uint64_t epoch; /* the context's, when the call began */
     uint64_t row_count;
     enum pl_flow flow;
     const struct pl_statement *destination; /* of PL_LEAVE and PL_REPEAT */

@@ -191,6 +191,7 @@ static bool parse_copied_type(struct pl_parser *pl, struct pl_variable *variable
     if (names.count < 3 && pl_accept(pl, " rowtype ")) {
         struct ast_type table = {.schema = names.count > 1 ? names.items[0] : NULL,
                                  .name = names.items[names.count - 1]};
+        variable->is_row_type = true;
         variable->type = arena_dup(pl->sql.arena, &table, sizeof table);
     } else {
         pl_expect(pl, " type ");
@@ -205,7 +206,8 @@ static void parse_type(struct pl_parser *pl, struct pl_variable *variable) {
     if (!variable->is_record && !parse_copied_type(pl, variable))
         variable->type = parser_type(&pl->sql);
     if (parser_failed(&pl->sql)) return;
-    if (variable->like.count > 1 || (variable->type && !is_built_in(variable->type)))
+    if (variable->like.count > 1 || variable->is_row_type ||
+        (variable->type && !is_built_in(variable->type)))
         pl->program->self_contained = false;
     pl_refuse_at(pl, " collate ", "COLLATE for a variable is");
 }

@@ -41,6 +41,7 @@ struct pl_variable {
     const struct pl_variable *outer; /* the one declared before it that is still visible */
     uint32_t slot;
     bool constant, not_null;
+    bool is_row_type; /* `type` was written with %ROWTYPE */
     /* At most one of these three. With none, it has the type of its value. */
     bool is_record;
     const struct ast_type *type; /* may also name a table, as %ROWTYPE does */

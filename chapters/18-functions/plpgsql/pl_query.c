@@ -5,6 +5,7 @@
 #include "mem.h"
 #include "pl_frame.h"
 #include "routine_overload.h"
+#include "sql_catalog_store.h"
 #include "sql_plugin_api.h"
 
 enum { WHOLE_VARIABLE = -1, PRESENCE = -2 };
@@ -104,28 +105,46 @@ static bool list_fields(struct sql_variables *variables, const char *name, struc
     return shape.count > 0;
 }
 
+static struct sql_datum *parameters_of(const struct pl_plan *plan) {
+    struct sql_datum *values =
+        ARENA_ARRAY(&plan->frame->scratch, struct sql_datum, plan->reference_count + 1);
+    for (uint32_t i = 0; i < plan->reference_count; i++)
+        values[i] = value_of(plan->frame, plan->references[i]);
+    return values;
+}
+
+/* ---- enum values ----------------------------------------------------------------------------- */
+
 /* A value carries its label, which may have been renamed while a variable held the value. It must
- * equal the values in the statement's tables. One that their type lacks is left as it is. */
-static void renew_label(const struct pl_plan *plan, struct sql_datum *value) {
-    const struct bound_statement *bound = plan->prepared ? plan->prepared->bound : NULL;
+ * equal the values in the statement's tables, and after a schema change during this call, those of
+ * the catalog. A value that its type lacks is left as it is. `bound` may be NULL. */
+static enum status renew_label(struct pl_frame *frame, const struct bound_statement *bound,
+                               struct sql_datum *value) {
+    struct sql_context *context = frame->context;
     struct sql_enum_key key = {.type = sql_type_enum(value->type)};
-    for (uint32_t i = 0; key.type && bound && i < bound->access_count; i++) {
+    for (uint32_t i = 0; bound && i < bound->access_count; i++) {
         const struct sql_table *table = bound->accesses[i].table;
         const struct sql_enum *type = sql_enum_search(table->enums, table->enum_count, key);
         if (type && sql_has_rows(table) &&
-            sql_enum_renew(&plan->frame->scratch, type, value, &(struct sql_error){0}) == STATUS_OK)
-            return;
+            sql_enum_renew(&frame->scratch, type, value, &(struct sql_error){0}) == STATUS_OK)
+            return STATUS_OK;
     }
+    if (!context || !context->catalog.changed || frame->epoch == context->epoch) return STATUS_OK;
+    struct sql_table type = {0};
+    enum status status = sql_catalog_read_uncached(context->txn, sql_table_id(key.type),
+                                                   &frame->scratch, &type, frame->error);
+    if (status != STATUS_OK) return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    struct sql_datum renewed = *value;
+    if (sql_enum_renew(&frame->scratch, type.enums, &renewed, &(struct sql_error){0}) == STATUS_OK)
+        *value = renewed;
+    return STATUS_OK;
 }
 
-static const struct sql_datum *parameters_of(const struct pl_plan *plan) {
-    struct sql_datum *values =
-        ARENA_ARRAY(&plan->frame->scratch, struct sql_datum, plan->reference_count + 1);
-    for (uint32_t i = 0; i < plan->reference_count; i++) {
-        values[i] = value_of(plan->frame, plan->references[i]);
-        renew_label(plan, &values[i]);
-    }
-    return values;
+static enum status renew_labels(struct pl_frame *frame, const struct bound_statement *bound,
+                                struct sql_datum *values, uint32_t count) {
+    for (uint32_t i = 0; i < count; i++)
+        if (sql_type_enum(values[i].type)) TRY(renew_label(frame, bound, &values[i]));
+    return STATUS_OK;
 }
 
 /* ---- plans ----------------------------------------------------------------------------------- */
@@ -301,14 +320,16 @@ static bool is_volatile(const struct pl_frame *frame) {
 }
 
 static enum status run_prepared(struct pl_frame *frame, struct sql_prepared *prepared,
-                                const struct pl_plan *plan, const struct sql_datum *values,
+                                const struct pl_plan *plan, struct sql_datum *values,
                                 struct routine_rows *rows) {
     struct routine_nested nested;
     enum status status =
         routine_nested_begin(&nested, frame->context, prepared, is_volatile(frame), frame->error);
+    if (status == STATUS_OK && plan) values = parameters_of(plan);
     if (status == STATUS_OK)
-        status =
-            routine_nested_run(&nested, plan ? parameters_of(plan) : values, rows, frame->error);
+        status = renew_labels(frame, prepared->bound, values,
+                              plan ? plan->reference_count : prepared->type_count);
+    if (status == STATUS_OK) status = routine_nested_run(&nested, values, rows, frame->error);
     routine_nested_end(&nested);
     /* As in PostgreSQL, an error that points into the statement does not quote it again. */
     if (status != STATUS_OK && frame->error->position == 0 &&
@@ -323,7 +344,9 @@ static enum status run_prepared(struct pl_frame *frame, struct sql_prepared *pre
 static enum status run_directly(const struct pl_plan *plan, struct routine_rows *rows) {
     struct pl_frame *frame = plan->frame;
     struct sql_result_column *column = ARENA_NEW(rows->arena, struct sql_result_column);
-    frame->eval.params = parameters_of(plan);
+    struct sql_datum *values = parameters_of(plan);
+    TRY(renew_labels(frame, NULL, values, plan->reference_count));
+    frame->eval.params = values;
     frame->eval.param_count = plan->reference_count;
     rows->values = ARENA_NEW(rows->arena, struct sql_datum);
     *column = (struct sql_result_column){.name = "", .type = SQL_TYPED(plan->expr->type)};

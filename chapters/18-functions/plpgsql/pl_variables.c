@@ -219,8 +219,13 @@ static struct pl_value null_of(struct sql_typed type) {
         .is_typed = true, .typmod = type.typmod, .datum = sql_datum_null(type.type)};
 }
 
-static enum status find_type(struct pl_frame *frame, const struct ast_type *type,
+static enum status find_type(struct pl_frame *frame, const struct pl_variable *variable,
                              struct pl_value *out) {
+    const struct ast_type *type = variable->type;
+    if (variable->is_row_type) {
+        enum status row = find_row_type(frame, type->schema, type->name, out);
+        if (row != STATUS_NOT_FOUND) return row;
+    }
     struct sql_build build = build_of(frame);
     struct sql_typed found;
     enum status status = sql_bind_type(&build, type, &found, frame->error);
@@ -260,7 +265,7 @@ static enum status copy_type(struct pl_frame *frame, const struct pl_variable *v
 
 enum status pl_initialize(struct pl_frame *frame, const struct pl_variable *variable) {
     struct pl_value value = {.is_record = true};
-    if (variable->type) TRY(find_type(frame, variable->type, &value));
+    if (variable->type) TRY(find_type(frame, variable, &value));
     if (variable->like.count > 0) TRY(copy_type(frame, variable, &value));
     frame->slots[variable->slot] = value;
     if (!variable->initial) return STATUS_OK;

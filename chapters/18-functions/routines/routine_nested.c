@@ -104,7 +104,7 @@ static enum status check_not_loading(const struct sql_context *context,
         if (!at->load || at->load->state != SQL_LOAD_IN_PORTIONS) continue;
         const struct sql_table *table = at->load->writer->table;
         for (uint32_t i = 0; i < bound->access_count; i++) {
-            if (bound->accesses[i].table->id != table->id) continue;
+            if (sql_table_storage(bound->accesses[i].table) != sql_table_storage(table)) continue;
             return sql_error_set(error, SQLSTATE_FEATURE_NOT_SUPPORTED,
                                  "using table \"%s\" in a function during its bulk load is not "
                                  "supported",
