@@ -7,6 +7,7 @@ Without files or seeds, it runs comparison/*.sql and the seeds 1 to 10. See comp
 import argparse
 import collections
 import contextlib
+import itertools
 import os
 import subprocess
 import sys
@@ -128,7 +129,8 @@ class Comparison:
 
     def print_plans(self, role, step):
         for server, plan in zip(self.servers, self.on_all(Server.explain, role, step, "ANALYZE, TIMING off")):
-            print(f"{server.name}:", *(plan or ["failed"]), "", sep="\n    ")
+            _, work = server.measure(role, step)
+            print(f"{server.name}, as {role}: {work}", *(plan or ["failed"]), "", sep="\n    ")
 
     def summarize(self):
         for reason, count in self.reasons.items():
@@ -159,7 +161,7 @@ def workloads_of(options):
         seeds = range(first, first + (options.seeds or 1))
     elif not files:
         files, seeds = sorted(FOLDER.glob("*.sql")), range(1, 11)
-    return [*map(workloads.saved, files), *map(workloads.generated, seeds)]
+    return itertools.chain([workloads.saved(path) for path in files], map(workloads.generated, seeds))
 
 
 def argument_parser():

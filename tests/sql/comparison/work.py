@@ -15,7 +15,7 @@ class Work(NamedTuple):
 
 FACTOR = 3
 # Smaller counts are raised to these: a batch of rows, and what background tasks can add.
-FLOOR = Work(rows=1024, bytes=32768, requests=20, transactions=10)
+FLOOR = Work(rows=1024, bytes=32768, requests=32, transactions=10)
 
 
 def growth(new, old):

@@ -28,7 +28,7 @@ class Skewed(Generator):
                f"CASE WHEN i % 5 = 0 THEN 'int'::regtype ELSE 'text'::regtype END FROM generate_series(1, {ROWS}) i")
         yield f"CREATE INDEX ON v ({self.pick(['ref', 'ref, near', 'ref, few'])})"
         yield "CREATE TABLE wide (id int PRIMARY KEY, ref int, body text)"
-        yield "INSERT INTO wide SELECT i, i % 2 * i, repeat('x', 700) || i FROM generate_series(1, 6000) i"
+        yield "INSERT INTO wide SELECT i, i % 4 / 3 * i, repeat('x', 700) || i FROM generate_series(1, 6000) i"
         yield from (f"CREATE FUNCTION {function}" for function in FUNCTIONS)
         yield "ANALYZE t, u, v, wide"
 
@@ -47,7 +47,9 @@ class Skewed(Generator):
     def ordered_aggregate(self):
         key = self.pick(["ref", "ref", "near"])
         order = self.pick(["id DESC", "id DESC", "id", "near DESC, id"])
-        table = self.pick(["t", "u", "v"])
+        table = self.pick(["t", "t", "u", "v"])
+        if table == "v":
+            order = self.pick([order, "tenant DESC, id DESC"])
         call = self.pick(["array_agg(id{})", "string_agg(id::text, ','{})", "jsonb_agg(id{})"])
         # PostgreSQL need not keep a subquery's order, so it gets the ORDER BY in the comment.
         call = call.format(self.pick([f" /* ORDER BY {order} */"] * 3 + [" ORDER BY few, id"]))
@@ -75,7 +77,9 @@ class Skewed(Generator):
                 f"/* ORDER BY {order} */ LIMIT {self.pick([1, 10, 200])}")
 
     def subquery_for_each_row(self):
-        rows = f"FROM {self.large()} x WHERE x.{self.pick(['ref', 'near', 'near + 1'])} = o.id"
+        table, key = self.pick([("t", "ref"), ("t", "near"), ("t", "price"), ("t", "ref / 4"),
+                                ("v", "ref"), ("v", "near")])
+        rows = f"FROM {table} x WHERE x.{key} = o.id"
         column = f"x.{self.pick(['id', 'id', 'near'])}"
         value = self.pick([f"SELECT min({column}) {rows}", f"SELECT max({column}) {rows}", f"SELECT count(*) {rows}",
                            f"SELECT {column} {rows} ORDER BY 1 DESC LIMIT 1"])
@@ -85,7 +89,8 @@ class Skewed(Generator):
 
     def tenants(self):
         some = ", ".join(str(n) for n in sorted(self.rng.sample(range(TENANTS), self.pick([2, 12, 32, 36]))))
-        return self.pick(["true", "tenant = 4", "tenant > 8", f"tenant IN ({some})", f"tenant = ANY ('{{{some}}}')"])
+        return self.pick(["true", "true", "tenant = 4", "tenant > 8",
+                          f"tenant IN ({some})", f"tenant = ANY ('{{{some}}}')"])
 
     def tenant_report(self):
         key = f"u.id{self.pick(['', '', '::bigint', '::smallint', '::numeric'])}"
@@ -93,6 +98,7 @@ class Skewed(Generator):
         negation, small = self.pick(["", "NOT"]), self.pick(["u.id < 20", "u.few = 1"])
         return self.pick([
             f"SELECT max(u.s), sum(v.id) FROM v {self.join()} u ON {key} = v.ref {where}",
+            f"SELECT sum(length(body)) FROM v {self.join()} wide u ON {key} = v.ref AND u.id < 90 {where}",
             f"SELECT u.few, count(u.price) FROM v {self.join()} u ON {key} = v.near {where} GROUP BY 1 ORDER BY 1",
             f"SELECT count(*) FROM v {where} AND v.near {negation} IN (SELECT {key} FROM u WHERE {small})",
             f"SELECT count(*) FROM v {where} AND {negation} EXISTS (SELECT FROM u WHERE {key} = v.ref AND {small})"])
@@ -103,8 +109,8 @@ class Skewed(Generator):
         rows = "FROM u a JOIN u b ON a.id % 20 = b.id % 20"
         test = self.pick([f"x.near < (SELECT max(a.near + b.few) {rows})", f"x.ref IN (SELECT a.id + b.few {rows})"])
         test = self.pick([f"({guard} OR {test})", f"CASE WHEN {guard} THEN true ELSE {test} END"])
-        bounds = self.pick(["true", "x.id BETWEEN 1 AND 7000"])
-        return f"SELECT x.id FROM {self.large()} x WHERE {bounds} AND x.id % 500 = 0 AND {test} ORDER BY 1"
+        scan = self.pick(["t x WHERE true", "t x WHERE x.id BETWEEN 1 AND 7000", "v x WHERE tenant > 5"])
+        return f"SELECT x.id FROM {scan} AND x.id % 500 = 0 AND {test} ORDER BY 1"
 
     def partial_expression(self):
         """It fails where few = 0, and an earlier condition excludes those rows."""
@@ -140,7 +146,7 @@ class Skewed(Generator):
                           f"SELECT count(*) {rows} AND o.near = {name}(5)"])
 
     def join_on_wide_rows(self):
-        """Half of the wide rows share a key, so they cannot be partitioned."""
+        """Most of the wide rows share a key, so they cannot be partitioned."""
         keys = self.pick(["unnest(ARRAY[o.id, o.ref])", "generate_series(o.id, o.id + 2)", "(VALUES (o.id), (5))"])
         rows = f"FROM {keys} q(k) {self.join()} wide ON wide.ref = k"
         return f"SELECT o.id, (SELECT sum(length(body)) {rows}) FROM u o WHERE o.id <= {self.pick([1, 3])} ORDER BY 1"
@@ -154,6 +160,6 @@ class Skewed(Generator):
                          [self.join_on_sorted_view, self.guarded_subquery, self.partial_expression, self.rollup,
                           self.object_name, self.function_call, self.join_on_wide_rows])
         if self.rng.random() < (0.7 if make == self.join_on_wide_rows else 0.1):
-            yield from ["BEGIN", "SET LOCAL statement_memory = '4MB'", make(), "ROLLBACK"]
+            yield from ["BEGIN", "SET LOCAL statement_memory = '3MB'", make(), "ROLLBACK"]
         else:
             yield make()
