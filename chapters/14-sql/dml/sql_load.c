@@ -386,8 +386,7 @@ void sql_load_begin_index(struct sql_load *load, struct sql_row_writer *writer, 
 enum status sql_load_check_write(const struct sql_context *context, const struct sql_table *table,
                                  struct sql_error *error) {
     for (const struct sql_statement_frame *at = context->frame.outer; at; at = at->outer) {
-        if (at->load && at->load->kind == SQL_LOAD_REWRITE &&
-            at->load->writer->table->id == table->id &&
+        if (at->runs_inner && at->load && at->load->writer->table->id == table->id &&
             storage_of(at->load).table_id != sql_table_storage(table))
             return sql_error_set(
                 error, "55006",
